@@ -1,6 +1,6 @@
 //! The prelude of the end-to-end tests. It connects the harness to the binary under test.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output};
 use std::sync::LazyLock;
 
@@ -11,7 +11,9 @@ use devices::printer::PrinterSimulator;
 use harness::Launcher;
 use harness::processes::Process;
 use hq_http::HttpHqLink;
-use model::{Event, Pin, Receipt, Refusal, SaleEvent};
+pub use hq_http::now_ms;
+use lane_http::{Authorization, LaneClient};
+use model::{Event, Pin, Receipt, Refusal};
 use tokio::runtime::Runtime;
 
 pub use catalog::Role;
@@ -153,6 +155,13 @@ pub fn assert_fails((code, report): (i32, Value), words: &str) {
     assert!(code == 1 && error.contains(words), "{code}: {report}");
 }
 
+/// Runs a command line such as `printer --cancel 2` with `--json`, passing the lane's directory after its first word.
+pub fn run_at_lane(lane: &Lane, line: &str) -> (i32, Value) {
+    let mut arguments = Vec::from_iter(line.split(' '));
+    arguments.insert(1, path_str(&lane.dir));
+    run_json(&arguments)
+}
+
 /// Runs `lanemesh COMMAND DIR OPTIONS --json` as the sample store's first manager.
 pub fn run_as_manager(lane: &Lane, command: &str, options: &[&str]) -> (i32, Value) {
     let arguments = [&[command, path_str(&lane.dir)], options].concat();
@@ -174,7 +183,7 @@ pub fn with_manager_auth<'a>(arguments: &[&'a str]) -> Vec<&'a str> {
 pub fn with_manager_pin<'a>(arguments: &[&'a str], pin: &str) -> Vec<&'a str> {
     let file = Path::new(arguments[1]).with_extension("manager-pin");
     let manager = sample::employee(Role::Manager);
-    std::fs::write(&file, pin).expect("the temporary folder can be written");
+    write_file(&file, pin);
 
     let number: &str = manager.number.leak();
     let file: &str = path_str(&file).to_owned().leak();
@@ -186,11 +195,41 @@ pub fn issue_token(lane: &Lane, scopes: &[&str]) -> String {
     let mut options = vec!["erp"];
     options.extend(scopes.iter().flat_map(|scope| ["--scope", scope]));
     let issued = success(run_as_manager(lane, "token", &options));
-    issued["secret"].as_str().expect("a token").to_owned()
+    json_str(&issued["secret"]).to_owned()
+}
+
+#[track_caller]
+pub fn write_file(path: impl AsRef<Path>, content: impl AsRef<[u8]>) {
+    std::fs::write(path, content).expect("the file can be written");
+}
+
+#[track_caller]
+pub fn read_text(path: impl AsRef<Path>) -> String {
+    std::fs::read_to_string(path).expect("a text file")
+}
+
+/// Lists the contents of a directory.
+pub fn paths_in(dir: &Path) -> impl Iterator<Item = PathBuf> {
+    let entries = dir.read_dir().expect("a folder");
+    entries.flatten().map(|entry| entry.path())
+}
+
+#[track_caller]
+pub fn json_str(value: &Value) -> &str {
+    value.as_str().expect("a string")
+}
+
+#[track_caller]
+pub fn json_items(value: &Value) -> std::slice::Iter<'_, Value> {
+    value.as_array().expect("an array").iter()
 }
 
 pub fn secret_key(dir: &Path) -> Vec<u8> {
     std::fs::read(dir.join("lane.key")).expect("a key")
+}
+
+pub fn client_as(lane: &Lane, authorization: Authorization) -> LaneClient {
+    lane.client.clone().with_authorization(authorization)
 }
 
 /// Connects to head office with a lane's key.
@@ -201,10 +240,6 @@ pub fn hq_link_as(store: &Store, lane: &Lane) -> HttpHqLink {
 
 pub fn json_command(json: &Value) -> model::Command {
     serde_json::from_value(json.clone()).expect("a command")
-}
-
-pub fn now_ms() -> u64 {
-    jiff::Timestamp::now().as_millisecond().unsigned_abs()
 }
 
 /// A source of randomness that repeats one byte.
@@ -259,7 +294,7 @@ pub fn api_operations(description: &Value) -> Vec<(String, &str)> {
 /// Starts an authenticated request to a lane's API, for tests that look at the HTTP response itself.
 pub fn api_request(lane: &Lane, method: reqwest::Method, path: &str) -> reqwest::RequestBuilder {
     let address = api_address(&lane.dir).expect("the lane runs");
-    let token = std::fs::read_to_string(lane.dir.join(api::TOKEN_FILE)).expect("a token");
+    let token = read_text(lane.dir.join(api::TOKEN_FILE));
     http()
         .request(method, address.url + path)
         .bearer_auth(token.trim())
@@ -382,7 +417,7 @@ pub async fn start_successor(launcher: &Launcher, dir: &Path) -> Lane {
         .expect("the lane starts");
 
     let connect = async || {
-        let client = lane_http::LaneClient::from_dir(dir).ok()?;
+        let client = LaneClient::from_dir(dir).ok()?;
         lane.client = client.with_authorization(sample::manager_credentials());
         Some(lane.client.view().await.ok()?.lane_number)
     };
@@ -434,10 +469,8 @@ pub fn into_refusal(problem: LaneProblem) -> Refusal {
 
 /// Returns the last receipt that these events completed.
 pub fn receipt_in(events: Vec<Event>) -> Option<Receipt> {
-    events.into_iter().rev().find_map(|event| match event {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(*receipt),
-        _ => None,
-    })
+    let receipt = events.into_iter().rev().find_map(Event::into_receipt)?;
+    Some(*receipt)
 }
 
 /// Operates a lane with commands in the syntax of [`testkit::syntax`], separated by ` / `.
@@ -487,7 +520,7 @@ pub fn preload_faketime() -> Option<String> {
         "/usr/lib/{}-linux-gnu/faketime/libfaketimeMT.so.1",
         std::env::consts::ARCH
     );
-    if !std::path::Path::new(&library).exists() {
+    if !Path::new(&library).exists() {
         testkit::skip("libfaketime");
         return None;
     }

@@ -178,22 +178,22 @@ mod tests {
         nodes.iter().copied().collect()
     }
 
-    /// Returns a stable group of healthy lanes, led by node 1.
-    fn group(voters: &[NodeId], learners: &[NodeId]) -> GroupView {
-        let healthy = PeerHealth {
-            silent_for: Duration::from_millis(50),
-            caught_up_for: Some(STABLE),
-            is_responsive: true,
-            has_whole_log: true,
-        };
-        let nodes = voters.iter().chain(learners);
+    const HEALTHY: PeerHealth = PeerHealth {
+        silent_for: Duration::from_millis(50),
+        caught_up_for: Some(STABLE),
+        is_responsive: true,
+        has_whole_log: true,
+    };
+
+    /// Returns a stable group of healthy voters, led by node 1.
+    fn group(voters: &[NodeId]) -> GroupView {
         GroupView {
             me: 1,
             voters: vec![set(voters)],
-            learners: set(learners),
+            learners: set(&[]),
             is_committed: true,
             closed: BTreeSet::new(),
-            health: nodes.map(|node| (*node, healthy)).collect(),
+            health: voters.iter().map(|node| (*node, HEALTHY)).collect(),
         }
     }
 
@@ -237,9 +237,9 @@ mod tests {
             ("Vc Vc Vs", &[1]),
         ];
         for (nodes, expected) in cases {
-            let mut view = group(&[], &[]);
+            let mut view = group(&[]);
             for (node, state) in (1..).zip(nodes.split(' ')) {
-                let mut health = group(&[1], &[]).health[&1];
+                let mut health = HEALTHY;
                 match &state[1..] {
                     "c" => drop(view.closed.insert(node)),
                     "d" => {
@@ -274,7 +274,7 @@ mod tests {
 
     #[test]
     fn an_interrupted_change_is_finished_once_it_is_committed() {
-        let mut view = group(&[1, 2, 3], &[]);
+        let mut view = group(&[1, 2, 3]);
         view.voters = vec![set(&[1]), set(&[1, 2, 3])];
         assert_eq!(decide(&view, STABLE, DEAD), Some(set(&[1, 2, 3])));
         view.is_committed = false;

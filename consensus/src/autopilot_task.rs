@@ -43,8 +43,7 @@ pub struct Control {
 
 impl Control {
     pub fn closed_lanes(&self) -> BTreeSet<NodeId> {
-        let closed = self.closed.lock();
-        closed.1.clone()
+        self.closed.lock().1.clone()
     }
 }
 
@@ -135,8 +134,9 @@ impl Autopilot {
         let caught_up = nodes
             .iter()
             .copied()
-            .filter(|node| silent_for[node] <= 2 * self.timing.election_max)
-            .filter(|node| has_caught_up(metrics, *node))
+            .filter(|node| {
+                silent_for[node] <= 2 * self.timing.election_max && has_caught_up(metrics, *node)
+            })
             .collect();
         let spans = leader_term.tracker.observe(now, &caught_up);
 
@@ -150,7 +150,7 @@ impl Autopilot {
         GroupView {
             me: metrics.id,
             voters: membership.get_joint_config().clone(),
-            learners: nodes.difference(&voters).copied().collect(),
+            learners: &nodes - &voters,
             is_committed: metrics.membership_config == metrics.committed_membership_config,
             closed: self.control.closed_lanes(),
             health: nodes.iter().map(|node| (*node, contact(node))).collect(),
@@ -237,7 +237,7 @@ pub fn silent_for(metrics: &RaftMetrics<Types>, node: NodeId) -> Option<Duration
 
 /// Returns when the leader sent the latest message that `node` has acknowledged.
 fn last_acknowledged(metrics: &RaftMetrics<Types>, node: NodeId) -> Option<InstantOf<Types>> {
-    let heard = metrics.heartbeat.as_ref().and_then(|map| *map.get(&node)?);
+    let heard = *metrics.heartbeat.as_ref()?.get(&node)?;
     heard.map(|at| at.into_inner())
 }
 

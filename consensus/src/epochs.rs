@@ -12,10 +12,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::{Epoch, Lineage};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use storage::StateDb;
 
 use crate::codec::decode;
+use crate::node::other_error;
 use crate::snapshots::MEMBERSHIP_KEY;
 use crate::types::{LogId, StoredMembership, Vote};
 use crate::{ConsensusError, Member, NodeId};
@@ -39,6 +40,7 @@ pub fn first_membership(
 }
 
 /// Decides whether a node may start elections.
+#[derive(derive_more::Deref)]
 pub struct ElectionGate(Mutex<GateState>);
 
 pub struct GateState {
@@ -66,10 +68,6 @@ impl ElectionGate {
         }))
     }
 
-    pub fn lock(&self) -> MutexGuard<'_, GateState> {
-        self.0.lock()
-    }
-
     pub fn provisional_lineage(&self) -> Option<Lineage> {
         Some(self.lock().lineage.clone()).filter(Lineage::is_provisional)
     }
@@ -93,7 +91,6 @@ pub fn read_voters(state: &StateDb) -> Result<BTreeSet<NodeId>, ConsensusError> 
     let Some(bytes) = state.writer.read_private(MEMBERSHIP_KEY)? else {
         return Ok(BTreeSet::new());
     };
-    let membership: StoredMembership =
-        decode(&bytes).map_err(|error| ConsensusError::Other(error.to_string()))?;
+    let membership: StoredMembership = decode(&bytes).map_err(other_error)?;
     Ok(membership.voter_ids().collect())
 }

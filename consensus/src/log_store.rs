@@ -78,13 +78,11 @@ impl TailCache {
         }
 
         self.durable = self.durable.max(Some(last.index()));
-        while self.bytes > CACHE_BYTES_MAX {
-            match self.entries.first_entry() {
-                Some(first) if Some(*first.key()) <= self.durable => {
-                    self.bytes -= first.remove().1;
-                }
-                _ => break,
-            }
+        while self.bytes > CACHE_BYTES_MAX
+            && let Some(first) = self.entries.first_entry()
+            && Some(*first.key()) <= self.durable
+        {
+            self.bytes -= first.remove().1;
         }
     }
 
@@ -118,8 +116,7 @@ impl LogStore {
             vote: read_value(&db, VOTE_KEY)?,
             committed: read_value(&db, COMMITTED_KEY)?,
             purged: read_value(&db, PURGED_KEY)?,
-            last: None,
-            recent: TailCache::default(),
+            ..Log::default()
         };
         let store = LogStore {
             db,
@@ -183,7 +180,7 @@ impl LogStore {
         entries
             .into_iter()
             .map(|(index, bytes)| {
-                decode(&bytes).map_err(|error| unreadable(&format!("entry {index}: {error}")))
+                decode(&bytes).map_err(|error| unreadable(format!("entry {index}: {error}")))
             })
             .collect()
     }
@@ -242,10 +239,10 @@ impl LogStore {
     }
 }
 
-fn unreadable(reason: &str) -> StorageError {
+fn unreadable(reason: String) -> StorageError {
     StorageError::Damaged {
         file: "raft.db".to_owned(),
-        reason: reason.to_owned(),
+        reason,
     }
 }
 
@@ -256,8 +253,9 @@ fn read_value<T: serde::de::DeserializeOwned>(
     let Some(bytes) = db.read_value(name)? else {
         return Ok(None);
     };
-    let decoded = decode(&bytes).map_err(|error| unreadable(&format!("{name}: {error}")))?;
-    Ok(Some(decoded))
+    decode(&bytes)
+        .map(Some)
+        .map_err(|error| unreadable(format!("{name}: {error}")))
 }
 
 fn payload_bytes(entry: &LogEntry) -> usize {
@@ -370,8 +368,9 @@ impl RaftLogStorage<Types> for LogStore {
                     encode(&entry)
                 };
                 log.last = Some(entry.log_id());
+                let index = entry.log_id.index();
                 log.recent.push(entry, bytes.len());
-                encoded.push((log.last.map_or(0, |last| last.index()), bytes));
+                encoded.push((index, bytes));
             }
         }
 
@@ -381,8 +380,7 @@ impl RaftLogStorage<Types> for LogStore {
             if result.is_ok()
                 && let Some(last) = last
             {
-                let mut log = log.lock();
-                log.recent.set_durable(&last);
+                log.lock().recent.set_durable(&last);
             }
             callback.io_completed(result.map_err(io::Error::other));
         };

@@ -3,7 +3,6 @@
 //! Votes and heartbeats, appends, and snapshots use three separate streams, so that bulk data never delays a
 //! heartbeat.
 
-use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -99,18 +98,17 @@ impl Connection {
         let bytes = Bytes::from(encode(&request));
         let answer = shared.transport.call(&self.member, class, bytes, limit);
         match answer.await {
-            Ok(bytes) => match decode(&bytes) {
-                Ok(RaftResponse::Refused(reason)) => Err(unreachable(reason)),
-                Ok(RaftResponse::Diverged) => {
+            Ok(bytes) => match decode(&bytes).map_err(unreachable)? {
+                RaftResponse::Refused(reason) => Err(unreachable(reason)),
+                RaftResponse::Diverged => {
                     shared.liveness.gate.lock().diverged = Some(epoch);
                     Err(unreachable("it has committed another log"))
                 }
                 // A node adopts a term from a newer epoch only after it has disabled its elections.
-                Ok(answer) if answer.term().map(Epoch::of) > Some(epoch) => {
+                answer if answer.term().map(Epoch::of) > Some(epoch) => {
                     Err(unreachable("it is in a newer epoch"))
                 }
-                Ok(answer) => Ok(answer),
-                Err(error) => Err(unreachable(error)),
+                answer => Ok(answer),
             },
             Err(TransportError::Timeout) => Err(RPCError::Timeout(Timeout {
                 action: kind,
@@ -200,10 +198,12 @@ impl Connection {
                 failures < CHUNK_TRIES_MAX,
                 "the retries of a chunk are bounded"
             );
+            let file = file.clone();
+            let wanted = request.clone();
             let chunk = self
                 .shared
                 .snapshots
-                .read_chunk(file.clone(), request.clone());
+                .request(move |_| file.read_chunk(&wanted));
             let chunk = chunk.await.map_err(|error| NetworkError::new(&error))?;
 
             let body = RaftRequest::SnapshotChunk {

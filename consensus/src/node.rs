@@ -147,99 +147,83 @@ impl Consensus {
     /// Starts the node from the state on disk. A node that has never been in a group stays idle until it
     /// creates a group or a leader adds it.
     pub fn start(
-        config: ConsensusConfig,
-        disk: SharedDisk,
-        clock: SharedClock,
-        state: StateDb,
-        applier: Box<dyn Applier>,
-        transport: Arc<dyn Transport>,
-    ) -> BoxFuture<'static, Result<Consensus, ConsensusError>> {
-        Box::pin(Self::open(config, disk, clock, state, applier, transport))
-    }
-
-    async fn open(
         mut config: ConsensusConfig,
         disk: SharedDisk,
         clock: SharedClock,
         state: StateDb,
         applier: Box<dyn Applier>,
         transport: Arc<dyn Transport>,
-    ) -> Result<Consensus, ConsensusError> {
-        let openraft_config = config.to_openraft()?;
-        let snapshots = Snapshots::open(disk.clone())?;
-        let free_space = WriteRetry::new(clock.clone());
-        let mut log = lost_log::open_log(&disk, &free_space, &state, &snapshots)?;
-        let damage_detector = log.damage_detector();
-        let me = log.node_id(config.unused_id).await?;
-        let was_only_voter = read_voters(&state)?.iter().eq([&me]);
+    ) -> BoxFuture<'static, Result<Consensus, ConsensusError>> {
+        Box::pin(async move {
+            let openraft_config = config.to_openraft()?;
+            let snapshots = Snapshots::open(disk.clone())?;
+            let free_space = WriteRetry::new(clock.clone());
+            let mut log = lost_log::open_log(&disk, &free_space, &state, &snapshots)?;
+            let damage_detector = log.damage_detector();
+            let me = log.node_id(config.unused_id).await?;
+            let was_only_voter = read_voters(&state)?.iter().eq([&me]);
 
-        let StateDb { writer, reader } = state;
-        let snapshot_actor =
-            SnapshotActor::start(&disk, snapshots.clone(), reader, free_space.clone());
-        let (mut machine, applied) = StateMachine::start(
-            &disk,
-            writer,
-            applier,
-            snapshots,
-            snapshot_actor.clone(),
-            free_space.clone(),
-        )?;
+            let (mut machine, applied) =
+                StateMachine::start(&disk, state, applier, snapshots, free_space.clone())?;
+            let snapshot_actor = machine.snapshot_actor.clone();
 
-        let is_only_voter = replay_committed(me, &mut log, &mut machine, &free_space).await;
-        config.defer_elections |= (was_only_voter || is_only_voter) && config.defer_if_only_voter;
-        let started_blank = log.is_pristine() && *applied.borrow() == 0;
-        let gate = ElectionGate::new(&config, log.term().max(*applied.borrow()));
-        let liveness = Arc::new(Liveness::new(clock.clone(), gate));
+            let is_only_voter = replay_committed(me, &mut log, &mut machine, &free_space).await;
+            config.defer_elections |=
+                (was_only_voter || is_only_voter) && config.defer_if_only_voter;
+            let started_blank = log.is_pristine() && *applied.borrow() == 0;
+            let gate = ElectionGate::new(&config, log.term().max(*applied.borrow()));
+            let liveness = Arc::new(Liveness::new(clock.clone(), gate));
 
-        let group = config.group;
-        let timing = config.timing;
-        let connections = ConnectionFactory {
-            group: group.clone(),
-            me,
-            timing: timing.clone(),
-            transport,
-            liveness: liveness.clone(),
-            snapshots: snapshot_actor.clone(),
-        };
-        let raft = RaftNode::new(me, Arc::new(openraft_config), connections, log, machine)
-            .await
-            .map_err(stopped)?;
+            let group = config.group;
+            let timing = config.timing;
+            let connections = ConnectionFactory {
+                group: group.clone(),
+                me,
+                timing: timing.clone(),
+                transport,
+                liveness: liveness.clone(),
+                snapshots: snapshot_actor.clone(),
+            };
+            let raft = RaftNode::new(me, Arc::new(openraft_config), connections, log, machine)
+                .await
+                .map_err(stopped)?;
 
-        let (stop, stopping) = watch::channel(());
-        let status = status::publish(
-            &raft,
-            liveness.clone(),
-            timing.clone(),
-            clock.clone(),
-            stopping.clone(),
-        );
-        let inner = Inner {
-            raft,
-            group,
-            me,
-            timing,
-            clock,
-            liveness,
-            snapshot_actor,
-            control: Arc::default(),
-            status,
-            applied,
-            free_space,
-            started_blank,
-            damage_detector,
-            stop,
-            is_stopped: AtomicBool::new(false),
-            is_vote_wanted: watch::Sender::new(false),
-        };
+            let (stop, stopping) = watch::channel(());
+            let status = status::publish(
+                &raft,
+                liveness.clone(),
+                timing.clone(),
+                clock.clone(),
+                stopping.clone(),
+            );
+            let inner = Inner {
+                raft,
+                group,
+                me,
+                timing,
+                clock,
+                liveness,
+                snapshot_actor,
+                control: Arc::default(),
+                status,
+                applied,
+                free_space,
+                started_blank,
+                damage_detector,
+                stop,
+                is_stopped: AtomicBool::new(false),
+                is_vote_wanted: watch::Sender::new(false),
+            };
 
-        inner.update_gate(|_| ());
-        inner.spawn_supervisors(stopping);
+            inner.update_gate(|_| ());
+            inner.spawn_supervisors(stopping);
 
-        let inner = Arc::new(inner);
-        let weak = Arc::downgrade(&inner);
-        let waiting = inner.free_space.waiting();
-        Types::spawn(step_down_while_disk_is_full(weak, waiting));
-        Ok(Consensus { inner })
+            let inner = Arc::new(inner);
+            let weak = Arc::downgrade(&inner);
+            let waiting = inner.free_space.waiting();
+            Types::spawn(step_down_while_disk_is_full(weak, waiting));
+            Ok(Consensus { inner })
+        })
     }
 
     pub fn node_id(&self) -> NodeId {
@@ -252,7 +236,7 @@ impl Consensus {
     }
 
     pub fn snapshots(&self) -> Snapshots {
-        self.inner.snapshot_actor.snapshots()
+        self.inner.snapshot_actor.snapshots.clone()
     }
 
     /// Creates a group whose only voter is this node.
@@ -332,8 +316,7 @@ impl Consensus {
         proposal: Vec<u8>,
     ) -> BoxFuture<'_, Result<(), ConsensusError>> {
         Box::pin(async move {
-            let inner = self.inner.as_ref();
-            let failed = |error: &dyn std::fmt::Display| ConsensusError::Other(error.to_string());
+            let inner = &self.inner;
 
             let current = inner
                 .raft
@@ -348,11 +331,11 @@ impl Consensus {
 
             let (id, membership) = first_membership(epoch, inner.me, members);
             let file = inner.snapshot_actor.build_epoch(id, &membership, proposal);
-            let snapshot = to_openraft_snapshot(file.await?).map_err(|error| failed(&error))?;
+            let snapshot = to_openraft_snapshot(file.await?).map_err(other_error)?;
 
             inner.observe_epoch(epoch, lineage);
             if self.newest_epoch() > epoch {
-                return Err(failed(&"another lane has started a newer epoch"));
+                return Err(other_error("another lane has started a newer epoch"));
             }
 
             let vote = first_vote(epoch);
@@ -460,32 +443,13 @@ impl Consensus {
     /// node. Concurrent proposals are committed in batches.
     pub fn propose(&self, payload: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, ProposeError>> {
         Box::pin(async move {
-            let Inner {
-                raft,
-                clock,
-                timing,
-                ..
-            } = self.inner.as_ref();
-            let shut_down = || ProposeError::Stopped {
-                reason: "it was shut down".to_owned(),
-            };
+            let inner = &self.inner;
+            inner.check_may_commit()?;
 
-            if self.inner.is_stopped.load(Ordering::SeqCst) {
-                return Err(shut_down());
-            }
-            if self.inner.is_superseded() || self.inner.needs_vote() {
-                return Err(ProposeError::NoQuorum);
-            }
-
-            let write = Box::pin(raft.client_write(Payload(Bytes::from(payload))));
-            let written = timeout(clock.as_ref(), timing.propose_timeout, write).await;
-            match written {
+            let write = Box::pin(inner.raft.client_write(Payload(payload.into())));
+            match timeout(inner.clock.as_ref(), inner.timing.propose_timeout, write).await {
                 // The lane may already have written its closing record, which must include every grant.
-                Some(Ok(_)) if self.inner.is_stopped.load(Ordering::SeqCst) => Err(shut_down()),
-                Some(Ok(_)) if self.inner.is_superseded() || self.inner.needs_vote() => {
-                    Err(ProposeError::NoQuorum)
-                }
-                Some(Ok(response)) => Ok(response.data.0),
+                Some(Ok(response)) => inner.check_may_commit().and(Ok(response.data)),
                 Some(Err(RaftError::APIError(
                     ClientWriteError::ForwardToLeader(forward)
                     | ClientWriteError::LogEntryDiscarded(forward),
@@ -514,7 +478,7 @@ impl Consensus {
 
     async fn dispatch(&self, request: &[u8]) -> Handled {
         let request: Request = decode(request)?;
-        let inner = self.inner.as_ref();
+        let inner = &self.inner;
         if request.group != inner.group {
             return Err("this node belongs to a different store".into());
         }
@@ -543,15 +507,17 @@ impl Consensus {
             RaftRequest::TransferLeader(transfer) => {
                 RaftResponse::TransferLeader(raft.handle_transfer_leader(transfer).await?)
             }
-            RaftRequest::SnapshotBegin(seal) => {
-                RaftResponse::SnapshotProgress(snapshots.begin_transfer(seal).await?)
-            }
+            RaftRequest::SnapshotBegin(seal) => RaftResponse::SnapshotProgress(
+                snapshots.request(move |worker| worker.begin(seal)).await?,
+            ),
             RaftRequest::SnapshotChunk {
                 seal,
                 request,
                 chunk,
             } => RaftResponse::SnapshotProgress(
-                snapshots.receive_chunk(seal, request, chunk.into()).await?,
+                snapshots
+                    .request(move |worker| worker.receive(seal, request, &chunk))
+                    .await?,
             ),
             RaftRequest::SnapshotEnd { seal, vote } => Box::pin(inner.install(seal, vote)).await?,
         })
@@ -571,7 +537,7 @@ impl Consensus {
     /// and reports the progress. Call this on the leader until the result is no longer `Pending`.
     pub fn release_vote(&self, node: NodeId) -> BoxFuture<'_, VoteRelease> {
         Box::pin(async move {
-            let inner = self.inner.as_ref();
+            let inner = &self.inner;
             let _no_change = inner.control.changing.lock().await;
             inner.control.wake.notify_one();
 
@@ -609,6 +575,18 @@ impl Inner {
         change(&mut gate);
         let may_elect = gate.may_elect(*self.applied.borrow());
         self.raft.runtime_config().elect(may_elect);
+    }
+
+    fn check_may_commit(&self) -> Result<(), ProposeError> {
+        if self.is_stopped.load(Ordering::SeqCst) {
+            return Err(ProposeError::Stopped {
+                reason: "it was shut down".to_owned(),
+            });
+        }
+        if self.is_superseded() || self.needs_vote() {
+            return Err(ProposeError::NoQuorum);
+        }
+        Ok(())
     }
 
     /// Also enables elections again once a snapshot from the newest epoch has been installed.
@@ -675,7 +653,7 @@ impl Inner {
             return Ok(RaftResponse::Diverged);
         }
 
-        let committed = crate::status::index_or_zero(append.leader_commit.as_ref());
+        let committed = status::index_or_zero(append.leader_commit.as_ref());
         let leader = (append.vote.leader_id.term, append.vote.leader_id.node_id);
         let response = self.raft.append_entries(append).await?;
 
@@ -701,7 +679,10 @@ impl Inner {
     }
 
     async fn install(&self, seal: storage::SnapshotSeal, vote: Vote) -> Handled {
-        let file = self.snapshot_actor.finish_transfer(seal).await?;
+        let file = self
+            .snapshot_actor
+            .request(move |worker| worker.finish(seal))
+            .await?;
         let snapshot = to_openraft_snapshot(file)?;
         if self.is_contradicted(&vote, snapshot.meta.last_log_id.into_iter()) {
             return Ok(RaftResponse::Diverged);
@@ -751,6 +732,10 @@ fn has_begun(applied: u64) -> bool {
     applied > Epoch::of(applied).base()
 }
 
+pub fn other_error(error: impl ToString) -> ConsensusError {
+    ConsensusError::Other(error.to_string())
+}
+
 fn stopped(error: impl ToString) -> ConsensusError {
     ConsensusError::Stopped {
         reason: error.to_string(),
@@ -765,7 +750,7 @@ pub fn to_consensus_error(error: RaftError<Types, ClientWriteError<Types>>) -> C
         ) => ConsensusError::NotLeader {
             leader: forward.leader_node,
         },
-        RaftError::APIError(error) => ConsensusError::Other(error.to_string()),
+        RaftError::APIError(error) => other_error(error),
         RaftError::Fatal(error) => stopped(error),
     }
 }

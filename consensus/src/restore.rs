@@ -9,6 +9,7 @@ use storage::{StateTransaction, StorageError, WriteRetry};
 use crate::codec::encode;
 use crate::epochs::{first_membership, first_vote};
 use crate::log_store::LogStore;
+use crate::node::other_error;
 use crate::snapshots::{APPLIED_KEY, EPOCH_PROPOSAL_KEY, MEMBERSHIP_KEY};
 use crate::{ConsensusError, Member};
 
@@ -39,6 +40,6 @@ pub fn seed_log(
         let (mut log, _) = LogStore::open(disk, free_space)?;
         log.node_id(epoch.base()).await?;
         let saved = log.save_vote(&first_vote(epoch)).await;
-        saved.map_err(|error| ConsensusError::Other(error.to_string()))
+        saved.map_err(other_error)
     })
 }

@@ -5,7 +5,6 @@
 //! openraft's random election timeouts are derived from the seed.
 
 use std::convert::Infallible;
-use std::future::Future;
 use std::time::Duration;
 
 use openraft::{AsyncRuntime, OptionalSend, TokioRuntime};
@@ -62,7 +61,7 @@ impl AsyncRuntime for LaneRuntime {
     }
 
     fn thread_rng() -> Self::ThreadLocalRng {
-        RaftRng(())
+        RaftRng
     }
 
     type Mpsc = <Tokio as AsyncRuntime>::Mpsc;
@@ -74,17 +73,14 @@ impl AsyncRuntime for LaneRuntime {
         LaneRuntime(Tokio::new(threads))
     }
 
-    fn block_on<F, T>(&mut self, future: F) -> T
-    where
-        F: Future<Output = T>,
-    {
+    fn block_on<F: Future<Output = T>, T>(&mut self, future: F) -> T {
         self.0.block_on(future)
     }
 }
 
 /// The RNG for openraft: thread-local in production and seeded in the simulator.
 #[derive(Debug)]
-pub struct RaftRng(());
+pub struct RaftRng;
 
 impl TryRng for RaftRng {
     type Error = Infallible;

@@ -35,7 +35,7 @@ type Job = Box<dyn FnOnce(&mut Worker) + Send>;
 #[derive(Clone)]
 pub struct SnapshotActor {
     jobs: mpsc::Sender<Job>,
-    snapshots: Snapshots,
+    pub snapshots: Snapshots,
     free_space: WriteRetry,
 }
 
@@ -69,14 +69,6 @@ impl SnapshotActor {
         }
     }
 
-    pub fn snapshots(&self) -> Snapshots {
-        self.snapshots.clone()
-    }
-
-    pub fn current_snapshot(&self) -> Option<SnapshotFile> {
-        self.snapshots.current()
-    }
-
     /// Builds the first snapshot of an epoch from the current state.
     pub async fn build_epoch(
         &self,
@@ -97,40 +89,8 @@ impl SnapshotActor {
         .await
     }
 
-    /// Reads the chunk of `file` that a receiver has requested.
-    pub async fn read_chunk(
-        &self,
-        file: SnapshotFile,
-        request: ChunkRequest,
-    ) -> Result<Vec<u8>, StorageError> {
-        self.request(move |_| file.read_chunk(&request)).await
-    }
-
-    /// Starts or resumes receiving the snapshot that `seal` describes.
-    pub async fn begin_transfer(
-        &self,
-        seal: SnapshotSeal,
-    ) -> Result<TransferProgress, StorageError> {
-        self.request(move |worker| worker.begin(seal)).await
-    }
-
-    /// Stores the chunk that was sent in response to `request`.
-    pub async fn receive_chunk(
-        &self,
-        seal: SnapshotSeal,
-        request: ChunkRequest,
-        chunk: Vec<u8>,
-    ) -> Result<TransferProgress, StorageError> {
-        self.request(move |worker| worker.receive(seal, request, &chunk))
-            .await
-    }
-
-    /// Verifies the fully received snapshot, makes it durable and returns it.
-    pub async fn finish_transfer(&self, seal: SnapshotSeal) -> Result<SnapshotFile, StorageError> {
-        self.request(move |worker| worker.finish(seal)).await
-    }
-
-    async fn request<T: Send + 'static>(
+    /// Runs `work` on the worker.
+    pub async fn request<T: Send + 'static>(
         &self,
         work: impl FnOnce(&mut Worker) -> Result<T, StorageError> + Send + 'static,
     ) -> Result<T, StorageError> {
@@ -145,14 +105,15 @@ impl SnapshotActor {
     }
 }
 
-struct Worker {
+pub struct Worker {
     snapshots: Snapshots,
     state: StateReader,
     receiving: Option<IncomingSnapshot>,
 }
 
 impl Worker {
-    fn begin(&mut self, seal: SnapshotSeal) -> Result<TransferProgress, StorageError> {
+    /// Starts or resumes receiving the snapshot that `seal` describes.
+    pub fn begin(&mut self, seal: SnapshotSeal) -> Result<TransferProgress, StorageError> {
         let current = self.snapshots.current();
         if current.is_some_and(|current| current.seal() == seal) {
             return Ok(None);
@@ -169,7 +130,8 @@ impl Worker {
             .and_then(IncomingSnapshot::next_request))
     }
 
-    fn receive(
+    /// Stores the chunk that was sent in response to `request`.
+    pub fn receive(
         &mut self,
         seal: SnapshotSeal,
         request: ChunkRequest,
@@ -185,7 +147,8 @@ impl Worker {
         self.begin(seal)
     }
 
-    fn finish(&mut self, seal: SnapshotSeal) -> Result<SnapshotFile, StorageError> {
+    /// Verifies the fully received snapshot, makes it durable and returns it.
+    pub fn finish(&mut self, seal: SnapshotSeal) -> Result<SnapshotFile, StorageError> {
         if let Some(current) = self.snapshots.current()
             && current.seal() == seal
         {
@@ -217,21 +180,18 @@ pub fn read_position(
 }
 
 /// Reads openraft's snapshot metadata from the snapshot file.
-pub fn read_meta(file: &SnapshotFile) -> io::Result<SnapshotMeta> {
+pub fn to_openraft_snapshot(file: SnapshotFile) -> io::Result<RaftSnapshot> {
     let (applied, last_membership) = read_position(|name| file.read_private(name))?;
-    Ok(SnapshotMeta {
+    let meta = SnapshotMeta {
         last_log_id: failpoints::instead(
             "snapshot-lacks-its-last-entries",
             applied.map(|id| LogId::new(*id.committed_leader_id(), id.index() + 2)),
             applied,
         ),
         last_membership,
-    })
-}
-
-pub fn to_openraft_snapshot(file: SnapshotFile) -> io::Result<RaftSnapshot> {
+    };
     Ok(Snapshot {
-        meta: read_meta(&file)?,
+        meta,
         snapshot: file,
     })
 }

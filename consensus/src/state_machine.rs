@@ -10,11 +10,14 @@
 use std::io;
 
 use futures::{Stream, StreamExt};
+use itertools::Itertools;
 use ledger::{Epoch, TableError, Tables};
 use openraft::storage::{EntryResponder, RaftStateMachine};
-use openraft::{EntryPayload, OptionalSend, StoredMembership as OpenraftStoredMembership};
+use openraft::{EntryPayload, OptionalSend};
 use providers::SharedDisk;
-use storage::{SnapshotFile, Snapshots, StateTransaction, StateWriter, StorageError, WriteRetry};
+use storage::{
+    SnapshotFile, Snapshots, StateDb, StateTransaction, StateWriter, StorageError, WriteRetry,
+};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::codec::encode;
@@ -55,18 +58,20 @@ enum Job {
 /// The handle that openraft calls. It forwards work to the worker.
 pub struct StateMachine {
     jobs: mpsc::Sender<Job>,
-    snapshot_actor: SnapshotActor,
+    pub snapshot_actor: SnapshotActor,
 }
 
 impl StateMachine {
     pub fn start(
         disk: &SharedDisk,
-        writer: StateWriter,
+        StateDb { writer, reader }: StateDb,
         applier: Box<dyn Applier>,
         snapshots: Snapshots,
-        snapshot_actor: SnapshotActor,
         free_space: WriteRetry,
     ) -> Result<(StateMachine, watch::Receiver<u64>), StorageError> {
+        let snapshot_actor =
+            SnapshotActor::start(disk, snapshots.clone(), reader, free_space.clone());
+
         let (jobs, mut queue) = mpsc::channel(QUEUE_MAX);
         let (applied, applied_seen) = watch::channel(writer.applied_index()?);
         let mut worker = Worker {
@@ -207,10 +212,10 @@ impl Worker {
                 state.set_private(EPOCH_PROPOSAL_KEY, &[])?;
             }
 
-            let answers = batch
+            let answers: Vec<_> = batch
                 .iter()
                 .map(|(entry, _)| apply(state, applier.as_mut(), entry))
-                .collect::<Result<Vec<ApplyResult>, ApplyError>>()?;
+                .try_collect()?;
 
             if let Some((last, _)) = batch.last()
                 && !failpoints::is("applied-index-not-persisted")
@@ -247,12 +252,12 @@ fn apply(
         EntryPayload::Normal(_) if failpoints::every(40, "apply-skips-an-entry") => Vec::new(),
         EntryPayload::Normal(payload) => applier.apply(state, entry.log_id.index(), &payload.0)?,
         EntryPayload::Membership(membership) => {
-            let stored = OpenraftStoredMembership::new(Some(entry.log_id), membership.clone());
+            let stored = StoredMembership::new(Some(entry.log_id), membership.clone());
             state.set_private(MEMBERSHIP_KEY, &encode(&stored))?;
             Vec::new()
         }
     };
-    Ok(ApplyResult(answer))
+    Ok(answer)
 }
 
 impl RaftStateMachine<Types> for StateMachine {
@@ -269,7 +274,7 @@ impl RaftStateMachine<Types> for StateMachine {
     {
         let mut batches = entries.ready_chunks(BATCH_ENTRIES_MAX);
         while let Some(batch) = batches.next().await {
-            let batch = batch.into_iter().collect::<io::Result<Vec<_>>>()?;
+            let batch = batch.into_iter().try_collect()?;
             self.request(|reply| Job::Apply(batch, reply)).await?;
         }
         Ok(())
@@ -289,7 +294,8 @@ impl RaftStateMachine<Types> for StateMachine {
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<RaftSnapshot>> {
         self.snapshot_actor
-            .current_snapshot()
+            .snapshots
+            .current()
             .map(to_openraft_snapshot)
             .transpose()
     }

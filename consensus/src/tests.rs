@@ -1,19 +1,15 @@
 //! Runs openraft's storage test suite, plus two cases it does not cover: reading beyond the in-memory cache,
 //! and reading after a restart.
 
-use std::sync::Arc;
-
 use ledger::{LaneId, TableError, Tables};
 use openraft::entry::RaftEntry;
 use openraft::storage::{IOFlushed, RaftLogReader, RaftLogStorage};
 use openraft::testing::log::{StoreBuilder, Suite};
 use openraft::type_config::TypeConfigExt;
 use openraft::vote::RaftLeaderIdExt;
-use providers::SharedDisk;
 use storage::{FileDisk, Snapshots, StateDb, WriteRetry};
 
 use crate::log_store::LogStore;
-use crate::snapshots::SnapshotActor;
 use crate::state_machine::StateMachine;
 use crate::types::{LogEntry, LogId, Payload, Types, Vote};
 use crate::{Applier, Member};
@@ -49,18 +45,15 @@ impl StoreBuilder<Types, LogStore, StateMachine, tempfile::TempDir> for Stores {
         &self,
     ) -> Result<(tempfile::TempDir, LogStore, StateMachine), openraft::StorageError<Types>> {
         let folder = tempfile::tempdir().unwrap();
-        let disk: SharedDisk = Arc::new(FileDisk::new(folder.path()).unwrap());
+        let disk = FileDisk::once_released(folder.path());
         let (log, _) = LogStore::open(disk.clone(), WriteRetry::disabled()).unwrap();
-        let (StateDb { writer, reader }, _) = StateDb::open(disk.clone()).unwrap();
+        let (state, _) = StateDb::open(disk.clone()).unwrap();
         let snapshots = Snapshots::open(disk.clone()).unwrap();
-        let snapshot_actor =
-            SnapshotActor::start(&disk, snapshots.clone(), reader, WriteRetry::disabled());
         let (machine, _) = StateMachine::start(
             &disk,
-            writer,
+            state,
             Box::new(NoopApplier),
             snapshots,
-            snapshot_actor,
             WriteRetry::disabled(),
         )
         .unwrap();
@@ -90,24 +83,16 @@ async fn append(log: &mut LogStore, entries: Vec<LogEntry>) {
     flushed.await.unwrap().unwrap();
 }
 
-fn disk(folder: &std::path::Path) -> SharedDisk {
-    loop {
-        match FileDisk::new(folder) {
-            Ok(disk) => return Arc::new(disk),
-            Err(error) if error.source.kind() == std::io::ErrorKind::ResourceBusy => {
-                std::thread::yield_now();
-            }
-            Err(error) => panic!("{error}"),
-        }
-    }
-}
-
 #[tokio::test]
 async fn reads_a_log_larger_than_the_cache_whole_and_in_batches() {
     const ENTRIES: u64 = 40;
     const BYTES: usize = 512 * 1024;
     let folder = tempfile::tempdir().unwrap();
-    let (mut log, _) = LogStore::open(disk(folder.path()), WriteRetry::disabled()).unwrap();
+    let (mut log, _) = LogStore::open(
+        FileDisk::once_released(folder.path()),
+        WriteRetry::disabled(),
+    )
+    .unwrap();
     for index in 0..ENTRIES {
         append(&mut log, vec![entry(index, BYTES)]).await;
     }
@@ -129,7 +114,11 @@ async fn vote_and_log_survive_a_restart() {
     let folder = tempfile::tempdir().unwrap();
     let vote = Vote::new(7, 3);
     {
-        let (mut log, _) = LogStore::open(disk(folder.path()), WriteRetry::disabled()).unwrap();
+        let (mut log, _) = LogStore::open(
+            FileDisk::once_released(folder.path()),
+            WriteRetry::disabled(),
+        )
+        .unwrap();
         assert!(log.is_pristine());
         log.save_vote(&vote).await.unwrap();
         append(&mut log, (0..10).map(|index| entry(index, 10)).collect()).await;
@@ -137,8 +126,11 @@ async fn vote_and_log_survive_a_restart() {
         log.purge(log_id(2)).await.unwrap();
         log.save_committed(Some(log_id(5))).await.unwrap();
     }
-    let (mut log, quarantined) =
-        LogStore::open(disk(folder.path()), WriteRetry::disabled()).unwrap();
+    let (mut log, quarantined) = LogStore::open(
+        FileDisk::once_released(folder.path()),
+        WriteRetry::disabled(),
+    )
+    .unwrap();
     assert_eq!(quarantined, None);
     assert!(!log.is_pristine() && log.purged_index().is_some());
     assert_eq!(log.read_vote().await.unwrap(), Some(vote));

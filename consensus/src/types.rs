@@ -21,14 +21,9 @@ pub struct Member {
 }
 
 /// An encoded proposal. It is opaque to this crate, and the applier decodes it as a ledger command.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
+#[display("{} bytes", _0.len())]
 pub struct Payload(pub Bytes);
-
-impl std::fmt::Display for Payload {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{} bytes", self.0.len())
-    }
-}
 
 impl std::fmt::Debug for Payload {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -37,8 +32,7 @@ impl std::fmt::Debug for Payload {
 }
 
 /// The applier's response to a proposal. It is empty for entries that are not passed to the applier.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ApplyResult(#[serde(with = "serde_bytes")] pub Vec<u8>);
+pub type ApplyResult = Vec<u8>;
 
 openraft::declare_raft_types!(
     /// The type configuration for openraft.

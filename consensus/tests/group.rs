@@ -113,7 +113,7 @@ async fn leader(nodes: &[Node]) -> &Node {
 async fn commit(nodes: &[Node], proposal: &str) -> u64 {
     loop {
         let node = leader(nodes).await;
-        if let Ok(answer) = node.consensus.propose(proposal.into()).await {
+        if let Ok(answer) = node.propose(proposal.into()).await {
             return u64::from_be_bytes(answer.try_into().unwrap());
         }
     }
@@ -122,13 +122,7 @@ async fn commit(nodes: &[Node], proposal: &str) -> u64 {
 /// Adds a lane through the current leader.
 async fn add(nodes: &[Node], id: NodeId) {
     let added = async {
-        while leader(nodes)
-            .await
-            .consensus
-            .add_lane(id, member(id))
-            .await
-            .is_err()
-        {
+        while leader(nodes).await.add_lane(id, member(id)).await.is_err() {
             sleep(POLL_INTERVAL).await;
         }
     };
@@ -136,7 +130,7 @@ async fn add(nodes: &[Node], id: NodeId) {
 }
 
 async fn wait_until_applied(node: &Node, index: u64) {
-    let mut applied = node.consensus.watch_applied_index();
+    let mut applied = node.watch_applied_index();
     let waited = timeout(DEADLINE, applied.wait_for(|applied| *applied >= index));
     waited.await.expect("never applied").unwrap();
 }
@@ -154,8 +148,8 @@ async fn start_nodes(count: u64, configure: fn(&mut ConsensusConfig)) -> (Store,
     for id in 1..=count {
         nodes.push(store.start(id).await);
     }
-    nodes[0].consensus.create_group(member(1)).await.unwrap();
-    wait_until(&nodes[0].consensus, "node 1 is the leader", |s| s.is_leader).await;
+    nodes[0].create_group(member(1)).await.unwrap();
+    wait_until(&nodes[0], "node 1 is the leader", |s| s.is_leader).await;
     (store, nodes)
 }
 
@@ -173,7 +167,7 @@ async fn start_group(count: u64, configure: fn(&mut ConsensusConfig)) -> (Store,
         _ => 5,
     };
     for node in &nodes {
-        wait_until(&node.consensus, "the voters are in place", |status| {
+        wait_until(node, "the voters are in place", |status| {
             !status.is_changing
                 && status.voters.len() == voters
                 && status.members.len() == count as usize
@@ -192,11 +186,11 @@ fn take(nodes: &mut Vec<Node>, id: NodeId) -> Node {
 /// Closes node `id` as a lane does, and returns whether it was the last voter. `closed` lists all closed nodes.
 async fn close(nodes: &mut Vec<Node>, id: NodeId, closed: &[NodeId]) -> VoteRelease {
     for node in nodes.iter() {
-        node.consensus.set_closed_lanes(0, set(closed));
+        node.set_closed_lanes(0, set(closed));
     }
     let released = async {
         loop {
-            let leader = &leader(nodes).await.consensus;
+            let leader = leader(nodes).await;
             match leader.release_vote(id).await {
                 VoteRelease::Released => return VoteRelease::Released,
                 VoteRelease::OnlyVoter
@@ -223,10 +217,10 @@ async fn three_lanes_commit_and_a_follower_redirects_to_the_leader() {
     }
     let leads = leader(&nodes).await.id;
     let follower = nodes.iter().find(|node| node.id != leads).unwrap();
-    let refused = follower.consensus.propose(b"milk=1".to_vec()).await;
+    let refused = follower.propose(b"milk=1".to_vec()).await;
     let leader = Some(member(leads));
     assert_eq!(refused, Err(ProposeError::NotLeader { leader }));
-    let again = nodes[0].consensus.create_group(member(1)).await;
+    let again = nodes[0].create_group(member(1)).await;
     assert!(matches!(again, Err(ConsensusError::AlreadyCreated)));
 }
 
@@ -234,7 +228,7 @@ async fn three_lanes_commit_and_a_follower_redirects_to_the_leader() {
 async fn concurrent_proposals_each_get_one_response() {
     let (_store, nodes) = start_group(3, stable_leader).await;
     let leader = leader(&nodes).await;
-    let proposals = (0..500).map(|i| leader.consensus.propose(format!("{i}={i}").into_bytes()));
+    let proposals = (0..500).map(|i| leader.propose(format!("{i}={i}").into_bytes()));
     let answers = futures::future::join_all(proposals).await;
     let indexes: BTreeSet<Vec<u8>> = answers.into_iter().map(Result::unwrap).collect();
     assert_eq!(indexes.len(), 500);
@@ -251,7 +245,7 @@ async fn a_killed_leader_is_replaced_and_catches_up_after_a_restart() {
     assert!(index > before);
     let back = store.start(killed).await;
     assert_applies(&back, index, "milk", "135").await;
-    wait_until(&back.consensus, "it follows", |status| {
+    wait_until(&back, "it follows", |status| {
         status.has_quorum && status.leader.is_some()
     })
     .await;
@@ -283,7 +277,7 @@ async fn a_partitioned_leader_commits_nothing_and_rejoins_as_a_follower() {
     let cut = leader(&nodes).await.id;
     store.links.isolate(&[cut]);
     let alone = take(&mut nodes, cut);
-    let lost = alone.consensus.propose(b"milk=1".to_vec()).await;
+    let lost = alone.propose(b"milk=1".to_vec()).await;
     assert!(
         matches!(
             lost,
@@ -291,16 +285,14 @@ async fn a_partitioned_leader_commits_nothing_and_rejoins_as_a_follower() {
         ),
         "{lost:?}"
     );
-    wait_until(
-        &alone.consensus,
-        "it notices that it has no quorum",
-        |status| !status.has_quorum,
-    )
+    wait_until(&alone, "it notices that it has no quorum", |status| {
+        !status.has_quorum
+    })
     .await;
     let index = commit(&nodes, "milk=129").await;
     store.links.isolate(&[]);
     assert_applies(&alone, index, "milk", "129").await;
-    wait_until(&alone.consensus, "it follows", |status| {
+    wait_until(&alone, "it follows", |status| {
         status.has_quorum && !status.is_leader
     })
     .await;
@@ -319,7 +311,7 @@ async fn lagging_and_new_lanes_catch_up_from_a_snapshot() {
         index = commit(&nodes, &format!("{i}={value}")).await;
     }
     let leader = leader(&nodes).await;
-    wait_until(&leader.consensus, "the log is purged", |s| s.purged > 100).await;
+    wait_until(leader, "the log is purged", |s| s.purged > 100).await;
     let back = store.start(away).await;
     let new = store.start(4).await;
     add(&nodes, 4).await;
@@ -396,11 +388,11 @@ async fn a_node_that_lost_its_log_has_a_new_id_and_can_start_an_epoch() {
         damage(&store.data_dir(1));
 
         let node = store.start_as(1, 11).await;
-        wait_until(&node.consensus, "the old node is the voter", |s| {
+        wait_until(&node, "the old node is the voter", |s| {
             s.voters == set(&[1])
         })
         .await;
-        assert_eq!(node.consensus.node_id(), 11);
+        assert_eq!(node.node_id(), 11);
 
         begin_epoch(&node).await;
         node.stop().await;
@@ -420,7 +412,7 @@ async fn a_node_with_a_state_but_no_log_joins_as_a_learner() {
     let index = commit(&nodes, "tea=499").await;
 
     let node = store.start_as(2, 12).await;
-    while nodes[0].consensus.add_lane(12, member(2)).await.is_err() {
+    while nodes[0].add_lane(12, member(2)).await.is_err() {
         sleep(POLL_INTERVAL).await;
     }
 
@@ -432,26 +424,23 @@ async fn a_node_with_a_state_but_no_log_joins_as_a_learner() {
 async fn a_log_that_contradicts_committed_entries_is_refused_until_the_next_epoch() {
     // Each node commits alone, as a voter and its clone would.
     let (_store, nodes) = start_nodes(2, stable_voters).await;
-    nodes[1].consensus.create_group(member(2)).await.unwrap();
+    nodes[1].create_group(member(2)).await.unwrap();
     let index = commit(&nodes[..1], "milk=1").await;
-    wait_until(&nodes[0].consensus, "it has committed", |s| {
-        s.committed >= index
-    })
-    .await;
+    wait_until(&nodes[0], "it has committed", |s| s.committed >= index).await;
     commit(&nodes[1..], "milk=2").await;
 
     add(&nodes[1..], 1).await;
     let noticed = async {
-        while !nodes[1].consensus.has_diverged() {
+        while !nodes[1].has_diverged() {
             sleep(POLL_INTERVAL).await;
         }
     };
     timeout(DEADLINE, noticed).await.unwrap();
-    assert_eq!(nodes[0].consensus.fatal_error(), None);
+    assert_eq!(nodes[0].fatal_error(), None);
 
     let epoch = begin_epoch(&nodes[1]).await;
     assert_all_join(&nodes, epoch, "2").await;
-    assert!(!nodes[1].consensus.has_diverged());
+    assert!(!nodes[1].has_diverged());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -466,7 +455,7 @@ async fn a_dead_voter_is_replaced() {
     take(&mut nodes, dead).kill();
     let wanted = set(&[leads, alive, spare]);
     for node in &nodes {
-        wait_until(&node.consensus, "the dead voter is replaced", |status| {
+        wait_until(node, "the dead voter is replaced", |status| {
             status.voters == wanted && status.learners == set(&[dead])
         })
         .await;
@@ -476,7 +465,7 @@ async fn a_dead_voter_is_replaced() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lanes_that_have_just_gone_silent_are_not_promoted() {
     let (store, nodes) = start_nodes(3, stable_leader).await;
-    let leader = &nodes[0].consensus;
+    let leader = &nodes[0];
     leader.set_closed_lanes(0, set(&[2, 3]));
     for node in &nodes[1..] {
         add(&nodes, node.id).await;
@@ -500,30 +489,26 @@ async fn lanes_leave_until_one_is_left() {
     let (_store, nodes) = start_group(3, fast_timing).await;
     let leads = leader(&nodes).await;
     let others: Vec<NodeId> = (1..=3).filter(|node| *node != leads.id).collect();
-    leads.consensus.remove_lane(others[0]).await.unwrap();
-    leads.consensus.remove_lane(others[0]).await.unwrap();
-    wait_until(&leads.consensus, "two lanes have one voter", |status| {
+    leads.remove_lane(others[0]).await.unwrap();
+    leads.remove_lane(others[0]).await.unwrap();
+    wait_until(leads, "two lanes have one voter", |status| {
         status.members.len() == 2 && status.voters.len() == 1 && !status.is_changing
     })
     .await;
     let left = nodes.iter().find(|node| node.id == others[1]).unwrap();
-    wait_until(&left.consensus, "the other one follows", |status| {
-        status.has_quorum
-    })
-    .await;
+    wait_until(left, "the other one follows", |status| status.has_quorum).await;
     // Remove the only voter. The other lane then becomes both the voter and the leader.
-    let itself = leads.consensus.remove_lane(leads.id).await;
+    let itself = leads.remove_lane(leads.id).await;
     assert!(
         matches!(itself, Ok(()) | Err(ConsensusError::NotLeader { .. })),
         "{itself:?}"
     );
-    wait_until(&left.consensus, "the other one leads", |s| s.is_leader).await;
-    left.consensus.remove_lane(leads.id).await.unwrap();
-    wait_until(&left.consensus, "one is left", |s| s.members.len() == 1).await;
-    let last = left.consensus.remove_lane(left.id).await;
+    wait_until(left, "the other one leads", |s| s.is_leader).await;
+    left.remove_lane(leads.id).await.unwrap();
+    wait_until(left, "one is left", |s| s.members.len() == 1).await;
+    let last = left.remove_lane(left.id).await;
     assert!(matches!(last, Err(ConsensusError::LastVoter)), "{last:?}");
-    let proposed = left.consensus.propose(b"milk=129".to_vec()).await;
-    proposed.unwrap();
+    left.propose(b"milk=129".to_vec()).await.unwrap();
 }
 
 /// A configuration in which a new lane is promoted to a voter almost immediately.
@@ -570,7 +555,7 @@ async fn a_promotion_interrupted_at_any_point_is_completed() {
         take(&mut nodes, 1).kill();
         nodes.push(store.start(1).await);
         for node in &nodes {
-            wait_until(&node.consensus, "all three vote", |status| {
+            wait_until(node, "all three vote", |status| {
                 status.voters == set(&[1, 2, 3]) && !status.is_changing && status.has_quorum
             })
             .await;
@@ -594,14 +579,14 @@ async fn the_next_leader_completes_an_interrupted_voter_replacement() {
     let learner = *status.learners.first().unwrap();
     take(&mut nodes, dead).kill();
     let old = take(&mut nodes, leads);
-    wait_until(&old.consensus, "the learner is promoted", |status| {
+    wait_until(&old, "the learner is promoted", |status| {
         status.voters.contains(&learner) || !status.is_leader
     })
     .await;
     sleep(Duration::from_micros(rng.u64(..KILLED_WITHIN_US))).await;
     old.kill();
     let next = leader(&nodes).await;
-    wait_until(&next.consensus, "the change is over", |status| {
+    wait_until(next, "the change is over", |status| {
         !status.is_changing && !status.voters.contains(&dead) && status.voters.contains(&learner)
     })
     .await;
@@ -612,9 +597,9 @@ async fn the_next_leader_completes_an_interrupted_voter_replacement() {
 async fn leadership_is_handed_over_before_a_lane_closes() {
     let (_store, mut nodes) = start_group(4, no_elections).await;
     let closing = nodes[0].consensus.clone();
-    let term = closing.watch_status().borrow().term;
+    let term = nodes[0].status().term;
     assert_eq!(closing.release_vote(1).await, VoteRelease::Pending);
-    assert!(!nodes[1].consensus.freeze_as_only_voter().await);
+    assert!(!nodes[1].freeze_as_only_voter().await);
     assert_eq!(close(&mut nodes, 1, &[1]).await, VoteRelease::Released);
     let refused = closing.propose(b"milk=1".to_vec()).await;
     assert!(
@@ -624,9 +609,9 @@ async fn leadership_is_handed_over_before_a_lane_closes() {
     wait_until(&closing, "it has stopped", |s| s.failed.is_some()).await;
     commit(&nodes, "milk=129").await;
     // If the learner was not stable yet when the lane closed, the group passes through a single voter.
-    let next = &leader(&nodes).await.consensus;
+    let next = leader(&nodes).await;
     wait_until(next, "all open lanes vote", |s| s.voters == set(&[2, 3, 4])).await;
-    assert_eq!(next.watch_status().borrow().term, term + 1);
+    assert_eq!(next.status().term, term + 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -649,17 +634,16 @@ async fn lanes_close_down_to_one_voter_and_open_again() {
         }
         for node in &nodes {
             assert_applies(node, index, "closed", "2").await;
-            wait_until(&node.consensus, "all vote", |s| s.voters.len() == 3).await;
+            wait_until(node, "all vote", |s| s.voters.len() == 3).await;
         }
     }
 }
 
 /// Has `node` start the epoch after the newest one that it knows of, and waits until it leads.
 async fn begin_epoch(node: &Node) -> Epoch {
-    let epoch = node.consensus.newest_epoch().next(node.id as u32);
+    let epoch = node.newest_epoch().next(node.id as u32);
     let proposal = format!("founder={}", node.id).into_bytes();
-    node.consensus
-        .begin_epoch(member(node.id), epoch, Default::default(), proposal)
+    node.begin_epoch(member(node.id), epoch, Default::default(), proposal)
         .await
         .unwrap();
     wait_until_applied(node, epoch.base() + 1).await;
@@ -669,7 +653,7 @@ async fn begin_epoch(node: &Node) -> Epoch {
 /// Waits until all nodes have joined `epoch`, and checks that they have its founder's value of `milk`.
 async fn assert_all_join(nodes: &[Node], epoch: Epoch, milk: &str) {
     for node in nodes {
-        wait_until(&node.consensus, "it is in the new epoch", |status| {
+        wait_until(node, "it is in the new epoch", |status| {
             Epoch::of(status.applied) == epoch && status.has_quorum
         })
         .await;
@@ -707,10 +691,7 @@ async fn a_new_epoch_replaces_the_state_of_a_running_quorum() {
     assert_all_join(&nodes, epoch, "129").await;
     for node in &nodes {
         assert_eq!(node.value("tea"), None);
-        wait_until(&node.consensus, "all vote", |s| {
-            s.voters.len() == 3 && !s.is_changing
-        })
-        .await;
+        wait_until(node, "all vote", |s| s.voters.len() == 3 && !s.is_changing).await;
     }
     // The other nodes can lead the new epoch.
     take(&mut nodes, 3).kill();
@@ -747,7 +728,6 @@ async fn the_higher_of_two_concurrent_epochs_wins() {
     store.links.isolate(&[]);
     assert_all_join(&nodes, higher, "2").await;
     let late = nodes[2]
-        .consensus
         .begin_epoch(member(3), lower, Default::default(), Vec::new())
         .await;
     assert!(late.unwrap_err().to_string().contains("newer epoch"));
@@ -762,18 +742,15 @@ async fn an_only_voter_from_an_earlier_epoch_never_deposes_the_founder() {
     commit(&nodes[..1], "milk=1").await;
     let term = nodes[1].status().term;
     // Head office tells the old voter about the epoch.
-    nodes[0].consensus.observe_epoch(epoch);
-    let refused = nodes[0].consensus.propose(b"milk=2".to_vec()).await;
+    nodes[0].observe_epoch(epoch);
+    let refused = nodes[0].propose(b"milk=2".to_vec()).await;
     assert_eq!(refused, Err(ProposeError::NoQuorum));
-    wait_until(&nodes[0].consensus, "it has no quorum", |s| !s.has_quorum).await;
+    wait_until(&nodes[0], "it has no quorum", |s| !s.has_quorum).await;
     // It adopts the founder's term, but cannot get the snapshot. It then restarts with its old log, which
     // still names it as the only voter.
     store.links.state().drops_snapshots = true;
     store.links.isolate(&[]);
-    wait_until(&nodes[0].consensus, "it has the new term", |s| {
-        s.term == term
-    })
-    .await;
+    wait_until(&nodes[0], "it has the new term", |s| s.term == term).await;
     sleep(Duration::from_millis(200)).await;
     take(&mut nodes, 1).kill();
     nodes.insert(0, store.start(1).await);
@@ -801,16 +778,14 @@ async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
         drop(
             timeout(
                 limit,
-                node.consensus
-                    .begin_epoch(member(node.id), epoch, Default::default(), proposal()),
+                node.begin_epoch(member(node.id), epoch, Default::default(), proposal()),
             )
             .await,
         );
         node.kill();
         node = store.start(1).await;
-        if *node.consensus.watch_applied_index().borrow() < epoch.base() {
-            node.consensus
-                .begin_epoch(member(node.id), epoch, Default::default(), proposal())
+        if *node.watch_applied_index().borrow() < epoch.base() {
+            node.begin_epoch(member(node.id), epoch, Default::default(), proposal())
                 .await
                 .unwrap();
         }
@@ -823,12 +798,12 @@ async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_malformed_request_is_rejected_and_changes_nothing() {
     let (_store, nodes) = start_group(1, fast_timing).await;
-    let node = &nodes[0].consensus;
+    let node = &nodes[0];
     wait_until(node, "no entries are in flight", |status| {
         status.applied == status.last_log && status.committed == status.last_log
     })
     .await;
-    let before = node.watch_status().borrow().clone();
+    let before = node.status();
     for request in [
         &b""[..],
         b"\x01",
@@ -837,10 +812,10 @@ async fn a_malformed_request_is_rejected_and_changes_nothing() {
         &[0xff; 4096],
     ] {
         let answer = node.handle_request(Bytes::copy_from_slice(request)).await;
-        let text = String::from_utf8_lossy(&answer).into_owned();
+        let text = String::from_utf8_lossy(&answer);
         assert!(text.contains("Refused"), "{text}");
     }
-    assert_eq!(*node.watch_status().borrow(), before);
+    assert_eq!(node.status(), before);
     commit(&nodes, "milk=129").await;
 }
 
@@ -884,7 +859,7 @@ async fn a_leader_steps_down_for_a_vote_that_its_clone_requested() {
     store
         .links
         .forge_response(&json!({ "Append": { "Err": { "HigherVote": vote } } }));
-    wait_until(&nodes[0].consensus, "a later term", |s| s.term > term + 1).await;
+    wait_until(&nodes[0], "a later term", |s| s.term > term + 1).await;
 
     let index = commit(&nodes, "milk=1").await;
     assert_applies(&nodes[2], index, "milk", "1").await;

@@ -11,22 +11,11 @@ use demo::DemoArgs;
 use lane_http::ClientError;
 use serde_json::json;
 
-use crate::commands;
-use crate::commands::access::{AuthArgs, BadgeArgs, TokenArgs};
-use crate::commands::employee::EmployeeArgs;
-use crate::commands::hq::HqArgs;
-use crate::commands::import::ImportArgs;
-use crate::commands::join::JoinArgs;
-use crate::commands::lane::LaneArgs;
-use crate::commands::printer::PrinterArgs;
-use crate::commands::promotions::{PriceArgs, PromotionsCommand};
-use crate::commands::recover::RecoverArgs;
-use crate::commands::retire::RetireArgs;
-use crate::commands::scale::ScaleArgs;
-use crate::commands::schema::SchemaKind;
-use crate::commands::store::StoreCommand;
-use crate::commands::terminal::TerminalArgs;
-use crate::commands::window::WindowArgs;
+use crate::commands::{
+    self, access, backup, block_on, diagnose, employee, enroll, exceptions, gift_cards, hq, import,
+    invite, join, lane, office, printer, promotions, recover, restore, retire, scale, schema,
+    status, store, terminal, verify, window,
+};
 use crate::releases::{self, Releases, fetch, launcher};
 use crate::report::{Exit, Report};
 
@@ -75,7 +64,7 @@ const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
     ),
 ];
 
-#[derive(Debug, Parser)]
+#[derive(Parser)]
 #[command(name = "lanemesh", version = releases::BUILD, about = "A point of sale in which every register is a peer", after_help = EXIT_CODES)]
 struct Cli {
     /// Print one JSON object to stdout, and all other output to stderr.
@@ -85,7 +74,7 @@ struct Cli {
     command: Option<Command>,
 }
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 enum Command {
     /// Run a demo store on this machine, with lanes, head office and robot cashiers.
     ///
@@ -94,25 +83,23 @@ enum Command {
     /// --baskets or --seconds asks for something else.
     Demo(DemoArgs),
     /// Create a store.
-    Store {
-        #[command(subcommand)]
-        command: StoreCommand,
-    },
+    #[command(subcommand)]
+    Store(store::StoreCommand),
     /// Generate a one-time code that lets a new lane join the store.
     Invite {
         /// The data directory of a running lane.
         dir: PathBuf,
         #[command(flatten)]
-        auth: AuthArgs,
+        auth: access::AuthArgs,
     },
     /// Join a store as a new lane, using a code from `lanemesh invite`.
-    Join(JoinArgs),
+    Join(join::JoinArgs),
     /// Enroll a running store with head office, or change head office's address.
-    Enroll(commands::enroll::EnrollStoreArgs),
+    Enroll(enroll::EnrollStoreArgs),
     /// Run a lane.
-    Lane(LaneArgs),
+    Lane(lane::LaneArgs),
     /// Open the checkout window for a running lane.
-    Window(WindowArgs),
+    Window(window::WindowArgs),
     /// Run the lane or the window of a register that updates itself, and roll back a release that fails.
     Launch(launcher::LaunchArgs),
     /// Download and verify the release that the store has chosen.
@@ -121,29 +108,27 @@ enum Command {
     #[command(hide = true)]
     DescribeRelease,
     /// Sign in to a store's back office, and control access to it.
-    Office {
-        #[command(subcommand)]
-        command: commands::office::OfficeCommand,
-    },
+    #[command(subcommand)]
+    Office(office::OfficeCommand),
     /// Permanently remove a lane from the store.
-    Retire(RetireArgs),
+    Retire(retire::RetireArgs),
     /// Change an employee's PIN, or record that they have left.
-    Employee(EmployeeArgs),
+    Employee(employee::EmployeeArgs),
     /// Issue or revoke an employee's sign-in badge.
-    Badge(BadgeArgs),
+    Badge(access::BadgeArgs),
     /// Issue or revoke an API token for imports or invitations.
-    Token(TokenArgs),
+    Token(access::TokenArgs),
     /// Generate unguessable gift card numbers. A card has no value until it is sold.
     GiftCards {
         /// The number of cards.
         count: u16,
     },
     /// Continue without the lanes that the store is waiting for. Shows the risk first.
-    Recover(RecoverArgs),
+    Recover(recover::RecoverArgs),
     /// Run head office, or publish data to its stores.
-    Hq(Box<HqArgs>),
+    Hq(Box<hq::HqArgs>),
     /// Import items, people, taxes, promotions or settings into a running store.
-    Import(ImportArgs),
+    Import(import::ImportArgs),
     /// Show a lane's status.
     Status {
         /// The data directory of a running lane.
@@ -156,34 +141,32 @@ enum Command {
         days: u32,
     },
     /// Write the lanes' flight recordings to a bundle without personal data or secrets.
-    Diagnose(commands::diagnose::DiagnoseArgs),
+    Diagnose(diagnose::DiagnoseArgs),
     /// List or resolve exceptions that need review.
-    Exceptions(commands::exceptions::ExceptionsArgs),
+    Exceptions(exceptions::ExceptionsArgs),
     /// Show the receipt printer's status, and reprint, redirect or cancel print jobs.
-    Printer(PrinterArgs),
+    Printer(printer::PrinterArgs),
     /// Run a simulated card terminal, to test declined payments and lost responses.
-    Terminal(TerminalArgs),
+    Terminal(terminal::TerminalArgs),
     /// Run a simulated scale.
-    Scale(ScaleArgs),
+    Scale(scale::ScaleArgs),
     /// Back up the store, or list or check its backups.
-    Backup(commands::backup::StoreBackupArgs),
+    Backup(backup::StoreBackupArgs),
     /// Restore a store that has lost every lane from a backup.
-    Restore(commands::restore::StoreRestoreArgs),
+    Restore(restore::StoreRestoreArgs),
     /// Verify that no data was lost, duplicated or altered, using hash chains, state hashes and head office.
     Verify(VerifyArgs),
     /// Export journals, receipts, accounting entries or liabilities.
     Export(ExportArgs),
     /// Price a basket from files and explain the result, without a running lane.
-    Price(Box<PriceArgs>),
+    Price(Box<promotions::PriceArgs>),
     /// Test promotions before they go live.
-    Promotions {
-        #[command(subcommand)]
-        command: PromotionsCommand,
-    },
+    #[command(subcommand)]
+    Promotions(promotions::PromotionsCommand),
     /// Print the JSON Schema of a file format.
     Schema {
         #[arg(value_enum)]
-        file: SchemaKind,
+        file: schema::SchemaKind,
     },
 }
 
@@ -250,55 +233,53 @@ fn replacement(matches: &ArgMatches) -> Option<std::process::Command> {
 /// Parses this process's arguments and runs the command.
 pub fn run() -> ExitCode {
     let matches = grouped_parser().get_matches();
-    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let Cli { json, command } =
+        Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
 
     if let Some(mut program) = replacement(&matches) {
         program.args(std::env::args_os().skip(1));
         let error = anyhow::Error::from(platform::process::exec(&mut program));
         return print_result(
             Err(error.context("cannot run the register's program")),
-            cli.json,
+            json,
         );
     }
 
-    let command = cli
-        .command
-        .unwrap_or_else(|| Command::Demo(DemoArgs::default()));
-    let json = cli.json;
+    let command = command.unwrap_or_else(|| Command::Demo(DemoArgs::default()));
     let result = match command {
-        Command::Demo(args) => commands::demo::run(&args, json),
-        Command::Store { command } => commands::store::run(command),
-        Command::Invite { dir, auth } => commands::invite::run(&dir, &auth),
-        Command::Badge(args) => commands::access::badge(&args),
-        Command::Token(args) => commands::access::token(&args),
-        Command::GiftCards { count } => Ok(commands::gift_cards::run(count)),
-        Command::Join(args) => commands::join::run(args),
-        Command::Enroll(args) => commands::enroll::run(&args),
-        Command::Lane(args) => commands::lane::run(&args, json),
-        Command::Window(args) => commands::window::run(&args, json),
+        Command::Demo(args) => block_on(commands::demo::run(&args, json)),
+        Command::Store(command) => store::run(command),
+        Command::Invite { dir, auth } => block_on(invite::run(&dir, &auth)),
+        Command::Badge(args) => block_on(access::badge(&args)),
+        Command::Token(args) => block_on(access::token(&args)),
+        Command::GiftCards { count } => Ok(gift_cards::run(count)),
+        Command::Join(args) => block_on(join::run(args)),
+        Command::Enroll(args) => block_on(enroll::run(&args)),
+        Command::Lane(args) => lane::run(&args, json),
+        Command::Window(args) => window::run(&args, json),
         Command::Launch(args) => launcher::run(args),
         Command::Update(args) => fetch::run(&args),
         Command::DescribeRelease => Ok(fetch::describe()),
-        Command::Office { command } => commands::office::run(&command),
-        Command::Retire(args) => commands::retire::run(&args),
-        Command::Employee(args) => commands::employee::run(&args),
-        Command::Recover(args) => commands::recover::run(&args, json),
-        Command::Hq(args) => commands::hq::run(&args, json),
-        Command::Import(args) => commands::import::run(&args),
-        Command::Status { dir, history, days } if history => commands::status::history(&dir, days),
-        Command::Status { dir, .. } => commands::status::run(&dir),
-        Command::Diagnose(args) => commands::diagnose::run(&args),
-        Command::Exceptions(args) => commands::exceptions::run(&args),
-        Command::Printer(args) => commands::printer::run(&args),
-        Command::Terminal(args) => commands::terminal::run(&args, json),
-        Command::Scale(args) => commands::scale::run(&args),
-        Command::Backup(args) => commands::backup::run(&args),
-        Command::Restore(args) => commands::restore::run(args),
-        Command::Verify(args) => commands::verify::run(&args),
+        Command::Office(command) => office::run(&command),
+        Command::Retire(args) => block_on(retire::run(&args)),
+        Command::Employee(args) => block_on(employee::run(&args)),
+        Command::Recover(args) => block_on(recover::run(&args, json)),
+        Command::Hq(args) => hq::run(&args, json),
+        Command::Import(args) => import::run(&args),
+        Command::Status { dir, history, days } if history => block_on(status::history(&dir, days)),
+        Command::Status { dir, .. } => block_on(status::run(&dir)),
+        Command::Diagnose(args) => block_on(diagnose::run(&args)),
+        Command::Exceptions(args) => block_on(exceptions::run(&args)),
+        Command::Printer(args) => block_on(printer::run(&args)),
+        Command::Terminal(args) => terminal::run(&args, json),
+        Command::Scale(args) => scale::run(&args),
+        Command::Backup(args) => backup::run(&args),
+        Command::Restore(args) => restore::run(args),
+        Command::Verify(args) => verify::run(&args),
         Command::Export(args) => audit::export(&args).map(|json| Report::success("", json)),
-        Command::Price(args) => commands::promotions::price(&args),
-        Command::Promotions { command } => commands::promotions::run(&command),
-        Command::Schema { file } => Ok(commands::schema::run(file)),
+        Command::Price(args) => promotions::price(&args),
+        Command::Promotions(command) => promotions::run(&command),
+        Command::Schema { file } => Ok(schema::run(file)),
     };
     print_result(result, json)
 }
@@ -306,25 +287,7 @@ pub fn run() -> ExitCode {
 /// Prints a command's report or error, and returns the exit code.
 pub fn print_result(result: anyhow::Result<Report>, json: bool) -> ExitCode {
     let report = result.unwrap_or_else(|error| error_report(&error));
-    print(&report, json);
-    ExitCode::from(report.exit as u8)
-}
 
-/// Converts an error and its causes into a one-line report.
-fn error_report(error: &anyhow::Error) -> Report {
-    let message = format!("{error:#}");
-    let exit = match error.downcast_ref::<ClientError>() {
-        Some(ClientError::Import(_)) | None => Exit::Failed,
-        Some(_) => Exit::NotRunning,
-    };
-    Report {
-        text: format!("error: {message}"),
-        json: json!({ "ok": false, "error": message }),
-        exit,
-    }
-}
-
-fn print(report: &Report, json: bool) {
     // Ignore write errors, which mean that the reader has closed our output.
     let _ = match (json, report.exit) {
         // The command has already written its own output to stdout.
@@ -334,6 +297,22 @@ fn print(report: &Report, json: bool) {
         (false, Exit::Done | Exit::RowsSkipped) => writeln!(std::io::stdout(), "{}", report.text),
         (false, _) => writeln!(std::io::stderr(), "{}", report.text),
     };
+    ExitCode::from(report.exit as u8)
+}
+
+/// Converts an error and its causes into a one-line report.
+fn error_report(error: &anyhow::Error) -> Report {
+    let message = format!("{error:#}");
+    let exit = match error.downcast_ref::<ClientError>() {
+        Some(ClientError::Import(_)) | None => Exit::Failed,
+        Some(ClientError::Failed { status, .. }) if status.is_client_error() => Exit::Failed,
+        Some(_) => Exit::NotRunning,
+    };
+    Report {
+        text: format!("error: {message}"),
+        json: json!({ "ok": false, "error": message }),
+        exit,
+    }
 }
 
 #[cfg(test)]

@@ -73,6 +73,7 @@ struct State {
     /// The number of starts that ended in neither a long run nor a clean stop.
     starts: BTreeMap<Part, u32>,
     /// The time that the lane's last successful start took.
+    #[serde(default)]
     startup: Duration,
     failures: Vec<(Version, UpdateProblem)>,
     /// The number of `failures` that are in the journal.

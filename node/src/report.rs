@@ -11,11 +11,7 @@ pub struct Report {
 
 impl Report {
     pub fn success(text: impl Into<String>, json: Value) -> Report {
-        Report {
-            text: text.into(),
-            json,
-            exit: Exit::Done,
-        }
+        Report::from_check(true, text.into(), json)
     }
 
     /// Reports success, and adds `"ok": true` to the JSON object.
@@ -27,6 +23,17 @@ impl Report {
     /// Reports a success that has no data.
     pub fn done(text: impl Into<String>) -> Report {
         Report::ok(text, Value::Null)
+    }
+
+    /// Reports on rows that were read from files, and adds `"ok"` to the JSON object.
+    pub fn from_rows(is_complete: bool, text: String, mut json: Value) -> Report {
+        json["ok"] = is_complete.into();
+        let exit = if is_complete {
+            Exit::Done
+        } else {
+            Exit::RowsSkipped
+        };
+        Report { text, json, exit }
     }
 
     /// Creates a report for a check. The exit code indicates failure unless `passed` is true.

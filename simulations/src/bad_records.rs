@@ -100,10 +100,7 @@ impl BadRecord {
 }
 
 fn write_off(amount: Money, at: LocalTime) -> Fact {
-    let long_ago = LocalTime {
-        unix_ms: crate::clock::start_unix_ms() - HUGE_DAY_AGE_MS,
-        offset_minutes: 0,
-    };
+    let long_ago = LocalTime::utc(crate::clock::start_unix_ms() - HUGE_DAY_AGE_MS);
     let event = Event::Card(CardEvent::CardWrittenOff {
         write_off: CardWriteOff {
             reference: MARK.to_owned(),

@@ -45,9 +45,8 @@ fn shapes(bytes: &[u8]) -> Result<Shapes> {
         let pieces = basket.lines.iter().filter_map(|line| line.piece_count());
         pieces.map(|pieces| pieces.min(QUANTITY_MAX)).collect()
     });
-    let mut shapes: Shapes = shapes
-        .filter(|shape: &Vec<u32>| !shape.is_empty())
-        .collect();
+    let mut shapes: Shapes = shapes.collect();
+    shapes.retain(|shape| !shape.is_empty());
     ensure!(!shapes.is_empty(), "the file contains no baskets");
     shapes.sort_by_key(Vec::len);
     Ok(shapes)
@@ -71,7 +70,7 @@ pub fn next_quantities(rng: &mut SimRng, lines: CountRange) -> Vec<Option<u32>> 
     let real = FILE.get().map(|(_, shapes)| shapes_in_range(shapes, lines));
     match real.filter(|shapes| !shapes.is_empty()) {
         Some(shapes) => rng.pick(shapes).iter().copied().map(Some).collect(),
-        None => (0..rng.within((lines.0, lines.1))).map(|_| None).collect(),
+        None => vec![None; rng.between(lines.0, lines.1) as usize],
     }
 }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow};
 use futures::future::try_join_all;
+use itertools::Itertools;
 use ledger::StoreBooks;
 use model::{
     AccountClass, CartEvent, Command, CountedCash, DrawerCommand, Event, PaymentMethod,
@@ -152,13 +153,7 @@ impl Shop {
             self.store.office.restore_wan_at(own);
 
             // A leader has already applied its own entries, so the other register's arrive last.
-            let leader = self.store.leader();
-            let is_leader = |at: usize| {
-                leader
-                    .as_ref()
-                    .is_some_and(|it| it.0.name == slots[at].name)
-            };
-            let late = (0..slots.len()).find(|at| !is_leader(*at));
+            let late = slots.iter().position(|slot| !self.store.is_led_by(slot));
             self.books.reunite(late.unwrap_or(0) as u32);
         } else {
             self.store.fabric.cut_all(&links);
@@ -411,7 +406,6 @@ impl Shop {
     /// Compares every lane and head office with the bookkeeper.
     async fn check(&self) -> Result<()> {
         let expected = self.books.sum(|_| true);
-        let timeline = &self.store.timeline;
 
         for (slot, process) in self.store.running_lanes() {
             let (books, tallies) = process.lane.view_committed(|store| {
@@ -435,7 +429,7 @@ impl Shop {
                 .query(async |hq| hq.books(id, None, None).await)?;
             let wrong = compare_export(&books, &expected);
             if wrong.is_none() || Instant::now() >= deadline {
-                timeline.judge(Check::Books, "hq", wrong);
+                self.store.timeline.judge(Check::Books, "hq", wrong);
                 return Ok(());
             }
             sleep(10 * POLL_INTERVAL).await;
@@ -445,24 +439,25 @@ impl Shop {
 
 /// Describes the figures that differ from the bookkeeper's.
 fn compare(source: &str, found: &[(Figure, i64)], expected: &Sums) -> Option<String> {
-    let wrong = found.iter().filter(|(figure, it)| *it != expected[*figure]);
-    let wrong =
-        Vec::from_iter(wrong.map(|(figure, found)| {
-            format!("{figure:?} is {found} instead of {}", expected[*figure])
-        }));
-    (!wrong.is_empty()).then(|| format!("in the {source}, {}", wrong.join(", ")))
+    let wrong = found
+        .iter()
+        .filter(|(figure, it)| *it != expected[*figure])
+        .map(|(figure, found)| format!("{figure:?} is {found} instead of {}", expected[*figure]))
+        .join(", ");
+    (!wrong.is_empty()).then(|| format!("in the {source}, {wrong}"))
 }
 
 fn compare_export(books: &StoreBooks, expected: &Sums) -> Option<String> {
     use AccountClass as C;
 
     let debit = |accounts: &[C]| -> i64 {
-        let changes = books
+        books
             .days
             .iter()
             .flat_map(|day| day.changes.iter())
-            .filter(|change| accounts.contains(&change.account));
-        changes.map(|change| change.debit).sum()
+            .filter(|change| accounts.contains(&change.account))
+            .map(|change| change.debit)
+            .sum()
     };
     let sales = [C::Sales, C::Returns, C::Voids, C::Discounts];
     let found = [

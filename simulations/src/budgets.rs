@@ -8,11 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use catalog::Record;
+use itertools::Itertools;
 use ledger::Edit;
 use model::Command;
 use tokio::time::sleep;
 
-use crate::commands::{CASH, scan_code, sign_in_as};
+use crate::commands::{CASH, scan, sign_in_as};
 use crate::disk::statement_count;
 use crate::fixtures;
 use crate::processes::with_three_lanes_of;
@@ -87,7 +88,7 @@ impl Meter {
         self.hq_requests += work.hq_requests;
 
         for line in trace::end().text.lines() {
-            match Vec::from_iter(line.split_whitespace().skip(1))[..] {
+            match line.split_whitespace().skip(1).collect_vec()[..] {
                 ["Spawn", .., task, "at", location] => {
                     self.spawn_locations
                         .insert(task.to_owned(), location.to_owned());
@@ -140,9 +141,8 @@ impl Period {
             return true;
         }
 
-        let mut tasks = Vec::from_iter(&self.wakeups);
-        tasks.sort_by_key(|(_, count)| Reverse(**count));
-        for (location, count) in tasks.into_iter().take(TASKS_SHOWN) {
+        let tasks = self.wakeups.iter().sorted_by_key(|it| Reverse(*it.1));
+        for (location, count) in tasks.take(TASKS_SHOWN) {
             println!("{:>16} of the tasks from {location}", count / units);
         }
         false
@@ -156,7 +156,7 @@ async fn execute(lane: &SimProcess, command: Command) {
 
 async fn sell(lane: &SimProcess, sale: u64) {
     for line in 0..SALE_LINES {
-        execute(lane, scan_code(&format!("X{}", line * SALES + sale))).await;
+        execute(lane, scan(&format!("X{}", line * SALES + sale))).await;
     }
 
     execute(lane, CASH).await;

@@ -223,8 +223,7 @@ fn fails_after(scenario: &Scenario, original: &RunReport, at_ms: u64) -> Result<
 }
 
 fn events_around(report: &RunReport, at_ms: u64, mark: &str) -> Vec<TimelineEvent> {
-    let sales = report.marks.sales.iter().map(|sale| sale.to_event());
-    let all = report.timeline.iter().cloned().chain(sales);
+    let all = report.timeline.iter().chain(&report.marks.sales).cloned();
     let mut events = Vec::from_iter(all.filter(|it| it.at_ms.abs_diff(at_ms) <= CONTEXT_MS));
     for fault in &report.marks.faults {
         if (fault.from_ms..=fault.to_ms.unwrap_or(u64::MAX)).contains(&at_ms) {

@@ -280,15 +280,13 @@ impl TwoStores {
                 .timeline
                 .record_judged(Check::NoFalseExceptions, exceptions.len());
             // A lane that recovered must have resolved its stranded sales and reservations.
-            let is_stranded = |kind| {
-                matches!(
-                    kind,
-                    ExceptionKind::SaleStranded | ExceptionKind::ReservationsStranded
-                )
-            };
+            let stranded = [
+                ExceptionKind::SaleStranded,
+                ExceptionKind::ReservationsStranded,
+            ];
             for wrong in exceptions
                 .iter()
-                .filter(|one| !is_stranded(one.kind) || one.settled.is_none())
+                .filter(|one| !stranded.contains(&one.kind) || one.settled.is_none())
             {
                 slot.record_violation(Check::NoFalseExceptions, wrong.message.to_string());
                 count += 1;

@@ -9,7 +9,6 @@
 
 use std::cell::Cell;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -40,19 +39,14 @@ pub fn start_unix_ms() -> u64 {
 
 pub struct SimClock {
     started_at: Instant,
-    /// The wall clock's settings, which survive process restarts.
-    wall: Mutex<Wall>,
-    jumps: AtomicU64,
+    /// The clock's settings, which survive process restarts.
+    state: Arc<Mutex<State>>,
     /// The monotonic clock's arbitrary value at the start of the simulation.
     initial_uptime: Duration,
-    /// The total time that the machine has been suspended, in microseconds.
-    suspended_us: Arc<AtomicU64>,
-    /// The part of `suspended_us` that the monotonic clock did not count.
-    paused_us: AtomicU64,
 }
 
-/// The offset and drift of a wall clock.
-struct Wall {
+/// The offset, drift and interruptions of a clock.
+struct State {
     /// The offset from true time at `since`, in milliseconds.
     offset_ms: i64,
     /// The drift from `since` onward, in parts per million.
@@ -62,11 +56,16 @@ struct Wall {
     gained_ns: i64,
     /// The lowest drift so far, or 0 if the clock has never been slow.
     slowest_ppm: i64,
+    jumps: u64,
+    /// The total time that the machine has been suspended, in microseconds.
+    suspended_us: u64,
+    /// The part of `suspended_us` that the monotonic clock did not count.
+    paused_us: u64,
 }
 
-impl Wall {
+impl State {
     fn current_offset_ms(&self) -> i64 {
-        let elapsed_ms = i64::try_from(self.since.elapsed().as_millis()).unwrap_or(i64::MAX);
+        let elapsed_ms = self.since.elapsed().as_millis() as i64;
         let drifted_ms = elapsed_ms.saturating_mul(self.drift_ppm) / 1_000_000;
         self.offset_ms.saturating_add(drifted_ms)
     }
@@ -92,52 +91,53 @@ impl SimClock {
         drift_ppm: i64,
         initial_uptime: Duration,
     ) -> SimClock {
-        let wall = Wall {
+        let state = State {
             offset_ms,
             drift_ppm,
             since: started_at,
             gained_ns: 0,
             slowest_ppm: drift_ppm.min(0),
+            jumps: 0,
+            suspended_us: 0,
+            paused_us: 0,
         };
         SimClock {
             started_at,
-            wall: Mutex::new(wall),
-            jumps: AtomicU64::new(0),
+            state: Arc::new(Mutex::new(state)),
             initial_uptime,
-            suspended_us: Arc::default(),
-            paused_us: AtomicU64::new(0),
         }
     }
 
     /// Sets the wall clock forward or back.
     pub fn jump_by_ms(&self, by_ms: i64) {
-        let mut wall = self.wall.lock();
-        wall.offset_ms = wall.offset_ms.saturating_add(by_ms);
-        self.jumps.fetch_add(1, Ordering::Relaxed);
+        let mut state = self.state.lock();
+        state.offset_ms = state.offset_ms.saturating_add(by_ms);
+        state.jumps += 1;
     }
 
     /// Returns how many times the wall clock has jumped.
     pub fn jump_count(&self) -> u64 {
-        self.jumps.load(Ordering::Relaxed)
+        self.state.lock().jumps
     }
 
     /// Sets the drift in parts per million and returns the previous value. Pending sleeps keep their rate.
     pub fn set_drift_ppm(&self, ppm: i64) -> i64 {
-        let mut wall = self.wall.lock();
-        let before = wall.drift_ppm;
-        *wall = Wall {
-            offset_ms: wall.current_offset_ms(),
+        let mut state = self.state.lock();
+        let before = state.drift_ppm;
+        *state = State {
+            offset_ms: state.current_offset_ms(),
             drift_ppm: ppm,
             since: Instant::now(),
-            gained_ns: wall.current_gain_ns(),
-            slowest_ppm: wall.slowest_ppm.min(ppm),
+            gained_ns: state.current_gain_ns(),
+            slowest_ppm: state.slowest_ppm.min(ppm),
+            ..*state
         };
         before
     }
 
     /// Returns the machine's uptime according to its own, drifting oscillator.
     fn uptime(&self) -> Duration {
-        let gained_ns = self.wall.lock().current_gain_ns();
+        let gained_ns = self.state.lock().current_gain_ns();
         let uptime = self.initial_uptime + self.started_at.elapsed();
         let skew = Duration::from_nanos(gained_ns.unsigned_abs());
         if gained_ns < 0 {
@@ -151,42 +151,41 @@ impl SimClock {
     /// are extended by the same amount.
     pub fn record_suspend(&self, lasted: Duration) {
         let us = lasted.as_micros() as u64;
-        self.suspended_us.fetch_add(us, Ordering::Relaxed);
+        let mut state = self.state.lock();
+        state.suspended_us += us;
         // A slow clock does not fall further behind while it is stopped, or it would go backward.
-        let mut wall = self.wall.lock();
-        wall.gained_ns -= us as i64 * wall.slowest_ppm / 1000;
+        state.gained_ns -= us as i64 * state.slowest_ppm / 1000;
     }
 
     /// Like [`SimClock::record_suspend`], for a paused virtual machine, whose monotonic clock also stopped.
     pub fn record_pause(&self, lasted: Duration) {
         self.record_suspend(lasted);
-        let us = lasted.as_micros() as u64;
-        self.paused_us.fetch_add(us, Ordering::Relaxed);
+        self.state.lock().paused_us += lasted.as_micros() as u64;
     }
 }
 
 impl Clock for SimClock {
     fn wall_ms(&self) -> u64 {
-        let true_ms = i64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(i64::MAX);
+        let true_ms = self.started_at.elapsed().as_millis() as i64;
         start_unix_ms()
-            .saturating_add_signed(true_ms.saturating_add(self.wall.lock().current_offset_ms()))
+            .saturating_add_signed(true_ms.saturating_add(self.state.lock().current_offset_ms()))
     }
 
     fn monotonic_time(&self) -> Duration {
-        let paused = Duration::from_micros(self.paused_us.load(Ordering::Relaxed));
+        let paused = Duration::from_micros(self.state.lock().paused_us);
         self.uptime().saturating_sub(paused)
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
-        let suspended_us = self.suspended_us.clone();
-        let before_us = suspended_us.load(Ordering::Relaxed);
-        let awake_until = Instant::now() + self.wall.lock().true_duration(duration);
+        let state = self.state.clone();
+        let before_us = state.lock().suspended_us;
+        let awake_until = Instant::now() + self.state.lock().true_duration(duration);
         Box::pin(async move {
             loop {
-                let stood_us = suspended_us.load(Ordering::Relaxed) - before_us;
+                let stood_us = state.lock().suspended_us - before_us;
                 let until = awake_until + Duration::from_micros(stood_us);
                 sleep_until(until).await;
-                if suspended_us.load(Ordering::Relaxed) == before_us + stood_us {
+                if state.lock().suspended_us == before_us + stood_us {
                     return;
                 }
             }

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use ledger::{LaneId, Seq};
+use itertools::Itertools;
 use parking_lot::Mutex;
 use serde::Serialize;
 
@@ -173,7 +173,7 @@ fn by_kind<K: fmt::Display>(counts: &BTreeMap<K, u64>) -> String {
         return String::new();
     }
     let parts = counts.iter().map(|(kind, count)| format!("{count} {kind}"));
-    format!(" ({})", Vec::from_iter(parts).join(", "))
+    format!(" ({})", parts.format(", "))
 }
 
 /// Formats the cost as one line per measure.
@@ -217,18 +217,6 @@ impl fmt::Display for OutageCost {
     }
 }
 
-/// A refusal or a call for a manager.
-#[derive(Clone, Debug, Serialize)]
-pub struct CostIncident {
-    pub at_ms: u64,
-    pub lane: String,
-    pub request: StoreRequest,
-    /// Whether a manager was called. If not, the request was refused.
-    pub is_approval: bool,
-    /// The reason that the lane gave.
-    pub message: String,
-}
-
 /// An exception in the words that a manager reads, and when the store raised it.
 #[derive(Clone, Debug, Serialize)]
 pub struct TimelineException {
@@ -237,30 +225,24 @@ pub struct TimelineException {
     pub message: String,
 }
 
-/// The moments at which the cost was incurred.
-#[derive(Clone, Debug, Default, Serialize)]
-pub struct CostMarks {
-    pub incidents: Vec<CostIncident>,
-    pub exceptions: Vec<TimelineException>,
-    /// For each sale, when it was completed and when head office was first seen to hold it.
-    pub uploads: Vec<(u64, Option<u64>)>,
-}
-
 /// Collects the cost during a run. Times are in milliseconds since the simulation began.
 #[derive(Default)]
 pub struct CostLog(Mutex<Inner>);
 
 #[derive(Default)]
 struct Inner {
-    requests: u64,
-    marks: CostMarks,
+    /// The requests, refusals and approvals so far.
+    cost: OutageCost,
+    exceptions: Vec<TimelineException>,
+    /// For each sale, when it was completed and when head office was first seen to hold it.
+    uploads: Vec<(u64, Option<u64>)>,
     /// The value that each lane risked on each business day, in cents.
     risked: BTreeMap<(String, model::BusinessDay), i64>,
     /// The same in total, without offline cards, which are counted whether or not the lane had a quorum.
     risked_without_cards_minor: i64,
     /// When each receipt and suspend ticket was handed to its customer.
-    issued_ms: BTreeMap<(LaneId, Seq), u64>,
-    /// The sales that head office does not hold yet, each with its index in [`CostMarks::uploads`].
+    issued_ms: BTreeMap<JournalPosition, u64>,
+    /// The sales that head office does not hold yet, each with its index in `uploads`.
     awaited: Vec<(JournalPosition, usize)>,
     /// The number of requests that head office had handled at the last poll.
     hq_requests: u64,
@@ -269,7 +251,7 @@ struct Inner {
 impl CostLog {
     /// Records a request that an outage could affect, whatever its outcome.
     pub fn record_request(&self) {
-        self.0.lock().requests += 1;
+        self.0.lock().cost.requests += 1;
     }
 
     /// Adds to the value that a lane risked on a business day, and returns the new total in cents.
@@ -286,44 +268,35 @@ impl CostLog {
 
     /// Records that a customer received the receipt or ticket that was journaled at `place`.
     pub fn record_issue(&self, place: JournalPosition, at_ms: u64) {
-        self.0
-            .lock()
-            .issued_ms
-            .insert((place.lane, place.seq), at_ms);
+        self.0.lock().issued_ms.insert(place, at_ms);
     }
 
     pub fn issued_ms(&self, place: JournalPosition) -> Option<u64> {
-        self.0
-            .lock()
-            .issued_ms
-            .get(&(place.lane, place.seq))
-            .copied()
+        self.0.lock().issued_ms.get(&place).copied()
     }
 
     /// Records a completed sale, which head office should receive.
     pub fn record_sale(&self, place: JournalPosition, at_ms: u64) {
         self.record_issue(place, at_ms);
         let inner = &mut *self.0.lock();
-        inner.awaited.push((place, inner.marks.uploads.len()));
-        inner.marks.uploads.push((at_ms, None));
+        inner.awaited.push((place, inner.uploads.len()));
+        inner.uploads.push((at_ms, None));
     }
 
     /// Returns the totals so far, for the live view.
     pub fn running_totals(&self, cards: OfflineCardCost) -> serde_json::Value {
         let inner = self.0.lock();
-        let incidents = &inner.marks.incidents;
-        let approvals = incidents.iter().filter(|it| it.is_approval).count();
         serde_json::json!({
-            "sales": inner.marks.uploads.len(),
+            "sales": inner.uploads.len(),
             "not_at_hq": inner.awaited.len(),
-            "refusals": incidents.len() - approvals,
-            "approvals": approvals,
+            "refusals": inner.cost.refusal_count(),
+            "approvals": inner.cost.approvals,
             "risked": Cents(inner.risked_without_cards_minor + cards.accepted_minor).to_string(),
         })
     }
 
-    pub fn marks(&self) -> CostMarks {
-        self.0.lock().marks.clone()
+    pub fn exceptions(&self) -> Vec<TimelineException> {
+        self.0.lock().exceptions.clone()
     }
 }
 
@@ -331,9 +304,9 @@ impl HqLag {
     fn from_uploads(uploads: &[(u64, Option<u64>)]) -> HqLag {
         let lags = uploads
             .iter()
-            .filter_map(|(sold_ms, held_ms)| Some((*held_ms)? - sold_ms));
-        let mut lags = Vec::from_iter(lags);
-        lags.sort_unstable();
+            .filter_map(|(sold_ms, held_ms)| Some((*held_ms)? - sold_ms))
+            .sorted()
+            .collect_vec();
         HqLag {
             arrived: lags.len() as u64,
             missing: (uploads.len() - lags.len()) as u64,
@@ -351,7 +324,8 @@ impl Store {
         request: StoreRequest,
         reason: &dyn fmt::Display,
     ) {
-        self.record_incident(lane, request, false, reason.to_string());
+        lane.record_event(format!("outage cost, refusal ({request}): {reason}"));
+        *self.cost.0.lock().cost.refusals.entry(request).or_default() += 1;
     }
 
     /// Records that a cashier called a manager because of an outage.
@@ -361,26 +335,8 @@ impl Store {
         request: StoreRequest,
         reason: &dyn fmt::Display,
     ) {
-        self.record_incident(lane, request, true, reason.to_string());
-    }
-
-    fn record_incident(
-        &self,
-        lane: &LaneSlot,
-        request: StoreRequest,
-        is_approval: bool,
-        message: String,
-    ) {
-        let outcome = if is_approval { "approval" } else { "refusal" };
-        let event = format!("outage cost, {outcome} ({request}): {message}");
-        lane.record_event(event);
-        self.cost.0.lock().marks.incidents.push(CostIncident {
-            at_ms: self.timeline.elapsed_ms(),
-            lane: lane.name.clone(),
-            request,
-            is_approval,
-            message,
-        });
+        lane.record_event(format!("outage cost, approval ({request}): {reason}"));
+        self.cost.0.lock().cost.approvals += 1;
     }
 
     /// Records which sales have reached head office's database since the last poll.
@@ -396,7 +352,7 @@ impl Store {
         inner.hq_requests = requests;
         inner.awaited.retain(|(place, index)| {
             let is_held = held.get(&place.lane).is_some_and(|last| *last >= place.seq);
-            inner.marks.uploads[*index].1 = is_held.then(|| self.timeline.elapsed_ms());
+            inner.uploads[*index].1 = is_held.then(|| self.timeline.elapsed_ms());
             !is_held
         });
     }
@@ -407,25 +363,17 @@ impl Store {
         self.poll_hq_lag();
         let offline_cards = self.accounts.with_charges(|charges| charges.offline);
         let mut inner = self.cost.0.lock();
-        inner.marks.exceptions = self.list_exceptions();
+        inner.exceptions = self.list_exceptions();
         let mut cost = OutageCost {
-            requests: inner.requests,
             risked_minor: inner.risked_without_cards_minor + offline_cards.accepted_minor,
             risk_losses_minor: self.accounts.risk_losses_minor() + offline_cards.declined_minor,
-            hq_lag: HqLag::from_uploads(&inner.marks.uploads),
+            hq_lag: HqLag::from_uploads(&inner.uploads),
             wan_bytes_sent: self.office.line.bytes_sent(),
             offline_cards,
-            ..OutageCost::default()
+            ..inner.cost.clone()
         };
-        for exception in &inner.marks.exceptions {
+        for exception in &inner.exceptions {
             *cost.exceptions.entry(exception.kind.clone()).or_default() += 1;
-        }
-        for incident in &inner.marks.incidents {
-            if incident.is_approval {
-                cost.approvals += 1;
-            } else {
-                *cost.refusals.entry(incident.request).or_default() += 1;
-            }
         }
         for message in cost.broken_bounds(&self.scenario.expect) {
             self.timeline

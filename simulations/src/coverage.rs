@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use itertools::iproduct;
 use ledger::ExceptionKind;
 use model::{CartCommand, Command, PaymentMethod, SessionCommand, TenderCommand};
 use parking_lot::Mutex;
@@ -156,9 +157,8 @@ pub struct SweepCoverage {
 
 impl Default for SweepCoverage {
     fn default() -> SweepCoverage {
-        let pairs = FaultKind::ALL.into_iter().flat_map(|fault| {
-            (WorkKind::VARIANTS.iter()).map(move |work| pair_name(&fault.name(), *work))
-        });
+        let pairs = iproduct!(FaultKind::ALL, WorkKind::VARIANTS)
+            .map(|(fault, work)| pair_name(&fault.name(), *work));
         SweepCoverage {
             commands: Gap::of(Command::NAMES),
             exceptions: Gap::of(<ExceptionKind as strum::VariantNames>::VARIANTS),

@@ -35,7 +35,7 @@ const DUPLICATE_WINDOW: usize = 3;
 pub type SimJournalHeads = BTreeMap<LaneId, Head>;
 
 /// A position in a lane's journal.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct JournalPosition {
     pub lane: LaneId,
     pub seq: Seq,
@@ -147,11 +147,8 @@ impl Customers {
     /// Sends a customer to a random lane other than `from`, if there is one.
     pub fn send_to_another_lane(&self, from: &str, rng: &mut SimRng, visit: Visit) {
         let inner = self.lock();
-        let mut others = inner.queues.iter().filter(|(name, _)| *name != from);
-        let count = others.clone().count();
-        if count > 0
-            && let Some((_, queue)) = others.nth(rng.pick_index(count))
-        {
+        let others = inner.queues.iter().filter(|(name, _)| *name != from);
+        if let Some((_, queue)) = rng.take_one(others.collect()) {
             // If the queue is full, the customer leaves.
             drop(queue.try_send(visit));
         }
@@ -169,11 +166,7 @@ impl Customers {
     /// Removes a random waiting ticket from the pool.
     pub fn take_ticket(&self, rng: &mut SimRng) -> Option<SimTicket> {
         let tickets = &mut self.lock().tickets;
-        if tickets.is_empty() {
-            None
-        } else {
-            Some(tickets.swap_remove(rng.pick_index(tickets.len())))
-        }
+        (!tickets.is_empty()).then(|| tickets.swap_remove(rng.pick_index(tickets.len())))
     }
 
     /// Returns a refused ticket to the pool, unless its customer has run out of attempts.
@@ -346,7 +339,7 @@ impl Customers {
         in_cart_milli: i64,
         sold_milli: i64,
     ) -> Option<String> {
-        let claimed = self.lock().claimed_milli(of) + in_cart_milli;
+        let claimed = self.claimed_milli(of) + in_cart_milli;
         (claimed + milli <= sold_milli).then(|| {
             format!(
                 "a return of {milli} of {sold_milli} thousandths of line {} of receipt {} \
@@ -358,13 +351,16 @@ impl Customers {
 
     /// Returns how much of a line has been or may have been refunded, in thousandths of a unit.
     pub fn claimed_milli(&self, of: &ReturnSource) -> i64 {
-        self.lock().claimed_milli(of)
+        let inner = self.lock();
+        let refunds = inner.returned.get(of).into_iter().flatten();
+        let returned: i64 = refunds.map(|(_, milli)| milli).sum();
+        returned + inner.returning.get(of).unwrap_or(&0)
     }
 
     /// Returns whether another request has refunded, or may have refunded, part of a line. `own_milli` is the
     /// quantity in the caller's own request.
     pub fn is_claimed_by_others(&self, of: &ReturnSource, own_milli: i64) -> bool {
-        self.lock().claimed_milli(of) > own_milli
+        self.claimed_milli(of) > own_milli
     }
 }
 
@@ -384,18 +380,6 @@ impl Inner {
         if let Some(returning) = self.returning.get_mut(of) {
             *returning -= milli;
         }
-    }
-
-    /// Returns how much of a line has been or may have been refunded, in thousandths of a unit.
-    fn claimed_milli(&self, of: &ReturnSource) -> i64 {
-        let returned: i64 = self
-            .returned
-            .get(of)
-            .into_iter()
-            .flatten()
-            .map(|(_, milli)| milli)
-            .sum();
-        returned + self.returning.get(of).copied().unwrap_or(0)
     }
 }
 
@@ -419,22 +403,19 @@ mod tests {
         let customers = Customers::default();
         let place = |lane, seq| JournalPosition { lane, seq };
         let denied = |entries| {
+            customers.begin_resume("S-1");
             let wrong = customers.check_resume_refusal("S-1", place(LANE, 3), &held(entries));
             wrong.is_some()
         };
         // A lane that has not replicated the cart may refuse the ticket.
-        customers.begin_resume("S-1");
         assert!(!denied(2));
         // A lane that has the cart must not refuse it. The earlier refusal is no excuse.
-        customers.begin_resume("S-1");
         assert!(denied(3));
         // With two concurrent requests, one may be refused.
-        customers.begin_resume("S-1");
         customers.begin_resume("S-1");
         assert!(!denied(3));
         let granted = customers.record_resume("S-1", place(OTHER, 1), &held(3));
         assert_eq!(granted, None);
-        customers.begin_resume("S-1");
         assert!(!denied(3));
     }
 

@@ -23,6 +23,7 @@ pub struct Announcements {
     inner: Mutex<Inner>,
 }
 
+#[derive(Default)]
 struct Inner {
     rng: SimRng,
     announced: BTreeMap<PeerId, Announcement>,
@@ -33,8 +34,7 @@ impl Announcements {
     pub fn new(fabric: Arc<Fabric>, rng: SimRng) -> Arc<Announcements> {
         let inner = Inner {
             rng,
-            announced: BTreeMap::new(),
-            listeners: BTreeMap::new(),
+            ..Inner::default()
         };
         Arc::new(Announcements {
             fabric,

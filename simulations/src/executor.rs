@@ -11,7 +11,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::future::{Future, poll_fn};
+use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -20,6 +20,7 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use itertools::Itertools;
 use parking_lot::Mutex;
 use providers::{Abort, Spawner};
 use tokio::task::coop::unconstrained;
@@ -31,7 +32,7 @@ use crate::trace::{self, TraceKind};
 const POLLS_PER_INSTANT_MAX: u64 = 3_000_000;
 
 /// Identifies a simulated process. Ids are never reused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ProcessId(u64);
 
 /// The process that runs people, the network and faults. It is never killed.
@@ -139,13 +140,12 @@ impl Tasks {
     /// Returns the tasks of a process, oldest first.
     fn ids_for_process(&self, process: ProcessId) -> Vec<TaskId> {
         let tasks = self.slots.iter().flatten();
-        let ids = tasks.filter(|task| task.process == process);
-        let mut ids: Vec<TaskId> = ids.map(|task| task.id).collect();
-        ids.sort_unstable();
-        ids
+        let own = tasks.filter(|task| task.process == process);
+        own.map(|task| task.id).sorted().collect()
     }
 }
 
+#[derive(Default)]
 struct State {
     tasks: Tasks,
     processes: BTreeMap<ProcessId, Process>,
@@ -185,8 +185,7 @@ pub fn spawn_in_world(task: impl Future<Output = ()> + Send + 'static) {
 
 /// Returns a runtime whose clock advances only while every task is waiting.
 pub(crate) fn paused_runtime() -> tokio::runtime::Runtime {
-    let mut builder = tokio::runtime::Builder::new_current_thread();
-    builder
+    tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .start_paused(true)
         .build()
@@ -196,13 +195,10 @@ pub(crate) fn paused_runtime() -> tokio::runtime::Runtime {
 impl Executor {
     pub fn new(rng: &SimRng) -> Executor {
         let state = State {
-            tasks: Tasks::default(),
-            processes: BTreeMap::new(),
-            processes_created: 0,
             current: WORLD_PROCESS,
-            to_reap: Vec::new(),
             order_rng: rng.fork("order of tasks"),
             library_rng: rng.fork("libraries"),
+            ..State::default()
         };
         Executor {
             state: Arc::new(Mutex::new(state)),
@@ -214,7 +210,7 @@ impl Executor {
     /// in `main` propagates to the caller, while a panic in another task ends only that task.
     pub fn run<T: Send + 'static>(&self, main: impl Future<Output = T> + Send + 'static) -> T {
         let runtime = paused_runtime();
-        let _entered = providers::install_spawner(Rc::new(Shim(self.clone())));
+        let _entered = providers::install_spawner(Rc::new(self.clone()));
         CURRENT.set(Some(self.clone()));
         let outcome: Arc<Mutex<Option<std::thread::Result<T>>>> = Arc::default();
         let result_slot = outcome.clone();
@@ -239,10 +235,7 @@ impl Executor {
     fn run_ready<T>(&self, cx: &Context<'_>, outcome: &Mutex<Option<T>>) -> Poll<T> {
         let mut polls = 0;
         trace::update_time();
-        loop {
-            let Some((id, action)) = self.next_task(cx) else {
-                return Poll::Pending;
-            };
+        while let Some((id, action)) = self.next_task(cx) {
             if self.poll(id, action)
                 && let Some(value) = outcome.lock().take()
             {
@@ -254,6 +247,7 @@ impl Executor {
                 "livelock: {polls} polls without virtual time advancing"
             );
         }
+        Poll::Pending
     }
 
     /// Reaps killed processes, then picks a random ready task.
@@ -267,12 +261,11 @@ impl Executor {
             self.reap();
         };
         let mut ready = self.ready.lock();
-        let len = ready.ids.len();
-        if len == 0 {
-            ready.waiting = Some(cx.waker().clone());
-            return None;
-        }
-        let slot = match len {
+        let slot = match ready.ids.len() {
+            0 => {
+                ready.waiting = Some(cx.waker().clone());
+                return None;
+            }
             1 => 0,
             len => state.order_rng.pick_index(len),
         };
@@ -314,10 +307,10 @@ impl Executor {
                 };
                 let ended = state.processes.remove(&id);
                 let ids = state.tasks.ids_for_process(id);
-                let tasks: Vec<_> = ids
+                let tasks = ids
                     .into_iter()
                     .filter_map(|task| state.tasks.remove(task))
-                    .collect();
+                    .collect_vec();
                 (tasks, ended.and_then(|process| process.on_killed))
             };
             drop(tasks);
@@ -444,28 +437,12 @@ impl Executor {
     }
 
     pub fn thaw(&self, process: ProcessId) {
-        let deferred = {
-            let mut state = self.state.lock();
-            let Some(process) = state.processes.get_mut(&process) else {
-                return;
-            };
+        if let Some(process) = self.state.lock().processes.get_mut(&process) {
             process.frozen = false;
-            std::mem::take(&mut process.deferred)
-        };
-        let mut ready = self.ready.lock();
-        deferred.into_iter().for_each(|task| ready.insert(task));
-    }
-
-    fn abort(&self, id: TaskId) {
-        let waker = {
-            let mut state = self.state.lock();
-            let Some(task) = state.tasks.get_mut(id) else {
-                return;
-            };
-            task.aborted = true;
-            task.waker.clone()
-        };
-        waker.wake();
+            for task in process.deferred.drain(..) {
+                self.ready.lock().insert(task);
+            }
+        }
     }
 }
 
@@ -519,24 +496,25 @@ struct TaskHandle {
 
 impl Abort for TaskHandle {
     fn abort(&self) {
-        self.executor.abort(self.id);
+        if let Some(task) = self.executor.state.lock().tasks.get_mut(self.id) {
+            task.aborted = true;
+            task.waker.wake_by_ref();
+        }
     }
 }
 
 /// Exposes the executor to lane code. A spawned task belongs to the same process as its parent.
-struct Shim(Executor);
-
-impl Spawner for Shim {
+impl Spawner for Executor {
     fn spawn(
         &self,
         from: &'static Location<'static>,
         task: BoxFuture<'static, ()>,
     ) -> Arc<dyn Abort> {
-        let process = self.0.state.lock().current;
-        self.0.spawn_at(from, process, task)
+        let process = self.state.lock().current;
+        self.spawn_at(from, process, task)
     }
 
     fn random(&self) -> u64 {
-        self.0.state.lock().library_rng.next_u64()
+        self.state.lock().library_rng.next_u64()
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use clap::{Args, Subcommand};
 use serde_json::json;
 use simulations::scenario::{self, Cents, Scenario, ScenarioSize};
@@ -31,10 +31,10 @@ impl ScenarioVariation {
             find_mutant(bug)?.inject_into_every_run()?;
         }
         let scenarios = scenario::load_for_store(name, &self.store)?;
-        if let [scenario] = &scenarios[..]
-            && let Some(reason) = scenario.resize_error(self.size)
-        {
-            bail!("--lanes is too low for {name}: {reason}");
+        if let [scenario] = &scenarios[..] {
+            scenario
+                .check_size(self.size)
+                .with_context(|| format!("--lanes is too low for {name}"))?;
         }
         for note in BTreeSet::from_iter(scenarios.iter().flat_map(Scenario::store_notes)) {
             eprintln!("note: {note}");
@@ -163,10 +163,6 @@ impl ExploreCommand {
     }
 }
 
-fn seconds(ms: u64) -> String {
-    format!("{:.2} s", ms as f64 / 1000.0)
-}
-
 fn explain(scenario: &Scenario, seed: u64, json: bool) -> Result<bool> {
     let mut report = simulate(scenario, seed, Options::default())?;
     let name = scenario.cli_name();
@@ -179,8 +175,8 @@ fn explain(scenario: &Scenario, seed: u64, json: bool) -> Result<bool> {
         eprintln!("  {line}");
         Ok(())
     })?;
-    report.cause = Some(found.clone());
     if json {
+        report.cause = Some(found);
         println!("{}", json!(report));
     } else {
         println!("{found}");
@@ -254,7 +250,7 @@ fn print_comparison(sides: &[SweepRow], seeds: u64) {
     }
     println!();
     row("longest head office lag", &|side| {
-        seconds(side.cost.hq_lag.max_ms)
+        format!("{:.2} s", side.cost.hq_lag.max_ms as f64 / 1000.0)
     });
     row("runs that failed a check", &|side| {
         format!("{} of {seeds}", side.failures)

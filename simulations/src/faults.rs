@@ -17,10 +17,11 @@ mod switches;
 use std::sync::Arc;
 use std::time::Duration;
 
+use itertools::Itertools;
 use ledger::{Edit, Seq};
-use model::Command as SaleCommand;
-use model::{DrawerCommand, LineCommand};
+use model::{Command, DrawerCommand, LineCommand};
 use providers::{JoinHandle, PeerId};
+use tokio::sync::mpsc::UnboundedSender;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::checks::{Check, PriceList, healthy_lanes};
@@ -55,7 +56,7 @@ pub struct FaultDriver {
     /// The time by which the fault must be undone.
     pub until: Instant,
     /// Receives the lanes that join because of this fault.
-    pub joined: tokio::sync::mpsc::UnboundedSender<Arc<LaneSlot>>,
+    pub joined: UnboundedSender<Arc<LaneSlot>>,
 }
 
 /// Starts a driver for each of the scenario's faults. All of them are undone by `until`.
@@ -63,7 +64,7 @@ pub fn spawn_faults(
     store: &Arc<Store>,
     rng: &SimRng,
     until: Instant,
-    joined: &tokio::sync::mpsc::UnboundedSender<Arc<LaneSlot>>,
+    joined: &UnboundedSender<Arc<LaneSlot>>,
 ) -> Vec<JoinHandle<()>> {
     let scenario = &store.scenario;
     let mut faults = Vec::new();
@@ -200,9 +201,7 @@ impl FaultDriver {
     async fn isolate_all(&mut self, end: Instant) {
         let peers = self.store.locations();
         let all = peers.iter().flat_map(|peer| links_between(peer, &peers));
-        let mut cuts: Vec<_> = all.collect();
-        cuts.sort();
-        cuts.dedup();
+        let cuts = all.sorted().dedup().collect();
         self.cut("partition of all lanes", cuts, end).await;
     }
 
@@ -214,7 +213,7 @@ impl FaultDriver {
 
     async fn freeze_one(&mut self, end: Instant) {
         if let Some((slot, fault_id)) = self.start_at_target() {
-            let led = self.is_leader(&slot);
+            let led = self.store.is_led_by(&slot);
             self.store.freeze_lane(&slot);
             if led {
                 self.check_progress_without(&slot, end).await;
@@ -290,14 +289,15 @@ impl FaultDriver {
     /// Returns whether another kind of fault has hit a lane or a link since shortly before `began`. The time limits
     /// for recovering from this fault then do not apply, but the store must still settle in the end.
     fn was_disturbed_since(&self, began: Instant) -> bool {
-        let mut faults = self
+        let faults = self
             .store
             .timeline
             .faults_within(began.elapsed() + AFTEREFFECTS);
         let harmless =
             [self.spec.kind, FaultKind::NewPrices, FaultKind::LaneWanDown].map(FaultKind::name);
-        faults.retain(|it| !harmless.contains(&it.kind) && it.lanes.len() + it.links.len() > 0);
-        !faults.is_empty()
+        faults
+            .iter()
+            .any(|it| !harmless.contains(&it.kind) && it.lanes.len() + it.links.len() > 0)
     }
 
     /// Picks the running lane that the fault targets.
@@ -311,7 +311,7 @@ impl FaultDriver {
             FaultTarget::Any | FaultTarget::Follower => {
                 let mut running = self.store.running_lanes();
                 if self.spec.lane == FaultTarget::Follower {
-                    running.retain(|(slot, _)| !self.is_leader(slot));
+                    running.retain(|(slot, _)| !self.store.is_led_by(slot));
                 }
                 self.rng.take_one(running)
             }
@@ -331,8 +331,7 @@ impl FaultDriver {
     /// Picks the machine that the fault targets, whether or not its process is running.
     fn pick_machine(&mut self) -> Option<Arc<LaneSlot>> {
         match self.spec.lane {
-            FaultTarget::Leader => self.store.leader().map(|(slot, _)| slot),
-            FaultTarget::Follower => self.pick_target().map(|(slot, _)| slot),
+            FaultTarget::Leader | FaultTarget::Follower => self.pick_target().map(|(slot, _)| slot),
             FaultTarget::Lane(number) => self.lane(number),
             FaultTarget::Any => Some(self.rng.pick(&self.store.slots()).clone()),
         }
@@ -342,7 +341,7 @@ impl FaultDriver {
     fn links(&self) -> Option<Vec<(PeerId, PeerId)>> {
         let peer = |number: usize| self.store.slot(number).map(|slot| slot.location.clone());
         let named = self.spec.cut_links();
-        let links: Vec<_> = named
+        let links = named
             .iter()
             .filter_map(|Link { from, to }| peer(*from).zip(peer(*to)))
             .collect();
@@ -389,14 +388,14 @@ impl FaultDriver {
             return;
         }
         let links = self.to_lane_numbers(&cuts);
-        let listed: Vec<String> = links
+        let listed = links
             .iter()
             .map(|(from, to)| format!("{from}→{to}"))
-            .collect();
+            .join(" ");
         let fault_id = self.record_link_fault(links);
         self.store
             .timeline
-            .record_event("network", format!("{message}: {}", listed.join(" ")));
+            .record_event("network", format!("{message}: {listed}"));
         self.store.fabric.cut_all(&cuts);
         let heal = async {
             sleep_until(end).await;
@@ -495,12 +494,6 @@ impl FaultDriver {
         }
     }
 
-    fn is_leader(&self, slot: &LaneSlot) -> bool {
-        self.store
-            .leader()
-            .is_some_and(|(leader, _)| leader.name == slot.name)
-    }
-
     /// Checks that the other lanes make progress after the leader has stopped working. Before `end`, they
     /// must commit a manager's change and keep uploading to head office. Does nothing unless the scenario
     /// sets `failover_max`.
@@ -520,7 +513,6 @@ impl FaultDriver {
             return;
         };
         let begun = Instant::now();
-        let timeline = &self.store.timeline;
         let changed = process.create_invitation().await;
         let took = begun.elapsed();
         self.store
@@ -535,7 +527,7 @@ impl FaultDriver {
             );
         }
         sleep_until(begun + limit).await;
-        if self.is_leader(lost) {
+        if self.store.is_led_by(lost) {
             lost.record_violation(
                 Check::MakesProgress,
                 format!("it is still the leader after {limit:?}"),
@@ -547,7 +539,11 @@ impl FaultDriver {
             .unwrap_or(0);
         sleep_until(end).await;
         if self.store.office.acknowledged_entries(self.store.id) < applied {
-            timeline.record_violation(Check::MakesProgress, "hq", "its backlog did not shrink");
+            self.store.timeline.record_violation(
+                Check::MakesProgress,
+                "hq",
+                "its backlog did not shrink",
+            );
         }
     }
 
@@ -555,8 +551,8 @@ impl FaultDriver {
     async fn journal_fact(&self, process: &SimProcess) -> Option<Seq> {
         let text = || "failover".to_owned();
         let steps = [
-            SaleCommand::Drawer(DrawerCommand::NoSale { reason: text() }),
-            SaleCommand::Line(LineCommand::Note {
+            Command::Drawer(DrawerCommand::NoSale { reason: text() }),
+            Command::Line(LineCommand::Note {
                 line: None,
                 text: text(),
             }),
@@ -607,8 +603,7 @@ impl FaultDriver {
             ..self.describe(&[&slot])
         });
         slot.clock.jump_by_ms(by_ms);
-        let message = format!("its wall clock jumps by {by_ms} ms");
-        slot.record_event(message);
+        slot.record_event(format!("its wall clock jumps by {by_ms} ms"));
     }
 
     async fn join(&mut self) {
@@ -641,9 +636,8 @@ impl FaultDriver {
             .view_tentative(|view| Ok(catalog::Reference::version(view)))
             .unwrap_or_default();
         let began = Instant::now();
-        let is_healthy = |began: Instant| {
-            healthy_lanes(&self.store, began.elapsed()).contains_key(&slot.number())
-        };
+        let is_healthy =
+            || healthy_lanes(&self.store, began.elapsed()).contains_key(&slot.number());
         let result = process.edit(Edit::new("manager", records)).await;
         self.record_price_change_cost(
             &slot,
@@ -673,7 +667,7 @@ impl FaultDriver {
                     "a manager set {prices:?}, but the lane shows {read:?}"
                 ));
             }
-            Some(Err(error)) if is_healthy(began) => {
+            Some(Err(error)) if is_healthy() => {
                 wrong(format!("a change failed: {error}"));
             }
             _ => {}

@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 
 use catalog::{
-    ConflictRule, Customer, CustomerDetail, CustomerId, Department, Employee, EmployeeId, Item,
-    ItemCode, ItemId, Permission, PointsValue, Record, RecordKind, Role, Settings, TaxCategory,
+    ConflictRule, Customer, CustomerDetail, CustomerId, Department, Employee, Item, ItemId,
+    Permission, PointsValue, Record, RecordKind, Role, Settings, TaxCategory,
 };
-use ledger::{Entry, EntryBody, Fact, Head, Hlc, LaneId, StoreId};
 use model::{Command, ReturnCommand};
 use money::{Currency, Money, Rate, Unit};
 
@@ -303,8 +302,7 @@ limit = {{ {whose} = {times} }}
 }
 
 fn promotions(scenario: &Scenario) -> String {
-    let mut file = PROMOTIONS.to_owned();
-    file.push_str(POINTS);
+    let mut file = format!("{PROMOTIONS}{POINTS}");
     if !scenario.timed_offers.is_empty() {
         let (id, item) = TIMED_OFFER;
         let times = OfferHours::toml_line("times", &scenario.timed_offers);
@@ -321,12 +319,10 @@ fn promotions(scenario: &Scenario) -> String {
             }
         }
     }
-    if let Some(own) = scenario
-        .own_store
-        .as_ref()
-        .and_then(|own| own.promotions.as_ref())
+    if let Some(own) = &scenario.own_store
+        && let Some(text) = &own.promotions
     {
-        file.clone_from(own);
+        file.clone_from(text);
     }
     if scenario.all_tenders {
         file.push_str(COUPONS);
@@ -350,27 +346,26 @@ pub fn item(id: &str, cents: i64, tax: &str) -> Item {
         tax: tax.into(),
         age_min: (id == RESTRICTED_ITEM).then_some(AGE_MIN),
         deposit: (id == DEPOSIT.0).then(|| Money::from_minor(DEPOSIT.1, currency())),
-        codes: Vec::<ItemCode>::new(),
+        codes: Vec::new(),
         selling: Default::default(),
         archived: false,
         price_excess: 0,
     }
 }
 
-fn tax(id: &str, millionths_percent: &str, included: bool) -> Option<Record> {
-    let rate = Rate::parse_percent(millionths_percent).ok()?;
-    Some(Record::Tax(TaxCategory {
+fn tax(id: &str, percent: &str, included: bool) -> Record {
+    Record::Tax(TaxCategory {
         id: id.into(),
         name: format!("{id} tax"),
-        rate,
+        rate: Rate::parse_percent(percent).expect("the rate is valid"),
         included,
         parts: Vec::new(),
-    }))
+    })
 }
 
 pub fn employee(id: &str, name: &str, role: Role) -> Record {
     Record::Employee(Employee {
-        id: EmployeeId::from(id),
+        id: id.into(),
         name: name.to_owned(),
         role,
         pin_hash: PIN.to_owned(),
@@ -438,11 +433,11 @@ pub fn initial_records(scenario: &Scenario) -> Vec<Record> {
         employee(CASHIER_IDS[1], "Ben", Role::Cashier),
         employee(SUPERVISOR_ID, "Cleo", Role::Supervisor),
         employee(MANAGER_ID, "Dora", Role::Manager),
+        tax("none", "0", false),
+        tax("standard", "8.25", false),
+        tax("included", "5", true),
+        Record::Item(item(WEIGHED_ITEM, WEIGHED_CENTS, "none")),
     ];
-    records.extend(tax("none", "0", false));
-    records.extend(tax("standard", "8.25", false));
-    records.extend(tax("included", "5", true));
-    records.push(Record::Item(item(WEIGHED_ITEM, WEIGHED_CENTS, "none")));
     records.extend(UNIT_ITEMS.map(|(id, cents, tax)| Record::Item(item(id, cents, tax))));
     records.push(Record::Promotions(promotions(scenario)));
     records.extend(scenario.recorded.iter().flat_map(|it| it.items()));
@@ -523,8 +518,7 @@ pub fn pick_scan(rng: &mut SimRng, pieces: Option<u32>) -> (String, Option<Strin
             (WEIGHED_ITEM.to_owned(), Some(weight))
         }
         (4..=6, None) => {
-            let (id, ..) = rng.pick(&UNIT_ITEMS);
-            let id = (*id).to_owned();
+            let id = rng.pick(&UNIT_ITEMS).0.to_owned();
             (id, Some(rng.between(2, 6).to_string()))
         }
         _ => {
@@ -549,23 +543,6 @@ pub fn return_first_line(receipt: &str) -> Command {
         restock: false,
         serial: None,
     })
-}
-
-/// Returns the entry that follows `head` in a lane's journal, and advances `head`.
-pub fn append_entry(store: StoreId, lane: LaneId, head: &mut Head, hlc: Hlc, fact: Fact) -> Entry {
-    let entry = Entry::from_body(&EntryBody {
-        v: ledger::CLUSTER_VERSION,
-        store,
-        lane,
-        seq: head.next_seq,
-        prev: head.hash,
-        hlc,
-        fact,
-    });
-
-    head.next_seq += 1;
-    head.hash = entry.hash();
-    entry
 }
 
 #[cfg(test)]

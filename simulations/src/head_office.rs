@@ -17,7 +17,6 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Waker};
-use std::time::Duration;
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
@@ -26,9 +25,10 @@ use ledger::{Entry, LaneId, Seq, StoreId};
 use parking_lot::{Mutex, MutexGuard};
 use providers::{Clock, PeerId};
 use serde::Serialize;
-use sync::{HqLink, HqLinkError};
+use sync::{HqLink, HqLinkError, LinkResult, SyncLink};
 use tokio::sync::watch;
 use tokio::task::coop::unconstrained;
+use tokio::time::sleep;
 use wire::{
     ChunkHash, HqAck, HqBatch, HqChunk, HqLaneKeys, HqManifest, HqPoll, HqPollResponse, HqReceipt,
     HqReservationRequest, HqReservationResponse, HqStockRequest,
@@ -201,11 +201,9 @@ impl SimHeadOffice {
         if self.process.lock().is_some() {
             return Ok(());
         }
-        let (run, acknowledged) = {
-            let mut inner = self.lock();
-            inner.runs += 1;
-            (inner.runs, inner.acknowledged.clone())
-        };
+        self.lock().runs += 1;
+        let run = self.lock().runs;
+        let acknowledged = self.lock().acknowledged.clone();
         *self.process.lock() = Some(Process::start(&self.device, run)?);
         self.enroll_waiting_stores();
         let stores = self.query(async |store| store.stores().await)?;
@@ -353,7 +351,7 @@ impl SimHeadOffice {
     fn respond<T>(
         &self,
         query: impl AsyncFnOnce(&HeadOffice, u64) -> Result<T, HqError>,
-    ) -> Result<T, HqLinkError> {
+    ) -> LinkResult<T> {
         let now_ms = self.clock.wall_ms();
         let result = self.try_query(async |db| query(db, now_ms).await);
         result
@@ -361,7 +359,7 @@ impl SimHeadOffice {
             .map_err(|error| HqLinkError::Refused(error.to_string()))
     }
 
-    fn ingest(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
+    fn ingest(&self, batch: HqBatch) -> LinkResult<HqAck> {
         let id = batch.store;
         let ack = self.respond(async |db, now_ms| db.ingest(batch, now_ms).await)?;
         // Compact as early as possible, so that crashes and forks meet merged segments.
@@ -379,12 +377,10 @@ impl SimHeadOffice {
         }
         Ok(ack)
     }
-}
 
-impl SimHeadOffice {
     /// Publishes records and returns the publication number. The publication may be stored even if this
     /// fails.
-    pub fn publish(&self, publish: PublishRequest) -> Result<u64, HqLinkError> {
+    pub fn publish(&self, publish: PublishRequest) -> LinkResult<u64> {
         let number = self.respond(async |db, now_ms| db.publish(publish, now_ms).await)?;
         // Customers do not get a publication number.
         let Some(number) = number.number else {
@@ -427,65 +423,63 @@ fn not_running() -> HqLinkError {
 
 /// One lane's connection to head office.
 pub struct SimHqLink {
-    office: Arc<SimHeadOffice>,
-    end: Arc<SimEndpoint>,
+    pub office: Arc<SimHeadOffice>,
+    pub end: Arc<SimEndpoint>,
 }
 
 impl SimHqLink {
-    pub fn new(office: Arc<SimHeadOffice>, end: Arc<SimEndpoint>) -> SimHqLink {
-        SimHqLink { office, end }
-    }
-
     fn is_up(&self) -> bool {
         self.end.is_plugged_in() && self.office.is_wan_up_at(&self.end.location)
     }
 
-    /// Sends a message one way over the WAN and returns whether it arrived.
-    async fn transmit(&self, direction: WanDirection, bytes: usize) -> bool {
+    /// Sends a message one way over the WAN. If it is lost, this fails after a timeout.
+    async fn transmit(&self, direction: WanDirection, bytes: usize) -> LinkResult<()> {
         let ends = match direction {
             WanDirection::ToHeadOffice => [Some(&self.end.location), None],
             WanDirection::ToStore => [None, Some(&self.end.location)],
         };
         crate::live::record_message(ends, &direction, bytes);
-        let (delay_ms, lost) = {
+        let (delay, lost) = {
             let mut inner = self.office.lock();
             let wan = inner.wan;
-            let delay_ms = inner.rng.within(wan.delay_ms);
+            let delay = inner.rng.millis(wan.delay_ms);
             let lost_permille = match direction {
                 WanDirection::ToHeadOffice => wan.lost_requests_permille,
                 WanDirection::ToStore => wan.lost_responses_permille,
             };
-            (delay_ms, inner.rng.chance_permille(lost_permille))
+            (delay, inner.rng.chance_permille(lost_permille))
         };
         let was_up = self
             .office
             .line
             .carry(direction, bytes, || self.is_up())
             .await;
-        tokio::time::sleep(Duration::from_millis(delay_ms)).await;
-        was_up && !lost && self.is_up()
+        sleep(delay).await;
+        if was_up && !lost && self.is_up() {
+            return Ok(());
+        }
+
+        let wait = self.office.lock().rng.millis(TIMEOUT_MS);
+        sleep(wait).await;
+        Err(HqLinkError::Unreachable(
+            "no response over the simulated WAN".to_owned(),
+        ))
     }
 
     /// Waits for head office's extra latency, with a 50% chance. This is called both before and after head
     /// office handles a request.
     async fn maybe_delay(&self) {
-        let extra_delay_ms = {
+        let delay = {
             let mut inner = self.office.lock();
-            let Some((low, high)) = inner.extra_delay_ms else {
+            let Some(range_ms) = inner.extra_delay_ms else {
                 return;
             };
             if inner.rng.chance_permille(500) {
                 return;
             }
-            inner.rng.between(low, high)
+            inner.rng.millis(range_ms)
         };
-        tokio::time::sleep(Duration::from_millis(extra_delay_ms)).await;
-    }
-
-    async fn time_out(&self) -> HqLinkError {
-        let wait = self.office.lock().rng.millis(TIMEOUT_MS);
-        tokio::time::sleep(wait).await;
-        HqLinkError::Unreachable("no response over the simulated WAN".to_owned())
+        sleep(delay).await;
     }
 
     /// Simulates one call over the WAN. Every request to head office goes through this function.
@@ -495,23 +489,26 @@ impl SimHqLink {
     async fn call<T: Serialize>(
         &self,
         request_bytes: usize,
-        handle: impl Future<Output = Result<T, HqLinkError>>,
-    ) -> Result<T, HqLinkError> {
-        if !self
-            .transmit(WanDirection::ToHeadOffice, request_bytes)
-            .await
-        {
-            return Err(self.time_out().await);
-        }
+        handle: impl Future<Output = LinkResult<T>>,
+    ) -> LinkResult<T> {
+        self.transmit(WanDirection::ToHeadOffice, request_bytes)
+            .await?;
         self.maybe_delay().await;
         let response = handle.await;
         self.office.lock().requests += 1;
         let bytes = response.as_ref().map_or(0, encoded_len);
         self.maybe_delay().await;
-        if !self.transmit(WanDirection::ToStore, bytes).await {
-            return Err(self.time_out().await);
-        }
+        self.transmit(WanDirection::ToStore, bytes).await?;
         response
+    }
+
+    /// Like [`SimHqLink::call`], for a request that head office answers with one query.
+    async fn request<T: Serialize>(
+        &self,
+        bytes: usize,
+        query: impl AsyncFnOnce(&HeadOffice, u64) -> Result<T, HqError>,
+    ) -> LinkResult<T> {
+        self.call(bytes, async { self.office.respond(query) }).await
     }
 }
 
@@ -525,7 +522,7 @@ pub struct SimHqConnector(pub Arc<SimHqLink>);
 
 #[async_trait]
 impl lane::HqConnector for SimHqConnector {
-    fn connect(&self, _: &str) -> Result<Arc<dyn HqLink>, HqLinkError> {
+    fn connect(&self, _: &str) -> LinkResult<Arc<dyn HqLink>> {
         Ok(self.0.clone())
     }
 
@@ -536,52 +533,42 @@ impl lane::HqConnector for SimHqConnector {
 }
 
 #[async_trait]
-impl HqLink for SimHqLink {
-    /// Simulated requests are not signed, so there is nothing to endorse. Rosters carry the journals' keys.
-    async fn report_lanes(&self, _: StoreId, _: HqLaneKeys) -> Result<Vec<LaneId>, HqLinkError> {
-        Ok(Vec::new())
-    }
-
-    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
+impl SyncLink for SimHqLink {
+    async fn deliver(&self, batch: HqBatch) -> LinkResult<HqAck> {
         let bytes = encoded_len(&batch);
         self.call(bytes, async { self.office.ingest(batch) }).await
     }
 
-    async fn poll(&self, store: StoreId, poll: HqPoll) -> Result<HqPollResponse, HqLinkError> {
+    async fn poll(&self, store: StoreId, poll: HqPoll) -> LinkResult<HqPollResponse> {
         let handle = async { self.office.poll(store, &poll).await.ok_or_else(not_running) };
         self.call(encoded_len(&poll), handle).await
     }
 
-    async fn next_publication(
-        &self,
-        store: StoreId,
-        after: u64,
-    ) -> Result<Option<HqManifest>, HqLinkError> {
-        let handle = async {
-            self.office
-                .respond(async |db, now_ms| db.next_publication(store, after, now_ms).await)
-        };
-        self.call(0, handle).await
+    async fn next_publication(&self, store: StoreId, after: u64) -> LinkResult<Option<HqManifest>> {
+        self.request(0, async |db, now_ms| {
+            db.next_publication(store, after, now_ms).await
+        })
+        .await
     }
 
-    async fn fetch_chunk(&self, _: StoreId, hash: ChunkHash) -> Result<HqChunk, HqLinkError> {
-        let handle = async {
-            self.office
-                .respond(async |db, _| db.publication_chunk(hash).await)
-        };
-        self.call(0, handle).await
+    async fn fetch_chunk(&self, _: StoreId, hash: ChunkHash) -> LinkResult<HqChunk> {
+        self.request(0, async |db, _| db.publication_chunk(hash).await)
+            .await
+    }
+}
+
+#[async_trait]
+impl HqLink for SimHqLink {
+    /// Simulated requests are not signed, so there is nothing to endorse. Rosters carry the journals' keys.
+    async fn report_lanes(&self, _: StoreId, _: HqLaneKeys) -> LinkResult<Vec<LaneId>> {
+        Ok(Vec::new())
     }
 
-    async fn fetch_receipt(
-        &self,
-        store: StoreId,
-        code: &str,
-    ) -> Result<Option<HqReceipt>, HqLinkError> {
-        let handle = async {
-            self.office
-                .respond(async |db, now_ms| db.find_receipt(store, code, now_ms).await)
-        };
-        self.call(code.len(), handle).await
+    async fn fetch_receipt(&self, store: StoreId, code: &str) -> LinkResult<Option<HqReceipt>> {
+        self.request(code.len(), async |db, now_ms| {
+            db.find_receipt(store, code, now_ms).await
+        })
+        .await
     }
 
     async fn fetch_entries(
@@ -589,12 +576,10 @@ impl HqLink for SimHqLink {
         store: StoreId,
         lane: LaneId,
         from: Seq,
-    ) -> Result<Vec<Entry>, HqLinkError> {
-        let handle = async {
-            self.office
-                .respond(async |db, _| db.packed_entries(store, lane, from).await)
-        };
-        let page = self.call(0, handle).await?;
+    ) -> LinkResult<Vec<Entry>> {
+        let page = self
+            .request(0, async |db, _| db.packed_entries(store, lane, from).await)
+            .await?;
         page.unpack(store)
             .map_err(|error| HqLinkError::Refused(error.to_string()))
     }
@@ -603,67 +588,61 @@ impl HqLink for SimHqLink {
         &self,
         store: StoreId,
         request: wire::HqCustomerSync,
-    ) -> Result<wire::HqCustomerPage, HqLinkError> {
+    ) -> LinkResult<wire::HqCustomerPage> {
         let bytes = encoded_len(&request);
         // Simulated requests are not signed, and the lane only labels the audit records.
-        let handle = async {
-            self.office.respond(async |db, now_ms| {
-                db.sync_customers(store, LaneId([0; 16]), request, now_ms)
-                    .await
-            })
-        };
-        self.call(bytes, handle).await
+        self.request(bytes, async |db, now_ms| {
+            db.sync_customers(store, LaneId([0; 16]), request, now_ms)
+                .await
+        })
+        .await
     }
 
     async fn customer_purchases(
         &self,
         store: StoreId,
         numbers: Vec<catalog::CustomerId>,
-    ) -> Result<Vec<wire::HqPurchase>, HqLinkError> {
+    ) -> LinkResult<Vec<wire::HqPurchase>> {
         let bytes = encoded_len(&numbers);
-        let handle = async {
-            self.office
-                .respond(async |db, _| db.customer_purchases(store, numbers).await)
-        };
-        self.call(bytes, handle).await
+        self.request(bytes, async |db, _| {
+            db.customer_purchases(store, numbers).await
+        })
+        .await
     }
 
     async fn request_stock(
         &self,
         store: StoreId,
         request: HqStockRequest,
-    ) -> Result<wire::HqStockResponse, HqLinkError> {
+    ) -> LinkResult<wire::HqStockResponse> {
         let bytes = encoded_len(&request);
-        let handle = async {
-            self.office
-                .respond(async |db, now_ms| db.handle_stock(store, request, now_ms).await)
-        };
-        self.call(bytes, handle).await
+        self.request(bytes, async |db, now_ms| {
+            db.handle_stock(store, request, now_ms).await
+        })
+        .await
     }
 
     async fn witness(
         &self,
         store: StoreId,
         request: ledger::WitnessRequest,
-    ) -> Result<ledger::WitnessRecord, HqLinkError> {
+    ) -> LinkResult<ledger::WitnessRecord> {
         let bytes = encoded_len(&request);
-        let handle = async {
-            self.office
-                .respond(async |db, now_ms| db.witness(store, request, now_ms).await)
-        };
-        self.call(bytes, handle).await
+        self.request(bytes, async |db, now_ms| {
+            db.witness(store, request, now_ms).await
+        })
+        .await
     }
 
     async fn request_reservations(
         &self,
         store: StoreId,
         request: HqReservationRequest,
-    ) -> Result<HqReservationResponse, HqLinkError> {
+    ) -> LinkResult<HqReservationResponse> {
         let bytes = encoded_len(&request);
-        let handle = async {
-            self.office
-                .respond(async |db, now_ms| db.handle_reservations(store, request, now_ms).await)
-        };
-        self.call(bytes, handle).await
+        self.request(bytes, async |db, now_ms| {
+            db.handle_reservations(store, request, now_ms).await
+        })
+        .await
     }
 }

@@ -22,7 +22,7 @@ use crate::scenario::{FaultKind, HoursSpec};
 use crate::store::{CrashKind, LaneSlot, Store};
 use crate::switches::{ClosedLane, WARM_UP};
 
-const DAY: Duration = Duration::from_secs(24 * 3600);
+const DAY: Duration = Duration::from_hours(24);
 /// The longest delay between lanes that close together, but not at the same instant, in milliseconds.
 const OVERLAP_MS_MAX: u64 = 1_000;
 
@@ -36,12 +36,11 @@ pub struct OpeningHours {
 
 impl OpeningHours {
     pub fn new(store: Arc<Store>, spec: HoursSpec, rng: SimRng) -> OpeningHours {
-        let off = Vec::new();
         OpeningHours {
             store,
             spec,
             rng,
-            off,
+            off: Vec::new(),
         }
     }
 

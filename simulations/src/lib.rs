@@ -70,7 +70,7 @@ mod wan;
 
 pub use accounts::Overpayment;
 pub use checks::{Check, Excuse, JudgedCases};
-pub use cost::{CostIncident, CostMarks, HqLag, OfflineCardCost, OutageCost, StoreRequest};
+pub use cost::{HqLag, OfflineCardCost, OutageCost, StoreRequest};
 pub use coverage::SweepCoverage;
 pub use head_office::simulate_uploads;
 pub use random::SimRng;

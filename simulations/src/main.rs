@@ -10,10 +10,11 @@ use std::process::ExitCode;
 use std::thread::available_parallelism;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use anyhow::Context as _;
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail};
 use clap::{Parser, Subcommand};
+use itertools::Itertools;
 use mimalloc::MiMalloc;
+use serde_json::json;
 use simulations::scenario::{Cents, Scenario};
 use simulations::{
     JudgedCases, Options, RunReport, Sweep, SweepRow, baskets, scenario, shrink,
@@ -83,29 +84,7 @@ enum Command {
     },
     /// Inject bugs one at a time, and fail unless the checks catch all of them. Requires a build with
     /// `--features failpoints`.
-    Mutants {
-        /// Test only this mutant. May be repeated.
-        #[arg(long)]
-        only: Vec<String>,
-        /// Test only one quickly caught mutant from each category, for CI.
-        #[arg(long, conflicts_with = "only")]
-        quick: bool,
-        /// Test only one mutant for each check, to show that the check can fail.
-        #[arg(long, conflicts_with_all = ["only", "quick"])]
-        checks: bool,
-        /// The first seed.
-        #[arg(long, default_value_t = 1)]
-        seed: u64,
-        /// The number of seeds to try per mutant, overriding each mutant's own limit.
-        #[arg(long)]
-        seeds: Option<u64>,
-        /// The number of parallel processes. Defaults to the number of CPUs.
-        #[arg(long)]
-        jobs: Option<usize>,
-        /// Print a Markdown table that includes a description of each bug.
-        #[arg(long, conflicts_with = "json")]
-        markdown: bool,
-    },
+    Mutants(mutant_runner::MutantsArgs),
     /// Run scenarios with many seeds.
     Sweep {
         #[arg(long, default_value = "all")]
@@ -175,11 +154,8 @@ fn main() -> ExitCode {
     drop(tracing::subscriber::set_global_default(
         tracing::subscriber::NoSubscriber::new(),
     ));
-    let done = match args.baskets.as_deref().map(baskets::load_shapes) {
-        Some(Err(error)) => Err(error),
-        Some(Ok(())) | None => run_command(args.command, args.json),
-    };
-    match done {
+    let loaded = args.baskets.as_deref().map_or(Ok(()), baskets::load_shapes);
+    match loaded.and_then(|()| run_command(args.command, args.json)) {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
@@ -213,23 +189,7 @@ fn run_command(command: Command, json: bool) -> Result<bool> {
             out,
             runs,
         } => shrink(variation.load(&scenario)?, seed, &out, runs, json),
-        Command::Mutants {
-            mut only,
-            quick,
-            checks,
-            seed,
-            seeds,
-            jobs,
-            markdown,
-        } => {
-            only.extend(mutant_runner::preset_names(quick, checks));
-            let shape = match (json, markdown) {
-                (true, _) => mutant_runner::MutantsFormat::Json,
-                (false, true) => mutant_runner::MutantsFormat::Markdown,
-                (false, false) => mutant_runner::MutantsFormat::Text,
-            };
-            mutant_runner::run_mutants(&only, seed, seeds, jobs, shape)
-        }
+        Command::Mutants(args) => args.run(json),
         Command::Sweep {
             scenario,
             seeds,
@@ -264,11 +224,11 @@ fn run_command(command: Command, json: bool) -> Result<bool> {
 fn list(json: bool) -> Result<bool> {
     let scenarios = scenario::load_built_in()?;
     if json {
-        let list: Vec<_> = scenarios
+        let list = scenarios
             .iter()
-            .map(|s| serde_json::json!({ "name": s.name, "description": s.description }))
-            .collect();
-        println!("{}", serde_json::json!({ "scenarios": list }));
+            .map(|s| json!({ "name": s.name, "description": s.description }))
+            .collect_vec();
+        println!("{}", json!({ "scenarios": list }));
         return Ok(true);
     }
     for scenario in scenarios {
@@ -289,7 +249,7 @@ fn shrink(scenario: Scenario, seed: u64, out: &Path, runs: u64, json: bool) -> R
     let after = shrunk.scenario.faults.len();
     let replay = simulations::replay(&out.display().to_string(), seed);
     if json {
-        let report = serde_json::json!({
+        let report = json!({
             "check": shrunk.check, "faults_before": before, "faults": after, "runs": shrunk.runs,
             "scenario": out, "replay": replay, "violations": shrunk.report.violations,
         });
@@ -342,7 +302,14 @@ fn run(scenario: &Scenario, seed: u64, verbose: bool, json: bool) -> Result<bool
     if verbose {
         print_judged(&report.judged);
     }
-    print_overpaid(&report, &scenario.expect.overpaid_max);
+
+    let sum = Cents(report.overpaid_minor);
+    let accepted = scenario.expect.overpaid_max;
+    println!("overpaid {sum}; the scenario allows {accepted}");
+    for overpaid in &report.overpaid {
+        println!("  {overpaid}");
+    }
+
     for violation in &report.violations {
         println!("  VIOLATION  {violation}");
     }
@@ -363,17 +330,8 @@ fn print_judged(judged: &JudgedCases) {
         println!("{cases:>9} {:<22} {}", check.name(), check.description());
     }
     if !idle.is_empty() {
-        let names = Vec::from_iter(idle.iter().map(|(check, _)| check.name()));
-        println!("judged nothing: {}", names.join(", "));
-    }
-}
-
-/// Prints each overpayment with its resource, lane and time.
-fn print_overpaid(report: &RunReport, accepted: &Cents) {
-    let sum = Cents(report.overpaid_minor);
-    println!("overpaid {sum}; the scenario allows {accepted}");
-    for overpaid in &report.overpaid {
-        println!("  {overpaid}");
+        let names = idle.iter().map(|(check, _)| check.name()).join(", ");
+        println!("judged nothing: {names}");
     }
 }
 

@@ -16,16 +16,16 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use itertools::{Itertools, chain};
+
 use crate::scenario::Cents;
 pub use observe::RecordedRisks;
 
 /// The kind of a tender, which determines what it may pay for and how it is refunded.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, strum::Display)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub enum TracedKind {
-    #[default]
-    #[strum(to_string = "cash")]
     Cash,
-    #[strum(to_string = "card")]
     Card,
     #[strum(to_string = "EBT")]
     Ebt,
@@ -33,11 +33,8 @@ pub enum TracedKind {
     GiftCard,
     #[strum(to_string = "store credit")]
     StoreCredit,
-    #[strum(to_string = "voucher")]
     Voucher,
-    #[strum(to_string = "account")]
     Account,
-    #[strum(to_string = "points")]
     Points,
     /// A standalone terminal or a custom tender.
     #[strum(to_string = "tender")]
@@ -236,7 +233,7 @@ impl MoneyTrail {
             }
             places.insert(&sale.id, place);
         }
-        let mut groups: BTreeMap<usize, Vec<&TracedSale>> = BTreeMap::new();
+        let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (place, sale) in self.sales.iter().enumerate() {
             groups.entry(root(&parents, place)).or_default().push(sale);
         }
@@ -253,11 +250,11 @@ impl MoneyTrail {
             let has_charge =
                 |sale: &&TracedSale| sale.tenders.iter().any(|paid| paid.reference == charge);
             let sales = groups.iter().find(|sales| sales.iter().any(has_charge));
-            let sales = sales.map_or(&[][..], Vec::as_slice);
+            let sales = sales.cloned().unwrap_or_default();
             if !sales.iter().any(|sale| sale.has_refund_risk) {
                 let over = Cents(-minor);
                 let fault = format!("card {charge} was refunded {over} more than it was charged");
-                return Err(with_history(&fault, sales));
+                return Err(with_history(&fault, &sales));
             }
         }
         Ok(())
@@ -383,9 +380,11 @@ fn check_totals(sales: &[&TracedSale]) -> TrailVerdict {
         let given = given + sale.unreceipted_minor + sale.bottles_minor;
         let received: i64 = sale.bought.iter().map(|line| line.minor).sum();
         if given != received {
-            let id = &sale.id;
             let off = Cents((given - received).abs());
-            return Err(format!("the tenders of receipt {id} are off by {off}"));
+            return Err(format!(
+                "the tenders of receipt {} are off by {off}",
+                sale.id
+            ));
         }
     }
     Ok(())
@@ -466,8 +465,10 @@ impl fmt::Display for TracedSale {
             (self.unreceipted_minor, "items without a receipt"),
             (self.bottles_minor, "bottles"),
         ];
-        let others = others.into_iter().filter(|(minor, _)| *minor > 0);
-        let others = others.map(|(minor, what)| format!("takes back {what} for {}", Cents(minor)));
+        let others = others
+            .into_iter()
+            .filter(|(minor, _)| *minor > 0)
+            .map(|(minor, what)| format!("takes back {what} for {}", Cents(minor)));
         let lines = self.bought.iter().map(|line| {
             let units = line.milli as f64 / 1000.0;
             let price = Cents(line.minor);
@@ -481,15 +482,12 @@ impl fmt::Display for TracedSale {
             (self.is_overridden, "may refund to any tender"),
             (self.has_risk, "has a recorded risk"),
         ];
-        let notes = notes.into_iter().filter(|(applies, _)| *applies);
-        let parts = (returns.chain(others).chain(lines))
-            .chain(self.tenders.iter().map(TracedTender::to_string))
-            .chain(notes.map(|(_, note)| note.to_owned()));
-        write!(
-            f,
-            "receipt {} {}",
-            self.id,
-            Vec::from_iter(parts).join(", ")
-        )
+        let notes = notes
+            .into_iter()
+            .filter(|(applies, _)| *applies)
+            .map(|(_, note)| note.to_owned());
+        let tenders = self.tenders.iter().map(TracedTender::to_string);
+        let parts = chain!(returns, others, lines, tenders, notes).join(", ");
+        write!(f, "receipt {} {parts}", self.id)
     }
 }

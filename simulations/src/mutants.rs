@@ -7,13 +7,13 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, bail, ensure};
+use itertools::Itertools;
 use parking_lot::Mutex;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::checks::Check;
 use crate::reduced::{Histories, HistoryCases};
 use crate::scenario::{self, Scenario};
-use crate::simulation::RunReport;
 use crate::sweep::simulate_and_compare;
 
 /// Stands in for a scenario if random histories over the pure core expose the bug. They have no duration.
@@ -65,13 +65,6 @@ const fn in_histories(name: &'static str, description: &'static str) -> Mutant {
     mutant(name, HISTORIES, 0, 2_000, description)
 }
 
-const fn with_lanes(lanes: u64, mutant: Mutant) -> Mutant {
-    Mutant {
-        lanes: Some(lanes),
-        ..mutant
-    }
-}
-
 pub const MUTANTS: &[Mutant] = &[
     // Durability.
     mutant(
@@ -81,16 +74,14 @@ pub const MUTANTS: &[Mutant] = &[
         3,
         "a sale is acknowledged but its journal entry is never written",
     ),
-    with_lanes(
+    mutant(
+        "replica-acknowledged-unwritten",
+        "calm",
+        20,
         3,
-        mutant(
-            "replica-acknowledged-unwritten",
-            "calm",
-            20,
-            3,
-            "a peer acknowledges replicas that it dropped",
-        ),
-    ),
+        "a peer acknowledges replicas that it dropped",
+    )
+    .with_lanes(3),
     mutant(
         "vote-not-persisted",
         "power-cut-all",
@@ -99,27 +90,23 @@ pub const MUTANTS: &[Mutant] = &[
         "a vote is sent but not persisted",
     )
     .caught_by_seed(2),
-    with_lanes(
-        3,
-        mutant(
-            "append-not-persisted",
-            "power-cut-all",
-            25,
-            20,
-            "a Raft log entry is acknowledged but not persisted",
-        ),
+    mutant(
+        "append-not-persisted",
+        "power-cut-all",
+        25,
+        20,
+        "a Raft log entry is acknowledged but not persisted",
     )
+    .with_lanes(3)
     .caught_by_seed(5),
-    with_lanes(
+    mutant(
+        "log-entry-without-payload",
+        "calm",
+        20,
         3,
-        mutant(
-            "log-entry-without-payload",
-            "calm",
-            20,
-            3,
-            "a Raft log entry is persisted without its payload",
-        ),
-    ),
+        "a Raft log entry is persisted without its payload",
+    )
+    .with_lanes(3),
     mutant(
         "applied-index-not-persisted",
         "lane-crash",
@@ -216,46 +203,38 @@ pub const MUTANTS: &[Mutant] = &[
         3,
         "a lane that cannot reach the leader does not ask a peer to relay",
     ),
-    with_lanes(
+    mutant(
+        "vote-not-deposited",
+        "next-morning",
+        12,
         2,
-        mutant(
-            "vote-not-deposited",
-            "next-morning",
-            12,
-            2,
-            "the last lane to close keeps its vote",
-        ),
-    ),
-    with_lanes(
-        3,
-        mutant(
-            "handover-without-journals",
-            "next-morning",
-            12,
-            4,
-            "a new epoch grants without the entries of the lane that closed last",
-        ),
-    ),
-    with_lanes(
-        4,
-        mutant(
-            "replay-ignores-causality",
-            "month",
-            30,
-            2,
-            "a new epoch replays one journal after another",
-        ),
-    ),
-    with_lanes(
-        2,
-        mutant(
-            "stale-log-starts-elections",
-            "recover",
-            50,
-            12,
-            "a lane from an earlier epoch competes in elections",
-        ),
+        "the last lane to close keeps its vote",
     )
+    .with_lanes(2),
+    mutant(
+        "handover-without-journals",
+        "next-morning",
+        12,
+        4,
+        "a new epoch grants without the entries of the lane that closed last",
+    )
+    .with_lanes(3),
+    mutant(
+        "replay-ignores-causality",
+        "month",
+        30,
+        2,
+        "a new epoch replays one journal after another",
+    )
+    .with_lanes(4),
+    mutant(
+        "stale-log-starts-elections",
+        "recover",
+        50,
+        12,
+        "a lane from an earlier epoch competes in elections",
+    )
+    .with_lanes(2)
     .caught_by_seed(3),
     mutant(
         "first-to-open-rewrites-history",
@@ -294,67 +273,55 @@ pub const MUTANTS: &[Mutant] = &[
     ),
     // Keep the run short. Otherwise a lane that joins later would complete the interrupted change and hide
     // the bug.
-    with_lanes(
-        2,
-        mutant(
-            "joint-change-left-half-way",
-            "voters-change",
-            9,
-            6,
-            "an interrupted voter change is never completed",
-        ),
-    ),
-    with_lanes(
-        4,
-        mutant(
-            "too-few-voters",
-            "calm",
-            10,
-            1,
-            "a store with four lanes has only one voter",
-        ),
-    ),
+    mutant(
+        "joint-change-left-half-way",
+        "voters-change",
+        9,
+        6,
+        "an interrupted voter change is never completed",
+    )
+    .with_lanes(2),
+    mutant(
+        "too-few-voters",
+        "calm",
+        10,
+        1,
+        "a store with four lanes has only one voter",
+    )
+    .with_lanes(4),
     // Raft.
-    with_lanes(
-        5,
-        mutant(
-            "truncated-too-little",
-            "leader-flaps",
-            40,
-            8,
-            "a log that conflicts with the leader's keeps one entry too many",
-        ),
-    ),
-    with_lanes(
+    mutant(
+        "truncated-too-little",
+        "leader-flaps",
+        40,
+        8,
+        "a log that conflicts with the leader's keeps one entry too many",
+    )
+    .with_lanes(5),
+    mutant(
+        "promoted-at-once",
+        "calm",
+        10,
         3,
-        mutant(
-            "promoted-at-once",
-            "calm",
-            10,
-            3,
-            "a lane becomes a voter before it has caught up",
-        ),
-    ),
-    with_lanes(
-        3,
-        mutant(
-            "lane-number-reused",
-            "calm",
-            10,
-            2,
-            "a lane that joins is given the previous lane's number",
-        ),
-    ),
-    with_lanes(
-        5,
-        mutant(
-            "stale-leader-read",
-            "split-in-two",
-            60,
-            6,
-            "a leader serves reads without confirming its leadership with a quorum",
-        ),
-    ),
+        "a lane becomes a voter before it has caught up",
+    )
+    .with_lanes(3),
+    mutant(
+        "lane-number-reused",
+        "calm",
+        10,
+        2,
+        "a lane that joins is given the previous lane's number",
+    )
+    .with_lanes(3),
+    mutant(
+        "stale-leader-read",
+        "split-in-two",
+        60,
+        6,
+        "a leader serves reads without confirming its leadership with a quorum",
+    )
+    .with_lanes(5),
     mutant(
         "snapshot-lacks-its-last-entries",
         "short-logs",
@@ -377,36 +344,30 @@ pub const MUTANTS: &[Mutant] = &[
         "lanes whose states have diverged start no new epoch",
     ),
     // Determinism.
-    with_lanes(
+    mutant(
+        "apply-skips-an-entry",
+        "calm",
+        20,
         3,
-        mutant(
-            "apply-skips-an-entry",
-            "calm",
-            20,
-            3,
-            "one lane skips a committed entry",
-        ),
-    ),
-    with_lanes(
+        "one lane skips a committed entry",
+    )
+    .with_lanes(3),
+    mutant(
+        "clock-in-apply",
+        "calm",
+        8,
         2,
-        mutant(
-            "clock-in-apply",
-            "calm",
-            8,
-            2,
-            "the applied state depends on a clock",
-        ),
-    ),
-    with_lanes(
-        2,
-        mutant(
-            "unordered-map-in-apply",
-            "calm",
-            20,
-            3,
-            "the applied state depends on hash map iteration order",
-        ),
-    ),
+        "the applied state depends on a clock",
+    )
+    .with_lanes(2),
+    mutant(
+        "unordered-map-in-apply",
+        "calm",
+        20,
+        3,
+        "the applied state depends on hash map iteration order",
+    )
+    .with_lanes(2),
     mutant(
         "cluster-version-ignored",
         "rolling-update",
@@ -444,26 +405,22 @@ pub const MUTANTS: &[Mutant] = &[
         "two receipts have the same number",
     )
     .caught_by_seed(2),
-    with_lanes(
-        1,
-        mutant(
-            "offer-skips-an-entry",
-            "calm",
-            15,
-            3,
-            "an entry is never offered to the store's log",
-        ),
-    ),
-    with_lanes(
+    mutant(
+        "offer-skips-an-entry",
+        "calm",
+        15,
         3,
-        mutant(
-            "replication-skips-an-entry",
-            "calm",
-            15,
-            3,
-            "an entry is never replicated to a peer",
-        ),
-    ),
+        "an entry is never offered to the store's log",
+    )
+    .with_lanes(1),
+    mutant(
+        "replication-skips-an-entry",
+        "calm",
+        15,
+        3,
+        "an entry is never replicated to a peer",
+    )
+    .with_lanes(3),
     mutant(
         "entry-of-another-store",
         "calm",
@@ -543,16 +500,14 @@ pub const MUTANTS: &[Mutant] = &[
         3,
         "one line of a receipt is not deducted from stock",
     ),
-    with_lanes(
-        2,
-        mutant(
-            "price-not-pinned",
-            "calm",
-            40,
-            6,
-            "a line uses the current price instead of the pinned price book's",
-        ),
-    ),
+    mutant(
+        "price-not-pinned",
+        "calm",
+        40,
+        6,
+        "a line uses the current price instead of the pinned price book's",
+    )
+    .with_lanes(2),
     mutant(
         "pay-out-counted-as-pay-in",
         "calm",
@@ -638,67 +593,55 @@ pub const MUTANTS: &[Mutant] = &[
         6,
         "a lane refunds items that it knows were refunded elsewhere",
     ),
-    with_lanes(
+    mutant(
+        "conflict-unnoticed",
+        "offline-risk",
+        60,
+        8,
+        "a duplicate refund raises no exception",
+    )
+    .with_lanes(4),
+    mutant(
+        "limit-ignored",
+        "doorbusters",
+        45,
         4,
-        mutant(
-            "conflict-unnoticed",
-            "offline-risk",
-            60,
-            8,
-            "a duplicate refund raises no exception",
-        ),
-    ),
-    with_lanes(
-        3,
-        mutant(
-            "limit-ignored",
-            "doorbusters",
-            45,
-            4,
-            "a promotion's redemption limit is ignored",
-        ),
-    ),
-    with_lanes(
-        3,
-        mutant(
-            "offer-redeemed-offline",
-            "doorbusters",
-            40,
-            6,
-            "an offline lane redeems offers that other lanes may also be redeeming",
-        ),
-    ),
-    with_lanes(
-        3,
-        mutant(
-            "spent-credit-stays",
-            "calm",
-            60,
-            6,
-            "spending does not reduce gift card, store credit or points balances",
-        ),
-    ),
+        "a promotion's redemption limit is ignored",
+    )
+    .with_lanes(3),
+    mutant(
+        "offer-redeemed-offline",
+        "doorbusters",
+        40,
+        6,
+        "an offline lane redeems offers that other lanes may also be redeeming",
+    )
+    .with_lanes(3),
+    mutant(
+        "spent-credit-stays",
+        "calm",
+        60,
+        6,
+        "spending does not reduce gift card, store credit or points balances",
+    )
+    .with_lanes(3),
     // Payouts and exceptions.
-    with_lanes(
-        3,
-        mutant(
-            "gift-card-never-empty",
-            "calm",
-            60,
-            4,
-            "a gift card covers any amount, regardless of its balance",
-        ),
-    ),
-    with_lanes(
+    mutant(
+        "gift-card-never-empty",
+        "calm",
+        60,
         4,
-        mutant(
-            "exception-names-another-line",
-            "offline-risk",
-            60,
-            8,
-            "a duplicate refund exception names the wrong line",
-        ),
-    ),
+        "a gift card covers any amount, regardless of its balance",
+    )
+    .with_lanes(3),
+    mutant(
+        "exception-names-another-line",
+        "offline-risk",
+        60,
+        8,
+        "a duplicate refund exception names the wrong line",
+    )
+    .with_lanes(4),
     mutant(
         "charge-pays-two-sales",
         "all-tenders",
@@ -861,16 +804,14 @@ pub const MUTANTS: &[Mutant] = &[
         12,
         "a leader that cannot write does not step down",
     ),
-    with_lanes(
-        3,
-        mutant(
-            "dead-leader-awaited",
-            "frozen-leader",
-            60,
-            12,
-            "a lane keeps waiting for a response from a replaced leader",
-        ),
-    ),
+    mutant(
+        "dead-leader-awaited",
+        "frozen-leader",
+        60,
+        12,
+        "a lane keeps waiting for a response from a replaced leader",
+    )
+    .with_lanes(3),
     mutant(
         "transfer-credited-twice",
         "two-stores",
@@ -914,16 +855,14 @@ pub const MUTANTS: &[Mutant] = &[
         4,
         "a line void is not journaled",
     ),
-    with_lanes(
+    mutant(
+        "sale-waits-for-quorum",
+        "split-in-two",
+        25,
         3,
-        mutant(
-            "sale-waits-for-quorum",
-            "split-in-two",
-            25,
-            3,
-            "an offline lane waits for a quorum before responding",
-        ),
-    ),
+        "an offline lane waits for a quorum before responding",
+    )
+    .with_lanes(3),
     mutant(
         "timestamp-follows-the-clock",
         "clock-jump",
@@ -931,16 +870,14 @@ pub const MUTANTS: &[Mutant] = &[
         4,
         "journal timestamps go backward with the wall clock",
     ),
-    with_lanes(
+    mutant(
+        "timestamps-ignore-peers",
+        "lane-crash",
+        20,
         3,
-        mutant(
-            "timestamps-ignore-peers",
-            "lane-crash",
-            20,
-            3,
-            "timestamps ignore the entries that a lane has seen from its peers",
-        ),
-    ),
+        "timestamps ignore the entries that a lane has seen from its peers",
+    )
+    .with_lanes(3),
     // Bugs for the checks that no other bug trips.
     mutant(
         "ticket-not-used-up",
@@ -1014,36 +951,30 @@ pub const MUTANTS: &[Mutant] = &[
         1,
         "a lane takes six seconds to start",
     ),
-    with_lanes(
+    mutant(
+        "jitter-not-seeded",
+        "calm",
+        5,
         1,
-        mutant(
-            "jitter-not-seeded",
-            "calm",
-            5,
-            1,
-            "a delay at startup does not come from the seed",
-        ),
-    ),
-    with_lanes(
+        "a delay at startup does not come from the seed",
+    )
+    .with_lanes(1),
+    mutant(
+        "entries-not-linked",
+        "calm",
+        5,
         1,
-        mutant(
-            "entries-not-linked",
-            "calm",
-            5,
-            1,
-            "the hash of the previous entry is neither written nor verified",
-        ),
-    ),
-    with_lanes(
-        3,
-        mutant(
-            "redemptions-forgotten",
-            "doorbusters",
-            45,
-            6,
-            "earlier redemptions do not count toward a promotion's limit",
-        ),
-    ),
+        "the hash of the previous entry is neither written nor verified",
+    )
+    .with_lanes(1),
+    mutant(
+        "redemptions-forgotten",
+        "doorbusters",
+        45,
+        6,
+        "earlier redemptions do not count toward a promotion's limit",
+    )
+    .with_lanes(3),
 ];
 
 /// For each check, a bug that it must catch. A mutant counts as caught only if all of its checks fail.
@@ -1124,11 +1055,11 @@ pub const QUICK_MUTANTS: [&str; 11] = [
 ];
 
 /// The result of testing one mutant.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct MutantResult {
-    pub mutant: &'static str,
-    pub description: &'static str,
-    pub scenario: &'static str,
+    pub mutant: String,
+    pub description: String,
+    pub scenario: String,
     pub seeds_max: u64,
     /// The checks that failed with any seed.
     pub tripped: BTreeSet<Check>,
@@ -1137,7 +1068,7 @@ pub struct MutantResult {
 }
 
 /// Describes how an injected bug was caught.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct MutantDetection {
     /// The checks that failed, in order of first failure.
     pub by: Vec<Check>,
@@ -1148,6 +1079,11 @@ pub struct MutantDetection {
 }
 
 impl Mutant {
+    const fn with_lanes(mut self, lanes: u64) -> Mutant {
+        self.lanes = Some(lanes);
+        self
+    }
+
     const fn caught_by_seed(self, known_seed: u64) -> Mutant {
         Mutant { known_seed, ..self }
     }
@@ -1190,7 +1126,17 @@ impl Mutant {
             let Some(histories) = &histories else {
                 let twice = required.contains(&Check::Deterministic);
                 let report = simulate_and_compare(&self.scenario()?, seed, twice)?;
-                return Ok((!report.ok).then(|| MutantDetection::from_report(&report, seeds)));
+                return Ok(report.violations.first().map(|first| MutantDetection {
+                    by: report
+                        .violations
+                        .iter()
+                        .map(|it| it.check)
+                        .unique_by(|it| it.name())
+                        .collect(),
+                    seed,
+                    seeds,
+                    message: first.to_string(),
+                }));
             };
             let fault = histories.run(seed, &mut HistoryCases::new()).err();
             Ok(fault.map(|message| MutantDetection {
@@ -1226,33 +1172,13 @@ impl Mutant {
         }
         failpoints::inject("");
         Ok(MutantResult {
-            mutant: self.name,
-            description: self.description,
-            scenario: self.scenario,
+            mutant: self.name.to_owned(),
+            description: self.description.to_owned(),
+            scenario: self.scenario.to_owned(),
             seeds_max,
             tripped,
             caught,
         })
-    }
-}
-
-impl MutantDetection {
-    fn from_report(report: &RunReport, seeds: u64) -> MutantDetection {
-        let mut by: Vec<Check> = Vec::new();
-        for violation in &report.violations {
-            if !by.contains(&violation.check) {
-                by.push(violation.check);
-            }
-        }
-        MutantDetection {
-            by,
-            seed: report.seed,
-            seeds,
-            message: report
-                .violations
-                .first()
-                .map_or(String::new(), ToString::to_string),
-        }
     }
 }
 

@@ -13,6 +13,7 @@ use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context as _, Result, ensure};
 use catalog::ResourceKind;
+use itertools::Itertools;
 use model::{LocalTime, ModeKind};
 use parking_lot::Mutex;
 use recording::{
@@ -164,7 +165,7 @@ pub fn find_outages(bundle: &FlightBundle) -> Vec<(FlightPeriod, usize)> {
                 .map(|it| it.start..it.end.min(it.start + OUTAGE_GAP_MS)),
         );
     }
-    let mut outages = Vec::from_iter(merge_periods(periods, OUTAGE_GAP_MS).into_iter().map(|it| {
+    let outages = merge_periods(periods, OUTAGE_GAP_MS).into_iter().map(|it| {
         let window =
             all.start.max((it.start - MARGIN_MS) / 1000 * 1000)..all.end.min(it.end + MARGIN_MS);
         let refusals = bundle
@@ -173,11 +174,12 @@ pub fn find_outages(bundle: &FlightBundle) -> Vec<(FlightPeriod, usize)> {
             .map(|lane| lane.refusals(&window))
             .sum::<usize>();
         (window, refusals)
-    }));
-    outages.sort_by_key(|(window, refusals)| {
-        std::cmp::Reverse((*refusals, window.end - window.start))
     });
     outages
+        .sorted_by_key(|(window, refusals)| {
+            std::cmp::Reverse((*refusals, window.end - window.start))
+        })
+        .collect()
 }
 
 /// Formats a Unix time as `2026-11-27T09:47:00Z`.
@@ -304,8 +306,11 @@ impl<'a> OutageReplay<'a> {
             toml::to_string(&BTreeMap::from([("offline", policy.offline)]))?,
             toml::to_string(&BTreeMap::from([("offline_cards", cards)]))?
         );
-        let mut visits = Vec::from_iter(self.lanes().flat_map(|lane| self.visits_of(lane)));
-        visits.sort_by_key(|visit| visit.at);
+        let visits = self
+            .lanes()
+            .flat_map(|lane| self.visits_of(lane))
+            .sorted_by_key(|visit| visit.at)
+            .collect();
         let notes = String::from_iter(self.notes().iter().map(|note| format!("# Note: {note}.\n")));
         let scenario = format!(
             "{notes}name = \"replay\"\ndescription = \"A recorded outage. {} after opening is {}.\"\nlanes = {}\n\

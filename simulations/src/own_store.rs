@@ -18,6 +18,7 @@ use catalog::{
     Import, ImportKind, Item, Record, Reference as _, SellingOptions, Settings, TaxCategory,
     merge_settings,
 };
+use itertools::Itertools;
 use jiff::civil::Date;
 use ledger::StoreView;
 use money::Unit;
@@ -234,9 +235,8 @@ impl OwnStore {
     }
 
     fn read_promotions(&mut self, text: String, table: &toml::Table) -> Result<()> {
-        let file = PromotionFile::parse(&text).map_err(|problems| {
-            anyhow!(Vec::from_iter(problems.iter().map(ToString::to_string)).join("; "))
-        })?;
+        let file =
+            PromotionFile::parse(&text).map_err(|problems| anyhow!(problems.iter().join("; ")))?;
         let mut offers = Vec::new();
         for promotion in file.promotions {
             // The accounts name offers by static strings. A process loads only a few stores.

@@ -1,6 +1,5 @@
 //! Tests of process crashes, freezes and slow disks on a store with three real lanes.
 
-use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -81,11 +81,14 @@ impl Redemption {
     /// Returning discounted units frees their share of redemptions, rounded down. `returned_milli` gives an
     /// upper bound on the quantity returned from each line.
     fn remaining_count(&self, returned_milli: impl Fn(&ReturnSource) -> i64) -> i64 {
-        let back = self.units.iter().map(|DiscountedUnit { line, milli }| {
-            let returned = returned_milli(line).clamp(milli.start, milli.end) - milli.start;
-            1000 * returned / (milli.end - milli.start).max(1)
-        });
-        let back: i64 = back.sum();
+        let back: i64 = self
+            .units
+            .iter()
+            .map(|DiscountedUnit { line, milli }| {
+                let returned = returned_milli(line).clamp(milli.start, milli.end) - milli.start;
+                1000 * returned / (milli.end - milli.start).max(1)
+            })
+            .sum();
         let sold = 1000 * self.units.len() as i64;
         self.times - self.times * back / sold.max(1)
     }
@@ -117,13 +120,13 @@ impl RedemptionLog {
             let Some(redemption) = Redemption::from_receipt(limit, receipt, place) else {
                 continue;
             };
-            let known = all.iter().filter(|before| {
-                let counts = before.shares_limit_with(&redemption, limit);
-                counts && before.place.is_covered_by(held)
-            });
-            let known =
-                known.map(|before| before.remaining_count(|of| customers.claimed_milli(of)));
-            let known: i64 = known.sum();
+            let known: i64 = all
+                .iter()
+                .filter(|it| {
+                    it.shares_limit_with(&redemption, limit) && it.place.is_covered_by(held)
+                })
+                .map(|it| it.remaining_count(|of| customers.claimed_milli(of)))
+                .sum();
             if known + redemption.times > i64::from(limit.times) {
                 wrong = Some(format!(
                     "receipt {} redeemed {} {} times with a limit of {}, although the lane \

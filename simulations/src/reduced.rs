@@ -29,7 +29,7 @@ use crate::commands::{
     CANCEL_TENDER, CASH, pay_part_in_cash, pay_with, scan_quantity, set_customer, sign_in_as,
     void_cart,
 };
-use crate::fixtures::{CUSTOMER_IDS, MANAGER_ID, append_entry};
+use crate::fixtures::{CUSTOMER_IDS, MANAGER_ID};
 use crate::random::SimRng;
 use crate::{fixtures, scenario};
 pub use histories::{Histories, HistoryCases};
@@ -317,7 +317,9 @@ impl ReducedStore {
 
     fn journal(&mut self, lane: usize, fact: Fact) {
         let till = self.lane_mut(lane);
-        let entry = append_entry(STORE, id(lane), &mut till.head, Hlc::default(), fact);
+        let entry = till
+            .head
+            .append(CLUSTER_VERSION, STORE, id(lane), Hlc::default(), fact);
         till.unreplicated.push(entry);
     }
 
@@ -351,24 +353,20 @@ impl ReducedStore {
             .wallet
             .spendable_shares(self.tills[lane].now_ms);
         let context = Context {
-            reference: &view,
-            book: &self.book,
-            latest_book: &self.book,
-            in_training: false,
-            now: LocalTime {
-                unix_ms: crate::clock::START_UNIX_MS,
-                offset_minutes: 0,
-            },
-            store: STORE,
-            lane: id(lane),
-            lane_number: lane as u32 + 1,
-            lane_name: "",
-            queries: &view,
             lookups,
             reservations: Reservations::from_shares(&shares, false),
             terminal: self.terminal,
             keyed_hash: &|text| SimRng::new(0).fork(text).next_u64(),
             pin_matches: &|_, _| true,
+            ..Context::new(
+                &view,
+                &view,
+                &self.book,
+                LocalTime::utc(crate::clock::START_UNIX_MS),
+                STORE,
+                id(lane),
+                lane as u32 + 1,
+            )
         };
         decide(&self.tills[lane].register, &context)
     }

@@ -69,8 +69,7 @@ pub async fn run_script(store: Arc<Store>, mut rng: SimRng) {
         .collect();
     let mut customers = Vec::new();
     for spec in specs() {
-        let mut draw = |(low, high)| rng.millis((low, high));
-        let after = draw(scenario.start_range_ms(spec.at));
+        let after = rng.millis(scenario.start_range_ms(spec.at));
         let number = resources[&(spec.action, &spec.resource)]
             .as_deref()
             .unwrap_or_default();
@@ -78,7 +77,7 @@ pub async fn run_script(store: Arc<Store>, mut rng: SimRng) {
         let mut visits = Vec::new();
         for lane in &spec.lanes {
             visits.push(send(store, *lane, spec.action, number, Some(at)));
-            at += draw(spec.interval_ms);
+            at += rng.millis(spec.interval_ms);
         }
         customers.push(async move {
             sleep_until(opened + after.saturating_sub(QUEUE_AHEAD)).await;

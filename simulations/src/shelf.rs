@@ -14,7 +14,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use model::{CartId, Receipt};
-use parking_lot::Mutex;
+use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 
 use crate::accounts::ObservedResponse;
 
@@ -192,11 +192,16 @@ pub enum ShelfTask {
 pub struct Shelf(Mutex<BTreeMap<String, ShelfItem>>);
 
 impl Shelf {
+    fn item(&self, id: &str) -> MappedMutexGuard<'_, ShelfItem> {
+        MutexGuard::map(self.0.lock(), |items| {
+            items.entry(id.to_owned()).or_default()
+        })
+    }
+
     /// Returns an item's delivery until someone has taken it, and its count once all clocks are past the
     /// delivery. `skew` is the largest difference between two clocks.
     pub fn next_task(&self, item: &str, skew: Duration) -> ShelfTask {
-        let mut items = self.0.lock();
-        let item = items.entry(item.to_owned()).or_default();
+        let item = self.item(item);
         match &item.delivery {
             None => ShelfTask::Receive,
             Some(it) if it.is_answered && it.observed.responded_at.elapsed() > skew => {
@@ -208,8 +213,7 @@ impl Shelf {
 
     /// Records that a cashier is about to enter an item's delivery, or after that a count.
     pub fn begin(&self, item: &str, milli: i64, request: &str, observed: ObservedResponse) {
-        let mut items = self.0.lock();
-        let item = items.entry(item.to_owned()).or_default();
+        let item = &mut *self.item(item);
         let work = ShelfWork {
             request: request.to_owned(),
             milli,
@@ -227,9 +231,7 @@ impl Shelf {
 
     /// Records that a cashier is about to enter one of many deliveries of an item that is never counted.
     pub fn restock(&self, item: &str, milli: i64, request: String, observed: ObservedResponse) {
-        let mut items = self.0.lock();
-        let item = items.entry(item.to_owned()).or_default();
-        item.restocks.push(ShelfWork {
+        self.item(item).restocks.push(ShelfWork {
             request,
             milli,
             sales: 0,
@@ -240,8 +242,7 @@ impl Shelf {
 
     /// Records that a lane has executed `request`. Its id is `executed` if it had to be approved again.
     pub fn finish(&self, item: &str, request: &str, executed: String, observed: ObservedResponse) {
-        let mut items = self.0.lock();
-        let item = items.entry(item.to_owned()).or_default();
+        let item = &mut *self.item(item);
         let mut all = item
             .delivery
             .iter_mut()
@@ -255,9 +256,8 @@ impl Shelf {
     }
 
     pub fn record_receipt(&self, receipt: &Receipt, observed: &ObservedResponse) {
-        let mut items = self.0.lock();
         for (item, milli) in movements(receipt).filter(|(_, milli)| *milli != 0) {
-            let item = items.entry(item).or_default();
+            let mut item = self.item(&item);
             item.milli += milli;
             item.sales.push((sale_key(receipt), observed.clone()));
         }
@@ -280,9 +280,9 @@ impl Shelf {
                     .push((sale_key(receipt), milli));
             }
         }
-        let mut items = self.0.lock();
+
         let expected = sales.into_iter().map(|(item, sales)| {
-            let shelf = items.entry(item.clone()).or_default();
+            let shelf = self.item(&item);
             (item, shelf.expected(&sales, requests, skew))
         });
         expected.collect()

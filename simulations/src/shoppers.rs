@@ -12,6 +12,7 @@ pub mod stores;
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use model::{
     CartEvent, Command, Event, ItemCommand, Line, LineCommand, Refusal, ReturnCommand,
     ReturnedLine, SaleEvent, TenderCommand,
@@ -98,31 +99,32 @@ impl Household {
     /// Adds how often each kind of case occurred to `cases`.
     pub fn count_cases(&self, cases: &mut BTreeMap<&'static str, u64>) {
         let mut add = |case, count: u64| *cases.entry(case).or_default() += count;
-        self.cases
-            .iter()
-            .for_each(|(case, count)| add(*case, *count));
+        for (case, count) in &self.cases {
+            add(*case, *count);
+        }
         for sale in &self.trail.sales {
             let returned = if sale.is_void {
                 &[]
             } else {
                 sale.returned.as_slice()
             };
-            let returns = || returned.iter();
             let refunds = |kind| {
                 sale.tenders
                     .iter()
                     .any(|it| it.kind == kind && it.minor < 0)
             };
-            let is_several = returns().any(|it| it.receipt != sale.returned[0].receipt);
+            let is_several = returned
+                .iter()
+                .any(|it| it.receipt != sale.returned[0].receipt);
             let seen = [
                 ("receipts", true),
-                ("returns", returns().count() > 0),
+                ("returns", !returned.is_empty()),
                 ("returns from several receipts", is_several),
+                ("exchanges", !returned.is_empty() && !sale.bought.is_empty()),
                 (
-                    "exchanges",
-                    returns().count() > 0 && !sale.bought.is_empty(),
+                    "gift receipts",
+                    returned.iter().any(|it| it.has_gift_receipt),
                 ),
-                ("gift receipts", returns().any(|it| it.has_gift_receipt)),
                 ("returns without a receipt", sale.unreceipted_minor > 0),
                 ("bottle returns", sale.bottles_minor > 0),
                 ("voids", sale.is_void),
@@ -135,8 +137,9 @@ impl Household {
                 ("refunds to an account", refunds(TracedKind::Account)),
                 ("refunds as points", refunds(TracedKind::Points)),
             ];
-            seen.into_iter()
-                .for_each(|(case, is_seen)| add(case, is_seen.into()));
+            for (case, is_seen) in seen {
+                add(case, is_seen.into());
+            }
         }
     }
 }
@@ -154,9 +157,10 @@ struct OpenCart {
 impl OpenCart {
     fn add_line(&mut self, line: &Line) {
         self.lines = self.lines.max(line.number);
-        self.has_returns |= line.detail.returned.is_some();
+
         let minor = line.unit_price.minor() * line.quantity.milli() / 1000;
         let is_return = line.detail.returned.is_some();
+        self.has_returns |= is_return;
         self.due_minor += if is_return { -minor } else { minor };
     }
 }
@@ -256,7 +260,7 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
     /// Buys a gift card and earns some points, so that later visits can spend both.
     pub async fn prepare(&mut self) -> TrailVerdict {
         self.sell_gift_card().await;
-        self.identify().await;
+        self.attempt(set_customer(MEMBER)).await;
         self.attempt(scan_quantity("TOWELS", 4)).await;
         self.finish().await;
         self.leave(false).await
@@ -265,12 +269,9 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
     /// Makes one random visit. Fails if the register is left with a sale that it cannot get rid of.
     pub async fn visit(&mut self) -> TrailVerdict {
         self.accepts_risk = self.chance(300);
-        let ticket = if self.chance(400) {
-            self.take_ticket()
-        } else {
-            None
-        };
-        if let Some(ticket) = ticket {
+        if self.chance(400)
+            && let Some(ticket) = self.take_ticket()
+        {
             return self.resume(ticket).await;
         }
         if self.chance(100) {
@@ -328,10 +329,14 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
     }
 
     fn with_refusals(&self, fault: &str) -> String {
-        let mut refusals = Vec::from_iter(self.refusals.iter().map(Refusal::to_string));
-        refusals.sort_unstable();
-        refusals.dedup();
-        format!("{fault}; the register said: {}", refusals.join(" | "))
+        let refusals = self
+            .refusals
+            .iter()
+            .map(Refusal::to_string)
+            .sorted()
+            .dedup()
+            .join(" | ");
+        format!("{fault}; the register said: {refusals}")
     }
 
     fn take_ticket(&mut self) -> Option<HeldTicket> {
@@ -382,7 +387,7 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
         if self.chance(120) {
             self.add_unreceipted_return().await;
         }
-        let is_member = self.chance(500) && self.identify().await;
+        let is_member = self.chance(500) && self.attempt(set_customer(MEMBER)).await;
         let has_returns = self.cart.as_ref().is_some_and(|cart| cart.has_returns);
         if !has_returns || self.chance(550) {
             for _ in 0..self.rng.between(1, 3) {
@@ -393,8 +398,7 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
             self.sell_gift_card().await;
         }
         if is_member && self.chance(120) {
-            let amount = None;
-            let payment = Command::Tender(TenderCommand::PayAccount { amount });
+            let payment = Command::Tender(TenderCommand::PayAccount { amount: None });
             self.attempt(payment).await;
         }
         let lines = self.cart.as_ref().map_or(0, |cart| cart.lines);
@@ -472,10 +476,6 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
         self.attempt(Command::Return(command)).await;
     }
 
-    async fn identify(&mut self) -> bool {
-        self.attempt(set_customer(MEMBER)).await
-    }
-
     async fn sell_gift_card(&mut self) {
         let number = self.household().new_number("G");
         self.attempt(fixtures::gift_card_sale(&number)).await;
@@ -488,8 +488,7 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
             _ => self.rng.between(1, 3).to_string(),
         };
         if code == "WINE" {
-            let years = AGE_MIN;
-            let confirm = Command::Item(ItemCommand::ConfirmAge { years });
+            let confirm = Command::Item(ItemCommand::ConfirmAge { years: AGE_MIN });
             self.attempt(confirm).await;
         }
         self.attempt(scan_quantity(code, quantity)).await;

@@ -27,14 +27,13 @@ pub struct ShrinkResult {
     pub runs: u64,
 }
 
-struct Shrinker<'a> {
+struct Shrinker {
+    /// The smallest failure so far.
+    best: ShrinkResult,
     seed: u64,
-    check: Check,
-    runs: u64,
     runs_max: u64,
     /// Whether to skip candidates that `run` would reject, such as one with a fault after closing time.
     needs_valid_file: bool,
-    progress: &'a mut dyn FnMut(&str),
 }
 
 /// Shrinks the failing run for a scenario and seed, using at most `runs_max` additional runs. Returns `None`
@@ -51,92 +50,91 @@ pub fn shrink(
         return Ok(None);
     };
     // With opening hours, the faults repeat every day, so they cannot be listed one by one.
-    let mut specs = match scenario.hours {
+    let specs = match scenario.hours {
         Some(_) => scenario.faults.clone(),
         None => to_fault_specs(&first.marks, &scenario.faults),
     };
+    let lanes = first.marks.lanes_at_opening;
     let mut shrinker = Shrinker {
+        best: ShrinkResult {
+            scenario: scenario.with_faults(lanes, scenario.faults.clone()),
+            report: first,
+            check,
+            faults_before: 0,
+            runs: 0,
+        },
         seed,
-        check,
-        runs: 0,
         runs_max,
         needs_valid_file: is_valid_file(scenario),
-        progress,
     };
-    let fixed = scenario.with_faults(first.marks.lanes_at_opening, specs.clone());
-    let mut report = shrinker.reproduce(&fixed)?.unwrap_or_else(|| {
-        // Listing the faults has changed the run, so shrink the scenario's own list instead.
-        specs.clone_from(&scenario.faults);
-        first
-    });
-    let faults_before = specs.len();
-    (shrinker.progress)(&format!("{check} fails; faults: {faults_before}"));
-    let mut chunk = specs.len().div_ceil(2).max(1);
-    while !specs.is_empty() && shrinker.has_runs_left() {
+
+    // If listing the faults changes the run, shrink the scenario's own list instead.
+    shrinker.try_edit(|it| it.faults = specs)?;
+    let faults_before = shrinker.fault_count();
+    progress(&format!("{check} fails; faults: {faults_before}"));
+
+    let mut chunk = faults_before.div_ceil(2).max(1);
+    loop {
+        let count = shrinker.fault_count();
         let mut start = 0;
-        let mut dropped_any = false;
-        while start < specs.len() && shrinker.has_runs_left() {
-            let mut fewer = specs.clone();
-            fewer.drain(start..(start + chunk).min(specs.len()));
-            let candidate = fixed.with_faults(fixed.lane_count_range().0, fewer.clone());
-            match shrinker.reproduce(&candidate)? {
-                Some(failed) => {
-                    specs = fewer;
-                    report = failed;
-                    dropped_any = true;
-                    let left = specs.len();
-                    (shrinker.progress)(&format!("faults left: {left}"));
-                }
-                None => start += chunk,
+        while start < shrinker.fault_count() && shrinker.has_runs_left() {
+            let end = shrinker.fault_count().min(start + chunk);
+            if shrinker.try_edit(|it| drop(it.faults.drain(start..end)))? {
+                progress(&format!("faults left: {}", shrinker.fault_count()));
+            } else {
+                start = end;
             }
         }
-        if chunk == 1 && !dropped_any {
+        if chunk == 1 && shrinker.fault_count() == count {
             break;
         }
         chunk = (chunk / 2).max(1);
     }
-    let mut scenario = fixed.with_faults(fixed.lane_count_range().0, specs);
-    shrinker.drop_errands(&mut scenario, &mut report)?;
-    let runs = shrinker.runs;
+
+    // Remove each errand that the failure does not need.
+    for errand in &scenario.errands {
+        if shrinker.has_runs_left()
+            && shrinker.try_edit(|it| it.errands.retain(|other| other != errand))?
+        {
+            progress(&format!(
+                "errands left: {}",
+                shrinker.best.scenario.errands.len()
+            ));
+        }
+    }
+
     Ok(Some(ShrinkResult {
-        scenario,
-        report,
-        check,
         faults_before,
-        runs,
+        ..shrinker.best
     }))
 }
 
-impl Shrinker<'_> {
-    /// Removes each errand that the failure does not need.
-    fn drop_errands(&mut self, scenario: &mut Scenario, report: &mut RunReport) -> Result<()> {
-        for errand in scenario.errands.clone() {
-            let mut fewer = scenario.clone();
-            fewer.errands.retain(|other| *other != errand);
-            if self.has_runs_left()
-                && let Some(failed) = self.reproduce(&fewer)?
-            {
-                *scenario = fewer;
-                *report = failed;
-                (self.progress)(&format!("errands left: {}", scenario.errands.len()));
-            }
-        }
-        Ok(())
+impl Shrinker {
+    fn fault_count(&self) -> usize {
+        self.best.scenario.faults.len()
     }
 
     fn has_runs_left(&self) -> bool {
-        self.runs < self.runs_max
+        self.best.runs < self.runs_max
     }
 
-    /// Runs the scenario and returns its report if the same check fails.
-    fn reproduce(&mut self, scenario: &Scenario) -> Result<Option<RunReport>> {
-        if self.needs_valid_file && !is_valid_file(scenario) {
-            return Ok(None);
+    /// Edits the scenario, and keeps the edit only if the same check still fails. Returns whether it does.
+    fn try_edit(&mut self, edit: impl FnOnce(&mut Scenario)) -> Result<bool> {
+        let best = &mut self.best;
+        let mut scenario = best.scenario.clone();
+        edit(&mut scenario);
+        if self.needs_valid_file && !is_valid_file(&scenario) {
+            return Ok(false);
         }
-        self.runs += 1;
-        let report = simulate(scenario, self.seed, Options::default())?;
-        let seen = report.violations.iter().any(|v| v.check == self.check);
-        Ok(seen.then_some(report))
+
+        best.runs += 1;
+        let report = simulate(&scenario, self.seed, Options::default())?;
+        let fails = report.violations.iter().any(|it| it.check == best.check);
+        if fails {
+            best.scenario = scenario;
+            best.report = report;
+        }
+        Ok(fails)
     }
 }
 
@@ -148,21 +146,13 @@ fn is_valid_file(scenario: &Scenario) -> bool {
 fn to_fault_specs(marks: &TimelineData, faults: &[FaultSpec]) -> Vec<FaultSpec> {
     let injected = marks.faults.iter().take(FAULTS_MAX);
     injected
-        .filter_map(|fault| {
-            let kind = fault.kind.parse().ok()?;
-            let source = faults.get(fault.spec_index);
-            to_fault_spec(kind, fault, marks.opened_ms, source)
-        })
+        .filter_map(|fault| to_fault_spec(fault, marks.opened_ms, faults.get(fault.spec_index)?))
         .collect()
 }
 
 /// Converts one injected fault into a spec, keeping the settings of the original spec `source`.
-fn to_fault_spec(
-    kind: FaultKind,
-    fault: &InjectedFault,
-    opened_ms: u64,
-    source: Option<&FaultSpec>,
-) -> Option<FaultSpec> {
+fn to_fault_spec(fault: &InjectedFault, opened_ms: u64, source: &FaultSpec) -> Option<FaultSpec> {
+    let kind = fault.kind.parse().ok()?;
     let at_ms = fault.from_ms.checked_sub(opened_ms)?;
     let lasts_ms = fault.to_ms.map_or(0, |to_ms| to_ms - fault.from_ms);
     let lasts_ms = lasts_ms.max(crate::scenario::needs_duration(kind).into());
@@ -180,26 +170,14 @@ fn to_fault_spec(
         at: StartTime::After(SpanRange(at_ms, at_ms)),
         duration: SpanRange(lasts_ms, lasts_ms),
         repeat_after: None,
-        manual: source.is_some_and(|part| part.manual),
         lane,
         links: fault
             .links
             .iter()
-            .map(|(from, to)| Link {
-                from: *from,
-                to: *to,
-            })
+            .map(|&(from, to)| Link { from, to })
             .collect(),
         by_ms: fault.by_ms,
-        lost_files: source.and_then(|part| part.lost_files.clone()),
-        ppm: source.and_then(|part| part.ppm),
-        io_errors_permille: source.and_then(|part| part.io_errors_permille),
-        sync_errors_permille: source.and_then(|part| part.sync_errors_permille),
-        delay_ms: source.and_then(|part| part.delay_ms),
-        bytes_per_s: source.and_then(|part| part.bytes_per_s),
-        lost_permille: source.and_then(|part| part.lost_permille),
-        new_hardware: source.and_then(|part| part.new_hardware),
-        companion: source.and_then(|part| part.companion),
+        ..source.clone()
     })
 }
 
@@ -231,7 +209,7 @@ mod tests {
         };
         let scenario = scenario::built_in("split-in-two");
         let text = scenario
-            .with_faults(3, to_fault_specs(&marks, &[]))
+            .with_faults(3, to_fault_specs(&marks, &scenario.faults))
             .to_string();
         let back = scenario::parse("shrunk.toml", &text).unwrap();
         assert_eq!(back.lane_count_range(), (3, 3));

@@ -3,12 +3,11 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
-use std::panic::{self, PanicHookInfo};
+use std::panic;
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
-use anyhow::Context as _;
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use futures::future::join_all;
 use providers::JoinHandle;
 use serde::Serialize;
@@ -16,7 +15,6 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::accounts::Overpayment;
-use crate::baskets;
 use crate::bookkeeping::BookkeeperRun;
 use crate::cashier::SimCashier;
 use crate::cause::FailureCause;
@@ -24,20 +22,18 @@ use crate::chain::TwoStores;
 use crate::checks::{
     Check, Discrepancies, Excuse, JudgedCases, Monitor, check, unsettled_reason, voter_mismatch,
 };
-use crate::cost::{CostMarks, OutageCost};
+use crate::cost::{OutageCost, TimelineException};
 use crate::executor::Executor;
 use crate::faults::spawn_faults;
 use crate::hours::OpeningHours;
-use crate::log;
 use crate::random::SimRng;
 use crate::scenario::{Cents, Scenario};
-use crate::script;
 use crate::shoppers::stores::ShopperRun;
 use crate::steering::RunObserver;
 use crate::store::{CrashKind, LaneSlot, RunCounters, Store};
 use crate::timeline::{Timeline, TimelineData, TimelineEvent, Violation};
 use crate::trace::{self, Trace, TraceDetail};
-use crate::{mutants, own_store};
+use crate::{baskets, log, mutants, own_store, script};
 
 /// How often the monitor polls the lanes.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -61,7 +57,7 @@ pub struct Options {
 }
 
 /// The results of one simulation.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub struct RunReport {
     pub scenario: String,
     pub seed: u64,
@@ -105,7 +101,7 @@ pub struct RunReport {
     pub false_exceptions: u64,
     pub cost: OutageCost,
     #[serde(skip)]
-    pub cost_marks: CostMarks,
+    pub exceptions: Vec<TimelineException>,
     /// A hash of all events in the run. Identical runs have identical hashes.
     pub trace_hash: u64,
     pub trace_events: u64,
@@ -240,7 +236,7 @@ fn catch_panics() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
         let before = panic::take_hook();
-        panic::set_hook(Box::new(move |info: &PanicHookInfo<'_>| {
+        panic::set_hook(Box::new(move |info| {
             PANICS.with_borrow_mut(|panics| panics.push(info.to_string()));
             before(info);
         }));
@@ -276,16 +272,13 @@ impl Run {
             Ok(Ok(())) => {
                 self.sell().await;
                 settled_after_ms = self.settle().await;
-                tally = self.check().await;
+                tally = self.check();
                 if self.scenario.backups {
                     self.store.check_backup().await;
                 }
                 self.check_expectations();
             }
-            Ok(Err(error)) => {
-                let message = format!("{error:#}");
-                self.fail(Check::Starts, message);
-            }
+            Ok(Err(error)) => self.fail(Check::Starts, format!("{error:#}")),
             Err(_) => {
                 let message = format!("the store did not start within {CREATE_MAX:?}");
                 self.fail(Check::Starts, message);
@@ -302,8 +295,11 @@ impl Run {
     /// Creates the store with a random number of lanes.
     async fn create(&self) -> Result<()> {
         let first = self.store.create_first_lane().await?;
-        let (low, high) = self.scenario.lane_count_range();
-        let lanes = self.rng.fork("lanes").between(low, high);
+
+        let lanes = self
+            .rng
+            .fork("lanes")
+            .within(self.scenario.lane_count_range());
         for number in 2..=lanes {
             // The store opens while its last lane is still catching up, so that every run covers that state.
             if number == lanes {
@@ -344,13 +340,13 @@ impl Run {
         let (close, closing) = watch::channel(false);
         let (joined, mut joining) = mpsc::unbounded_channel();
         let mut cashiers = Vec::new();
-        let spawn_cashier = |cashiers: &mut Vec<JoinHandle<()>>, slot: Arc<LaneSlot>| {
+        let mut spawn_cashier = |slot| {
             let shifts =
                 SimCashier::staff(self.store.clone(), slot, self.rng.clone(), closing.clone());
             cashiers.push(providers::spawn(shifts));
         };
         for slot in self.store.slots() {
-            spawn_cashier(&mut cashiers, slot);
+            spawn_cashier(slot);
         }
         let mut faults = self.spawn_faults(until, joined);
         let store = self.store.clone();
@@ -359,7 +355,7 @@ impl Run {
             store.steering.until_halted(script).await;
         }));
         while let Some(slot) = joining.recv().await {
-            spawn_cashier(&mut cashiers, slot);
+            spawn_cashier(slot);
         }
         join_all(faults).await;
         self.store.steering.until_halted(sleep_until(until)).await;
@@ -480,8 +476,7 @@ impl Run {
                     Some((Check::Settles, reason))
                 }
                 None => {
-                    let elapsed_ms = u64::try_from(begun.elapsed().as_millis()).ok();
-                    settled_after_ms = settled_after_ms.or(elapsed_ms);
+                    settled_after_ms.get_or_insert(begun.elapsed().as_millis() as u64);
                     voter_mismatch(&self.store).map(|reason| (Check::VotersAsPlanned, reason))
                 }
             };
@@ -499,7 +494,7 @@ impl Run {
         }
     }
 
-    async fn check(&self) -> Discrepancies {
+    fn check(&self) -> Discrepancies {
         match check(&self.store, &self.store.acknowledged_sales()) {
             Ok(tally) => tally,
             Err(error) => {
@@ -585,22 +580,19 @@ impl Run {
                 self.fail(Check::Expected, format!("{offer} is not sold out"));
             }
         }
-        let sales = self.store.sale_count();
-        let sales = sales + self.store.counters().sales_in_chain;
-        let sales_min = self.scenario.expect.sales_min;
-        if sales < sales_min {
-            let message =
-                format!("{sales} sales were made, but at least {sales_min} were expected");
-            self.fail(Check::Expected, message);
-        }
-        let clone_sales = self.store.counters().clone_sales;
-        let clone_sales_min = self.scenario.expect.clone_sales_min;
-        if clone_sales < clone_sales_min {
-            let message = format!(
-                "{clone_sales} sales were made on clones, but at least {clone_sales_min} were \
-                 expected"
-            );
-            self.fail(Check::Expected, message);
+
+        let counters = self.store.counters();
+        let expect = &self.scenario.expect;
+        let sales = self.store.sale_count() + counters.sales_in_chain;
+        for (made, min, place) in [
+            (sales, expect.sales_min, ""),
+            (counters.clone_sales, expect.clone_sales_min, " on clones"),
+        ] {
+            if made < min {
+                let message =
+                    format!("{made} sales were made{place}, but at least {min} were expected");
+                self.fail(Check::Expected, message);
+            }
         }
     }
 
@@ -636,7 +628,6 @@ impl Run {
             baskets: baskets::loaded_file_path(),
             replay: replay(&self.scenario.cli_arguments(), self.seed),
             ok: violations.is_empty(),
-            cause: None,
             violations,
             judged: self.timeline.judged(),
             excuses: self.timeline.excuses(),
@@ -658,14 +649,11 @@ impl Run {
             overpaid,
             false_exceptions: tally.false_exceptions,
             cost,
-            cost_marks: self.store.cost.marks(),
-            trace_hash: 0,
-            trace_events: 0,
-            reached: BTreeSet::new(),
+            exceptions: self.store.cost.exceptions(),
             work: self.store.work.reached(&self.timeline.all_faults()),
-            trace: Trace::default(),
             timeline: self.timeline.events(),
             marks: self.timeline.marks(),
+            ..RunReport::default()
         }
     }
 }
@@ -691,12 +679,12 @@ async fn run_monitor(
             let term = process.view().status.term;
             (slot.name.clone(), term)
         });
-        if leads.is_some() && leads != leader {
-            if let Some((name, term)) = &leads {
-                store
-                    .timeline
-                    .record_event(name, format!("is the leader in term {term}"));
-            }
+        if leads != leader
+            && let Some((name, term)) = &leads
+        {
+            store
+                .timeline
+                .record_event(name, format!("is the leader in term {term}"));
             leader = leads;
         }
         if observer(&store).is_break() {

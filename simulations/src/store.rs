@@ -15,10 +15,10 @@ mod slot;
 mod succession;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, anyhow};
+use anyhow::{Context, Result, anyhow};
 use lane::{
     CardTerminal, Identity, InvitationCode, JoinDeps, Lane, LaneDeps, LaneError, LaneTimeouts, join,
 };
@@ -74,7 +74,7 @@ const REPAIR_MAX: Duration = Duration::from_secs(60);
 const JOIN_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A sale that a lane confirmed to its cashier.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct AcknowledgedSale {
     pub lane: LaneId,
     /// The sequence number of the sale in that lane's journal.
@@ -204,22 +204,18 @@ impl Store {
         let office = SimHeadOffice::open(office_clock, scenario.wan, rng.fork("wan"));
         let office = office.map_err(|reason| anyhow!("head office did not start: {reason}"))?;
         Ok(Store::with_office(
-            office,
-            scenario,
-            rng,
-            (executor, timeline),
-            1,
+            office, scenario, rng, executor, timeline, 1,
         ))
     }
 
     /// Creates a second store with the same head office and no lanes. Its lanes are numbered from `lane-101`.
     pub fn create_second_store(&self) -> Arc<Store> {
-        let world = (self.executor.clone(), self.timeline.clone());
         Store::with_office(
             self.office.clone(),
             &self.scenario,
             self.rng.fork("second store"),
-            world,
+            self.executor.clone(),
+            self.timeline.clone(),
             101,
         )
     }
@@ -228,13 +224,14 @@ impl Store {
         office: Arc<SimHeadOffice>,
         scenario: &Scenario,
         rng: SimRng,
-        (executor, timeline): (Executor, Arc<Timeline>),
+        executor: Executor,
+        timeline: Arc<Timeline>,
         first_lane: usize,
     ) -> Arc<Store> {
         let fabric = Fabric::new(rng.fork("network"), scenario.network.delay_ms);
         let announcements = Announcements::new(fabric.clone(), rng.fork("discovery"));
         let mut id = [0; 16];
-        Random::fill(&SimRandom::new(rng.fork("store id")), &mut id);
+        SimRandom::new(rng.fork("store id")).fill(&mut id);
         office.enroll(StoreId(id));
         let store = Arc::new(Store {
             first_lane,
@@ -254,7 +251,7 @@ impl Store {
             history: Mutex::default(),
             counters: Mutex::default(),
             customers: Customers::default(),
-            shelf: crate::shelf::Shelf::default(),
+            shelf: Default::default(),
             liveness: LivenessTracker::default(),
             openings: Openings::default(),
             nights: Nights::default(),
@@ -338,14 +335,15 @@ impl Store {
             return false;
         };
         self.kill_lane(slot, CrashKind::Killed);
-        slot.device.wipe();
+        slot.device.lock().wipe();
         self.observations().destroyed.insert(gone.lane);
         slot.gone.send_replace(true);
         slot.record_event(gone.describe_loss());
         self.slots.lock().retain(|other| !Arc::ptr_eq(other, slot));
         let mut all = self.lost_lanes.lock();
-        all.iter_mut()
-            .for_each(|earlier| earlier.forget_peer(&slot.name));
+        for earlier in &mut *all {
+            earlier.forget_peer(&slot.name);
+        }
         all.push(gone);
         true
     }
@@ -368,6 +366,11 @@ impl Store {
             .into_iter()
             .filter(|(slot, process)| !slot.is_frozen() && term(process).is_some())
             .max_by_key(|(_, process)| term(process))
+    }
+
+    pub fn is_led_by(&self, slot: &LaneSlot) -> bool {
+        self.leader()
+            .is_some_and(|(leader, _)| leader.name == slot.name)
     }
 
     /// Returns the lanes that a manager may have continued without, and whether the manager was asked about
@@ -398,7 +401,7 @@ impl Store {
             format: 1,
             store: self.id,
             store_name: "Simulated store".to_owned(),
-            lane: LaneId(Random::next_id(&random)),
+            lane: LaneId(random.next_id()),
             lane_name: slot.name.clone(),
             number: 1,
             hq,
@@ -411,9 +414,7 @@ impl Store {
         identity.write(&disk)?;
         self.set_up_backups(&disk)?;
         self.start_lane(&slot).await;
-        let process = slot
-            .process()
-            .ok_or_else(|| anyhow!("the first lane did not start"))?;
+        let process = slot.process().context("the first lane did not start")?;
         let edit = Edit::new("simulation", fixtures::initial_records(&self.scenario));
         match process.edit(edit).await {
             Some(Ok(_)) => Ok(slot),
@@ -473,7 +474,7 @@ impl Store {
         let store = Arc::downgrade(self);
         let died = Arc::downgrade(slot);
         let id = self.executor.new_process(move || {
-            if let (Some(store), Some(slot)) = (store.upgrade(), Weak::upgrade(&died)) {
+            if let (Some(store), Some(slot)) = (store.upgrade(), died.upgrade()) {
                 store.terminate(&slot, "crashes at a disk operation or await point");
             }
         });
@@ -532,7 +533,10 @@ impl Store {
             network,
             discovery,
         } = world;
-        let link = SimHqLink::new(self.office.clone(), network.end.clone());
+        let link = SimHqLink {
+            office: self.office.clone(),
+            end: network.end.clone(),
+        };
         let deps = LaneDeps {
             backups: self.backup_media(),
             recording: self.recorders.files_of(slot.number()),
@@ -559,14 +563,15 @@ impl Store {
         let Some(started) = self.executor.run_in_process(id, boot).await else {
             return StartOutcome::Done;
         };
-        self.finish_start(slot, (id, run), started_at, started)
+        self.finish_start(slot, id, run, started_at, started)
     }
 
     /// Judges an attempt to start a process, and publishes the process if it is running.
     fn finish_start(
         self: &Arc<Self>,
         slot: &Arc<LaneSlot>,
-        (id, run): (ProcessId, u32),
+        id: ProcessId,
+        run: u32,
         started_at: Instant,
         started: Result<Boot, LaneError>,
     ) -> StartOutcome {

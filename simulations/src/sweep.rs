@@ -234,9 +234,9 @@ pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> Result<Swe
                 let report = work.simulate(scenario, seed);
                 if let Ok(report) = &report {
                     work.sales.fetch_add(report.sales, Ordering::Relaxed);
-                }
-                if !work.sweep.keep_going && report.as_ref().is_ok_and(|report| !report.ok) {
-                    work.stop.store(true, Ordering::Relaxed);
+                    if !work.sweep.keep_going && !report.ok {
+                        work.stop.store(true, Ordering::Relaxed);
+                    }
                 }
                 if done.send(report).is_err() {
                     return;
@@ -250,7 +250,7 @@ pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> Result<Swe
         coverage.add_report(&report);
         last_seed = last_seed.max(report.seed);
         let row = rows.iter_mut().find(|row| row.scenario == report.scenario);
-        row.ok_or_else(|| anyhow!("received a report for an unknown scenario"))?
+        row.context("received a report for an unknown scenario")?
             .add_report(&report);
         if !report.ok {
             let go_on = sweep.keep_going && failures.len() < FAILURES_MAX;

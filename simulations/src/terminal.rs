@@ -84,24 +84,14 @@ impl SimTerminal {
         }
         let mut rng = self.rng.fork(&request.number.to_string());
         let response = match delivery {
-            DeliveryState::NotSent => self.execute(request, &mut rng),
-            DeliveryState::MaybeSent if request.operation.reversed().is_some() => {
-                self.execute(request, &mut rng)
+            DeliveryState::MaybeSent if request.operation.reversed().is_none() => {
+                decline("the terminal never received the request")
             }
-            DeliveryState::MaybeSent => CardResponse::Declined {
-                reason: "the terminal never received the request".to_owned(),
-            },
+            DeliveryState::MaybeSent | DeliveryState::NotSent => self.execute(request, &mut rng),
         };
         responses.insert(request.number, response.clone());
-        self.deliver(response, &mut rng)
-    }
 
-    /// Delays a response, and sometimes loses it.
-    fn deliver(
-        &self,
-        response: CardResponse,
-        rng: &mut SimRng,
-    ) -> BoxFuture<'static, CardResponse> {
+        // Delay the response, and sometimes lose it.
         let takes = rng.millis(RESPONSE_MS);
         let is_lost = self.is_faulty && rng.chance_permille(LOST_PERMILLE);
         Box::pin(async move {
@@ -155,9 +145,6 @@ impl SimTerminal {
         let mut approval = Box::new(approve(request, transaction));
         let id = approval.transaction.id.clone();
         let is_online = self.office.is_wan_up_at(&self.location);
-        let decline = |reason: &str| CardResponse::Declined {
-            reason: reason.to_owned(),
-        };
         let record_charge = |amount: &money::Money| {
             self.accounts.with_charges(|it| {
                 it.record_charge(&id, amount.minor(), &self.name, self.timeline.elapsed_ms())
@@ -219,6 +206,12 @@ impl SimTerminal {
 
         self.accounts.record_approval(&request.operation, &approval);
         CardResponse::Approved { approval }
+    }
+}
+
+fn decline(reason: &str) -> CardResponse {
+    CardResponse::Declined {
+        reason: reason.to_owned(),
     }
 }
 

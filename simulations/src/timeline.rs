@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
+use derive_more::Display;
 use parking_lot::{Mutex, MutexGuard};
 use serde::Serialize;
 use tokio::time::Instant;
@@ -21,24 +22,13 @@ const VIOLATIONS_MAX: usize = 20;
 const SAMPLES_MAX: usize = 4_000;
 
 /// One line of the timeline.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Display)]
+#[display("{}  {source:<8}  {message}", seconds(*at_ms))]
 pub struct TimelineEvent {
     /// Virtual milliseconds since the simulation began.
     pub at_ms: u64,
     pub source: String,
     pub message: String,
-}
-
-impl fmt::Display for TimelineEvent {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{}  {:<8}  {}",
-            seconds(self.at_ms),
-            self.source,
-            self.message
-        )
-    }
 }
 
 /// Describes the result of a call into a lane. `None` means that its process ended first.
@@ -55,27 +45,13 @@ fn seconds(ms: u64) -> String {
 }
 
 /// A violated guarantee and the check that detected it.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Display)]
+#[display("{check} ({}), {source}, at {}: {message}", check.guarantee(), seconds(*at_ms).trim())]
 pub struct Violation {
     pub check: Check,
     pub at_ms: u64,
     pub source: String,
     pub message: String,
-}
-
-impl fmt::Display for Violation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let at = seconds(self.at_ms);
-        write!(
-            f,
-            "{} ({}), {}, at {}: {}",
-            self.check,
-            self.check.guarantee(),
-            self.source,
-            at.trim(),
-            self.message
-        )
-    }
 }
 
 /// One occurrence of a fault: the lanes and links it affected, and its start and end times. Links are (from,
@@ -123,25 +99,6 @@ fn thin_out(samples: &mut Vec<(u64, LaneSample)>, step_ms: u64) {
     });
 }
 
-/// A completed sale on the timeline.
-#[derive(Clone, Debug, Serialize)]
-pub struct TimelineSale {
-    pub at_ms: u64,
-    pub lane: String,
-    pub receipt: String,
-    pub total: String,
-}
-
-impl TimelineSale {
-    pub fn to_event(&self) -> TimelineEvent {
-        TimelineEvent {
-            at_ms: self.at_ms,
-            source: self.lane.clone(),
-            message: format!("prints receipt {} for {}", self.receipt, self.total),
-        }
-    }
-}
-
 /// The numbers of events and sales that a reader of the timeline has seen.
 #[derive(Default)]
 pub struct TimelineCursor {
@@ -150,16 +107,16 @@ pub struct TimelineCursor {
 }
 
 /// The faults, sales and status changes of a run.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default)]
 pub struct TimelineData {
     /// When the cashiers started selling.
     pub opened_ms: u64,
     /// The number of lanes when the store opened.
     pub lanes_at_opening: u64,
-    /// When the last fault ended.
-    pub faults_ended_ms: Option<u64>,
+    /// Whether the last fault has ended.
+    pub have_faults_ended: bool,
     pub faults: Vec<InjectedFault>,
-    pub sales: Vec<TimelineSale>,
+    pub sales: Vec<TimelineEvent>,
     /// Each lane's status changes, with their times.
     pub samples: BTreeMap<String, Vec<(u64, LaneSample)>>,
 }
@@ -198,7 +155,7 @@ impl Timeline {
     }
 
     pub fn elapsed_ms(&self) -> u64 {
-        u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX)
+        self.started_at.elapsed().as_millis() as u64
     }
 
     /// Returns the virtual microseconds since the timeline started.
@@ -290,9 +247,8 @@ impl Timeline {
 
     /// Records that the store opened with the given number of lanes.
     pub fn record_opening(&self, lanes: usize) {
-        let now_ms = self.elapsed_ms();
         let marks = &mut self.lock().marks;
-        marks.opened_ms = now_ms;
+        marks.opened_ms = self.elapsed_ms();
         marks.lanes_at_opening = lanes as u64;
     }
 
@@ -313,7 +269,7 @@ impl Timeline {
 
     /// Records that the last fault has ended.
     pub fn record_faults_ended(&self) {
-        self.lock().marks.faults_ended_ms = Some(self.elapsed_ms());
+        self.lock().marks.have_faults_ended = true;
     }
 
     /// Records the start of a fault and returns the index to pass to [`Timeline::end_fault`].
@@ -359,22 +315,20 @@ impl Timeline {
     /// Returns whether the selling period is in progress.
     pub fn is_store_open(&self) -> bool {
         let marks = &self.lock().marks;
-        marks.lanes_at_opening > 0 && marks.faults_ended_ms.is_none()
+        marks.lanes_at_opening > 0 && !marks.have_faults_ended
     }
 
     pub fn end_fault(&self, number: usize) {
-        let now_ms = self.elapsed_ms();
         if let Some(fault) = self.lock().marks.faults.get_mut(number) {
-            fault.to_ms = Some(now_ms);
+            fault.to_ms = Some(self.elapsed_ms());
         }
     }
 
     pub fn record_sale(&self, lane: &str, receipt: &model::Receipt) {
-        let mark = TimelineSale {
+        let mark = TimelineEvent {
             at_ms: self.elapsed_ms(),
-            lane: lane.to_owned(),
-            receipt: receipt.id.to_string(),
-            total: receipt.totals.total.to_string(),
+            source: lane.to_owned(),
+            message: format!("prints receipt {} for {}", receipt.id, receipt.totals.total),
         };
         self.lock().marks.sales.push(mark);
     }
@@ -402,11 +356,7 @@ impl Timeline {
     pub fn read_new(&self, cursor: &mut TimelineCursor) -> Vec<TimelineEvent> {
         let inner = self.lock();
         let mut events = inner.events[cursor.events..].to_vec();
-        events.extend(
-            inner.marks.sales[cursor.sales..]
-                .iter()
-                .map(TimelineSale::to_event),
-        );
+        events.extend_from_slice(&inner.marks.sales[cursor.sales..]);
         events.sort_by_key(|event| event.at_ms);
         cursor.events = inner.events.len();
         cursor.sales = inner.marks.sales.len();

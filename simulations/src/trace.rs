@@ -67,8 +67,7 @@ pub fn begin(detail: TraceDetail) {
 pub fn update_time() {
     RECORDER.with_borrow_mut(|recorder| {
         if let Some(recorder) = recorder {
-            let elapsed = recorder.begun.elapsed().as_micros();
-            recorder.at_us = u64::try_from(elapsed).unwrap_or(u64::MAX);
+            recorder.at_us = recorder.begun.elapsed().as_micros() as u64;
         }
     });
 }

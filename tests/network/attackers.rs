@@ -5,7 +5,7 @@
 //! The lanes must reject the attacker without using many resources, and must still be able to sell and
 //! reconnect.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -44,8 +44,7 @@ const MEMORY_GROWTH_MAX: u64 = 64 * 1024 * 1024;
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(20);
 /// The time that the attacker waits for a complete response.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
-const MULTICAST: SocketAddr =
-    SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::new(224, 0, 0, 251)), 5353);
+const MULTICAST: &str = "224.0.0.251:5353";
 const JOIN_PROTOCOL: &str = "/lanemesh/join/1";
 /// The marker that replaces the length prefix when a stream is closed cleanly.
 const CLOSE_MARKER: [u8; 4] = [0xff; 4];
@@ -57,7 +56,7 @@ const MEMBER_PROTOCOLS: [&str; 4] = [
 ];
 
 /// A lane's address and peer id, as seen by an attacker.
-#[derive(Clone)]
+#[derive(Clone, Copy)]
 struct Target {
     address: SocketAddr,
     peer: PeerId,
@@ -73,11 +72,6 @@ impl Target {
             address: address.parse().expect("an address"),
             peer: peer.0.parse().expect("a peer id"),
         }
-    }
-
-    fn multiaddr(&self) -> Multiaddr {
-        let address = format!("/ip4/{}/tcp/{}", self.address.ip(), self.address.port());
-        address.parse().expect("an address")
     }
 }
 
@@ -112,26 +106,20 @@ async fn attackers_are_rejected_at_little_cost() {
     store.hosts[2].replug();
     store.wait_for_one_quorum().await;
 
-    for target in &targets {
-        let target = target.clone();
+    for &target in &targets {
         visitor.run(assert_no_protocols_offered(target)).await;
     }
     store.lanes[0].invite().await;
-    let target = targets[0].clone();
-    visitor.run(assert_join_rules(target)).await;
+    visitor.run(assert_join_rules(targets[0])).await;
     robots.wait_for_sales().await;
 
     for (lane, before) in store.lanes.iter().zip(before) {
         let grown = memory(lane).saturating_sub(before);
-        println!(
-            "lane {} has grown by {} KiB",
-            lane.dir.display(),
-            grown / 1024
-        );
+        let dir = lane.dir.display();
+        println!("lane {dir} has grown by {} KiB", grown / 1024);
         assert!(
             grown < MEMORY_GROWTH_MAX,
-            "lane {} has grown by {grown} bytes",
-            lane.dir.display()
+            "lane {dir} has grown by {grown} bytes"
         );
         lane.wait_for_status("the store is healthy", |status| {
             status.lanes.len() == 3 && status.warnings.is_empty()
@@ -169,7 +157,7 @@ fn start_flood(attacker: &Host, targets: &[Target], rng: &mut Rng) -> Arc<Atomic
         attacker.spawn(drip(to));
         attacker.spawn(send_datagrams(to, rng.fork()));
     }
-    attacker.spawn(send_datagrams(MULTICAST, rng.fork()));
+    attacker.spawn(send_datagrams(MULTICAST.parse().unwrap(), rng.fork()));
     answered
 }
 
@@ -261,9 +249,9 @@ async fn assert_api_is_local(attacker: &Host, store: &LanStore) {
         let url = api_address(&lane.dir).expect("the lane runs").url;
         let port = url.rsplit(':').next().expect("a port");
         let address = format!("{}:{port}", host.address_in(INITIAL_NETWORK));
-        let connected = attacker.run(async move { TcpStream::connect(address).await.is_ok() });
+        let connected = attacker.run(TcpStream::connect(address));
         assert!(
-            !connected.await,
+            connected.await.is_err(),
             "the local API can be reached from outside"
         );
     }
@@ -272,11 +260,11 @@ async fn assert_api_is_local(attacker: &Host, store: &LanStore) {
 /// A libp2p peer that can open arbitrary streams and write arbitrary bytes.
 struct Peer {
     swarm: Swarm<libp2p_stream::Behaviour>,
-    control: libp2p_stream::Control,
+    lane: PeerId,
 }
 
 impl Peer {
-    fn dial(target: &Target) -> Peer {
+    fn dial(Target { address, peer }: Target) -> Peer {
         let mut swarm = libp2p::SwarmBuilder::with_new_identity()
             .with_tokio()
             .with_tcp(
@@ -288,37 +276,28 @@ impl Peer {
             .with_behaviour(|_| libp2p_stream::Behaviour::new())
             .expect("a behavior")
             .build();
-        let control = swarm.behaviour().new_control();
-        let address = target.multiaddr().with_p2p(target.peer);
-        swarm
-            .dial(address.expect("no peer yet"))
-            .expect("an address");
-        Peer { swarm, control }
+
+        let address = format!("/ip4/{}/tcp/{}/p2p/{peer}", address.ip(), address.port());
+        let address: Multiaddr = address.parse().expect("an address");
+        swarm.dial(address).expect("an address");
+        Peer { swarm, lane: peer }
     }
 
     /// Opens a stream. Returns `None` if the lane refuses it.
-    async fn open_stream(&mut self, target: &Target, protocol: &'static str) -> Option<Stream> {
-        let mut control = self.control.clone();
-        let opening = control.open_stream(target.peer, StreamProtocol::new(protocol));
-        let mut opening = std::pin::pin!(opening);
-        let opened = async {
-            loop {
-                tokio::select! {
-                    opened = &mut opening => return opened.ok(),
-                    event = self.swarm.select_next_some() => {
-                        let over = matches!(
-                            event,
-                            SwarmEvent::ConnectionClosed { .. }
-                                | SwarmEvent::OutgoingConnectionError { .. }
-                        );
-                        if over {
-                            return None;
-                        }
-                    }
-                }
-            }
+    async fn open_stream(&mut self, protocol: &'static str) -> Option<Stream> {
+        let mut control = self.swarm.behaviour().new_control();
+        let opening = control.open_stream(self.lane, StreamProtocol::new(protocol));
+        let disconnected = async {
+            while !matches!(
+                self.swarm.select_next_some().await,
+                SwarmEvent::ConnectionClosed { .. } | SwarmEvent::OutgoingConnectionError { .. }
+            ) {}
         };
-        timeout(REFUSAL_TIMEOUT, opened).await.unwrap_or(None)
+
+        tokio::select! {
+            opened = timeout(REFUSAL_TIMEOUT, opening) => opened.ok()?.ok(),
+            () = disconnected => None,
+        }
     }
 
     /// Drives the swarm in the background, which keeps its streams alive.
@@ -334,8 +313,8 @@ impl Peer {
 /// Asserts that a non-member cannot open a member's stream while no invitation is open.
 async fn assert_no_protocols_offered(target: Target) {
     for protocol in MEMBER_PROTOCOLS {
-        let mut peer = Peer::dial(&target);
-        let stream = peer.open_stream(&target, protocol).await;
+        let mut peer = Peer::dial(target);
+        let stream = peer.open_stream(protocol).await;
         assert!(stream.is_none(), "{protocol}");
     }
 }
@@ -346,28 +325,28 @@ async fn assert_join_rules(target: Target) {
     let started = Instant::now();
     let (mut peer, first) = loop {
         // The lane starts accepting joins shortly after the invitation is created.
-        let mut peer = Peer::dial(&target);
-        if let Some(stream) = peer.open_stream(&target, JOIN_PROTOCOL).await {
+        let mut peer = Peer::dial(target);
+        if let Some(stream) = peer.open_stream(JOIN_PROTOCOL).await {
             break (peer, stream);
         }
         assert!(started.elapsed() < TIMEOUT, "joining is not open");
         sleep(POLL_INTERVAL).await;
     };
     for protocol in MEMBER_PROTOCOLS {
-        let stream = peer.open_stream(&target, protocol).await;
+        let stream = peer.open_stream(protocol).await;
         assert!(stream.is_none(), "{protocol}");
     }
     peer.run();
     let oversize = (FRAME_BYTES_MAX as u32 + 1).to_be_bytes();
     assert_refused_or_ignored(first, &oversize).await;
 
-    let mut peer = Peer::dial(&target);
+    let mut peer = Peer::dial(target);
     let garbage = peer
-        .open_stream(&target, JOIN_PROTOCOL)
+        .open_stream(JOIN_PROTOCOL)
         .await
         .expect("joining is open");
     let slow = peer
-        .open_stream(&target, JOIN_PROTOCOL)
+        .open_stream(JOIN_PROTOCOL)
         .await
         .expect("joining is open");
     peer.run();

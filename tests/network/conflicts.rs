@@ -1,7 +1,7 @@
 //! Tests assorted faults: a leader with a full disk, a wrong clock, a replaced lane, and
 //! changes on both sides of a partition.
 
-use super::store::{LanStore, count_exceptions, open_exceptions, wait_for_exception};
+use super::store::{LanStore, count_exceptions, wait_for_exception};
 use crate::common::*;
 
 #[tokio::test]
@@ -45,10 +45,8 @@ async fn the_first_sale_after_starting_with_a_wrong_clock_has_the_right_date() {
     store.lanes[3].stop();
     store.cut_wan(&[0, 1, 2, 3]);
     restart_with_clock(&mut store, 2, &preload, "+1d").await;
-    let sold = store.lanes[2].sell("kettle").await;
-    let right = store.lanes[0].sell("kettle").await;
-    let sold = sold.priced_at;
-    let right = right.priced_at;
+    let sold = store.lanes[2].sell("kettle").await.priced_at;
+    let right = store.lanes[0].sell("kettle").await.priced_at;
     assert!(
         sold.unix_ms.abs_diff(right.unix_ms) < 5 * 60_000,
         "{sold} and {right}"
@@ -93,8 +91,7 @@ async fn conflicting_changes_during_a_partition_are_resolved_and_reported() {
     let Some(store) = LanStore::start_with_kettles().await else {
         return;
     };
-    let one = &store.lanes[0];
-    let other = &store.lanes[2];
+    let [one, _, other] = first_lanes(&store);
     store.cut_wan(&[0, 1, 2]);
     store.publish("prices.csv", "item_id,price\nkettle,12.00\n");
     one.import("items", "item_id,price,stock\nkettle,8.00,1\n")
@@ -114,8 +111,7 @@ async fn conflicting_changes_during_a_partition_are_resolved_and_reported() {
     )
     .await;
     store.assert_consistent().await;
-    wait_for_exception(one, "both changed the phone").await;
-    let exceptions = open_exceptions(one);
+    let exceptions = wait_for_exception(one, "both changed the phone").await;
     assert_contains!(
         exceptions,
         "Registers 1 and 3 both changed the phone of customer 500002",

@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
-use super::robots::Robots;
+use super::robots::{Robots, SALE_COUNT};
 use super::store::LanStore;
 use crate::common::*;
 
-const SALE_COUNT: usize = 5;
 /// How long the lane stays frozen. This is longer than any mesh or Raft timeout.
 const FREEZE_DURATION: Duration = Duration::from_secs(6);
 

@@ -93,17 +93,12 @@ async fn a_lane_without_a_quorum_receives_publications() {
     arrived.await.expect("the price arrives");
 }
 
-fn tc(host: &Host, arguments: &str) -> Vec<u8> {
-    let output = host.command("tc").args(arguments.split(' ')).output();
-    let output = output.expect("tc runs");
-    assert!(output.status.success(), "{output:?}");
-    output.stdout
-}
-
 /// Returns the bytes that a host has sent since its rate was limited, including all packet headers.
 fn sent_bytes(host: &Host) -> u64 {
-    let stats: Value =
-        serde_json::from_slice(&tc(host, "-s -j qdisc show dev eth0")).expect("JSON");
+    let stats: Value = host
+        .exec("tc -s -j qdisc show dev eth0")
+        .parse()
+        .expect("JSON");
     stats[0]["bytes"].as_u64().expect("a byte count")
 }
 
@@ -150,10 +145,7 @@ async fn a_backlog_drains_over_a_slow_line_in_few_bytes() {
     sell_baskets(lane, 1..SALES).await;
 
     for host in [&store.hosts[0], &store.hq_host] {
-        tc(
-            host,
-            "qdisc add dev eth0 root tbf rate 64kbit burst 1600 latency 2s",
-        );
+        host.exec("tc qdisc add dev eth0 root tbf rate 64kbit burst 1600 latency 2s");
     }
     store.lan.heal();
     lane.wait_for_status("the line is back", |status| status.hq.problem.is_none())

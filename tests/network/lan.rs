@@ -4,13 +4,13 @@
 //! a panic. Namespaces left behind by a killed test run are cleaned up by the next run.
 
 use std::fs::File;
-use std::future::Future;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Once;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use harness::Launcher;
+use itertools::Itertools;
 use nix::sched::{CloneFlags, setns};
 use tokio::runtime::{Builder, Runtime};
 
@@ -42,8 +42,8 @@ fn run(program: &str, arguments: &[&str]) -> Result<String, String> {
 }
 
 /// Runs `ip` with arguments that are separated by single spaces.
-fn ip(line: &str) {
-    run("ip", &line.split(' ').collect::<Vec<_>>()).unwrap();
+fn ip(line: &str) -> String {
+    run("ip", &line.split(' ').collect_vec()).unwrap()
 }
 
 /// A named network namespace.
@@ -89,11 +89,10 @@ fn remove_stale_namespaces() {
         .flatten()
         .flatten();
     for name in names.filter_map(|entry| entry.file_name().into_string().ok()) {
-        let mut parts = name.split('-');
-        let prefix = parts.next();
-        let pid = parts.next().map(str::to_owned);
-        let pid = pid.filter(|pid| prefix == Some(NAMESPACE_PREFIX) && pid.parse::<u32>().is_ok());
-        if pid.is_some_and(|pid| !Path::new("/proc").join(pid).exists()) {
+        if let Some([NAMESPACE_PREFIX, pid]) = name.split('-').next_array()
+            && pid.parse::<u32>().is_ok()
+            && !Path::new("/proc").join(pid).exists()
+        {
             remove(&name);
         }
     }
@@ -128,7 +127,7 @@ impl Lan {
         // Without snooping, the bridge floods multicast to every port, like an unmanaged switch.
         let bridge = "link add lan type bridge mcast_snooping 0 forward_delay 0";
         let bridge = format!("-n {name} {bridge}");
-        run("ip", &bridge.split(' ').collect::<Vec<_>>())?;
+        run("ip", &bridge.split(' ').collect_vec())?;
         ip(&format!("-n {name} link set lan up"));
         let lan = Lan { switch, hosts: 0 };
         lan.nft("add table bridge lan")?;
@@ -154,8 +153,7 @@ impl Lan {
             "-n {switch} link add {port} type veth peer name eth0 netns {name}"
         ));
         ip(&format!("-n {switch} link set {port} master lan up"));
-        ip(&format!("-n {name} link set lo up"));
-        ip(&format!("-n {name} link set eth0 up"));
+
         let host = Host {
             runtime: Some(runtime_in(&namespace)),
             switch: switch.clone(),
@@ -163,6 +161,8 @@ impl Lan {
             number,
             port,
         };
+        host.ip("link set lo up");
+        host.enable_interface();
         host.set_network(INITIAL_NETWORK);
         host
     }
@@ -222,11 +222,13 @@ impl Host {
         format!("{network}.{}", self.number)
     }
 
-    /// Creates a command that runs on this host.
-    pub fn command(&self, program: &str) -> Command {
-        let mut command = Command::new("ip");
-        command.args(["netns", "exec", &self.namespace.name, program]);
-        command
+    /// Runs a command line that must succeed on this host, and returns its output.
+    pub fn exec(&self, line: &str) -> String {
+        ip(&format!("netns exec {} {line}", self.namespace.name))
+    }
+
+    fn ip(&self, line: &str) {
+        ip(&format!("-n {} {line}", self.namespace.name));
     }
 
     /// Returns a launcher for this host, with additional environment variables (`NAME=value`).
@@ -282,39 +284,28 @@ impl Host {
 
     /// Replaces this host's address with one in another network, as a new router would.
     pub fn set_network(&self, network: &str) {
-        ip(&format!(
-            "-n {} address flush dev eth0",
-            self.namespace.name
-        ));
+        self.ip("address flush dev eth0");
         self.add_network(network);
     }
 
     /// Adds an address in another network.
     pub fn add_network(&self, network: &str) {
-        let name = &self.namespace.name;
         let address = self.address_in(network);
-        ip(&format!("-n {name} address add {address}/24 dev eth0"));
+        self.ip(&format!("address add {address}/24 dev eth0"));
     }
 
     /// Adds a route to the initial address of `other`, so that this host can reach it from any network.
     pub fn add_route_to(&self, other: &Host) {
-        let name = &self.namespace.name;
         let address = other.address_in(INITIAL_NETWORK);
-        ip(&format!("-n {name} route add {address}/32 dev eth0"));
-    }
-
-    /// Runs `iptables` on this host with the given arguments.
-    pub fn run_iptables(&self, args: &str) {
-        let exec = format!("netns exec {} iptables {args}", self.namespace.name);
-        ip(&exec);
+        self.ip(&format!("route add {address}/32 dev eth0"));
     }
 
     pub fn disable_interface(&self) {
-        ip(&format!("-n {} link set eth0 down", self.namespace.name));
+        self.ip("link set eth0 down");
     }
 
     pub fn enable_interface(&self) {
-        ip(&format!("-n {} link set eth0 up", self.namespace.name));
+        self.ip("link set eth0 up");
     }
 
     /// Unplugs the cable at the switch. The interface stays up but loses its carrier.

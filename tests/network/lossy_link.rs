@@ -49,8 +49,8 @@ impl LossyLink<'_> {
             drop_or_delay(&mut queue, rng, &stopping);
         });
         open.recv().expect("the queue opens");
-        host.run_iptables(&format!(
-            "-A OUTPUT -o eth0 -j NFQUEUE --queue-num {QUEUE_NUMBER} --queue-bypass"
+        host.exec(&format!(
+            "iptables -A OUTPUT -o eth0 -j NFQUEUE --queue-num {QUEUE_NUMBER} --queue-bypass"
         ));
         LossyLink {
             host,
@@ -62,7 +62,7 @@ impl LossyLink<'_> {
 
 impl Drop for LossyLink<'_> {
     fn drop(&mut self) {
-        self.host.run_iptables("-F OUTPUT");
+        self.host.exec("iptables -F OUTPUT");
         self.stop.store(true, Ordering::Relaxed);
         let ended = self.thread.take().map(JoinHandle::join);
         if !std::thread::panicking() {
@@ -76,7 +76,7 @@ impl Drop for LossyLink<'_> {
 
 /// Drops or delays packets until `stop` is set, then releases all packets still held.
 fn drop_or_delay(queue: &mut Queue, mut rng: Rng, stop: &AtomicBool) {
-    let mut held: VecDeque<(Instant, Message)> = VecDeque::new();
+    let mut held = VecDeque::new();
     let pass = |queue: &mut Queue, mut packet: Message, verdict: Verdict| {
         packet.set_verdict(verdict);
         queue.verdict(packet).expect("the kernel takes a verdict");
@@ -91,8 +91,7 @@ fn drop_or_delay(queue: &mut Queue, mut rng: Rng, stop: &AtomicBool) {
             Err(error) => panic!("the queue cannot be read: {error}"),
         }
         let now = Instant::now();
-        while held.front().is_some_and(|(due, _)| *due <= now) {
-            let (_, packet) = held.pop_front().expect("the queue is not empty");
+        while let Some((_, packet)) = held.pop_front_if(|(due, _)| *due <= now) {
             pass(queue, packet, Verdict::Accept);
         }
     }

@@ -6,10 +6,9 @@ use super::store::{LanStore, wait_for_exception, write_off};
 use crate::common::*;
 
 /// Returns the exceptions without their log indexes, which belong to an epoch.
-async fn exceptions(lane: &Lane) -> Vec<Value> {
-    let list = lane.get_json("/v1/exceptions").await;
-    let mut list: Vec<Value> = serde_json::from_value(list).expect("a list");
-    for exception in &mut list {
+async fn exceptions(lane: &Lane) -> Value {
+    let mut list = lane.get_json("/v1/exceptions").await;
+    for exception in list.as_array_mut().expect("a list") {
         exception["index"] = Value::Null;
     }
     list

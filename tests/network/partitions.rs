@@ -46,8 +46,7 @@ async fn a_gift_card_works_at_a_lane_whose_link_to_the_leader_is_broken() {
     let Some(store) = start_with_fixed_leader().await else {
         return;
     };
-    let leader = &store.lanes[0];
-    let lane = &store.lanes[2];
+    let [leader, _, lane] = first_lanes(&store);
     leader.import("items", KETTLE).await;
     leader
         .complete_sale("in 101 4071 / sell 20160 no GC-1 / cash")

@@ -121,8 +121,7 @@ async fn only_the_majority_gets_a_resource_during_a_partition() {
 #[ignore = "needs root; run with --include-ignored"]
 async fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
     let Some(store) = store().await else { return };
-    let other = &store.lanes[0];
-    let offline = &store.lanes[2];
+    let [other, _, offline] = first_lanes(&store);
     other
         .import(
             "settings",

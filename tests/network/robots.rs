@@ -17,7 +17,7 @@ const BASKET_LINES: usize = 3;
 /// for the lanes.
 const PAUSE_MS: u64 = 40;
 /// The number of sales that a lane must complete to count as still selling.
-const SALE_COUNT: usize = 5;
+pub const SALE_COUNT: usize = 5;
 
 /// One robot per lane, in lane order.
 pub struct Robots {

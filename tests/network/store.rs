@@ -1,8 +1,7 @@
 //! A test store in which head office and each lane run on separate hosts. Lanes discover each other by
 //! multicast only.
 
-use std::ops::{Deref, DerefMut};
-
+use derive_more::{Deref, DerefMut};
 use harness::sample::DataFiles;
 
 use super::lan::{Host, INITIAL_NETWORK, Lan, lan};
@@ -16,28 +15,17 @@ pub const KETTLE: &str =
     "item_id,description,department,price,tax\nkettle,Kettle,Household,9.60,none\n";
 
 /// A [`Store`] and the network that it runs on.
+#[derive(Deref, DerefMut)]
 pub struct LanStore {
     // Declared first, so that the processes are dropped before their namespaces.
+    #[deref]
+    #[deref_mut]
     store: Store,
     /// The host of each lane.
     pub hosts: Vec<Host>,
     pub hq_host: Host,
     pub terminal_hosts: Vec<Host>,
     pub lan: Lan,
-}
-
-impl Deref for LanStore {
-    type Target = Store;
-
-    fn deref(&self) -> &Store {
-        &self.store
-    }
-}
-
-impl DerefMut for LanStore {
-    fn deref_mut(&mut self) -> &mut Store {
-        &mut self.store
-    }
 }
 
 impl LanStore {
@@ -55,11 +43,7 @@ impl LanStore {
         store.start_hq_at(&format!("0.0.0.0:{HQ_PORT}")).await;
 
         let url = format!("https://{}:{HQ_PORT}", hq_host.address_in(INITIAL_NETWORK));
-        let options = ["--name", "Test store", "--url", &url];
-        let code = store
-            .launcher
-            .enrollment_code(&store.hq_dir(), &options)
-            .await;
+        let code = store.enrollment_code(&["--url", &url]).await;
 
         let mut store = LanStore {
             store,
@@ -69,7 +53,7 @@ impl LanStore {
             lan,
         };
         store.add_host(overrides);
-        store.create(Some(&code.expect("a code"))).await;
+        store.create(Some(&code)).await;
         for number in 2..=count {
             store.add_lane(number, overrides).await;
         }

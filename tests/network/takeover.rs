@@ -41,6 +41,15 @@ async fn attach_terminal(
     Box::leak(Box::new(simulator))
 }
 
+/// Returns, for each charge at a terminal, whether it was reversed.
+fn reversals(terminal: &Simulator) -> Vec<bool> {
+    terminal
+        .charges()
+        .iter()
+        .map(|charge| charge.reversed)
+        .collect()
+}
+
 #[tokio::test]
 #[ignore = "needs root; run with --include-ignored"]
 async fn a_partly_paid_sale_continues_at_another_lane_without_double_charging() {
@@ -53,15 +62,15 @@ async fn a_partly_paid_sale_continues_at_another_lane_without_double_charging() 
     };
     let dead = attach_terminal(&mut store, 0, FIRST).await;
     let living = attach_terminal(&mut store, 1, &[]).await;
-    store.lanes[0]
-        .run_commands("scan kettle / scan kettle x 2 / customer 500002 / with card 9.60")
+    let old = &mut store.lanes[0];
+    old.run_commands("scan kettle / scan kettle x 2 / customer 500002 / with card 9.60")
         .await;
-    store.lanes[0].wait_for_terminal().await;
-    let totals = store.lanes[0].get_json("/v1/view").await["totals"].take();
+    old.wait_for_terminal().await;
+    let totals = old.get_json("/v1/view").await["totals"].take();
     // The second card is charged, and the lane dies before it receives the response.
-    store.lanes[0].run_commands("with card 9.60").await;
+    old.run_commands("with card 9.60").await;
     wait_until("the terminal charges", async || dead.charges().len() >= 2).await;
-    store.lanes[0].kill();
+    old.kill();
     let killed = Instant::now();
     let new_lane = &store.lanes[1];
     assert_eq!(
@@ -85,8 +94,8 @@ async fn a_partly_paid_sale_continues_at_another_lane_without_double_charging() 
     assert_eq!(json!(receipt.totals), totals);
     assert_eq!(receipt.customer, Some("500002".into()));
     assert_matches!(receipt.tenders[..], [Tender::Card { amount, .. }, Tender::Cash { .. }] if amount.minor() == 960);
-    let reversed = Vec::from_iter(dead.charges().iter().map(|charge| charge.reversed));
-    assert_eq!((reversed, living.charges().len()), (vec![true, false], 0));
+    assert_eq!(reversals(dead), [true, false]);
+    assert!(living.charges().is_empty());
 }
 
 #[tokio::test]
@@ -109,10 +118,8 @@ async fn a_card_payment_on_two_receipts_counts_once() {
     new_lane.wait_for_sale_to_end().await;
     store.lan.heal();
     let exceptions = wait_for_exception(new_lane, "it was voided by receipt").await;
-    assert!(
-        exceptions.contains("19.20 is on both") && !exceptions.contains("Store credit"),
-        "{exceptions}"
-    );
+    assert_contains!(exceptions, "19.20 is on both");
+    assert_lacks!(exceptions, "Store credit");
     store.assert_consistent().await;
     let totals = new_lane.get_json("/v1/totals").await;
     let rows = totals.as_array().expect("a list");
@@ -121,7 +128,7 @@ async fn a_card_payment_on_two_receipts_counts_once() {
         .filter_map(|row| row["total"]["tenders"]["card"].as_i64())
         .sum();
     assert_eq!(by_card, 1920, "{totals}");
-    assert!(matches!(&terminal.charges()[..], [only] if !only.reversed));
+    assert_eq!(reversals(terminal), [false]);
 }
 
 #[tokio::test]
@@ -138,7 +145,7 @@ async fn a_late_charge_by_the_old_lane_is_reversed() {
     old.wait_for_terminal().await;
     let receipt = new_lane.complete_sale("take over 1 / cash").await;
     assert_matches!(receipt.tenders[..], [Tender::Cash { .. }]);
-    assert!(matches!(&terminal.charges()[..], [only] if !only.reversed));
+    assert_eq!(reversals(terminal), [false]);
 
     store.lan.heal();
     let healed = Instant::now();
@@ -146,7 +153,7 @@ async fn a_late_charge_by_the_old_lane_is_reversed() {
         .wait_for_json("/v1/exceptions", |all| all[0]["settled"]["by"] == "rule")
         .await;
     println!("the charge is reversed after {:?}", healed.elapsed());
-    assert!(matches!(&terminal.charges()[..], [only] if only.reversed));
+    assert_eq!(reversals(terminal), [true]);
     assert_eq!(open_exceptions(new_lane), NO_EXCEPTIONS);
     store.assert_consistent().await;
 }

@@ -30,9 +30,9 @@ fn a_browser_is_paired_approved_and_revoked_at_another_register() {
     let store = block_on(start_office(2, false));
     block_on(store.wait_replicated());
     let [serving, other] = first_lanes(&store);
-    let links = [serving, other].map(lane_link);
+    let pages = [serving, other].map(|lane| format!("{}/devices", origin(&lane_link(lane))));
     browser.resize(PHONE);
-    browser.open(&format!("{}/devices", origin(&links[0])));
+    browser.open(&pages[0]);
     office_command(other, "code", &[&shown_code(&browser, "pairing-code")]);
     browser.expect("This device");
 
@@ -54,20 +54,29 @@ fn a_browser_is_paired_approved_and_revoked_at_another_register() {
     approve(&browser, other, &[]);
     browser.wait_until("/[A-Z0-9]{4}-[A-Z0-9]{4}/.test(document.body.innerText)");
 
-    browser.expect_at(&format!("{}/devices", origin(&links[1])), "This device");
+    browser.expect_at(&pages[1], "This device");
     // The newest session is listed first. Revoking it leaves the cookie in the browser.
     browser.click("Sign out");
-    browser.expect_at(&format!("{}/devices", origin(&links[0])), "Enter this code");
+    browser.expect_at(&pages[0], "Enter this code");
 }
 
 /// Returns the first cookie that a response sets, as `name=value`.
-pub(crate) fn first_cookie(response: &reqwest::Response) -> String {
+pub fn first_cookie(response: &reqwest::Response) -> String {
     let header = response.headers()["set-cookie"].to_str().expect("text");
     header.split(';').next().expect("a cookie").to_owned()
 }
 
-async fn status(request: reqwest::RequestBuilder) -> u16 {
-    request.send().await.expect("a response").status().as_u16()
+pub async fn send(request: reqwest::RequestBuilder) -> reqwest::Response {
+    request.send().await.expect("a response")
+}
+
+pub async fn status(request: reqwest::RequestBuilder) -> u16 {
+    send(request).await.status().as_u16()
+}
+
+/// Opens a sign-in link, and returns the session cookie.
+pub async fn session_cookie(link: &str) -> String {
+    first_cookie(&send(http_without_redirects().get(link)).await)
 }
 
 #[tokio::test]
@@ -77,7 +86,7 @@ async fn forgeries_floods_and_former_employees_are_refused() {
     let http = http_without_redirects();
     let link = lane_link(lane);
     let url = |path| format!("{}{path}", origin(&link));
-    let cookie = first_cookie(&http.get(&link).send().await.unwrap());
+    let cookie = session_cookie(&link).await;
     let devices = || http.get(url("/devices")).header("cookie", &cookie);
     assert_eq!(status(devices().header("host", "rebound.test")).await, 421);
     let sign_out = || http.post(url("/sign-out")).header("cookie", &cookie);

@@ -18,15 +18,15 @@ const AXE_RUN: &str = "axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag
     .then((result) => result.violations.map((it) =>
         `${it.id}: ${it.nodes[0].html.slice(0, 150)} ${it.nodes[0].failureSummary.slice(0, 250)}`))";
 
-struct Crawler {
-    browser: Browser,
+struct Crawler<'a> {
+    browser: &'a Browser,
     axe: Option<String>,
     screenshots: Option<PathBuf>,
     pages: BTreeSet<String>,
     problems: Vec<String>,
 }
 
-impl Crawler {
+impl Crawler<'_> {
     fn crawl(&mut self, host: &str, starts: &[&str]) {
         for link in find_pages(starts, |link| self.browser.fetch(link)) {
             let name = page_name(host, &link);
@@ -40,35 +40,30 @@ impl Crawler {
     }
 
     fn check_page(&mut self, name: &str, link: &str) {
+        let browser = self.browser;
         let other = ["de", "fr", "es"][name.len() % 3];
         let views = [(PHONE, other, "dark"), (LAPTOP, "en", "light")];
         // Head office's copy of a shared page has the same layout, so one view is enough.
         let shared = name.strip_prefix("chain").filter(|page| *page != "-today");
         let is_copy = shared.is_some_and(|page| self.pages.contains(&format!("store{page}")));
         for (size, language, theme) in views.into_iter().skip(is_copy.into()) {
-            self.browser.resize(size);
+            browser.resize(size);
             for cookie in [format!("language={language}"), format!("theme={theme}")] {
-                self.browser
-                    .eval(&format!("document.cookie = 'lanemesh-{cookie}; path=/'"));
+                browser.eval(&format!("document.cookie = 'lanemesh-{cookie}; path=/'"));
             }
-            self.browser.open(link);
-            assert_eq!(self.browser.eval("document.documentElement.lang"), language);
+            browser.open(link);
+            assert_eq!(browser.eval("document.documentElement.lang"), language);
             let mut problems: Vec<String> = Vec::new();
             self.screenshot(&format!("{name}-{theme}"));
             if let Some(axe) = &self.axe {
                 // Otherwise, a link counts as too small if it happens to be scrolled halfway under the bar.
-                self.browser.eval(
+                browser.eval(
                     "document.querySelector('nav.foot')?.style.setProperty('position', 'static')",
                 );
-                self.browser
-                    .call("Runtime.evaluate", json!({ "expression": axe }));
-                problems = serde_json::from_value(self.browser.eval(AXE_RUN)).unwrap();
+                browser.call("Runtime.evaluate", json!({ "expression": axe }));
+                problems = serde_json::from_value(browser.eval(AXE_RUN)).unwrap();
             }
-            if self
-                .browser
-                .eval("document.documentElement.scrollWidth > innerWidth")
-                == true
-            {
+            if browser.eval("document.documentElement.scrollWidth > innerWidth") == true {
                 problems.push("the page scrolls sideways".to_owned());
             }
             let located = problems
@@ -77,7 +72,7 @@ impl Crawler {
             self.problems
                 .extend(located.inspect(|it| eprintln!("{it}")));
         }
-        self.browser.resize(PHONE);
+        browser.resize(PHONE);
         self.screenshot(&format!("{name}-phone"));
     }
 
@@ -106,14 +101,9 @@ fn every_page_of_the_demo_loads_and_is_accessible() {
     let root = tempfile::tempdir().unwrap();
     let dir = root.path().join("demo");
     let mut program = std::process::Command::new(LANEMESH);
-    program.args([
-        "demo",
-        "--headless",
-        "--robots",
-        "0",
-        "--dir",
-        path_str(&dir),
-    ]);
+    program
+        .args(["demo", "--headless", "--robots", "0", "--dir"])
+        .arg(&dir);
     let mut demo = spawn(program, &dir);
     let started = Instant::now();
     let [store, chain] = ["Store ", "Chain "].map(|label| {
@@ -133,25 +123,23 @@ fn every_page_of_the_demo_loads_and_is_accessible() {
         }
     });
     let mut crawler = Crawler {
-        browser,
+        browser: &browser,
         axe: read_axe(),
         screenshots: std::env::var_os("LANEMESH_SCREENSHOTS").map(PathBuf::from),
         pages: BTreeSet::new(),
         problems: Vec::new(),
     };
     for (host, link) in [("store", store), ("chain", chain)] {
-        crawler.browser.open(&link);
-        crawler.browser.expect_at("/reports?by=item", "Coffee");
+        browser.open(&link);
+        browser.expect_at("/reports?by=item", "Coffee");
         if host == "store" {
-            crawler.browser.open("/stock/count");
-            crawler.browser.fill("What to count", "Pantry");
-            crawler.browser.click("Start");
-            super::stock::add_line(&crawler.browser, "16328", "12");
+            browser.open("/stock/count");
+            browser.fill("What to count", "Pantry");
+            browser.click("Start");
+            super::stock::add_line(&browser, "16328", "12");
         }
         crawler.crawl(host, &STARTS);
-        crawler
-            .browser
-            .call("Network.clearBrowserCookies", json!({}));
+        browser.call("Network.clearBrowserCookies", json!({}));
         crawler.crawl(host, &["/sign-in"]);
     }
     demo.stop();

@@ -5,7 +5,9 @@ use api::{AdminReply, Query, QueryReply};
 use catalog::{CustomerField, Record};
 use model::{Command, CustomerCommand};
 
-use super::access::{first_cookie, origin};
+use self::Change::{Add, AddGiftCardCode, Customer, Price, Promotion, Setting};
+use self::Outcome::{Asked, Refused, Saved};
+use super::access::{origin, send, session_cookie};
 use super::fixture::{expect_price, hq_link, lane_link};
 use crate::common::*;
 use crate::processes::segments::ask;
@@ -47,27 +49,27 @@ enum Outcome {
 }
 
 const CHANGES: [(Change, Outcome); 15] = [
-    (Change::Add("3.49"), Outcome::Saved),
-    (Change::Add("1700.00"), Outcome::Asked("unusually high")),
-    (Change::Add("0.00"), Outcome::Refused),
-    (Change::AddGiftCardCode, Outcome::Refused),
-    (Change::Price("2.99"), Outcome::Saved),
-    (Change::Price("349.00"), Outcome::Asked("2.99 to 349.00")),
-    (Change::Price("-1.00"), Outcome::Refused),
+    (Add("3.49"), Saved),
+    (Add("1700.00"), Asked("unusually high")),
+    (Add("0.00"), Refused),
+    (AddGiftCardCode, Refused),
+    (Price("2.99"), Saved),
+    (Price("349.00"), Asked("2.99 to 349.00")),
+    (Price("-1.00"), Refused),
     (
-        Change::Promotion("percent_off = 10\ndepartments = ['Frozn']"),
-        Outcome::Asked("is not in the catalog"),
+        Promotion("percent_off = 10\ndepartments = ['Frozn']"),
+        Asked("is not in the catalog"),
     ),
     (
-        Change::Promotion("total_amount_off = '50'\nneeds = [{ spend = '5' }]"),
-        Outcome::Asked("must spend"),
+        Promotion("total_amount_off = '50'\nneeds = [{ spend = '5' }]"),
+        Asked("must spend"),
     ),
-    (Change::Promotion("percent_of = 10"), Outcome::Refused),
-    (Change::Customer("Ada King"), Outcome::Saved),
-    (Change::Customer(""), Outcome::Refused),
-    (Change::Customer("4111111111111111"), Outcome::Refused),
-    (Change::Setting("tax_number"), Outcome::Saved),
-    (Change::Setting("time_zone"), Outcome::Refused),
+    (Promotion("percent_of = 10"), Refused),
+    (Customer("Ada King"), Saved),
+    (Customer(""), Refused),
+    (Customer("4111111111111111"), Refused),
+    (Setting("tax_number"), Saved),
+    (Setting("time_zone"), Refused),
 ];
 
 /// The message that the window sends for a change.
@@ -101,8 +103,8 @@ fn input(change: Change, code: &str) -> Input {
     };
 
     match change {
-        Change::AddGiftCardCode => input(Change::Add("1.00"), GIFT_CARD),
-        Change::Add(price) => {
+        AddGiftCardCode => input(Add("1.00"), GIFT_CARD),
+        Add(price) => {
             let fields = ItemFields {
                 description: Some("Jam".into()),
                 add_codes: vec![code.into()],
@@ -116,14 +118,14 @@ fn input(change: Change, code: &str) -> Input {
                 file: format!("item_id,description,price,codes\nN{code},Jam,{price},{code}\n"),
             }
         }
-        Change::Price(price) => Input {
+        Price(price) => Input {
             command: save_item(Some(code.into()), price, ItemFields::default()),
             path: "/items/price",
             form: form(&[("id", code), ("price", price)]),
             kind: "items",
             file: format!("item_id,price\n{code},{price}\n"),
         },
-        Change::Promotion(keys) => {
+        Promotion(keys) => {
             let id = code.to_lowercase();
             let file = format!("schema = 1\n[[promotion]]\nid = '{id}'\nname = 'Offer'\n{keys}\n");
             Input {
@@ -136,7 +138,7 @@ fn input(change: Change, code: &str) -> Input {
                 file,
             }
         }
-        Change::Customer(name) => Input {
+        Customer(name) => Input {
             command: WindowInput::Customer(CustomerCommand::CreateCustomer {
                 customer: Some(code.into()),
                 fields: [(CustomerField::Name, name.to_owned())].into(),
@@ -146,16 +148,13 @@ fn input(change: Change, code: &str) -> Input {
             kind: "customers",
             file: format!("customer_id,name\n{code},{name}\n"),
         },
-        Change::Setting(name) => {
-            let file = format!("{name} = '{code}'\n");
-            Input {
-                command: WindowInput::Absent,
-                path: STORE_DETAILS,
-                form: form(&[(name, code), (&format!("seen-{name}"), "old")]),
-                kind: "settings",
-                file,
-            }
-        }
+        Setting(name) => Input {
+            command: WindowInput::Absent,
+            path: STORE_DETAILS,
+            form: form(&[(name, code), (&format!("seen-{name}"), "old")]),
+            kind: "settings",
+            file: format!("{name} = '{code}'\n"),
+        },
     }
 }
 
@@ -168,12 +167,10 @@ struct Session {
 
 impl Session {
     fn open(link: &str) -> Session {
-        let client = http_without_redirects();
-        let cookie = block_on(async { first_cookie(&client.get(link).send().await.unwrap()) });
         Session {
-            client,
+            client: http_without_redirects(),
             origin: origin(link).to_owned(),
-            cookie,
+            cookie: block_on(session_cookie(link)),
         }
     }
 
@@ -213,15 +210,13 @@ impl Session {
             .header("origin", &self.origin)
             .body(encoded.query().unwrap().to_owned());
 
-        block_on(async {
-            let response = request.send().await.unwrap();
-            let status = response.status();
-            let page = response.text().await.unwrap();
-            if status == 303 {
-                return Ok(());
-            }
-            Err(format!("{status} {}", page.rsplit("<main").next().unwrap()))
-        })
+        let response = block_on(send(request));
+        let status = response.status();
+        let page = block_on(response.text()).unwrap();
+        if status == 303 {
+            return Ok(());
+        }
+        Err(format!("{status} {}", page.rsplit("<main").next().unwrap()))
     }
 }
 
@@ -291,7 +286,7 @@ impl Chain {
     fn check(&self, front_end: FrontEnd, row: usize) -> Result<(), String> {
         let (change, expected) = CHANGES[row];
         let code = match change {
-            Change::Price(_) => own_item(front_end),
+            Price(_) => own_item(front_end),
             _ => format!("{}-{row}", own_item(front_end)),
         };
         let is_absent = matches!(input(change, &code).command, WindowInput::Absent);
@@ -301,14 +296,14 @@ impl Chain {
 
         let send = |is_confirmed| self.send(front_end, input(change, &code), is_confirmed);
 
-        match (expected, send(expected == Outcome::Refused)) {
-            (Outcome::Saved, Ok(())) => {}
-            (Outcome::Asked(text), Err(answer)) if answer.contains(text) => send(true)?,
-            (Outcome::Refused, Err(_)) => return Ok(()),
+        match (expected, send(expected == Refused)) {
+            (Saved, Ok(())) => {}
+            (Asked(text), Err(answer)) if answer.contains(text) => send(true)?,
+            (Refused, Err(_)) => return Ok(()),
             (_, other) => return Err(format!("{other:?}")),
         }
 
-        if let Change::Add(price) | Change::Price(price) = change {
+        if let Add(price) | Price(price) = change {
             let lane = &self.store.lanes[0];
             block_on(expect_price(
                 lane,
@@ -319,10 +314,10 @@ impl Chain {
             if item["tax"] != "vat" || item["department"] != "other" {
                 return Err(item.to_string());
             }
-        } else if let Change::Customer(name) = change {
+        } else if let Customer(name) = change {
             self.pages
                 .expect(&format!("/customers/view?id={code}"), name);
-        } else if let Change::Setting(_) = change {
+        } else if let Setting(_) = change {
             self.pages.expect(STORE_DETAILS, &format!("\"{code}\""));
         }
         Ok(())
@@ -334,7 +329,7 @@ impl Chain {
         let items = "item_id,gtin,description,price_per_lb\nham,201234000006,Ham,8.99\n";
         block_on(lane.import("items", items));
         let offer = input(
-            Change::Promotion("percent_off = 10\ndepartments = ['toys']"),
+            Promotion("percent_off = 10\ndepartments = ['toys']"),
             "toys",
         );
         block_on(lane.import(offer.kind, &offer.file));
@@ -356,10 +351,8 @@ impl Chain {
     /// Checks the behavior that only the pages have, at one host. `rule` must differ from the current one.
     fn check_pages(&self, pages: &Session, rule: &str) {
         let found = pages.get("/items?q=cofee");
-        assert!(
-            found.contains("Coffee") && !found.contains("Jam"),
-            "{found}"
-        );
+        assert_contains!(found, "Coffee");
+        assert_lacks!(found, "Jam");
 
         // The store has no country.
         pages.expect("/reports", "$1,723.00");

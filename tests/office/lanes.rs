@@ -9,7 +9,7 @@ const COFFEE: &str = "16328";
 
 /// Returns the address of a lane's pages, without signing in there.
 fn origin(lane: &Lane) -> String {
-    Vec::from_iter(lane_link(lane).split('/').take(3)).join("/")
+    super::access::origin(&lane_link(lane)).to_owned()
 }
 
 /// Posts the price form. The same arguments send the same copy of the form again.

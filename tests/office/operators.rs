@@ -7,7 +7,7 @@ use catalog::Record;
 use hq::{OperatorAccount, OperatorCredentials, OperatorPassword, OperatorRole, PublishRequest};
 use hq_http::{HqConfig, RunningHq};
 
-use super::access::first_cookie;
+use super::access::{send, session_cookie};
 use crate::common::*;
 
 /// The first role that may use each operation. A path without a method stands for its remaining methods.
@@ -72,7 +72,6 @@ impl Chain {
             ..HqConfig::new(dir.path(), std::net::SocketAddr::from(([127, 0, 0, 1], 0)))
         };
         let running = hq_http::serve(config).await.unwrap();
-        let client = http_without_redirects();
 
         let actor = Actor::unrestricted("test");
         let session = running
@@ -81,11 +80,11 @@ impl Chain {
             .await;
         let admin = session.unwrap().secret;
         let link = format!("{}/sign-in/link?token={admin}", running.url());
-        let cookie = first_cookie(&client.get(link).send().await.unwrap());
+        let cookie = session_cookie(&link).await;
         let cookie_name = cookie.split_once('=').unwrap().0.to_owned();
         Chain {
             running,
-            client,
+            client: http_without_redirects(),
             cookie_name,
             admin,
             _dir: dir,
@@ -97,12 +96,11 @@ impl Chain {
         let url = self.running.url();
         let request = self
             .client
-            .request(method.parse().unwrap(), format!("{url}{path}"));
-        let request = request
+            .request(method.parse().unwrap(), format!("{url}{path}"))
             .bearer_auth(secret)
             .header("cookie", format!("{}={secret}", self.cookie_name))
             .header("origin", url);
-        request.send().await.unwrap()
+        send(request).await
     }
 
     async fn text(&self, method: &str, path: &str) -> String {
@@ -227,13 +225,11 @@ async fn head_office_shows_the_stores_exceptions_tiers_and_stock() {
             .await;
     }
     harbor
-        .run_commands("new customer 8000 name=Quillon_Fay phone=07700_9001234")
-        .await;
-    harbor
-        .run_commands("new customer 8003 name=Q._Fay phone=07700_9001234")
-        .await;
-    harbor
-        .run_commands(&format!("scan {ITEM} / customer 8000 / cash"))
+        .run_commands(&format!(
+            "new customer 8000 name=Quillon_Fay phone=07700_9001234 / \
+             new customer 8003 name=Q._Fay phone=07700_9001234 / \
+             scan {ITEM} / customer 8000 / cash"
+        ))
         .await;
     harbor
         .wait_for_status("the duplicate is reported", |status| status.exceptions > 0)

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use catalog::Language;
 
-use super::access::{first_cookie, origin};
+use super::access::{origin, send, session_cookie, status};
 use super::fixture::{hq_link, lane_link, start_office};
 use super::sales::{search_receipts, sell};
 use crate::common::*;
@@ -108,24 +108,16 @@ fn check_help(fetch: impl Fn(&str) -> (u64, String)) {
 /// Checks all pages that a sign-in link leads to, which must include `expected`.
 fn check_host(link: &str, expected: &str) {
     let stranger = http_without_redirects();
-    let visit = |url: &str| block_on(async { stranger.get(url).send().await.unwrap() });
-    let cookie = first_cookie(&visit(link));
+    let cookie = block_on(session_cookie(link));
     let url = |path: &str| format!("{}{path}", origin(link));
     let client = http();
     let fetch_in = |language: &str, path: &str| {
-        block_on(async {
-            let cookies = format!("{cookie}; lanemesh-language={language}");
-            let response = client
-                .get(url(path))
-                .header("cookie", cookies)
-                .send()
-                .await
-                .unwrap();
-            (
-                u64::from(response.status().as_u16()),
-                response.text().await.unwrap(),
-            )
-        })
+        let cookies = format!("{cookie}; lanemesh-language={language}");
+        let response = block_on(send(client.get(url(path)).header("cookie", cookies)));
+        (
+            u64::from(response.status().as_u16()),
+            block_on(response.text()).unwrap(),
+        )
     };
     let fetch = |path: &str| fetch_in("en", path);
 
@@ -142,7 +134,7 @@ fn check_host(link: &str, expected: &str) {
     for page in pages {
         let is_public = page.starts_with("/connect");
         assert!(
-            is_public || visit(&url(&page)).status() == 303,
+            is_public || block_on(status(stranger.get(url(&page)))) == 303,
             "{page} needs no session"
         );
 

@@ -7,7 +7,6 @@ use std::time::{Duration, Instant};
 
 use api::BackOfficeRequest;
 use reqwest::tls::TlsInfo;
-use serde_json::json;
 use testkit::browser::Browser;
 use tokio::net::{TcpStream, UdpSocket};
 
@@ -106,10 +105,8 @@ async fn fetch(client: reqwest::ClientBuilder, url: String, cookie: String) -> O
 /// Fetches a page as a user who has accepted the certificate warning.
 async fn visit(phone: &Host, url: String, cookie: &str) -> Fetched {
     let client = || http_client().tls_danger_accept_invalid_certs(true);
-    eventually(&url, async || {
-        phone
-            .run(fetch(client(), url.clone(), cookie.to_owned()))
-            .await
+    eventually(&url, || {
+        phone.run(fetch(client(), url.clone(), cookie.to_owned()))
     })
     .await
 }
@@ -179,8 +176,8 @@ async fn a_phone_stays_signed_in_when_the_name_moves_to_another_lane() {
         page.text.contains("This device").then_some(address)
     };
     for register in &registers {
-        eventually("every lane serves the phone", async || {
-            open_by_name(register.address).await
+        eventually("every lane serves the phone", || {
+            open_by_name(register.address)
         })
         .await;
     }
@@ -230,6 +227,6 @@ async fn a_phone_stays_signed_in_when_the_name_moves_to_another_lane() {
         BackOfficeRequest::SetPhoneAccess { is_on: false },
     )
     .await;
-    let closed = async || (!is_open(phone, survivor.address, PORT).await).then_some(());
-    eventually("the port closes", closed).await;
+    let closed = async || !is_open(phone, survivor.address, PORT).await;
+    wait_until("the port closes", closed).await;
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use api::{BackOfficeRequest, Query};
 
-use super::access::{first_cookie, origin};
+use super::access::{first_cookie, origin, send, status};
 use super::fixture::{lane_link, start_office};
 use crate::common::*;
 use crate::processes::segments::{ask, try_ask};
@@ -212,7 +212,7 @@ impl Visit<'_> {
         if method == "POST" {
             request = request.json(&body);
         }
-        request.send().await.unwrap()
+        send(request).await
     }
 
     async fn try_routes(&mut self, token: &str) {
@@ -237,13 +237,7 @@ impl Visit<'_> {
 
             // A token gains nothing from whoever is signed in at the register.
             let request = http().request(method.parse().unwrap(), format!("{url}{path}"));
-            let status = request
-                .bearer_auth(token)
-                .send()
-                .await
-                .unwrap()
-                .status()
-                .as_u16();
+            let status = status(request.bearer_auth(token)).await;
             let is_open = !matches!(status, 401 | 403);
             self.check(
                 is_open == CATALOG_ROUTES.contains(&path),
@@ -255,13 +249,10 @@ impl Visit<'_> {
     /// Pairs a browser at the register, and returns its cookie.
     fn pair(&self, http: &reqwest::Client, origin: &str) -> String {
         let open = |cookie: &str| {
-            block_on(async {
+            block_on(send(
                 http.get(format!("{origin}/sign-in"))
-                    .header("cookie", cookie)
-                    .send()
-                    .await
-                    .unwrap()
-            })
+                    .header("cookie", cookie),
+            ))
         };
         let response = open("");
         let pairing = first_cookie(&response);
@@ -279,17 +270,12 @@ impl Visit<'_> {
     /// Compares each page's permit with its row, and requests the pages that must be refused.
     fn try_pages(&mut self, origin: &str) {
         let http = http_without_redirects();
-        let cookie = self
-            .role
-            .map(|_| self.pair(&http, origin))
-            .unwrap_or_default();
-        let permits = self
-            .role
-            .map(|role| admin::Permit::of_role(role, &catalog::Settings::default()));
-        let actor = admin::Actor {
-            permits: permits.unwrap_or_default(),
-            ..admin::Actor::default()
-        };
+        let mut cookie = String::new();
+        let mut actor = admin::Actor::default();
+        if let Some(role) = self.role {
+            cookie = self.pair(&http, origin);
+            actor.permits = admin::Permit::of_role(role, &catalog::Settings::default());
+        }
 
         for page in office::all_routes(office_lane::routes()) {
             let method = if page.is_post { "POST" } else { "GET" };
@@ -309,10 +295,7 @@ impl Visit<'_> {
 
             let request = http.request(method.parse().unwrap(), format!("{origin}{path}"));
             let request = request.header("cookie", &cookie).header("origin", origin);
-            let status = block_on(async { request.send().await })
-                .unwrap()
-                .status()
-                .as_u16();
+            let status = block_on(status(request));
             let expected = if self.role.is_some() { 403 } else { 303 };
             self.check(status == expected, format!("{method}:{path}: {status}"));
         }
@@ -355,7 +338,7 @@ fn every_role_reaches_exactly_its_queries_routes_and_pages() {
     // A dry run must not confirm a guess about a customer.
     let program = lane_http::LaneClient::with_token(&lane.dir, Some(token.to_owned())).unwrap();
     let options = [("kind", "customers"), ("dry_run", "true")];
-    let file = sample::file_text("customers").as_bytes().to_vec();
+    let file = sample::file_text("customers").into();
     assert!(block_on(program.import_with_options(&options, file, &mut |_| ())).is_err());
 
     // A new PIN ends the manager's token, and their sign-in at the register.

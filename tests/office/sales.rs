@@ -31,7 +31,7 @@ fn export(browser: &Browser) -> String {
 }
 
 /// Returns the exports, which must be the same at every host.
-fn read_reports(browser: &Browser) -> Vec<String> {
+fn read_reports(browser: &Browser) -> [String; 4] {
     browser.expect_at("/receipts", "1-000004");
     browser.click("Reports").expect("$64.10");
     browser.expect("The margin leaves out $6.50");
@@ -59,11 +59,11 @@ fn read_reports(browser: &Browser) -> Vec<String> {
     browser.click("Last 30 days");
     browser.click("Zebra Mug");
     browser.click("1-000002").expect("35.30");
-    Vec::from_iter(["day", "hour", "cashier", "tender"].map(|by| {
+    ["day", "hour", "cashier", "tender"].map(|by| {
         browser.open(&format!("/reports?by={by}"));
         browser.expect("64.10");
         export(browser)
-    }))
+    })
 }
 
 pub fn search_receipts(fetch: impl Fn(&str) -> (u64, String)) {

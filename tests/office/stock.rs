@@ -22,11 +22,15 @@ pub fn add_line(browser: &Browser, code: &str, quantity: &str) {
 /// Checks an item's stock and its value without leaving the page. There is no retry, because a page must show
 /// what its user has just done.
 #[track_caller]
-fn assert_stock(browser: &Browser, item: &str, expected: (&str, &str)) {
+fn assert_stock(browser: &Browser, item: &str, quantity: &str, value: &str) {
     let (_, csv) = browser.fetch("/stock?csv=stock");
     let row = csv.lines().find(|row| row.starts_with(item)).expect(&csv);
     let cells = Vec::from_iter(row.split(','));
-    assert_eq!((cells[2], cells[cells.len() - 1]), expected, "{csv}");
+    assert_eq!(
+        (cells[2], cells[cells.len() - 1]),
+        (quantity, value),
+        "{csv}"
+    );
 }
 
 /// Receives two cases of six kettles at a mistyped cost, and one mug.
@@ -56,11 +60,11 @@ fn receive(browser: &Browser) {
 
 fn receive_and_write_off(browser: &Browser) {
     receive(browser);
-    assert_stock(browser, "K1", ("24", "1560.00"));
+    assert_stock(browser, "K1", "24", "1560.00");
     let undo = browser.read("document.querySelector('#toasts form').action");
     browser.click("Undo").expect("The change was undone.");
     assert_eq!(browser.post(&undo, &[]).0, 200);
-    assert_stock(browser, "K1", ("12", "120.00"));
+    assert_stock(browser, "K1", "12", "120.00");
     browser.click("Delivery · Cloverlea 7");
     browser.click("Zinc Kettle");
     browser.fill("Quantity", "12");
@@ -71,13 +75,13 @@ fn receive_and_write_off(browser: &Browser) {
     for _ in 0..2 {
         assert_eq!(browser.post("/scan?do=write-off&code=K1", &fields).0, 200);
     }
-    assert_stock(browser, "K1", ("22", "242.00"));
+    assert_stock(browser, "K1", "22", "242.00");
     browser.open("/scan?do=count&code=K1");
     browser.fill("Counted", "0");
     browser.click("Update stock").expect("Counted 0 ×");
-    assert_stock(browser, "K1", ("0", "0.00"));
+    assert_stock(browser, "K1", "0", "0.00");
     browser.click("Undo").expect("The change was undone.");
-    assert_stock(browser, "K1", ("22", "242.00"));
+    assert_stock(browser, "K1", "22", "242.00");
 }
 
 fn review_findings(browser: &Browser) {
@@ -117,13 +121,13 @@ async fn a_count_survives_its_lane_and_is_posted_during_a_sale_without_a_quorum(
     lane.run_commands("drawer 20 / scan K1 / cash / count / scan K1")
         .await;
     browser.click("Review count").expect("Zinc Kettle 22 19");
-    assert_stock(&browser, "K1", ("21", "231.00"));
+    assert_stock(&browser, "K1", "21", "231.00");
     browser.click("Also set 1 uncounted item to zero");
     browser.click("Update stock").expect("Stock was updated.");
-    assert_stock(&browser, "K1", ("18", "198.00"));
-    assert_stock(&browser, "M1", ("0", "0.00"));
+    assert_stock(&browser, "K1", "18", "198.00");
+    assert_stock(&browser, "M1", "0", "0.00");
     lane.pay_cash().await;
-    assert_stock(&browser, "K1", ("17", "187.00"));
+    assert_stock(&browser, "K1", "17", "187.00");
     browser.expect_at("/stock/value", "Shrinkage $67.00");
     browser.expect_at("/stock/movements", "Damaged");
     review_findings(&browser);
@@ -161,7 +165,7 @@ fn transfer(browser: &Browser, from: &Lane, to: &Lane) {
     browser.click("Ship");
     let note = browser.read("document.querySelector('[href*=delivery-note]')?.href");
     assert!(browser.fetch(&note).1.starts_with("%PDF"));
-    assert_stock(browser, "K1", ("7", "70.00"));
+    assert_stock(browser, "K1", "7", "70.00");
     browser.open(&lane_link(to));
     browser.expect_at("/stock/transfers", "In transit");
     browser.click("css:td button");
@@ -169,7 +173,7 @@ fn transfer(browser: &Browser, from: &Lane, to: &Lane) {
     browser
         .click("Add to stock")
         .expect("No transfers are open.");
-    assert_stock(browser, "K1", ("15", "150.00"));
+    assert_stock(browser, "K1", "15", "150.00");
     browser.expect_at("/attention", "K1: 4/5");
     browser.click("Written off");
     browser.expect_at("/attention", "Nothing needs attention");
@@ -221,7 +225,7 @@ async fn exports_equal_the_command_and_head_office_adds_up_a_transfer() {
     transfer(&browser, &branch.lanes[0], lane);
     browser.open(&hq_link(&store));
     browser.expect_at("/stock", "Value at cost $240.00");
-    assert_stock(&browser, "K1", ("22", "220.00"));
+    assert_stock(&browser, "K1", "22", "220.00");
     browser.expect_at("/stock/movements", "Transfer out");
     browser.expect_at("/stock/count", "in each store’s own back office");
     store.assert_complete().await;

@@ -1,18 +1,14 @@
 //! Tests remote approval on real lanes, with and without a quorum.
 
 use api::{CommandOutput, LaneProblem};
-use catalog::EmployeeId;
-use model::{ApprovalRequest, Command, Event, LineCommand, Pin, Refusal, SessionEvent};
+use itertools::Itertools;
+use model::{ApprovalRequest, Event, Refusal, SessionEvent};
 
 use crate::common::*;
 
 /// Has a cashier request approval for a price override.
 async fn request_approval(lane: &Lane, line: u32) -> ApprovalRequest {
-    let command = Command::Line(LineCommand::OverridePrice {
-        line,
-        unit_price: "0.50".to_owned(),
-        reason: "the shelf label says so".to_owned(),
-    });
+    let command = command(&format!("price {line} 0.50"));
     let request = lane.client.request_approval(&command, "").await;
     request
         .expect("the lane answers")
@@ -22,8 +18,9 @@ async fn request_approval(lane: &Lane, line: u32) -> ApprovalRequest {
 async fn approve(
     lane: &Lane,
     request: &ApprovalRequest,
-    (employee, pin): (EmployeeId, Pin),
+    role: Role,
 ) -> Result<CommandOutput, LaneProblem> {
+    let (employee, pin) = credentials(role);
     let response = lane.client.approve(&request.id, &employee, &pin).await;
     response.expect("the lane answers")
 }
@@ -46,7 +43,6 @@ async fn price(lane: &Lane, line: u32) -> i64 {
 async fn a_supervisor_approves_from_another_lane() {
     let mut store = start_store(4, false).await;
     let items = plain_items(2);
-    let supervisor = || credentials(Role::Supervisor);
     let [requester, other, idle, _] = first_lanes(&store);
     requester.sign_in_as(Role::Cashier).await;
     other.sign_in_as(Role::Cashier).await;
@@ -55,14 +51,11 @@ async fn a_supervisor_approves_from_another_lane() {
     for lane in [requester, other, idle] {
         wait_for_request(lane, Some(&request)).await;
     }
-    assert!(
-        approve(other, &request, credentials(Role::Cashier))
-            .await
-            .is_err()
-    );
+    assert!(approve(other, &request, Role::Cashier).await.is_err());
     // Approval also works at a lane where nobody is signed in.
-    let done = approve(idle, &request, supervisor()).await;
-    let done = done.expect("the command succeeds");
+    let done = approve(idle, &request, Role::Supervisor)
+        .await
+        .expect("the command succeeds");
     assert_matches!(
         done.events[..],
         [Event::Session(SessionEvent::ApprovedRemotely {
@@ -74,7 +67,11 @@ async fn a_supervisor_approves_from_another_lane() {
     for lane in [requester, other, idle] {
         wait_for_request(lane, None).await;
     }
-    let again = into_refusal(approve(other, &request, supervisor()).await.unwrap_err());
+    let again = into_refusal(
+        approve(other, &request, Role::Supervisor)
+            .await
+            .unwrap_err(),
+    );
     assert_eq!(again, Refusal::ApprovalWithdrawn);
 
     // Continuing the sale withdraws the approval request from every lane.
@@ -86,12 +83,13 @@ async fn a_supervisor_approves_from_another_lane() {
     // Kill two of the three voters, so that nothing can be committed.
     let lanes = store.lanes[0].status().await.lanes;
     let votes = |number: &usize| lanes[*number].voter;
-    let gone: Vec<usize> = (1..4).filter(votes).take(2).collect();
+    let gone = (1..4).filter(votes).take(2).collect_vec();
     for number in &gone {
         store.lanes[*number].kill();
     }
-    let left = (1..4).find(|number| !gone.contains(number));
-    let left = left.expect("one of three is left");
+    let left = (1..4)
+        .find(|number| !gone.contains(number))
+        .expect("one of three is left");
     let requester = &store.lanes[0];
     let other = &store.lanes[left];
     requester
@@ -101,7 +99,7 @@ async fn a_supervisor_approves_from_another_lane() {
         .await;
     let request = request_approval(requester, 2).await;
     wait_for_request(other, Some(&request)).await;
-    approve(other, &request, credentials(Role::Manager))
+    approve(other, &request, Role::Manager)
         .await
         .expect("the command succeeds");
     assert_eq!(price(requester, 2).await, 50);
@@ -112,8 +110,10 @@ async fn a_supervisor_approves_from_another_lane() {
     store.lanes[0].kill();
     wait_for_request(&store.lanes[left], None).await;
     let journal = store.lanes[0].run_cli("export", &[]);
-    let approved = journal.lines().filter(|line| line.contains("\"approved\""));
-    let approved: Vec<&str> = approved.collect();
+    let approved = journal
+        .lines()
+        .filter(|line| line.contains("\"approved\""))
+        .collect_vec();
     assert_eq!(approved.len(), 2, "{journal}");
-    assert_contains!(approved[0], "the shelf label says so");
+    assert_contains!(approved[0], "dented");
 }

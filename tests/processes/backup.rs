@@ -1,10 +1,10 @@
 //! Tests backups of real lanes to a folder and to head office.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use backup::{FolderBlobs, RecoveryKey, Vault};
-use model::{Command, DrawerCommand};
+use testkit::files_under;
 
 use crate::common::*;
 
@@ -12,16 +12,6 @@ pub fn run_backup(lane: &Lane, options: &[&str], expected_exit: i32) -> Value {
     let (exit, output) = run_as_manager(lane, "backup", options);
     assert_eq!(exit, expected_exit, "{options:?}: {output}");
     output
-}
-
-fn files_under(path: PathBuf) -> Vec<PathBuf> {
-    match path.read_dir() {
-        Ok(entries) => entries
-            .flatten()
-            .flat_map(|entry| files_under(entry.path()))
-            .collect(),
-        Err(_) => vec![path],
-    }
 }
 
 async fn wait_for_backup(lane: &Lane, is_done: impl Fn(&api::BackupStatus) -> bool) {
@@ -32,17 +22,14 @@ async fn wait_for_backup(lane: &Lane, is_done: impl Fn(&api::BackupStatus) -> bo
 fn assert_damage_is_reported_and_repaired(lane: &Lane, drive: &Path) {
     for file in files_under(drive.to_owned()) {
         if path_str(&file).contains("/c-") {
-            std::fs::write(file, "rot").expect("the drive is writable");
+            write_file(file, "rot");
         }
     }
     let intact = |output: Value| output["destinations"][0]["generations"][0]["intact"].clone();
     assert_eq!(intact(run_backup(lane, &["--check"], 1)), false);
     run_backup(lane, &[], 0);
     // Around midnight, a damaged generation from the day before remains.
-    assert_eq!(
-        intact(run_json(&["backup", path_str(&lane.dir), "--check"]).1),
-        true
-    );
+    assert_eq!(intact(run_at_lane(lane, "backup --check").1), true);
 }
 
 #[tokio::test]
@@ -51,10 +38,7 @@ async fn a_lane_backs_up_the_store_after_any_end_of_day_and_while_it_is_stopped(
     let [first, second] = first_lanes(&store);
     let drive = first.dir.with_file_name("usb");
     assert!(
-        first
-            .client
-            .clone()
-            .with_authorization(lane_http::Authorization::None)
+        client_as(first, lane_http::Authorization::None)
             .backup_request(&api::BackupRequest::ShowKey)
             .await
             .is_err()
@@ -77,9 +61,7 @@ async fn a_lane_backs_up_the_store_after_any_end_of_day_and_while_it_is_stopped(
         .last;
     first.sign_in_as(Role::Manager).await;
     first.sell(ITEM).await;
-    let closed = first
-        .execute(Command::Drawer(DrawerCommand::CloseDay))
-        .await;
+    let closed = first.execute(command("close day")).await;
     wait_for_backup(second, |status| status.destinations[0].last != before).await;
     let vault = Vault::new(
         Arc::new(FolderBlobs::open(&drive, &key).expect("a vault")),

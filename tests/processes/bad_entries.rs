@@ -3,7 +3,6 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use api::LaneProblem;
 use ledger::{Entry, EntryBody};
 use model::Receipt;
 use money::{Currency, Money};
@@ -33,15 +32,11 @@ async fn forge_receipt(dir: &Path, mut receipt: Receipt) -> Receipt {
     receipt
 }
 
-/// Returns the body of the response to a request to head office.
-async fn call_head_office(store: &Store, path: &str) -> String {
-    let url = store.hq_url();
-    let token =
-        std::fs::read_to_string(store.hq_dir().join(hq_http::ADMIN_TOKEN_FILE)).expect("a token");
-    let request = http().get(format!("{url}{path}"));
-    let response = request.bearer_auth(token.trim()).send().await;
-    let response = response.and_then(reqwest::Response::error_for_status);
-    response.expect("a response").text().await.expect("text")
+async fn quarantine_at_head_office(store: &Store) -> reqwest::Result<String> {
+    let token = read_text(store.hq_dir().join(hq_http::ADMIN_TOKEN_FILE));
+    let request = http().get(store.hq_url() + "/v1/quarantine");
+    let response = request.bearer_auth(token.trim()).send().await?;
+    response.error_for_status()?.text().await
 }
 
 async fn wait_for_exception(lane: &Lane, words: &str) {
@@ -70,20 +65,18 @@ async fn a_receipt_with_two_currencies_stops_no_lane_in_any_store() {
     store.wait_uploaded().await;
     assert_eq!(store.receipt_count().await, 3);
     store.assert_verified();
-    assert_contains!(call_head_office(&store, "/v1/quarantine").await, REASON);
+    assert_contains!(quarantine_at_head_office(&store).await.unwrap(), REASON);
 
     let branch = store.start_branch().await;
     branch.lanes[0].sign_in().await;
-    let refund = |receipt: &Receipt| command(&format!("return {} 1", receipt.full_code()));
+    let refund = |receipt: &Receipt| format!("return {} 1", receipt.full_code());
     for lane in [&store.lanes[0], &branch.lanes[0]] {
-        let refused = lane.try_execute(refund(&forged)).await;
-        assert_matches!(refused, Err(LaneProblem::Refused { .. }));
+        lane.refusal(&refund(&forged)).await;
     }
-    branch.lanes[0].execute(refund(&genuine)).await;
+    branch.lanes[0].run_commands(&refund(&genuine)).await;
     branch.lanes[0].pay_cash().await;
     for lane in store.lanes.iter().chain(&branch.lanes) {
-        let output = std::fs::read_to_string(lane.dir.with_extension("out"));
-        assert_lacks!(output.expect("the lane's output"), "panicked");
+        assert_lacks!(read_text(lane.dir.with_extension("out")), "panicked");
     }
 }
 
@@ -104,7 +97,7 @@ async fn a_lane_whose_state_is_stuck_starts_sells_and_says_so() {
     // The lane has restarted itself as often as it may, so it keeps running with its Raft node stopped.
     let history = format!(r#"{{"repairs":[],"restarts_ms":{:?}}}"#, [now_ms(); 5]);
     node::wait_until_released(&dir).await;
-    let disk = storage::FileDisk::new(dir.clone()).expect("a disk");
+    let disk = FileDisk::new(&dir).expect("a disk");
     storage::write_checked(&disk, "repairs.json", history.as_bytes()).expect("a write");
     drop(disk);
 
@@ -116,8 +109,7 @@ async fn a_lane_whose_state_is_stuck_starts_sells_and_says_so() {
         lane.sell(ITEM).await;
         lane.stop();
     }
-    let log = store.lanes[0].log();
-    assert_contains!(log, WARNING, "behind the committed log");
+    assert_contains!(store.lanes[0].log(), WARNING, "behind the committed log");
     execute_sql("DROP TRIGGER stuck");
     store.lanes[0].restart().await;
     store.wait_replicated().await;
@@ -133,7 +125,7 @@ async fn a_panic_in_any_thread_restarts_the_lane_with_backoff() {
     lane.sign_in().await;
     for (starts, file) in (2..).zip(["panic-in-worker", "panic-in-task"]) {
         lane.scan(ITEM).await;
-        std::fs::write(lane.dir.join(file), "").expect("a file");
+        write_file(lane.dir.join(file), "");
         let output = async || lane.process.output();
         wait_for("a restart", output, |text| {
             text.matches("is running").count() >= starts

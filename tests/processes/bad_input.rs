@@ -1,7 +1,8 @@
 //! Tests invalid input, corrupted files and ports that are in use. Each failure must produce an actionable
 //! message, lose no data, and affect nothing else.
 
-use std::io::{Read, Seek, SeekFrom, Write};
+use std::fs::{self, File};
+use std::io::{Read, Seek, Write};
 use std::net::TcpListener;
 use std::path::Path;
 
@@ -15,13 +16,13 @@ async fn invalid_scans_files_and_codes_get_actionable_errors() {
     let store = start_store(1, false).await;
     let lane = &store.lanes[0];
     lane.sign_in().await;
-    let refused = |response: Result<api::CommandOutput, LaneProblem>| match response {
+    let refused = async |code: &str| match lane.try_execute(scan(code)).await {
         Err(LaneProblem::Refused { message, hint, .. }) => format!("{message} {hint}"),
         other => panic!("{other:?}"),
     };
-    let unknown = refused(lane.try_execute(scan("4006381333931")).await);
+    let unknown = refused("4006381333931").await;
     assert_contains!(unknown, "No item has the code 4006381333931");
-    let digit = refused(lane.try_execute(scan("4006381333932")).await);
+    let digit = refused("4006381333932").await;
     assert_contains!(digit, "check digit", "enter the number under the barcode");
 
     check_malformed_csv(&store);
@@ -85,11 +86,11 @@ fn check_currency_change(store: &Store) {
 /// Checks that the API rejects every request that lacks the token stored in the lane's data directory.
 async fn check_wrong_token(store: &Store) {
     let dir = store.path("no-token");
-    std::fs::create_dir_all(&dir).expect("a folder");
-    std::fs::copy(store.lane_dir(1).join("api.json"), dir.join("api.json")).expect("a copy");
-    std::fs::write(dir.join("api-token"), "guess").expect("a file");
+    fs::create_dir_all(&dir).expect("a folder");
+    fs::copy(store.lane_dir(1).join("api.json"), dir.join("api.json")).expect("a copy");
+    write_file(dir.join("api-token"), "guess");
     let status = run_lanemesh(&["status", path_str(&dir)]);
-    assert_eq!(status.status.code(), Some(3));
+    assert_eq!(status.status.code(), Some(1));
     assert_contains!(stderr_of(&status), "401");
 }
 
@@ -123,7 +124,12 @@ async fn a_damaged_store_database_is_quarantined_and_rebuilt() {
     let dir = store.lane_dir(3);
     for damage in [truncate, overwrite] {
         store.lanes[2].stop();
-        damage_database(&dir, "store.db", damage);
+        // Remove the write-ahead log, which could otherwise repair the file.
+        for file in ["store.db-wal", "store.db-shm"] {
+            let _ = fs::remove_file(dir.join(file));
+        }
+        damage(&dir.join("store.db"));
+
         store.lanes[2].restart().await;
         let lane = &store.lanes[2];
         lane.wait_for_status("the lane reports the quarantined file", |status| {
@@ -135,43 +141,28 @@ async fn a_damaged_store_database_is_quarantined_and_rebuilt() {
         lane.sell(ITEM).await;
         store.assert_complete().await;
     }
-    assert_eq!(count_quarantined(&dir, "store.db"), 2);
+
+    let quarantined = paths_in(&dir).filter(|path| path_str(path).contains("store.db.damaged"));
+    assert_eq!(quarantined.count(), 2);
     assert_eq!(store.receipt_count().await, 5);
 }
 
-fn damage_database(dir: &Path, file: &str, damage: fn(&Path)) {
-    // Remove the write-ahead log, which could otherwise repair the file.
-    for suffix in ["-wal", "-shm"] {
-        let _ = std::fs::remove_file(dir.join(format!("{file}{suffix}")));
-    }
-    damage(&dir.join(file));
-}
-
-/// Counts the quarantined versions of a file.
-fn count_quarantined(dir: &Path, file: &str) -> usize {
-    let prefix = format!("{file}.damaged");
-    let entries = std::fs::read_dir(dir).expect("a folder").flatten();
-    entries
-        .filter(|f| f.file_name().to_string_lossy().starts_with(&prefix))
-        .count()
-}
-
 fn truncate(file: &Path) {
-    let bytes = std::fs::metadata(file).expect("a journal").len();
-    let file = std::fs::OpenOptions::new().write(true).open(file);
+    let bytes = fs::metadata(file).expect("a journal").len();
+    let file = File::options().write(true).open(file);
     file.expect("a journal")
         .set_len(bytes / 2 + 7)
         .expect("cut");
 }
 
 fn overwrite(file: &Path) {
-    let mut file = std::fs::OpenOptions::new()
+    let mut file = File::options()
         .read(true)
         .write(true)
         .open(file)
         .expect("a file");
     let mut header = [0; 16];
     file.read_exact(&mut header).expect("a header");
-    file.seek(SeekFrom::Start(0)).expect("seek");
+    file.rewind().expect("seek");
     file.write_all(&[0xAA; 4096]).expect("write");
 }

@@ -11,9 +11,13 @@ use model::{CardEvent, CardResponse, Event, Receipt, Tender};
 
 use crate::common::*;
 
-async fn restart_with_terminal(lane: &mut Lane, address: impl Display) {
-    start_with_terminal(lane, address).await;
+/// Starts a store whose last lane has this terminal, and signs in there.
+async fn open_store(lanes: usize, terminal: impl Display) -> Store {
+    let mut store = start_store(lanes, false).await;
+    let lane = &mut store.lanes[lanes - 1];
+    start_with_terminal(lane, terminal).await;
     lane.sign_in().await;
+    store
 }
 
 async fn start_with_terminal(lane: &mut Lane, address: impl Display) {
@@ -56,10 +60,9 @@ async fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
     let (secure, config) =
         adyen::start_simulated_terminal(0, "POI-1", Box::new(|_| PaymentBehavior::Approve))
             .unwrap();
-    let key = store.path("adyen.toml");
-    std::fs::write(&key, toml::to_string(&config).unwrap()).unwrap();
+    let key = store.write("adyen.toml", &toml::to_string(&config).unwrap());
     let terminal = format!("POI-1@{}", secure.address());
-    let options = ["--terminal", &terminal, "--terminal-key", path_str(&key)];
+    let options = ["--terminal", &terminal, "--terminal-key", &key];
     let lane = &mut store.lanes[0];
     lane.reopen(&options).await;
     lane.sign_in().await;
@@ -85,9 +88,8 @@ async fn a_card_is_charged_once_despite_failures() {
         PaymentBehavior::DisconnectAfterCharge,
         PaymentBehavior::Delay(Duration::from_secs(20)),
     ]);
-    let mut store = start_store(1, false).await;
+    let mut store = open_store(1, simulator.address()).await;
     let lane = &mut store.lanes[0];
-    restart_with_terminal(lane, simulator.address()).await;
     scan_for_a_card(lane).await;
     let requested = lane.execute(CARD).await;
     let is_request = |event: &Event| matches!(event, Event::Card(CardEvent::CardRequested { .. }));
@@ -109,16 +111,15 @@ async fn a_card_is_charged_once_despite_failures() {
     let paid = receipt(lane, 2).await;
     assert_paid_by_card(&paid);
     assert_eq!(simulator.charges().len(), 2);
-    let path = format!("/v1/receipts/{}?format=text", paid.id);
-    assert_contains!(lane.get_text(&path).await, "VISA **** 0119");
-    let path = format!("/v1/receipts/{}?format=html", paid.id);
-    let page = lane.get_text(&path).await;
+
+    let path = |query| format!("/v1/receipts/{}?{query}", paid.id);
+    assert_contains!(lane.get_text(&path("format=text")).await, "VISA **** 0119");
+    let page = lane.get_text(&path("format=html")).await;
     let title = format!("<title>Receipt {}</title>", paid.id);
     assert_contains!(page, &title, "VISA **** 0119");
-    let path = format!("/v1/receipts/{}?attachment=card-slip", paid.id);
-    assert_contains!(lane.get_text(&path).await, "CARD SLIP", "VISA **** 0119");
-    let path = format!("/v1/receipts/{}?format=paper", paid.id);
-    lane.assert_get_fails(&path).await;
+    let slip = lane.get_text(&path("attachment=card-slip")).await;
+    assert_contains!(slip, "CARD SLIP", "VISA **** 0119");
+    lane.assert_get_fails(&path("format=paper")).await;
 }
 
 #[tokio::test]
@@ -167,10 +168,8 @@ async fn offline_approvals_share_the_store_limit_and_are_refunded_at_any_lane() 
     second.run_commands("with card 6.00").await;
     second.wait_for_terminal().await;
     second.execute(CASH).await;
-    wait_until("the payment over the limit is reported", async || {
-        second.status().await.exceptions == 1
-    })
-    .await;
+    // The payment over the limit is reported.
+    second.wait_for_exceptions(1).await;
 
     terminals[1].set_reversals(ReversalBehavior::Accept);
     terminals[1].set_unreachable(false);
@@ -195,8 +194,7 @@ async fn offline_approvals_share_the_store_limit_and_are_refunded_at_any_lane() 
 async fn a_report_settles_an_offline_card_payment_once_even_if_its_lane_is_dead() {
     let terminal = approving_terminal();
     terminal.set_unreachable(true);
-    let mut store = start_store(3, false).await;
-    restart_with_terminal(&mut store.lanes[2], terminal.address()).await;
+    let mut store = open_store(3, terminal.address()).await;
     store.wait_connected().await;
     let settings = "[offline_cards]\nsum_max_minor = 10000\n";
     store.lanes[0].import("settings", settings).await;
@@ -227,15 +225,8 @@ async fn a_report_settles_an_offline_card_payment_once_even_if_its_lane_is_dead(
             lane.wait_for_status("one exception and no exposure", is_settled)
                 .await;
 
-            let export = [
-                "export",
-                "--include-open",
-                "--format",
-                "journal",
-                path_str(&lane.dir),
-            ];
             wait_until("the write-off is in the books", async || {
-                let books = run_ok(&export);
+                let books = lane.run_cli("export", &["--include-open", "--format", "journal"]);
                 match (
                     books.lines().find(|line| line.contains("Write-Offs")),
                     &amount,
@@ -271,9 +262,8 @@ async fn an_offline_card_payment_without_a_result_is_reported_after_a_day() {
     };
     let terminal = approving_terminal();
     terminal.set_unreachable(true);
-    let mut store = start_store(1, false).await;
+    let mut store = open_store(1, terminal.address()).await;
     let lane = &mut store.lanes[0];
-    restart_with_terminal(lane, terminal.address()).await;
     start_card_sale(lane).await;
     receipt(lane, 1).await;
     assert_eq!(lane.status().await.exceptions, 0);
@@ -284,7 +274,8 @@ async fn an_offline_card_payment_without_a_result_is_reported_after_a_day() {
         "FAKETIME=+25h",
         "FAKETIME_DONT_FAKE_MONOTONIC=1",
     ];
-    lane.launcher = launcher_via(&tomorrow);
+    let short_grace = format!("{},overdue_grace_ms=1000", overrides::FAST);
+    lane.launcher = launcher_via(&tomorrow).env(overrides::ENV_VAR, short_grace.as_str());
     lane.reopen(&[]).await;
     lane.wait_for_text("/v1/exceptions", "card-unpaid").await;
 }
@@ -301,6 +292,7 @@ fn the_simulated_terminal_follows_its_commands() {
     let mut terminal = KillOnDrop(child.expect("the binary runs"));
     let child = &mut terminal.0;
     let mut input = child.stdin.take().expect("it is piped");
+    let mut enter = |line| writeln!(input, "{line}").expect("the terminal reads its input");
     let mut output = BufReader::new(child.stderr.take().expect("it is piped")).lines();
     // Returns the next value that the terminal prints under the given JSON key.
     let mut next = |name: &str| loop {
@@ -315,17 +307,16 @@ fn the_simulated_terminal_follows_its_commands() {
     };
     let address = next("listening");
     block_on(async {
-        let mut store = start_store(1, false).await;
-        restart_with_terminal(&mut store.lanes[0], &address).await;
+        let store = open_store(1, &address).await;
         let lane = &store.lanes[0];
-        writeln!(input, "give me money").expect("the terminal reads its input");
+        enter("give me money");
         assert_eq!(next("unknown_command"), "give me money");
-        writeln!(input, "decline").expect("the terminal reads its input");
+        enter("decline");
         assert_eq!(next("mode"), "decline");
         start_card_sale(lane).await;
         lane.wait_for_terminal().await;
         // The response is lost, so the lane queries the outcome.
-        writeln!(input, "drop-after").expect("the terminal reads its input");
+        enter("drop-after");
         assert_eq!(next("mode"), "drop-after");
         lane.execute(CARD).await;
         let paid = receipt(lane, 1).await;
@@ -335,6 +326,6 @@ fn the_simulated_terminal_follows_its_commands() {
     send_signal(child.id(), Signal::Terminate);
     let printed = child.stdout.take().expect("it is piped");
     let report: Value = serde_json::from_reader(printed).expect("it is JSON");
-    let summary = (report["ok"].as_bool(), report["charges"].as_u64());
-    assert_eq!(summary, (Some(true), Some(1)));
+    assert_eq!(report["ok"], true);
+    assert_eq!(report["charges"], 1);
 }

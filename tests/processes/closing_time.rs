@@ -3,6 +3,7 @@
 
 use model::{Receipt, Refusal};
 
+use super::employees::deactivate;
 use crate::common::*;
 
 const ITEMS: &str = "item_id,description,department,price,tax
@@ -23,7 +24,7 @@ const LEAVERS: [(&str, &str); 2] = [("303", "8642"), ("304", "6093")];
 
 /// Executes commands that are separated by ` / `, and returns the receipt if they complete a sale. Unlike
 /// [`Lane::execute`], this fails if the lane is offline or asks for a manager.
-async fn run(lane: &Lane, commands: &str) -> Option<Receipt> {
+pub async fn run(lane: &Lane, commands: &str) -> Option<Receipt> {
     receipt_in(lane.try_commands(commands).await.expect(commands).events)
 }
 
@@ -95,11 +96,7 @@ async fn assert_everything_works(lane: &Lane, round: usize, receipt: &str) {
     assert_sells_for(lane, "lamp", price * 100).await;
 
     let (leaver, pin) = LEAVERS[round];
-    let (manager, managers_pin) = credentials(Role::Manager);
-    let left = lane
-        .client
-        .deactivate_employee(&leaver.into(), &manager, &managers_pin);
-    left.await.expect("the cashier has left");
+    deactivate(lane, &leaver.into()).await;
     let sign_in = format!("in {leaver} {pin}");
     wait_until("the cashier can no longer sign in", async || {
         lane.run_commands("out").await;

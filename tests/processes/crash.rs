@@ -1,11 +1,11 @@
 //! Kills a selling lane with SIGKILL at random moments, and checks that nothing acknowledged is lost and
 //! nothing is counted twice.
 
-use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use api::CommandRequest;
+use itertools::Itertools;
 use lane_http::LaneClient;
 use model::{CartEvent, Event, SaleEvent};
 
@@ -121,9 +121,5 @@ async fn two_hundred_kills_lose_nothing_that_was_acknowledged() {
     assert!(!acknowledged.receipts.is_empty(), "something was sold");
     let journaled = store.lanes[0].journaled_receipts();
     assert_eq!(journaled, acknowledged.receipts);
-    assert_eq!(
-        BTreeSet::from_iter(&journaled).len(),
-        journaled.len(),
-        "a receipt appears twice"
-    );
+    assert!(journaled.iter().all_unique(), "a receipt appears twice");
 }

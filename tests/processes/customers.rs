@@ -1,5 +1,7 @@
 //! Tests that customers are shared by a chain, and erased from its disks.
 
+use itertools::{chain, iproduct};
+
 use crate::common::*;
 
 /// The details of a customer who is created at a lane, of an imported one and of a published one.
@@ -16,16 +18,14 @@ const DETAILS: [&str; 7] = [
 /// Returns the files that contain any of [`DETAILS`]. Head office compresses its journals, but they are copies of
 /// the lanes', which are not compressed.
 fn traces(home: &Store, branch: &Store) -> Vec<String> {
-    let dirs = home
-        .lanes
-        .iter()
-        .chain(&branch.lanes)
-        .map(|it| it.dir.clone());
-    let dirs = Vec::from_iter(dirs.chain([home.hq_dir()]));
+    let lanes = chain(&home.lanes, &branch.lanes);
+    let dirs = lanes.map(|it| it.dir.clone()).chain([home.hq_dir()]);
+
     let mut found = Vec::new();
-    for detail in DETAILS {
-        let files = dirs.iter().flat_map(|dir| testkit::files_with(dir, detail));
-        found.extend(files.map(|file| format!("{detail} in {file}")));
+    for (dir, detail) in iproduct!(dirs, DETAILS) {
+        for file in testkit::files_with(&dir, detail) {
+            found.push(format!("{detail} in {file}"));
+        }
     }
     found
 }

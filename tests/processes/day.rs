@@ -24,11 +24,11 @@ async fn the_store_is_closed_from_any_lane_and_its_z_report_never_changes() {
     first.run_commands("close day").await;
     first.wait_replicated().await;
     assert_eq!(first.get_json(path).await["lanes"][0]["closed"], true);
-    let done = first
-        .execute(command(&format!("close store {}", sold.day)))
+    let events = first
+        .run_commands(&format!("close store {}", sold.day))
         .await;
-    let Event::Drawer(DrawerEvent::StoreClosed { lanes, .. }) = &done.events[0] else {
-        panic!("{done:?}");
+    let Event::Drawer(DrawerEvent::StoreClosed { lanes, .. }) = &events[0] else {
+        panic!("{events:?}");
     };
     let states: Vec<_> = lanes.iter().map(|lane| lane.status).collect();
     assert_eq!(states, [LaneDayStatus::Closed, LaneDayStatus::Open]);
@@ -73,12 +73,10 @@ async fn reports_are_printed_once_and_then_reprinted() {
     assert_eq!(report["report"]["receipts"]["count"], 2);
     check(lane, "z/1", "Z report 1", false).await;
     check(lane, "z/1", "Z report 1", true).await;
-    let head = report["journal_head"].as_str().expect("a head");
+    let head = json_str(&report["journal_head"]);
     check(lane, "z/1", &head[head.len() - 19..], true).await;
-    let verify = ["verify", path_str(&lane.dir), "--head", head];
-    let (code, verified) = run_json(&verify);
-    let is_alone = verified["journals"].to_string().contains("Nobody else");
-    assert!(code == 0 && is_alone, "{verified:#}");
+    let verified = success(run_json(&["verify", path_str(&lane.dir), "--head", head]));
+    assert_contains!(verified["journals"], "Nobody else");
     lane.run_commands("z").await;
     lane.restart().await;
     check(lane, "z/2", "Z report 2", true).await;
@@ -88,13 +86,13 @@ async fn reports_are_printed_once_and_then_reprinted() {
     lane.assert_get_fails("/v1/reports/z/1").await;
     // The expected drawer contents are hidden until the drawer is counted.
     let day = "/v1/reports/day?day=2026-11-27";
-    let tenders = async |lane: &Lane| {
+    let tenders = async || {
         let rows = lane.client.totals().await.expect("rows");
         rows[0]["total"]["tenders"].clone()
     };
     lane.get_json(day).await;
-    assert!(tenders(lane).await["cash"].is_i64());
+    assert!(tenders().await["cash"].is_i64());
     lane.run_commands("out").await;
     lane.assert_get_fails(day).await;
-    assert_eq!(tenders(lane).await, json!({}));
+    assert_eq!(tenders().await, json!({}));
 }

@@ -25,6 +25,12 @@ fn lanemesh(args: &[&str]) -> Command {
     command
 }
 
+fn run_to_success(command: &mut Command) -> Value {
+    let report = success(json_output(&command.output().unwrap()));
+    assert_eq!(report["ok"], true, "{report:#}");
+    report
+}
+
 /// Polls until `probe` returns a value.
 fn wait_long<T>(description: &str, probe: impl FnMut() -> Option<T>) -> T {
     poll_blocking(WAIT_TIMEOUT, probe).expect(description)
@@ -35,13 +41,13 @@ fn wait_until_true(description: &str, holds: impl Fn() -> bool) {
 }
 
 /// A demo's directory, inside a temporary directory.
-struct Demo {
+pub struct Demo {
     _root: tempfile::TempDir,
-    dir: PathBuf,
+    pub dir: PathBuf,
 }
 
 impl Demo {
-    fn new() -> Demo {
+    pub fn new() -> Demo {
         let root = tempfile::tempdir().unwrap();
         Demo {
             dir: root.path().join("store"),
@@ -51,19 +57,15 @@ impl Demo {
 
     fn command(&self, args: &[&str]) -> Command {
         let mut command = lanemesh(&["demo", "--headless", "--json", "--dir"]);
-        command.arg(&self.dir).args(args);
-        command.args(["--history-days", "0"]);
+        command
+            .arg(&self.dir)
+            .args(args)
+            .args(["--history-days", "0"]);
         command
     }
 
     fn run(&self, args: &[&str]) -> Value {
-        let output = self.command(args).output().unwrap();
-        let report = json_output(&output).1;
-        assert!(
-            output.status.success() && report["ok"] == true,
-            "{report:#}"
-        );
-        report
+        run_to_success(&mut self.command(args))
     }
 
     fn lane_dir(&self, number: u32) -> PathBuf {
@@ -71,11 +73,11 @@ impl Demo {
     }
 
     /// Returns the process id of a running lane.
-    fn pid(&self, number: u32) -> Option<u32> {
+    pub fn pid(&self, number: u32) -> Option<u32> {
         Some(api_address(&self.lane_dir(number))?.pid)
     }
 
-    fn status(&self, number: u32) -> Option<LaneStatus> {
+    pub fn status(&self, number: u32) -> Option<LaneStatus> {
         let client = LaneClient::from_dir(&self.lane_dir(number)).ok()?;
         block_on(client.status()).ok()
     }
@@ -132,43 +134,40 @@ impl Demo {
 
     fn assert_ended_cleanly(&self) {
         self.assert_nothing_is_left();
-        verify_demo(&self.dir);
+        self.verify();
     }
 
     fn assert_nothing_is_left(&self) {
         // A lane kills its back office process, but does not wait for it to exit.
         let mut others = self.processes();
         others.retain(|line| !line.contains(" office serve "));
-        assert_eq!(others, Vec::<String>::new());
+        assert!(others.is_empty(), "{others:?}");
         wait_until_true("the back office to exit", || self.processes().is_empty());
-        let noted: Value =
-            serde_json::from_slice(&fs::read(self.dir.join("demo.json")).unwrap()).unwrap();
-        let hq = u16::try_from(noted["hq_port"].as_u64().unwrap()).unwrap();
-        let lanes = (1..=3).map(|number| {
-            let text = fs::read_to_string(self.lane_dir(number).join("port")).unwrap();
-            text.trim().parse::<u16>().unwrap()
-        });
-        for port in lanes.chain([hq]) {
+
+        let noted: Value = read_text(self.dir.join("demo.json")).parse().unwrap();
+        let lanes = (1..=3).map(|number| read_text(self.lane_dir(number).join("port")));
+        for port in lanes.chain([noted["hq_port"].to_string()]) {
+            let port: u16 = port.trim().parse().unwrap();
             // Another test may borrow the port as soon as it is free.
             wait_long(&format!("port {port} to be free"), || {
                 TcpListener::bind((Ipv4Addr::LOCALHOST, port)).ok()
             });
         }
     }
+
+    /// Asserts that `lanemesh verify` passes for the three lanes and head office.
+    pub fn verify(&self) {
+        let mut command = lanemesh(&[
+            "verify", "--json", "lane-1", "lane-2", "lane-3", "--hq", "hq",
+        ]);
+        run_to_success(command.current_dir(&self.dir));
+    }
 }
 
-/// Asserts that `lanemesh verify` passes for the three lanes and the head office of a demo.
-pub fn verify_demo(dir: &Path) {
-    let mut command = lanemesh(&[
-        "verify", "--json", "lane-1", "lane-2", "lane-3", "--hq", "hq",
-    ]);
-    let (code, report) = json_output(&command.current_dir(dir).output().unwrap());
-    assert!(code == 0 && report["ok"] == true, "{report:#}");
-}
-
-fn numbers(report: &Value, list: &str, field: &str) -> Vec<u64> {
-    let list = report[list].as_array().unwrap().iter();
-    list.map(|one| one[field].as_u64().unwrap()).collect()
+fn lane_values(report: &Value, field: &str) -> Vec<u64> {
+    json_items(&report["lanes"])
+        .map(|lane| lane[field].as_u64().unwrap())
+        .collect()
 }
 
 /// Writes baskets of sample items to `path` and returns the grand total in cents. Each line has a custom
@@ -190,7 +189,7 @@ fn write_baskets(path: &Path, baskets: RangeInclusive<u64>) -> u64 {
             ));
         }
     }
-    fs::write(path, text).unwrap();
+    write_file(path, text);
     cents
 }
 
@@ -199,10 +198,10 @@ fn write_baskets(path: &Path, baskets: RangeInclusive<u64>) -> u64 {
 fn assert_taken_over(demo: &Demo, story: &Value) {
     let count = |lane: &str, event: &str| {
         let journal = demo.journal(&story[lane]);
-        let entries = journal.lines();
-        let reference = format!("\"{}\"", story["reference"].as_str().unwrap());
+        let reference = format!("\"{}\"", json_str(&story["reference"]));
         let event = format!("\"{event}\"");
-        entries
+        journal
+            .lines()
             .filter(|entry| entry.contains(&reference) && entry.contains(&event))
             .count()
     };
@@ -227,8 +226,7 @@ fn without_a_display_the_demo_plays_black_friday() {
     command
         .arg(&demo.dir)
         .env_remove("DISPLAY")
-        .env_remove("WAYLAND_DISPLAY");
-    command
+        .env_remove("WAYLAND_DISPLAY")
         .stdout(Stdio::piped())
         .stderr(fs::File::create(&printed).unwrap());
     let mut process = KillOnDrop(command.spawn().unwrap());
@@ -242,7 +240,7 @@ fn without_a_display_the_demo_plays_black_friday() {
         uploads_failed = uploads_failed || demo.uploads_fail();
         std::thread::sleep(Duration::from_millis(100));
     }
-    let narration = fs::read_to_string(&printed).unwrap();
+    let narration = read_text(&printed);
     let report: Value = serde_json::from_reader(process.0.stdout.take().unwrap()).unwrap();
     assert!(process.0.wait().unwrap().success(), "{narration}{report:#}");
     let story = &report["story"];
@@ -266,7 +264,7 @@ fn without_a_display_the_demo_plays_black_friday() {
 
     // Some lane has journaled the acquirer's approval, which only a verified webhook can have brought.
     let journals = String::from_iter((1..=3).map(|lane| demo.journal(lane)));
-    let reference = story["offline_payment"].as_str().unwrap();
+    let reference = json_str(&story["offline_payment"]);
     let words = [
         reference,
         "\"card-settled\"",
@@ -288,11 +286,10 @@ fn without_a_display_the_demo_plays_black_friday() {
         .command(&["--keep-running", "--seconds", "1"])
         .output()
         .unwrap();
-    let again = json_output(&output).1;
-    assert!(output.status.success(), "{again:#}");
+    let again = success(json_output(&output));
     assert!(again["story"]["receipt"].is_string());
     assert_ne!(again["story"]["receipt"], story["receipt"]);
-    let narration = String::from_utf8_lossy(&output.stderr);
+    let narration = stderr_of(&output);
     let (_, afterward) = narration.split_once("Nothing was lost").unwrap();
     assert_contains!(afterward, "sales/min");
     demo.assert_nothing_is_left();
@@ -309,8 +306,9 @@ fn the_window_shows_progress_and_then_a_healthy_store() {
     for run in ["first", "second"] {
         let file = demo.dir.with_file_name(run);
         let mut command = lanemesh(&["demo", "--history-days", "1", "--dir"]);
-        command.arg(&demo.dir).env("DISPLAY", &display);
         command
+            .arg(&demo.dir)
+            .env("DISPLAY", &display)
             .env("LANEMESH_SCREEN_FILE", &file)
             .envs(overrides::NO_OFFICE);
         let mut process = spawn(command, &file);
@@ -322,9 +320,8 @@ fn the_window_shows_progress_and_then_a_healthy_store() {
         assert!(is_progress(&first) || run == "second", "{first}");
 
         let next = wait_long("the store", || screen().filter(|text| !is_progress(text)));
-        assert!(next.contains("Sign in"), "{run}: {next}");
-        assert!(next.contains("Connected"), "{run}: {next}");
-        assert!(!next.contains("cannot be reached"), "{run}: {next}");
+        assert_contains!(next, "Sign in", "Connected");
+        assert_lacks!(next, "cannot be reached");
         let lanes = demo.status(1).unwrap().lanes;
         assert_eq!(lanes.iter().filter(|lane| lane.reachable).count(), 3);
 
@@ -348,8 +345,9 @@ fn keys_cut_the_internet_partition_a_lane_and_kill_it() {
     let mut command = Command::new("script");
     command
         .args(["-qefc", shell, "/dev/null"])
-        .env("SHELL", "/bin/sh");
-    command.env("LANEMESH", LANEMESH).env("DIR", &demo.dir);
+        .env("SHELL", "/bin/sh")
+        .env("LANEMESH", LANEMESH)
+        .env("DIR", &demo.dir);
     command
         .stdin(Stdio::piped())
         .stdout(fs::File::create(&printed).unwrap());
@@ -413,16 +411,15 @@ fn the_demo_sells_and_resumes_after_it_or_a_lane_is_killed() {
     let interrupted = silent(&["--fresh", "--robots", "0"]);
     wait_long("lane 2", || demo.pid(2));
     let refused = demo.command(&["--fresh"]).output().unwrap();
-    assert_contains!(json_output(&refused).1["error"], "is running on");
-    assert_eq!(refused.status.code(), Some(1));
+    assert_fails(json_output(&refused), "is running on");
     demo.kill(interrupted);
 
     let first = demo.run(&["--robots", "2", "--seconds", "8"]);
-    assert_eq!(numbers(&first, "lanes", "number"), [1, 2, 3]);
-    for lane in first["lanes"].as_array().unwrap() {
+    assert_eq!(lane_values(&first, "number"), [1, 2, 3]);
+    for lane in json_items(&first["lanes"]) {
         assert_eq!(lane["mode"], "connected", "{first:#}");
     }
-    let receipts = numbers(&first, "lanes", "receipts");
+    let receipts = lane_values(&first, "receipts");
     // There are only two robots for three lanes, so lane 1 stays free for the user.
     assert!(
         receipts[0] == 0 && receipts[1] > 0 && receipts[2] > 0,
@@ -478,11 +475,10 @@ fn the_demo_sells_and_resumes_after_it_or_a_lane_is_killed() {
 fn invalid_baskets_are_reported_before_anything_starts() {
     let demo = Demo::new();
     let file = demo.dir.with_file_name("baskets.csv");
-    fs::write(
+    write_file(
         &file,
         "basket_id,product_id,quantity,sales_value,retail_disc\n1,2,x,1.00,0\n",
-    )
-    .unwrap();
+    );
     let output = demo
         .command(&["--baskets", path_str(&file)])
         .output()
@@ -500,14 +496,10 @@ fn a_simulator_scenario_runs_on_real_lanes() {
         "/../simulations/scenarios/drill.toml"
     );
     let mut command = lanemesh(&["demo", "--json", "--scenario", file, "--dir"]);
-    command.env(overrides::ENV_VAR, overrides::FAST);
-    command.envs(overrides::NO_OFFICE);
-    let output = command.arg(&demo.dir).output().unwrap();
-    let report = json_output(&output).1;
-    assert!(
-        output.status.success() && report["ok"] == true,
-        "{report:#}"
-    );
+    command
+        .env(overrides::ENV_VAR, overrides::FAST)
+        .envs(overrides::NO_OFFICE);
+    let report = run_to_success(command.arg(&demo.dir));
     let events = report["events"].to_string();
     let totals = &report["totals"];
     for kind in ["wan-down", "crash", "split", "freeze"] {

@@ -20,7 +20,7 @@ fn diagnose(dir: &Path) -> (Value, FlightBundle) {
         "--out",
         path_str(&out),
     ]));
-    let text = std::fs::read_to_string(out).expect("a bundle");
+    let text = read_text(out);
     // Names have capitals, and codes, ids and keys have digits.
     for string in text.split('"').skip(1).step_by(2) {
         let is_word = string.chars().all(|c| matches!(c, 'a'..='z' | '-' | '_'));
@@ -84,9 +84,9 @@ async fn an_outage_is_bundled_from_running_killed_and_damaged_lanes() {
 
     // The lane sells although its recording is damaged and its pulse cannot be written.
     let folder = voter_dir.join("recorder");
-    for file in folder.read_dir().expect("a folder").flatten() {
-        let bytes = std::fs::read(file.path()).expect("a file");
-        std::fs::write(file.path(), [&b"garbage"[..], &bytes].concat()).expect("a file");
+    for file in paths_in(&folder) {
+        let bytes = std::fs::read(&file).expect("a file");
+        write_file(&file, [&b"garbage"[..], &bytes].concat());
     }
     std::fs::remove_file(folder.join("pulse")).expect("a pulse");
     std::fs::create_dir(folder.join("pulse")).expect("a folder");

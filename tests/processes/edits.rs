@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use model::{Command, SessionCommand};
-
+use super::employees::deactivate;
 use crate::common::*;
 
 /// Returns a file that gives `count` items the same price.
@@ -68,23 +67,17 @@ async fn a_lane_without_a_quorum_imports_prices_and_terminates_an_employee() {
     let leader = store.leader_index().await;
     store.lanes[leader].kill();
     let other = 1 - leader;
-    store.lanes[other]
-        .import("items", &price_list(300, "3.00"))
-        .await;
-    let (employee, pin) = credentials(Role::Cashier);
-    let (manager, managers_pin) = credentials(Role::Manager);
-    let left = store.lanes[other]
-        .client
-        .deactivate_employee(&employee, &manager, &managers_pin);
-    left.await.expect("the cashier has left");
-    let sign_in = Command::Session(SessionCommand::SignIn { employee, pin });
+    let lane = &mut store.lanes[other];
+    lane.import("items", &price_list(300, "3.00")).await;
+    let (employee, _) = credentials(Role::Cashier);
+    deactivate(lane, &employee).await;
+    let sign_in = sample::employee(Role::Cashier).sign_in();
 
-    store.lanes[other]
-        .run_commands("in 101 4071 / new customer 800 name=Ada_King phone=555-7191 / out")
+    lane.run_commands("in 101 4071 / new customer 800 name=Ada_King phone=555-7191 / out")
         .await;
 
     // The edits survive a restart, also without a quorum.
-    store.lanes[other].restart().await;
+    lane.restart().await;
     let lane = &store.lanes[other];
     assert!(lane.try_execute(sign_in.clone()).await.is_err());
     lane.sign_in().await;

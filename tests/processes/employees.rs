@@ -30,8 +30,16 @@ async fn wait_until_rejected(lane: &Lane, employee: &EmployeeId, pin: &Pin) {
     assert_eq!(rejected, Ok(Err(Refusal::WrongPin)));
 }
 
-fn is_refused(result: Result<(), ClientError>) -> bool {
-    matches!(result, Err(ClientError::Failed { status, .. }) if status == StatusCode::CONFLICT)
+#[track_caller]
+fn assert_refused(result: Result<(), ClientError>) {
+    assert_matches!(result, Err(ClientError::Failed { status, .. }) if *status == StatusCode::CONFLICT);
+}
+
+/// Has the first manager deactivate an employee.
+pub async fn deactivate(lane: &Lane, employee: &EmployeeId) {
+    let (manager, pin) = credentials(Role::Manager);
+    let left = lane.client.deactivate_employee(employee, &manager, &pin);
+    left.await.expect("the employee has left");
 }
 
 #[tokio::test]
@@ -39,31 +47,24 @@ async fn changing_a_pin_and_leaving_revoke_the_old_credentials() {
     let store = start_store(2, false).await;
     let [first, second] = first_lanes(&store);
     let (cashier, pin) = credentials(Role::Cashier);
-    let (manager, managers_pin) = credentials(Role::Manager);
+    let (manager, _) = credentials(Role::Manager);
     let new_pin = Pin("73919".to_owned());
     let wrong = Pin("0000".to_owned());
     let client = &first.client;
-    assert!(is_refused(
-        client.change_pin(&cashier, None, &wrong, &new_pin).await
-    ));
+    assert_refused(client.change_pin(&cashier, None, &wrong, &new_pin).await);
     let short = Pin("12".to_owned());
-    assert!(is_refused(
-        client.change_pin(&cashier, None, &pin, &short).await
-    ));
+    assert_refused(client.change_pin(&cashier, None, &pin, &short).await);
     let changed = client.change_pin(&cashier, None, &pin, &new_pin).await;
     changed.expect("the PIN is changed");
     wait_until_rejected(second, &cashier, &pin).await;
     assert_eq!(sign_in(first, &cashier, &new_pin).await, Ok(()));
 
-    assert!(is_refused(
+    assert_refused(
         client
             .deactivate_employee(&manager, &cashier, &new_pin)
-            .await
-    ));
-    let left = client
-        .deactivate_employee(&cashier, &manager, &managers_pin)
-        .await;
-    left.expect("the cashier has left");
+            .await,
+    );
+    deactivate(first, &cashier).await;
     wait_until_rejected(first, &cashier, &new_pin).await;
     store.assert_verified();
 }

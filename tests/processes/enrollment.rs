@@ -40,7 +40,7 @@ async fn assert_only_a_manager_enrolls(lane: &Lane, code: &str) {
     );
     let cashier = Authorization::Manager("301".into(), model::Pin("1357".to_owned()));
     for authorization in [Authorization::None, cashier, Authorization::Token(token)] {
-        let client = lane.client.clone().with_authorization(authorization);
+        let client = client_as(lane, authorization);
         assert_contains!(
             client.enroll(code).await.expect_err("it is refused"),
             "manager"
@@ -55,7 +55,7 @@ async fn a_running_store_enrolls_at_any_lane_and_follows_head_office_when_it_mov
     let mut store = start_store(2, false).await;
     sign_in_and_sell(&store.lanes[0]).await;
     store.start_hq().await;
-    let code = store.enrollment_code().await;
+    let code = store.enrollment_code(&[]).await;
     assert_only_a_manager_enrolls(&store.lanes[1], &code).await;
     assert_fails(
         enroll(&store.lanes[1], &code[..code.len() - 2]),
@@ -106,8 +106,7 @@ async fn a_lane_that_head_office_revokes_is_retired_and_its_tokens_end() {
     let mut store = start_store(2, true).await;
     let token = issue_token(&store.lanes[1], &["invite"]);
     let token_works = async |lane: &Lane| {
-        let authorization = Authorization::Token(token.to_owned());
-        let client = lane.client.clone().with_authorization(authorization);
+        let client = client_as(lane, Authorization::Token(token.clone()));
         client.invite().await.is_ok()
     };
     store.wait_uploaded().await;

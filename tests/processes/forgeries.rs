@@ -8,12 +8,11 @@ use ledger::{
 };
 use mesh::{LaneKey, Mesh};
 use model::{Event, SaleEvent};
-use providers::{FrameStream, Network, StreamClass};
-use serde_bytes::ByteBuf;
+use providers::{FrameStream, StreamClass};
 use storage::OfflineJournal;
 use wire::{Hello, LaneRequest, LaneResponse};
 
-use super::non_members::{send_request, start_peer};
+use super::non_members::{open_stream, send_request, start_peer};
 use crate::common::*;
 
 fn head(dir: &Path, lane: ledger::LaneId) -> Head {
@@ -26,13 +25,10 @@ fn forge_receipt(dir: &Path) -> Entry {
     let lane = identity(dir).lane;
     let journal = OfflineJournal::open(dir).expect("a journal");
     let entries = journal.read(lane, 1, 10_000, usize::MAX).expect("entries");
-    let is_sale = |entry: &&Entry| {
-        matches!(
-            entry.event(),
-            Some(Event::Sale(SaleEvent::Completed { .. }))
-        )
-    };
-    let sale = entries.iter().find(is_sale).expect("a sale");
+    let sale = entries
+        .iter()
+        .find(|entry| entry.receipt().is_some())
+        .expect("a sale");
     let mut body = sale.body().expect("a body");
     if let Fact::Register {
         event: Event::Sale(SaleEvent::Completed { receipt, .. }),
@@ -60,8 +56,7 @@ impl Thief {
     async fn connect(stolen: &Path, secret: &[u8], addresses: &[String]) -> Thief {
         let key = LaneKey::from_bytes(secret).expect("a key");
         let (mesh, peer) = start_peer(key, addresses).await;
-        let open = async || mesh.open(&peer, StreamClass::Replication).await;
-        let (Ok(stream) | Err(stream)) = poll(TIMEOUT, POLL_INTERVAL, open, Result::is_ok).await;
+        let stream = open_stream(&mesh, &peer, StreamClass::Replication).await;
 
         let lane = identity(stolen).lane;
         let signer = Ed25519LaneKey::from_secret(secret).expect("a key");
@@ -70,7 +65,6 @@ impl Thief {
             timestamp: Hlc::default(),
             started: SignedHead::sign(identity(stolen).store, lane, head(stolen, lane), &signer),
         };
-        let stream = stream.expect("the stolen key is a member's");
         Thief {
             mesh,
             stream,
@@ -78,15 +72,11 @@ impl Thief {
         }
     }
 
-    async fn call(&mut self, request: LaneRequest) -> LaneResponse {
-        send_request(&mut self.stream, 1, request).await
-    }
-
     /// Repeats a request until the lane has accepted the thief as the stolen lane's new process.
     async fn send(&mut self, request: LaneRequest) -> LaneResponse {
         let attempt = async || {
-            self.call(LaneRequest::Hello(self.hello)).await;
-            self.call(request.clone()).await
+            send_request(&mut self.stream, 1, LaneRequest::Hello(self.hello)).await;
+            send_request(&mut self.stream, 1, request.clone()).await
         };
         wait_for("the lane accepts the request", attempt, |response| {
             !matches!(
@@ -98,10 +88,7 @@ impl Thief {
     }
 
     async fn propose(&mut self, payload: Vec<u8>) -> Outcome {
-        match self
-            .send(LaneRequest::Propose(ByteBuf::from(payload)))
-            .await
-        {
+        match self.send(LaneRequest::Propose(payload.into())).await {
             LaneResponse::Proposed(outcome) => Outcome::decode(&outcome).expect("an outcome"),
             other => panic!("{other:?}"),
         }

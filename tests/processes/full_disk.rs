@@ -1,7 +1,7 @@
 //! Tests a full disk. The lane must report the problem and how to fix it, lose nothing that it acknowledged,
 //! and resume automatically once there is free space.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
@@ -54,8 +54,7 @@ impl SpaceLimit {
     fn restore(&self, lane: &Lane) {
         match self {
             SpaceLimit::Disk { mount } => {
-                let file = OpenOptions::new().write(true).open(mount.join("filler"));
-                file.expect("a file").set_len(0).expect("room");
+                write_file(mount.join("filler"), "");
             }
             SpaceLimit::FileSize => limit_files(lane, "unlimited:"),
         }
@@ -102,17 +101,15 @@ async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
         path_str(&lane.dir),
         "no acknowledged data was lost"
     );
-    let description = "the lane reports why it cannot sell";
     lane.wait_for_status(
-        description,
+        "the lane reports why it cannot sell",
         |status| matches!(&status.mode, Mode::Stopped { reason } if reason.contains("free up space in")),
     )
     .await;
     store.lanes[other].sell(ITEM).await;
 
     space.restore(lane);
-    let description = "the lane resumes automatically";
-    lane.wait_for_status(description, |status| {
+    lane.wait_for_status("the lane resumes automatically", |status| {
         !matches!(status.mode, Mode::Stopped { .. })
     })
     .await;

@@ -3,11 +3,13 @@
 
 use std::path::Path;
 
+use itertools::Itertools;
+
 use crate::common::*;
 
 fn import_with(lane: &Lane, name: &str, content: &str, more: &[&str]) -> Value {
     let file = lane.dir.with_file_name(name);
-    std::fs::write(&file, content).expect("a file");
+    write_file(&file, content);
     run_as_manager(
         lane,
         "import",
@@ -27,7 +29,7 @@ async fn total_of(lane: &Lane, code: &str) -> String {
 async fn new_store() -> Store {
     let store = start_empty_store().await;
     let lane = &store.lanes[0];
-    let manager = Vec::from_iter(sample::file_text("employees").lines().take(2)).join("\n");
+    let manager = sample::file_text("employees").lines().take(2).join("\n");
     for file in ["tax_id,rate\nstandard,10", &manager] {
         lane.client
             .import(None, file.into(), &mut |_| ())
@@ -40,34 +42,28 @@ async fn new_store() -> Store {
 
 /// Covers cases I7 to I13, R2 and R10. Each exported file has two items. One is coffee, which costs 10.00
 /// plus 10% tax and has 30 bags in stock.
-#[test]
+#[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
-fn each_export_imports_into_a_new_store_and_sells() {
+async fn each_export_imports_into_a_new_store_and_sells() {
     let exports = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/processes/exports");
-    for export in exports.read_dir().expect("exports").flatten() {
-        block_on(async {
-            let store = new_store().await;
-            let lane = &store.lanes[0];
-            let report = import(
-                lane,
-                "export.csv",
-                &std::fs::read_to_string(export.path()).expect("text"),
-            );
-            assert!(
-                report["ok"] == true && report["imported"] == 2,
-                "{export:?}: {report}"
-            );
-            let mut item = String::new();
-            for _ in 0..10 {
-                let receipt = lane.sell("036000291452").await;
-                let sold = format!("{} {}", receipt.lines[0].description, receipt.totals.total);
-                assert_eq!(sold, "Coffee, 12 oz 11.00", "{export:?}");
-                item.clone_from(&receipt.lines[0].item.0);
-            }
-            lane.wait_replicated().await;
-            let stock = lane.get_json(&format!("/v1/stock/{item}")).await;
-            assert!(stock.to_string().contains(":20000"), "{export:?}: {stock}");
-        });
+    for export in paths_in(&exports) {
+        let store = new_store().await;
+        let lane = &store.lanes[0];
+        let report = import(lane, "export.csv", &read_text(&export));
+        assert!(
+            report["ok"] == true && report["imported"] == 2,
+            "{export:?}: {report}"
+        );
+        let mut item = String::new();
+        for _ in 0..10 {
+            let receipt = lane.sell("036000291452").await;
+            let sold = format!("{} {}", receipt.lines[0].description, receipt.totals.total);
+            assert_eq!(sold, "Coffee, 12 oz 11.00", "{export:?}");
+            item.clone_from(&receipt.lines[0].item.0);
+        }
+        lane.wait_replicated().await;
+        let stock = lane.get_json(&format!("/v1/stock/{item}")).await;
+        assert!(stock.to_string().contains(":20000"), "{export:?}: {stock}");
     }
 }
 
@@ -77,15 +73,13 @@ fn each_export_imports_into_a_new_store_and_sells() {
 async fn missing_columns_leave_fields_unchanged() {
     let store = start_full_store(1, true).await;
     let lane = &store.lanes[0];
-    let beer = || async { lane.get_json("/v1/items/19001").await };
+    let beer = || lane.get_json("/v1/items/19001");
     let before = beer().await;
     let items = sample::items();
-    let prices = Vec::from_iter(
-        items
-            .iter()
-            .map(|item| format!("{},{}", item.id, item.price)),
-    )
-    .join("\n");
+    let prices = items
+        .iter()
+        .map(|item| format!("{},{}", item.id, item.price))
+        .join("\n");
     let report = import(lane, "same.csv", &format!("item_id,price\n{prices}"));
     assert_eq!(report["summary"]["unchanged"], items.len(), "{report}");
     let report = import_with(
@@ -107,13 +101,12 @@ async fn missing_columns_leave_fields_unchanged() {
         false
     );
 
-    let files = [
-        ("settings.toml", "receipt_footer = 'Bye'"),
-        ("prices.csv", "item_id;price\n19001;5,50"),
-    ]
-    .map(|(name, content)| store.write(name, content));
-    let command = ["publish", &files[0], &files[1], "--yes"];
-    success(run_hq_command(&store, &command));
+    let settings = store.write("settings.toml", "receipt_footer = 'Bye'");
+    let prices = store.write("prices.csv", "item_id;price\n19001;5,50");
+    success(run_hq_command(
+        &store,
+        &["publish", &settings, &prices, "--yes"],
+    ));
     lane.sign_in().await;
     let view = lane
         .wait_for_view("both files", |view| view.status.hq.published == 1)
@@ -144,7 +137,7 @@ async fn unusual_codes_scan_and_overlaps_are_reported() {
     let file = "item_id,description,price,gtin,sold_by,tax\n\
         4011,Laces,2.49\n2,Bananas,0.69,4011,lb\n777,Dice,1,,,luxury\nÖL 1/2,Oil,4\n\
         5,Honey,5,1234567890123\n6,Tissue,6,0003600029145\n7,Ham,3,2300001000008,kg,";
-    let notes = import(lane, "odd.csv", file)["summary"]["notes"].to_string();
+    let notes = &import(lane, "odd.csv", file)["summary"]["notes"];
     assert_contains!(
         notes,
         "Code 4011 of item 2",
@@ -154,7 +147,7 @@ async fn unusual_codes_scan_and_overlaps_are_reported() {
     );
     let scone = |sku| format!("Token,Item Name,SKU,Price\nTOK,Scone,{sku},3");
     import(lane, "square.csv", &scone(""));
-    let notes = import(lane, "square.csv", &scone("SC"))["summary"]["notes"].to_string();
+    let notes = &import(lane, "square.csv", &scone("SC"))["summary"]["notes"];
     assert_contains!(notes, "SC may be item TOK");
     let demoted = import_with(
         lane,
@@ -173,14 +166,13 @@ async fn unusual_codes_scan_and_overlaps_are_reported() {
         )
     };
     assert_eq!(mapped()["imported"], 0);
-    let proposal = std::fs::read_to_string(&map).expect("a proposal");
-    std::fs::write(
+    let proposal = read_text(&map);
+    write_file(
         &map,
         proposal
             .replacen("\"\"", "'description'", 1)
             .replacen("\"\"", "'price'", 1),
-    )
-    .expect("a map");
+    );
     assert_eq!(mapped()["imported"], 1);
     for (code, total) in [
         ("ÖL 1/2", "4.40"),
@@ -196,7 +188,7 @@ async fn unusual_codes_scan_and_overlaps_are_reported() {
 fn check_ban_on_unknown_items(lane: &Lane) {
     let goods = r#"departments = ["produce", "wien"], items = ["0"], attributes = { a = "b" }"#;
     let settings = format!("[[not_sold]]\ngoods = {{ {goods} }}");
-    let warnings = import(lane, "settings.toml", &settings)["warnings"].to_string();
+    let warnings = &import(lane, "settings.toml", &settings)["warnings"];
     assert_contains!(warnings, "wien", "matches 0", "a=b");
     assert_lacks!(warnings, "produce");
 }
@@ -280,10 +272,8 @@ fn check_preview_of_removals(lane: &Lane) {
     import(lane, "autumn.toml", &offers(&["a", "b", "c"]));
     let report = import_with(lane, "winter.toml", &offers(&["c", "d"]), &["--dry-run"]);
     let summary = &report["summary"];
-    assert_eq!(
-        (&summary["new"], &summary["unchanged"]),
-        (&json!(1), &json!(1))
-    );
+    assert_eq!(summary["new"], 1);
+    assert_eq!(summary["unchanged"], 1);
     assert_eq!(summary["cleared"], json!({ "promotions": 2 }));
     assert_contains!(summary["notes"], "lacks a, b.");
 
@@ -291,15 +281,6 @@ fn check_preview_of_removals(lane: &Lane) {
     import(lane, "bans.toml", &ban("wine"));
     let report = import_with(lane, "bans.toml", &ban("tobacco"), &["--dry-run"]);
     assert_eq!(report["summary"]["cleared"], json!({ "not_sold": 1 }));
-}
-
-/// Returns a date that has begun and one that will not begin during the test.
-fn dates(lane_time: model::LocalTime) -> [String; 2] {
-    let today = lane_time.business_day();
-    [
-        today.previous().to_string(),
-        today.next().next().to_string(),
-    ]
 }
 
 #[tokio::test]
@@ -314,14 +295,15 @@ async fn written_barcodes_win_and_dated_rows_wait() {
             assert_eq!(total_of(lane, code).await, total);
         }
     }
-    let [past, future] = dates(lane.view().await.now);
+
+    // One date has begun, and the other will not begin during the test.
+    let today = lane.view().await.now.business_day();
+    let past = today.previous();
+    let future = today.next().next();
     let prices = format!("item_id,price,valid_from\n1,4.00,{future}\n1,1.50,{past}");
     let report = import(lane, "prices.csv", &prices);
-    assert_eq!(
-        (&report["imported"], &report["scheduled"]),
-        (&json!(2), &json!(1)),
-        "{report}"
-    );
+    assert_eq!(report["imported"], 2, "{report}");
+    assert_eq!(report["scheduled"], 1, "{report}");
     assert_eq!(total_of(lane, "1").await, "1.50");
 
     check_preview_of_removals(lane);
@@ -333,7 +315,7 @@ async fn opening_balances_are_imported_once() {
     let store = start_store(2, true).await;
     let [first, second] = first_lanes(&store);
     let cards = "gift_card_number,balance\nOLD-1,25.00";
-    let refusal = import(first, "cards.csv", cards).to_string();
+    let refusal = import(first, "cards.csv", cards);
     assert_contains!(refusal, "opening_balances_store");
     import(
         first,

@@ -20,10 +20,9 @@ fn check(arguments: &[&str], code: i32, keys: &[&str]) -> Value {
     let (exit_code, object) = run_json(arguments);
     let shown = format!("{arguments:?}: {object:#}");
     assert_eq!(exit_code, code, "{shown}");
-    let fields = object.as_object().unwrap_or_else(|| panic!("{shown}"));
-    assert_eq!(fields.get("ok"), Some(&(code == DONE).into()), "{shown}");
+    assert_eq!(object["ok"], code == DONE, "{shown}");
     for key in keys {
-        assert!(fields.contains_key(*key), "no {key} in {shown}");
+        assert!(object.get(key).is_some(), "no {key} in {shown}");
     }
     object
 }
@@ -31,73 +30,47 @@ fn check(arguments: &[&str], code: i32, keys: &[&str]) -> Value {
 /// Runs a command that must fail, and asserts that its error contains `words`.
 fn check_refused(arguments: &[&str], code: i32, words: &str) {
     let object = check(arguments, code, &["error"]);
-    let error = object["error"].as_str().unwrap_or_default();
-    assert!(error.contains(words), "{arguments:?}: {error}");
+    assert_contains!(json_str(&object["error"]), words);
 }
 
 fn write(dir: &Path, name: &str, content: &str) -> String {
     let file = dir.join(name);
-    std::fs::write(&file, content).expect("the temporary folder can be written");
+    write_file(&file, content);
     path_str(&file).to_owned()
-}
-
-/// Promotions, items and baskets for the commands that work without a store.
-struct Files {
-    items: String,
-    promotions: String,
-    basket: String,
-    baskets: String,
-    wrong: String,
-}
-
-impl Files {
-    fn write(dir: &Path) -> Files {
-        let item = sample::items().remove(0);
-        let id = &item.id.0;
-        let basket = format!("item,quantity\n{id},2\n");
-        let baskets =
-            format!("basket_id,product_id,quantity,sales_value,retail_disc\nA,{id},2,3.00,0\n");
-        Files {
-            items: write(dir, "items.csv", sample::file_text("items")),
-            promotions: write(dir, "promotions.toml", sample::file_text("promotions")),
-            basket: write(dir, "basket.csv", &basket),
-            baskets: write(dir, "baskets.csv", &baskets),
-            wrong: write(dir, "wrong.toml", "this is no promotion"),
-        }
-    }
 }
 
 #[test]
 fn commands_that_need_no_store_print_json() {
     let dir = tempfile::tempdir().expect("a temporary folder");
-    let files = Files::write(dir.path());
-    let price = |promotions: &str, code, keys: &[&str]| {
-        let with = ["--catalog", &files.items, "--promotions", promotions];
-        let basket_args = ["--basket", &files.basket, "--at", "2026-11-27T09:00"];
-        check(&[&["price"], &with[..], &basket_args].concat(), code, keys);
+    let file = |name, content: &str| write(dir.path(), name, content);
+    let id = sample::items().remove(0).id;
+    let items = file("items.csv", sample::file_text("items"));
+    let promotions = file("promotions.toml", sample::file_text("promotions"));
+    let wrong = file("wrong.toml", "this is no promotion");
+    let basket = file("basket.csv", &format!("item,quantity\n{id},2\n"));
+    let baskets = file(
+        "baskets.csv",
+        &format!("basket_id,product_id,quantity,sales_value,retail_disc\nA,{id},2,3.00,0\n"),
+    );
+
+    // Appends a valid promotions file to the command, and then an invalid one.
+    let check_both = |command: &[&str], keys: &[&str]| {
+        let valid = [command, &[promotions.as_str(), "--catalog", &items]].concat();
+        check(&valid, DONE, keys);
+        let invalid = [command, &[wrong.as_str(), "--catalog", &items]].concat();
+        check(&invalid, FAILED, &["problems"]);
     };
-    price(&files.promotions, DONE, &["priced"]);
-    price(&files.wrong, FAILED, &["problems"]);
-    let catalog = ["--catalog", &files.items];
-    let checked = |file: &str, code, keys: &[&str]| {
-        check(
-            &[&["promotions", "check", file], &catalog[..]].concat(),
-            code,
-            keys,
-        );
-    };
-    checked(&files.promotions, DONE, &["promotions", "findings"]);
-    checked(&files.wrong, FAILED, &["problems"]);
-    let tried = |file: &str, code, keys: &[&str]| {
-        let past = ["--baskets", &files.baskets, "--at", "2026-11-27T09:00"];
-        check(
-            &[&["promotions", "try", file], &catalog[..], &past].concat(),
-            code,
-            keys,
-        );
-    };
-    tried(&files.promotions, DONE, &["baskets", "gross", "discount"]);
-    tried(&files.wrong, FAILED, &["problems"]);
+    let at = "2026-11-27T09:00";
+    check_both(
+        &["price", "--basket", &basket, "--at", at, "--promotions"],
+        &["priced"],
+    );
+    check_both(&["promotions", "check"], &["promotions", "findings"]);
+    check_both(
+        &["promotions", "try", "--baskets", &baskets, "--at", at],
+        &["baskets", "gross", "discount"],
+    );
+
     check(&["schema", "promotions"], DONE, &["schema"]);
     check(&["schema", "settings"], DONE, &["schema"]);
 }
@@ -150,9 +123,8 @@ fn commands_report_a_missing_lane_in_json() {
 #[ignore = "slow; run with --include-ignored"]
 async fn commands_at_a_running_lane_print_json() {
     let store = start_store(1, false).await;
-    let files = Files::write(store.dir.path());
-    let lane = store.lane_dir(1);
-    let lane = path_str(&lane);
+    let items = store.write("items.csv", sample::file_text("items"));
+    let lane = path_str(&store.lanes[0].dir);
     check(&["status", lane], DONE, &["store", "lane", "status"]);
     check(
         &with_manager_auth(&["invite", lane]),
@@ -160,22 +132,17 @@ async fn commands_at_a_running_lane_print_json() {
         &["code", "addresses"],
     );
     let counts = ["kind", "imported", "problems", "problem_count"];
-    check(
-        &with_manager_auth(&["import", lane, &files.items]),
-        DONE,
-        &counts,
-    );
+    check(&with_manager_auth(&["import", lane, &items]), DONE, &counts);
     let rows = "item_id,description,department,price,tax\nX1,Soap,grocery,one,none\n";
-    let damaged = write(store.dir.path(), "damaged.csv", rows);
+    let damaged = store.write("damaged.csv", rows);
     check(
         &with_manager_auth(&["import", lane, &damaged]),
         ROWS_SKIPPED,
         &counts,
     );
     check_refused(&["import", lane, "none.csv"], FAILED, "none.csv");
-    let nobody = ["--manager", "100"];
     check_refused(
-        &[&["retire", lane, "9"], &nobody[..]].concat(),
+        &["retire", lane, "9", "--manager", "100"],
         FAILED,
         "no lane '9'",
     );
@@ -187,16 +154,30 @@ async fn commands_at_a_running_lane_print_json() {
 
     let invitation = store.lanes[0].invite().await;
     let dir = store.path("second");
-    let mut join = vec!["join", path_str(&dir), "--no-mdns", "--wait", "5"];
-    join.extend(["--peer", &invitation.addresses[0]]);
-    let wrong = [&join[..], &["--code", "0000-0000-0000-0000"]].concat();
-    check_refused(&wrong, FAILED, "Check the code");
-    let malformed = run_lanemesh(&[&join[..], &["--code", "nonsense"]].concat());
+    let peer = &invitation.addresses[0];
+    let join = |code| {
+        [
+            "join",
+            path_str(&dir),
+            "--no-mdns",
+            "--wait",
+            "5",
+            "--peer",
+            peer,
+            "--code",
+            code,
+        ]
+    };
+    check_refused(&join("0000-0000-0000-0000"), FAILED, "Check the code");
+    let malformed = run_lanemesh(&join("nonsense"));
     assert_contains!(stderr_of(&malformed), "is not an invitation code");
     assert!(!dir.join("lane.toml").exists(), "the lane has joined");
 
-    let right = [&join[..], &["--code", &invitation.code]].concat();
-    check(&right, DONE, &["store", "lane", "number"]);
+    check(
+        &join(invitation.code.as_str()),
+        DONE,
+        &["store", "lane", "number"],
+    );
 }
 
 /// A usage error must not print anything that a script could mistake for a result.

@@ -68,7 +68,7 @@ async fn check_tickets(store: &Store, first: &Lane, second: &Lane) {
     assert_contains!(
         document,
         "QUOTE - NOT A RECEIPT",
-        masked_barcode.as_str(),
+        &masked_barcode,
         "Valid until 12/24/2099",
         "TOTAL"
     );
@@ -152,7 +152,8 @@ async fn check_offers(store: &Store, first: &Lane, second: &Lane) {
 async fn check_gift_card(store: &Store, first: &Lane, second: &Lane) {
     let path = "/v1/gift-cards/G-1";
     first.run_commands("sell 20160 no G-1").await;
-    assert!(first.client.get_json(path).await.is_err(), "not paid yet");
+    // The card is not paid for yet.
+    first.assert_get_fails(path).await;
     first.pay_cash().await;
     store.wait_replicated().await;
 

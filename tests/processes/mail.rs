@@ -2,7 +2,6 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Sender, channel};
 
@@ -44,12 +43,11 @@ async fn is_queued(lane: &Lane, to: &str) -> bool {
 async fn a_receipt_arrives_after_an_outage_a_crash_and_a_wrong_address() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let port = listener.local_addr().expect("an address").port();
-    let online = Arc::new(AtomicBool::new(false));
+    static ONLINE: AtomicBool = AtomicBool::new(false);
     let (inbox, arrived) = channel();
-    let is_online = online.clone();
     std::thread::spawn(move || {
         for stream in listener.incoming().flatten() {
-            if is_online.load(Ordering::SeqCst) {
+            if ONLINE.load(Ordering::SeqCst) {
                 let _ = serve(&stream, &inbox);
             }
         }
@@ -67,7 +65,7 @@ async fn a_receipt_arrives_after_an_outage_a_crash_and_a_wrong_address() {
     assert!(is_queued(lane, "ada@example.com").await);
     lane.wait_for_warning("waiting: 2").await;
     lane.restart().await;
-    online.store(true, Ordering::SeqCst);
+    ONLINE.store(true, Ordering::SeqCst);
     let message = arrived.recv_timeout(TIMEOUT).expect("the email");
     assert_contains!(
         message,

@@ -54,12 +54,12 @@ fn voter_count(status: &LaneStatus) -> usize {
 async fn start_with_gift_cards(with_hq: bool) -> Store {
     let store = start_store(2, with_hq).await;
     let items = "item_id,description,department,price,tax\nkettle,Kettle,Household,28.80,none\n";
-    store.lanes[0].import("items", items).await;
-    store.lanes[0]
-        .import("settings", "[offline]\nrisk_max_minor = 3000")
+    let lane = &store.lanes[0];
+    lane.import("items", items).await;
+    lane.import("settings", "[offline]\nrisk_max_minor = 3000")
         .await;
     run(
-        &store.lanes[0],
+        lane,
         "sell 20160 no GC-1 / cash / sell 20160 no GC-2 / cash",
     )
     .await;
@@ -114,18 +114,14 @@ async fn a_wiped_lane_joins_as_a_new_one_and_the_old_one_is_retired() {
     .await;
     let again = start_lane(&wiped.dir, &[]).await;
     let (code, refused) = retire(&store.lanes[0], 3, "0");
-    assert_eq!(
-        (code, &refused["ok"]),
-        (1, &Value::Bool(false)),
-        "{refused}"
-    );
+    assert!(code == 1 && refused["ok"] == false, "{refused}");
     let retired = success(retire(&store.lanes[0], 3, MANAGER_PIN));
     assert_eq!(retired["number"], 3);
     store.lanes.push(again);
     for lane in &store.lanes {
         lane.wait_for_status("the new lane replaces the old one as a voter", |status| {
-            let numbers: Vec<u32> = status.lanes.iter().map(|lane| lane.number).collect();
-            numbers == [1, 2, 4] && status.lanes.iter().all(|lane| lane.voter && lane.reachable)
+            let numbers = status.lanes.iter().map(|lane| lane.number);
+            numbers.eq([1, 2, 4]) && status.lanes.iter().all(|lane| lane.voter && lane.reachable)
         })
         .await;
     }
@@ -145,20 +141,16 @@ async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
     store.lanes[0].sell(ITEM).await;
     store.lanes[0].kill();
     let last = start_lane(&store.lane_dir(3), &[]).await;
-    let (code, unconfirmed) = run_json(&["recover", path_str(&last.dir)]);
+    let (code, unconfirmed) = run_at_lane(&last, "recover");
     assert_eq!(
         (code, &unconfirmed["waiting_for"]),
         (1, &json!([1, 2])),
         "{unconfirmed}"
     );
-    assert_fails(
-        run_json(&["recover", path_str(&last.dir), "--yes"]),
-        "manager",
-    );
+    assert_fails(run_at_lane(&last, "recover --yes"), "manager");
     assert_fails(recover(&last, "0000"), "PIN");
-    let (code, recovered) = recover(&last, MANAGER_PIN);
     let expected = json!({ "ok": true, "epoch": 2, "without": [1, 2] });
-    assert_eq!((code, recovered), (0, expected));
+    assert_eq!(recover(&last, MANAGER_PIN), (0, expected));
     sell_and_replicate(&last, 1).await;
     assert_contains!(last.run_cli("status", &[]), "epoch 2");
 
@@ -191,7 +183,7 @@ async fn a_store_without_a_manager_continues_without_credentials() {
     store.lanes[0].kill();
 
     let second = &store.lanes[1];
-    let recovered = success(run_json(&["recover", path_str(&second.dir), "--yes"]));
+    let recovered = success(run_at_lane(second, "recover --yes"));
     assert_eq!(recovered["without"], json!([1]));
     second.wait_connected().await;
 }
@@ -421,8 +413,10 @@ async fn kill_a_voter(store: &mut Store) -> u32 {
     let number = status.lanes.iter().find(may_die).expect("a voter").number;
     let dir = store.lane_dir(number as usize);
     let index = store.lanes.iter().position(|lane| lane.dir == dir);
-    let mut dead = store.lanes.remove(index.expect("the lane is running"));
-    dead.kill();
+    store
+        .lanes
+        .remove(index.expect("the lane is running"))
+        .kill();
     number
 }
 
@@ -445,9 +439,8 @@ async fn a_closing_leader_transfers_leadership() {
         .await;
         sell_and_replicate(lane, 1).await;
     }
-    store
-        .lanes
-        .push(Lane::start(&store.launcher, &closed.dir, &[]).await);
+    closed.restart().await;
+    store.lanes.push(closed);
     store.wait_connected().await;
     store.assert_complete().await;
 }

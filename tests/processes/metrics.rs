@@ -24,8 +24,8 @@ fn value(text: &str, metric: &str, label: &str) -> Option<u64> {
 async fn metrics_show_sales_and_outages_and_match_the_manual() {
     let mut store = start_store(1, true).await;
     let address = store.reserve_address();
-    store.lanes[0].stop();
-    let lane = start_lane(&store.lane_dir(1), &["--metrics", &address]).await;
+    let mut lane = store.lanes.remove(0);
+    lane.reopen(&["--metrics", &address]).await;
     lane.wait_for_status("synced", |it| it.hq.problem.is_none())
         .await;
     store.hq_process().kill();

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use itertools::Itertools;
 use ledger::{LaneId, Proposal};
 use mesh::{LaneKey, ListenOn, Mesh, MeshConfig};
 use providers::{FrameStream, Network, PeerId, StreamClass};
@@ -28,9 +29,17 @@ pub async fn start_peer(key: LaneKey, addresses: &[String]) -> (Arc<Mesh>, PeerI
     (mesh, peer)
 }
 
+/// Opens a stream, retrying until the peer accepts it.
+pub async fn open_stream(mesh: &Mesh, peer: &PeerId, class: StreamClass) -> FrameStream {
+    let open = async || mesh.open(peer, class).await;
+    let (Ok(opened) | Err(opened)) = poll(TIMEOUT, POLL_INTERVAL, open, Result::is_ok).await;
+    opened.expect("the lane accepts the stream")
+}
+
 async fn with_timeout<T>(description: &str, work: impl Future<Output = T>) -> T {
-    let done = tokio::time::timeout(TIMEOUT, work).await;
-    done.unwrap_or_else(|_| panic!("waited too long for {description}"))
+    tokio::time::timeout(TIMEOUT, work)
+        .await
+        .expect(description)
 }
 
 /// Returns one request of each kind that members send each other.
@@ -64,10 +73,7 @@ pub async fn send_request(stream: &mut FrameStream, id: u64, request: LaneReques
 /// Sends garbage over TCP, and asserts that the lane responds with nothing more than a greeting.
 fn send_garbage_on_tcp(addresses: &[String]) {
     let tcp = addresses.iter().find_map(|address| {
-        let mut parts = address.split('/').skip(2);
-        let ip = parts.next()?;
-        let kind = parts.next()?;
-        let port = parts.next()?;
+        let (ip, kind, port) = address.split('/').skip(2).next_tuple()?;
         (kind == "tcp").then(|| format!("{ip}:{port}"))
     });
     let mut stream =
@@ -97,19 +103,12 @@ async fn refuses_every_request_from_a_non_member() {
         }
     }
     // A non-member may only ask to join or present a certificate.
-    let open = async || stranger.open(&peer, StreamClass::Join).await;
-    let (Ok(opened) | Err(opened)) = poll(TIMEOUT, POLL_INTERVAL, open, Result::is_ok).await;
-    let mut stream = opened.expect("an invitation is open");
+    let mut stream = open_stream(&stranger, &peer, StreamClass::Join).await;
     for (id, request) in (1..).zip(member_requests()) {
         let description = format!("{request:?}");
         let answer = send_request(&mut stream, id, request).await;
-        let LaneResponse::Refused { reason } = answer else {
-            panic!("{description}: {answer:?}");
-        };
-        assert_eq!(
-            reason, "this request is not allowed on this stream",
-            "{description}"
-        );
+        let reason = "this request is not allowed on this stream".into();
+        assert_eq!(answer, LaneResponse::Refused { reason }, "{description}");
     }
     let guess = JoinRequest {
         invitation: 1,

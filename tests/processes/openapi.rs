@@ -6,6 +6,7 @@ use boon::{Compiler, Schemas};
 use model::{Command, Pin};
 use reqwest::{Method, StatusCode, header};
 
+use super::reference::{check_api_reference, command_schemas};
 use crate::common::*;
 
 /// A client that validates a lane's API against its OpenAPI description.
@@ -20,12 +21,16 @@ struct ValidatingClient<'a> {
 impl ValidatingClient<'_> {
     async fn connect(lane: &Lane) -> ValidatingClient<'_> {
         let address = api_address(&lane.dir).expect("the lane is running");
-        let description = http().get(format!("{}/v1/openapi.json", address.url));
-        let description = description.send().await.expect("a response");
-        let description: Value = description.json().await.expect("a description");
+        let response = http()
+            .get(format!("{}/v1/openapi.json", address.url))
+            .send()
+            .await
+            .expect("a response");
+        let description: Value = response.json().await.expect("a description");
         let mut compiler = Compiler::new();
-        let added = compiler.add_resource("openapi.json", description.clone());
-        added.expect("the description is a valid resource");
+        compiler
+            .add_resource("openapi.json", description.clone())
+            .expect("the description is a valid resource");
         ValidatingClient {
             lane,
             description,
@@ -37,10 +42,9 @@ impl ValidatingClient<'_> {
 
     /// Returns the names of all commands.
     fn commands(&self) -> BTreeSet<&str> {
-        let commands = &self.description["components"]["schemas"]["Command"]["oneOf"];
-        let commands = commands.as_array().expect("commands").iter();
-        let names = commands.map(|command| command["properties"]["type"]["const"].as_str());
-        names.map(|name| name.expect("a name")).collect()
+        command_schemas(&self.description)
+            .map(|command| json_str(&command["properties"]["type"]["const"]))
+            .collect()
     }
 
     /// Returns the path template in the description that matches a request.
@@ -73,9 +77,8 @@ impl ValidatingClient<'_> {
         let known = self.known_path(method.as_str(), path);
         self.tried.insert(format!("{method} {known}"));
         let pointer = format!("/paths/{}/{name}", known.replace('/', "~1"));
-        let request = api_request(self.lane, method, path);
         let (manager, pin) = credentials(Role::Manager);
-        let mut request = request
+        let mut request = api_request(self.lane, method, path)
             .header("lanemesh-manager", manager.0)
             .header("lanemesh-pin", pin.0);
         match body {
@@ -137,7 +140,7 @@ impl ValidatingClient<'_> {
         let done = self
             .post("/v1/commands", json!({ "command": command }))
             .await;
-        let events = done["events"].as_array().expect("events").iter();
+        let events = json_items(&done["events"]);
         let event = events.filter_map(|event| event.get(name)).next_back();
         event.unwrap_or_else(|| panic!("{name}: {done}")).clone()
     }
@@ -162,19 +165,14 @@ async fn check_malformed_requests(api: &mut ValidatingClient<'_>) {
         }
     }
 
-    let mut problems = Vec::new();
+    let schema = "/components/responses/Problem/content/application~1json/schema";
     for request in requests {
         let (method, path) = request.split_once(' ').expect("a path");
         let method = method.parse().expect("a method");
         let response = api_request(api.lane, method, path).send().await;
         let response = response.expect("the lane answers");
         assert!(response.status().is_client_error(), "{path}: {response:?}");
-        problems.push(response.json::<Value>().await.expect(path));
-    }
-
-    for problem in problems {
-        let schema = "/components/responses/Problem/content/application~1json/schema";
-        api.check(schema, &problem);
+        api.check(schema, &response.json::<Value>().await.expect(path));
     }
 }
 
@@ -183,7 +181,7 @@ async fn the_api_matches_its_openapi_description() {
     let store = start_store(1, false).await;
     let lane = &store.lanes[0];
     let mut api = ValidatingClient::connect(lane).await;
-    super::reference::check_api_reference(&api.description);
+    check_api_reference(&api.description);
     assert_eq!(api.commands(), Command::NAMES.iter().copied().collect());
     let customer = &sample::customers()[0].id;
     let (cashier, Pin(cashiers_pin)) = credentials(Role::Cashier);
@@ -195,22 +193,18 @@ async fn the_api_matches_its_openapi_description() {
     let cheaper = json!({
         "type": "override-price", "line": 1, "unit_price": "0.50", "reason": "the shelf label says so",
     });
-    api.assert_refused("/v1/commands", json!({ "command": cheaper }))
-        .await;
+    let cheaper = json!({ "command": cheaper });
+    api.assert_refused("/v1/commands", cheaper.clone()).await;
     let by_manager = json!({ "employee": manager, "pin": managers_pin });
     for (answer, body) in [("decline", by_manager.clone()), ("withdraw", Value::Null)] {
-        let request = api
-            .post("/v1/approvals", json!({ "command": cheaper }))
-            .await;
-        let id = request["id"].as_str().expect("an id");
+        let request = api.post("/v1/approvals", cheaper.clone()).await;
+        let id = json_str(&request["id"]);
         api.post(&format!("/v1/approvals/{id}/{answer}"), body)
             .await;
     }
-    let approval = api
-        .post("/v1/approvals", json!({ "command": cheaper }))
-        .await;
+    let approval = api.post("/v1/approvals", cheaper).await;
     api.get("/v1/approvals").await;
-    let approve = format!("/v1/approvals/{}", approval["id"].as_str().expect("an id"));
+    let approve = format!("/v1/approvals/{}", json_str(&approval["id"]));
     api.post(&approve, by_manager.clone()).await;
     api.assert_refused(&approve, by_manager).await;
     api.event(
@@ -223,7 +217,7 @@ async fn the_api_matches_its_openapi_description() {
     let sold = api
         .event(json!({ "type": "tender-cash" }), "completed")
         .await;
-    let receipt = sold["receipt"]["id"].as_str().expect("a number");
+    let receipt = json_str(&sold["receipt"]["id"]);
     api.event(json!({ "type": "sign-out" }), "signed-out").await;
 
     lane.sign_in_as(Role::Manager).await;
@@ -236,7 +230,7 @@ async fn the_api_matches_its_openapi_description() {
         .await;
     let quote = json!({ "type": "save-document", "kind": "quote", "until": "2099-12-24" });
     let saved = api.event(quote, "suspended").await;
-    let ticket = saved["ticket"].as_str().expect("a ticket");
+    let ticket = json_str(&saved["ticket"]);
     for path in [
         "/v1/view",
         "/v1/status",
@@ -272,10 +266,10 @@ async fn the_api_matches_its_openapi_description() {
         .await;
     assert_eq!(status, StatusCode::NOT_FOUND);
 
-    api.assert_refused("/v1/printer/jobs", json!({ "receipt": receipt }))
-        .await;
-    api.assert_refused("/v1/emails", json!({ "receipt": receipt }))
-        .await;
+    for path in ["/v1/printer/jobs", "/v1/emails"] {
+        api.assert_refused(path, json!({ "receipt": receipt }))
+            .await;
+    }
     api.assert_refused("/v1/printer/jobs/1/cancel", Value::Null)
         .await;
     api.assert_refused("/v1/printer/jobs/redirect", json!({}))
@@ -284,14 +278,13 @@ async fn the_api_matches_its_openapi_description() {
     api.post(&format!("/v1/employees/{cashier}/pin"), pins)
         .await;
     let by_manager = json!({ "manager": manager, "pin": managers_pin });
-    api.get("/v1/author").await;
-    api.get("/v1/tokens").await;
-    api.get("/v1/backups").await;
+    for path in ["/v1/author", "/v1/tokens", "/v1/backups"] {
+        api.get(path).await;
+    }
     api.post("/v1/backups", Value::Null).await;
-    api.post("/v1/backups/settings", json!({ "type": "status" }))
-        .await;
-    api.post("/v1/office/access", json!({ "type": "status" }))
-        .await;
+    for path in ["/v1/backups/settings", "/v1/office/access"] {
+        api.post(path, json!({ "type": "status" })).await;
+    }
     let decided = json!({ "manager": manager, "pin": managers_pin, "decision": "In order" });
     api.assert_refused("/v1/exceptions/99/settle", decided)
         .await;

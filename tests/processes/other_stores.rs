@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use api::CommandOutput;
 use model::{Receipt, Refusal};
 
+use super::closing_time::run;
 use crate::common::*;
 
 /// Enough time for head office to respond, even on a busy machine.
@@ -18,17 +18,15 @@ async fn start_chain() -> (Store, Store) {
     (home, branch)
 }
 
-/// Executes commands that must succeed without a manager's approval.
-async fn run(lane: &Lane, commands: &str) -> CommandOutput {
-    lane.try_commands(commands).await.expect(commands)
+fn publish(store: &Store, name: &str, content: &str) {
+    success(run_hq_command(
+        store,
+        &["publish", &store.write(name, content)],
+    ));
 }
 
 fn return_units(receipt: &str, pieces: i64) -> String {
     format!("return {receipt} 1 x {pieces}")
-}
-
-fn receipt(done: CommandOutput) -> Receipt {
-    receipt_in(done.events).expect("the sale is complete")
 }
 
 /// Sells `pieces` units, and waits until head office has the sale.
@@ -143,17 +141,16 @@ async fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
     let (mut store, other) = start_chain().await;
     let home = &store.lanes[0];
     let branch = &other.lanes[0];
-    let files = [
-        (
-            "items.csv",
-            "item_id,description,department,price,tax\nkettle,Kettle,Household,10.00,none\n",
-        ),
-        ("customers.csv", "customer_id,name,tier\n900,Grace,basic\n"),
-    ];
-    for (name, content) in files {
-        let file = store.write(name, content);
-        success(run_hq_command(&store, &["publish", &file]));
-    }
+    publish(
+        &store,
+        "items.csv",
+        "item_id,description,department,price,tax\nkettle,Kettle,Household,10.00,none\n",
+    );
+    publish(
+        &store,
+        "customers.csv",
+        "customer_id,name,tier\n900,Grace,basic\n",
+    );
     for lane in [home, branch] {
         lane.sign_in().await;
         lane.wait_for_status("the lane has the item", |status| status.hq.published == 1)
@@ -194,13 +191,12 @@ async fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
     execute_with_retry(home, "with gift-card GC-1 5.00").await;
     store.hq_process().kill();
     let home = &store.lanes[0];
-    let paid = receipt(run(home, "with gift-card GC-1 / cash").await);
+    let paid = run(home, "with gift-card GC-1 / cash")
+        .await
+        .expect("a receipt");
     assert_eq!(paid.tenders[1].amount().minor(), 1000);
-    assert!(
-        home.try_commands("scan kettle / customer 900 / with points")
-            .await
-            .is_err()
-    );
+    home.refusal("scan kettle / customer 900 / with points")
+        .await;
     let refusal = branch.refusal("scan kettle / with gift-card GC-1").await;
     assert_matches!(refusal, Refusal::BalanceAtOtherStore { .. });
     run(branch, "customer 900 / with points / cash").await;
@@ -241,15 +237,14 @@ async fn points_are_reversed_when_another_store_refunds_the_items() {
     let (store, other) = start_chain().await;
     let home = &store.lanes[0];
     let branch = &other.lanes[0];
-    let file = store.write("customers.csv", "customer_id,name\n900,Grace\n");
-    success(run_hq_command(&store, &["publish", &file]));
+    publish(&store, "customers.csv", "customer_id,name\n900,Grace\n");
     for lane in [home, branch] {
         lane.sign_in().await;
         lane.wait_for_json("/v1/customers/900", Value::is_object)
             .await;
     }
     let sale = format!("scan {ITEM} x 20 / customer 900 / cash");
-    let sold = receipt(run(home, &sale).await);
+    let sold = run(home, &sale).await.expect("a receipt");
     assert!(sold.totals.points_total() > 0);
     home.wait_uploaded().await;
     execute_with_retry(branch, &format!("return {} 1", sold.full_code())).await;
@@ -258,11 +253,6 @@ async fn points_are_reversed_when_another_store_refunds_the_items() {
         lane.wait_for_json("/v1/customers/900", |customer| customer["points"] == 0)
             .await;
     }
-}
-
-/// Runs `lanemesh export` and returns its output.
-fn export(source: &[&str], format: &str) -> String {
-    run_ok(&[&["export", "--format", format], source].concat())
 }
 
 #[tokio::test]
@@ -298,20 +288,21 @@ async fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller
     run(branch, "risk cash").await;
     branch.wait_uploaded().await;
 
-    let lane_dir = store.lane_dir(1);
     let hq_dir = store.hq_dir();
-    let at_lane = [path_str(&lane_dir)];
-    let at_hq = ["--hq", path_str(&hq_dir)];
-    let entry = export(&at_lane, "journal");
+    let export_at_hq = |format| run_ok(&["export", "--format", format, "--hq", path_str(&hq_dir)]);
+    let entry = store.lanes[0].run_cli("export", &["--format", "journal"]);
     assert_contains!(entry, ",closed,1300,Due from Other Stores,other-store:");
     // Head office uses the name under which the store was enrolled.
     let entry = entry.replace("Lantern Street Market", "Test store");
-    assert_eq!(export(&at_hq, "journal"), entry);
-    let owed = export(&at_hq, "liabilities");
+    assert_eq!(export_at_hq("journal"), entry);
+    let owed = export_at_hq("liabilities");
     assert_contains!(owed, ",In transit,USD,0.00,", ",All stores,USD,24.00,");
     let settlement = success(run_hq_command(&store, &["settlement"]));
     assert_eq!(settlement["pairs"][0]["received"], 2_500);
 
-    let home = Lane::start(&store.launcher, &lane_dir, &[]).await;
-    assert_eq!(remaining_after_return(&home, &two.id, 1000).await, 1000);
+    store.lanes[0].restart().await;
+    assert_eq!(
+        remaining_after_return(&store.lanes[0], &two.id, 1000).await,
+        1000
+    );
 }

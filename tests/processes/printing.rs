@@ -31,11 +31,12 @@ async fn a_receipt_prints_once_and_the_drawer_opens() {
     let simulator = start_printer();
     let mut store = start_store(1, false).await;
     // Sales made before the printer was attached are not printed.
-    sign_in_and_sell(&store.lanes[0]).await;
-    store.lanes[0].run_commands("out").await;
-    restart_with_printer(&mut store.lanes[0], &simulator).await;
-    store.lanes[0].sign_in().await;
-    let lane = &store.lanes[0];
+    let lane = &mut store.lanes[0];
+    sign_in_and_sell(lane).await;
+    lane.run_commands("out").await;
+
+    restart_with_printer(lane, &simulator).await;
+    lane.sign_in().await;
     lane.sell(ITEM).await;
     wait_for_printouts(&simulator, 1).await;
     wait_until("the drawer", async || simulator.drawer_pulse_count() == 1).await;
@@ -53,8 +54,8 @@ async fn a_receipt_prints_once_and_the_drawer_opens() {
     lane.run_cli("printer", &["--receipt", &id]);
     wait_for_printouts(&simulator, 3).await;
     assert_contains!(simulator.printouts()[2], "REPRINT");
-    let (code, output) = run_json(&["printer", path_str(&lane.dir), "--receipt", "9-9"]);
-    assert_eq!((code, output["ok"].as_bool()), (1, Some(false)), "{output}");
+    let (code, output) = run_at_lane(lane, "printer --receipt 9-9");
+    assert!(code == 1 && output["ok"] == false, "{output}");
 }
 
 #[tokio::test]
@@ -79,8 +80,8 @@ async fn queued_receipts_survive_a_crash() {
     let pulses = simulator.drawer_pulse_count();
     restart_with_printer(lane, &simulator).await;
     wait_until("the jobs are back", async || queued_jobs(lane).await == 3).await;
-    let output = success(run_json(&["printer", path_str(&lane.dir), "--cancel", "2"]));
-    assert_eq!(output["jobs"].as_array().map(Vec::len), Some(2));
+    let output = success(run_at_lane(lane, "printer --cancel 2"));
+    assert_eq!(json_items(&output["jobs"]).len(), 2);
 
     simulator.set_rows_left(None);
     wait_for_printouts(&simulator, 2).await;
@@ -137,13 +138,8 @@ async fn receipts_have_the_logo_and_related_documents_can_be_printed() {
                 receipt_qr = \"https://example.com/{receipt}\"\n",
     );
     let import = with_manager_auth(&["import", path_str(&lane.dir), &settings]);
-    let missing = run_lanemesh(&import);
-    let error = stderr_of(&missing);
-    assert!(
-        !missing.status.success() && error.contains("logo.png"),
-        "{error}"
-    );
-    std::fs::write(store.path("logo.png"), LOGO).expect("a file");
+    assert_contains!(run_failing(&import), "logo.png");
+    write_file(store.path("logo.png"), LOGO);
     run_ok(&import);
     lane.wait_for_view("the new name", |view| view.store_name == "Logo store")
         .await;
@@ -158,13 +154,12 @@ async fn receipts_have_the_logo_and_related_documents_can_be_printed() {
     let page = lane
         .get_text(&format!("/v1/receipts/{id}?format=html"))
         .await;
-    assert_contains!(page, "data:image/png;base64,");
     let link = "<a href=\"https://example.com/1-000001-";
-    assert_contains!(page, link);
+    assert_contains!(page, "data:image/png;base64,", link);
 
     lane.run_cli("printer", &["--gift-receipt", &id]);
     wait_for_printouts(&simulator, 2).await;
-    assert_contains!(simulator.printouts().remove(1), "GIFT RECEIPT", "|1G1");
+    assert_contains!(simulator.printouts()[1], "GIFT RECEIPT", "|1G1");
     // The sale was paid in cash and had no refund, so there is no card slip.
     assert_fails(
         run_json(&["printer", path_str(&lane.dir), "--card-slip", &id]),
@@ -174,17 +169,6 @@ async fn receipts_have_the_logo_and_related_documents_can_be_printed() {
         .get_text(&format!("/v1/receipts/{id}?attachment=gift-receipt"))
         .await;
     assert_contains!(gift, "GIFT RECEIPT");
-}
-
-/// Retries a command until its result satisfies `is_wanted`. This is needed because a lane that has just
-/// started takes a moment to identify the running process of each peer.
-async fn run_until(arguments: &[&str], is_wanted: impl Fn(i32, &str) -> bool) -> (i32, Value) {
-    wait_for(
-        "the expected result",
-        async || run_json(arguments),
-        |(code, output)| is_wanted(*code, output["error"].as_str().unwrap_or_default()),
-    )
-    .await
 }
 
 #[tokio::test]
@@ -205,17 +189,22 @@ async fn queued_jobs_can_be_redirected_to_another_lane() {
         printer.is_some_and(|printer| printer.waiting == 2 && printer.error.is_some())
     };
     lane.wait_for_status("both jobs are queued", stuck).await;
-    let dir = lane.dir.clone();
-    let redirect = ["printer", path_str(&dir), "--redirect"];
-    let has_none = |code, error_text: &str| code == 1 && error_text.contains("it has no printer");
-    run_until(&redirect, has_none).await;
+
+    // Retry, because a lane that has just started takes a moment to identify the running process of each peer.
+    let redirect = |store: &Store| run_at_lane(&store.lanes[0], "printer --redirect");
+    wait_for(
+        "a refusal",
+        async || redirect(&store),
+        |(code, output)| *code == 1 && output["error"].to_string().contains("it has no printer"),
+    )
+    .await;
     assert_eq!(queued_jobs(lane).await, 2);
 
     restart_with_printer(&mut store.lanes[1], &second).await;
     store.wait_connected().await;
-    let output = success(run_until(&redirect, |code, _| code == 0).await);
+    let (_, output) = wait_for("success", async || redirect(&store), |(code, _)| *code == 0).await;
     assert_eq!(output["sent"]["jobs"], 2);
-    assert_eq!(output["sent"]["lane_number"].as_u64(), Some(2), "{output}");
+    assert_eq!(output["sent"]["lane_number"], 2, "{output}");
     wait_for_printouts(&second, 2).await;
     let printouts = second.printouts().concat();
     for barcode in ["|1R1", "|1R2"] {
@@ -231,7 +220,7 @@ async fn queued_jobs_can_be_redirected_to_another_lane() {
     store.lanes[0]
         .wait_for_json("/v1/printer", |queue| queue["jobs"] == json!([]))
         .await;
-    assert_fails(run_json(&redirect), "No print jobs are waiting");
+    assert_fails(redirect(&store), "No print jobs are waiting");
 
     // A setting makes the redirection automatic.
     let lane = &store.lanes[0];

@@ -3,13 +3,11 @@
 
 use crate::common::*;
 
-/// Publishes an item's price to every store, or just to the store given in `only`.
-fn publish(store: &Store, price: &str, only: Option<&str>) -> (i32, Value) {
+/// Publishes an item's price with these options.
+fn publish(store: &Store, price: &str, options: &[&str]) -> (i32, Value) {
     let rows = format!("item_id,description,department,price\nnew-jam,New jam,Pantry,{price}\n");
     let file = store.write("new-prices.csv", &rows);
-    let mut arguments = vec!["publish", &file];
-    arguments.extend(only.iter().flat_map(|store| ["--store", store]));
-    run_hq_command(store, &arguments)
+    run_hq_command(store, &[&["publish", &file], options].concat())
 }
 
 /// Waits until a lane has applied a publication, and returns that lane's price for the test item, in cents.
@@ -25,17 +23,17 @@ async fn price_after(lane: &Lane, number: u64) -> i64 {
 #[ignore = "slow; run with --include-ignored"]
 async fn publications_take_effect_at_every_lane() {
     let mut store = start_store(2, true).await;
-    let published = success(publish(&store, "2.50", None));
+    let published = success(publish(&store, "2.50", &[]));
     assert_eq!(published["number"], 1);
     for lane in &store.lanes {
         assert_eq!(price_after(lane, 1).await, 250);
     }
     let elsewhere = "00".repeat(16);
-    assert_ne!(publish(&store, "9.99", Some(&elsewhere)).0, 0);
+    assert_ne!(publish(&store, "9.99", &["--store", &elsewhere]).0, 0);
 
     // Close a lane, then stop and restart head office.
     store.lanes[1].stop();
-    success(publish(&store, "2.60", Some("Test store")));
+    success(publish(&store, "2.60", &["--store", "Test store"]));
     store.hq_process().stop();
     store.lanes[0].sign_in().await;
     store.lanes[0].sell("new-jam").await;
@@ -45,13 +43,8 @@ async fn publications_take_effect_at_every_lane() {
     assert_eq!(price_after(&store.lanes[1], 2).await, 260);
 
     let file = store.write("cheaper.csv", "item_id,price\nnew-jam,1.00\n");
-    let (code, preview) = run_hq_command(&store, &["publish", &file, "--dry-run"]);
-    let summary = &preview["preview"];
-    assert_eq!(
-        (code, &summary["changes"]),
-        (0, &json!({ "price": 1 })),
-        "{preview}"
-    );
+    let report = success(run_hq_command(&store, &["publish", &file, "--dry-run"]));
+    assert_eq!(report["preview"]["changes"], json!({ "price": 1 }));
 
     success(run_hq_command(&store, &["withdraw", "2"]));
     for lane in &store.lanes {
@@ -67,9 +60,8 @@ async fn publications_take_effect_at_every_lane() {
         })
         .await,
     );
-    let numbers = listed["publications"].as_array().expect("a list").iter();
-    let numbers: Vec<_> = numbers.filter_map(|row| row["number"].as_u64()).collect();
-    assert_eq!(numbers, [1, 2, 3]);
+    let numbers = json_items(&listed["publications"]).filter_map(|row| row["number"].as_u64());
+    itertools::assert_equal(numbers, [1, 2, 3]);
 
     store.assert_complete().await;
 }
@@ -80,21 +72,17 @@ async fn a_catalog_and_the_records_that_it_needs_take_effect_in_one_step() {
     let store = start_store(1, true).await;
     let items = (0..3000).map(|n| format!("new-{n},Jam {},preserves,2.00,jam\n", n * 7919));
     let items = String::from_iter(items) + "new-jam,Jam,preserves,2.50,jam\n";
-    let files = [
-        (
-            "items.csv",
-            "item_id,description,department,price,tax\n".to_owned() + &items,
-        ),
-        ("taxes.csv", "tax_id,name,rate\njam,Jam tax,3\n".to_owned()),
-        (
-            "customers.csv",
-            "customer_id,name\n77001,Grace\n".to_owned(),
-        ),
-    ]
-    .map(|(name, content)| store.write(name, &content));
-    let mut command = vec!["publish"];
-    command.extend(files.iter().map(String::as_str));
-    let published = success(run_hq_command(&store, &command));
+    let items = store.write(
+        "items.csv",
+        &format!("item_id,description,department,price,tax\n{items}"),
+    );
+    let taxes = store.write("taxes.csv", "tax_id,name,rate\njam,Jam tax,3\n");
+    let customers = store.write("customers.csv", "customer_id,name\n77001,Grace\n");
+
+    let published = success(run_hq_command(
+        &store,
+        &["publish", &items, &taxes, &customers],
+    ));
     assert_eq!(published["number"], 1);
     let lane = &store.lanes[0];
     assert_eq!(price_after(lane, 1).await, 250);

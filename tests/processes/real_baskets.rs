@@ -7,46 +7,41 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use api::LaneStatus;
-use lane_http::LaneClient;
+use itertools::Itertools;
 
+use super::demo::Demo;
 use crate::common::*;
 
 /// The sampling interval: every tenth basket is used.
 const SAMPLE_INTERVAL: usize = 10;
-const LANE_COUNT: usize = 3;
+const LANE_COUNT: u32 = 3;
 /// The timeout for ringing up all baskets.
 const SELLING_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Writes a tenth of the year's baskets to a file. Returns `None` if the data set is not available.
-fn write_sampled_baskets(dir: &Path) -> Option<(PathBuf, PathBuf)> {
-    use std::io::Read;
+/// Writes a tenth of the year's baskets to `file`, and returns the path of their catalog. Returns `None` if the
+/// data set is not available.
+fn write_sampled_baskets(file: &Path) -> Option<PathBuf> {
     let data = testkit::data_dir("the baskets are generated from the sample store")?;
     let packed = std::fs::read(data.join("baskets-store367-year.csv.gz")).expect("the baskets");
-    let mut year = String::new();
-    flate2::read::MultiGzDecoder::new(packed.as_slice())
-        .read_to_string(&mut year)
-        .expect("gzip text");
+    let decoder = flate2::read::MultiGzDecoder::new(packed.as_slice());
+    let year = std::io::read_to_string(decoder).expect("gzip text");
+
     let mut lines = year.lines();
-    let mut tenth = format!("{}\n", lines.next().expect("a header"));
-    let mut basket = ("", 0_usize);
-    for line in lines {
-        let id = line.split(',').next().unwrap_or_default();
-        if id != basket.0 {
-            basket = (id, basket.1 + 1);
-        }
-        if basket.1.is_multiple_of(SAMPLE_INTERVAL) {
-            tenth.push_str(line);
-            tenth.push('\n');
-        }
-    }
-    let file = dir.join("baskets.csv");
-    std::fs::write(&file, tenth).expect("a file");
-    Some((data.join("catalog.csv.gz"), file))
+    let header = lines.next().expect("a header");
+    let baskets = lines.chunk_by(|&line| line.split(',').next());
+    let sampled = baskets
+        .into_iter()
+        .skip(SAMPLE_INTERVAL - 1)
+        .step_by(SAMPLE_INTERVAL);
+    let rows = sampled.flat_map(|(_, lines)| lines).join("\n");
+
+    write_file(file, format!("{header}\n{rows}\n"));
+    Some(data.join("catalog.csv.gz"))
 }
 
 /// Generates a baskets file from the sample store's items, in the same format as the real data set. Used on
 /// machines that do not have the data set.
-fn generate_baskets(dir: &Path) -> PathBuf {
+fn generate_baskets() -> String {
     let mut file = String::from(
         "basket_id,household_id,store_id,transaction_timestamp,product_id,quantity,sales_value,\
          retail_disc,coupon_disc,coupon_match_disc\n",
@@ -65,9 +60,7 @@ fn generate_baskets(dir: &Path) -> PathBuf {
             ));
         }
     }
-    let path = dir.join("baskets.csv");
-    std::fs::write(&path, file).expect("a file");
-    path
+    file
 }
 
 fn independent_total(baskets: &Path) -> i64 {
@@ -81,20 +74,8 @@ fn independent_total(baskets: &Path) -> i64 {
     sum.unwrap_or_else(|_| panic!("{output:?}"))
 }
 
-async fn statuses(dir: &Path) -> Vec<Option<LaneStatus>> {
-    let mut all = Vec::new();
-    for n in 1..=LANE_COUNT {
-        let client = LaneClient::from_dir(&dir.join(format!("lane-{n}")));
-        all.push(match client {
-            Ok(client) => client.status().await.ok(),
-            Err(_) => None,
-        });
-    }
-    all
-}
-
 /// Waits until some lane's status satisfies `fits`, and kills that lane. Fails at once if the demo exits.
-async fn kill_a_lane(demo: &mut Child, dir: &Path, fits: impl Fn(&LaneStatus) -> bool) {
+fn kill_a_lane(demo: &mut Child, store: &Demo, fits: impl Fn(&LaneStatus) -> bool) {
     let started = Instant::now();
     loop {
         if let Some(exit) = demo.try_wait().expect("the demo's status") {
@@ -102,18 +83,20 @@ async fn kill_a_lane(demo: &mut Child, dir: &Path, fits: impl Fn(&LaneStatus) ->
             let stderr = demo.stderr.take().map(std::io::read_to_string);
             panic!("the demo ended early with {exit}: {stdout:?}\n{stderr:?}");
         }
-        let all = statuses(dir).await;
-        let busy = all.iter().flatten().map(|s| s.receipts).sum::<u64>() > 20;
-        let found = all.iter().position(|s| s.as_ref().is_some_and(&fits));
-        if busy
-            && all.iter().flatten().count() == LANE_COUNT
-            && let Some(index) = found
+
+        let all: Option<Vec<_>> = (1..=LANE_COUNT)
+            .map(|number| store.status(number))
+            .collect();
+        if let Some(all) = all
+            && all.iter().map(|status| status.receipts).sum::<u64>() > 20
+            && let Some(index) = all.iter().position(&fits)
         {
-            let address = api_address(&dir.join(format!("lane-{}", index + 1)));
-            return send_signal(address.expect("the lane runs").pid, Signal::Kill);
+            let pid = store.pid(index as u32 + 1).expect("the lane runs");
+            return send_signal(pid, Signal::Kill);
         }
+
         assert!(started.elapsed() < SELLING_TIMEOUT, "no lane to kill");
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        std::thread::sleep(Duration::from_millis(50));
     }
 }
 
@@ -124,19 +107,23 @@ fn lanes_head_office_and_an_independent_sum_agree_to_the_cent() {
         return;
     }
 
-    let temporary = tempfile::tempdir().expect("a folder");
-    let dir = temporary.path().join("demo");
-    let with_data = write_sampled_baskets(temporary.path());
-    let baskets = match &with_data {
-        Some((_, baskets)) => baskets.clone(),
-        None => generate_baskets(temporary.path()),
-    };
+    let store = Demo::new();
+    let baskets = store.dir.with_file_name("baskets.csv");
+    let catalog = write_sampled_baskets(&baskets);
+    if catalog.is_none() {
+        write_file(&baskets, generate_baskets());
+    }
     let expected = independent_total(&baskets);
 
     let mut demo = lanemesh_command();
     demo.args(["demo", "--fresh", "--headless", "--robots", "3", "--json"]);
-    demo.args(["--dir", path_str(&dir), "--baskets", path_str(&baskets)]);
-    if let Some((catalog, _)) = &with_data {
+    demo.args([
+        "--dir",
+        path_str(&store.dir),
+        "--baskets",
+        path_str(&baskets),
+    ]);
+    if let Some(catalog) = &catalog {
         demo.args(["--catalog", path_str(catalog)]);
     }
     let demo = demo
@@ -144,17 +131,16 @@ fn lanes_head_office_and_an_independent_sum_agree_to_the_cent() {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
     let mut demo = demo.spawn().expect("the demo starts");
-    block_on(async {
-        kill_a_lane(&mut demo, &dir, |status| status.is_leader).await;
-        kill_a_lane(&mut demo, &dir, |status| !status.is_leader).await;
-    });
+    kill_a_lane(&mut demo, &store, |status| status.is_leader);
+    kill_a_lane(&mut demo, &store, |status| !status.is_leader);
+
     let started = Instant::now();
     let output = demo.wait_with_output().expect("the demo ends");
     assert!(started.elapsed() < SELLING_TIMEOUT + TIMEOUT);
     let report = success(json_output(&output));
-    let gross = |value: &Value| value["gross_minor"].as_i64();
-    assert_eq!(gross(&report["all_lanes"]), Some(expected), "{report:#}");
-    assert_eq!(gross(&report["hq"]), Some(expected), "{report:#}");
+    for place in ["all_lanes", "hq"] {
+        assert_eq!(report[place]["gross_minor"], expected, "{report:#}");
+    }
 
-    super::demo::verify_demo(&dir);
+    store.verify();
 }

@@ -2,6 +2,7 @@
 //! update the pages.
 
 use expect_test::expect_file;
+use itertools::Itertools;
 
 use crate::common::*;
 
@@ -14,9 +15,11 @@ fn check(name: &str, page: &str) {
 
 #[test]
 fn the_cli_reference_is_current() {
-    let mut program = lanemesh_command();
-    let output = program.arg("--help").env("COLUMNS", "100").output();
-    let help = String::from_utf8(output.expect("the binary runs").stdout).expect("text");
+    let output = lanemesh_command()
+        .arg("--help")
+        .env("COLUMNS", "100")
+        .output();
+    let help = stdout_of(&output.expect("the binary runs"));
 
     let page = format!(
         "# Command line\n\n{GENERATED_NOTICE}\n\n`lanemesh COMMAND --help` describes each command's \
@@ -30,23 +33,24 @@ fn cell(text: &Value) -> String {
     text.replace('\n', " ").replace('|', "\\|")
 }
 
-fn api_page(openapi: &Value) -> String {
+pub fn command_schemas(openapi: &Value) -> impl Iterator<Item = &Value> {
+    json_items(&openapi["components"]["schemas"]["Command"]["oneOf"])
+}
+
+pub fn check_api_reference(openapi: &Value) {
     let mut page = format!(
         "# HTTP API\n\n{GENERATED_NOTICE}\n\nEvery lane serves this API. `GET /v1/openapi.json` has the complete \
          schemas, and the\n[tutorial](api-tutorial.md) has examples.\n\n## Endpoints\n\n\
          | Request | Description |\n|---|---|\n"
     );
-    for (path, methods) in openapi["paths"].as_object().expect("paths") {
-        for (method, operation) in methods.as_object().expect("methods") {
-            let method = method.to_uppercase();
-            let summary = cell(&operation["summary"]);
-            page += &format!("| `{method} {path}` | {summary} |\n");
-        }
+    for (method, path) in api_operations(openapi) {
+        let summary = cell(&openapi["paths"][path][method.to_lowercase()]["summary"]);
+        page += &format!("| `{method} {path}` | {summary} |\n");
     }
+
     page += "\n## Commands\n\nSend these to `POST /v1/commands`. Fields marked with `?` are optional.\n\n\
              | `type` | Fields | Description |\n|---|---|---|\n";
-    let commands = &openapi["components"]["schemas"]["Command"]["oneOf"];
-    for command in commands.as_array().expect("commands") {
+    for command in command_schemas(openapi) {
         let required = command["required"].as_array().expect("required fields");
         let fields = command["properties"].as_object().expect("fields").keys();
         let fields = fields.filter(|field| *field != "type").map(|field| {
@@ -56,13 +60,9 @@ fn api_page(openapi: &Value) -> String {
         page += &format!(
             "| `{}` | {} | {} |\n",
             cell(&command["properties"]["type"]["const"]),
-            fields.collect::<Vec<_>>().join(", "),
+            fields.format(", "),
             cell(&command["description"])
         );
     }
-    page
-}
-
-pub fn check_api_reference(openapi: &Value) {
-    check("api.md", &api_page(openapi));
+    check("api.md", &page);
 }

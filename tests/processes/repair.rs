@@ -20,20 +20,6 @@ struct Patient {
     exported: String,
 }
 
-fn xor(file: &Path, at: usize, bits: &[u8]) {
-    let file = fs::File::options()
-        .read(true)
-        .write(true)
-        .open(file)
-        .expect("the file exists");
-    for (bits, at) in bits.iter().zip(at as u64..) {
-        let mut byte = [0];
-        if file.read_exact_at(&mut byte, at).is_ok() {
-            file.write_all_at(&[byte[0] ^ bits], at).expect("a write");
-        }
-    }
-}
-
 const BIT: &[u8] = &[1];
 /// More damage than a checksum can correct.
 const BURST: &[u8] = &[0x55; 16];
@@ -97,10 +83,23 @@ impl Patient {
         self.store.lanes[self.index].restart().await;
     }
 
+    fn xor(&self, file: impl AsRef<Path>, at: usize, bits: &[u8]) {
+        let file = fs::File::options()
+            .read(true)
+            .write(true)
+            .open(self.dir.join(file))
+            .expect("the file exists");
+        for (bits, at) in bits.iter().zip(at as u64..) {
+            let mut byte = [0];
+            if file.read_exact_at(&mut byte, at).is_ok() {
+                file.write_all_at(&[byte[0] ^ bits], at).expect("a write");
+            }
+        }
+    }
+
     /// Damages the byte after `text`, once in every page of `file` that contains it.
     fn damage_after(&self, file: &str, text: &str, bits: &[u8]) {
-        let path = self.dir.join(file);
-        let bytes = fs::read(&path).expect("the file exists");
+        let bytes = fs::read(self.dir.join(file)).expect("the file exists");
         let mut places: Vec<_> = (0..bytes.len())
             .filter(|at| bytes[..*at].ends_with(text.as_bytes()))
             .collect();
@@ -112,7 +111,9 @@ impl Patient {
             }
         });
         assert!(!places.is_empty(), "{file} does not contain {text}");
-        places.into_iter().for_each(|at| xor(&path, at, bits));
+        for at in places {
+            self.xor(file, at, bits);
+        }
     }
 
     /// Waits until the lane reports a repair, following it through its own restarts.
@@ -135,7 +136,7 @@ impl Patient {
     async fn check_rebuilds(&mut self, files: &[&str], bits: &[u8]) {
         self.stop();
         for file in files {
-            xor(&self.dir.join(file), 3, bits);
+            self.xor(file, 3, bits);
         }
         self.check_recovers(files).await;
     }
@@ -182,7 +183,7 @@ async fn flipped_bits_change_no_number_and_no_total() {
     let id = lane.sell().await;
     lane.stop();
     lane.damage_after("lane.toml", "number = ", BIT);
-    xor(&lane.dir.join("lane.key"), 9, BIT);
+    lane.xor("lane.key", 9, BIT);
     lane.damage_after("register.checkpoint", "receipts", &[2]);
     lane.damage_after("journal.db", "total", BIT);
     lane.damage_after("store.db", &id[..5], BIT);
@@ -199,7 +200,7 @@ async fn flipped_bits_change_no_number_and_no_total() {
     // After a crash, the newest receipt is only in the write-ahead log.
     lane.kill();
     lane.damage_after("journal.db-wal", &id[..5], BIT);
-    xor(&lane.dir.join("raft.db-wal"), 17, BIT);
+    lane.xor("raft.db-wal", 17, BIT);
     assert_eq!(lane.export().as_ref(), Some(&lane.exported));
     assert_eq!(
         lane.check_recovers(&["journal.db", "raft.db"]).await,
@@ -218,7 +219,7 @@ async fn a_lane_repairs_worse_damage_from_its_peers() {
     lane.check_recovers(&["journal.db"]).await;
     // The lane crashes as a voter.
     lane.kill();
-    xor(&lane.dir.join("raft.db-wal"), 100, BURST);
+    lane.xor("raft.db-wal", 100, BURST);
     lane.check_recovers(&["raft.db"]).await;
     // The scrubber finds this, and the lane restarts itself.
     lane.damage_after("store.db", &plain_items(9)[8], BURST);
@@ -244,7 +245,7 @@ async fn a_lane_without_peers_gets_its_journal_back_from_head_office() {
     lane.stop();
     fs::remove_file(lane.dir.join("journal.end")).expect("a clean shutdown");
     for page in 0..3 {
-        xor(&lane.dir.join("journal.db"), page * 4096 + 3, BURST);
+        lane.xor("journal.db", page * 4096 + 3, BURST);
     }
     let store = &mut lane.store;
     store.lanes[0] = start_successor(&store.launcher, &lane.dir).await;
@@ -276,7 +277,7 @@ async fn random_bit_flips_do_no_harm() {
             let at = rng.usize(..*len);
             let bit = rng.usize(..8);
             println!("flip {flip}: bit {bit} of byte {at} in {}", file.display());
-            xor(file, at, &[1 << bit]);
+            lane.xor(file, at, &[1 << bit]);
             assert_eq!(lane.export().as_ref(), Some(&lane.exported));
             if flip % 3 == 2 {
                 lane.sell().await;
@@ -291,17 +292,13 @@ async fn random_bit_flips_do_no_harm() {
 
 /// Returns each file that holds data, with its length up to the last byte that is not zero.
 fn stored_files(dir: &Path, is_running: bool) -> BTreeMap<PathBuf, usize> {
-    let paths = fs::read_dir(dir)
-        .expect("a folder")
-        .flatten()
-        .map(|entry| entry.path());
     // While the lane runs, these are shared memory or about to disappear.
     let is_transient = |path: &PathBuf| {
         ["-shm", ".new", "-corrected"]
             .iter()
             .any(|end| path_str(path).ends_with(end))
     };
-    let stored = paths.filter(|path| !(is_running && is_transient(path)));
+    let stored = paths_in(dir).filter(|path| !(is_running && is_transient(path)));
     let sized = stored.filter_map(|path| {
         let last = fs::read(&path).ok()?.iter().rposition(|byte| *byte != 0)?;
         Some((path, last + 1))

@@ -8,11 +8,6 @@ use model::Refusal;
 use super::backup::run_backup;
 use crate::common::*;
 
-#[track_caller]
-fn succeed(arguments: &[&str]) -> Value {
-    success(run_json(arguments))
-}
-
 /// Runs commands as a manager, and returns the number of their last receipt.
 pub async fn run(lane: &Lane, script: &str) -> String {
     if lane.view().await.register.cashier.is_none() {
@@ -52,7 +47,7 @@ async fn assert_total(store: &Store, expected_minor: i64) {
     })
     .await;
     store.assert_complete().await;
-    assert!(store.lanes[0].status().await.hq.forked_lanes.is_empty());
+    assert!(lane.status().await.hq.forked_lanes.is_empty());
 }
 
 async fn wait_for_exception(lane: &Lane, text: &str) {
@@ -62,21 +57,23 @@ async fn wait_for_exception(lane: &Lane, text: &str) {
     .await;
     lane.wait_replicated().await;
 
-    let open = async || succeed(&["exceptions", path_str(&lane.dir)]);
+    let open = async || success(run_at_lane(lane, "exceptions"));
     wait_for(text, open, |open| open.to_string().contains(text)).await;
 }
 
 /// Sells 4.00 at the last lane, copies it, sells 100.00 twice, stops it, and puts the copy back.
 async fn roll_back(store: &mut Store, put_back: fn(&Path, &Path)) -> PathBuf {
     let last = store.lanes.len() - 1;
-    let dir = store.lanes[last].dir.clone();
     let old = store.path("old");
-    sell(&store.lanes[last], "4.00").await;
-    store.lanes[last].stop();
+    let lane = &mut store.lanes[last];
+    let dir = lane.dir.clone();
+
+    sell(lane, "4.00").await;
+    lane.stop();
     copy_dir(&dir, &old);
-    store.lanes[last].restart().await;
-    sell(&store.lanes[last], "100.00").await;
-    sell(&store.lanes[last], "100.00").await;
+    lane.restart().await;
+    sell(lane, "100.00").await;
+    sell(lane, "100.00").await;
     store.wait_uploaded().await;
     store.lanes.remove(last).stop();
     // A leftover log would bring the newer sales back into the copy.
@@ -129,7 +126,7 @@ async fn an_older_copy_of_the_only_lane_replaces_it_and_recovers_its_sales() {
     assert_sells_in_series(&lane, "10.00", 2).await;
 
     wait_for_exception(&lane, "lane-cloned").await;
-    succeed(&with_manager_auth(&["retire", path_str(&dir), "1"]));
+    success(run_as_manager(&lane, "retire", &["1"]));
     lane.wait_for_exceptions(0).await;
 
     store.lanes.push(lane);
@@ -159,7 +156,7 @@ async fn the_sales_of_a_copied_disk_count_and_its_overspending_is_reported() {
     store.lanes[0].wait_connected().await;
     store.lanes.push(start_successor(&launcher(), &dir).await);
 
-    let exceptions = async || succeed(&["exceptions", path_str(&store.lanes[0].dir)]);
+    let exceptions = async || success(run_at_lane(&store.lanes[0], "exceptions"));
     wait_for("both exceptions", exceptions, |text| {
         text.to_string().contains("a second computer") && text.to_string().contains("overspent")
     })
@@ -197,7 +194,7 @@ async fn assert_sells_in_series(lane: &Lane, price: &str, receipt: u32) {
 fn back_up(store: &Store, destination: &[&str]) -> String {
     run_backup(&store.lanes[0], destination, 0);
     let shown = run_backup(&store.lanes[0], &["--show-key"], 0);
-    store.write("key", shown["recovery_key"].as_str().expect("a key"))
+    store.write("key", json_str(&shown["recovery_key"]))
 }
 
 /// Kills every lane and moves its directory away. Returns a code with which the store can enroll again.
@@ -272,13 +269,13 @@ async fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
     assert_contains!(run_json(&restore).1, "hq enroll --store");
     restore.extend(["--hq-code", &code]);
     interrupt(&store, &restore);
-    let summary = succeed(&restore);
+    let summary = success(run_json(&restore));
     assert_eq!(
         json!([summary["receipts_from_hq"], summary["lanes"][1]["number"]]),
         json!([1, 2])
     );
     assert_contains!(run_json(&restore).1, "already contains");
-    succeed(&["verify", path_str(&dir)]);
+    success(run_json(&["verify", path_str(&dir)]));
     add_lane(&mut store, &dir).await;
     check_approvals(&store.lanes[0]).await;
     back_up(&store, &["--to-hq"]);
@@ -286,7 +283,9 @@ async fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
     assert_total(&store, 16_000).await;
 
     let code = destroy(&mut store);
-    succeed(&[&base[..], &["--from-hq", "--hq-code", &code]].concat());
+    success(run_json(
+        &[&base[..], &["--from-hq", "--hq-code", &code]].concat(),
+    ));
     add_lane(&mut store, &dir).await;
     assert_sells_in_series(&store.lanes[0], "1.00", 1).await;
     assert_total(&store, 16_100).await;
@@ -308,7 +307,7 @@ async fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
     store.start_hq().await;
     let code = destroy(&mut store);
 
-    succeed(&[
+    success(run_json(&[
         "restore",
         path_str(&dir),
         "--key-file",
@@ -316,11 +315,11 @@ async fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
         "--from",
         path_str(&usb),
         "--without-hq",
-    ]);
+    ]));
     add_lane(&mut store, &dir).await;
     assert_sells_in_series(&store.lanes[0], "3.00", 1).await;
     wait_for_exception(&store.lanes[0], "continues on register").await;
-    succeed(&with_manager_auth(&["enroll", path_str(&dir), &code]));
+    success(run_as_manager(&store.lanes[0], "enroll", &[&code]));
     assert_total(&store, 10_300).await;
 
     std::fs::rename(old.with_extension("gone"), &old).expect("a move");

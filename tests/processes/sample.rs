@@ -9,7 +9,6 @@ use harness::robots::{
     BasketSource, Pace, ProgressFile, RobotCashier, RobotCrew, RobotReport, TripGenerator,
     WorkQueue,
 };
-use model::Command;
 use workload::baskets::{ShopperBehavior, ShoppingTrip};
 
 use crate::common::*;
@@ -38,7 +37,7 @@ async fn the_sample_guide_works_as_written() {
     let mut commands_run = 0;
     for line in GUIDE.lines().filter_map(|line| line.strip_prefix("ask '")) {
         let text = line.strip_suffix('\'').expect("a command in quotes");
-        let command: Command = serde_json::from_str(text).unwrap_or_else(|e| panic!("{e}: {text}"));
+        let command = serde_json::from_str(text).expect(text);
         lane.execute(command).await;
         lane.wait_for_terminal().await;
         commands_run += 1;

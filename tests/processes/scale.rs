@@ -1,6 +1,6 @@
 //! Tests that a lane with a scale sells weighed items without manual weight entry.
 
-use devices::scale::{ScaleLoad, ScaleSimulator};
+use devices::scale::ScaleSimulator;
 use model::{CartEvent, Event, Refusal};
 
 use crate::common::*;
@@ -18,7 +18,7 @@ async fn sells_the_weight_on_the_scale() {
     lane.sign_in().await;
     let refusal = lane.refusal(&format!("scan {WEIGHED_ITEM}")).await;
     assert_matches!(refusal, Refusal::WeightNeeded { .. });
-    scale.set_load("0.455".parse::<ScaleLoad>().expect("a weight"));
+    scale.set_load("0.455".parse().expect("a weight"));
     let done = lane.scan(WEIGHED_ITEM).await;
     let weight = done.events.iter().find_map(|event| match event {
         Event::Cart(CartEvent::LineAdded { line, .. }) => Some(line.quantity.to_string()),

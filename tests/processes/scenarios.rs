@@ -7,7 +7,7 @@ use std::path::Path;
 use api::LaneView;
 use catalog::Settings;
 use model::{CartEvent, Event, PriceCheck, Refusal, Register, Totals};
-use testkit::scenario::{SaleScript, ScenarioTarget, commands, format_failure, load_all, run};
+use testkit::scenario::{SaleScript, ScenarioTarget, commands, format_failure, load_for_lane, run};
 
 use crate::common::*;
 
@@ -91,27 +91,24 @@ impl ScenarioTarget for LaneRegister<'_> {
 }
 
 async fn import(lane: &Lane, kind: &str, text: &str) {
-    let bytes = text.as_bytes().to_vec();
     let manager = lane_http::Authorization::Manager("103".into(), model::Pin(PIN.to_owned()));
-    let client = lane.client.clone().with_authorization(manager);
-    let report = client.import(Some(kind), bytes, &mut |_| ()).await;
+    let client = client_as(lane, manager);
+    let report = client.import(Some(kind), text.into(), &mut |_| ()).await;
     let report = report.expect("the store's data is imported");
     assert_eq!(report["problem_count"], 0, "{kind}: {report}");
 }
 
 /// Creates a lane's data directory with the scenarios' reference data.
-fn create_template(dir: &Path) {
+async fn create_template(dir: &Path) {
     run_ok(&["store", "create", path_str(dir), "--name", "Corner shop"]);
-    block_on(async {
-        let mut lane = start_lane(dir, &LANE_OPTIONS).await;
-        let shop = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/tools/testkit/shop");
-        for file in STORE_FILES {
-            let (kind, _) = file.split_once('.').expect("an extension");
-            let text = std::fs::read_to_string(shop.join(file)).expect("a file");
-            import(&lane, kind, &text).await;
-        }
-        lane.stop();
-    });
+    let mut lane = start_lane(dir, &LANE_OPTIONS).await;
+    let shop = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/tools/testkit/shop");
+    for file in STORE_FILES {
+        let (kind, _) = file.split_once('.').expect("an extension");
+        let text = read_text(shop.join(file));
+        import(&lane, kind, &text).await;
+    }
+    lane.stop();
 }
 
 /// Runs a scenario on a fresh lane, and returns any differences between the expected and actual results.
@@ -130,7 +127,7 @@ fn run_on_a_lane(template: &Path, dir: &Path, scenario: &SaleScript) -> Vec<Stri
         secret: String::new(),
         seq: 0,
     };
-    let mut wrong = run(&scenario.for_lane_number(LANE_NUMBER), &mut register);
+    let mut wrong = run(scenario, &mut register);
     lane.stop();
     let verified = run_lanemesh(&["verify", path_str(dir)]);
     if !verified.status.success() {
@@ -165,13 +162,13 @@ fn adds_coverage(scenario: &SaleScript, covered: &mut BTreeSet<(&str, &str)>) ->
 fn selected_scenarios_pass_on_a_real_lane() {
     let dir = tempfile::tempdir().expect("a temporary folder");
     let template_dir = dir.path().join("shop");
-    create_template(&template_dir);
+    block_on(create_template(&template_dir));
     // If `LANEMESH_SCENARIOS` is set, run only the scenarios whose names contain its value.
     let wanted = std::env::var("LANEMESH_SCENARIOS").ok();
     let mut failures = Vec::new();
     let mut count = 0;
     let mut covered = BTreeSet::new();
-    for (file, scenarios) in load_all() {
+    for (file, scenarios) in load_for_lane(LANE_NUMBER) {
         for scenario in &scenarios {
             let is_wanted = match &wanted {
                 Some(part) => scenario.name.contains(part),

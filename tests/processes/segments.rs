@@ -1,7 +1,10 @@
 //! Sealed history on real lanes, whose days last a fraction of a second.
 
+use std::path::Path;
+
 use api::{Query, QueryReply, Update};
-use storage::{OfflineJournal, SEGMENTS_FOLDER, SegmentId, SegmentPresence};
+use storage::SegmentPresence::{self, Dropped, Held};
+use storage::{OfflineJournal, SEGMENTS_FOLDER, SegmentId};
 
 use super::backup::run_backup;
 use crate::common::*;
@@ -98,29 +101,29 @@ async fn a_new_lane_fetches_exports_and_repairs_sealed_history() {
     let sold = sell(&store.lanes[1]).await;
     let expected = first_export(&store.lanes[1]).await;
     assert_contains!(expected, "2-000003");
-    wait_sealed(&store.lanes[0], sold, SegmentPresence::Held).await;
+    wait_sealed(&store.lanes[0], sold, Held).await;
     store.lanes[1].stop();
     store.join_lane(3).await;
     let new = &store.lanes[2];
-    wait_sealed(new, sold, SegmentPresence::Held).await;
+    wait_sealed(new, sold, Held).await;
     wait_for_export(new, &expected).await;
 
     let file = new
         .dir
         .join(SEGMENTS_FOLDER)
-        .join(segments(new, SegmentPresence::Held)[0].file());
-    std::fs::write(&file, "damaged").expect("a file");
+        .join(segments(new, Held)[0].file());
+    write_file(&file, "damaged");
     wait_until("the segment is replaced", async || {
         file.metadata().is_ok_and(|file| file.len() > 100)
     })
     .await;
     sell(new).await;
-    let (_, status) = run_json(&["status", path_str(&new.dir)]);
+    let (_, status) = run_at_lane(new, "status");
     assert!(
         status["storage"]["segment_bytes"].as_u64() > Some(0),
         "{status}"
     );
-    assert_eq!(segments(&store.lanes[0], SegmentPresence::Dropped), []);
+    assert_eq!(segments(&store.lanes[0], Dropped), []);
     store.assert_verified();
 
     store.lanes[2].stop();
@@ -136,7 +139,7 @@ async fn old_segments_are_left_to_head_office_and_fetched_again() {
     let sold = sell(&store.lanes[1]).await;
     let expected = first_export(&store.lanes[1]).await;
     keep_days(first, 1).await;
-    wait_sealed(first, sold, SegmentPresence::Dropped).await;
+    wait_sealed(first, sold, Dropped).await;
     store.wait_uploaded().await;
     store.lanes[1].stop();
     let first = &store.lanes[0];
@@ -144,16 +147,13 @@ async fn old_segments_are_left_to_head_office_and_fetched_again() {
         export(first).is_err_and(|text| text.contains("history_days"))
     })
     .await;
-    let (code, report) = run_json(&[
+    let report = success(run_json(&[
         "verify",
         path_str(&first.dir),
         "--hq",
         path_str(&store.hq_dir()),
-    ]);
-    assert!(
-        code == 0 && !report.to_string().contains("not recomputed"),
-        "{report:#}"
-    );
+    ]));
+    assert_lacks!(report, "not recomputed");
     keep_days(first, 0).await;
     wait_for_export(first, &expected).await;
 }
@@ -167,11 +167,11 @@ async fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
     let back_up = |drive| run_backup(first, &["--to", path_str(drive)], 0);
     let sold = sell(second).await;
     let expected = first_export(second).await;
-    wait_sealed(first, sold, SegmentPresence::Held).await;
+    wait_sealed(first, sold, Held).await;
     back_up(&old);
     keep_days(first, 1).await;
     for lane in [first, second] {
-        wait_sealed(lane, sold, SegmentPresence::Dropped).await;
+        wait_sealed(lane, sold, Dropped).await;
     }
     back_up(&new);
     std::fs::remove_dir_all(&old).expect("a folder");
@@ -179,13 +179,12 @@ async fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
     wait_for_export(second, &expected).await;
 }
 
-/// Sends one query as the window would, and returns the reply.
 /// Sends a query over the window link of the lane in `dir`.
-pub fn ask(dir: &std::path::Path, query: Query) -> QueryReply {
+pub fn ask(dir: &Path, query: Query) -> QueryReply {
     try_ask(dir, query).expect("a reply")
 }
 
-pub fn try_ask(dir: &std::path::Path, query: Query) -> Result<QueryReply, api::LaneProblem> {
+pub fn try_ask(dir: &Path, query: Query) -> Result<QueryReply, api::LaneProblem> {
     let mut port = node::connect_window(&RUNTIME, dir, None, &egui::Context::default());
     poll_blocking(TIMEOUT, || port.poll_updates().pop()).expect("a connection");
     port.send_query(1, query);
@@ -222,7 +221,7 @@ fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {
 async fn sealed_receipts_are_found_reported_and_refunded_once() {
     let store = open_store(2, false).await;
     let [first, second] = first_lanes(&store);
-    wait_sealed(first, sell(second).await, SegmentPresence::Held).await;
+    wait_sealed(first, sell(second).await, Held).await;
     first.sign_in_as(Role::Manager).await;
     assert_eq!(
         search(first, "", None),
@@ -231,12 +230,7 @@ async fn sealed_receipts_are_found_reported_and_refunded_once() {
     assert_eq!(search(first, "", Some("2-000002")), ["2-000001"]);
     assert_eq!(search(first, "2-000002", None), ["2-000002"]);
     let receipt = "2-000001".to_owned();
-    ask(
-        &first.dir,
-        Query::Receipt {
-            receipt: receipt.clone(),
-        },
-    );
+    ask(&first.dir, Query::Receipt { receipt });
     let last = second.last_receipt().await;
     let QueryReply::StoreSales(sales) = ask(
         &first.dir,
@@ -248,11 +242,11 @@ async fn sealed_receipts_are_found_reported_and_refunded_once() {
     };
     assert!(sales.totals.receipts.count > 0);
 
-    let refund = format!("return {receipt} 1");
-    first.run_commands(&refund).await;
+    let refund = "return 2-000001 1";
+    first.run_commands(refund).await;
     let refunded = Sold(first.view().await.lane, first.execute(CASH).await.seq);
-    wait_sealed(second, refunded, SegmentPresence::Held).await;
-    let again = second.refusal(&refund).await;
+    wait_sealed(second, refunded, Held).await;
+    let again = second.refusal(refund).await;
     assert_matches!(again, model::Refusal::AlreadyReturned { .. });
     store.assert_verified();
 }

@@ -17,10 +17,8 @@ async fn three_lanes_sell_replicate_and_survive_a_leader_crash() {
     }
     let leader = store.leader_index().await;
     store.lanes[leader].kill();
-    for (index, lane) in store.lanes.iter().enumerate() {
-        if index != leader {
-            lane.sell(&items[0]).await;
-        }
+    for index in store.other_indexes(&[leader]) {
+        store.lanes[index].sell(&items[0]).await;
     }
     store.lanes[leader].restart().await;
     store.lanes[leader].sell(&items[1]).await;
@@ -77,7 +75,7 @@ async fn an_offline_lane_keeps_selling_and_replicates_later() {
 
 async fn check_view(lane: &Lane) {
     for scanned in 1..=100 {
-        let seq = lane.execute(scan(ITEM)).await.seq;
+        let seq = lane.scan(ITEM).await.seq;
         let status = lane.status().await;
         assert!(status.journal_seq >= seq, "{scanned}: {status:#?}");
         let view = lane.view().await;
@@ -136,12 +134,11 @@ async fn commands_are_batched_shown_at_once_and_counted_once() {
         id: Some("one".to_owned()),
         command: scan(ITEM),
     };
-    let first = lane.client.execute(&request).await.expect("a response");
-    let again = lane.client.execute(&request).await.expect("a response");
-    assert_eq!(first, again);
+    let send = async |lane: &Lane| lane.client.execute(&request).await.expect("a response");
+    let first = send(lane).await;
+    assert_eq!(send(lane).await, first);
     lane.restart().await;
-    let after = lane.client.execute(&request).await.expect("a response");
-    assert_eq!(first, after);
+    assert_eq!(send(lane).await, first);
     let view = lane.view().await;
     assert_eq!(view.register.cart.expect("an open cart").lines.len(), 1);
 }

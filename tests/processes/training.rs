@@ -2,12 +2,12 @@
 
 use crate::common::*;
 
-async fn snapshot_totals(lane: &Lane, item: &str) -> Vec<Value> {
+async fn snapshot_totals(lane: &Lane) -> Vec<Value> {
     let mut found = Vec::new();
     for path in ["/v1/totals", "/v1/reports/x", "/v1/exceptions", "/v1/stock"] {
         found.push(lane.get_json(path).await);
     }
-    let price = lane.client.check_price(item).await.expect("a response");
+    let price = lane.client.check_price(ITEM).await.expect("a response");
     found.push(Value::from(price.expect("a price").stock_milli));
     found
 }
@@ -18,7 +18,7 @@ async fn training_affects_no_totals_and_survives_a_crash() {
     let lane = &mut store.lanes[0];
     sign_in_and_sell(lane).await;
     lane.wait_replicated().await;
-    let before = snapshot_totals(lane, ITEM).await;
+    let before = snapshot_totals(lane).await;
     let receipts = lane.status().await.receipts;
     lane.run_commands("train").await;
     lane.scan(ITEM).await;
@@ -54,7 +54,7 @@ async fn training_affects_no_totals_and_survives_a_crash() {
     assert_eq!(view.register.cart, None);
     lane.assert_get_fails(&path).await;
     lane.wait_replicated().await;
-    assert_eq!(snapshot_totals(lane, ITEM).await, before);
+    assert_eq!(snapshot_totals(lane).await, before);
     // The next real sale continues the receipt numbering where it left off before training.
     lane.sell(ITEM).await;
     assert_eq!(lane.last_receipt().await.id, "1-000002");

@@ -31,7 +31,7 @@ async fn an_allocation_is_shipped_and_then_received_offline_from_its_delivery_no
     let check = wait_for_field(shop, &price, "/other_stores/0/milli", json!(100_000)).await;
 
     // The shop sells one a day and has two.
-    let id = check["other_stores"][0]["store"].as_str().expect("an id");
+    let id = json_str(&check["other_stores"][0]["store"]);
     let allocate = || run_hq_command(&home, &["allocate", id, "--days", "10"]).1;
     let transfer = allocate()["transfers"][0].clone();
     assert_eq!(

@@ -19,8 +19,8 @@ fn paths(dir: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
-fn is_stored(dir: &Path, needle: &str) -> bool {
-    !testkit::files_with(dir, needle).is_empty()
+fn is_stored(store: &Store, needle: &str) -> bool {
+    !testkit::files_with(store.dir.path(), needle).is_empty()
 }
 
 /// Searches head office's journals, which [`is_stored`] cannot do because they are compressed.
@@ -42,31 +42,23 @@ fn is_in_journals_at_hq(store: &Store, needle: &str) -> bool {
 }
 
 async fn import_succeeds(client: &LaneClient, kind: &str, file: &str) -> bool {
-    let report = client
-        .import(Some(kind), file.as_bytes().to_vec(), &mut |_| ())
-        .await;
+    let report = client.import(Some(kind), file.into(), &mut |_| ()).await;
     report.is_ok_and(|report| report["imported"] == 1)
 }
 
-fn soap(name: &str, price: &str) -> String {
-    format!("item_id,description,department,price,tax\nX1,{name},grocery,{price},none\n")
+async fn imports_item(client: &LaneClient, name: &str, price: &str) -> bool {
+    let file =
+        format!("item_id,description,department,price,tax\nX1,{name},grocery,{price},none\n");
+    import_succeeds(client, "items", &file).await
 }
 
 /// Returns variants of every API command, one for each of its text fields. Each variant has `secret` in that
 /// field.
 fn commands_with(secret: &str, description: &Value) -> Vec<Command> {
     let mut all = Vec::new();
-    for schema in description["components"]["schemas"]["Command"]["oneOf"]
-        .as_array()
-        .expect("commands")
-    {
+    for schema in super::reference::command_schemas(description) {
         let mut plain = json!({});
-        for name in schema["required"]
-            .as_array()
-            .into_iter()
-            .flatten()
-            .filter_map(Value::as_str)
-        {
+        for name in json_items(&schema["required"]).map(json_str) {
             let field = &schema["properties"][name];
             plain[name] = match name {
                 "type" => field["const"].clone(),
@@ -86,7 +78,7 @@ fn commands_with(secret: &str, description: &Value) -> Vec<Command> {
                 { "check": { "number": secret } }, { "adjust": { "reason": secret } },
                 { "receive": { "reference": secret } }, { "transfer-out": { "to": secret } },
             ]);
-            for shape in shapes.as_array().into_iter().flatten() {
+            for shape in json_items(&shapes) {
                 let mut one = plain.clone();
                 one[name] = shape.clone();
                 all.extend(serde_json::from_value::<Command>(one));
@@ -128,7 +120,7 @@ async fn card_data_is_never_stored_and_files_are_private() {
         command: command("cash"),
     };
     lane.client.execute(&request).await.unwrap().unwrap();
-    assert!(!import_succeeds(&lane.client, "items", &soap(&number, "1.00")).await);
+    assert!(!imports_item(&lane.client, &number, "1.00").await);
     assert!(
         !import_succeeds(
             &lane.client,
@@ -141,7 +133,7 @@ async fn card_data_is_never_stored_and_files_are_private() {
         .await;
     store.wait_uploaded().await;
     assert_lacks!(lane.run_cli("export", &[]), &number);
-    assert!(!is_stored(store.dir.path(), &number));
+    assert!(!is_stored(&store, &number));
     assert!(!is_in_journals_at_hq(&store, &number));
 
     store.lanes[0].stop();
@@ -162,27 +154,27 @@ async fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
     let store = start_store(1, true).await;
     let lane = &store.lanes[0];
     let dir = path_str(&lane.dir);
-    let client = |authorization| lane.client.clone().with_authorization(authorization);
     let cashier = Authorization::Manager("301".into(), Pin("1357".to_owned()));
     for authorization in [
         Authorization::None,
         cashier,
         Authorization::Token("0".to_owned()),
     ] {
-        assert!(client(authorization.clone()).invite().await.is_err());
-        assert!(!import_succeeds(&client(authorization), "items", &soap("Soap", "0.01")).await);
+        let client = client_as(lane, authorization);
+        assert!(client.invite().await.is_err());
+        assert!(!imports_item(&client, "Soap", "0.01").await);
     }
     assert_eq!(run_json(&["invite", dir]).0, 1);
-    assert!(import_succeeds(&lane.client, "items", &soap("Soap", "2.00")).await);
+    assert!(imports_item(&lane.client, "Soap", "2.00").await);
     let token = &issue_token(lane, &["catalog"]);
-    let program = client(Authorization::Token(token.to_owned()));
-    assert!(import_succeeds(&program, "items", &soap("Soap", "0.01")).await);
+    let program = client_as(lane, Authorization::Token(token.to_owned()));
+    assert!(imports_item(&program, "Soap", "0.01").await);
     let promoted = "employee_id,name,role,pin\n301,Nia,manager,1357\n";
     assert!(!import_succeeds(&program, "employees", promoted).await);
     assert!(program.invite().await.is_err());
     assert!(import_succeeds(&lane.client, "employees", promoted).await);
     run_lanemesh(&with_manager_auth(&["token", dir, "erp", "--revoke"]));
-    assert!(!import_succeeds(&program, "items", &soap("Soap", "2.00")).await);
+    assert!(!imports_item(&program, "Soap", "2.00").await);
 
     let customer = &sample::customers()[0];
     let search = format!("/v1/customers?search={}", customer.id);
@@ -217,7 +209,7 @@ async fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
     }
     assert_lacks!(journal, "argon2", &customer.name);
     assert!(is_in_journals_at_hq(&store, "item X1 price"));
-    assert!(!is_stored(store.dir.path(), token));
+    assert!(!is_stored(&store, token));
     assert!(!is_in_journals_at_hq(&store, token));
     store.assert_verified();
 }
@@ -248,15 +240,14 @@ async fn pins_badges_and_store_credits_cannot_be_guessed() {
     store.wait_replicated().await;
     let exceptions = lane.get_json("/v1/exceptions").await;
     assert_eq!(exceptions[0]["kind"], "wrong-pins");
-    assert!(!is_stored(store.dir.path(), &badge));
-    assert!(!is_stored(store.dir.path(), &lost), "a wrong PIN is stored");
+    assert!(!is_stored(&store, &badge));
+    assert!(!is_stored(&store, &lost), "a wrong PIN is stored");
 
     let sold = lane.sell(ITEM).await;
     let forged = format!("scan 1R1{}00000000", sold.detail.store);
     assert_eq!(lane.refusal(&forged).await, Refusal::InvalidBarcode);
-    lane.run_commands(&format!("return {} 1", sold.barcode()))
+    lane.run_commands(&format!("return {} 1 / with credit -", sold.barcode()))
         .await;
-    lane.run_commands("with credit -").await;
     let found = lane.get_json("/v1/receipts/1-000002").await;
     assert_contains!(found["tenders"], "\"C1-000002\"");
     lane.scan(ITEM).await;
@@ -297,7 +288,7 @@ async fn an_exception_is_settled_once_and_records_the_manager() {
     let (_, again) = settle(first, "Nobody knows");
     assert_contains!(again["error"], "It was Nia");
     first.wait_for_exceptions(0).await;
-    let (_, all) = run_json(&["exceptions", path_str(&first.dir), "--all"]);
+    let (_, all) = run_at_lane(first, "exceptions --all");
     assert_eq!(all["exceptions"][0]["settled"]["by"], "101");
     assert_contains!(second.run_cli("export", &[]), "It was Nia");
 }

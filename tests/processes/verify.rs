@@ -13,7 +13,7 @@ mod authorship;
 mod export;
 mod fixture;
 
-use fixture::{LANE_COUNT, StoreFixture, overwrite};
+use fixture::{LANE_COUNT, StoreFixture, overwrite_page};
 
 use crate::common::*;
 
@@ -44,8 +44,11 @@ struct VerifyResult {
 
 fn verify_command(dirs: &[PathBuf], more: &[&str]) -> Command {
     let mut command = Command::new(LANEMESH);
-    command.args(["verify", "--json"]).args(dirs).args(more);
-    command.stdin(Stdio::null());
+    command
+        .args(["verify", "--json"])
+        .args(dirs)
+        .args(more)
+        .stdin(Stdio::null());
     command
 }
 
@@ -65,30 +68,24 @@ fn verify_all(store: &StoreFixture) -> VerifyResult {
 
 impl VerifyResult {
     fn counts(&self) -> BTreeMap<&str, u64> {
-        let checked = self.json["checked"].as_array().unwrap();
-        checked
-            .iter()
-            .map(|c| (c["what"].as_str().unwrap(), c["count"].as_u64().unwrap()))
+        json_items(&self.json["checked"])
+            .map(|c| (json_str(&c["what"]), c["count"].as_u64().unwrap()))
             .collect()
     }
 
     /// Returns the check, location and message of every problem.
     fn problems(&self) -> Vec<[&str; 3]> {
-        let problems = self.json["problems"].as_array().unwrap();
-        problems
-            .iter()
-            .map(|p| ["what", "where", "message"].map(|key| p[key].as_str().unwrap()))
+        json_items(&self.json["problems"])
+            .map(|p| ["what", "where", "message"].map(|key| json_str(&p[key])))
             .collect()
     }
 
     fn notes(&self) -> Vec<&str> {
-        let notes = self.json["notes"].as_array().unwrap();
-        notes.iter().map(|note| note.as_str().unwrap()).collect()
+        json_items(&self.json["notes"]).map(json_str).collect()
     }
 
     fn assert_ok(self) -> VerifyResult {
-        assert_eq!(self.problems(), Vec::<[&str; 3]>::new());
-        assert_eq!((self.code, &self.json["ok"]), (0, &Value::Bool(true)));
+        self.assert_found(&[]);
         self
     }
 
@@ -107,7 +104,10 @@ impl VerifyResult {
             let is_there = problems.iter().any(|found| is_expected(found, wanted));
             assert!(is_there, "not found: {wanted:?} in {problems:#?}");
         }
-        assert_eq!((self.code, &self.json["ok"]), (1, &Value::Bool(false)));
+
+        let is_ok = expected.is_empty();
+        assert_eq!(self.code, if is_ok { 0 } else { 1 });
+        assert_eq!(self.json["ok"], is_ok);
     }
 }
 
@@ -124,7 +124,7 @@ fn an_intact_store_passes_and_everything_is_checked() {
     let result = verify_all(&store).assert_ok();
     let entries = store.entries.len() as u64;
     let lanes = LANE_COUNT as u64;
-    let sales = entries - LANE_COUNT as u64;
+    let sales = entries - lanes;
     let expected = BTreeMap::from([
         (DIRECTORIES, lanes),
         (FILES, 3 * lanes),
@@ -191,7 +191,7 @@ fn flip_byte(bytes: &[u8]) -> Vec<u8> {
 #[test]
 fn detects_a_changed_byte_in_a_journal() {
     check(
-        |store| store.replace_entry(0, 0, 2, &flip_byte(&store.entries_of(0)[1].bytes)),
+        |store| store.replace_entry(0, 2, &flip_byte(&store.entries_of(0)[1].bytes)),
         &[
             [CHAINS, "lane-1/journal.db", "Entry 3 of lane 1 (11111111)"],
             [
@@ -202,7 +202,7 @@ fn detects_a_changed_byte_in_a_journal() {
         ],
     );
     check(
-        |store| store.replace_entry(2, 0, 2, &[0xff; 40]),
+        |store| store.replace_entry(2, 2, &[0xff; 40]),
         &[
             [
                 CHAINS,
@@ -252,7 +252,7 @@ fn detects_a_missing_journal_entry() {
 #[test]
 fn detects_two_entries_with_the_same_number() {
     check(
-        |store| store.replace_entry(1, 0, store.last_seq(0), &store.forked_last_entry(0).bytes),
+        |store| store.replace_entry(1, store.last_seq(0), &store.forked_last_entry(0).bytes),
         &[
             [
                 REPLICAS_MATCH,
@@ -304,8 +304,8 @@ fn detects_a_gap_in_the_applied_entries() {
 /// one cent.
 fn one_cent_more(store: &StoreFixture) -> (Vec<u8>, Vec<u8>) {
     let state = OfflineState::open(&store.dir(0)).unwrap();
-    let rows = state.tables().scan(Table::Total, &[], 1).unwrap();
-    let (key, value) = rows.into_iter().next().unwrap();
+    let mut rows = state.tables().scan(Table::Total, &[], 1).unwrap();
+    let (key, value) = rows.remove(0);
     let mut total: DayTotal = cbor4ii::serde::from_slice(&value).unwrap();
     let sales = model::Account::Sales(String::new());
     let cent = model::Posting::new(sales, model::Account::Checkout, 1);
@@ -381,32 +381,29 @@ fn detects_a_modified_state_row() {
 #[test]
 fn detects_disagreement_between_lanes_at_different_indexes() {
     let mut store = StoreFixture::create(1);
-    let before = store.entries.len();
     // Item 4712 exists only in the state of lane 3.
     store.write_state(2, Table::Item, b"4712", b"x");
     store.sell(0);
     for lane in 0..2 {
-        store.apply_entries(lane, &store.entries[before..]);
+        store.apply_entries(lane, store.new_entries());
     }
-    store.write_journal(0, &store.entries[before..]);
+    store.write_journal(0, store.new_entries());
     verify(&store.dirs(), &[]).assert_found(&[[AGREEMENT, "lane-3/store.db", "lane-1/store.db"]]);
 }
 
 #[test]
 fn accepts_a_lane_that_is_behind() {
     let mut store = StoreFixture::create(1);
-    let before = store.entries.len();
     store.sell(0);
     store.sell(1);
     for lane in 0..2 {
-        store.write_journal(lane, &store.entries[before..]);
-        store.apply_entries(lane, &store.entries[before..]);
+        store.write_journal(lane, store.new_entries());
+        store.apply_entries(lane, store.new_entries());
     }
     store.send_to_hq(&store.entries);
     verify_all(&store).assert_ok();
     // Verifying only the lane that is behind also finds no problem.
-    let hq = store.hq_dir().display().to_string();
-    let result = verify(&store.dirs()[2..], &["--hq", &hq]).assert_ok();
+    let result = verify(&store.dirs()[2..], &["--hq", path_str(&store.hq_dir())]).assert_ok();
     let notes = result.notes();
     assert!(
         notes.len() == 2
@@ -418,10 +415,9 @@ fn accepts_a_lane_that_is_behind() {
 #[test]
 fn unreplicated_entries_are_noted_and_fail_only_the_head_office_check() {
     let mut store = StoreFixture::create(1);
-    let before = store.entries.len();
     store.record(1, Fact::LaneClosed);
     store.sell(1);
-    store.write_journal(1, &store.entries[before..]);
+    store.write_journal(1, store.new_entries());
     let result = verify(&store.dirs(), &[]).assert_ok();
     let note =
         "lane 2 (12121212): not replicated yet: 2 entries, 1 sales. They are in its journal.";
@@ -437,7 +433,7 @@ fn unreplicated_entries_are_noted_and_fail_only_the_head_office_check() {
 fn detects_an_entry_missing_at_head_office() {
     for seq in [2, 4] {
         check(
-            |store| store.edit_hq_journal(0, |entries| entries.retain(|entry| entry.seq != seq)),
+            |store| store.edit_hq_journal(|entries| entries.retain(|entry| entry.seq != seq)),
             &[
                 [
                     HQ,
@@ -457,7 +453,7 @@ fn detects_an_entry_missing_at_head_office() {
 #[test]
 fn detects_a_different_entry_at_head_office() {
     check(
-        |store| store.edit_hq_journal(0, |entries| entries[3] = store.forked_last_entry(0)),
+        |store| store.edit_hq_journal(|entries| entries[3] = store.forked_last_entry(0)),
         &[
             [
                 REPLICAS_MATCH,
@@ -473,7 +469,7 @@ fn detects_a_different_entry_at_head_office() {
         ],
     );
     check(
-        |store| store.edit_hq_journal(0, |held| held[1].bytes = flip_byte(&held[1].bytes)),
+        |store| store.edit_hq_journal(|held| held[1].bytes = flip_byte(&held[1].bytes)),
         &[
             [
                 REPLICAS_MATCH,
@@ -488,7 +484,7 @@ fn detects_a_different_entry_at_head_office() {
         ],
     );
     check(
-        |store| store.replace_hq_segment(0, b"\x43bad"),
+        |store| store.replace_hq_segment(b"\x43bad"),
         &[[HQ, "head office", "is damaged"]],
     );
 }
@@ -500,10 +496,7 @@ fn reports_entries_that_head_office_quarantined() {
             let mut entry = store.forked_last_entry(2);
             // This changes the previous hash, so that the entry belongs to no branch.
             entry.bytes[70] ^= 1;
-            let lane = entry.lane;
-            let mut entries = [entry];
-            ledger::sign_entries(store.store, lane, &fixture::key_of(lane), &mut entries);
-            store.send_to_hq(&entries);
+            store.send_to_hq(&[store.signed_by(entry.lane, entry)]);
         },
         &[[
             HQ,
@@ -555,23 +548,24 @@ fn detects_a_duplicate_receipt() {
 fn detects_directories_that_do_not_belong_together() {
     let store = StoreFixture::create(1);
     let other = StoreFixture::create(2);
-    let with = |more: PathBuf| {
-        let mut dirs = vec![more];
-        dirs.extend(store.dirs());
-        verify(&dirs, &[])
-    };
-    with(other.dir(0)).assert_found(&[[
-        DIRECTORIES,
-        "lane-1",
-        "belongs to a different store, 02020202",
-    ]]);
-    with(store.dir(2)).assert_found(&[[DIRECTORIES, "lane-3", "the same lane as in"]]);
-    with(store.root().to_owned()).assert_found(&[[DIRECTORIES, "", "not a lane's data directory"]]);
-    with(store.root().join("nowhere")).assert_found(&[[
-        DIRECTORIES,
-        "nowhere",
-        "not a lane's data directory",
-    ]]);
+    for (dir, location, message) in [
+        (
+            other.dir(0),
+            "lane-1",
+            "belongs to a different store, 02020202",
+        ),
+        (store.dir(2), "lane-3", "the same lane as in"),
+        (store.root().to_owned(), "", "not a lane's data directory"),
+        (
+            store.root().join("nowhere"),
+            "nowhere",
+            "not a lane's data directory",
+        ),
+    ] {
+        let dirs = [vec![dir], store.dirs()].concat();
+        verify(&dirs, &[]).assert_found(&[[DIRECTORIES, location, message]]);
+    }
+
     verify(&[store.hq_dir()], &[]).assert_found(&[[
         DIRECTORIES,
         "hq",
@@ -583,7 +577,7 @@ fn detects_directories_that_do_not_belong_together() {
 fn reports_an_unreadable_lane_file() {
     for text in ["", "format = 1\nstore = 7\n", "\u{0}\u{1}"] {
         check(
-            |store| fs::write(store.dir(1).join("lane.toml"), text).unwrap(),
+            |store| write_file(store.dir(1).join("lane.toml"), text),
             &[[DIRECTORIES, "lane-2", "lane.toml cannot be read"]],
         );
     }
@@ -592,8 +586,7 @@ fn reports_an_unreadable_lane_file() {
 #[test]
 fn accepts_a_lane_that_was_never_started() {
     let store = StoreFixture::create(1);
-    for file in fs::read_dir(store.dir(2)).unwrap() {
-        let path = file.unwrap().path();
+    for path in paths_in(&store.dir(2)) {
         if !path.ends_with("lane.toml") {
             fs::remove_file(path).unwrap();
         }
@@ -604,9 +597,6 @@ fn accepts_a_lane_that_was_never_started() {
 
 #[test]
 fn detects_damaged_database_files() {
-    let damage = |file: &'static str, at: u64| {
-        move |store: &StoreFixture| overwrite(&store.dir(1).join(file), at, &[0x55; 4096])
-    };
     for (file, at) in [
         ("journal.db", 0),
         ("journal.db", 4096),
@@ -616,7 +606,7 @@ fn detects_damaged_database_files() {
     ] {
         let location = format!("lane-2/{file}");
         check(
-            damage(file, at),
+            |store| overwrite_page(&store.dir(1).join(file), at),
             &[[FILES, &location, "Its contents were not checked"]],
         );
     }
@@ -625,7 +615,7 @@ fn detects_damaged_database_files() {
         &[[FILES, "lane-2/journal.db", "unable to open database file"]],
     );
     check(
-        |store| overwrite(&store.hq_dir().join("hq.db"), 4096, &[0x55; 4096]),
+        |store| overwrite_page(&store.hq_dir().join("hq.db"), 4096),
         &[[HQ, "head office", "Head office could not be checked"]],
     );
 }
@@ -634,7 +624,7 @@ fn detects_damaged_database_files() {
 fn verifies_a_running_lane() {
     let store = StoreFixture::create(1);
     // Lock the journal as a running lane would.
-    let disk = store.lock_disk(&store.dir(0));
+    let disk = store.lock_lane(0);
     let (_journal, _) = Journal::open(disk, store.store).unwrap();
     verify_all(&store).assert_ok();
 }
@@ -658,10 +648,9 @@ fn verifies_head_office_over_http() {
     assert_eq!(result.counts()[HQ], store.entries.len() as u64);
 
     let unknown = verify(&store.dirs(), &["--hq", &url]);
-    assert_eq!(unknown.code, 1);
-    assert_contains!(unknown.json["error"].as_str().unwrap(), "--hq-token-file");
+    assert_fails((unknown.code, unknown.json), "--hq-token-file");
     let wrong = store.root().join("wrong-token").display().to_string();
-    fs::write(&wrong, "x".repeat(64)).unwrap();
+    write_file(&wrong, "x".repeat(64));
     let refused = verify(&store.dirs(), &["--hq", &url, "--hq-token-file", &wrong]);
     refused.assert_found(&[[HQ, "", "token"]]);
     block_on(server.shutdown());
@@ -671,11 +660,10 @@ fn verifies_head_office_over_http() {
 #[test]
 fn waits_for_a_running_store_to_finish_uploading() {
     let mut store = StoreFixture::create(1);
-    let before = store.entries.len();
     store.sell(1);
-    store.write_journal(1, &store.entries[before..]);
+    store.write_journal(1, store.new_entries());
     // Make the lane look as if it were running.
-    fs::write(store.dir(1).join("api.json"), "{}").unwrap();
+    write_file(store.dir(1).join("api.json"), "{}");
     let (server, url, token_file) = serve_hq(&store);
     let mut command = verify_command(
         &store.dirs(),

@@ -9,7 +9,6 @@ use std::time::Duration;
 use api::LaneView;
 use harness::processes::Process;
 use lane_http::LaneClient;
-use tempfile::TempDir;
 use testkit::display::HeadlessDisplay;
 
 use crate::common::*;
@@ -106,11 +105,16 @@ impl Screen {
         assert!(done.is_ok_and(|done| done.success()), "{arguments:?}");
     }
 
+    /// Presses the keys, whose names are separated by spaces.
+    fn press(&self, keys: &str) {
+        self.xdotool(&Vec::from_iter(["key"].into_iter().chain(keys.split(' '))));
+    }
+
     /// Types each word, followed by Enter.
     fn enter(&self, words: &[&str]) {
         for word in words {
             self.xdotool(&["type", "--delay", "5", word]);
-            self.xdotool(&["key", "Return"]);
+            self.press("Return");
         }
     }
 
@@ -155,39 +159,42 @@ fn a_new_store_sells_under_a_window_manager() {
 /// Sets up a store from an empty directory and makes four sales. One cash sale and one card sale use only the
 /// keyboard, and the other two use only touch.
 fn sell_by_keys_and_by_touch(screen: &Screen) {
-    let here = TempDir::new().expect("a temporary folder");
+    let here = tempfile::tempdir().expect("a temporary folder");
     let dir = here.path().join("register");
     let terminal = approving_terminal();
     let at = format!("POI-1@{}", terminal.address());
     let mut process = screen.start_register(&dir, &["--terminal", &at]);
     screen.wait_for_window(&process, 0);
     // Set up a store in Germany. The machine's time zone suggests the country, and with it the tax rates.
-    let keys = |keys: &[&str]| screen.xdotool(&[&["key"], keys].concat());
-    keys(&["Return", "Return"]);
-    keys(&["shift+Tab", "Return"]);
+    screen.press("Return Return");
+    screen.press("shift+Tab Return");
     screen.enter(&["Corner Shop"]);
-    keys(&["Tab", "Tab", "Tab", "Return"]);
+    screen.press("Tab Tab Tab Return");
     screen.enter(&["Ada", "2580", "2580"]);
     // Choose the sample data, and create the store.
-    keys(&["shift+Tab", "shift+Tab", "Return", "Return"]);
-    let wait = |description: &str, condition: &dyn Fn(&LaneView) -> bool| {
-        block_on(wait_for_view(&dir, description, condition))
-    };
-    let view = wait("the store", &|view| view.register.cashier.is_some());
+    screen.press("shift+Tab shift+Tab Return Return");
+
+    let view = block_on(wait_for_view(&dir, "the store", |view| {
+        view.register.cashier.is_some()
+    }));
     assert_eq!(view.store_name, "Corner Shop");
     assert_eq!(view.currency.code(), "EUR");
     // Skip the devices and the recovery key.
     sleep(PAUSE);
-    keys(&["Return", "Return"]);
+    screen.press("Return Return");
 
     for (sales, payment) in [(1, &["F12", "F12"][..]), (2, &["F11"])] {
         screen.enter(&["4225"]);
-        wait("the scan", &|view| view.register.cart.is_some());
+        block_on(wait_for_view(&dir, "the scan", |view| {
+            view.register.cart.is_some()
+        }));
         for key in payment {
             sleep(PAUSE);
-            keys(&[key]);
+            screen.press(key);
         }
-        wait("the sale by keys", &|view| view.register.receipts == sales);
+        block_on(wait_for_view(&dir, "the sale by keys", |view| {
+            view.register.receipts == sales
+        }));
     }
 
     // A screen ignores touches for a moment after it appears. On a busy machine the screen may appear late,
@@ -222,7 +229,7 @@ fn a_register_joins_a_store_at_its_window() {
     let dir = store.lane_dir(2);
     let mut register = screen.start_register(&dir, &peers);
     screen.wait_for_window(&register, 0);
-    screen.xdotool(&["key", "Tab", "Tab", "Return"]);
+    screen.press("Tab Tab Return");
     screen.enter(&[&invitation.code, "Bakery"]);
     let view = block_on(wait_for_view(&dir, "the store's items", |view| {
         view.status.items > 0
@@ -265,7 +272,7 @@ fn no_keystroke_or_line_is_lost_when_processes_are_killed() {
     let all_vote = |view: &LaneView| view.status.lanes.iter().all(|lane| lane.voter);
     block_on(store.lanes[leader].wait_for_view("the lane votes again", all_vote));
     lines(0);
-    let client = lane_http::LaneClient::from_dir(&dir).expect("the lane is running");
+    let client = LaneClient::from_dir(&dir).expect("the lane is running");
     assert!(block_on(sample::unlock(client)));
     let window = screen.wait_for_window(&register, 0);
     let items = plain_items(25);

@@ -82,11 +82,7 @@ fn every_path_works_on_real_lanes() {
         block_on(store.wait_connected());
     }
     let mut screens = [0, 1].map(|lane| screen(&store.lanes[lane]));
-    let day = std::fs::read_to_string(concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../tests/processes/window_day.txt"
-    ))
-    .expect("the script");
+    let day = include_str!("window_day.txt");
     let sent = ui::commands::COMMANDS.iter().flat_map(|row| row.sends);
     let mut untried: BTreeSet<&str> = sent.copied().collect();
     let mut codes = <[String; 3]>::default();

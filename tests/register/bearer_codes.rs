@@ -58,26 +58,22 @@ fn use_every_kind_of_code(store: &TestStore) -> Vec<String> {
         coupon.serial,
     ];
     let secrets = secrets.map(|secret| secret.expect("a secret"));
-    [GIFT_CARD, VOUCHER, credit]
-        .map(str::to_owned)
-        .into_iter()
-        .chain(secrets)
-        .collect()
+    itertools::chain([GIFT_CARD, VOUCHER, credit].map(str::to_owned), secrets).collect()
 }
 
 /// Returns requests for every `GET` route in the API's description, in every format.
-fn every_request(lane: &Lane) -> Vec<String> {
+fn every_request(lane: &Lane) -> BTreeSet<String> {
     let description = block_on(lane.get_json("/v1/openapi.json"));
-    let paths = description["paths"].as_object().expect("the routes").iter();
-    let paths =
-        paths.filter(|(path, methods)| methods.get("get").is_some() && *path != "/v1/events");
     let mut requests = BTreeSet::new();
-    for (path, _) in paths {
+    for (method, path) in api_operations(&description) {
+        if method != "GET" || path == "/v1/events" {
+            continue;
+        }
+
         let prefix = path.split_once('{').map(|(prefix, _)| prefix);
         let suffix = path.split_once('}').map_or("", |(_, suffix)| suffix);
         for id in ["1-000001", "1-000002", "1-000003", "S1-1", "20160", "1"] {
-            let path =
-                prefix.map_or_else(|| path.clone(), |prefix| format!("{prefix}{id}{suffix}"));
+            let path = prefix.map_or(path.to_owned(), |prefix| format!("{prefix}{id}{suffix}"));
             let queries = [
                 "",
                 "?format=text",
@@ -88,7 +84,7 @@ fn every_request(lane: &Lane) -> Vec<String> {
             requests.extend(queries.map(|query| format!("{path}{query}")));
         }
     }
-    requests.into_iter().collect()
+    requests
 }
 
 /// Returns what the event stream sends while `commands` run. The last command must void the sale.
@@ -114,11 +110,11 @@ fn no_route_or_screen_shows_a_bearer_code_again() {
         let leaked = codes.iter().find(|code| text.contains(*code));
         assert_eq!(leaked, None, "{place}: {text}");
     };
-    let mut answered = Vec::new();
+    let mut answered = BTreeSet::new();
     for request in every_request(lane) {
         if let Ok(response) = block_on(lane.client.get_text(&request)) {
             assert_masked(&request, &response);
-            answered.push(request);
+            answered.insert(request);
         }
     }
     for request in [
@@ -126,10 +122,7 @@ fn no_route_or_screen_shows_a_bearer_code_again() {
         "/v1/tickets/S1-1?format=text",
         "/v1/receipts/1-000002?format=html",
     ] {
-        assert!(
-            answered.iter().any(|answered| answered == request),
-            "{request}"
-        );
+        assert!(answered.contains(request), "{request}");
     }
     assert_masked(
         "the open sale",
@@ -155,10 +148,8 @@ fn a_reprint_has_no_coupon_and_needs_an_employee_for_its_barcode() {
     let print = |document| block_on(lane.client.print(&document)).expect("a print job");
     print(json!({ "receipt": first.id }));
     let reprint = devices.wait_for_printout("REPRINT");
-    assert!(
-        reprint.contains(&first.barcode()) && !reprint.contains(coupon),
-        "{reprint}"
-    );
+    assert_contains!(reprint, &first.barcode());
+    assert_lacks!(reprint, coupon);
     run(lane, "out");
     print(json!({ "gift-receipt": first.id }));
     let gift_receipt = devices.wait_for_printout("GIFT RECEIPT");

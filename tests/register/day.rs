@@ -1,7 +1,5 @@
 //! The end of day, the reports and refunds of prepayments, on real lanes.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use super::driver::{TestDevices, TestStore, TestWindow};
 use crate::common::*;
 
@@ -9,9 +7,8 @@ fn open_store(registers: usize) -> (TestStore, TestDevices) {
     let (store, devices) = TestStore::start_with_devices(registers);
     store.change_settings(|settings| {
         // Keep the start of the business day twelve hours away.
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
         settings.time_zone = "UTC".to_owned();
-        settings.day_starts_at_hour = u8::try_from((now.as_secs() / 3600 + 12) % 24).unwrap();
+        settings.day_starts_at_hour = u8::try_from((now_ms() / 3_600_000 + 12) % 24).unwrap();
     });
     let items = "item_id,description,price,tax\nMUG,Mug,10,none\nPEN,Pen,2,none\n";
     store.import("items", items);
@@ -25,11 +22,11 @@ fn sell(window: &mut TestWindow, code: &str) {
     window.wait_for_view("a receipt", |view| view.register.receipts > before);
 }
 
-/// Counts the drawer of a register at which nobody has entered starting cash.
-fn count(window: &mut TestWindow, tens: &str) {
+/// Counts $60 in the drawer of a register at which nobody has entered starting cash.
+fn count(window: &mut TestWindow) {
     window.key("F9").tap("End of day");
     window.wait_for("No open sales").tap("Continue");
-    window.tap("$10 ×").type_by_touch(tens).tap("Review");
+    window.tap("$10 ×").type_by_touch("6").tap("Review");
     window
         .tap("Starting cash")
         .type_by_touch("5000")
@@ -46,7 +43,7 @@ fn two_registers_end_a_day_that_nobody_opened() {
     sell(&mut first, "PEN");
     sell(second.sign_in(Role::Manager), "MUG");
 
-    count(&mut second, "6");
+    count(&mut second);
     second
         .wait_for("The drawer is balanced.")
         .wait_for("sales are synced");
@@ -59,7 +56,7 @@ fn two_registers_end_a_day_that_nobody_opened() {
         .tap("Done")
         .wait_for("first switch on the register that closes last");
 
-    count(&mut first, "6");
+    count(&mut first);
     first
         .wait_for("The cash is $2.00 short.")
         .wait_for("sales are synced");

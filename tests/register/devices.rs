@@ -13,24 +13,26 @@ use crate::common::*;
 
 const AVOCADO: &str = "4225";
 
-fn open_devices(window: &mut TestWindow) -> &mut TestWindow {
-    window
-        .tap("Registers")
-        .tap("Devices")
-        .wait_for("Receipt printer")
-}
+impl TestWindow {
+    fn open_devices(&mut self) -> &mut TestWindow {
+        self.tap("Registers")
+            .tap("Devices")
+            .wait_for("Receipt printer")
+    }
 
-fn set_printer<'a>(window: &'a mut TestWindow, address: &str) -> &'a mut TestWindow {
-    window
-        .tap("Set up printer")
-        .type_text(address)
-        .tap("Save and test")
-}
+    fn set_printer(&mut self, address: &str) -> &mut TestWindow {
+        self.tap("Set up printer")
+            .type_text(address)
+            .tap("Save and test")
+    }
 
-fn set_terminal<'a>(window: &'a mut TestWindow, terminal: &Simulator) -> &'a mut TestWindow {
-    window.tap("Set up terminal").tap("nexo terminal");
-    window.type_text(&terminal.address().to_string()).key("Tab");
-    window.type_text("POI-1").tap("Save and test")
+    fn set_terminal(&mut self, terminal: &Simulator) -> &mut TestWindow {
+        self.tap("Set up terminal").tap("nexo terminal");
+        self.type_text(&terminal.address().to_string()).key("Tab");
+        self.type_text("POI-1")
+            .tap("Save and test")
+            .wait_for("Nothing was charged")
+    }
 }
 
 fn sell_bananas_by_card(window: &mut TestWindow) {
@@ -58,9 +60,11 @@ fn devices_work_at_once_and_after_a_restart() {
         .screenshot("paid-without-printer")
         .key("Escape");
 
-    set_printer(open_devices(&mut window), &devices.printer_address())
+    window
+        .open_devices()
+        .set_printer(&devices.printer_address())
         .wait_for("A test page was sent");
-    set_terminal(&mut window, &devices.terminal).wait_for("Nothing was charged");
+    window.set_terminal(&devices.terminal);
     window
         .tap("Set up scale")
         .tap("Address")
@@ -90,7 +94,8 @@ fn devices_work_at_once_and_after_a_restart() {
     let other = TestDevices::start();
     store.attach(1, &other);
     let mut window = store.window(1);
-    open_devices(&mut window)
+    window
+        .open_devices()
         .wait_for("Fixed by the installer")
         .tap("Print test page");
     other.wait_for_printout("TEST PAGE");
@@ -104,18 +109,20 @@ fn a_change_loses_no_receipt_and_interrupts_no_card_payment() {
     let slow = scripted_terminal(&[PaymentBehavior::Delay(Duration::from_secs(3))]);
     let mut window = store.window(1);
     let file = store.lane(1).dir.join("notes.txt");
-    open_devices(window.sign_in(Role::Manager));
-    set_printer(&mut window, &file.display().to_string()).wait_for("not a printer's address");
+    window.sign_in(Role::Manager).open_devices();
+    window
+        .set_printer(path_str(&file))
+        .wait_for("not a printer's address");
     assert!(!file.exists());
     window.key("Escape");
-    set_printer(&mut window, "127.0.0.1:9").wait_for("The printer cannot be reached");
-    set_terminal(&mut window, &slow)
-        .wait_for("Nothing was charged")
-        .tap("Done");
+    window
+        .set_printer("127.0.0.1:9")
+        .wait_for("The printer cannot be reached");
+    window.set_terminal(&slow).tap("Done");
 
     // A second window can reach the sheet while the first one waits for the card.
     let mut second = store.window(1);
-    open_devices(&mut second).tap("Set up terminal");
+    second.open_devices().tap("Set up terminal");
     window.scan(AVOCADO).key("F11");
     window.wait_until("the card request", |model| {
         model.pending_card_request().is_some()
@@ -126,21 +133,23 @@ fn a_change_loses_no_receipt_and_interrupts_no_card_payment() {
     window.wait_for("1 print job is waiting").key("Escape");
     assert_eq!(slow.charges().len(), 1);
 
-    set_printer(open_devices(&mut window), &devices.printer_address());
+    window
+        .open_devices()
+        .set_printer(&devices.printer_address());
     assert_lacks!(devices.wait_for_printout("1-000001"), "REPRINT");
 }
 
 /// Accepts one email and returns its text.
 fn receive_email(server: &TcpListener) -> std::io::Result<String> {
-    let (stream, _) = server.accept()?;
-    let mut lines = BufReader::new(&stream).lines().map_while(Result::ok);
-    (&stream).write_all(b"220 ready\r\n")?;
+    let mut stream = &server.accept()?.0;
+    let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
+    stream.write_all(b"220 ready\r\n")?;
     for _ in lines.by_ref().take_while(|line| line != "DATA") {
-        (&stream).write_all(b"250 ok\r\n")?;
+        stream.write_all(b"250 ok\r\n")?;
     }
-    (&stream).write_all(b"354 go on\r\n")?;
+    stream.write_all(b"354 go on\r\n")?;
     let text = lines.take_while(|line| line != ".").collect();
-    (&stream).write_all(b"250 ok\r\n221 bye\r\n")?;
+    stream.write_all(b"250 ok\r\n221 bye\r\n")?;
     Ok(text)
 }
 
@@ -152,7 +161,10 @@ fn the_mail_server_is_set_up_and_tested_in_the_window() {
     let port = server.local_addr().expect("an address").port();
     let inbox = std::thread::spawn(move || receive_email(&server));
     let mut window = store.window(1);
-    open_devices(window.sign_in(Role::Manager)).tap("Set up email");
+    window
+        .sign_in(Role::Manager)
+        .open_devices()
+        .tap("Set up email");
     window
         .type_text("store@example.com")
         .key("Tab")

@@ -11,25 +11,26 @@ use std::time::{Duration, Instant};
 
 use api::{LanePort, LaneView, Query, RequestId, Update};
 use catalog::Settings;
+use derive_more::{Deref, DerefMut};
 use harness::processes::Process;
 use testkit::wording::assert_plain;
 
 use devices::nexo::Simulator;
 use devices::printer::PrinterSimulator;
-use egui::epaint::ClippedShape;
-use egui::{Context, Event, Key, Modifiers, PointerButton, Pos2, RawInput, Rect, Vec2, pos2, vec2};
-use lane_http::LaneClient;
+use egui::{Event, pos2};
+use itertools::Itertools;
+use lane_http::{Authorization, LaneClient};
 use model::Command;
-use raster::Raster;
 use tempfile::TempDir;
 use ui::checkout::Checkout;
-use ui::contents::{ScreenElement, elements, find_target};
+use ui::contents::{ScreenElement, find_target};
 use ui::double_tap::DOUBLE_TAP_MS;
+use ui::headless::{HeadlessScreen, SCREEN_SIZE, key_events, save_png, touch_events};
 use ui::state::Model;
 
 use crate::common::*;
 
-const SCREEN_SIZE: Vec2 = vec2(1280.0, 800.0);
+pub const OWNER_PIN: &str = "2580";
 const FRAME_INTERVAL: Duration = Duration::from_millis(15);
 const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long an input waits for the lane's responses. A lane that is down or busy takes longer, and the test
@@ -37,20 +38,17 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A test store. Its registers are numbered from 1.
-pub struct TestStore {
-    pub processes: Store,
-}
+#[derive(Deref, DerefMut)]
+pub struct TestStore(Store);
 
 impl TestStore {
     pub fn start(registers: usize) -> TestStore {
-        let processes = block_on(start_store(registers, false));
-        TestStore { processes }
+        TestStore(block_on(start_store(registers, false)))
     }
 
     /// Starts a store with all of the sample data.
     pub fn start_full(registers: usize) -> TestStore {
-        let processes = block_on(start_full_store(registers, false));
-        TestStore { processes }
+        TestStore(block_on(start_full_store(registers, false)))
     }
 
     /// Starts a store whose first register has a printer and a card terminal.
@@ -62,11 +60,11 @@ impl TestStore {
     }
 
     pub fn wait_replicated(&self) {
-        block_on(self.processes.wait_replicated());
+        block_on(self.0.wait_replicated());
     }
 
     pub fn lane(&self, number: usize) -> &Lane {
-        &self.processes.lanes[number - 1]
+        &self.lanes[number - 1]
     }
 
     pub fn window(&self, number: usize) -> TestWindow {
@@ -77,7 +75,7 @@ impl TestStore {
 
     /// Kills a lane with SIGKILL.
     pub fn kill(&mut self, number: usize) {
-        self.processes.lanes[number - 1].kill();
+        self.lanes[number - 1].kill();
     }
 
     /// Kills a lane once lane 1 holds its whole journal. With a single voter, a lane's status does not tell whether
@@ -102,14 +100,13 @@ impl TestStore {
     /// Kills a lane if it is running, and starts it with these command-line options.
     pub fn restart(&mut self, number: usize, options: &[&str]) {
         self.kill(number);
-        block_on(self.processes.lanes[number - 1].reopen(options));
+        block_on(self.lanes[number - 1].reopen(options));
     }
 
     /// Restarts a lane with a simulated printer and terminal.
     pub fn attach(&mut self, number: usize, devices: &TestDevices) {
         let printer = devices.printer_address();
-        let terminal = devices.terminal_address();
-        let terminal = format!("POI-1@{terminal}");
+        let terminal = format!("POI-1@{}", devices.terminal.address());
         self.restart(number, &["--printer", &printer, "--terminal", &terminal]);
     }
 
@@ -148,10 +145,9 @@ impl NewRegister {
     pub fn start(options: &[&str]) -> NewRegister {
         let parent = tempfile::tempdir().expect("a temporary folder");
         let dir = parent.path().join("register");
-        let process = start_supervised(&dir, options);
         NewRegister {
+            _process: start_supervised(&dir, options),
             dir,
-            _process: process,
             _parent: parent,
         }
     }
@@ -159,11 +155,14 @@ impl NewRegister {
     pub fn window(&self) -> TestWindow {
         TestWindow::open(&self.dir)
     }
+}
 
-    /// Returns a client for the lane's API, which is available once the store is set up.
-    pub fn client(&self) -> LaneClient {
-        LaneClient::from_dir(&self.dir).expect("the lane is running")
-    }
+/// Returns a client that acts as the owner of a store that was set up in the window.
+pub fn owner_client(dir: &Path) -> LaneClient {
+    let owner = Authorization::Manager("1".into(), model::Pin(OWNER_PIN.to_owned()));
+    LaneClient::from_dir(dir)
+        .expect("the lane is running")
+        .with_authorization(owner)
 }
 
 /// A simulated network printer and card terminal.
@@ -183,10 +182,6 @@ impl TestDevices {
 
     pub fn printer_address(&self) -> String {
         self.printer.address().to_string()
-    }
-
-    pub fn terminal_address(&self) -> String {
-        self.terminal.address().to_string()
     }
 
     /// Waits for a printout that contains `text`, and returns the newest one.
@@ -258,9 +253,7 @@ impl LanePort for TrackedLane {
 
 pub struct TestWindow {
     checkout: Checkout,
-    context: Context,
-    raster: Raster,
-    shapes: Vec<ClippedShape>,
+    screen: HeadlessScreen,
     elements: Vec<ScreenElement>,
     requests: Rc<RefCell<Requests>>,
     pub response_timeout: Duration,
@@ -272,19 +265,15 @@ pub struct TestWindow {
 impl TestWindow {
     /// Opens a window for the lane in `dir`. Dropping it is like killing the window's process.
     pub fn open(dir: &Path) -> TestWindow {
-        let context = Context::default();
-        ui::theme::install(&context);
-        context.enable_accesskit();
+        let screen = HeadlessScreen::open();
         let requests = Rc::default();
         let lane = TrackedLane {
-            lane: node::connect_window(&RUNTIME, dir, None, &context),
+            lane: node::connect_window(&RUNTIME, dir, None, &screen.context),
             requests: Rc::clone(&requests),
         };
         let mut window = TestWindow {
             checkout: Checkout::new(Box::new(lane), ui::sound::Speaker::silent()),
-            context,
-            raster: Raster::default(),
-            shapes: Vec::new(),
+            screen,
             elements: Vec::new(),
             requests,
             response_timeout: RESPONSE_TIMEOUT,
@@ -299,24 +288,16 @@ impl TestWindow {
     }
 
     fn frame(&mut self, events: Vec<Event>) {
-        let input = RawInput {
-            screen_rect: Some(Rect::from_min_size(Pos2::ZERO, SCREEN_SIZE)),
-            time: Some((self.opened.elapsed() + self.skipped).as_secs_f64()),
-            events,
-            ..RawInput::default()
-        };
-        let mut output = self.context.run_ui(input, |ui| self.checkout.show(ui));
-        self.raster.update_textures(&mut output.textures_delta);
-        let tree = output.platform_output.accesskit_update;
-        let shown = elements(&tree.expect("AccessKit is enabled"), 1.0);
-        for element in shown
-            .iter()
-            .filter(|element| !self.elements.contains(element))
-        {
-            assert_plain(&element.label);
+        self.screen.input.time = Some((self.opened.elapsed() + self.skipped).as_secs_f64());
+        self.screen.draw(events, |ui| self.checkout.show(ui));
+
+        let shown = self.screen.elements();
+        for element in &shown {
+            if !self.elements.contains(element) {
+                assert_plain(&element.label);
+            }
         }
         self.elements = shown;
-        self.shapes = output.shapes;
     }
 
     /// Delivers events, and then draws frames until the lane has responded to everything that they caused.
@@ -360,15 +341,9 @@ impl TestWindow {
         let Some(target) = find_target(&self.elements, label) else {
             panic!("'{label}' disappeared from:\n{}", self.text());
         };
-        let pos = pos2(target.x, target.y);
-        let button = |pressed| Event::PointerButton {
-            pos,
-            button: PointerButton::Primary,
-            pressed,
-            modifiers: Modifiers::NONE,
-        };
-        self.frame(vec![Event::PointerMoved(pos), button(true)]);
-        self.input(vec![button(false)])
+        let [moved, pressed, released] = touch_events(pos2(target.x, target.y));
+        self.frame(vec![moved, pressed]);
+        self.input(vec![released])
     }
 
     #[track_caller]
@@ -393,25 +368,11 @@ impl TestWindow {
     }
 
     /// Presses a key, such as `F12`, `Enter`, `Escape`, `Ctrl+P` or `Shift+Tab`.
-    #[track_caller]
     pub fn key(&mut self, name: &str) -> &mut TestWindow {
-        let (modifiers, name) = match name.split_once('+') {
-            Some(("Ctrl", name)) => (Modifiers::COMMAND | Modifiers::CTRL, name),
-            Some(("Shift", name)) => (Modifiers::SHIFT, name),
-            _ => (Modifiers::NONE, name),
-        };
-        let key = Key::from_name(name).expect("the name of a key");
-        let event = |pressed| Event::Key {
-            key,
-            physical_key: None,
-            pressed,
-            repeat: false,
-            modifiers,
-        };
         if self.model().last_press.is_some() {
             self.skip(Duration::from_millis(DOUBLE_TAP_MS));
         }
-        self.input(vec![event(true), event(false)])
+        self.input(key_events(name))
     }
 
     /// Types on the physical keyboard.
@@ -440,8 +401,8 @@ impl TestWindow {
     /// Returns all text on screen, one element per line.
     pub fn text(&self) -> String {
         let elements = self.elements.iter();
-        let texts = elements.flat_map(|element| [element.label.as_str(), element.value.as_str()]);
-        Vec::from_iter(texts.filter(|text| !text.is_empty())).join("\n")
+        let texts = elements.flat_map(|element| [&element.label, &element.value]);
+        texts.filter(|text| !text.is_empty()).join("\n")
     }
 
     /// Returns the join code or recovery key on screen.
@@ -534,23 +495,10 @@ impl TestWindow {
         let Some(dir) = std::env::var_os("LANEMESH_SCREENSHOTS").map(PathBuf::from) else {
             return self;
         };
-        let width = SCREEN_SIZE.x as u32;
-        let height = SCREEN_SIZE.y as u32;
-        let size = [width as usize, height as usize];
-        self.raster
-            .paint(&self.context, size, 1.0, self.shapes.clone());
-        let pixels = self.raster.pixels().iter().flat_map(|pixel| {
-            let [_, rgb @ ..] = pixel.to_be_bytes();
-            rgb
-        });
+
         std::fs::create_dir_all(&dir).expect("the folder can be created");
-        let file = std::fs::File::create(dir.join(format!("{name}.png"))).expect("a new file");
-        let mut encoder = png::Encoder::new(file, width, height);
-        encoder.set_color(png::ColorType::Rgb);
-        let mut writer = encoder.write_header().expect("the file is writable");
-        writer
-            .write_image_data(&Vec::from_iter(pixels))
-            .expect("the file is writable");
+        let picture = self.screen.screenshot(SCREEN_SIZE);
+        save_png(&dir.join(format!("{name}.png")), &picture).expect("the file is writable");
         self
     }
 }

@@ -5,13 +5,12 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use harness::processes::Process;
-use lane_http::{Authorization, LaneClient};
 use tempfile::TempDir;
 use testkit::wording::assert_plain;
 use ui::contents::{ScreenElement, find_target};
 use ui::double_tap::DOUBLE_TAP_MS;
 
-use super::driver::TestDevices;
+use super::driver::{OWNER_PIN, TestDevices, owner_client};
 use crate::common::*;
 use crate::processes::window::Screen;
 
@@ -19,7 +18,6 @@ const SCREEN_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// How long a screen stays unchanged before it is touched. A window ignores earlier touches.
 const SETTLE_TIME: Duration = Duration::from_millis(DOUBLE_TAP_MS + 50);
 const CLICK: &str = "click --delay 0 1";
-const OWNER_PIN: &str = "2580";
 
 /// `lanemesh lane DIR --window`, started from an empty folder on a display of its own.
 struct RealRegister {
@@ -55,12 +53,10 @@ impl RealRegister {
                 "--power-off",
             ])
             .env("PATH", format!("{}:{path}", parent.path().display()))
-            .args(options);
-        program
+            .args(options)
             .env("DISPLAY", &server.display)
-            .env(overrides::ENV_VAR, overrides::FAST);
-        program.env("LANEMESH_SCREEN_FILE", dir.with_extension("json"));
-        program
+            .env(overrides::ENV_VAR, overrides::FAST)
+            .env("LANEMESH_SCREEN_FILE", dir.with_extension("json"))
             .env("TZ", "America/New_York")
             .env("LC_ALL", "en_US.UTF-8");
         let process = spawn(program, &dir);
@@ -74,14 +70,15 @@ impl RealRegister {
 
     /// Returns the screen without the clock, whose ticks would be mistaken for the response to a touch.
     fn screen(&self) -> Vec<ScreenElement> {
-        let json = std::fs::read(self.dir.with_extension("json"));
-        let mut screen: Vec<ScreenElement> = json.map_or_else(
-            |_| Vec::new(),
-            |json| serde_json::from_slice(&json).expect("the window's contents"),
-        );
-        screen
-            .iter()
-            .for_each(|element| assert_plain(&element.label));
+        let Ok(json) = std::fs::read(self.dir.with_extension("json")) else {
+            return Vec::new();
+        };
+
+        let mut screen: Vec<ScreenElement> =
+            serde_json::from_slice(&json).expect("the window's contents");
+        for element in &screen {
+            assert_plain(&element.label);
+        }
         screen.retain(|element| !matches!(element.label.split_once(' '), Some((_, "AM" | "PM"))));
         screen
     }
@@ -122,18 +119,14 @@ impl RealRegister {
         }
     }
 
-    /// Waits for a text, and returns the whole label that contains it.
+    /// Waits for a label that contains `text`.
     #[track_caller]
-    fn wait_for(&self, text: &str) -> String {
+    fn wait_for(&self, text: &str) {
         self.wait(text, Duration::ZERO, |screen| {
-            Some(
-                screen
-                    .iter()
-                    .find(|element| element.label.contains(text))?
-                    .label
-                    .clone(),
-            )
-        })
+            screen
+                .iter()
+                .position(|element| element.label.contains(text))
+        });
     }
 
     /// Touches Shut down, and checks that the computer is powered off once the lane has closed.
@@ -236,7 +229,7 @@ fn set_up_store(register: &RealRegister, devices: &TestDevices) {
     devices.wait_for_printout("TEST PAGE");
     register
         .tap(&["Set up terminal", "nexo terminal", "Address"])
-        .type_text(&devices.terminal_address());
+        .type_text(&devices.terminal.address().to_string());
     register
         .fill("Terminal ID", "POI-1")
         .tap(&["Save and test"]);
@@ -247,10 +240,7 @@ fn set_up_store(register: &RealRegister, devices: &TestDevices) {
 /// Adds a second register with the code that the first one shows.
 fn add_register(first: &RealRegister) -> RealRegister {
     // Tests cannot rely on multicast, so pass the first register's address.
-    let owner = Authorization::Manager("1".into(), model::Pin(OWNER_PIN.to_owned()));
-    let client = LaneClient::from_dir(&first.dir)
-        .expect("the lane runs")
-        .with_authorization(owner);
+    let client = owner_client(&first.dir);
     let addresses = block_on(client.invite()).expect("an invitation").addresses;
     let peers = peer_options(&addresses);
     let second = RealRegister::start(&peers).expect("Xvfb is installed");

@@ -1,17 +1,10 @@
 //! Tests editing items, custom amounts, deliveries and search on real lanes.
 
-use super::driver::{TestStore, TestWindow};
+use super::driver::TestStore;
 use crate::common::*;
 
 const UNKNOWN: &str = "4006381333931";
 const BEER: &str = "0410000202234";
-
-fn wait_for_price(window: &mut TestWindow, store: &TestStore, code: &str, expected: &str) {
-    window.wait_until(expected, |_| {
-        let check = block_on(store.lane(2).client.check_price(code)).expect("the lane answers");
-        check.is_ok_and(|check| format!("{} {}", check.description, check.unit_price) == expected)
-    });
-}
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
@@ -47,7 +40,11 @@ fn an_unknown_barcode_is_sold_by_a_cashier_and_named_by_a_manager() {
         .type_text("Clover honey");
     manager.tap("Save").wait_for("Saved: Clover honey, $4.50");
     manager.wait_until_gone(UNKNOWN);
-    wait_for_price(&mut manager, &store, UNKNOWN, "Clover honey 4.50");
+    let expected = "Clover honey 4.50";
+    manager.wait_until(expected, |_| {
+        let check = block_on(store.lane(2).client.check_price(UNKNOWN)).expect("the lane answers");
+        check.is_ok_and(|check| format!("{} {}", check.description, check.unit_price) == expected)
+    });
 
     // Neither a barcode nor an item number of an existing item can be used again.
     for code in [BEER, "19032"] {

@@ -62,7 +62,7 @@ fn a_payment_at_a_dead_register_is_never_replayed() {
     });
     assert_unpaid(&second);
     store.wait_replicated();
-    assert_eq!(block_on(store.processes.receipt_count()), 1);
+    assert_eq!(block_on(store.receipt_count()), 1);
     assert_eq!(block_on(store.lane(1).status()).exceptions, 0);
 }
 
@@ -246,5 +246,5 @@ fn a_store_takes_and_refunds_a_standalone_card_and_its_own_tender() {
         .wait_for("Now refund this where it was paid: Card (standalone) $1.00, Venmo $0.98")
         .screenshot("voided");
     store.wait_replicated();
-    store.processes.assert_verified();
+    store.assert_verified();
 }

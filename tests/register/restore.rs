@@ -6,7 +6,7 @@ use crate::common::*;
 #[test]
 fn a_new_register_restores_the_store_and_sells() {
     let mut store = TestStore::start(1);
-    let usb = store.processes.path("usb");
+    let usb = store.path("usb");
     let backup = |options: &[&str]| run_as_manager(store.lane(1), "backup", options).1;
     assert_eq!(backup(&["--to", path_str(&usb)])["ok"], true);
     let shown = backup(&["--show-key"]);

@@ -3,17 +3,11 @@
 use std::time::Duration;
 
 use catalog::Language;
-use lane_http::{Authorization, LaneClient};
+use lane_http::LaneClient;
 use ui::state::MissingInput;
 
-use super::driver::{NewRegister, TestDevices, TestStore, TestWindow};
+use super::driver::{NewRegister, OWNER_PIN, TestDevices, TestStore, TestWindow, owner_client};
 use crate::common::*;
-
-/// Touches the control whose label is the window's message with this id.
-#[track_caller]
-fn tap<'a>(window: &'a mut TestWindow, id: &'static str) -> &'a mut TestWindow {
-    window.tap(window.model().localize(id))
-}
 
 /// Sets up a German store with sample data by touch, and stops at the devices step.
 fn create_german_store(window: &mut TestWindow) {
@@ -35,8 +29,11 @@ fn create_german_store(window: &mut TestWindow) {
         .type_text("DE12")
         .screenshot("setup-store");
     window.tap("Weiter").type_by_touch("Ada");
-    tap(window, "employee-new-pin").type_by_touch("2580");
-    tap(window, "employee-pin-again").type_by_touch("2580");
+    for field in ["employee-new-pin", "employee-pin-again"] {
+        window
+            .tap(window.model().localize(field))
+            .type_by_touch(OWNER_PIN);
+    }
     window
         .tap("Weiter")
         .tap("Beispieldaten")
@@ -94,8 +91,7 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
     );
 
     // No sample offer applies to a new item, or to a sample item that the owner has edited.
-    let owner = Authorization::Manager("1".into(), model::Pin("2580".to_owned()));
-    let client = register.client().with_authorization(owner);
+    let client = owner_client(&register.dir);
     import(
         &client,
         "item_id,description,department,price\n7001,Torte,Backwaren,80.00\n",
@@ -127,10 +123,10 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
     window.scan("7001").type_text("10%").key("F6").key("Enter");
     window.wait_for("72,00");
     assert_eq!(sell(&mut window, &[]), "72.00");
-    for code in ["4046", "SAMPLE-C1"] {
-        window.scan(code);
-    }
-    window.wait_for("nicht erkannt");
+    window
+        .scan("4046")
+        .scan("SAMPLE-C1")
+        .wait_for("nicht erkannt");
     assert!(window.model().cart().unwrap().lines.is_empty());
 }
 
@@ -172,8 +168,8 @@ fn a_register_joins_after_a_wrong_code_and_the_inviting_register_notices() {
 #[ignore = "slow; run with --include-ignored"]
 fn a_manager_enrolls_the_store_after_a_wrong_code() {
     let mut store = TestStore::start(1);
-    block_on(store.processes.start_hq());
-    let code = block_on(store.processes.enrollment_code());
+    block_on(store.start_hq());
+    let code = block_on(store.enrollment_code(&[]));
     let mut window = store.window(1);
     window
         .sign_in(Role::Manager)
@@ -194,7 +190,7 @@ fn a_manager_enrolls_the_store_after_a_wrong_code() {
 #[ignore = "slow; run with --include-ignored"]
 fn a_manager_backs_up_to_a_folder_and_sees_the_recovery_key() {
     let store = TestStore::start(1);
-    let dir = store.processes.lane_dir(1);
+    let dir = store.lane_dir(1);
     let folder = dir.with_file_name("backups");
     let mut window = store.window(1);
     window

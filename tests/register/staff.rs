@@ -160,7 +160,7 @@ fn a_manager_resets_a_pin_on_the_command_line() {
     let cashier = sample::employee(Role::Cashier);
     let lane = store.lane(1);
     let reset = |new: &str| {
-        let file = store.processes.write("new-pin", new);
+        let file = store.write("new-pin", new);
         let arguments = [
             "employee",
             path_str(&lane.dir),

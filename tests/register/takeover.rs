@@ -25,7 +25,7 @@ fn idle_neighbors_offer_a_dead_registers_sale_until_it_returns_or_is_taken() {
     store.restart(2, &[]);
     first.wait_until_gone(&offer);
 
-    block_on(store.processes.wait_connected());
+    block_on(store.wait_connected());
     store.kill_once_copied(2);
     third.wait_for(&offer);
     first.wait_for(&offer).wait_for_view("a quorum", |view| {

@@ -18,7 +18,7 @@ const PLAUSIBLE_PRICE_USD: i64 = 500;
 /// does.
 pub fn decimal(text: &str, currency: Currency, locale: Locale) -> Option<String> {
     let text = text.trim();
-    if !text.bytes().all(|byte| byte.is_ascii_digit()) {
+    if !crate::entry::is_all_digits(text) {
         return locale.parse_amount(text);
     }
 

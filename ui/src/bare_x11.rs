@@ -7,6 +7,7 @@ use raw_window_handle::{HasWindowHandle, RawWindowHandle};
 use x11rb::connection::Connection;
 use x11rb::errors::ReplyError;
 use x11rb::protocol::randr::ConnectionExt as _;
+use x11rb::protocol::screensaver::ConnectionExt as _;
 use x11rb::protocol::xproto::{
     AtomEnum, ChangeWindowAttributesAux, ConfigureWindowAux, ConnectionExt, EventMask, InputFocus,
 };
@@ -21,6 +22,18 @@ pub enum CustomerScreen {
     Monitor(Rect),
     /// In a small window on the only monitor. Without a window manager it cannot be moved, so a touch closes it.
     Inset,
+}
+
+/// Returns `None` if there is no X server.
+pub fn has_window_manager() -> Option<bool> {
+    let (connection, number) = x11rb::connect(None).ok()?;
+    let root = connection.setup().roots.get(number)?.root;
+
+    // A running window manager sets `_NET_SUPPORTING_WM_CHECK` on the root window (EWMH).
+    let check = connection.intern_atom(false, b"_NET_SUPPORTING_WM_CHECK");
+    let check = check.ok()?.reply().ok()?.atom;
+    let manager = connection.get_property(false, root, check, AtomEnum::WINDOW, 0, 1);
+    Some(manager.ok()?.reply().ok()?.value_len > 0)
 }
 
 /// If there is no window manager, resizes the window to fill the first monitor and gives the window keyboard
@@ -53,11 +66,7 @@ pub fn claim_screen(window: &Window) -> Option<CustomerScreen> {
                 vec2(at.width.into(), at.height.into()),
             ))
         });
-    // A running window manager sets `_NET_SUPPORTING_WM_CHECK` on the root window (EWMH).
-    let check = connection.intern_atom(false, b"_NET_SUPPORTING_WM_CHECK");
-    let check = check.ok()?.reply().ok()?.atom;
-    let manager = connection.get_property(false, screen.root, check, AtomEnum::WINDOW, 0, 1);
-    if manager.ok()?.reply().ok()?.value_len > 0 {
+    if has_window_manager()? {
         return second;
     }
     let place = ConfigureWindowAux::new()
@@ -66,12 +75,29 @@ pub fn claim_screen(window: &Window) -> Option<CustomerScreen> {
         .width(u32::from(width))
         .height(u32::from(height));
     connection.configure_window(window, &place).ok()?;
+
+    wait_for_pause(&connection, screen.root);
     let focus = connection.set_input_focus(InputFocus::PARENT, window, x11rb::CURRENT_TIME);
     focus.ok()?.check().ok()?;
     tracing::info!("no window manager: the window has filled the screen and taken keyboard focus");
     let root = screen.root;
     std::thread::spawn(move || keep_focus(&connection, root, window));
     second.or(Some(CustomerScreen::Inset))
+}
+
+/// Waits for a pause in the input, so that a barcode is not split between this window and the one that it replaces.
+fn wait_for_pause(connection: &impl Connection, root: u32) -> Option<()> {
+    const PAUSE_MS: u32 = 80;
+    const POLLS_MAX: u32 = 300;
+
+    for _ in 0..POLLS_MAX {
+        let info = connection.screensaver_query_info(root).ok()?.reply().ok()?;
+        if info.ms_since_user_input >= PAUSE_MS {
+            return Some(());
+        }
+        std::thread::sleep(std::time::Duration::from_millis(10));
+    }
+    None
 }
 
 /// Takes the keyboard focus back whenever no window has it, as after the back office's browser has closed.

@@ -25,7 +25,7 @@ pub struct Checkout {
     speaker: Speaker,
     truncated: Vec<String>,
     /// The number of sale lines in the last frame, or `None` before the first frame.
-    drawn_lines: Option<usize>,
+    pub(crate) drawn_lines: Option<usize>,
     title: String,
 }
 
@@ -66,10 +66,6 @@ impl Checkout {
 
     pub fn title(&self) -> &str {
         &self.title
-    }
-
-    pub fn drawn_lines(&self) -> Option<usize> {
-        self.drawn_lines
     }
 
     pub fn model(&self) -> &Model {

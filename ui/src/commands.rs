@@ -9,7 +9,7 @@ use catalog::{Permission, Role};
 use lucide_icons::Icon;
 
 /// A keyboard key that does not produce text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 pub enum Key {
     Enter,
     Escape,
@@ -37,24 +37,16 @@ impl Key {
     /// Returns the name printed on the keycap.
     pub fn name(self) -> Cow<'static, str> {
         Cow::Borrowed(match self {
-            Key::Enter => "Enter",
             Key::Escape => "Esc",
-            Key::Backspace => "Backspace",
             Key::Delete => "Del",
             Key::Insert => "Ins",
-            Key::Tab => "Tab",
             Key::ShiftTab => "Shift+Tab",
-            Key::Left => "Left",
-            Key::Right => "Right",
-            Key::Up => "Up",
-            Key::Down => "Down",
             Key::PageUp => "PgUp",
             Key::PageDown => "PgDn",
-            Key::Home => "Home",
-            Key::End => "End",
             Key::CtrlDelete => "Ctrl+Del",
             Key::F(number) => return Cow::Owned(format!("F{number}")),
             Key::Ctrl(letter) => return Cow::Owned(format!("Ctrl+{letter}")),
+            other => other.into(),
         })
     }
 }
@@ -245,7 +237,17 @@ impl Menu {
 
     /// Returns the menu's entries in table order.
     pub fn entries(self) -> impl Iterator<Item = &'static CommandInfo> {
-        COMMANDS.iter().filter(move |row| row.menus.contains(&self))
+        COMMANDS
+            .iter()
+            .filter(move |row| [row.menu, row.second_menu].contains(&Some(self)))
+    }
+
+    /// Returns the row of an entry in this menu.
+    const fn row(self, action: Action, label_id: &'static str, icon: Icon) -> CommandInfo {
+        CommandInfo {
+            menu: Some(self),
+            ..row(action, label_id, icon)
+        }
     }
 }
 
@@ -259,7 +261,9 @@ pub struct CommandInfo {
     pub icon: Icon,
     /// Whether the action works on every screen. The others need a cashier, and wait for an open prompt.
     pub is_everywhere: bool,
-    pub menus: &'static [Menu],
+    /// The menu that lists the action.
+    pub menu: Option<Menu>,
+    second_menu: Option<Menu>,
     /// The message id for extra help text. The text explains what the key does when it is pressed after
     /// typing something, or pressed twice.
     pub help_id: Option<&'static str>,
@@ -279,7 +283,8 @@ const fn row(action: Action, label_id: &'static str, icon: Icon) -> CommandInfo 
         icon,
         is_everywhere: false,
         permission: None,
-        menus: &[],
+        menu: None,
+        second_menu: None,
         help_id: None,
         role: Role::Cashier,
         sends: &[],
@@ -288,9 +293,19 @@ const fn row(action: Action, label_id: &'static str, icon: Icon) -> CommandInfo 
 
 /// Returns the row of a payment method.
 const fn tender_row(action: Action, label_id: &'static str, icon: Icon) -> CommandInfo {
-    row(action, label_id, icon)
-        .in_menus(&[Menu::Pay])
-        .sends(&["tender"])
+    Menu::Pay.row(action, label_id, icon).sends(&["tender"])
+}
+
+/// Returns the row of an entry in the Manager menu that needs that role.
+const fn manager_row(action: Action, label_id: &'static str, icon: Icon) -> CommandInfo {
+    Menu::Manager
+        .row(action, label_id, icon)
+        .requires(Role::Manager)
+}
+
+/// Returns the row of a key that works on every screen.
+const fn global_key(key: Key, action: Action, label_id: &'static str, icon: Icon) -> CommandInfo {
+    row(action, label_id, icon).key(key).everywhere()
 }
 
 impl CommandInfo {
@@ -319,16 +334,15 @@ impl CommandInfo {
         }
     }
 
-    const fn in_menus(self, menus: &'static [Menu]) -> CommandInfo {
-        CommandInfo { menus, ..self }
+    const fn in_line_menu(self) -> CommandInfo {
+        CommandInfo {
+            second_menu: Some(Menu::Line),
+            ..self
+        }
     }
 
     const fn requires(self, role: Role) -> CommandInfo {
         CommandInfo { role, ..self }
-    }
-
-    const fn for_managers(self) -> CommandInfo {
-        self.in_menus(&[Menu::Manager]).requires(Role::Manager)
     }
 
     const fn permission(self, permission: Permission) -> CommandInfo {
@@ -347,16 +361,16 @@ impl CommandInfo {
 /// come last in their menu, so that the others never move.
 #[rustfmt::skip]
 pub const COMMANDS: &[CommandInfo] = &[
-    row(Action::Submit, "action-submit", Icon::CornerDownLeft).key(Key::Enter).everywhere().help_id("action-submit-help")
+    global_key(Key::Enter, Action::Submit, "action-submit", Icon::CornerDownLeft).help_id("action-submit-help")
         .sends(&["scan", "sell", "record-refused-scan", "set-up", "machine-time-zone", "join", "restore", "restore-status",
             "sign-in", "confirm-age", "confirm-birth-date", "coupon"]),
-    row(Action::Help, "action-help", Icon::CircleQuestionMark).function_key(1).everywhere().in_menus(&[Menu::Display]),
+    Menu::Display.row(Action::Help, "action-help", Icon::CircleQuestionMark).function_key(1).everywhere(),
     row(Action::Find, "action-find", Icon::Search).function_key(2).help_id("action-find-help").sends(&["products", "variants", "tiles"]),
-    row(Action::Quantity, "action-quantity", Icon::Hash).function_key(3).help_id("action-quantity-help").in_menus(&[Menu::Line]).sends(&["set-quantity"]),
-    row(Action::VoidLine, "action-void-line", Icon::Trash2).function_key(4).help_id("action-void-line-help").in_menus(&[Menu::Line]).sends(&["void-line", "void-row", "merge-row"]),
+    Menu::Line.row(Action::Quantity, "action-quantity", Icon::Hash).function_key(3).help_id("action-quantity-help").sends(&["set-quantity"]),
+    Menu::Line.row(Action::VoidLine, "action-void-line", Icon::Trash2).function_key(4).help_id("action-void-line-help").sends(&["void-line", "void-row", "merge-row"]),
     row(Action::Customer, "action-customer", Icon::User).function_key(5).help_id("action-customer-help")
         .sends(&["set-customer", "customers", "customer"]),
-    row(Action::Price, "action-price", Icon::Percent).function_key(6).help_id("action-price-help").in_menus(&[Menu::Line])
+    Menu::Line.row(Action::Price, "action-price", Icon::Percent).function_key(6).help_id("action-price-help")
         .sends(&["override-price", "discount"]),
     row(Action::SuspendOrResume, "action-hold", Icon::Layers).function_key(7).help_id("action-hold-help").sends(&["suspend", "resume", "suspended-sales"]),
     row(Action::Returns, "action-returns", Icon::Undo2).function_key(8).help_id("action-returns-help").sends(&["receipt"]),
@@ -365,111 +379,111 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::Card, "action-card", Icon::CreditCard).function_key(11).help_id("action-card-help").sends(&["tender"]),
     row(Action::Total, "action-total", Icon::Banknote).function_key(12).help_id("action-total-help").sends(&["tender-cash"]),
     row(Action::OtherTenders, "action-other-tenders", Icon::Wallet).key(Key::Insert),
-    row(Action::Back, "action-back", Icon::ArrowLeft).key(Key::Escape).everywhere(),
+    global_key(Key::Escape, Action::Back, "action-back", Icon::ArrowLeft),
     row(Action::VoidLast, "action-void-last", Icon::X).key(Key::CtrlDelete)
         .sends(&["void-tender", "dismiss-scan", "void-coupon", "void-discount"]),
     row(Action::Print, "action-print", Icon::Printer).key(Key::Ctrl('P')).sends(&["print"]),
     row(Action::Email, "action-email", Icon::Mail).key(Key::Ctrl('M')).sends(&["email"]),
     row(Action::GiftReceipt, "action-gift-receipt", Icon::Gift).key(Key::Ctrl('G')).sends(&["print"]),
     row(Action::Approvals, "action-approvals", Icon::MessageSquare).key(Key::Ctrl('A')).sends(&["approve", "ask-approval", "approved", "at-risk", "withdraw-approval"]),
-    row(Action::DeclineApproval, "approval-decline", Icon::Ban).key(Key::Ctrl('D')).everywhere().sends(&["decline"]),
-    row(Action::ForgotPin, "staff-forgot-pin", Icon::KeyRound).key(Key::Ctrl('R')).everywhere().sends(&["recover-pin"]),
-    row(Action::Up, "action-up", Icon::ArrowUp).key(Key::Up).everywhere(),
-    row(Action::Down, "action-down", Icon::ArrowDown).key(Key::Down).everywhere(),
-    row(Action::PageUp, "action-up", Icon::ArrowUp).key(Key::PageUp).everywhere(),
-    row(Action::PageDown, "action-down", Icon::ArrowDown).key(Key::PageDown).everywhere(),
-    row(Action::First, "action-up", Icon::ArrowUp).key(Key::Home).everywhere(),
-    row(Action::Last, "action-down", Icon::ArrowDown).key(Key::End).everywhere(),
-    row(Action::NextControl, "action-next-control", Icon::ArrowRight).key(Key::Tab).everywhere(),
-    row(Action::PreviousControl, "action-previous-control", Icon::ArrowLeft).key(Key::ShiftTab).everywhere(),
-    row(Action::Left, "action-left", Icon::ArrowLeft).key(Key::Left).everywhere(),
-    row(Action::Right, "action-right", Icon::ArrowRight).key(Key::Right).everywhere(),
-    row(Action::Erase, "action-erase", Icon::Delete).key(Key::Backspace).everywhere(),
-    row(Action::Clear, "action-clear", Icon::Eraser).key(Key::Delete).everywhere(),
+    global_key(Key::Ctrl('D'), Action::DeclineApproval, "approval-decline", Icon::Ban).sends(&["decline"]),
+    global_key(Key::Ctrl('R'), Action::ForgotPin, "staff-forgot-pin", Icon::KeyRound).sends(&["recover-pin"]),
+    global_key(Key::Up, Action::Up, "action-up", Icon::ArrowUp),
+    global_key(Key::Down, Action::Down, "action-down", Icon::ArrowDown),
+    global_key(Key::PageUp, Action::PageUp, "action-up", Icon::ArrowUp),
+    global_key(Key::PageDown, Action::PageDown, "action-down", Icon::ArrowDown),
+    global_key(Key::Home, Action::First, "action-up", Icon::ArrowUp),
+    global_key(Key::End, Action::Last, "action-down", Icon::ArrowDown),
+    global_key(Key::Tab, Action::NextControl, "action-next-control", Icon::ArrowRight),
+    global_key(Key::ShiftTab, Action::PreviousControl, "action-previous-control", Icon::ArrowLeft),
+    global_key(Key::Left, Action::Left, "action-left", Icon::ArrowLeft),
+    global_key(Key::Right, Action::Right, "action-right", Icon::ArrowRight),
+    global_key(Key::Backspace, Action::Erase, "action-erase", Icon::Delete),
+    global_key(Key::Delete, Action::Clear, "action-clear", Icon::Eraser),
 
-    row(Action::Drawer, "action-drawer", Icon::Vault).in_menus(&[Menu::More]),
-    row(Action::Manager, "menu-manager", Icon::BriefcaseBusiness).in_menus(&[Menu::More]),
-    row(Action::SaleOptions, "menu-sale", Icon::ShoppingCart).in_menus(&[Menu::More]),
-    row(Action::VoidSale, "action-void-sale", Icon::Ban).in_menus(&[Menu::More]).permission(Permission::VoidSale).sends(&["void-cart"]),
-    row(Action::Status, "action-registers", Icon::Network).in_menus(&[Menu::More]),
-    row(Action::DisplaySettings, "menu-display", Icon::Settings).in_menus(&[Menu::More]),
-    row(Action::Lock, "action-lock", Icon::Lock).key(Key::Ctrl('L')).in_menus(&[Menu::More]).sends(&["lock", "activity"]),
-    row(Action::SignOut, "action-sign-out", Icon::LogOut).in_menus(&[Menu::More]).sends(&["sign-out"]),
-    row(Action::BackOffice, "action-back-office", Icon::Smartphone).in_menus(&[Menu::More]).sends(&["back-office"]),
-    row(Action::EndOfDay, "action-close-day", Icon::Moon).in_menus(&[Menu::More]).permission(Permission::ReportZ).sends(&["end-of-day", "store-sales", "close-day", "report-z", "close-store"]),
-    row(Action::ShutDown, "closed-shut-down", Icon::Power).key(Key::Ctrl('Q')).everywhere().in_menus(&[Menu::More]),
-    row(Action::TakeOver, "action-take-over", Icon::MonitorUp).in_menus(&[Menu::More]).permission(Permission::TakeOver).sends(&["open-sales", "take-over"]),
-    row(Action::RedirectPrinting, "action-redirect-printing", Icon::Printer).in_menus(&[Menu::More]).sends(&["redirect-print-jobs"]),
+    Menu::More.row(Action::Drawer, "action-drawer", Icon::Vault),
+    Menu::More.row(Action::Manager, "menu-manager", Icon::BriefcaseBusiness),
+    Menu::More.row(Action::SaleOptions, "menu-sale", Icon::ShoppingCart),
+    Menu::More.row(Action::VoidSale, "action-void-sale", Icon::Ban).permission(Permission::VoidSale).sends(&["void-cart"]),
+    Menu::More.row(Action::Status, "action-registers", Icon::Network),
+    Menu::More.row(Action::DisplaySettings, "menu-display", Icon::Settings),
+    Menu::More.row(Action::Lock, "action-lock", Icon::Lock).key(Key::Ctrl('L')).sends(&["lock", "activity"]),
+    Menu::More.row(Action::SignOut, "action-sign-out", Icon::LogOut).sends(&["sign-out"]),
+    Menu::More.row(Action::BackOffice, "action-back-office", Icon::Smartphone).sends(&["back-office"]),
+    Menu::More.row(Action::EndOfDay, "action-close-day", Icon::Moon).permission(Permission::ReportZ).sends(&["end-of-day", "store-sales", "close-day", "report-z", "close-store"]),
+    Menu::More.row(Action::ShutDown, "closed-shut-down", Icon::Power).key(Key::Ctrl('Q')).everywhere(),
+    Menu::More.row(Action::TakeOver, "action-take-over", Icon::MonitorUp).permission(Permission::TakeOver).sends(&["open-sales", "take-over"]),
+    Menu::More.row(Action::RedirectPrinting, "action-redirect-printing", Icon::Printer).sends(&["redirect-print-jobs"]),
 
-    row(Action::Note, "action-note", Icon::StickyNote).in_menus(&[Menu::Sale, Menu::Line]).sends(&["note"]),
-    row(Action::Reference, "action-reference", Icon::FileText).in_menus(&[Menu::Sale]).sends(&["open-cart"]),
-    row(Action::Tax, "action-tax", Icon::Landmark).in_menus(&[Menu::Sale, Menu::Line]).permission(Permission::OverrideTax).sends(&["override-tax"]),
-    row(Action::ExplainPrice, "action-price-details", Icon::BadgePercent).in_menus(&[Menu::Sale, Menu::Line]).sends(&["explain-price"]),
-    row(Action::Reprice, "action-reprice", Icon::RefreshCw).in_menus(&[Menu::Sale]).sends(&["reprice"]),
-    row(Action::SaveQuote, "action-save-quote", Icon::ScrollText).in_menus(&[Menu::Sale]).sends(&["save-document"]),
-    row(Action::SaveOrder, "action-save-order", Icon::Package).in_menus(&[Menu::Sale]).sends(&["save-document"]),
+    Menu::Sale.row(Action::Note, "action-note", Icon::StickyNote).in_line_menu().sends(&["note"]),
+    Menu::Sale.row(Action::Reference, "action-reference", Icon::FileText).sends(&["open-cart"]),
+    Menu::Sale.row(Action::Tax, "action-tax", Icon::Landmark).in_line_menu().permission(Permission::OverrideTax).sends(&["override-tax"]),
+    Menu::Sale.row(Action::ExplainPrice, "action-price-details", Icon::BadgePercent).in_line_menu().sends(&["explain-price"]),
+    Menu::Sale.row(Action::Reprice, "action-reprice", Icon::RefreshCw).sends(&["reprice"]),
+    Menu::Sale.row(Action::SaveQuote, "action-save-quote", Icon::ScrollText).sends(&["save-document"]),
+    Menu::Sale.row(Action::SaveOrder, "action-save-order", Icon::Package).sends(&["save-document"]),
 
-    row(Action::ColorScheme, "action-color-scheme", Icon::Contrast).in_menus(&[Menu::Display]),
-    row(Action::TextSize, "action-text-size", Icon::ALargeSmall).in_menus(&[Menu::Display]),
-    row(Action::Fullscreen, "action-fullscreen", Icon::Maximize).key(Key::Ctrl('F')).everywhere().in_menus(&[Menu::Display]),
-    row(Action::CustomerDisplay, "action-customer-display", Icon::Monitor).in_menus(&[Menu::Display]),
-    row(Action::Calibrate, "action-calibrate", Icon::Ruler).everywhere().in_menus(&[Menu::Display]),
+    Menu::Display.row(Action::ColorScheme, "action-color-scheme", Icon::Contrast),
+    Menu::Display.row(Action::TextSize, "action-text-size", Icon::ALargeSmall),
+    Menu::Display.row(Action::Fullscreen, "action-fullscreen", Icon::Maximize).key(Key::Ctrl('F')).everywhere(),
+    Menu::Display.row(Action::CustomerDisplay, "action-customer-display", Icon::Monitor),
+    Menu::Display.row(Action::Calibrate, "action-calibrate", Icon::Ruler).everywhere(),
 
-    row(Action::NoSale, "action-no-sale", Icon::PackageOpen).in_menus(&[Menu::Drawer]).permission(Permission::NoSale).sends(&["no-sale"]),
-    row(Action::CashDrop, "action-cash-drop", Icon::ArrowDownToLine).in_menus(&[Menu::Drawer]).permission(Permission::CashDrop).sends(&["cash-drop"]),
-    row(Action::PayIn, "action-pay-in", Icon::Plus).in_menus(&[Menu::Drawer]).permission(Permission::PayIn).sends(&["pay-in"]),
-    row(Action::PayOut, "action-pay-out", Icon::Minus).in_menus(&[Menu::Drawer]).permission(Permission::PayOut).sends(&["pay-out"]),
-    row(Action::OpenDrawer, "action-open-day", Icon::Sun).in_menus(&[Menu::Drawer]).permission(Permission::OpenDrawer).sends(&["open-drawer"]),
-    row(Action::AssignDrawer, "action-assign-drawer", Icon::Users).in_menus(&[Menu::Drawer]).permission(Permission::AssignDrawer).sends(&["assign-drawer"]),
-    row(Action::CountDrawer, "action-count-drawer", Icon::Calculator).in_menus(&[Menu::Drawer]).permission(Permission::CountDrawer).sends(&["count-drawer"]),
-    row(Action::ConfirmDate, "action-confirm-date", Icon::Sun).in_menus(&[Menu::Drawer]).permission(Permission::SetClock).sends(&["confirm-date"]),
+    Menu::Drawer.row(Action::NoSale, "action-no-sale", Icon::PackageOpen).permission(Permission::NoSale).sends(&["no-sale"]),
+    Menu::Drawer.row(Action::CashDrop, "action-cash-drop", Icon::ArrowDownToLine).permission(Permission::CashDrop).sends(&["cash-drop"]),
+    Menu::Drawer.row(Action::PayIn, "action-pay-in", Icon::Plus).permission(Permission::PayIn).sends(&["pay-in"]),
+    Menu::Drawer.row(Action::PayOut, "action-pay-out", Icon::Minus).permission(Permission::PayOut).sends(&["pay-out"]),
+    Menu::Drawer.row(Action::OpenDrawer, "action-open-day", Icon::Sun).permission(Permission::OpenDrawer).sends(&["open-drawer"]),
+    Menu::Drawer.row(Action::AssignDrawer, "action-assign-drawer", Icon::Users).permission(Permission::AssignDrawer).sends(&["assign-drawer"]),
+    Menu::Drawer.row(Action::CountDrawer, "action-count-drawer", Icon::Calculator).permission(Permission::CountDrawer).sends(&["count-drawer"]),
+    Menu::Drawer.row(Action::ConfirmDate, "action-confirm-date", Icon::Sun).permission(Permission::SetClock).sends(&["confirm-date"]),
 
-    row(Action::ReportX, "action-report-x", Icon::ChartColumn).in_menus(&[Menu::Manager]).permission(Permission::ReportX).sends(&["print-report"]),
-    row(Action::Items, "action-items", Icon::Tags).in_menus(&[Menu::Manager]).permission(Permission::EditItem).sends(&["catalog-items", "unknown-codes"]),
-    row(Action::Stock, "action-stock", Icon::Package).in_menus(&[Menu::Manager]).permission(Permission::ReceiveStock).sends(&["stock", "transfer"]),
-    row(Action::Employees, "action-employees", Icon::Users).for_managers().sends(&["employees", "admin", "begin-manager-access", "end-manager-access"]),
-    row(Action::Devices, "action-devices", Icon::Printer).for_managers().sends(&["devices"]),
-    row(Action::Invite, "action-invite", Icon::MonitorUp).for_managers().sends(&["invite"]),
-    row(Action::Exceptions, "action-exceptions", Icon::TriangleAlert).for_managers().sends(&["access-changes"]),
-    row(Action::AddItem, "action-add-item", Icon::PackagePlus).in_menus(&[Menu::Manager]).permission(Permission::AddItem).sends(&["admin"]),
-    row(Action::Enroll, "head-office", Icon::Building2).for_managers().sends(&["enroll"]),
-    row(Action::Backup, "action-backup", Icon::HardDrive).for_managers().sends(&["backup", "print-recovery-key"]),
-    row(Action::Training, "action-training", Icon::GraduationCap).in_menus(&[Menu::Manager]).permission(Permission::Training)
+    Menu::Manager.row(Action::ReportX, "action-report-x", Icon::ChartColumn).permission(Permission::ReportX).sends(&["print-report"]),
+    Menu::Manager.row(Action::Items, "action-items", Icon::Tags).permission(Permission::EditItem).sends(&["catalog-items", "unknown-codes"]),
+    Menu::Manager.row(Action::Stock, "action-stock", Icon::Package).permission(Permission::ReceiveStock).sends(&["stock", "transfer"]),
+    manager_row(Action::Employees, "action-employees", Icon::Users).sends(&["employees", "admin", "begin-manager-access", "end-manager-access"]),
+    manager_row(Action::Devices, "action-devices", Icon::Printer).sends(&["devices"]),
+    manager_row(Action::Invite, "action-invite", Icon::MonitorUp).sends(&["invite"]),
+    manager_row(Action::Exceptions, "action-exceptions", Icon::TriangleAlert).sends(&["access-changes"]),
+    Menu::Manager.row(Action::AddItem, "action-add-item", Icon::PackagePlus).permission(Permission::AddItem).sends(&["admin"]),
+    manager_row(Action::Enroll, "head-office", Icon::Building2).sends(&["enroll"]),
+    manager_row(Action::Backup, "action-backup", Icon::HardDrive).sends(&["backup", "print-recovery-key"]),
+    Menu::Manager.row(Action::Training, "action-training", Icon::GraduationCap).permission(Permission::Training)
         .sends(&["begin-training", "end-training"]),
-    row(Action::Wifi, "action-wifi", Icon::Wifi).in_menus(&[Menu::Manager]).requires(Role::Manager),
-    row(Action::ContinueWithoutLanes, "action-continue", Icon::Unplug).for_managers()
+    manager_row(Action::Wifi, "action-wifi", Icon::Wifi),
+    manager_row(Action::ContinueWithoutLanes, "action-continue", Icon::Unplug)
         .sends(&["continue-without-lanes"]),
 
-    row(Action::EditItem, "action-edit-item", Icon::Pencil).key(Key::Ctrl('E')).in_menus(&[Menu::Line]).permission(Permission::EditItem).sends(&["item", "admin"]),
+    Menu::Line.row(Action::EditItem, "action-edit-item", Icon::Pencil).key(Key::Ctrl('E')).permission(Permission::EditItem).sends(&["item", "admin"]),
     row(Action::CustomAmount, "action-custom-amount", Icon::CirclePlus).key(Key::Ctrl('K')).sends(&["custom-amount"]),
 
-    row(Action::GiftCard, "action-gift-card", Icon::Gift).in_menus(&[Menu::Pay]).sends(&["tender", "gift-card"]),
+    Menu::Pay.row(Action::GiftCard, "action-gift-card", Icon::Gift).sends(&["tender", "gift-card"]),
     tender_row(Action::Points, "action-points", Icon::Star),
     tender_row(Action::Voucher, "action-voucher", Icon::Ticket),
     tender_row(Action::StoreCredit, "action-store-credit", Icon::Receipt),
     tender_row(Action::Account, "action-account", Icon::UserCheck),
-    row(Action::Check, "action-check", Icon::PenLine).in_menus(&[Menu::Pay]).permission(Permission::AcceptCheck).sends(&["tender"]),
+    Menu::Pay.row(Action::Check, "action-check", Icon::PenLine).permission(Permission::AcceptCheck).sends(&["tender"]),
     tender_row(Action::ForeignCash, "action-foreign-cash", Icon::Globe),
     tender_row(Action::Ebt, "action-ebt", Icon::Ticket),
-    row(Action::PriceForTender, "action-price-by-tender", Icon::Tag).in_menus(&[Menu::Pay]).sends(&["quote"]),
-    row(Action::RefundToOtherTender, "action-refund-to-other-tender", Icon::Undo2).in_menus(&[Menu::Pay]).permission(Permission::OverrideRefundMethod)
+    Menu::Pay.row(Action::PriceForTender, "action-price-by-tender", Icon::Tag).sends(&["quote"]),
+    Menu::Pay.row(Action::RefundToOtherTender, "action-refund-to-other-tender", Icon::Undo2).permission(Permission::OverrideRefundMethod)
         .sends(&["override-refund-method"]),
-    row(Action::CancelPayment, "action-cancel-payments", Icon::Undo2).in_menus(&[Menu::Pay]).sends(&["cancel-tender"]),
+    Menu::Pay.row(Action::CancelPayment, "action-cancel-payments", Icon::Undo2).sends(&["cancel-tender"]),
     row(Action::CancelCard, "action-cancel-card", Icon::Ban).sends(&["cancel-card"]),
-    row(Action::AbandonCardPayment, "action-resolve-card-later", Icon::UserCheck).in_menus(&[Menu::Pay]).requires(Role::Supervisor).sends(&["defer-card"]),
+    Menu::Pay.row(Action::AbandonCardPayment, "action-resolve-card-later", Icon::UserCheck).requires(Role::Supervisor).sends(&["defer-card"]),
 
-    row(Action::ChangeCustomer, "action-change-customer", Icon::Users).in_menus(&[Menu::Customer]).sends(&["customers"]),
-    row(Action::UnsetCustomer, "action-unset-customer", Icon::X).in_menus(&[Menu::Customer]).sends(&["unset-customer"]),
-    row(Action::Purchases, "action-purchases", Icon::History).in_menus(&[Menu::Customer]).sends(&["purchases"]),
-    row(Action::EditCustomer, "action-edit-customer", Icon::Pencil).in_menus(&[Menu::Customer]).sends(&["edit-customer"]),
-    row(Action::PayAccount, "action-pay-account", Icon::Coins).in_menus(&[Menu::Customer]).sends(&["pay-account"]),
+    Menu::Customer.row(Action::ChangeCustomer, "action-change-customer", Icon::Users).sends(&["customers"]),
+    Menu::Customer.row(Action::UnsetCustomer, "action-unset-customer", Icon::X).sends(&["unset-customer"]),
+    Menu::Customer.row(Action::Purchases, "action-purchases", Icon::History).sends(&["purchases"]),
+    Menu::Customer.row(Action::EditCustomer, "action-edit-customer", Icon::Pencil).sends(&["edit-customer"]),
+    Menu::Customer.row(Action::PayAccount, "action-pay-account", Icon::Coins).sends(&["pay-account"]),
     row(Action::NewCustomer, "action-new-customer", Icon::UserPlus).sends(&["create-customer"]),
 
-    row(Action::LastReceipt, "action-last-receipt", Icon::Receipt).in_menus(&[Menu::Returns]).sends(&["receipt"]),
-    row(Action::ReturnWithoutReceipt, "action-return-without-receipt", Icon::PackageOpen).in_menus(&[Menu::Returns]).permission(Permission::ReturnUnreceipted)
+    Menu::Returns.row(Action::LastReceipt, "action-last-receipt", Icon::Receipt).sends(&["receipt"]),
+    Menu::Returns.row(Action::ReturnWithoutReceipt, "action-return-without-receipt", Icon::PackageOpen).permission(Permission::ReturnUnreceipted)
         .sends(&["return-unreceipted"]),
-    row(Action::Receipts, "action-receipts", Icon::Search).in_menus(&[Menu::Returns]).sends(&["receipts", "receipt"]),
-    row(Action::BottleReturn, "action-bottle-return", Icon::Recycle).in_menus(&[Menu::Returns]).permission(Permission::BottleReturn).sends(&["bottle-return"]),
+    Menu::Returns.row(Action::Receipts, "action-receipts", Icon::Search).sends(&["receipts", "receipt"]),
+    Menu::Returns.row(Action::BottleReturn, "action-bottle-return", Icon::Recycle).permission(Permission::BottleReturn).sends(&["bottle-return"]),
     row(Action::VoidReceipt, "action-void-receipt", Icon::Ban).key(Key::Ctrl('U')).permission(Permission::VoidReceipt).sends(&["void-receipt"]),
     row(Action::ReturnItems, "action-return-items", Icon::Undo2).sends(&["return", "return-lines"]),
 ];

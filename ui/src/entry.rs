@@ -112,42 +112,24 @@ impl fmt::Debug for EntryText {
 }
 
 /// The parsed input when an item is expected.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ItemEntry {
-    Empty,
-    /// A quantity without an item yet: `3*`.
-    QuantityOnly {
-        quantity: String,
-    },
-    Code {
-        code: String,
-        quantity: Option<String>,
-    },
+pub struct ItemEntry {
+    pub quantity: Option<String>,
+    /// The code or name. It is empty if there is no item yet, as in `3*`.
+    pub code: String,
 }
 
 /// Parses `code`, `3*code`, `0.455*code` and `3 x code`. The `x` needs a space on at least one side.
 pub fn parse_item_entry(text: &str) -> ItemEntry {
     let text = text.trim();
-    if text.is_empty() {
-        return ItemEntry::Empty;
-    }
-    let (quantity, code) = match split_quantity(text) {
-        Some((quantity, code)) => (Some(quantity), code),
-        None => (None, text),
-    };
-    match (quantity, code.is_empty()) {
-        (Some(quantity), true) => ItemEntry::QuantityOnly { quantity },
-        (quantity, _) => ItemEntry::Code {
-            code: code.to_owned(),
-            quantity,
-        },
-    }
+    let (quantity, code) = split_quantity(text).unzip();
+    let code = code.unwrap_or(text).to_owned();
+    ItemEntry { quantity, code }
 }
 
 fn split_quantity(text: &str) -> Option<(String, &str)> {
     let digits_end = text.find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | ','))?;
     let (quantity, rest) = text.split_at(digits_end);
-    let signs = quantity.bytes().filter(|b| !b.is_ascii_digit()).count();
+    let signs = quantity.matches(['.', ',']).count();
     if signs > 1 {
         return None;
     }
@@ -166,7 +148,12 @@ fn split_quantity(text: &str) -> Option<(String, &str)> {
 /// Returns whether the text can only be a scanned barcode.
 pub fn is_barcode(text: &str) -> bool {
     let text = text.trim();
-    text.len() >= BARCODE_DIGITS_MIN && text.bytes().all(|b| b.is_ascii_digit())
+    text.len() >= BARCODE_DIGITS_MIN && is_all_digits(text)
+}
+
+/// Returns whether the text has nothing but ASCII digits. It may be empty.
+pub(crate) fn is_all_digits(text: &str) -> bool {
+    text.bytes().all(|b| b.is_ascii_digit())
 }
 
 #[cfg(test)]
@@ -176,11 +163,9 @@ mod tests {
     #[test]
     fn parses_a_quantity_before_a_code() {
         let check = |text: &str, quantity: Option<&str>, code: &str| {
-            let expected = ItemEntry::Code {
-                code: code.to_owned(),
-                quantity: quantity.map(str::to_owned),
-            };
-            assert_eq!(parse_item_entry(text), expected, "{text}");
+            let entry = parse_item_entry(text);
+            assert_eq!(entry.quantity.as_deref(), quantity, "{text}");
+            assert_eq!(entry.code, code, "{text}");
         };
         check("4011", None, "4011");
         check(" 4011 ", None, "4011");
@@ -197,11 +182,8 @@ mod tests {
         check("*4011", None, "*4011");
         check("1.2.3*4011", None, "1.2.3*4011");
         check("4006381333931", None, "4006381333931");
-        assert_eq!(parse_item_entry("  "), ItemEntry::Empty);
-        let three = ItemEntry::QuantityOnly {
-            quantity: "3".to_owned(),
-        };
-        assert_eq!(parse_item_entry("3*"), three);
+        check("  ", None, "");
+        check("3*", Some("3"), "");
     }
 
     #[test]

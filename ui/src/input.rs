@@ -12,7 +12,7 @@ use model::{BearerCode, Pin, ReceiptCode, is_suspend_ticket, split_ticket_barcod
 
 use crate::amounts;
 use crate::commands::ScreenState;
-use crate::entry::{EntryText, ItemEntry, is_barcode, parse_item_entry};
+use crate::entry::{EntryText, is_barcode, parse_item_entry};
 use crate::panel::Panel;
 use crate::payment::PaymentPanel;
 use crate::state::{MissingInput, Model};
@@ -243,9 +243,11 @@ fn count_digits(text: &str) -> usize {
 /// text is evidently garbled. If only letters have changed places, the lane tries both readings.
 pub(crate) fn normalize(entry: &EntryText) -> (&str, String) {
     let text = entry.text().trim();
-    let ItemEntry::Code { code, .. } = parse_item_entry(text) else {
+    let code = parse_item_entry(text).code;
+    if code.is_empty() {
         return ("", text.to_owned());
-    };
+    }
+
     let quantity = &text[..text.len() - code.len()];
     let keys = entry.keys().trim().chars().skip(quantity.chars().count());
     let keys = String::from_iter(keys);
@@ -277,7 +279,7 @@ fn birth_date(text: &str) -> Option<String> {
             .get(..8)
             .filter(|it| is_barcode(it))?;
         let (year, day) = if &digits[..2] > "12" {
-            (&digits[..4], &digits[4..])
+            digits.split_at(4)
         } else {
             (&digits[4..], &digits[..4])
         };

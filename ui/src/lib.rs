@@ -25,6 +25,7 @@ pub mod double_tap;
 mod enabled;
 pub mod entry;
 pub mod fit;
+pub mod headless;
 pub mod input;
 pub mod keys;
 pub mod message;
@@ -49,6 +50,6 @@ pub mod view;
 mod window;
 
 pub use bare_x11::focused_window_bounds;
-pub use egui::{Context, Event, Key, Modifiers};
+pub use egui::{Context, Event, Key};
 pub use state::DemoEmployee;
 pub use window::{WindowError, WindowOptions, close, run};

@@ -1,6 +1,7 @@
 //! Formats amounts, and breaks them down into bills and coins. This module does not depend on egui.
 
 use catalog::Locale;
+use itertools::Itertools;
 use model::{Receipt, Tender};
 use money::{Currency, Money};
 
@@ -28,15 +29,12 @@ pub fn suggested_cash_amounts(due: Money) -> Vec<Money> {
     }
 
     let unit = due.currency().approx_minor_for_usd(1);
-    let mut amounts: Vec<i64> = [5, 10, 20, 50, 100]
+    [5, 10, 20, 50, 100]
         .into_iter()
         .map(|step| step * unit)
         .map(|step| due.minor().div_euclid(step).saturating_add(1) * step)
-        .collect();
-    amounts.sort_unstable();
-    amounts.dedup();
-    amounts
-        .into_iter()
+        .sorted()
+        .dedup()
         .map(|minor| Money::from_minor(minor, due.currency()))
         .collect()
 }
@@ -115,32 +113,17 @@ mod tests {
 
     #[test]
     fn suggests_round_cash_amounts() {
-        let check = |due: &str, code: &str, expected: &[&str]| {
-            let shown: Vec<String> = suggested_cash_amounts(money(due, code))
-                .iter()
-                .map(Money::to_string)
-                .collect();
-            assert_eq!(shown, expected, "{due}");
+        let check = |due: &str, code: &str, expected: &str| {
+            let amounts = suggested_cash_amounts(money(due, code));
+            assert_eq!(amounts.iter().join(" "), expected, "{due}");
         };
-        check(
-            "21.34",
-            "USD",
-            &["25.00", "30.00", "40.00", "50.00", "100.00"],
-        );
-        check(
-            "3.10",
-            "USD",
-            &["5.00", "10.00", "20.00", "50.00", "100.00"],
-        );
-        check(
-            "20.00",
-            "USD",
-            &["25.00", "30.00", "40.00", "50.00", "100.00"],
-        );
-        check("96.00", "USD", &["100.00"]);
-        check("187.50", "USD", &["190.00", "200.00"]);
-        check("0.00", "USD", &[]);
-        check("830", "JPY", &["1000", "2000", "5000", "10000"]);
+        check("21.34", "USD", "25.00 30.00 40.00 50.00 100.00");
+        check("3.10", "USD", "5.00 10.00 20.00 50.00 100.00");
+        check("20.00", "USD", "25.00 30.00 40.00 50.00 100.00");
+        check("96.00", "USD", "100.00");
+        check("187.50", "USD", "190.00 200.00");
+        check("0.00", "USD", "");
+        check("830", "JPY", "1000 2000 5000 10000");
     }
 
     #[test]

@@ -95,7 +95,7 @@ impl PaymentAttempt {
             .amount
             .as_deref()
             .and_then(|text| Money::parse(text, currency).ok());
-        entered.unwrap_or(magnitude(self.sale.due))
+        entered.unwrap_or(self.sale.due.abs())
     }
 }
 
@@ -109,25 +109,6 @@ pub(crate) fn missing_number(with: &mut PaymentMethod) -> Option<(&mut String, &
         _ => return None,
     };
     number.is_empty().then_some((number, label))
-}
-
-/// Returns the query for a gift card's balance, once its number is known.
-pub(crate) fn balance_query(with: PaymentMethod) -> Option<api::Query> {
-    match with {
-        PaymentMethod::GiftCard { number } if !number.is_empty() => {
-            Some(api::Query::GiftCard { number })
-        }
-        _ => None,
-    }
-}
-
-/// Returns an amount without its sign.
-pub fn magnitude(amount: Money) -> Money {
-    if amount.is_negative() {
-        -amount
-    } else {
-        amount
-    }
 }
 
 /// A reason to ask before sending a tender. They are checked in this order.
@@ -285,14 +266,14 @@ impl Model {
 
     /// Returns the entries of the Other payment panel that apply to this store and sale.
     pub fn payment_methods(&self) -> Vec<MethodEntry> {
-        let Some(tenders) = self.view.as_ref().map(|view| &view.tenders) else {
+        let Some(view) = &self.view else {
             return Vec::new();
         };
         let actions = Menu::Pay.entries().map(|row| row.action);
         let actions = actions.filter(|action| self.is_offered(*action));
         let (methods, others): (Vec<_>, Vec<_>) =
             actions.partition(|action| action_tender_kind(*action).is_some());
-        let mut custom = tenders.types.custom.clone();
+        let mut custom = view.tenders.types.custom.clone();
         let paid_with = self.refund_options().iter();
         for name in paid_with.filter_map(|option| model::custom_tender_name(&option.kind)) {
             if !custom.iter().any(|known| known == name) {

@@ -1,11 +1,10 @@
 //! The text in a receipt's QR code. This module does not depend on egui.
 
 use devices::{ReceiptAttachment, ReceiptStyle, render_text};
+use itertools::Itertools;
 use model::Receipt;
 
-use crate::numbers::format_total;
 use crate::state::Model;
-use crate::texts::localize;
 
 /// The maximum size of the text, in bytes. A phone cannot scan a denser code from a small screen.
 pub const TEXT_BYTES_MAX: usize = 850;
@@ -17,7 +16,7 @@ const LINES_MAX: usize = 64;
 pub fn receipt_code_text(model: &Model, receipt: &Receipt) -> String {
     let locale = model.locale();
     let style = ReceiptStyle {
-        locale: model.locale(),
+        locale,
         ..ReceiptStyle::default()
     };
     let credit = ReceiptAttachment::StoreCredit.build_document(receipt, &style);
@@ -45,17 +44,17 @@ pub fn receipt_code_text(model: &Model, receipt: &Receipt) -> String {
     }
     let store = model.view.as_ref().map_or("", |view| &view.store_name);
     let training = if receipt.detail.training {
-        localize(locale, "in-training")
+        model.localize("in-training")
     } else {
         ""
     };
     let rows = [
-        localize(locale, "receipt-code-summary"),
+        model.localize("receipt-code-summary"),
         training,
         store,
         &receipt.barcode(),
         &locale.format_date(receipt.day),
-        &format_total(receipt.totals.total, locale),
+        &model.format_total(receipt.totals.total),
     ];
     compact(&rows.join("\n")) + &credit
 }
@@ -65,6 +64,6 @@ fn compact(printout: &str) -> String {
     let rows = printout
         .lines()
         .filter(|row| row.contains(char::is_alphanumeric));
-    rows.map(|row| Vec::from_iter(row.split_whitespace()).join(" ") + "\n")
+    rows.map(|row| row.split_whitespace().join(" ") + "\n")
         .collect()
 }

@@ -21,17 +21,11 @@ use crate::contents::{ContentsFile, elements};
 use crate::{WindowError, theme};
 
 /// An event that wakes the event loop from another thread.
+#[derive(derive_more::From)]
 pub(crate) enum Wake {
     Repaint,
     #[cfg(feature = "accessibility")]
     ScreenReader(accesskit_winit::Event),
-}
-
-#[cfg(feature = "accessibility")]
-impl From<accesskit_winit::Event> for Wake {
-    fn from(event: accesskit_winit::Event) -> Wake {
-        Wake::ScreenReader(event)
-    }
 }
 
 /// Returns whether an event is the release of a finger or a mouse button.

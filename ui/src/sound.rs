@@ -25,7 +25,7 @@ impl Speaker {
         let (sender, tones) = sync_channel(QUEUED_TONES_MAX);
         let player = thread::Builder::new().name("speaker".to_owned());
         let started = player.spawn(move || {
-            while let Ok(tone) = tones.recv() {
+            for tone in tones {
                 if play(&samples(tone)).is_err() {
                     return;
                 }
@@ -92,14 +92,17 @@ fn samples(sound: Sound) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
+    use itertools::Itertools;
+
     use super::*;
 
     #[test]
     fn all_tones_are_distinct() {
         let all = [Sound::Sold, Sound::Refused, Sound::Prompt, Sound::Stop].map(samples);
-        for (i, one) in all.iter().enumerate() {
-            assert!(one.len() > 500, "the tone is long enough to hear");
-            assert!(all[i + 1..].iter().all(|other| other.len() != one.len()));
-        }
+        assert!(
+            all.iter().all(|one| one.len() > 500),
+            "the tone is long enough to hear"
+        );
+        assert!(all.iter().map(Vec::len).all_unique());
     }
 }

@@ -135,13 +135,10 @@ impl Model {
     /// cashier scans another item.
     pub fn open_request_like(&self, shown: &ApprovalRequest) -> Option<&ApprovalRequest> {
         self.approval_requests().iter().find(|open| {
-            (open.lane_number, &open.cashier, &open.summary, &open.reason)
-                == (
-                    shown.lane_number,
-                    &shown.cashier,
-                    &shown.summary,
-                    &shown.reason,
-                )
+            open.lane_number == shown.lane_number
+                && open.cashier == shown.cashier
+                && open.summary == shown.summary
+                && open.reason == shown.reason
         })
     }
 

@@ -406,14 +406,16 @@ impl Model {
 
     /// Returns whether the store needs absent lanes in order to commit.
     pub fn is_waiting_for_lanes(&self) -> bool {
-        let view = self.view.as_ref();
-        view.is_some_and(|view| !view.status.waiting_for.is_empty())
+        self.view
+            .iter()
+            .any(|view| !view.status.waiting_for.is_empty())
     }
 
     /// Returns whether the lane is stopped and must not sell.
     pub fn is_stopped(&self) -> bool {
-        let view = self.view.as_ref();
-        view.is_some_and(|view| matches!(view.status.mode, Mode::Stopped { .. }))
+        self.view
+            .iter()
+            .any(|view| matches!(view.status.mode, Mode::Stopped { .. }))
     }
 
     pub fn is_training(&self) -> bool {
@@ -422,9 +424,7 @@ impl Model {
 
     /// Returns the lines that have not been voided, oldest first.
     pub fn lines(&self) -> Vec<&Line> {
-        let cart = self.cart();
-        cart.map(|cart| cart.live_lines().collect())
-            .unwrap_or_default()
+        self.cart().into_iter().flat_map(Cart::live_lines).collect()
     }
 
     /// Returns the sale's rows as they are shown. The last one is enlarged, and holds the line that was added or
@@ -485,13 +485,13 @@ impl Model {
         }
         match &self.view {
             None => ScreenState::Starting,
-            Some(_) if !self.is_signed_in() => ScreenState::SignIn,
-            Some(_) if self.is_locked() => ScreenState::Locked,
-            Some(_) if self.prompt.is_some() => ScreenState::Prompt,
-            Some(_) if !self.panels.is_empty() => ScreenState::Panel,
-            Some(_) if self.receipt.is_some() => ScreenState::ChangeDue,
-            Some(_) if self.is_paying() => ScreenState::Paying,
-            Some(_) => ScreenState::Sale,
+            _ if !self.is_signed_in() => ScreenState::SignIn,
+            _ if self.is_locked() => ScreenState::Locked,
+            _ if self.prompt.is_some() => ScreenState::Prompt,
+            _ if !self.panels.is_empty() => ScreenState::Panel,
+            _ if self.receipt.is_some() => ScreenState::ChangeDue,
+            _ if self.is_paying() => ScreenState::Paying,
+            _ => ScreenState::Sale,
         }
     }
 
@@ -540,8 +540,7 @@ impl Model {
 
     /// Returns the pending approval requests. This lane's requests come first.
     pub fn approval_requests(&self) -> &[ApprovalRequest] {
-        let view = self.view.as_ref();
-        view.map_or(&[], |view| &view.approvals)
+        self.view.as_ref().map_or(&[], |view| &view.approvals)
     }
 
     /// Returns the receipt that print and email actions apply to: the receipt on screen, or else the most
@@ -602,10 +601,15 @@ impl Model {
         render_text(&receipt_document(receipt, &style))
     }
 
+    /// Returns the queued jobs, starting with the next one.
+    pub(crate) fn jobs(&self) -> impl DoubleEndedIterator<Item = &Job> {
+        self.outbox.iter().map(|queued| &queued.job)
+    }
+
     /// Returns the codes of the queued scans as they may be shown, oldest first.
     pub fn queued_codes(&self) -> Vec<&str> {
-        let jobs = self.outbox.iter().map(|queued| &queued.job);
-        jobs.filter_map(Job::scanned_code)
+        self.jobs()
+            .filter_map(Job::scanned_code)
             .map(|code| self.shown_code(code))
             .collect()
     }
@@ -617,23 +621,28 @@ impl Model {
             .in_flight
             .iter()
             .filter_map(|sent| scanned_code(&sent.command));
-        let queued = self.outbox.iter().map(|queued| &queued.job);
-        sent.chain(queued.filter_map(Job::scanned_code)).collect()
+        sent.chain(self.jobs().filter_map(Job::scanned_code))
+            .collect()
     }
 
     /// Tells the cashier what to do about the sale while the lane is down.
     pub(crate) fn lane_down_text(&self) -> String {
-        let is_payment = |command: &Command| matches!(command, Command::Tender(_));
-        let is_in_doubt = self.in_flight.iter().any(|sent| is_payment(&sent.command))
+        let is_in_doubt = self
+            .in_flight
+            .iter()
+            .any(|sent| matches!(sent.command, Command::Tender(_)))
             || self.pending_card_request().is_some();
         let codes = self.unrecorded_codes().into_iter();
         let codes = Vec::from_iter(codes.map(|code| self.shown_code(code))).join(", ");
 
-        let id = match (is_in_doubt, self.cart()) {
-            (true, _) => "register-down-payment",
-            _ if !codes.is_empty() => "register-down-scans",
-            (false, Some(_)) => "register-down-sale",
-            (false, None) => "register-down-idle",
+        let id = if is_in_doubt {
+            "register-down-payment"
+        } else if !codes.is_empty() {
+            "register-down-scans"
+        } else if self.cart().is_some() {
+            "register-down-sale"
+        } else {
+            "register-down-idle"
         };
         t!(self, id, codes = codes)
     }

@@ -1,6 +1,7 @@
 //! Describes the lane's status in terms that tell a cashier what to do. This module does not depend on egui.
 
 use api::{LaneView, Mode};
+use itertools::Itertools;
 use model::ApprovalRequest;
 
 use crate::sheet::Tone;
@@ -112,15 +113,15 @@ pub fn head_office_text(view: &LaneView) -> String {
     } else if hq.problem.is_none() {
         parts.push(localize(view.locale(), "hq-up-to-date").to_owned());
     }
-    parts.extend(hq.lag_since.map(|since| {
+    if let Some(since) = hq.lag_since {
         let is_today = since.business_day() == view.now.business_day();
         let time = if is_today {
             view.locale().format_time(since)
         } else {
             view.locale().format_date_time(since)
         };
-        t!(view, "hq-since", time = time)
-    }));
+        parts.push(t!(view, "hq-since", time = time));
+    }
     parts.extend(hq.problem.clone());
     parts.extend(
         hq.syncing_lane
@@ -156,7 +157,7 @@ pub fn approval_subject(request: &ApprovalRequest, model: &Model) -> String {
     };
     let amount = summary.amount.map(|amount| model.format_total(amount));
     let parts = [Some(summary.action.clone()), items, amount];
-    parts.into_iter().flatten().collect::<Vec<_>>().join(" · ")
+    parts.into_iter().flatten().join(" · ")
 }
 
 /// Returns an item's name, preceded by its quantity unless that is one piece.

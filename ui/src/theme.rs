@@ -69,7 +69,7 @@ pub struct Palette {
 
 static LIGHT: Palette = Palette {
     canvas: rgb(0xF2_F3F0),
-    surface: rgb(0xFF_FFFF),
+    surface: WHITE,
     pressed: rgb(0xE4_E8EC),
     text: rgb(0x14_181F),
     text_muted: rgb(0x45_4D59),
@@ -78,9 +78,9 @@ static LIGHT: Palette = Palette {
     money: rgb(0x07_593A),
     money_bg: rgb(0xE2_F3EA),
     confirm: rgb(0x07_593A),
-    on_confirm: rgb(0xFF_FFFF),
+    on_confirm: WHITE,
     accent: rgb(0x0A_4DB3),
-    on_accent: rgb(0xFF_FFFF),
+    on_accent: WHITE,
     accent_text: rgb(0x0A_469F),
     accent_bg: rgb(0xE6_EEFB),
     newest: rgb(0xFF_F6D6),
@@ -90,13 +90,13 @@ static LIGHT: Palette = Palette {
     warn_text: rgb(0x75_4400),
     error_text: rgb(0x9B_1118),
     stop: rgb(0x9B_1118),
-    on_stop: rgb(0xFF_FFFF),
+    on_stop: WHITE,
     refund: rgb(0x86_1A5C),
-    on_refund: rgb(0xFF_FFFF),
+    on_refund: WHITE,
     refund_text: rgb(0x86_1A5C),
     refund_bg: rgb(0xFB_E9F3),
     training: rgb(0x5B_1A8F),
-    on_training: rgb(0xFF_FFFF),
+    on_training: WHITE,
     border_width: 1.0,
 };
 
@@ -123,13 +123,13 @@ static DARK: Palette = Palette {
     warn_text: rgb(0xFF_D98A),
     error_text: rgb(0xFF_9C9C),
     stop: rgb(0x9B_1118),
-    on_stop: rgb(0xFF_FFFF),
+    on_stop: WHITE,
     refund: rgb(0xF5_A3D0),
     on_refund: rgb(0x24_0818),
     refund_text: rgb(0xF5_A3D0),
     refund_bg: rgb(0x38_1429),
     training: rgb(0x5B_1A8F),
-    on_training: rgb(0xFF_FFFF),
+    on_training: WHITE,
     border_width: 1.0,
 };
 
@@ -217,6 +217,22 @@ pub fn bold_font(size: f32) -> FontId {
     FontId::new(size, FontFamily::Name(STRONG.into()))
 }
 
+pub fn small_bold() -> FontId {
+    bold_font(FONT_SIZE_SMALL)
+}
+
+pub fn body_bold() -> FontId {
+    bold_font(FONT_SIZE_BODY)
+}
+
+pub fn name_bold() -> FontId {
+    bold_font(FONT_SIZE_NAME)
+}
+
+pub fn large_bold() -> FontId {
+    bold_font(FONT_SIZE_LARGE)
+}
+
 pub fn mono_font(size: f32) -> FontId {
     FontId::new(size, FontFamily::Monospace)
 }
@@ -246,39 +262,33 @@ pub fn install(ctx: &Context) {
 
 fn fonts() -> FontDefinitions {
     let mut fonts = FontDefinitions::default();
-    let mut add = |name: &str, bytes: &'static [u8]| {
+    let fallback = fonts.families[&FontFamily::Proportional].clone();
+    let mut add = |family, name: &str, bytes: &'static [u8], fallback: &[String]| {
         let data = Arc::new(FontData::from_static(bytes));
         fonts.font_data.insert(name.to_owned(), data);
+        let mut names = fallback.to_vec();
+        names.insert(0, name.to_owned());
+        fonts.families.insert(family, names);
     };
+
     add(
+        FontFamily::Proportional,
         "Roboto",
         include_bytes!("../assets/fonts/Roboto-Regular.ttf"),
+        &fallback,
     );
     add(
+        FontFamily::Name(STRONG.into()),
         "Roboto Medium",
         include_bytes!("../assets/fonts/Roboto-Medium.ttf"),
+        &fallback,
     );
-    add("Lucide", LUCIDE_FONT_BYTES);
-    let fallback = fonts
-        .families
-        .get(&FontFamily::Proportional)
-        .cloned()
-        .unwrap_or_default();
-    let led_by = |name: &str| {
-        let mut family = vec![name.to_owned()];
-        family.extend(fallback.iter().cloned());
-        family
-    };
-    fonts
-        .families
-        .insert(FontFamily::Proportional, led_by("Roboto"));
-    fonts
-        .families
-        .insert(FontFamily::Name(STRONG.into()), led_by("Roboto Medium"));
-    let icon_family = FontFamily::Name(ICONS.into());
-    fonts
-        .families
-        .insert(icon_family, vec!["Lucide".to_owned()]);
+    add(
+        FontFamily::Name(ICONS.into()),
+        "Lucide",
+        LUCIDE_FONT_BYTES,
+        &[],
+    );
     fonts
 }
 

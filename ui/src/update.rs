@@ -29,7 +29,7 @@ mod tender_form;
 pub(crate) use sheets::open_sheet;
 pub(crate) mod takeover;
 
-use api::{Query, RequestId};
+use api::{LaneProblem, Query, RequestId};
 use model::{Command, ItemCommand, Refusal, TenderCommand};
 
 use crate::commands::{Action, ScreenState, command_info};
@@ -40,7 +40,6 @@ use crate::state::{
     InFlightCommand, Job, KeyboardLayer, Model, Notice, NoticeKind, OUTBOX_JOBS_MAX, QueuedJob,
     RETRY_DELAY_MS, sells_item, without_approval,
 };
-use crate::texts::localize_with_args;
 
 /// The number of rows that Page Up and Page Down move by.
 const PAGE_ROWS: isize = 6;
@@ -81,7 +80,7 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
     {
         model.tiles_version = Some(book);
         model.tiles_refresh_at_ms = model.clock_ms + RETRY_DELAY_MS;
-        send_query(model, Query::Tiles);
+        model.send_query(Query::Tiles);
     }
     sheets::settle(model);
     notice.clear_if_stale(model, is_input);
@@ -162,7 +161,7 @@ fn handle_message(model: &mut Model, message: Message) {
         Message::CustomerDisplayClosed => model.appearance.customer_display = false,
         Message::CustomerDisplayFailed => {
             model.appearance.customer_display = false;
-            inform(model, "customer-display-failed");
+            model.inform("customer-display-failed");
         }
         Message::Lane(update) => handle_lane_update(model, update),
         Message::Clock(ms) => model.clock_ms = ms,
@@ -199,7 +198,7 @@ fn run_queued_jobs(model: &mut Model) {
             }
             Job::Send(command) => submit(model, command, input_seq),
             Job::Query(query) => {
-                send_query(model, query);
+                model.send_query(query);
             }
             Job::Restore { line } => actions::restore_line(model, line),
             Job::Cash { .. } if pay::has_unapplied_input(model) => {}
@@ -215,7 +214,7 @@ fn run_queued_jobs(model: &mut Model) {
 /// Returns whether the next job is a scan that must wait for a card payment to finish. The sale must not
 /// change during the payment. All jobs also wait while a scan is being looked up as a gift card.
 fn waits_for_card(model: &Model) -> bool {
-    let next = model.outbox.front().map(|queued| &queued.job);
+    let next = model.jobs().next();
     let is_scan = matches!(next, Some(Job::Send(command)) if sells_item(command));
     let is_on_terminal = model.pending_card_request().is_some()
         || matches!(model.payment_panel(), Some(PaymentPanel::Standalone { .. }));
@@ -236,7 +235,7 @@ fn ends_card_payment(command: &Command) -> bool {
 /// Returns whether the typed text is the argument of a key press that is still queued. For example, the
 /// cashier presses F3 and types 3 before the quantity form has opened.
 fn is_typed_ahead(model: &Model) -> bool {
-    let Some(Job::Press { action, typed }) = model.outbox.back().map(|queued| &queued.job) else {
+    let Some(Job::Press { action, typed }) = model.jobs().next_back() else {
         return false;
     };
     let expects_input = matches!(action, Action::Price | Action::Submit)
@@ -299,7 +298,7 @@ fn run_queued_press(model: &mut Model, action: Action, typed: &str) {
 }
 
 fn submit(model: &mut Model, command: Command, input_seq: u64) {
-    let ticket = allocate_ticket(model);
+    let ticket = model.allocate_ticket();
     approvals::withdraw_before(model, &command);
     pay::before_submit(model, &command);
     model.effects.push(Effect::Submit {
@@ -315,121 +314,12 @@ fn submit(model: &mut Model, command: Command, input_seq: u64) {
     });
 }
 
-fn allocate_ticket(model: &mut Model) -> RequestId {
-    let ticket = model.next_ticket;
-    model.next_ticket += 1;
-    ticket
-}
-
-/// Sends a query immediately. Unlike commands, queries are not queued.
-fn send_query(model: &mut Model, query: Query) -> RequestId {
-    let ticket = allocate_ticket(model);
-    model.effects.push(Effect::Query { ticket, query });
-    ticket
-}
-
-/// Queues a job after everything that was entered before it.
-fn queue(model: &mut Model, job: Job) {
-    if let Job::Send(command) = &job {
-        actions::merge_row_for(model, command);
-    }
-
-    model.input_seq += 1;
-    if !connection::admit(model, &job) {
-        return;
-    }
-    if model.outbox.len() >= OUTBOX_JOBS_MAX {
-        let message = model.localize("notice-busy");
-        let hint = model.localize("notice-busy-hint");
-        return notify(model, NoticeKind::Failed, message, hint);
-    }
-    if matches!(job, Job::Send(_)) && job.may_move_money() {
-        model.guard_last_press();
-    }
-    let is_urgent = matches!(&job, Job::Send(command) if ends_card_payment(command));
-    let queued = QueuedJob {
-        job,
-        input_seq: model.input_seq,
-        shown: model.shown_sale(),
-    };
-    if is_urgent {
-        return model.outbox.push_front(queued);
-    }
-    match &mut model.insert_at {
-        Some(place) => {
-            let at = (*place).min(model.outbox.len());
-            model.outbox.insert(at, queued);
-            *place = at + 1;
-        }
-        None => model.outbox.push_back(queued),
-    }
-}
-
-fn send(model: &mut Model, command: Command) {
-    queue(model, Job::Send(command));
-}
-
-/// Returns to the item tiles and queues a command.
-fn close_and_send(model: &mut Model, command: Command) {
-    close_panels(model);
-    send(model, command);
-}
-
-fn play_sound(model: &mut Model, sound: Sound) {
-    model.effects.push(Effect::Sound(sound));
-}
-
-/// Shows a notice to the cashier, replacing the previous one.
-fn notify(model: &mut Model, kind: NoticeKind, message: &str, hint: &str) {
-    model.notice_shown_ms = model.clock_ms;
-    model.notice = Some(Notice {
-        kind,
-        message: capitalize(message),
-        hint: hint.to_owned(),
-        input_seq: model.input_seq,
-    });
-}
-
-/// Shows a notice with the sound of a refusal.
-fn alert(model: &mut Model, kind: NoticeKind, message: &str, hint: &str) {
-    notify(model, kind, message, hint);
-    play_sound(model, Sound::Refused);
-}
-
-/// Refuses input, for the reason with this message id.
-fn warn(model: &mut Model, message: &'static str) {
-    alert(model, NoticeKind::Refused, model.localize(message), "");
-}
-
-/// Shows the information with this message id.
-fn inform(model: &mut Model, message: &'static str) {
-    notify(model, NoticeKind::Info, model.localize(message), "");
-}
-
-/// Shows an informational notice. `message` and `hint` are message ids, and `args` are the arguments to fill
-/// in.
-fn show_info(
-    model: &mut Model,
-    message: &'static str,
-    args: &[(&'static str, &str)],
-    hint: &'static str,
-) {
-    let message = localize_with_args(model.locale(), message, args);
-    notify(model, NoticeKind::Info, &message, model.localize(hint));
-}
-
 /// Capitalizes the first letter, because error messages from other crates start in lowercase.
 pub(crate) fn capitalize(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or(String::new(), |first| {
         first.to_uppercase().chain(chars).collect()
     })
-}
-
-/// Shows a refusal that came from the window instead of the lane. Both kinds of refusal use the same text.
-fn refuse(model: &mut Model, refusal: &Refusal) {
-    let (message, hint) = refusal.localize(model.locale());
-    alert(model, NoticeKind::Refused, &message, hint);
 }
 
 fn handle_text(model: &mut Model, text: &str) {
@@ -465,7 +355,7 @@ fn handle_action(model: &mut Model, action: Action) {
     match confirmed {
         // The queue does not move while the prompt is open.
         Some((_, Job::Answer(text))) => return enter::retry_with_input(model, Some(text)),
-        Some((_, job)) => return queue(model, job),
+        Some((_, job)) => return model.queue(job),
         None => {}
     }
     let reason_id = match model.screen_state() {
@@ -477,17 +367,15 @@ fn handle_action(model: &mut Model, action: Action) {
         _ => None,
     };
     if let Some(id) = reason_id {
-        return notify(model, NoticeKind::Refused, model.localize(id), "");
+        return model.notify(NoticeKind::Refused, model.localize(id), "");
     }
     let is_undo = action == Action::VoidLine && voided_line.is_some();
     let waits =
         actions::must_be_queued(action) || (action == Action::Submit && is_typed_ahead(model));
     if model.is_busy() && waits && !is_undo {
         let typed = model.entry.take();
-        if model.is_searching_items() {
-            model.panels.pop();
-        }
-        return queue(model, Job::Press { action, typed });
+        model.close_item_search();
+        return model.queue(Job::Press { action, typed });
     }
     match action {
         Action::Submit => enter::submit(model),
@@ -511,20 +399,6 @@ fn handle_action(model: &mut Model, action: Action) {
     }
 }
 
-/// Opens a panel in place of the item tiles, on top of any panels that are already open.
-fn open_panel(model: &mut Model, panel: Panel) {
-    enter::dismiss_receipt(model);
-    model.entry.clear();
-    model.scroll_offset = 0.0;
-    model.panels.push(panel);
-}
-
-/// Closes all panels, returning to the item tiles.
-fn close_panels(model: &mut Model) {
-    model.panels.clear();
-    model.entry.clear();
-}
-
 /// Goes back exactly one step.
 fn go_back(model: &mut Model) {
     let screen = model.screen_state();
@@ -545,12 +419,10 @@ fn go_back(model: &mut Model) {
 
 fn back_in_sale(model: &mut Model) {
     if connection::is_down(model) && !model.outbox.is_empty() {
-        let count = model.outbox.len().to_string();
+        let count = model.outbox.len();
         model.outbox.clear();
-        show_info(
-            model,
-            "notice-dropped",
-            &[("count", &count)],
+        model.show_info(
+            &t!(model, "notice-dropped", count = count),
             "notice-dropped-hint",
         );
     } else if model.pending_approval.is_some() {
@@ -566,10 +438,8 @@ fn back_in_sale(model: &mut Model) {
 fn skip_item(model: &mut Model) {
     if let Some(prompt) = model.prompt.take() {
         discard_line_actions(model);
-        show_info(
-            model,
-            "notice-item-skipped",
-            &[("item", &prompt.description)],
+        model.show_info(
+            &t!(model, "notice-item-skipped", item = prompt.description),
             "",
         );
     }
@@ -578,7 +448,7 @@ fn skip_item(model: &mut Model) {
 /// Moves the selection in the topmost list.
 fn move_selection(model: &mut Model, by: isize) {
     let moved =
-        |from: usize, count: usize| from.saturating_add_signed(by).min(count.saturating_sub(1));
+        |from: usize, by, count: usize| from.saturating_add_signed(by).min(count.saturating_sub(1));
     match model.panels.last_mut() {
         Some(Panel::List(list)) => {
             // Five rows fit above the on-screen keyboard, and turning the page must not skip any.
@@ -587,10 +457,9 @@ fn move_selection(model: &mut Model, by: isize) {
             } else {
                 by
             };
-            let last = list.rows.len().saturating_sub(1);
-            list.selected = list.selected.saturating_add_signed(by).min(last);
+            list.selected = moved(list.selected, by, list.rows.len());
         }
-        Some(Panel::Receipt(of)) => of.selected = moved(of.selected, of.rows.len()),
+        Some(Panel::Receipt(of)) => of.selected = moved(of.selected, by, of.rows.len()),
         Some(Panel::Payment(_)) => model.payment.refused_page += 1,
         Some(Panel::Menu(_) | Panel::Pin(_)) => {}
         None => {
@@ -598,8 +467,158 @@ fn move_selection(model: &mut Model, by: isize) {
             let marked = model.current_line().map(|line| line.number);
             let at = lines.iter().position(|line| Some(*line) == marked);
             if let Some(at) = at {
-                model.selected = lines.get(moved(at, lines.len())).copied();
+                model.selected = lines.get(moved(at, by, lines.len())).copied();
             }
+        }
+    }
+}
+
+/// The steps that all handlers share.
+impl Model {
+    fn allocate_ticket(&mut self) -> RequestId {
+        let ticket = self.next_ticket;
+        self.next_ticket += 1;
+        ticket
+    }
+
+    /// Sends a query immediately. Unlike commands, queries are not queued.
+    fn send_query(&mut self, query: Query) -> RequestId {
+        let ticket = self.allocate_ticket();
+        self.effects.push(Effect::Query { ticket, query });
+        ticket
+    }
+
+    /// Sends a query whose reply opens a panel or shows a notice.
+    fn await_reply(&mut self, query: Query) {
+        self.awaited_reply = Some(self.send_query(query));
+    }
+
+    /// Queues a job after everything that was entered before it.
+    fn queue(&mut self, job: Job) {
+        if let Job::Send(command) = &job {
+            actions::merge_row_for(self, command);
+        }
+
+        self.input_seq += 1;
+        if !connection::may_wait(&job) && connection::is_down(self) {
+            return connection::report_not_accepted(self);
+        }
+        if self.outbox.len() >= OUTBOX_JOBS_MAX {
+            let message = self.localize("notice-busy");
+            let hint = self.localize("notice-busy-hint");
+            return self.notify(NoticeKind::Failed, message, hint);
+        }
+        if matches!(job, Job::Send(_)) && job.may_move_money() {
+            self.guard_last_press();
+        }
+        let is_urgent = matches!(&job, Job::Send(command) if ends_card_payment(command));
+        let queued = QueuedJob {
+            job,
+            input_seq: self.input_seq,
+            shown: self.shown_sale(),
+        };
+        if is_urgent {
+            return self.outbox.push_front(queued);
+        }
+        match &mut self.insert_at {
+            Some(place) => {
+                let at = (*place).min(self.outbox.len());
+                self.outbox.insert(at, queued);
+                *place = at + 1;
+            }
+            None => self.outbox.push_back(queued),
+        }
+    }
+
+    /// Queues a command ahead of all other jobs.
+    fn queue_at_front(&mut self, command: impl Into<Command>, input_seq: u64) {
+        let job = Job::Send(command.into());
+        let shown = self.shown_sale();
+        self.outbox.push_front(QueuedJob {
+            job,
+            input_seq,
+            shown,
+        });
+    }
+
+    fn send(&mut self, command: impl Into<Command>) {
+        self.queue(Job::Send(command.into()));
+    }
+
+    /// Returns to the item tiles and queues a command.
+    fn close_and_send(&mut self, command: impl Into<Command>) {
+        self.close_panels();
+        self.send(command);
+    }
+
+    fn play_sound(&mut self, sound: Sound) {
+        self.effects.push(Effect::Sound(sound));
+    }
+
+    /// Shows a notice to the cashier, replacing the previous one.
+    fn notify(&mut self, kind: NoticeKind, message: &str, hint: &str) {
+        self.notice_shown_ms = self.clock_ms;
+        self.notice = Some(Notice {
+            kind,
+            message: capitalize(message),
+            hint: hint.to_owned(),
+            input_seq: self.input_seq,
+        });
+    }
+
+    /// Shows a notice with the sound of a refusal.
+    fn alert(&mut self, kind: NoticeKind, message: &str, hint: &str) {
+        self.notify(kind, message, hint);
+        self.play_sound(Sound::Refused);
+    }
+
+    /// Refuses input, for the reason with this message id.
+    fn warn(&mut self, message: &'static str) {
+        self.alert(NoticeKind::Refused, self.localize(message), "");
+    }
+
+    /// Shows the information with this message id.
+    fn inform(&mut self, message: &'static str) {
+        self.notify(NoticeKind::Info, self.localize(message), "");
+    }
+
+    /// Shows an informational notice. `hint` is a message id.
+    fn show_info(&mut self, message: &str, hint: &'static str) {
+        self.notify(NoticeKind::Info, message, self.localize(hint));
+    }
+
+    /// Shows a refusal that came from the window instead of the lane. Both kinds of refusal use the same text.
+    fn refuse(&mut self, refusal: &Refusal) {
+        let (message, hint) = refusal.localize(self.locale());
+        self.alert(NoticeKind::Refused, &message, hint);
+    }
+
+    fn show_problem(&mut self, problem: &LaneProblem) {
+        match problem {
+            LaneProblem::Refused { message, hint, .. } => {
+                self.alert(NoticeKind::Refused, message, hint)
+            }
+            _ => self.alert(NoticeKind::Failed, problem.message(), ""),
+        }
+    }
+
+    /// Opens a panel in place of the item tiles, on top of any panels that are already open.
+    fn open_panel(&mut self, panel: Panel) {
+        enter::dismiss_receipt(self);
+        self.entry.clear();
+        self.scroll_offset = 0.0;
+        self.panels.push(panel);
+    }
+
+    /// Closes all panels, returning to the item tiles.
+    fn close_panels(&mut self) {
+        self.panels.clear();
+        self.entry.clear();
+    }
+
+    fn close_item_search(&mut self) {
+        if self.is_searching_items() {
+            self.panels.pop();
         }
     }
 }

@@ -50,8 +50,7 @@ const END_OF_DAY_SIZE: egui::Vec2 = egui::vec2(200.0, 84.0);
 pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
     let full = ui.max_rect();
     let truncated = RefCell::default();
-    let mut canvas = Canvas::new(ui, model, out, &truncated);
-    let c = &mut canvas;
+    let c = &mut Canvas::new(ui, model, out, &truncated);
     c.fill_rect(full, 0.0, c.palette.canvas);
     if let Some(step) = model.demo_step {
         demo_progress::show(c, full, step);
@@ -70,13 +69,12 @@ pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
         (_, Some((open, page))) if !page.is_beside_sale => sheet::show(c, &layout, open, page),
         (ScreenState::Starting, _) => {
             let text = c.localize("starting");
-            let color = c.palette.text_muted;
             c.draw_label(
                 layout.body,
                 Align2::CENTER_CENTER,
                 text,
                 theme::text(theme::FONT_SIZE_LARGE),
-                color,
+                c.palette.text_muted,
             );
         }
         (ScreenState::ChangeDue, _) => change::show(c, layout.body),

@@ -221,7 +221,8 @@ impl CheckoutWindows {
             .with_title(&options.title)
             .with_app_id("lanemesh")
             .with_min_inner_size(SIZE_MIN)
-            .with_fullscreen(options.fullscreen);
+            // A fullscreen window takes the keyboard at once, even in the middle of a barcode.
+            .with_fullscreen(options.fullscreen && bare_x11::has_window_manager() != Some(false));
         let mut cashier = Screen::open(events, &waker, fit_to_monitor(events, viewport))?;
         if let Some(path) = options.contents_file {
             cashier.describe_in(path);
@@ -287,7 +288,7 @@ impl CheckoutWindows {
             fit_zoom_to_window(ui.ctx(), self.checkout.model().appearance);
         })?;
         if self.on_shown.is_some()
-            && self.checkout.drawn_lines() != self.reported_lines
+            && self.checkout.drawn_lines != self.reported_lines
             && self.cashier.is_shown()
         {
             self.report_shown();
@@ -312,7 +313,7 @@ impl CheckoutWindows {
         self.customer_screen.get_or_insert_with(|| {
             bare_x11::claim_screen(&self.cashier.window).unwrap_or_default()
         });
-        self.reported_lines = self.checkout.drawn_lines();
+        self.reported_lines = self.checkout.drawn_lines;
         let on_shown = self.on_shown.as_mut().zip(self.reported_lines);
         match on_shown.and_then(|(on_shown, lines)| on_shown(&self.cashier.context, lines)) {
             Some(typed) => self.cashier.inject_events(typed),
@@ -372,9 +373,9 @@ fn fit_to_monitor(events: &ActiveEventLoop, viewport: ViewportBuilder) -> Viewpo
     let monitor = events
         .primary_monitor()
         .or_else(|| events.available_monitors().next());
-    let available = monitor.map(|monitor| monitor.size().to_logical::<f32>(monitor.scale_factor()));
-    let available = available.map_or(Vec2::INFINITY, |available| {
-        vec2(available.width, available.height)
+    let available = monitor.map_or(Vec2::INFINITY, |monitor| {
+        let size = monitor.size().to_logical(monitor.scale_factor());
+        vec2(size.width, size.height)
     });
     viewport.with_inner_size(available.clamp(SIZE_MIN.into(), SIZE.into()))
 }

@@ -173,8 +173,10 @@ pub struct Store {
     configure: fn(&mut ConsensusConfig),
 }
 
+#[derive(derive_more::Deref)]
 pub struct Node {
     pub id: NodeId,
+    #[deref]
     pub consensus: Consensus,
     pub state: StateReader,
     /// How many proposals this node has applied since it was started.
@@ -255,12 +257,12 @@ impl Store {
 
 impl Node {
     pub fn status(&self) -> RaftStatus {
-        self.consensus.watch_status().borrow().clone()
+        self.watch_status().borrow().clone()
     }
 
     /// Stops the node cleanly.
     pub async fn stop(self) {
-        self.consensus.shutdown().await;
+        self.shutdown().await;
         self.kill();
     }
 

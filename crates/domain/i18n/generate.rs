@@ -7,7 +7,6 @@
 //! `{ $count -> …`, must be a number. Any other argument must implement `Display`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write;
 use std::path::Path;
 
 struct Message {
@@ -28,13 +27,10 @@ pub fn generate(file: &str) {
     }
     let mut code = String::new();
     for (family, messages) in families {
-        let _ = match family.as_str() {
-            "" => write!(code, "{messages}"),
+        code += &match family.as_str() {
+            "" => messages,
             // Use a raw identifier, because a prefix such as `do` is a Rust keyword.
-            _ => write!(
-                code,
-                "pub mod r#{family} {{\nuse super::TEXTS;\n{messages}}}\n"
-            ),
+            _ => format!("pub mod r#{family} {{\nuse super::TEXTS;\n{messages}}}\n"),
         };
     }
     let out = std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR");
@@ -88,10 +84,7 @@ fn messages(source: &str) -> Vec<Message> {
 fn write_message(code: &mut String, message: &Message, name: &str) {
     let id = &message.id;
     if message.arguments.is_empty() {
-        let _ = writeln!(
-            code,
-            "pub const {name}: ::i18n::Text = ::i18n::Text::new(&TEXTS, {id:?});"
-        );
+        *code += &format!("pub const {name}: ::i18n::Text = ::i18n::Text::new(&TEXTS, {id:?});\n");
         return;
     }
     let mut types = Vec::new();
@@ -106,27 +99,25 @@ fn write_message(code: &mut String, message: &Message, name: &str) {
         } else {
             ("::std::fmt::Display", "text")
         };
-        let _ = write!(fields, "pub {argument}: {kind}, ");
-        let _ = write!(values, "({argument:?}, ::i18n::{value}(self.{argument})), ");
-        let _ = write!(noted, "({argument:?}, self.{argument}.to_string()), ");
+        fields += &format!("pub {argument}: {kind}, ");
+        values += &format!("({argument:?}, ::i18n::{value}(self.{argument})), ");
+        noted += &format!("({argument:?}, self.{argument}.to_string()), ");
         bounds.push(format!("{kind}: {bound}"));
         types.push(kind);
     }
     let types = types.join(", ");
     let bounds = bounds.join(", ");
-    let _ = writeln!(
-        code,
+    *code += &format!(
         "#[derive(Clone, Copy, Debug)]\npub struct {name}<{types}> {{ {fields} }}\n\
          impl<{bounds}> {name}<{types}> {{\n\
-         pub fn localize(self, locale: impl Into<::i18n::Locale>) -> String {{ TEXTS.format(locale, {id:?}, [{values}]) }}\n}}"
+         pub fn localize(self, locale: impl Into<::i18n::Locale>) -> String {{ TEXTS.format(locale, {id:?}, [{values}]) }}\n}}\n"
     );
     // A note stores its arguments as strings, so messages that select a variant by number get no `note`
     // method.
     if message.numbers.is_empty() {
-        let _ = writeln!(
-            code,
+        *code += &format!(
             "impl<{bounds}> {name}<{types}> {{\n\
-             pub fn note(self) -> ::i18n::Note {{ ::i18n::Note::new({id:?}, [{noted}]) }}\n}}"
+             pub fn note(self) -> ::i18n::Note {{ ::i18n::Note::new({id:?}, [{noted}]) }}\n}}\n"
         );
     }
 }

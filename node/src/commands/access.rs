@@ -1,19 +1,18 @@
 //! `lanemesh token` and `lanemesh badge`, plus the arguments with which other commands authorize as a manager
 //! or with a token.
 
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, Result, anyhow, bail};
 use clap::Args;
 use lane_http::{Authorization, ClientError, LaneClient};
 use reqwest::StatusCode;
 use serde_json::json;
 
-use super::pin::{self, PinArg};
+use super::pin::PinArg;
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct AuthArgs {
     /// The manager's employee number [default: prompt, if the store has a manager].
     #[arg(long)]
@@ -27,13 +26,13 @@ pub struct AuthArgs {
 
 impl AuthArgs {
     /// Returns a client that is authorized to change the store.
-    pub async fn authorized_client(&self, dir: &Path) -> anyhow::Result<LaneClient> {
+    pub async fn authorized_client(&self, dir: &Path) -> Result<LaneClient> {
         let token = self.token_file.as_ref().map(|file| {
             std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))
         });
         let client = LaneClient::with_token(dir, token.transpose()?)?;
         let manager = |number: &str| {
-            let pin = pin::read(self.pin.pin_file.as_deref())?;
+            let pin = self.pin.read()?;
             anyhow::Ok(Authorization::Manager(number.trim().into(), pin))
         };
         let authorization = if self.token_file.is_some() {
@@ -42,7 +41,7 @@ impl AuthArgs {
             manager(number)?
         } else if authorization_error(&client).await?.is_none() {
             return Ok(client);
-        } else if std::io::stdin().is_terminal() {
+        } else if super::is_interactive() {
             manager(&super::prompt("Manager's number:")?)?
         } else {
             bail!(
@@ -60,7 +59,7 @@ impl AuthArgs {
     }
 }
 
-async fn authorization_error(client: &LaneClient) -> anyhow::Result<Option<String>> {
+async fn authorization_error(client: &LaneClient) -> Result<Option<String>> {
     match client.get_json("/v1/author").await {
         Ok(_) => Ok(None),
         Err(ClientError::Failed {
@@ -80,7 +79,7 @@ pub fn into_user_error(error: ClientError) -> anyhow::Error {
     }
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 struct CredentialArgs {
     /// The data directory of a running lane.
     dir: PathBuf,
@@ -97,20 +96,18 @@ struct CredentialArgs {
 impl CredentialArgs {
     /// Issues or revokes the credential. The report's text is only the secret, so that it can be redirected
     /// to a file.
-    fn run(&self, path: &str, scopes: &[String]) -> anyhow::Result<Report> {
+    async fn run(&self, path: &str, scopes: &[String]) -> Result<Report> {
         let client = LaneClient::from_dir(&self.dir)?;
-        let pin = pin::read(self.pin.pin_file.as_deref())?;
+        let pin = self.pin.read()?;
         let body =
             json!({ "manager": self.manager, "pin": pin, "scopes": scopes, "revoke": self.revoke });
-        let response = super::runtime()?
-            .block_on(client.post(path, &body))
-            .map_err(into_user_error)?;
+        let response = client.post(path, &body).await.map_err(into_user_error)?;
         let text = response["secret"].as_str().unwrap_or("Revoked.").to_owned();
         Ok(Report::ok(text, response))
     }
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct TokenArgs {
     #[command(flatten)]
     credential: CredentialArgs,
@@ -125,17 +122,20 @@ pub struct TokenArgs {
     scope: Vec<String>,
 }
 
-pub fn token(args: &TokenArgs) -> anyhow::Result<Report> {
+pub async fn token(args: &TokenArgs) -> Result<Report> {
     let credential = &args.credential;
     if let Some(name) = &args.name {
-        return credential.run(&format!("/v1/tokens/{name}"), &args.scope);
+        return credential
+            .run(&format!("/v1/tokens/{name}"), &args.scope)
+            .await;
     }
 
-    let pin = pin::read(credential.pin.pin_file.as_deref())?;
+    let pin = credential.pin.read()?;
     let manager = Authorization::Manager(credential.manager.as_str().into(), pin);
     let client = LaneClient::from_dir(&credential.dir)?.with_authorization(manager);
-    let tokens = super::runtime()?
-        .block_on(client.get_json("/v1/tokens"))
+    let tokens = client
+        .get_json("/v1/tokens")
+        .await
         .map_err(into_user_error)?;
 
     let mut text = "Tokens:".to_owned();
@@ -151,7 +151,7 @@ pub fn token(args: &TokenArgs) -> anyhow::Result<Report> {
     ))
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct BadgeArgs {
     #[command(flatten)]
     credential: CredentialArgs,
@@ -162,10 +162,11 @@ pub struct BadgeArgs {
     out: Option<PathBuf>,
 }
 
-pub fn badge(args: &BadgeArgs) -> anyhow::Result<Report> {
+pub async fn badge(args: &BadgeArgs) -> Result<Report> {
     let report = args
         .credential
-        .run(&format!("/v1/employees/{}/badge", args.number), &[])?;
+        .run(&format!("/v1/employees/{}/badge", args.number), &[])
+        .await?;
     if let Some(file) = &args.out {
         std::fs::write(file, devices::render_badge_pdf(&args.number, &report.text))
             .with_context(|| format!("cannot write {}: issue the badge again", file.display()))?;

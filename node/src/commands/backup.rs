@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use api::{BackupDestination, BackupReply, BackupRequest, BackupStatus};
 use backup::{BackupError, BackupManifest, BlobStore, FolderBlobs, RecoveryKey, Vault};
 use clap::Args;
 use hq_http::HqBlobs;
 use lane::{BackupRecords, Identity, IdentityError, LANE_FILE};
 use lane_http::LaneClient;
-use providers::{Clock, SharedDisk};
+use providers::Clock;
 use serde_json::{Value, json};
 use tokio::runtime::Handle;
 
@@ -23,7 +23,7 @@ use crate::report::Report;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const HEAD_OFFICE: &str = "head office";
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct StoreBackupArgs {
     /// The data directory of any lane of the store. The lane may be running.
     dir: PathBuf,
@@ -52,10 +52,10 @@ pub struct StoreBackupArgs {
     auth: AuthArgs,
 }
 
-pub fn run(args: &StoreBackupArgs) -> anyhow::Result<Report> {
-    let identity = storage::read_checked_offline(&args.dir, LANE_FILE).ok();
-    let identity = Identity::parse(identity.ok_or(IdentityError::NoLane)?)?;
-    let records = BackupRecords::read(&|file| storage::read_checked_offline(&args.dir, file).ok());
+pub fn run(args: &StoreBackupArgs) -> Result<Report> {
+    let read = |file: &str| storage::read_checked_offline(&args.dir, file).ok();
+    let identity = Identity::parse(read(LANE_FILE).ok_or(IdentityError::NoLane)?)?;
+    let records = BackupRecords::read(&read);
     let key = || {
         records.key().context("this lane has no recovery key: start it together with another lane of the store, or use --new-key")
     };
@@ -119,14 +119,11 @@ pub fn run(args: &StoreBackupArgs) -> anyhow::Result<Report> {
         }
         BackupRequest::Start | BackupRequest::Status => {}
     }
-    back_up_stopped(&disk, &media)
-}
 
-fn back_up_stopped(disk: &SharedDisk, media: &SystemBackupMedia) -> anyhow::Result<Report> {
     let signer = signing_key(&media.lane_key);
     let now_ms = SystemClock::new().wall_ms();
     let status =
-        lane::back_up_stopped_lane(&media.dir, disk, &signer, media, now_ms, show_progress);
+        lane::back_up_stopped_lane(&args.dir, &disk, &signer, &media, now_ms, show_progress);
     Ok(result_report(
         &status.context("no backup was made. Start the lane and try again")?,
         now_ms,
@@ -139,10 +136,7 @@ pub(super) fn show_progress(percent: u8) {
     }
 }
 
-async fn ask_running_lane(
-    args: &StoreBackupArgs,
-    request: BackupRequest,
-) -> anyhow::Result<Report> {
+async fn ask_running_lane(args: &StoreBackupArgs, request: BackupRequest) -> Result<Report> {
     let client = LaneClient::from_dir(&args.dir)?;
     let started_ms = client.view().await?.now.unix_ms;
     let mut status = if request == BackupRequest::Start {
@@ -227,7 +221,7 @@ fn read_vault(
     key: &RecoveryKey,
     destination: &BackupDestination,
     is_check: bool,
-) -> anyhow::Result<(Vec<Generation>, usize)> {
+) -> Result<(Vec<Generation>, usize)> {
     let blobs: Arc<dyn BlobStore> = match destination {
         BackupDestination::Folder(path) => Arc::new(FolderBlobs::open(Path::new(path), key)?),
         BackupDestination::HeadOffice => {

@@ -6,9 +6,8 @@ use ui::DemoEmployee;
 
 use crate::report::Report;
 
-pub fn run(args: &DemoArgs, json: bool) -> anyhow::Result<Report> {
-    let outcome =
-        super::runtime()?.block_on(async { demo::run(args, json, stop_requests()).await })?;
+pub async fn run(args: &DemoArgs, json: bool) -> anyhow::Result<Report> {
+    let outcome = demo::run(args, json, stop_requests()).await?;
     Ok(Report::from_check(
         outcome.totals_match,
         outcome.text,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, Result, ensure};
 use clap::Args;
 use lane::{Identity, LANE_FILE};
 use lane_http::LaneClient;
@@ -18,7 +18,7 @@ use crate::report::Report;
 const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 const COLLECT_TIMEOUT: Duration = Duration::from_secs(180);
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct DiagnoseArgs {
     /// The data directories of one or more lanes of a store. A running lane also collects the recordings of
     /// the peers that it reaches.
@@ -32,14 +32,13 @@ pub struct DiagnoseArgs {
     days: u64,
 }
 
-async fn ask_lane(dir: &Path, days: u64) -> anyhow::Result<FlightBundle> {
+async fn ask_lane(dir: &Path, days: u64) -> Result<FlightBundle> {
     let client = LaneClient::from_dir(dir)?;
     tokio::time::timeout(PROBE_TIMEOUT, client.status()).await??;
     Ok(tokio::time::timeout(COLLECT_TIMEOUT, client.recordings(days)).await??)
 }
 
-fn collect(args: &DiagnoseArgs) -> anyhow::Result<FlightBundle> {
-    let runtime = super::runtime()?;
+async fn collect(args: &DiagnoseArgs) -> Result<FlightBundle> {
     let mut stores = BTreeSet::new();
     let mut lanes: Vec<LaneRecording> = Vec::new();
     for dir in &args.dirs {
@@ -57,7 +56,7 @@ fn collect(args: &DiagnoseArgs) -> anyhow::Result<FlightBundle> {
             dir.display()
         );
         eprintln!("Collecting recordings at lane {number}…");
-        if let Ok(bundle) = runtime.block_on(ask_lane(dir, args.days)) {
+        if let Ok(bundle) = ask_lane(dir, args.days).await {
             lanes.extend(bundle.lanes);
         }
         if lanes.iter().all(|lane| lane.number != number) {
@@ -79,8 +78,8 @@ fn collect(args: &DiagnoseArgs) -> anyhow::Result<FlightBundle> {
     Ok(FlightBundle::new(lanes))
 }
 
-pub fn run(args: &DiagnoseArgs) -> anyhow::Result<Report> {
-    let bundle = collect(args)?;
+pub async fn run(args: &DiagnoseArgs) -> Result<Report> {
+    let bundle = collect(args).await?;
     let out = args.out.display();
     let always = 0..u64::MAX;
     let bytes = serde_json::to_vec(&bundle)?;

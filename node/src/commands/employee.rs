@@ -12,17 +12,17 @@ use serde_json::json;
 use super::pin::{self, PinArg};
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct EmployeeArgs {
     /// The data directory of a running lane.
-    pub dir: PathBuf,
+    dir: PathBuf,
     /// The employee's number.
-    pub number: String,
+    number: String,
     #[command(subcommand)]
-    pub change: EmployeeChange,
+    change: EmployeeChange,
 }
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 pub enum EmployeeChange {
     /// Change the employee's PIN.
     Pin {
@@ -47,11 +47,7 @@ pub enum EmployeeChange {
     },
 }
 
-pub fn run(args: &EmployeeArgs) -> anyhow::Result<Report> {
-    super::runtime()?.block_on(change(args))
-}
-
-async fn change(args: &EmployeeArgs) -> anyhow::Result<Report> {
+pub async fn run(args: &EmployeeArgs) -> anyhow::Result<Report> {
     let client = LaneClient::from_dir(&args.dir)?;
     let employee = EmployeeId(args.number.clone());
     let (changed, text) = match &args.change {
@@ -65,26 +61,27 @@ async fn change(args: &EmployeeArgs) -> anyhow::Result<Report> {
             } else {
                 "current PIN"
             };
-            let pin = pin::read_with_label(label, pin_file.as_deref())?;
-            let new = pin::read_with_label("new PIN", new_pin_file.as_deref())?;
+            let pin = pin::read(label, pin_file.as_deref())?;
+            let new = pin::read("new PIN", new_pin_file.as_deref())?;
             let manager = manager.clone().map(EmployeeId);
-            let changed = client
-                .change_pin(&employee, manager.as_ref(), &pin, &new)
-                .await;
+            let changed = client.change_pin(&employee, manager.as_ref(), &pin, &new);
             (changed, format!("Changed the PIN of employee {employee}."))
         }
-        EmployeeChange::Leave { manager, pin: file } => {
-            let pin = pin::read(file.pin_file.as_deref())?;
+        EmployeeChange::Leave { manager, pin } => {
+            let pin = pin.read()?;
             let manager = EmployeeId(manager.clone());
-            let left = client.deactivate_employee(&employee, &manager, &pin).await;
+            let left = client.deactivate_employee(&employee, &manager, &pin);
             (
                 left,
                 format!("Employee {employee} has left and no longer has access."),
             )
         }
     };
-    changed.map_err(|error| match error {
-        ClientError::Failed { status, message } if status == StatusCode::CONFLICT => {
+    changed.await.map_err(|error| match error {
+        ClientError::Failed {
+            status: StatusCode::CONFLICT,
+            message,
+        } => {
             anyhow!(message)
         }
         other => other.into(),

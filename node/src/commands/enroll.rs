@@ -8,7 +8,7 @@ use serde_json::json;
 use super::access::{AuthArgs, into_user_error};
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct EnrollStoreArgs {
     /// The data directory of any running lane of the store.
     dir: PathBuf,
@@ -18,11 +18,10 @@ pub struct EnrollStoreArgs {
     auth: AuthArgs,
 }
 
-pub fn run(args: &EnrollStoreArgs) -> anyhow::Result<Report> {
-    let url = super::runtime()?.block_on(async {
-        let client = args.auth.authorized_client(&args.dir).await?;
-        client.enroll(&args.code).await.map_err(into_user_error)
-    })?;
+pub async fn run(args: &EnrollStoreArgs) -> anyhow::Result<Report> {
+    let client = args.auth.authorized_client(&args.dir).await?;
+    let url = client.enroll(&args.code).await.map_err(into_user_error)?;
+
     let text = format!(
         "The store is enrolled with head office at {url}\nAll lanes start syncing now. Check with: \
          lanemesh status {}",

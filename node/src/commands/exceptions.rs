@@ -8,10 +8,10 @@ use ledger::Settlement;
 use serde_json::{Value, json};
 
 use super::access::into_user_error;
-use super::pin::{self, PinArg};
+use super::pin::PinArg;
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct ExceptionsArgs {
     /// The data directory of a running lane.
     dir: PathBuf,
@@ -34,24 +34,20 @@ pub struct ExceptionsArgs {
     pin: PinArg,
 }
 
-pub fn run(args: &ExceptionsArgs) -> anyhow::Result<Report> {
-    let runtime = super::runtime()?;
+pub async fn run(args: &ExceptionsArgs) -> anyhow::Result<Report> {
     let client = LaneClient::from_dir(&args.dir)?;
     if let Some(number) = args.settle {
-        let pin = pin::read(args.pin.pin_file.as_deref())?;
+        let pin = args.pin.read()?;
         let body = json!({ "manager": args.manager, "pin": pin, "decision": args.decision,
             "accept_published": args.accept_published });
         let path = format!("/v1/exceptions/{number}/settle");
-        runtime
-            .block_on(client.post(&path, &body))
-            .map_err(into_user_error)?;
+        client.post(&path, &body).await.map_err(into_user_error)?;
         return Ok(Report::ok(
             format!("Exception {number} is settled."),
             json!({ "number": number }),
         ));
     }
-    let mut list: Vec<Value> =
-        serde_json::from_value(runtime.block_on(client.get_json("/v1/exceptions"))?)?;
+    let mut list: Vec<Value> = serde_json::from_value(client.get_json("/v1/exceptions").await?)?;
     list.retain(|one| args.all || one["settled"].is_null());
     let text = super::join_lines(list.iter().map(describe), "No open exceptions.");
     Ok(Report::ok(text, json!({ "exceptions": list })))

@@ -14,7 +14,7 @@ mod stock;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use hq_http::{HqConfig, TlsMode, serve};
 use serde_json::json;
@@ -24,35 +24,35 @@ use crate::report::Report;
 pub use connection::HqConnection;
 use publish::PublishArgs;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 pub struct HqArgs {
     #[command(subcommand)]
-    pub command: Option<HqCommand>,
+    command: Option<HqCommand>,
     /// The data directory for head office.
     #[arg(required = true)]
-    pub dir: Option<PathBuf>,
+    dir: Option<PathBuf>,
     /// The address and port to listen on.
     #[arg(long, default_value = "127.0.0.1:7800")]
-    pub listen: SocketAddr,
+    listen: SocketAddr,
     /// The URL of a PostgreSQL database to use instead of SQLite. The password can be in PGPASSWORD.
     #[arg(long, value_name = "URL")]
-    pub database: Option<String>,
+    database: Option<String>,
     /// The URL at which stores reach head office. Enrollment codes contain it [default: the listening address].
     #[arg(long, value_name = "URL")]
-    pub public_url: Option<String>,
+    public_url: Option<String>,
     /// Use TLS even on a loopback address. On any other address, head office always uses TLS.
     #[arg(long)]
-    pub tls: bool,
+    tls: bool,
     /// The PEM file of a certificate chain to present instead of head office's own certificate.
     #[arg(long, value_name = "FILE", requires = "tls_key")]
-    pub tls_cert: Option<PathBuf>,
+    tls_cert: Option<PathBuf>,
     /// The PEM file of the certificate's private key.
     #[arg(long, value_name = "FILE", requires = "tls_cert")]
-    pub tls_key: Option<PathBuf>,
+    tls_key: Option<PathBuf>,
     /// A file with the HMAC key of Adyen's webhook, which reports the results of offline card payments.
     #[arg(long, value_name = "FILE")]
-    pub adyen_key: Option<PathBuf>,
+    adyen_key: Option<PathBuf>,
     /// The maximum number of open connections. It is lowered if the open-file limit requires that.
     #[arg(
         long,
@@ -60,13 +60,13 @@ pub struct HqArgs {
         default_value_t = HqConfig::CONNECTIONS_MAX_DEFAULT,
         value_parser = clap::builder::RangedU64ValueParser::<usize>::new().range(16..=1_000_000),
     )]
-    pub max_connections: usize,
+    max_connections: usize,
     /// Exit when stdin is closed. Use this when running head office as a child process.
     #[arg(long, hide = true)]
-    pub until_stdin_closes: bool,
+    until_stdin_closes: bool,
 }
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 pub enum HqCommand {
     /// Show which stores are reporting, and the health of their lanes.
     Status(health::HqStatusArgs),
@@ -161,7 +161,7 @@ pub fn run(args: &HqArgs, json: bool) -> Result<Report> {
 fn link(dir: &Path) -> Result<Report> {
     let client = hq_http::OperatorClient::local(dir)?;
     let url = super::runtime()?.block_on(client.office_link())?;
-    Ok(Report::ok(url.clone(), json!({ "url": url })))
+    Ok(Report::ok(&url, json!({ "url": url })))
 }
 
 fn read_adyen_keys(file: &Path) -> Result<hq_http::WebhookKeys> {
@@ -170,9 +170,7 @@ fn read_adyen_keys(file: &Path) -> Result<hq_http::WebhookKeys> {
             .parse()
             .map_err(anyhow::Error::msg)
     };
-    anyhow::Context::with_context(read(), || {
-        format!("cannot use the key in {}", file.display())
-    })
+    read().with_context(|| format!("cannot use the key in {}", file.display()))
 }
 
 fn config(args: &HqArgs, dir: &Path) -> Result<HqConfig> {
@@ -199,7 +197,7 @@ fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> Result<Report> 
     let config = config(args, dir)?;
     restart_on_panic();
     let _log = log_to_files(dir, "hq");
-    super::runtime()?.block_on(async {
+    super::block_on(async {
         // This installs the signal handlers before head office announces itself.
         let mut shutdown = std::pin::pin!(super::shutdown_requested());
         let running = tokio::select! {

@@ -1,15 +1,16 @@
 //! `lanemesh import`: imports a file into a running store.
 
-use std::io::{IsTerminal, Write};
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
+use anyhow::{Context, Result};
 use catalog::{ColumnMap, ColumnMapping, ImportReport, ImportSummary};
 use clap::Args;
 use devices::Bitmap;
-use serde_json::Value;
+use itertools::Itertools;
+use serde_json::json;
 
-use crate::report::{Exit, Report};
+use crate::report::Report;
 
 /// The maximum number of problems in the text output. `--json` lists all of them.
 const PROBLEMS_SHOWN_MAX: usize = 20;
@@ -18,35 +19,35 @@ pub const CONFIRM_THRESHOLD: u64 = 100;
 /// The setting whose value may be a file name.
 const LOGO_SETTING: &str = "receipt_logo";
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct ImportArgs {
     /// The data directory of a running lane.
-    pub dir: PathBuf,
+    dir: PathBuf,
     /// The file to import: CSV, gzipped CSV or .xlsx with a header row, or a promotions or settings file in TOML.
-    pub file: PathBuf,
+    file: PathBuf,
     /// The kind of data in the file: items, departments, taxes, employees, customers, recalls, gift-cards,
     /// card-results, promotions or settings [default: inferred from the content].
     #[arg(long)]
-    pub kind: Option<String>,
+    kind: Option<String>,
     /// Show what would change, without changing anything.
     #[arg(long)]
-    pub dry_run: bool,
+    dry_run: bool,
     /// When the import takes effect, such as 2026-11-27T06:00 in the store's time zone [default:
     /// immediately].
     #[arg(long, value_name = "TIME")]
-    pub starts_at: Option<String>,
+    starts_at: Option<String>,
     /// A TOML file that maps columns to fields. If the file does not exist, a suggested mapping is written to
     /// it and nothing is imported.
     #[arg(long, value_name = "FILE")]
-    pub map: Option<PathBuf>,
+    map: Option<PathBuf>,
     /// Do not ask for confirmation of likely mistakes, of changes to many records, or of cleared fields.
     #[arg(long)]
-    pub yes: bool,
+    yes: bool,
     #[command(flatten)]
-    pub auth: super::access::AuthArgs,
+    auth: super::access::AuthArgs,
 }
 
-pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
+pub fn run(args: &ImportArgs) -> Result<Report> {
     let bytes = read_import_file(&args.file)?;
     let kind = args.kind.clone().or_else(|| infer_toml_kind(&args.file));
     let to_propose = args.map.as_deref().filter(|file| !file.exists());
@@ -55,7 +56,7 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
     )?)?;
     let runtime = super::runtime()?;
     let client = runtime.block_on(args.auth.authorized_client(&args.dir))?;
-    let is_interactive = std::io::stdin().is_terminal();
+    let is_interactive = super::is_interactive();
     let send = |dry_run: bool| {
         let mut options = vec![
             ("map", map.as_str()),
@@ -71,12 +72,23 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
         ];
         options.extend(kind.as_deref().map(|kind| ("kind", kind)));
         options.extend(args.starts_at.as_deref().map(|time| ("starts_at", time)));
-        let mut meter = ProgressMeter::default();
-        let report =
-            runtime.block_on(
-                client.import_with_options(&options, bytes.clone(), &mut |done| meter.show(done)),
-            );
-        meter.clear();
+
+        // Progress is shown only on a terminal.
+        let mut is_shown = false;
+        let mut show_progress = |done: u64| {
+            if std::io::stderr().is_terminal() {
+                is_shown = true;
+                eprint!("\r{done} records …");
+            }
+        };
+        let report = runtime.block_on(client.import_with_options(
+            &options,
+            bytes.clone(),
+            &mut show_progress,
+        ));
+        if is_shown {
+            eprint!("\r                        \r");
+        }
         anyhow::Ok(serde_json::from_value::<ImportReport>(report?)?)
     };
     let dry_run = args.dry_run || to_propose.is_some();
@@ -94,21 +106,15 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
     if let Some(file) = to_propose {
         text += &propose_map(file, &report)?;
     }
-    let count = report.problem_count;
-    let mut json = serde_json::to_value(&report)?;
-    json["ok"] = Value::Bool(count == 0);
-    Ok(Report {
+    Ok(Report::from_rows(
+        report.problem_count == 0,
         text,
-        json,
-        exit: match count {
-            0 => Exit::Done,
-            _ => Exit::RowsSkipped,
-        },
-    })
+        json!(report),
+    ))
 }
 
 /// Asks the user to confirm if the import has likely mistakes, or would change many records or clear any field.
-fn confirm_large_import(file: &Path, preview: &ImportReport) -> anyhow::Result<()> {
+fn confirm_large_import(file: &Path, preview: &ImportReport) -> Result<()> {
     let summary = &preview.summary;
     if !preview.warnings.is_empty()
         || summary.changed >= CONFIRM_THRESHOLD
@@ -123,7 +129,7 @@ fn confirm_large_import(file: &Path, preview: &ImportReport) -> anyhow::Result<(
     Ok(())
 }
 
-pub fn read_column_map(file: Option<&Path>) -> anyhow::Result<ColumnMap> {
+pub fn read_column_map(file: Option<&Path>) -> Result<ColumnMap> {
     let Some(file) = file else {
         return Ok(ColumnMap::new());
     };
@@ -132,10 +138,7 @@ pub fn read_column_map(file: Option<&Path>) -> anyhow::Result<ColumnMap> {
 }
 
 /// Writes the detected column mapping to a file that the user can correct and reuse.
-fn propose_map(file: &Path, report: &ImportReport) -> anyhow::Result<String> {
-    let mut columns = report.columns.clone();
-    let mut seen = std::collections::BTreeSet::new();
-    columns.retain(|used| seen.insert(used.column.clone()));
+fn propose_map(file: &Path, report: &ImportReport) -> Result<String> {
     let mut map =
         "# Column = field: item_id, description, price, gtin, department, tax, stock … An empty \
      field ignores the column.\n"
@@ -144,9 +147,9 @@ fn propose_map(file: &Path, report: &ImportReport) -> anyhow::Result<String> {
         column,
         field,
         example,
-    } in columns
+    } in report.columns.iter().unique_by(|used| &used.column)
     {
-        map += &format!("{} = \"{field}\"  # {example}\n", Value::from(column));
+        map += &format!("{} = \"{field}\"  # {example}\n", json!(column));
     }
     std::fs::write(file, &map).with_context(|| format!("cannot write {}", file.display()))?;
     Ok(format!(
@@ -162,58 +165,50 @@ fn summary_text(summary: &ImportSummary) -> String {
         unchanged,
         ..
     } = summary;
-    let counts = (changed + unchanged > 0)
-        .then(|| format!("\n{new} new, {changed} changed, {unchanged} unchanged."));
-    let changes = summary
-        .changes
-        .iter()
-        .map(|(field, count)| format!("\n  {field}: {count} changed"));
-    let losses = summary
-        .cleared
-        .iter()
-        .map(|(field, count)| format!("\n  {field}: {count} REMOVED"));
-    let notes = summary.notes.iter().map(|note| format!("\n{note}"));
-    counts
-        .into_iter()
-        .chain(changes)
-        .chain(losses)
-        .chain(notes)
-        .collect()
+    let mut text = String::new();
+    if changed + unchanged > 0 {
+        text += &format!("\n{new} new, {changed} changed, {unchanged} unchanged.");
+    }
+    for (field, count) in &summary.changes {
+        text += &format!("\n  {field}: {count} changed");
+    }
+    for (field, count) in &summary.cleared {
+        text += &format!("\n  {field}: {count} REMOVED");
+    }
+    for note in &summary.notes {
+        text += &format!("\n{note}");
+    }
+    text
 }
 
 /// Reads a file for import. If a settings file refers to a logo file next to it, the logo's contents are
 /// inlined.
-pub fn read_import_file(file: &Path) -> anyhow::Result<Vec<u8>> {
-    let bytes = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
-    let Some(settings) = std::str::from_utf8(&bytes)
-        .ok()
-        .filter(|text| text.contains(LOGO_SETTING))
-    else {
-        return Ok(bytes);
-    };
-    let named = settings.parse::<toml::Table>().ok().and_then(|table| {
-        let logo = table.get(LOGO_SETTING)?.as_str()?.to_owned();
+pub fn read_import_file(file: &Path) -> Result<Vec<u8>> {
+    let bytes = super::promotions::read(file)?;
+    if let Ok(settings) = str::from_utf8(&bytes)
+        && settings.contains(LOGO_SETTING)
+        && let Ok(table) = settings.parse::<toml::Table>()
+        && let Some(toml::Value::String(name)) = table.get(LOGO_SETTING)
         // Base64 data can never end in ".png".
-        logo.to_ascii_lowercase().ends_with(".png").then_some(logo)
-    });
-    let Some(name) = named else {
-        return Ok(bytes);
-    };
-    let path = file.with_file_name(&name);
-    let logo =
-        std::fs::read(&path).with_context(|| format!("cannot read the logo {}", path.display()))?;
-    let logo = Bitmap::from_png(&logo)
-        .with_context(|| format!("cannot use {} as the logo", path.display()))?;
-    // Replace the value without moving any lines, so that errors elsewhere in the file keep their line
-    // numbers.
-    let lines = settings.split_inclusive('\n').map(|line| {
-        if line.trim_start().starts_with(LOGO_SETTING) {
-            line.replacen(&name, &logo.to_base64(), 1)
-        } else {
-            line.to_owned()
-        }
-    });
-    Ok(lines.collect::<String>().into_bytes())
+        && name.to_ascii_lowercase().ends_with(".png")
+    {
+        let path = file.with_file_name(name);
+        let logo = std::fs::read(&path)
+            .with_context(|| format!("cannot read the logo {}", path.display()))?;
+        let logo = Bitmap::from_png(&logo)
+            .with_context(|| format!("cannot use {} as the logo", path.display()))?;
+        // Replace the value without moving any lines, so that errors elsewhere in the file keep their line
+        // numbers.
+        let lines = settings.split_inclusive('\n').map(|line| {
+            if line.trim_start().starts_with(LOGO_SETTING) {
+                line.replacen(name, &logo.to_base64(), 1)
+            } else {
+                line.to_owned()
+            }
+        });
+        return Ok(String::from_iter(lines).into_bytes());
+    }
+    Ok(bytes)
 }
 
 /// Infers the kind of a TOML file: only promotion files have a `schema` key. Returns `None` for CSV files,
@@ -279,26 +274,4 @@ pub fn describe_import(file: &Path, report: &ImportReport, outcome: &str) -> Str
         text += "\n  … (--json lists more)";
     }
     text
-}
-
-/// A progress indicator that is shown only on a terminal.
-#[derive(Default)]
-struct ProgressMeter {
-    shown: bool,
-}
-
-impl ProgressMeter {
-    fn show(&mut self, done: u64) {
-        if std::io::stderr().is_terminal() {
-            self.shown = true;
-            eprint!("\r{done} records …");
-            let _ = std::io::stderr().flush();
-        }
-    }
-
-    fn clear(&self) {
-        if self.shown {
-            eprint!("\r                        \r");
-        }
-    }
 }

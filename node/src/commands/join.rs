@@ -13,7 +13,7 @@ use crate::production::{
 };
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct JoinArgs {
     /// The data directory for the new lane. If it holds a lane of the same store, the new lane replaces that one
     /// and keeps its sales.
@@ -31,8 +31,8 @@ pub struct JoinArgs {
     pub network: NetworkOptions,
 }
 
-pub fn run(args: JoinArgs) -> anyhow::Result<Report> {
-    let identity = super::runtime()?.block_on(join_store(&args))?;
+pub async fn run(args: JoinArgs) -> anyhow::Result<Report> {
+    let identity = join_store(&args).await?;
     let text = format!(
         "Joined the store '{}' as lane {} ({}).\nStart it with: lanemesh lane {}",
         identity.store_name,
@@ -85,17 +85,14 @@ pub async fn join_again(args: &JoinArgs, old: Option<&Identity>) -> anyhow::Resu
 async fn join_in(dir: &Path, args: &JoinArgs) -> anyhow::Result<Identity> {
     super::reject_card_data(&args.lane_name)?;
     let code = InvitationCode::parse(&args.code)?;
-    let peers = &args.network.peers;
-    let known_lanes = peers
-        .iter()
-        .map(|text| {
-            let (peer, addresses) = parse_peer(text)?;
-            Ok(LaneContact {
-                peer: peer.0,
-                addresses,
-            })
-        })
-        .collect::<anyhow::Result<Vec<_>>>()?;
+    let mut known_lanes = Vec::new();
+    for text in &args.network.peers {
+        let (peer, addresses) = parse_peer(text)?;
+        known_lanes.push(LaneContact {
+            peer: peer.0,
+            addresses,
+        });
+    }
     let site = LaneEnvironment::open(dir, &args.network).await?;
 
     let joined = join(JoinDeps {

@@ -28,15 +28,16 @@ pub mod terminal;
 pub mod verify;
 pub mod window;
 
+use std::io::IsTerminal;
 use std::sync::OnceLock;
 
-use anyhow::Context;
+use anyhow::{Context, Result};
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
 
 /// Rejects a name that contains card data. Names are journaled, and someone may have swiped a card into the
 /// input.
-fn reject_card_data(name: &str) -> anyhow::Result<()> {
+fn reject_card_data(name: &str) -> Result<()> {
     anyhow::ensure!(
         !catalog::contains_card_data(name),
         "that name looks like a payment card number, which is never stored: choose another"
@@ -45,20 +46,25 @@ fn reject_card_data(name: &str) -> anyhow::Result<()> {
 }
 
 /// Reads a file that holds a secret. `name` says which one, such as "password".
-fn read_secret(file: &std::path::Path, name: &str) -> anyhow::Result<String> {
+fn read_secret(file: &std::path::Path, name: &str) -> Result<String> {
     std::fs::read_to_string(file)
         .with_context(|| format!("cannot read the {name} from {}", file.display()))
 }
 
+/// Returns whether someone at a terminal can answer a prompt.
+fn is_interactive() -> bool {
+    std::io::stdin().is_terminal()
+}
+
 /// Asks a question on stderr, and returns the answer.
-fn prompt(question: &str) -> anyhow::Result<String> {
+fn prompt(question: &str) -> Result<String> {
     eprint!("{question} ");
     let mut line = String::new();
     std::io::stdin().read_line(&mut line)?;
     Ok(line.trim().to_owned())
 }
 
-fn is_confirmed(summary: &str, question: &str) -> anyhow::Result<bool> {
+fn is_confirmed(summary: &str, question: &str) -> Result<bool> {
     Ok(prompt(&format!("{summary}\n{question} [y/N]"))?.starts_with(['y', 'Y']))
 }
 
@@ -71,8 +77,13 @@ fn join_lines(lines: impl IntoIterator<Item = String>, if_empty: &str) -> String
     }
 }
 
-pub fn runtime() -> anyhow::Result<Runtime> {
+pub fn runtime() -> Result<Runtime> {
     Runtime::new().context("cannot start the async runtime")
+}
+
+/// Runs a command on a new runtime.
+pub fn block_on<T>(command: impl Future<Output = Result<T>>) -> Result<T> {
+    runtime()?.block_on(command)
 }
 
 /// Becomes true when stdin is closed. Only initialized after [`shut_down_on_stdin_eof`] has been called.

@@ -11,7 +11,7 @@ use crate::report::Report;
 
 pub use process::supervise;
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 pub enum OfficeCommand {
     #[command(flatten)]
     Access(access::OfficeAccessCommand),
@@ -22,7 +22,7 @@ pub enum OfficeCommand {
 
 pub fn run(command: &OfficeCommand) -> anyhow::Result<Report> {
     match command {
-        OfficeCommand::Access(command) => access::run(command),
+        OfficeCommand::Access(command) => super::block_on(access::run(command)),
         OfficeCommand::Serve { dir } => process::serve(dir),
     }
 }

@@ -1,7 +1,6 @@
 //! Reads a PIN from a hidden prompt or from a file. A PIN is never passed as an argument, because any user on
 //! the machine could read it in the process list.
 
-use std::io::{BufRead, IsTerminal};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
@@ -11,31 +10,33 @@ use model::Pin;
 /// The file name that means stdin.
 const STANDARD_INPUT: &str = "-";
 
-#[derive(Clone, Debug, Args)]
+#[derive(Args)]
 pub struct PinArg {
     /// Read the manager's PIN from the first line of this file, or from stdin if it is `-` [default: prompt].
     #[arg(long, value_name = "FILE")]
-    pub pin_file: Option<PathBuf>,
+    pin_file: Option<PathBuf>,
+}
+
+impl PinArg {
+    pub fn read(&self) -> anyhow::Result<Pin> {
+        read("PIN", self.pin_file.as_deref())
+    }
 }
 
 /// Reads a PIN from the first line of `file`. Without a file, prompts for it if stdin is a terminal.
-pub fn read(file: Option<&Path>) -> anyhow::Result<Pin> {
-    read_with_label("PIN", file)
-}
-
-/// Like [`read`], but uses `name` in the prompt and in errors.
-pub fn read_with_label(name: &str, file: Option<&Path>) -> anyhow::Result<Pin> {
+/// `name` appears in the prompt and in errors.
+pub fn read(name: &str, file: Option<&Path>) -> anyhow::Result<Pin> {
     match file {
         Some(file) if file == Path::new(STANDARD_INPUT) => {
             let mut text = String::new();
-            std::io::stdin().lock().read_line(&mut text)?;
+            std::io::stdin().read_line(&mut text)?;
             first_line(&text).context("standard input contains no PIN")
         }
         Some(file) => {
-            let text = crate::commands::read_secret(file, "PIN")?;
+            let text = super::read_secret(file, "PIN")?;
             first_line(&text).with_context(|| format!("{} contains no PIN", file.display()))
         }
-        None if std::io::stdin().is_terminal() => {
+        None if super::is_interactive() => {
             Ok(Pin(rpassword::prompt_password(format!("{name}: "))?
                 .trim()
                 .to_owned()))
@@ -62,14 +63,14 @@ mod tests {
         let file = dir.path().join("pin");
         let check = |text: &str, expected: Option<&str>| {
             std::fs::write(&file, text).unwrap();
-            let found = read(Some(&file)).ok().map(|pin| pin.0);
+            let found = read("PIN", Some(&file)).ok().map(|pin| pin.0);
             assert_eq!(found.as_deref(), expected, "{text:?}");
         };
         check("4711", Some("4711"));
         check(" 4711 \r\nwritten down on Monday\n", Some("4711"));
         check("", None);
         check("\n4711\n", None);
-        let missing = read(Some(&dir.path().join("none"))).unwrap_err();
+        let missing = read("PIN", Some(&dir.path().join("none"))).unwrap_err();
         assert!(
             missing.to_string().contains("cannot read the PIN from"),
             "{missing}"

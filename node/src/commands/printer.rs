@@ -11,57 +11,52 @@ use serde_json::{Value, json};
 
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct PrinterArgs {
     /// The data directory of a running lane.
-    pub dir: PathBuf,
+    dir: PathBuf,
     /// Print the receipt with this number, which may be from any lane.
     #[arg(long, value_name = "NUMBER")]
-    pub receipt: Option<String>,
+    receipt: Option<String>,
     /// Print a gift receipt, without prices, for this receipt.
     #[arg(long, value_name = "NUMBER")]
-    pub gift_receipt: Option<String>,
+    gift_receipt: Option<String>,
     /// Print the card slip for this receipt.
     #[arg(long, value_name = "NUMBER")]
-    pub card_slip: Option<String>,
+    card_slip: Option<String>,
     /// Reprint the store credit issued with this receipt.
     #[arg(long, value_name = "NUMBER")]
-    pub store_credit: Option<String>,
+    store_credit: Option<String>,
     /// Print the ticket of a suspended sale.
     #[arg(long, value_name = "NUMBER")]
-    pub ticket: Option<String>,
+    ticket: Option<String>,
     /// Print one of this lane's Z reports.
     #[arg(long, value_name = "NUMBER")]
-    pub report_z: Option<u64>,
+    report_z: Option<u64>,
     /// Cancel a queued print job.
     #[arg(long, value_name = "JOB")]
-    pub cancel: Option<u64>,
+    cancel: Option<u64>,
     /// Redirect all queued jobs to the lane with this number, or to the first lane that can print them.
     #[arg(long, value_name = "LANE", num_args = 0..=1)]
-    pub redirect: Option<Option<u32>>,
+    redirect: Option<Option<u32>>,
 }
 
-pub fn run(args: &PrinterArgs) -> anyhow::Result<Report> {
-    super::runtime()?.block_on(printer(args))
-}
-
-async fn printer(args: &PrinterArgs) -> anyhow::Result<Report> {
+pub async fn run(args: &PrinterArgs) -> anyhow::Result<Report> {
     let client = LaneClient::from_dir(&args.dir)?;
-    let requests = [
-        args.receipt.as_ref().map(|id| json!({ "receipt": id })),
-        args.gift_receipt
-            .as_ref()
-            .map(|id| json!({ "gift-receipt": id })),
-        args.card_slip.as_ref().map(|id| json!({ "card-slip": id })),
-        args.store_credit
-            .as_ref()
-            .map(|id| json!({ "store-credit": id })),
-        args.ticket.as_ref().map(|slip| json!({ "ticket": slip })),
-        args.report_z.map(|number| json!({ "report-z": number })),
-    ];
-    for job in requests.into_iter().flatten() {
-        client.print(&job).await.map_err(into_print_error)?;
+    for (kind, number) in [
+        ("receipt", json!(args.receipt)),
+        ("gift-receipt", json!(args.gift_receipt)),
+        ("card-slip", json!(args.card_slip)),
+        ("store-credit", json!(args.store_credit)),
+        ("ticket", json!(args.ticket)),
+        ("report-z", json!(args.report_z)),
+    ] {
+        if !number.is_null() {
+            let job = json!({ kind: number });
+            client.print(&job).await.map_err(into_print_error)?;
+        }
     }
+
     if let Some(number) = args.cancel {
         client
             .cancel_print_job(number)
@@ -76,24 +71,24 @@ async fn printer(args: &PrinterArgs) -> anyhow::Result<Report> {
             .await
             .map_err(into_print_error)?;
         text = format!("{}\n", to.localize(Language::English));
-        sent = serde_json::to_value(&to)?;
+        sent = json!(to);
     }
-    let view = client.get_json("/v1/printer").await?;
-    let mut json = view.clone();
+    let mut view = client.get_json("/v1/printer").await?;
     if !sent.is_null() {
-        json["sent"] = sent;
+        view["sent"] = sent;
     }
-    text.push_str(&describe(&view));
-    Ok(Report::ok(text, json))
+    text += &describe(&view);
+    Ok(Report::ok(text, view))
 }
 
 /// Converts a client error for display. If the lane refused to print, only its message is kept, so that the
 /// lane is not reported as unreachable.
 fn into_print_error(error: ClientError) -> anyhow::Error {
     match error {
-        ClientError::Failed { status, message }
-            if status == StatusCode::NOT_FOUND || status == StatusCode::CONFLICT =>
-        {
+        ClientError::Failed {
+            status: StatusCode::NOT_FOUND | StatusCode::CONFLICT,
+            message,
+        } => {
             anyhow!(message)
         }
         other => other.into(),
@@ -112,14 +107,14 @@ fn describe(view: &Value) -> String {
     };
     let jobs = view["jobs"].as_array().map_or(&[][..], Vec::as_slice);
     for job in jobs {
-        text.push_str(&format!(
+        text += &format!(
             "\n  {:>3}  {}",
             job["number"].as_u64().unwrap_or_default(),
             job["title"].as_str().unwrap_or_default(),
-        ));
+        );
     }
     if jobs.is_empty() {
-        text.push_str(" No print jobs are queued.");
+        text += " No print jobs are queued.";
     }
     text
 }

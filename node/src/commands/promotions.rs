@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::io::{Cursor, Read};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, bail};
+use anyhow::{Context, Result, bail};
 use catalog::{Import, ImportKind, Item, ItemId, Record, Settings};
 use clap::{Args, Subcommand};
 use flate2::read::MultiGzDecoder;
@@ -19,7 +19,7 @@ use promotions::{
 };
 use serde_json::json;
 
-use crate::report::{Exit, Report};
+use crate::report::Report;
 
 mod past;
 mod price;
@@ -31,7 +31,7 @@ use replay::PromotionsTryArgs;
 /// The maximum number of problems and findings in the text output. `--json` lists all of them.
 const PROBLEMS_SHOWN_MAX: usize = 40;
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 pub enum PromotionsCommand {
     /// Find promotions that are invalid, unreachable, shadowed or unprofitable.
     Check(PromotionsCheckArgs),
@@ -39,22 +39,22 @@ pub enum PromotionsCommand {
     Try(PromotionsTryArgs),
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct PromotionsCheckArgs {
     /// The promotion file (TOML).
-    pub file: PathBuf,
+    file: PathBuf,
     /// The items to check the promotions against (plain or gzipped CSV).
     #[arg(long)]
-    pub catalog: Option<PathBuf>,
+    catalog: Option<PathBuf>,
     /// The items' costs (CSV with the columns `item` and `cost`), used to find sales below cost.
     #[arg(long, requires = "catalog")]
-    pub costs: Option<PathBuf>,
+    costs: Option<PathBuf>,
     /// The currency of all amounts.
     #[arg(long, default_value = "USD")]
-    pub currency: Currency,
+    currency: Currency,
 }
 
-pub fn run(command: &PromotionsCommand) -> anyhow::Result<Report> {
+pub fn run(command: &PromotionsCommand) -> Result<Report> {
     match command {
         PromotionsCommand::Check(args) => run_check(args),
         PromotionsCommand::Try(args) => replay::run(args),
@@ -62,7 +62,7 @@ pub fn run(command: &PromotionsCommand) -> anyhow::Result<Report> {
 }
 
 /// Parses a time, defaulting to now. A time without an offset is interpreted in `zone`.
-fn parse_time(text: Option<&str>, zone: &TimeZone) -> anyhow::Result<Instant> {
+fn parse_time(text: Option<&str>, zone: &TimeZone) -> Result<Instant> {
     let Some(text) = text else {
         let now = Timestamp::now();
         return instant(now, zone.to_offset(now));
@@ -85,7 +85,7 @@ fn parse_time(text: Option<&str>, zone: &TimeZone) -> anyhow::Result<Instant> {
     instant(at, stated.unwrap_or(zone.to_offset(at)))
 }
 
-fn instant(at: Timestamp, offset: Offset) -> anyhow::Result<Instant> {
+fn instant(at: Timestamp, offset: Offset) -> Result<Instant> {
     let unix_ms = u64::try_from(at.as_millisecond());
     Ok(Instant {
         unix_ms: unix_ms.context("times before 1970 are not supported")?,
@@ -93,31 +93,37 @@ fn instant(at: Timestamp, offset: Offset) -> anyhow::Result<Instant> {
     })
 }
 
-fn settings(path: &Path) -> anyhow::Result<Settings> {
-    toml::from_slice(&read(path)?)
-        .with_context(|| format!("{} is not a settings file", path.display()))
-}
-
-/// Returns the time zone from the store's settings. Without settings, uses the first zone that a promotion
+/// Returns the location and time zone from the store's settings. Without settings, uses the first zone that a promotion
 /// specifies, or else this computer's zone.
-fn zone(settings: Option<&Settings>, file: &PromotionFile) -> anyhow::Result<TimeZone> {
-    let named = file
+fn locate(settings: Option<&Path>, file: &PromotionFile) -> Result<(SaleLocation, TimeZone)> {
+    let mut place = SaleLocation::default();
+    let mut zone = file
         .promotions
         .iter()
-        .find_map(|promotion| promotion.when.zone.as_ref());
-    let Some(name) = settings.map(|settings| &settings.time_zone).or(named) else {
-        return Ok(TimeZone::system());
+        .find_map(|promotion| promotion.when.zone.clone());
+    if let Some(path) = settings {
+        let settings: Settings = toml::from_slice(&read(path)?)
+            .with_context(|| format!("{} is not a settings file", path.display()))?;
+        place.store = Some(settings.store_number).filter(|number| !number.is_empty());
+        place.store_groups = settings.store_groups;
+        zone = Some(settings.time_zone);
+    }
+
+    let zone = match zone {
+        Some(name) => TimeZone::get(&name).with_context(|| {
+            format!("'{name}' is not a time zone: write one such as Europe/Berlin")
+        })?,
+        None => TimeZone::system(),
     };
-    TimeZone::get(name)
-        .with_context(|| format!("'{name}' is not a time zone: write one such as Europe/Berlin"))
+    Ok((place, zone))
 }
 
-pub fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
+pub fn read(path: &Path) -> Result<Vec<u8>> {
     std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))
 }
 
 /// Reads a file, decompressing it if it is gzipped.
-fn read_decompressed(path: &Path) -> anyhow::Result<Vec<u8>> {
+fn read_decompressed(path: &Path) -> Result<Vec<u8>> {
     const GZIP: [u8; 2] = [0x1f, 0x8b];
     let bytes = read(path)?;
     if !bytes.starts_with(&GZIP) {
@@ -130,20 +136,20 @@ fn read_decompressed(path: &Path) -> anyhow::Result<Vec<u8>> {
 }
 
 /// Reads the records of a plain or gzipped CSV file, skipping invalid rows.
-fn records(path: &Path, kind: ImportKind, currency: Currency) -> anyhow::Result<Vec<Record>> {
+fn records(path: &Path, kind: ImportKind, currency: Currency) -> Result<Vec<Record>> {
     let reader = Cursor::new(workbook::to_csv(&read_decompressed(path)?).into_owned());
     let no_pins = Box::new(|_: &str| String::new());
     let records = Import::new(Box::new(reader), Some(kind), currency, no_pins);
     Ok(records.filter_map(Result::ok).collect())
 }
 
-pub fn items(path: &Path, currency: Currency) -> anyhow::Result<BTreeMap<ItemId, Item>> {
+pub fn items(path: &Path, currency: Currency) -> Result<BTreeMap<ItemId, Item>> {
     let records = records(path, ImportKind::Items, currency)?.into_iter();
     let items = records.filter_map(|record| match record {
         Record::Item(item) => Some((item.id.clone(), item)),
         _ => None,
     });
-    let items: BTreeMap<ItemId, Item> = items.collect();
+    let items = BTreeMap::from_iter(items);
     if items.is_empty() {
         bail!(
             "{} contains no items: it needs a header and rows",
@@ -155,7 +161,7 @@ pub fn items(path: &Path, currency: Currency) -> anyhow::Result<BTreeMap<ItemId,
 
 type Compiled = Result<(PromotionFile, CompiledBook), Vec<PromotionFileProblem>>;
 
-fn book(path: &Path, currency: Currency) -> anyhow::Result<Compiled> {
+fn book(path: &Path, currency: Currency) -> Result<Compiled> {
     let text = String::from_utf8(read(path)?)
         .with_context(|| format!("{} is not text", path.display()))?;
     Ok(PromotionFile::parse(&text).and_then(|file| {
@@ -167,22 +173,14 @@ fn book(path: &Path, currency: Currency) -> anyhow::Result<Compiled> {
 fn problems_report(path: &Path, problems: &[PromotionFileProblem]) -> Report {
     let mut text = format!("{} cannot be used:", path.display());
     for problem in problems.iter().take(PROBLEMS_SHOWN_MAX) {
-        text.push_str(&format!("\n  {problem}"));
+        text += &format!("\n  {problem}");
     }
-    Report {
-        text,
-        json: json!({ "ok": false, "problems": problems }),
-        exit: Exit::Failed,
-    }
+    Report::from_check(false, text, json!({ "ok": false, "problems": problems }))
 }
 
 /// Reads the column `item` and the column named by `value` from a CSV file. `file_label` identifies the file
 /// in error messages.
-fn read_item_column(
-    path: &Path,
-    file_label: &str,
-    value: &str,
-) -> anyhow::Result<Vec<(ItemId, String)>> {
+fn read_item_column(path: &Path, file_label: &str, value: &str) -> Result<Vec<(ItemId, String)>> {
     let mut rows = csv::ReaderBuilder::new()
         .trim(csv::Trim::All)
         .from_path(path)
@@ -204,7 +202,7 @@ fn read_item_column(
     read.collect()
 }
 
-fn costs(path: &Path, currency: Currency) -> anyhow::Result<BTreeMap<ItemId, Money>> {
+fn costs(path: &Path, currency: Currency) -> Result<BTreeMap<ItemId, Money>> {
     let rows = read_item_column(path, "cost file", "cost")?.into_iter();
     let costs = rows.zip(1_u32..).map(|((item, text), number)| {
         let money = Money::parse(&text, currency)
@@ -214,7 +212,7 @@ fn costs(path: &Path, currency: Currency) -> anyhow::Result<BTreeMap<ItemId, Mon
     costs.collect()
 }
 
-fn run_check(args: &PromotionsCheckArgs) -> anyhow::Result<Report> {
+fn run_check(args: &PromotionsCheckArgs) -> Result<Report> {
     let (file, book) = match book(&args.file, args.currency)? {
         Ok(book) => book,
         Err(problems) => return Ok(problems_report(&args.file, &problems)),
@@ -233,36 +231,25 @@ fn run_check(args: &PromotionsCheckArgs) -> anyhow::Result<Report> {
         .collect();
     let findings = check(&file, args.currency, &check_items);
     let name = args.file.display();
-    let mut text = match findings.as_slice() {
-        [] => format!("{name}: {} promotions, no problems found.", book.len()),
-        findings => format!(
-            "{name}: {} promotions, {} to review:",
-            book.len(),
-            findings.len()
-        ),
+    let count = book.len();
+    let mut text = match findings.len() {
+        0 => format!("{name}: {count} promotions, no problems found."),
+        found => format!("{name}: {count} promotions, {found} to review:"),
     };
     for finding in findings.iter().take(PROBLEMS_SHOWN_MAX) {
-        text.push_str(&format!("\n  {finding}"));
+        text += &format!("\n  {finding}");
     }
     let is_ok = findings.is_empty();
-    let json = json!({ "ok": is_ok, "promotions": book.len(), "findings": findings });
+    let json = json!({ "ok": is_ok, "promotions": count, "findings": findings });
     Ok(Report::from_check(is_ok, text, json))
-}
-
-fn place(settings: Option<Settings>) -> SaleLocation {
-    let settings = settings.unwrap_or_default();
-    SaleLocation {
-        store: Some(settings.store_number).filter(|number| !number.is_empty()),
-        store_groups: settings.store_groups,
-        ..SaleLocation::default()
-    }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::path::PathBuf;
+    use tempfile::{NamedTempFile, TempPath};
 
     use super::*;
+    use crate::report::Exit;
 
     pub fn sample(name: &str) -> PathBuf {
         PathBuf::from(env!("CARGO_MANIFEST_DIR"))
@@ -270,21 +257,21 @@ mod tests {
             .join(name)
     }
 
-    pub fn write_file(dir: &tempfile::TempDir, name: &str, text: &str) -> PathBuf {
-        let path = dir.path().join(name);
+    /// Writes a file that is deleted when the result is dropped.
+    pub fn temp_file(text: &str) -> TempPath {
+        let path = NamedTempFile::new().unwrap().into_temp_path();
         std::fs::write(&path, text).unwrap();
         path
     }
 
     #[test]
     fn checks_a_promotion_file_against_a_catalog() {
-        let dir = tempfile::tempdir().unwrap();
-        let costs = write_file(&dir, "costs.csv", "item,cost\n16102,1.00\n");
-        let check = |file: PathBuf, exit: Exit, expected: &str| {
+        let costs = temp_file("item,cost\n16102,1.00\n");
+        let check = |file: &Path, exit: Exit, expected: &str| {
             let report = run_check(&PromotionsCheckArgs {
-                file,
+                file: file.into(),
                 catalog: Some(sample("items.csv")),
-                costs: Some(costs.clone()),
+                costs: Some(costs.to_path_buf()),
                 currency: Currency::USD,
             });
             let report = report.unwrap();
@@ -292,19 +279,15 @@ mod tests {
             assert!(report.text.contains(expected), "{}", report.text);
         };
         let clean = " promotions, no problems found";
-        check(sample("promotions.toml"), Exit::Done, clean);
+        check(&sample("promotions.toml"), Exit::Done, clean);
         let wrong = "schema = 1\n[[promotion]]\nid = \"a\"\nname = \"a\"\npercent_of = 5\n";
         let hint = "line 5: unknown key 'percent_of': did you mean percent_off?";
-        check(write_file(&dir, "wrong.toml", wrong), Exit::Failed, hint);
+        check(&temp_file(wrong), Exit::Failed, hint);
         let cheap = "schema = 1\n[[promotion]]\nid = \"a\"\nname = \"a\"\nprice = \"0.95\"\nitems = [\"16102\"]\n";
         let finding = "'16102' would sell for 0.95, below its cost of 1.00";
-        check(write_file(&dir, "cheap.toml", cheap), Exit::Failed, finding);
+        check(&temp_file(cheap), Exit::Failed, finding);
         let unknown = "schema = 1\n[[promotion]]\nid = \"a\"\nname = \"a\"\npercent_off = 5\nitems = [\"no\"]\n";
         let finding = "the item 'no' is not in the catalog";
-        check(
-            write_file(&dir, "unknown.toml", unknown),
-            Exit::Failed,
-            finding,
-        );
+        check(&temp_file(unknown), Exit::Failed, finding);
     }
 }

@@ -1,6 +1,5 @@
 //! `lanemesh recover`: continues a store without the lanes that it is waiting for.
 
-use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -12,9 +11,9 @@ use ledger::Epoch;
 use serde_json::json;
 
 use super::access::into_user_error;
-use super::pin::{self, PinArg};
+use super::pin::PinArg;
 use super::prompt;
-use crate::report::{Exit, Report};
+use crate::report::Report;
 
 /// How long a lane that has just lost its quorum may take to name the absent lanes.
 const DIAGNOSIS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -22,40 +21,34 @@ const DIAGNOSIS_TIMEOUT: Duration = Duration::from_secs(10);
 const QUORUM_LOSS_DELAY: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct RecoverArgs {
     /// The data directory of a running lane.
-    pub dir: PathBuf,
+    dir: PathBuf,
     /// Do not ask for confirmation.
     #[arg(long)]
-    pub yes: bool,
+    yes: bool,
     /// The manager's employee number [default: prompt].
     #[arg(long)]
-    pub manager: Option<String>,
+    manager: Option<String>,
     #[command(flatten)]
-    pub pin: PinArg,
+    pin: PinArg,
 }
 
-pub fn run(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
-    super::runtime()?.block_on(recover(args, json))
-}
-
-async fn recover(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
+pub async fn run(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
     let client = LaneClient::from_dir(&args.dir)?;
     let view = wait_for_diagnosis(&client).await?;
     eprintln!("{}", describe_risk(&view));
-    let can_prompt = !json && std::io::stdin().is_terminal();
+    let can_prompt = !json && super::is_interactive();
     if !args.yes && !can_prompt {
-        return Ok(Report {
-            text: "Nothing was changed. Add --yes to continue.".to_owned(),
-            json: json!({
-                "ok": false,
-                "error": "nothing was changed: add --yes to continue",
-                "waiting_for": view.status.waiting_for,
-                "daily_risk_limit": view.daily_risk_limit,
-            }),
-            exit: Exit::Failed,
+        let text = "Nothing was changed. Add --yes to continue.".to_owned();
+        let json = json!({
+            "ok": false,
+            "error": "nothing was changed: add --yes to continue",
+            "waiting_for": view.status.waiting_for,
+            "daily_risk_limit": view.daily_risk_limit,
         });
+        return Ok(Report::from_check(false, text, json));
     }
     if !args.yes && prompt("Continue without them? Type yes:")? != "yes" {
         bail!("nothing was changed");
@@ -67,7 +60,7 @@ async fn recover(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
     };
     let pin = match manager.as_str() {
         "" => String::new(),
-        _ => pin::read(args.pin.pin_file.as_deref())?.0,
+        _ => args.pin.read()?.0,
     };
     let continued = client.continue_without_lanes(&manager, &pin).await;
     let without = continued.map_err(into_user_error)?;

@@ -1,10 +1,9 @@
 //! `lanemesh restore`: restores a store from a backup, as a new lane.
 
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, Result, bail};
 use api::{BackupDestination, RecoveryKeyText, RestoreFault, RestoreRequest, RestoreSummary};
 use backup::{BackupError, BlobStore, FolderBlobs, RecoveryKey, RecoveryKeyError, Vault};
 use clap::Args;
@@ -18,7 +17,7 @@ use tokio::runtime::Handle;
 use crate::production::{HttpHqConnector, SystemClock, SystemRandom, lock_dir, open_key};
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct StoreRestoreArgs {
     /// An empty data directory for the new lane.
     dir: PathBuf,
@@ -39,7 +38,7 @@ pub struct StoreRestoreArgs {
     without_hq: bool,
 }
 
-pub fn run(args: StoreRestoreArgs) -> anyhow::Result<Report> {
+pub fn run(args: StoreRestoreArgs) -> Result<Report> {
     let request = RestoreRequest {
         source: args.from.map_or(BackupDestination::HeadOffice, |path| {
             BackupDestination::Folder(path.display().to_string())
@@ -61,11 +60,11 @@ pub fn run(args: StoreRestoreArgs) -> anyhow::Result<Report> {
     Ok(Report::ok(text, json!(summary)))
 }
 
-fn read_key(file: Option<&Path>) -> anyhow::Result<String> {
+fn read_key(file: Option<&Path>) -> Result<String> {
     let key = match file {
         Some(file) if file == Path::new("-") => std::io::read_to_string(std::io::stdin()),
         Some(file) => std::fs::read_to_string(file),
-        None if std::io::stdin().is_terminal() => rpassword::prompt_password("Recovery key: "),
+        None if super::is_interactive() => rpassword::prompt_password("Recovery key: "),
         None => bail!("the recovery key is missing: pass a file that contains it with --key-file"),
     };
     key.context("cannot read the recovery key")
@@ -76,7 +75,7 @@ pub fn restore(
     dir: &Path,
     request: RestoreRequest,
     progress: Box<dyn Fn(u8) + Send + Sync>,
-) -> anyhow::Result<RestoreSummary> {
+) -> Result<RestoreSummary> {
     let key: RecoveryKey = request.key.0.trim().parse()?;
     let hq_code = request.hq_code.map(|code| code.0.trim().to_owned());
     let code = hq_code

@@ -12,24 +12,20 @@ use serde_json::json;
 use super::pin::PinArg;
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct RetireArgs {
     /// The data directory of a running lane.
-    pub dir: PathBuf,
+    dir: PathBuf,
     /// The number or id of the lane to remove, as shown by `lanemesh status`.
-    pub lane: String,
+    lane: String,
     /// The manager's employee number.
     #[arg(long)]
-    pub manager: String,
+    manager: String,
     #[command(flatten)]
-    pub pin: PinArg,
+    pin: PinArg,
 }
 
-pub fn run(args: &RetireArgs) -> anyhow::Result<Report> {
-    super::runtime()?.block_on(retire(args))
-}
-
-async fn retire(args: &RetireArgs) -> anyhow::Result<Report> {
+pub async fn run(args: &RetireArgs) -> anyhow::Result<Report> {
     let client = LaneClient::from_dir(&args.dir)?;
     let status = client.status().await?;
     let is_target = |lane: &&api::PeerStatus| {
@@ -41,7 +37,7 @@ async fn retire(args: &RetireArgs) -> anyhow::Result<Report> {
             args.lane
         )
     })?;
-    let pin = super::pin::read(args.pin.pin_file.as_deref())?;
+    let pin = args.pin.read()?;
     let backups = client
         .backup_status()
         .await
@@ -60,9 +56,7 @@ async fn retire(args: &RetireArgs) -> anyhow::Result<Report> {
     let is_its_own =
         |it: &api::DestinationStatus| it.lane_name == lane.name && it.this_lane == lane.this_lane;
     if !backups.is_empty() && backups.iter().all(is_its_own) {
-        text.push_str(
-            "\nWarning: no other lane makes backups. Add a destination with `lanemesh backup`.",
-        );
+        text += "\nWarning: no other lane makes backups. Add a destination with `lanemesh backup`.";
     }
 
     let json = json!({
@@ -82,17 +76,14 @@ fn describe_changes(changes: &[LoggedChangeSet]) -> String {
                     `lanemesh export` has the old and new values."
         .to_owned();
     for set in changes {
-        let at = LocalTime {
-            unix_ms: set.at_ms,
-            offset_minutes: 0,
-        };
-        text.push_str(&format!(
+        let at = LocalTime::utc(set.at_ms);
+        text += &format!(
             "\n  {at} UTC, by {}: {}",
             set.author,
             set.changed.join(", ")
-        ));
+        );
         if set.more > 0 {
-            text.push_str(&format!(" and {} more", set.more));
+            text += &format!(" and {} more", set.more);
         }
     }
     text

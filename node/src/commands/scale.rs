@@ -1,7 +1,5 @@
 //! `lanemesh scale`: a simulated scale that takes its weight from stdin.
 
-use std::io::BufRead;
-
 use anyhow::Context;
 use clap::Args;
 use devices::scale::{ScaleLoad, ScaleSimulator};
@@ -12,11 +10,11 @@ use crate::report::Report;
 const USAGE: &str = "Type the load on the scale: a weight in kilograms such as 0.455, nothing, moving or \
      too-much.";
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct ScaleArgs {
     /// The local port to listen on. Use 0 for any free port.
     #[arg(long, default_value_t = 4001)]
-    pub port: u16,
+    port: u16,
 }
 
 pub fn run(args: &ScaleArgs) -> anyhow::Result<Report> {
@@ -27,7 +25,7 @@ pub fn run(args: &ScaleArgs) -> anyhow::Result<Report> {
         "The simulated scale is listening: start a lane with --scale {at}\n{USAGE} Press Ctrl-D \
      to stop."
     );
-    for line in std::io::stdin().lock().lines() {
+    for line in std::io::stdin().lines() {
         let line = line.context("cannot read standard input")?;
         match line.parse::<ScaleLoad>() {
             Ok(load) => scale.set_load(load),

@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::report::Report;
 
 /// A file format that has a JSON Schema.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, ValueEnum)]
 pub enum SchemaKind {
     Promotions,
     Settings,

@@ -11,12 +11,12 @@ use serde_json::json;
 
 use crate::report::Report;
 
-pub fn run(dir: &Path) -> anyhow::Result<Report> {
-    let (view, backup) = super::runtime()?.block_on(async {
-        let client = LaneClient::from_dir(dir)?;
-        // A lane that cannot read its state must still show the rest of its status.
-        anyhow::Ok((client.view().await?, client.backup_status().await.ok()))
-    })?;
+pub async fn run(dir: &Path) -> anyhow::Result<Report> {
+    let client = LaneClient::from_dir(dir)?;
+    let view = client.view().await?;
+    // A lane that cannot read its state must still show the rest of its status.
+    let backup = client.backup_status().await.ok();
+
     let is_encrypted = platform::machine::is_encrypted(dir);
     let disk_use = disk_use::DataDirUse::measure(dir).ok();
     let json = json!({
@@ -34,10 +34,8 @@ pub fn run(dir: &Path) -> anyhow::Result<Report> {
     text.extend(backup.map(|it| format!("\n{}", super::backup::describe_status(&it))));
     text.extend(disk_use.map(|disk_use| format!("\n{disk_use}")));
     if is_encrypted == Some(false) {
-        text.push_str(
-            "\nnote: The data directory is not on a LUKS-encrypted disk. Anyone who takes this machine can \
-             read its customers and gift card numbers. See \"Security\" in the manual.",
-        );
+        text += "\nnote: The data directory is not on a LUKS-encrypted disk. Anyone who takes this machine can \
+             read its customers and gift card numbers. See \"Security\" in the manual.";
     }
     Ok(Report::ok(text, json))
 }
@@ -60,23 +58,22 @@ fn describe_head_office(hq: &api::HqStatus) -> String {
     );
     text.extend(hq.address.iter().map(|url| format!(" · {url}")));
     if hq.quarantined_entries > 0 {
-        text.push_str(&format!(
+        text += &format!(
             "\nentries quarantined at head office: {}; ask head office to review them",
             hq.quarantined_entries
-        ));
+        );
     }
     for lane in &hq.forked_lanes {
-        text.push_str(&format!(
+        text += &format!(
             "\nthe journal of {lane} forked; head office keeps the other branch as evidence"
-        ));
+        );
     }
     text
 }
 
 /// Shows the lane's outage history for the last `days` days.
-pub fn history(dir: &Path, days: u32) -> anyhow::Result<Report> {
-    let history =
-        super::runtime()?.block_on(async { LaneClient::from_dir(dir)?.outages(days).await })?;
+pub async fn history(dir: &Path, days: u32) -> anyhow::Result<Report> {
+    let history = LaneClient::from_dir(dir)?.outages(days).await?;
     let mut lines = Vec::from_iter(history.records.iter().map(|record| {
         let at = record.at.to_civil().strftime("%Y-%m-%d %H:%M:%S");
         format!("{at}  {}", record.summary)
@@ -87,8 +84,7 @@ pub fn history(dir: &Path, days: u32) -> anyhow::Result<Report> {
     } else if lines.is_empty() {
         lines.push("Nothing changed in this period.".to_owned());
     }
-    let json = json!({ "records": history.records, "truncated": history.truncated });
-    Ok(Report::ok(lines.join("\n"), json))
+    Ok(Report::ok(lines.join("\n"), json!(history)))
 }
 
 fn describe(view: &LaneView) -> String {
@@ -97,7 +93,7 @@ fn describe(view: &LaneView) -> String {
         "{} · {} (lane {}) · {}\n",
         view.store_name, view.lane_name, view.lane_number, status.mode,
     );
-    text.push_str(&format!(
+    text += &format!(
         "leader {} · epoch {} · term {} · applied {} of {} · journal {} · unreplicated {} \
          entries, {} sales\n",
         status.leader.as_deref().unwrap_or("none"),
@@ -108,40 +104,36 @@ fn describe(view: &LaneView) -> String {
         status.journal_seq,
         status.unreplicated_entries,
         status.unreplicated_sales,
-    ));
-    text.push_str(&format!(
+    );
+    text += &format!(
         "{} items · book version {} · {} receipts · {} exceptions · head office {}\n",
         status.items,
         status.book_version,
         status.receipts,
         status.exceptions,
         describe_head_office(&status.hq),
-    ));
-    if status.hq.published > 0 {
-        let published = status.hq.published;
-        text.push_str(&format!(
-            "head office publication {published} is in effect\n"
-        ));
+    );
+    let published = status.hq.published;
+    if published > 0 {
+        text += &format!("head office publication {published} is in effect\n");
     }
-    for lane in &status.lanes {
-        text.push_str(&describe_lane(lane));
-    }
+    text.extend(status.lanes.iter().map(describe_lane));
     if !status.waiting_for.is_empty() {
-        text.push_str(&format!(
+        text += &format!(
             "waiting for {} to be switched on: if that is not possible, see `lanemesh recover`\n",
             status.awaited_lane_names().join(", ")
-        ));
+        );
     }
     if let Some(printer) = &status.printer {
-        text.push_str(&format!(
+        text += &format!(
             "printer {} · {} jobs queued{}\n",
             printer.name.as_deref().unwrap_or("none"),
             printer.waiting,
             (printer.error.as_ref()).map_or(String::new(), |error| format!(": {error}")),
-        ));
+        );
     }
     for warning in &status.warnings {
-        text.push_str(&format!("note: {warning}\n"));
+        text += &format!("note: {warning}\n");
     }
     text.trim_end().to_owned()
 }

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, bail};
+use anyhow::{Context, Result, bail};
 use clap::Subcommand;
 use hq_http::EnrollmentCode;
 use lane::{EnrollAttempt, HqConnector, Identity, LANE_FILE};
@@ -15,7 +15,7 @@ use wire::{HqLaneKey, HqLaneKeys, HqStoreProfile};
 use crate::production::{HttpHqConnector, SystemRandom, lock_dir, open_key};
 use crate::report::Report;
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 pub enum StoreCommand {
     /// Create a new store, with its first lane in DIR.
     Create {
@@ -33,7 +33,7 @@ pub enum StoreCommand {
     },
 }
 
-pub fn run(command: StoreCommand) -> anyhow::Result<Report> {
+pub fn run(command: StoreCommand) -> Result<Report> {
     let StoreCommand::Create {
         dir,
         name,
@@ -83,7 +83,7 @@ pub fn run(command: StoreCommand) -> anyhow::Result<Report> {
 }
 
 /// Creates a store and its first lane.
-pub fn create(dir: &Path, name: String, lane_name: String) -> anyhow::Result<Identity> {
+pub fn create(dir: &Path, name: String, lane_name: String) -> Result<Identity> {
     super::reject_card_data(&name)?;
     super::reject_card_data(&lane_name)?;
     let disk = lock_dir(dir)?;
@@ -112,7 +112,7 @@ pub fn create(dir: &Path, name: String, lane_name: String) -> anyhow::Result<Ide
 
 /// Enrolls a store that has never started. It has no settings yet, so head office learns its currency and
 /// time zone later.
-fn enroll(dir: &Path, identity: &mut Identity, code: &str) -> anyhow::Result<()> {
+fn enroll(dir: &Path, identity: &mut Identity, code: &str) -> Result<()> {
     let disk = lock_dir(dir)?;
     let key = open_key(&disk)?;
     let founder = HqLaneKey {

@@ -1,7 +1,7 @@
 //! `lanemesh terminal`: a simulated card terminal, for testing how a lane handles declined cards and lost
 //! responses.
 
-use std::io::{BufRead, Write};
+use std::io::Write;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -37,27 +37,27 @@ impl std::str::FromStr for TerminalMode {
     type Err = String;
 
     fn from_str(line: &str) -> Result<TerminalMode, String> {
-        let mut words = line.split_whitespace();
-        let behavior = match (words.next(), words.next(), words.next()) {
-            (Some("approve"), None, _) => PaymentBehavior::Approve,
-            (Some("sign"), None, _) => PaymentBehavior::RequireSignature,
-            (Some("offline"), None, _) => PaymentBehavior::ApproveOffline,
-            (Some("decline"), None, _) => PaymentBehavior::Decline,
-            (Some("drop-before"), None, _) => PaymentBehavior::DisconnectBeforeCharge,
-            (Some("drop-after"), None, _) => PaymentBehavior::DisconnectAfterCharge,
-            (Some("unreachable"), None, _) => return Ok(TerminalMode::Unreachable),
-            (Some("unresponsive"), None, _) => return Ok(TerminalMode::Unresponsive),
-            (Some("tip"), Some(cents), None) => match cents.parse() {
+        let words = Vec::from_iter(line.split_whitespace());
+        let behavior = match words[..] {
+            ["approve"] => PaymentBehavior::Approve,
+            ["sign"] => PaymentBehavior::RequireSignature,
+            ["offline"] => PaymentBehavior::ApproveOffline,
+            ["decline"] => PaymentBehavior::Decline,
+            ["drop-before"] => PaymentBehavior::DisconnectBeforeCharge,
+            ["drop-after"] => PaymentBehavior::DisconnectAfterCharge,
+            ["unreachable"] => return Ok(TerminalMode::Unreachable),
+            ["unresponsive"] => return Ok(TerminalMode::Unresponsive),
+            ["tip", cents] => match cents.parse() {
                 Ok(cents @ 1..=100_000_i64) => PaymentBehavior::Tip(cents),
                 _ => return Err("A tip is 1 to 100000 cents, such as: tip 150".to_owned()),
             },
-            (Some("cashback"), Some(cents), None) => match cents.parse() {
+            ["cashback", cents] => match cents.parse() {
                 Ok(cents @ 1..=100_000_i64) => PaymentBehavior::CashBack(cents),
                 _ => {
                     return Err("Cash back is 1 to 100000 cents, such as: cashback 2000".to_owned());
                 }
             },
-            (Some("delay"), Some(seconds), None) => match seconds.parse() {
+            ["delay", seconds] => match seconds.parse() {
                 Ok(seconds @ 0..=600_u64) => PaymentBehavior::Delay(Duration::from_secs(seconds)),
                 _ => return Err("A delay is 0 to 600 seconds, such as: delay 20".to_owned()),
             },
@@ -67,14 +67,14 @@ impl std::str::FromStr for TerminalMode {
     }
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct TerminalArgs {
     /// The local port to listen on. Use 0 for any free port.
     #[arg(long, default_value_t = 10_000)]
-    pub port: u16,
+    port: u16,
     /// Use HTTPS like an Adyen terminal, and write the key for the lane's --terminal-key to this new file.
     #[arg(long, value_name = "FILE")]
-    pub adyen: Option<std::path::PathBuf>,
+    adyen: Option<std::path::PathBuf>,
 }
 
 fn start(args: &TerminalArgs, script: PaymentScript) -> anyhow::Result<Simulator> {
@@ -95,15 +95,22 @@ pub fn run(args: &TerminalArgs, json: bool) -> anyhow::Result<Report> {
     let behavior = Arc::new(Mutex::new(PaymentBehavior::Approve));
     let script = behavior.clone();
     let script = move |_| *script.lock();
-    let simulator = start(args, Box::new(script))?;
-    let simulator = Arc::new(simulator);
+    let simulator = Arc::new(start(args, Box::new(script))?);
     let printer = EventPrinter { json };
-    printer.announce(&simulator);
+
+    let address = simulator.address();
+    let text = format!(
+        "The simulated terminal is listening. Start a lane with --terminal \
+             POI-1@{address}\n{USAGE}\nPress Ctrl-C to stop."
+    );
+    printer.print_line(json!({ "listening": address }), &text);
+
     let controlled = simulator.clone();
     // Use a dedicated thread, because a blocked read would prevent this process from exiting.
     std::thread::spawn(move || {
-        for line in std::io::stdin().lock().lines().map_while(Result::ok) {
-            if line.trim().is_empty() {
+        for line in std::io::stdin().lines().map_while(Result::ok) {
+            let line = line.trim();
+            if line.is_empty() {
                 continue;
             }
             match line.parse() {
@@ -113,12 +120,9 @@ pub fn run(args: &TerminalArgs, json: bool) -> anyhow::Result<Report> {
                     if let TerminalMode::Payments(mode) = mode {
                         *behavior.lock() = mode;
                     }
-                    printer.print_line(
-                        json!({ "mode": line.trim() }),
-                        &format!("From now on: {}", line.trim()),
-                    );
+                    printer.print_line(json!({ "mode": line }), &format!("From now on: {line}"));
                 }
-                Err(error) => printer.print_line(json!({ "unknown_command": line.trim() }), &error),
+                Err(error) => printer.print_line(json!({ "unknown_command": line }), &error),
             }
         }
     });
@@ -134,9 +138,9 @@ pub fn run(args: &TerminalArgs, json: bool) -> anyhow::Result<Report> {
         }
         cursor.poll(&simulator, printer);
     });
-    let charges = simulator.charges();
-    let text = format!("{} charges. Closed.", charges.len());
-    Ok(Report::ok(text, json!({ "charges": charges.len() })))
+    let charges = simulator.charges().len();
+    let text = format!("{charges} charges. Closed.");
+    Ok(Report::ok(text, json!({ "charges": charges })))
 }
 
 /// Tracks which of the simulator's events have already been printed.
@@ -184,15 +188,6 @@ struct EventPrinter {
 }
 
 impl EventPrinter {
-    fn announce(self, simulator: &Simulator) {
-        let address = simulator.address();
-        let text = format!(
-            "The simulated terminal is listening. Start a lane with --terminal \
-             POI-1@{address}\n{USAGE}\nPress Ctrl-C to stop."
-        );
-        self.print_line(json!({ "listening": address }), &text);
-    }
-
     fn print_line(self, value: Value, text: &str) {
         // Ignore write errors, which mean that the reader has closed our output.
         let _ = if self.json {
@@ -221,12 +216,9 @@ mod tests {
         check("unreachable", Some(TerminalMode::Unreachable));
         check("unresponsive", Some(TerminalMode::Unresponsive));
         check("tip 150", pays(PaymentBehavior::Tip(150)));
-        check("tip -1", None);
-        check("delay", None);
-        check("delay 601", None);
-        check("delay x", None);
-        check("approve all", None);
-        check("", None);
+        for bad in ["tip -1", "delay", "delay 601", "delay x", "approve all", ""] {
+            check(bad, None);
+        }
         let mode = "pay".parse::<TerminalMode>().unwrap_err();
         assert!(
             mode.contains("'pay'") && mode.contains("drop-after"),

@@ -14,7 +14,6 @@ use api::{
     TerminalSetup,
 };
 use catalog::{Language, MailSecurity, MailServer, Record, Settings, is_email};
-use devices::printer::PrinterAddress;
 use devices::scale::{ScaleAddress, ScaleError};
 use i18n::{Text, device, mail};
 use lane::{CardTerminal, Email, Identity, Lane, Mailer, ReceiptPrinter, Scale};
@@ -23,8 +22,11 @@ use model::Refusal;
 use providers::{DiskError, SharedDisk};
 use tokio::sync::Mutex;
 
+use super::LaneOptions;
 use super::mail::SmtpMailer;
-use super::{EscposPrinter, LaneOptions, NexoTerminal, ToledoScale};
+use super::printer::EscposPrinter;
+use super::scale::ToledoScale;
+use super::terminal::NexoTerminal;
 use stored::{StoredDevices, StoredTerminal};
 
 pub struct DeviceManager {
@@ -43,22 +45,11 @@ pub struct InitialDevices {
 }
 
 /// The reason that a request failed.
+#[derive(derive_more::From)]
 enum DeviceFailure {
     Text(Text),
     Localized(String),
     Lane(LaneProblem),
-}
-
-impl From<Text> for DeviceFailure {
-    fn from(text: Text) -> DeviceFailure {
-        DeviceFailure::Text(text)
-    }
-}
-
-impl From<LaneProblem> for DeviceFailure {
-    fn from(problem: LaneProblem) -> DeviceFailure {
-        DeviceFailure::Lane(problem)
-    }
 }
 
 fn not_saved(error: impl std::fmt::Display) -> DeviceFailure {
@@ -119,13 +110,10 @@ impl DeviceManager {
         })
     }
 
-    fn printer_address(&self, stored: &StoredDevices) -> Option<PrinterAddress> {
-        let stored = || stored::printer_address(stored.printer.as_ref()?);
-        self.options.printer.clone().or_else(stored)
-    }
-
     fn printer(&self, stored: &StoredDevices) -> Option<Arc<dyn ReceiptPrinter>> {
-        Some(Arc::new(EscposPrinter::new(&self.printer_address(stored)?)))
+        let stored = || stored::printer_address(stored.printer.as_ref()?);
+        let address = self.options.printer.clone().or_else(stored)?;
+        Some(Arc::new(EscposPrinter::new(&address)))
     }
 
     fn scale(&self, stored: &StoredDevices) -> Option<Arc<ToledoScale>> {
@@ -314,7 +302,7 @@ impl DeviceManager {
                     return Err(device::TERMINAL_IN_USE.into());
                 }
                 let checked = terminal.check(lane.view().borrow().now, language);
-                checked.await.map_err(DeviceFailure::Localized)?;
+                checked.await?;
                 Ok(device::TERMINAL_READY.localize(language).to_owned())
             }
             DeviceKind::Scale => {
@@ -360,7 +348,7 @@ impl DeviceManager {
             customer: None,
         };
         let sent = self.mailer().send(server, email).await;
-        sent.map_err(|error| DeviceFailure::Localized(error.localize(language)))?;
+        sent.map_err(|error| error.localize(language))?;
         Ok(mail::TestSent { address }.localize(language))
     }
 }

@@ -34,7 +34,7 @@ struct Binding {
 }
 
 /// The attributes that distinguish one file from another.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
 struct FileIdentity {
     /// The inode number, if the file system has them.
     inode: Option<u64>,
@@ -126,8 +126,6 @@ pub fn bind(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::sync::Arc;
-    use storage::FileDisk;
 
     #[test]
     fn the_creation_time_outranks_the_inode_number() {
@@ -154,7 +152,7 @@ mod tests {
         if !dir.exists() {
             crate::commands::store::create(dir, "Shop".to_owned(), "Lane".to_owned()).unwrap();
         }
-        let disk: SharedDisk = Arc::new(FileDisk::new(dir).unwrap());
+        let disk = super::super::lock_dir(dir).unwrap();
         bind(dir, &disk, addresses.chars().map(String::from).collect()).unwrap();
         lane::is_identity_doubted(&disk)
     }

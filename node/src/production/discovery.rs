@@ -1,13 +1,11 @@
 //! Combines mDNS and a list of known addresses into one discovery source.
 
-use std::sync::Arc;
-
 use async_trait::async_trait;
 use mesh::{MdnsDiscovery, StaticDiscovery};
 use providers::{Announcement, DiscoveredLane, Discovery, PeerId};
 
 pub struct CombinedDiscovery {
-    mdns: Option<Arc<MdnsDiscovery>>,
+    mdns: Option<MdnsDiscovery>,
     known: StaticDiscovery,
 }
 
@@ -18,7 +16,7 @@ impl CombinedDiscovery {
         multicast: bool,
     ) -> CombinedDiscovery {
         CombinedDiscovery {
-            mdns: multicast.then(|| Arc::new(MdnsDiscovery::start(local.clone()))),
+            mdns: multicast.then(|| MdnsDiscovery::start(local.clone())),
             known: StaticDiscovery::new(local, known),
         }
     }

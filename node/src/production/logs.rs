@@ -48,13 +48,12 @@ pub fn to_files(dir: &Path, name: &str) -> Option<LogGuard> {
         .max_log_files(LOG_FILES_MAX)
         .build(dir.join("logs"))
         .map_err(|error| error.to_string());
-    let appender = match made.map_err(|error| error.to_string()).and(appender) {
-        Ok(appender) => appender,
-        Err(error) => {
-            eprintln!("logging is disabled: {error}");
-            return None;
-        }
-    };
+    let appender = made
+        .map_err(|error| error.to_string())
+        .and(appender)
+        .inspect_err(|error| eprintln!("logging is disabled: {error}"))
+        .ok()?;
+
     let (writer, guard) = NonBlockingBuilder::default()
         .buffered_lines_limit(QUEUED_LINES_MAX)
         .finish(appender);

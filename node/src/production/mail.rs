@@ -59,7 +59,7 @@ impl SmtpMailer {
             MailSecurity::Tls => SmtpTransport::relay(&server.server),
             MailSecurity::None => Ok(SmtpTransport::builder_dangerous(&server.server)),
         };
-        let mut builder = builder.map_err(|error| classify(&error))?;
+        let mut builder = builder.map_err(classify)?;
         if server.port != 0 {
             builder = builder.port(server.port);
         }
@@ -72,7 +72,7 @@ impl SmtpMailer {
 }
 
 /// Classifies an error by its SMTP reply code (RFC 5321, 4.2.3, and RFC 4954).
-fn classify(error: &lettre::transport::smtp::Error) -> MailError {
+fn classify(error: lettre::transport::smtp::Error) -> MailError {
     let cause = error.source();
     let code = error.status().map(u16::from);
     // These codes reject only this message, so the server is still usable. The reply may name the recipient,
@@ -113,7 +113,7 @@ impl Mailer for SmtpMailer {
         // shutting down.
         std::thread::spawn(move || drop(done.send(transport.send(&message))));
         let sent = sent.await.map_err(|_| MailError::Unreachable)?;
-        sent.map(drop).map_err(|error| classify(&error))
+        sent.map(drop).map_err(classify)
     }
 }
 
@@ -129,9 +129,7 @@ mod tests {
         }
 
         let dir = tempfile::tempdir().unwrap();
-        let mailer = SmtpMailer(std::sync::Arc::new(
-            storage::FileDisk::new(dir.path()).unwrap(),
-        ));
+        let mailer = SmtpMailer(crate::production::lock_dir(dir.path()).unwrap());
         let account = |server: &str, user: &str| MailServer {
             server: server.to_owned(),
             user: user.to_owned(),

@@ -32,11 +32,8 @@ use futures::future::BoxFuture;
 use lane::{Identity, Lane, LaneDeps, LaneError, LogLimits};
 use lane_http::pins;
 use mesh::{LaneKey, ListenOn, Mesh, MeshConfig, MeshError};
-use providers::{
-    Clock, Discovery, DiskError, PeerId, Providers, Random, SharedDisk, SharedNetwork,
-};
+use providers::{Clock, DiskError, PeerId, Providers, Random, SharedDisk};
 use storage::FileDisk;
-use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
 
@@ -46,12 +43,10 @@ pub use discovery::CombinedDiscovery;
 pub use head_office::HttpHqConnector;
 pub use logs::to_files as log_to_files;
 pub use next_lane::{prepare_identity, staging_dir};
-pub use printer::EscposPrinter;
 pub use restart::{
     PANIC_EXIT_CODE, RestartBackoff, restart_on_panic, restart_process, stop_restarting,
 };
-pub use scale::ToledoScale;
-pub use terminal::{NexoTerminal, TerminalAddress};
+pub use terminal::TerminalAddress;
 pub use user_files::find_user_files;
 
 /// The version of this software.
@@ -154,7 +149,6 @@ impl LaneEnvironment {
     /// lane's directory becomes a new lane first.
     pub async fn open(dir: &Path, options: &NetworkOptions) -> Result<LaneEnvironment, StartError> {
         let disk = lock_dir(dir)?;
-        let random = Arc::new(SystemRandom);
         prepare_identity(dir, &disk)?;
         let key = open_key(&disk)?;
         let peer = key.peer_id();
@@ -169,12 +163,12 @@ impl LaneEnvironment {
             .map(|text| parse_peer(text))
             .collect::<Result<Vec<_>, _>>()?;
         let discovery = Arc::new(CombinedDiscovery::start(&peer, known, !options.no_mdns));
-        let network: SharedNetwork = mesh.clone();
+
         Ok(LaneEnvironment {
             providers: Providers {
                 clock: Arc::new(SystemClock::new()),
-                random,
-                network,
+                random: Arc::new(SystemRandom),
+                network: mesh.clone(),
                 disk,
             },
             mesh,
@@ -226,23 +220,23 @@ async fn start_mesh(
     disk: &SharedDisk,
     options: &NetworkOptions,
 ) -> Result<Arc<Mesh>, StartError> {
-    let config = |port: u16| {
+    let start = |port| {
         let ips = if options.listen.is_empty() {
             vec![IpAddr::V4(Ipv4Addr::UNSPECIFIED)]
         } else {
             options.listen.clone()
         };
-        MeshConfig::new(ListenOn { ips, port })
+        Mesh::start(key.clone(), MeshConfig::new(ListenOn { ips, port }))
     };
     if let Some(port) = options.port {
-        return Ok(Mesh::start(key.clone(), config(port)).await?);
+        return Ok(start(port).await?);
     }
     let last = storage::read_checked(disk.as_ref(), PORT_FILE)?;
     let last = last.and_then(|bytes| String::from_utf8(bytes).ok()?.trim().parse().ok());
-    let mesh = match Mesh::start(key.clone(), config(last.unwrap_or(0))).await {
+    let mesh = match start(last.unwrap_or(0)).await {
         Err(MeshError::PortInUse { .. } | MeshError::Listen { .. }) if last.is_some() => {
             tracing::warn!(port = last, "the previous port is in use; choosing another");
-            Mesh::start(key.clone(), config(0)).await?
+            start(0).await?
         }
         started => started?,
     };
@@ -319,14 +313,14 @@ pub async fn start_lane_with(
         port,
         reason: error.to_string(),
     };
-    let listener: TcpListener = lane_http::bind(port).await.map_err(api_port)?;
+    let listener = lane_http::bind(port).await.map_err(api_port)?;
     let address = listener.local_addr().map_err(api_port)?;
 
     let (devices, initial) = DeviceManager::open(dir, &disk, options, &identity)?;
     let releases = crate::releases::Releases::of_lane(dir);
     let lane = Lane::start(LaneDeps {
         providers: env.providers,
-        discovery: env.discovery as Arc<dyn Discovery>,
+        discovery: env.discovery,
         hq: Arc::new(HttpHqConnector(open_key(&disk)?)),
         key: Arc::new(signing_key(&open_key(&disk)?)),
         pin_check: Arc::new(pins::verify_pin),
@@ -349,15 +343,20 @@ pub async fn start_lane_with(
         })),
     })
     .await
-    .inspect_err(|error| {
+    .map_err(|error| {
         // The previous release cannot run this store, so the next attempt must not wait for it.
         if matches!(error, LaneError::Outdated { .. })
             && let Err(error) = releases.end_trial()
         {
             tracing::warn!(%error, "cannot end the release's trial");
         }
-    })
-    .map_err(|error| classify_start_error(&disk, error))?;
+
+        if lane::is_repair_pending(&disk, &error) {
+            StartError::Repairable(error)
+        } else {
+            StartError::Lane(error)
+        }
+    })?;
     lane.set_release_status(releases.status());
 
     let token = api_token(&disk)?;
@@ -391,14 +390,6 @@ pub async fn start_lane_with(
         mesh: env.mesh,
         api,
     })
-}
-
-fn classify_start_error(disk: &SharedDisk, error: LaneError) -> StartError {
-    if lane::is_repair_pending(disk, &error) {
-        StartError::Repairable(error)
-    } else {
-        StartError::Lane(error)
-    }
 }
 
 impl RunningLane {

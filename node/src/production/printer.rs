@@ -44,7 +44,7 @@ impl EscposPrinter {
 fn process_jobs(mut printer: Printer, queue: &mpsc::Receiver<Job>) {
     let mut last_fault = None;
     // Failures to send a result are ignored, because they only occur while the lane is closing.
-    while let Ok(job) = queue.recv() {
+    for job in queue {
         match job {
             Job::Print {
                 number,
@@ -59,7 +59,11 @@ fn process_jobs(mut printer: Printer, queue: &mpsc::Receiver<Job>) {
                 last_fault = fault;
                 let printed = printed.map(|()| missing_characters_warning(&printer, &document));
                 let printed = printed.map_err(|fault| PrintFailure {
-                    progress: print_progress(&fault, printer.is_in_progress(number)),
+                    progress: match fault {
+                        PrintError::ConnectionLost { .. } => PrintProgress::Unknown,
+                        _ if printer.is_in_progress(number) => PrintProgress::Partial,
+                        _ => PrintProgress::Nothing,
+                    },
                     why: fault.localize(document.language()),
                 });
                 drop(done.send(printed));
@@ -76,14 +80,6 @@ fn process_jobs(mut printer: Printer, queue: &mpsc::Receiver<Job>) {
 fn missing_characters_warning(printer: &Printer, document: &Document) -> Option<String> {
     let letters = printer.missing_characters(document);
     (!letters.is_empty()).then(|| printer::MissingGlyphs { letters }.localize(document.language()))
-}
-
-fn print_progress(fault: &PrintError, has_begun: bool) -> PrintProgress {
-    match (fault, has_begun) {
-        (PrintError::ConnectionLost { .. }, _) => PrintProgress::Unknown,
-        (_, true) => PrintProgress::Partial,
-        (_, false) => PrintProgress::Nothing,
-    }
 }
 
 impl ReceiptPrinter for EscposPrinter {

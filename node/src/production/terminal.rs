@@ -121,12 +121,6 @@ fn spawn_request<T: Send + 'static>(
     Box::pin(async move { response.await.unwrap_or(fallback) })
 }
 
-fn thread_ended() -> CardResponse {
-    CardResponse::Unknown {
-        reason: "the request's thread ended".to_owned(),
-    }
-}
-
 impl CardTerminal for NexoTerminal {
     fn name(&self) -> &str {
         &self.name
@@ -144,13 +138,12 @@ impl CardTerminal for NexoTerminal {
     ) -> BoxFuture<'static, CardResponse> {
         let terminal = self.terminal.with_preferences(style);
         let request = request.clone();
-        spawn_request(thread_ended(), move || match delivery {
-            DeliveryState::NotSent => {
-                terminal.execute_request(&request, &iso_8601(request.at), RELEASE_VERSION)
-            }
-            DeliveryState::MaybeSent => {
-                terminal.recover_outcome(&request, &iso_8601(request.at), RELEASE_VERSION)
-            }
+        let at = iso_8601(request.at);
+        let reason = "the request's thread ended".to_owned();
+
+        spawn_request(CardResponse::Unknown { reason }, move || match delivery {
+            DeliveryState::NotSent => terminal.execute_request(&request, &at, RELEASE_VERSION),
+            DeliveryState::MaybeSent => terminal.recover_outcome(&request, &at, RELEASE_VERSION),
         })
     }
 

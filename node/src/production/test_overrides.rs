@@ -70,6 +70,7 @@ fn parse(text: &str) -> Result<TestOverrides, StartError> {
             "seal_interval_ms" => timeouts.seal_interval = duration,
             "history_day_ms" => timeouts.history_day = duration,
             "scrub_interval_ms" => timeouts.scrub_interval = duration,
+            "overdue_grace_ms" => timeouts.overdue_grace = duration,
             "checkpoint_entries" => timeouts.checkpoint_entries = value.into(),
             "panic_poll_ms" => overrides.panic_poll = Some(duration),
             "pin_memory_kib" => overrides.pin_memory_kib = Some(value),

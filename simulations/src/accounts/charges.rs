@@ -199,16 +199,10 @@ impl Charges {
                 _ => false,
             };
             (!is_right).then(|| {
-                let Charge {
-                    minor,
-                    origin,
-                    is_reversed,
-                    receipts,
-                    ..
-                } = charge;
                 format!(
-                    "{transaction} moved {minor} cents ({origin:?}), reversed: \
-                     {is_reversed}, and appears on receipts {receipts:?}"
+                    "{transaction} moved {} cents ({:?}), reversed: {}, \
+                     and appears on receipts {:?}",
+                    charge.minor, charge.origin, charge.is_reversed, charge.receipts
                 )
             })
         });

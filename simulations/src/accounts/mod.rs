@@ -19,6 +19,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use catalog::CustomerId;
+use derive_more::Display;
+use itertools::Itertools;
 use model::{CartId, Receipt};
 use parking_lot::{Mutex, MutexGuard};
 use serde::Serialize;
@@ -92,15 +94,15 @@ impl TrackedResource {
 
     /// Returns whether a human-readable message mentions this resource.
     pub fn is_named_in(&self, text: &str) -> bool {
-        let words: Vec<&str> = text
+        let words = text
             .split_whitespace()
             .map(|word| word.trim_matches(|c: char| !c.is_alphanumeric()))
-            .collect();
+            .collect_vec();
         // Don't mistake a lane number for a line number.
         let is_named = |name: &String| {
             words
-                .windows(2)
-                .any(|pair| pair[0] != "register" && pair[1] == name.as_str())
+                .array_windows()
+                .any(|&[before, word]| before != "register" && word == name)
         };
         let is_masked = match self {
             TrackedResource::GiftCard(number) => {
@@ -197,15 +199,10 @@ struct Account(Vec<Entry>);
 impl Account {
     /// Sums the payouts that exceeded the balance at the time they were made.
     fn excess(&self, initial_balance: i64, favor: Favor) -> Excess {
-        let mut entries: Vec<_> = self
-            .0
-            .iter()
-            .filter_map(|entry| entry.position(favor))
-            .collect();
-        entries.sort_by_key(|(at, _)| *at);
+        let entries = self.0.iter().filter_map(|entry| entry.position(favor));
         let mut held = initial_balance;
         let mut excess = Excess::default();
-        for (_, change) in entries {
+        for (_, change) in entries.sorted_by_key(|(at, _)| *at) {
             match change {
                 Change::Added(units) => held += units,
                 Change::Forfeited(units) => held -= units,
@@ -248,7 +245,8 @@ impl Entry {
 }
 
 /// A resource that paid out more than its balance.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Display)]
+#[display("{} overpaid on {resource}, paid out {}", Cents(*minor), payouts.iter().join(", "))]
 pub struct Overpayment {
     pub resource: String,
     /// The excess, in cents.
@@ -258,36 +256,14 @@ pub struct Overpayment {
 }
 
 /// An amount that a customer received from a resource.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Display)]
+#[display("{} at {lane} at {:.3} s ({document})", Cents(*minor), *at_ms as f64 / 1000.0)]
 pub struct ResourcePayout {
     pub at_ms: u64,
     pub lane: String,
     /// The id of the receipt or suspend ticket that records the payout.
     pub document: String,
     pub minor: i64,
-}
-
-impl fmt::Display for Overpayment {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{} overpaid on {}, paid out",
-            Cents(self.minor),
-            self.resource
-        )?;
-        for (number, given) in self.payouts.iter().enumerate() {
-            let comma = if number == 0 { "" } else { "," };
-            let at = given.at_ms as f64 / 1000.0;
-            let lane = &given.lane;
-            let document = &given.document;
-            write!(
-                f,
-                "{comma} {} at {lane} at {at:.3} s ({document})",
-                Cents(given.minor)
-            )?;
-        }
-        Ok(())
-    }
 }
 
 #[derive(Default)]
@@ -390,24 +366,19 @@ impl Accounts {
 
     /// Returns the remaining balance of every resource that was used.
     pub fn balances(&self) -> BTreeMap<TrackedResource, i64> {
-        let left = |account: &Account| -> i64 {
-            account
-                .0
-                .iter()
-                .map(|entry| match entry.change {
-                    Change::Added(units) => units,
-                    Change::PaidOut { units, .. } if entry.response.is_some() => -units,
-                    Change::PaidOut { .. } | Change::Forfeited(_) => 0,
-                })
-                .sum()
-        };
-        self.lock()
-            .accounts
-            .iter()
-            .map(|(resource, account)| {
-                (resource.clone(), resource.initial_balance() + left(account))
-            })
-            .collect()
+        let mut balances = BTreeMap::new();
+        for (resource, account) in &self.lock().accounts {
+            let mut left = resource.initial_balance();
+            for entry in &account.0 {
+                match entry.change {
+                    Change::Added(units) => left += units,
+                    Change::PaidOut { units, .. } if entry.response.is_some() => left -= units,
+                    Change::PaidOut { .. } | Change::Forfeited(_) => {}
+                }
+            }
+            balances.insert(resource.clone(), left);
+        }
+        balances
     }
 
     /// Records a receipt that a customer received.
@@ -429,9 +400,7 @@ impl Accounts {
     /// Like [`Accounts::record_unacknowledged`], for a salvaged receipt. Its card payments are recorded separately.
     pub fn record_salvaged(&self, receipt: &Receipt) {
         let mut receipt = receipt.clone();
-        receipt
-            .tenders
-            .retain(|it| !matches!(it, model::Tender::Card { .. }));
+        receipt.tenders.retain(|it| it.card().is_none());
         self.lock().record_receipt(&receipt, None);
     }
 
@@ -470,9 +439,7 @@ impl Accounts {
 
     /// Returns whether a resource was, or may have been, spent beyond its balance.
     pub fn was_overspent(&self, resource: &TrackedResource) -> bool {
-        let inner = self.lock();
-        let account = inner.accounts.get(resource);
-        account.is_some_and(|account| {
+        self.lock().accounts.get(resource).is_some_and(|account| {
             account
                 .excess(resource.initial_balance(), Favor::Customer)
                 .units
@@ -568,14 +535,12 @@ mod tests {
         };
         let loaded = (Change::Added(2000), Some((1, 1)));
         let paid = (PAID_OUT, Some((2, 2)));
+        let paid_again = (PAID_OUT, Some((3, 3)));
         check(&[loaded, paid], [0, 0]);
-        check(&[loaded, paid, (PAID_OUT, Some((3, 3)))], [2000, 2000]);
+        check(&[loaded, paid, paid_again], [2000, 2000]);
         // Loading the card later does not make up for an earlier overpayment.
         let later = (Change::Added(2000), Some((4, 4)));
-        check(
-            &[loaded, paid, (PAID_OUT, Some((3, 3))), later],
-            [2000, 2000],
-        );
+        check(&[loaded, paid, paid_again, later], [2000, 2000]);
         // The card was loaded concurrently with the payout, or at an unknown time.
         check(&[(Change::Added(2000), Some((1, 5))), paid], [0, 2000]);
         check(&[(Change::Added(2000), None), paid], [0, 2000]);
@@ -586,11 +551,7 @@ mod tests {
             [0, 0],
         );
         check(
-            &[
-                loaded,
-                (Change::Forfeited(500), Some((2, 2))),
-                (PAID_OUT, Some((3, 3))),
-            ],
+            &[loaded, (Change::Forfeited(500), Some((2, 2))), paid_again],
             [500, 500],
         );
     }
@@ -615,20 +576,20 @@ mod tests {
 
     #[test]
     fn resource_names_match_whole_words_only() {
-        let check = |resource: TrackedResource, text: &str, expected: bool| {
+        let check = |resource: &TrackedResource, text: &str, expected: bool| {
             assert_eq!(resource.is_named_in(text), expected, "{resource}: {text}");
         };
         let line = TrackedResource::Line(("1-000012".to_owned(), 3));
+        check(&line, "More of line 3 of receipt 1-000012 came back.", true);
         check(
-            line.clone(),
-            "More of line 3 of receipt 1-000012 came back.",
-            true,
+            &line,
+            "More of line 4 of receipt 1-000012 came back.",
+            false,
         );
-        check(line, "More of line 4 of receipt 1-000012 came back.", false);
         let card = TrackedResource::GiftCard("G-lane-4-7".to_owned());
-        check(card.clone(), "Gift card G-lane-4-7, on lane 3f.", true);
-        check(card.clone(), "Gift card …-4-7 was overspent.", true);
-        check(card.clone(), "Gift card …4-76 was overspent.", false);
-        check(card, "Gift card G-lane-4-76, on lane 3f.", false);
+        check(&card, "Gift card G-lane-4-7, on lane 3f.", true);
+        check(&card, "Gift card …-4-7 was overspent.", true);
+        check(&card, "Gift card …4-76 was overspent.", false);
+        check(&card, "Gift card G-lane-4-76, on lane 3f.", false);
     }
 }

@@ -40,26 +40,24 @@ fn refund_minor(line: &Line, total: &LineTotal) -> i64 {
 /// Returns the resource and amount of a tender. The amount is positive for a payment and negative for a
 /// refund.
 fn spent(tender: &Tender) -> Option<(TrackedResource, i64)> {
-    match tender {
-        Tender::GiftCard { number, amount, .. } => Some((
+    Some(match tender {
+        Tender::GiftCard { number, amount, .. } => (
             TrackedResource::GiftCard(number.expose().to_owned()),
             amount.minor(),
-        )),
-        Tender::StoreCredit { number, amount } => Some((
+        ),
+        Tender::StoreCredit { number, amount } => (
             TrackedResource::StoreCredit(number.expose().to_owned()),
             amount.minor(),
-        )),
+        ),
         Tender::Points {
             customer, points, ..
-        } => Some((TrackedResource::Points(customer.clone()), *points)),
-        Tender::Voucher { number, .. } => {
-            Some((TrackedResource::Voucher(number.expose().to_owned()), 1))
-        }
+        } => (TrackedResource::Points(customer.clone()), *points),
+        Tender::Voucher { number, .. } => (TrackedResource::Voucher(number.expose().to_owned()), 1),
         Tender::Account { customer, amount } => {
-            Some((TrackedResource::OnAccount(customer.clone()), amount.minor()))
+            (TrackedResource::OnAccount(customer.clone()), amount.minor())
         }
-        _ => None,
-    }
+        _ => return None,
+    })
 }
 
 /// Returns the resources that a receipt spends. An exception about the receipt may refer only to these
@@ -153,12 +151,12 @@ impl Inner {
                 } else {
                     None
                 };
-                let response = response.map(|response| handed.unwrap_or_else(|| response.clone()));
-                self.add(resource, change, &receipt.id, response.as_ref());
+                let response = response.map(|response| handed.as_ref().unwrap_or(response));
+                self.add(resource, change, &receipt.id, response);
             }
         }
         if let Some(earned) = EarnedPoints::from_receipt(receipt) {
-            let points = TrackedResource::Points(earned.customer.clone());
+            let points = TrackedResource::Points(earned.customer);
             self.add(points, Change::Added(earned.points), &receipt.id, response);
         }
         for (customer, points) in &receipt.detail.points_lost {

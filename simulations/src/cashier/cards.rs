@@ -7,9 +7,7 @@ use std::time::Duration;
 
 use api::CommandOutput;
 use ledger::Fact;
-use model::{
-    CardEvent, CardOperation, CardResponse, Command, Event, PaymentMethod, Refusal, SaleEvent,
-};
+use model::{CardEvent, CardOperation, CardResponse, Command, Event, PaymentMethod, Refusal};
 use tokio::time::sleep;
 
 use super::SimCashier;
@@ -43,7 +41,7 @@ fn events_after(process: &SimProcess, seq: u64) -> Option<CommandOutput> {
     for entry in entries {
         if let Fact::Register { event, .. } = entry.decode().ok()?.fact {
             result.seq = entry.seq;
-            let is_over = matches!(event, Event::Sale(SaleEvent::Completed { .. }));
+            let is_over = event.receipt().is_some();
             result.events.push(event);
             if is_over {
                 break;
@@ -100,7 +98,7 @@ impl SimCashier {
 
     pub(super) async fn override_refund_method(&mut self, reason: &str) {
         let reason = reason.to_owned();
-        let command = Command::Return(model::ReturnCommand::OverrideRefundMethod { reason });
+        let command = model::ReturnCommand::OverrideRefundMethod { reason };
         self.expect_approved(fixtures::MANAGER_ID, command).await;
     }
 

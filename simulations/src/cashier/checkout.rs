@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Command, Event, Refusal, SaleEvent};
+use model::{Command, Event, Refusal};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
@@ -29,8 +29,7 @@ impl LaneCheckout {
         let (_, never_closes) = watch::channel(false);
         let mut cashier = SimCashier::new(store, slot, rng.fork("cashier"), never_closes);
         cashier.wait_for_catalog().await;
-        let sign_in = sign_in_as(fixtures::MANAGER_ID);
-        cashier.expect_ok(sign_in).await;
+        cashier.expect_ok(sign_in_as(fixtures::MANAGER_ID)).await;
         LaneCheckout {
             cashier,
             store: index,
@@ -58,10 +57,9 @@ impl SimCheckout for LaneCheckout {
             done.events.extend(result.events);
             done.seq = result.seq;
         }
-        for event in &done.events {
-            if let (Event::Sale(SaleEvent::Completed { receipt, .. }), Some(lane)) = (event, lane) {
+        for receipt in done.events.iter().filter_map(Event::receipt).cloned() {
+            if let Some(lane) = lane {
                 let seq = done.seq;
-                let receipt = receipt.as_ref().clone();
                 let sale = AcknowledgedSale { lane, seq, receipt };
                 cashier.store.record_sale(&cashier.slot.name, sale);
             }

@@ -5,16 +5,17 @@
 
 use ledger::ExceptionKind;
 use model::{
-    CartEvent, CashMovement, Command, CountedCash, DrawerCommand, DrawerEvent, Event, Refusal,
-    SaleEvent, Tender,
+    CartEvent, CashMovement, CountedCash, DrawerCommand, DrawerEvent, Event, Refusal, SaleEvent,
+    Tender,
 };
 use tokio::sync::OwnedRwLockReadGuard;
 
 use super::SimCashier;
 use super::requests::with_approval;
+use super::suspend::cash_paid_minor;
 use crate::checks::Check;
 use crate::commands::CANCEL_TENDER;
-use crate::fixtures;
+use crate::fixtures::{MANAGER_ID, SUPERVISOR_ID};
 use crate::scenario::Cents;
 
 /// The opening float, in cents.
@@ -85,11 +86,7 @@ impl CashTracker {
                 self.paid = 0
             }
             Event::Sale(SaleEvent::Resumed { open, .. }) => {
-                let cash = open.tenders.iter().filter_map(|tender| match tender {
-                    Tender::Cash { amount } => Some(amount.minor()),
-                    _ => None,
-                });
-                self.paid = cash.sum();
+                self.paid = cash_paid_minor(open);
                 self.may_be_prepaid = !open.tenders.is_empty();
             }
             Event::Drawer(DrawerEvent::DrawerCounted { .. }) => self.drawer = None,
@@ -119,15 +116,13 @@ impl SimCashier {
     /// Opens a drawer to start a shift.
     pub(super) async fn open_drawer(&mut self) {
         let float = Cents(FLOAT_MINOR).to_string();
-        self.expect_ok(Command::Drawer(DrawerCommand::OpenDrawer { float }))
-            .await;
+        self.expect_ok(DrawerCommand::OpenDrawer { float }).await;
     }
 
     /// Cancels the open sale's tenders. Handing back a prepayment is a refund, which a supervisor approves.
     pub(super) async fn cancel_tenders(&mut self) {
         if self.cash.may_be_prepaid {
-            self.expect_approved(fixtures::SUPERVISOR_ID, CANCEL_TENDER)
-                .await;
+            self.expect_approved(SUPERVISOR_ID, CANCEL_TENDER).await;
         } else {
             self.expect_ok(CANCEL_TENDER).await;
         }
@@ -139,6 +134,7 @@ impl SimCashier {
             return self.open_drawer().await;
         };
         let some = self.rng.between(1, CASH_MOVEMENT_MINOR_MAX) as i64;
+        let amount = Cents(some).to_string();
         let reason = "change from the bank".to_owned();
         match self.rng.between(1, 7) {
             // Sometimes remove all of the cash in one cash drop.
@@ -149,25 +145,20 @@ impl SimCashier {
                     some.min(balance)
                 })
                 .to_string();
-                self.expect_ok(Command::Drawer(DrawerCommand::CashDrop {
-                    amount,
-                    kind: None,
-                }))
-                .await;
+                self.expect_ok(DrawerCommand::CashDrop { amount, kind: None })
+                    .await;
             }
             2 => {
-                let amount = Cents(some).to_string();
-                let command = Command::Drawer(DrawerCommand::PayIn { amount, reason });
-                self.expect_approved(fixtures::SUPERVISOR_ID, command).await;
+                let command = DrawerCommand::PayIn { amount, reason };
+                self.expect_approved(SUPERVISOR_ID, command).await;
             }
             3 if balance >= some => {
-                let amount = Cents(some).to_string();
-                let command = Command::Drawer(DrawerCommand::PayOut { amount, reason });
-                self.expect_approved(fixtures::SUPERVISOR_ID, command).await;
+                let command = DrawerCommand::PayOut { amount, reason };
+                self.expect_approved(SUPERVISOR_ID, command).await;
             }
             4 => {
-                let command = Command::Drawer(DrawerCommand::NoSale { reason });
-                self.expect_approved(fixtures::SUPERVISOR_ID, command).await;
+                let command = DrawerCommand::NoSale { reason };
+                self.expect_approved(SUPERVISOR_ID, command).await;
             }
             5 => {
                 self.count_drawer().await;
@@ -193,11 +184,11 @@ impl SimCashier {
             _ => 0,
         };
         let counted = (balance + off).max(0);
-        let command = Command::Drawer(DrawerCommand::CountDrawer {
+        let command = DrawerCommand::CountDrawer {
             counted: denominations(counted),
             // The next drawer still opens with the usual float, so it is sometimes over.
             stays: (off < 0).then(|| Cents(FLOAT_MINOR + off).to_string()),
-        });
+        };
         let Some(done) = self.expect_ok(command).await else {
             return;
         };
@@ -207,14 +198,13 @@ impl SimCashier {
             }) => Some((counted.minor(), expected.minor())),
             _ => None,
         });
-        self.record_judged(Check::Drawer);
-        if reported != Some((counted, balance)) {
-            let message = format!(
-                "counted {counted} in a drawer that should hold {balance}, but the lane \
-                 reports (counted, expected) = {reported:?}"
-            );
-            self.report_violation(Check::Drawer, message);
-        }
+        self.slot
+            .require(Check::Drawer, reported == Some((counted, balance)), || {
+                format!(
+                    "counted {counted} in a drawer that should hold {balance}, but the lane \
+                     reports (counted, expected) = {reported:?}"
+                )
+            });
     }
 
     /// Waits until the lane takes customers, and performs End of day if the staff asks for it in the meantime.
@@ -247,8 +237,8 @@ impl SimCashier {
         if self.store.running_lanes().len() == 1 {
             // This lane may lack the receipts of one that it has not met today.
             self.provoke(ExceptionKind::LateReceipts);
-            let close = Command::Drawer(DrawerCommand::CloseStore { day: None });
-            let close = with_approval(fixtures::MANAGER_ID, close);
+            let close = DrawerCommand::CloseStore { day: None };
+            let close = with_approval(MANAGER_ID, close);
             match self.send_command(close.clone()).await {
                 Ok(_) | Err(Refusal::StoreClosed { .. }) => {}
                 Err(refusal) => self.report_refusal(&close, &refusal),
@@ -261,8 +251,7 @@ impl SimCashier {
         self.store.openings.record_day_closed(&self.slot);
         self.store.liveness.record_day_closed();
         for command in [DrawerCommand::CloseDay, DrawerCommand::ReportZ] {
-            self.expect_approved(fixtures::MANAGER_ID, Command::Drawer(command))
-                .await;
+            self.expect_approved(MANAGER_ID, command).await;
         }
     }
 
@@ -279,14 +268,13 @@ impl SimCashier {
             None
         };
         let day = tomorrow.map(|day| day.to_string());
-        let open = Command::Drawer(DrawerCommand::OpenDay { day });
-        let open = with_approval(fixtures::SUPERVISOR_ID, open);
-        match self.send_command(open.clone()).await {
-            Ok(done) => self.track(&done),
-            // The lane's clock may have jumped since the cashier looked at it.
-            Err(Refusal::DayNotCurrent { .. }) if tomorrow.is_some() => {}
-            Err(refusal) => self.report_refusal(&open, &refusal),
-        }
+        let open = DrawerCommand::OpenDay { day };
+        let open = with_approval(SUPERVISOR_ID, open);
+        // The lane's clock may have jumped since the cashier looked at it.
+        self.try_unless(open, |it| {
+            tomorrow.is_some() && matches!(it, Refusal::DayNotCurrent { .. })
+        })
+        .await;
         self.cash.days += 1;
     }
 }

@@ -22,6 +22,11 @@ fn command(name: &str, mut fields: Value) -> Command {
     serde_json::from_value(fields).expect("an errand's commands are well-formed")
 }
 
+/// Builds a command that has no fields.
+fn bare(name: &str) -> Command {
+    command(name, serde_json::json!({}))
+}
+
 /// Like [`command`], with the manager's approval.
 fn approved(name: &str, fields: Value) -> Command {
     with_approval(MANAGER_ID, command(name, fields))
@@ -74,14 +79,10 @@ impl SimCashier {
     pub(super) async fn try_unless(
         &mut self,
         command: Command,
-        is_expected: fn(&Refusal) -> bool,
+        is_expected: impl Fn(&Refusal) -> bool,
     ) -> bool {
         let response = self.send_command(command.clone()).await;
-        match &response {
-            Ok(done) => self.track(done),
-            Err(refusal) if is_expected(refusal) => {}
-            Err(refusal) => self.report_refusal(&command, refusal),
-        }
-        response.is_ok()
+        self.handle_response(&command, response, is_expected)
+            .is_some()
     }
 }

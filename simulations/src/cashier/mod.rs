@@ -108,16 +108,6 @@ pub struct SimCashier {
     queue: Option<mpsc::Receiver<Visit>>,
 }
 
-/// Returns the item and the quantity of each line, by line number.
-fn quantities<'a>(
-    lines: impl IntoIterator<Item = &'a model::Line>,
-) -> BTreeMap<u32, (ItemId, Quantity)> {
-    lines
-        .into_iter()
-        .map(|line| (line.number, (line.item.clone(), line.quantity)))
-        .collect()
-}
-
 impl SimCashier {
     /// Keeps a cashier at a machine until the store closes. Each lane that the machine becomes gets a new one.
     pub fn staff(
@@ -154,9 +144,9 @@ impl SimCashier {
         rng: SimRng,
         closing: watch::Receiver<bool>,
     ) -> SimCashier {
-        let queue = Some(store.customers.open_queue(&slot.name));
-        let commands = slot.command_count();
         SimCashier {
+            queue: Some(store.customers.open_queue(&slot.name)),
+            commands: slot.command_count(),
             process: slot.watch_process(),
             workload: store.scenario.workload.clone(),
             store,
@@ -166,7 +156,6 @@ impl SimCashier {
             rng,
             closing,
             halted: Arc::default(),
-            commands,
             lines: BTreeMap::new(),
             returns: BTreeMap::new(),
             has_cart: false,
@@ -181,7 +170,6 @@ impl SimCashier {
             cash: CashTracker::default(),
             risks: Vec::new(),
             withheld_offers: Vec::new(),
-            queue,
         }
     }
 
@@ -285,22 +273,19 @@ impl SimCashier {
     }
 
     async fn between_customers(&mut self) {
-        let WorkloadSpec {
-            drawer_permille,
-            cashier_changes_permille,
-            ..
-        } = self.workload;
         if self.has_cart {
             return;
         }
         Box::pin(self.maybe_run_errand()).await;
         self.maybe_count_stock().await;
-        if self.rng.chance_permille(drawer_permille) {
+        if self.rng.chance_permille(self.workload.drawer_permille) {
             self.run_random_drawer_operation().await;
         }
-        if self.rng.chance_permille(cashier_changes_permille) {
-            self.expect_ok(Command::Session(SessionCommand::SignOut))
-                .await;
+        if self
+            .rng
+            .chance_permille(self.workload.cashier_changes_permille)
+        {
+            self.expect_ok(SessionCommand::SignOut).await;
             self.sign_in().await;
         }
     }
@@ -371,7 +356,7 @@ impl SimCashier {
             void_cart("this is not the customer's register"),
         );
         let sign_in = sign_in_as(CASHIER_IDS[0]);
-        let end_training = with_approval(MANAGER_ID, Command::Session(SessionCommand::EndTraining));
+        let end_training = with_approval(MANAGER_ID, SessionCommand::EndTraining);
         let cancel = with_approval(SUPERVISOR_ID, CANCEL_TENDER);
         for command in [void.clone(), CASH, cancel, void, end_training, sign_in] {
             while self.slot.process().is_none_or(|it| it.awaits_terminal()) {
@@ -389,25 +374,18 @@ impl SimCashier {
         self.lines.clear();
         if self.rng.chance_permille(300) && !self.has_cart {
             let reference = Some(format!("{}/{}", self.slot.name, self.commands));
-            self.expect_ok(Command::Cart(CartCommand::OpenCart { reference }))
-                .await;
+            self.expect_ok(CartCommand::OpenCart { reference }).await;
         }
-        let WorkloadSpec {
-            scans,
-            corrections_permille,
-            returns_permille,
-            ..
-        } = self.workload;
-        if self.rng.chance_permille(returns_permille) {
+        if self.rng.chance_permille(self.workload.returns_permille) {
             self.start_return().await;
             if self.has_cart && self.rng.chance_permille(500) {
                 return self.finish().await;
             }
         }
         self.maybe_identify_customer().await;
-        for pieces in baskets::next_quantities(&mut self.rng, scans) {
+        for pieces in baskets::next_quantities(&mut self.rng, self.workload.scans) {
             self.scan(pieces).await;
-            if self.rng.chance_permille(corrections_permille) {
+            if self.rng.chance_permille(self.workload.corrections_permille) {
                 if self.rng.chance_permille(500) {
                     self.change_quantity().await
                 } else {
@@ -478,8 +456,7 @@ impl SimCashier {
             Err(Refusal::AgeCheck { years: asked, .. }) => {
                 let own = self.store.scenario.own_store.as_ref();
                 let years = own.map_or(AGE_MIN, |_| asked);
-                self.expect_ok(Command::Item(ItemCommand::ConfirmAge { years }))
-                    .await;
+                self.expect_ok(ItemCommand::ConfirmAge { years }).await;
                 self.expect_ok(scan).await;
             }
             Err(Refusal::UnknownCode { .. }) if code == UNKNOWN_CODE => {}
@@ -492,19 +469,18 @@ impl SimCashier {
             let quantity = self.rng.between(1, 9).to_string();
             let own = self.store.scenario.own_store.as_ref();
             let reason = own.map(|_| "miscounted".to_owned());
-            self.expect_ok(Command::Line(LineCommand::SetQuantity {
+            self.expect_ok(LineCommand::SetQuantity {
                 line,
                 quantity,
                 reason,
-            }))
+            })
             .await;
         }
     }
 
     async fn void_random_line(&mut self) {
         if let Some(line) = self.pick_line() {
-            self.expect_ok(Command::Line(LineCommand::VoidLine { line }))
-                .await;
+            self.expect_ok(LineCommand::VoidLine { line }).await;
         }
     }
 
@@ -516,9 +492,9 @@ impl SimCashier {
         self.rng.take_one(lines)
     }
 
-    /// Records that `check` has judged one more case.
-    fn record_judged(&self, check: Check) {
-        self.store.timeline.record_judged(check, 1);
+    /// Returns the lane's open cart, if its process is running.
+    fn open_cart(&self) -> Option<model::Cart> {
+        self.slot.process()?.lane.working_register().cart
     }
 
     /// Notes that the next command may raise an exception of this kind.
@@ -527,17 +503,20 @@ impl SimCashier {
     }
 
     fn record_receipt(&mut self, receipt: Receipt, seq: Seq, held: &SimJournalHeads) {
-        let printed = quantities(&receipt.lines);
-        self.record_judged(Check::ReceiptMatchesCart);
-        if printed != self.lines {
-            let message = format!(
-                "receipt {} has lines {printed:?}, but the acknowledged lines were {:?}",
-                receipt.id, self.lines
-            );
-            self.report_violation(Check::ReceiptMatchesCart, message);
-        }
+        let printed: BTreeMap<_, _> = receipt
+            .lines
+            .iter()
+            .map(|line| (line.number, (line.item.clone(), line.quantity)))
+            .collect();
+        self.slot
+            .require(Check::ReceiptMatchesCart, printed == self.lines, || {
+                format!(
+                    "receipt {} has lines {printed:?}, but the acknowledged lines were {:?}",
+                    receipt.id, self.lines
+                )
+            });
         let Some(lane) = self.lane_id() else {
-            let message = "a receipt came from a lane that is not running".to_owned();
+            let message = "a receipt came from a lane that is not running";
             return self.report_violation(Check::NoPhantomReceipts, message);
         };
         let place = JournalPosition { lane, seq };
@@ -564,11 +543,19 @@ impl SimCashier {
         self.store.record_sale(&self.slot.name, sale);
     }
 
+    fn track_line(&mut self, line: &model::Line) {
+        self.lines
+            .insert(line.number, (line.item.clone(), line.quantity));
+        if let Some((of, number, milli)) = line.receipted_return() {
+            let source = (of.to_string(), number);
+            self.returns.insert(line.number, (source, milli));
+        }
+    }
+
     /// Updates the cashier's copy of the cart from an acknowledged response.
     fn track(&mut self, done: &CommandOutput) {
         for event in &done.events {
             self.cash.apply(event);
-            self.track_returns(event);
             self.track_risks(event);
 
             match event {
@@ -587,6 +574,7 @@ impl SimCashier {
                     self.coupons = 0;
                     self.has_cart = true;
                     self.lines.clear();
+                    self.returns.clear();
                 }
                 Event::Sale(
                     SaleEvent::CartVoided { .. }
@@ -608,15 +596,14 @@ impl SimCashier {
                     self.has_cart = true;
                     self.is_paying = matches!(open.phase, CartPhase::Paying { .. });
                     self.customer = open.customer.as_ref().map(|(id, _)| id.clone());
-                    self.lines = quantities(open.live_lines());
+                    self.lines.clear();
+                    self.returns.clear();
+                    open.live_lines().for_each(|line| self.track_line(line));
                 }
                 Event::Cart(CartEvent::Tendered { .. })
                 | Event::Card(CardEvent::CardRequested { .. }) => self.is_paying = true,
                 Event::Cart(CartEvent::TendersCanceled { .. }) => self.is_paying = false,
-                Event::Cart(CartEvent::LineAdded { line, .. }) => {
-                    self.lines
-                        .insert(line.number, (line.item.clone(), line.quantity));
-                }
+                Event::Cart(CartEvent::LineAdded { line, .. }) => self.track_line(line),
                 Event::Cart(CartEvent::QuantityChanged { line, quantity, .. }) => {
                     if let Some((_, known)) = self.lines.get_mut(line) {
                         *known = *quantity;
@@ -624,6 +611,7 @@ impl SimCashier {
                 }
                 Event::Cart(CartEvent::LineVoided { line, .. }) => {
                     self.lines.remove(line);
+                    self.returns.remove(line);
                 }
                 Event::Cart(CartEvent::LinesMerged { lines, into, .. }) => {
                     let merged = lines.iter().filter_map(|line| self.lines.remove(line));

@@ -37,9 +37,9 @@ impl SimCashier {
             | Refusal::Offline { .. } => self.tenders_known_gift_card(command, morning_ms),
             _ => false,
         };
-        let wrong =
-            is_wrong.then(|| format!("on an ordinary day, {command:?} was refused: {refusal}"));
-        self.slot.judge(Check::NeverBlocked, wrong);
+        self.slot.require(Check::NeverBlocked, !is_wrong, || {
+            format!("on an ordinary day, {command:?} was refused: {refusal}")
+        });
     }
 
     /// Returns whether `command` tenders a gift card from an earlier day, which an open lane or head office knows.
@@ -110,9 +110,9 @@ impl SimCashier {
                 }
             }
 
-            let wrong = (left < 0)
-                .then(|| format!("{card} was overspent among lanes that reach each other"));
-            self.slot.judge(Check::NeverOverspent, wrong);
+            self.slot.require(Check::NeverOverspent, left >= 0, || {
+                format!("{card} was overspent among lanes that reach each other")
+            });
         }
     }
 }

@@ -51,7 +51,7 @@ impl SimCashier {
     /// Reports a violation if the lane blames an outage although it has a working store to ask.
     pub(super) fn check_outage_is_real(&self, command: &Command, refusal: &Refusal) {
         let store = &self.store;
-        let timeline = &self.store.timeline;
+        let timeline = &store.timeline;
 
         // A store that commits without one of its lanes grants only what its settings and the daily limit allow.
         if matches!(refusal, Refusal::RiskLimit { .. } | Refusal::Offline { .. })

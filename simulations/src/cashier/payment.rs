@@ -9,7 +9,7 @@ use api::CommandOutput;
 use catalog::{CustomerField, CustomerId};
 use model::{
     Command, CustomerCommand, CustomerEvent, Event, PaymentMethod, Reason, Receipt, Refusal,
-    Tender, TenderCommand,
+    TenderCommand,
 };
 
 use super::SimCashier;
@@ -63,10 +63,10 @@ impl SimCashier {
     /// Signs up a new customer and returns the id that the lane assigned.
     pub(super) async fn sign_up_customer(&mut self) -> Option<CustomerId> {
         let name = format!("Customer of {}", self.slot.name);
-        let command = Command::Customer(CustomerCommand::CreateCustomer {
+        let command = CustomerCommand::CreateCustomer {
             customer: None,
             fields: BTreeMap::from([(CustomerField::Name, name)]),
-        });
+        };
         let done = self.expect_ok(command).await?;
         done.events.into_iter().find_map(|event| match event {
             Event::Customer(CustomerEvent::CustomerSaved { customer, .. }) => Some(customer),
@@ -181,7 +181,7 @@ impl SimCashier {
                 TenderOutcome::Refused(refusal) => return self.report_refusal(&command, &refusal),
             }
         }
-        let message = "the sale was paid in full but not completed".to_owned();
+        let message = "the sale was paid in full but not completed";
         self.report_violation(Check::ReceiptMatchesCart, message);
     }
 
@@ -209,18 +209,15 @@ impl SimCashier {
     /// Waits for the outcome of a command that may have started a card request or completed the sale.
     pub(super) async fn await_outcome(
         &mut self,
-        done: CommandOutput,
+        mut done: CommandOutput,
         held: &SimJournalHeads,
     ) -> TenderOutcome {
-        let done = match card_request_number(&done) {
-            None => done,
-            Some(_) => {
-                let result = self.wait_for_terminal(done.seq).await;
-                self.track(&result);
-                Box::pin(self.handle_acquirer_outage(&result)).await;
-                result
-            }
-        };
+        if card_request_number(&done).is_some() {
+            done = self.wait_for_terminal(done.seq).await;
+            self.track(&done);
+            Box::pin(self.handle_acquirer_outage(&done)).await;
+        }
+
         match find_receipt(&done.events) {
             Some(receipt) => {
                 self.record_receipt(receipt.clone(), done.seq, held);
@@ -346,9 +343,7 @@ impl SimCashier {
             }
         }
         for tender in &receipt.tenders {
-            if let Tender::StoreCredit { number, amount } = tender
-                && amount.is_negative()
-            {
+            if let Some(number) = tender.issued_credit() {
                 let number = number.expose().to_owned();
                 customers.add_credit(PaymentMethod::StoreCredit { number }, place);
             }

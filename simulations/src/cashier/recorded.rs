@@ -92,7 +92,7 @@ impl SimCashier {
         if kind != Refund {
             return number;
         }
-        number.or(receipt.map(|receipt| receipt.id.to_string()))
+        Some(receipt?.id.to_string())
     }
 
     async fn serve_visit(&mut self, visit: &VisitSpec, number: String) {
@@ -111,7 +111,6 @@ impl SimCashier {
         self.heads_at_payment.clone_from(&held);
         self.begin_returns();
         if let Some(done) = self.attempt(visit, &command).await {
-            self.track(&done);
             if let Command::Cart(CartCommand::Resume { ticket }) = &command {
                 let paid = Some((visit.amount.0, self.observed_response()));
                 self.store.accounts.finish_resume(ticket, paid);
@@ -144,14 +143,12 @@ impl SimCashier {
             self.store.record_approval(&self.slot, request, refusal);
             response = self.send_command(approve_risk(command)).await;
         }
-        match &response {
-            Ok(_) => {}
-            Err(refusal) if lacks_reservation(refusal) => {
-                self.store.record_refusal(&self.slot, request, refusal)
-            }
-            Err(refusal) => self.report_refusal(command, refusal),
+        if let Err(refusal) = &response
+            && lacks_reservation(refusal)
+        {
+            self.store.record_refusal(&self.slot, request, refusal);
         }
-        response.ok()
+        self.handle_response(command, response, lacks_reservation)
     }
 }
 

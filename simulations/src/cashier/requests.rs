@@ -5,15 +5,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api::{CommandOutput, CommandRequest, LaneProblem};
-use catalog::EmployeeId;
 use ledger::{Head, LaneId};
-use model::{Command, Event, Pin, Refusal, SaleEvent, SessionCommand, TenderCommand};
+use model::{Command, Event, Refusal, SaleEvent, SessionCommand, TenderCommand};
 use tokio::time::{Instant, sleep};
 
 use super::{POLL_INTERVAL, SimCashier};
 use crate::accounts::ObservedResponse;
 use crate::checks::{Check, Excuse};
-use crate::commands::{at_risk, sign_in_as};
+use crate::commands::{approved, at_risk, sign_in_as};
 use crate::fixtures;
 use crate::store::SimProcess;
 
@@ -22,27 +21,34 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 impl SimCashier {
     /// Executes a command that must succeed. A refusal is a violation.
-    pub(super) async fn expect_ok(&mut self, command: Command) -> Option<CommandOutput> {
-        match self.send_command(command.clone()).await {
-            Ok(done) => {
-                self.track(&done);
-                Some(done)
-            }
-            Err(refusal) => {
-                self.report_refusal(&command, &refusal);
-                None
-            }
+    pub(super) async fn expect_ok(&mut self, command: impl Into<Command>) -> Option<CommandOutput> {
+        let command = command.into();
+        let response = self.send_command(command.clone()).await;
+        self.handle_response(&command, response, |_| false)
+    }
+
+    /// Tracks a command's output, or reports its refusal unless that is expected.
+    pub(super) fn handle_response(
+        &mut self,
+        command: &Command,
+        response: Result<CommandOutput, Refusal>,
+        is_expected: impl Fn(&Refusal) -> bool,
+    ) -> Option<CommandOutput> {
+        match &response {
+            Ok(done) => self.track(done),
+            Err(refusal) if is_expected(refusal) => {}
+            Err(refusal) => self.report_refusal(command, refusal),
         }
+        response.ok()
     }
 
     /// Executes a command approved by the employee `by`. A refusal is a violation.
     pub(super) async fn expect_approved(
         &mut self,
         by: &str,
-        command: Command,
+        command: impl Into<Command>,
     ) -> Option<CommandOutput> {
-        let command = with_approval(by, command);
-        self.expect_ok(command).await
+        self.expect_ok(with_approval(by, command)).await
     }
 
     /// Sends a command that suspends the sale, and returns the ticket.
@@ -116,14 +122,13 @@ impl SimCashier {
             self.halted.notify_one();
             std::future::pending::<()>().await;
         }
-        let Some(approved) = self.with_manager(&command) else {
-            return Box::pin(self.send_until_answered(command)).await;
-        };
-        match Box::pin(self.send_until_answered(command)).await {
-            Err(Refusal::NotAllowed { .. } | Refusal::RoleLimit { .. }) => {
+
+        let approved = self.with_manager(&command);
+        match (Box::pin(self.send_until_answered(command)).await, approved) {
+            (Err(Refusal::NotAllowed { .. } | Refusal::RoleLimit { .. }), Some(approved)) => {
                 Box::pin(self.send_until_answered(approved)).await
             }
-            response => response,
+            (response, _) => response,
         }
     }
 
@@ -162,20 +167,18 @@ impl SimCashier {
         loop {
             match self.try_send(&request).await {
                 Some(Ok(done)) => {
-                    if lost_response.is_some() {
-                        self.record_judged(Check::Idempotent);
-                    }
-                    // Responses are compared as a client receives them, which is without personal details.
-                    let sent = |output| serde_json::to_string(output).expect("a response encodes");
-                    if lost_response
-                        .as_ref()
-                        .is_some_and(|before| sent(before) != sent(&done))
-                    {
-                        let what = format!(
-                            "command {:?} first returned {lost_response:?} and then {done:?}",
-                            request.id
-                        );
-                        self.report_violation(Check::Idempotent, what);
+                    if let Some(before) = &lost_response {
+                        // Responses are compared as a client receives them, which is without personal details.
+                        let sent =
+                            |output| serde_json::to_string(output).expect("a response encodes");
+                        let is_same = sent(before) == sent(&done);
+                        self.slot.require(Check::Idempotent, is_same, || {
+                            format!(
+                                "command {:?} first returned {lost_response:?} \
+                                 and then {done:?}",
+                                request.id
+                            )
+                        });
                     }
                     self.check_dates(&done);
                     // Occasionally simulate a response that is lost on its way from the lane to the UI.
@@ -186,20 +189,16 @@ impl SimCashier {
                     }
                     return Ok(done);
                 }
-                Some(Err(LaneProblem::Refused {
-                    refusal: Refusal::DateUncertain { day, time },
-                    ..
-                })) => {
-                    let day = day.to_string();
-                    let command = Command::Session(SessionCommand::ConfirmDate { day, time });
-                    self.try_send(&CommandRequest { id: None, command }).await;
-                    sleep(RETRY_DELAY).await;
-                }
-                Some(Err(LaneProblem::Refused {
-                    refusal: Refusal::Locked,
-                    ..
-                })) => self.unlock().await,
-                Some(Err(LaneProblem::Refused { refusal, .. })) => return Err(refusal),
+                Some(Err(LaneProblem::Refused { refusal, .. })) => match refusal {
+                    Refusal::DateUncertain { day, time } => {
+                        let day = day.to_string();
+                        let command = Command::Session(SessionCommand::ConfirmDate { day, time });
+                        self.try_send(&CommandRequest { id: None, command }).await;
+                        sleep(RETRY_DELAY).await;
+                    }
+                    Refusal::Locked => self.unlock().await,
+                    refusal => return Err(refusal),
+                },
                 Some(Err(LaneProblem::Stopped { .. })) if self.slot.may_be_stopped() => {
                     self.store.counters.lock().rejected_commands += 1;
                     sleep(POLL_INTERVAL).await;
@@ -281,14 +280,8 @@ impl SimCashier {
 }
 
 /// Wraps a command in the approval of the employee `by`.
-pub(super) fn with_approval(by: &str, command: Command) -> Command {
-    Command::Session(SessionCommand::Approved {
-        employee: EmployeeId::from(by),
-        pin: Pin(fixtures::PIN.to_owned()),
-        command: Box::new(command),
-        reason: "asked for".to_owned(),
-        request: None,
-    })
+pub(super) fn with_approval(by: &str, command: impl Into<Command>) -> Command {
+    approved(command.into(), by, fixtures::PIN, "asked for")
 }
 
 /// Has a manager accept the risk of a command.

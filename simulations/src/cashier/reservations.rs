@@ -70,8 +70,7 @@ impl SimCashier {
             if is_unconfirmed(refusal) || self.is_held_by_absent_lane(refusal) {
                 self.store.record_refusal(&self.slot, kind, refusal);
             } else {
-                let message = format!("refuses: {refusal}");
-                self.slot.record_event(message);
+                self.slot.record_event(format!("refuses: {refusal}"));
             }
         }
         response
@@ -96,7 +95,7 @@ impl SimCashier {
     pub(super) async fn remove_refused_lines(&mut self) {
         self.void_returns().await;
         for _ in 0..self.coupons {
-            self.expect_ok(Command::Pricing(PricingCommand::VoidCoupon { number: 1 }))
+            self.expect_ok(PricingCommand::VoidCoupon { number: 1 })
                 .await;
         }
     }

@@ -1,8 +1,6 @@
 //! Customers who return items bought at any lane. Some try to return the same items at two lanes at once.
 
-use model::{
-    CartEvent, Command, Event, Line, LineCommand, Receipt, Refusal, ReturnCommand, SaleEvent,
-};
+use model::{Line, LineCommand, Receipt, Refusal, ReturnCommand};
 
 use super::SimCashier;
 use super::requests::with_approval;
@@ -17,7 +15,6 @@ impl SimCashier {
         let Some(sale) = self.store.random_recent_sale(&mut self.rng) else {
             return;
         };
-        let sold = sale.receipt.lines.iter();
         let is_returnable = |line: &&Line| {
             line.detail.returned.is_none()
                 && !line.is_non_merchandise()
@@ -28,11 +25,10 @@ impl SimCashier {
                 ]
                 .contains(&line.item.0.as_str())
         };
-        let sold: Vec<&Line> = sold.filter(is_returnable).collect();
-        if sold.is_empty() {
+        let sold = sale.receipt.lines.iter().filter(is_returnable);
+        let Some(line) = self.rng.take_one(sold.collect()) else {
             return;
-        }
-        let line = *self.rng.pick(&sold);
+        };
         let pieces = line.quantity.pieces().unwrap_or(1);
         let count = self.rng.between(1, pieces.max(1).unsigned_abs());
         let items = ReturnedItems {
@@ -58,14 +54,14 @@ impl SimCashier {
     }
 
     async fn add_return(&mut self, items: &ReturnedItems) {
-        let command = Command::Return(ReturnCommand::Return {
+        let command = ReturnCommand::Return {
             receipt: items.receipt.clone(),
             line: items.line,
             quantity: items.quantity.clone(),
             reason: "the customer does not like it".to_owned(),
             restock: self.rng.chance_permille(700),
             serial: None,
-        });
+        };
         let command = with_approval(fixtures::SUPERVISOR_ID, command);
         let held = self.journal_heads();
         match self.send_until_confirmed(&command).await {
@@ -80,11 +76,13 @@ impl SimCashier {
             Err(refusal @ (Refusal::UnknownReceipt { .. } | Refusal::CannotCheck { .. })) => {
                 self.store.cost.record_request();
                 self.record_if_unreplicated(StoreRequest::Refund, items.at, &held, &refusal);
-                let wrong = items.at.is_covered_by(&held).then(|| {
-                    let receipt = &items.receipt;
-                    format!("receipt {receipt} is unknown to a lane that has its journal entry")
-                });
-                self.slot.judge(Check::ReturnedOnce, wrong);
+                self.slot
+                    .require(Check::ReturnedOnce, !items.at.is_covered_by(&held), || {
+                        format!(
+                            "receipt {} is unknown to a lane that has its journal entry",
+                            items.receipt
+                        )
+                    });
             }
             Err(Refusal::AlreadyReturned { .. }) => {
                 let wrong = self.check_already_returned(items);
@@ -137,11 +135,10 @@ impl SimCashier {
         let mut sources = self.returns.values().map(|(of, _)| of);
         let has_reason =
             sources.any(|of| customers.is_claimed_by_others(of, self.milli_in_cart(of)));
-        let wrong = (!has_reason).then(|| {
+        self.slot.require(Check::ReturnedOnce, has_reason, || {
             let returns = &self.returns;
             format!("the refund of {returns:?} was refused, but nobody else has returned any of it")
         });
-        self.slot.judge(Check::ReturnedOnce, wrong);
     }
 
     /// Records and checks the returns on a receipt. `held` contains the lane's journal heads at the time of
@@ -165,34 +162,8 @@ impl SimCashier {
         if self.is_paying {
             self.cancel_tenders().await;
         }
-        let lines: Vec<u32> = self.returns.keys().copied().collect();
-        for line in lines {
-            self.expect_ok(Command::Line(LineCommand::VoidLine { line }))
-                .await;
-        }
-    }
-
-    /// Tracks the return lines of the open cart.
-    pub(super) fn track_returns(&mut self, event: &Event) {
-        match event {
-            Event::Cart(CartEvent::LineAdded { line, .. }) => self.track_return(line),
-            Event::Cart(CartEvent::LineVoided { line, .. }) => {
-                self.returns.remove(line);
-            }
-            Event::Sale(SaleEvent::Resumed { open, .. }) => {
-                self.returns.clear();
-                open.live_lines().for_each(|line| self.track_return(line));
-            }
-            Event::Sale(SaleEvent::CartOpened { .. }) => self.returns.clear(),
-            _ => {}
-        }
-    }
-
-    fn track_return(&mut self, line: &Line) {
-        if let Some((of, number, _)) = line.receipted_return() {
-            let source = (of.to_string(), number);
-            self.returns
-                .insert(line.number, (source, line.quantity.milli()));
+        for line in self.returns.clone().into_keys() {
+            self.expect_ok(LineCommand::VoidLine { line }).await;
         }
     }
 }

@@ -24,8 +24,7 @@ pub(super) fn risks_points(done: &CommandOutput) -> bool {
         }) => risk
             .taken
             .iter()
-            .map(|taken| taken.reservation.resource.kind())
-            .any(|kind| kind == ResourceKind::Points),
+            .any(|taken| taken.reservation.resource.kind() == ResourceKind::Points),
         _ => false,
     })
 }
@@ -112,8 +111,7 @@ impl SimCashier {
     /// Excuses the reservations of the sale that was open on the cloned disk. This is a known gap in P3: one machine
     /// can release them while the other, which cannot know that yet, completes the sale.
     pub(super) fn excuse_cloned_reservations(&self) {
-        let process = self.slot.process();
-        if let Some(cart) = process.and_then(|it| it.lane.working_register().cart) {
+        if let Some(cart) = self.open_cart() {
             self.store
                 .timeline
                 .excuse_if(Excuse::UnseenClone, !cart.reservations.is_empty());
@@ -137,13 +135,7 @@ impl SimCashier {
                 promotion,
                 customer,
                 ..
-            } => {
-                let Some(offer) = limited_offers()
-                    .iter()
-                    .find(|offer| offer.promotion == promotion)
-                else {
-                    return;
-                };
+            } if let Some(offer) = limited_offers().iter().find(|it| it.promotion == promotion) => {
                 TrackedResource::Offer(offer.promotion, customer.clone())
             }
             LimitedResource::Coupon(code) => TrackedResource::Coupon(code.clone()),
@@ -167,11 +159,9 @@ impl SimCashier {
     }
 
     fn add_to_daily_risk(&self, day: BusinessDay, demand: &Demand) {
-        let total = self.store.cost.record_risk(&self.slot.label(), day, demand);
-        let limit = self.store.scenario.daily_risk_limit_minor();
+        let total = Cents(self.store.cost.record_risk(&self.slot.label(), day, demand));
+        let limit = Cents(self.store.scenario.daily_risk_limit_minor());
         if total > limit {
-            let total = Cents(total);
-            let limit = Cents(limit);
             let message = format!("it risked {total} on {day}, but the daily limit is {limit}");
             self.report_violation(Check::NeverOverspent, message);
         }

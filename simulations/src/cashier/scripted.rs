@@ -4,7 +4,6 @@ use model::{Command, PaymentMethod};
 use tokio::time::{Instant, sleep_until};
 
 use super::SimCashier;
-use super::payment::TenderOutcome;
 use super::requests::with_approval;
 use crate::commands::{
     CASH, SUSPEND, pay_part_in_cash, pay_with, resume_sale, scan_quantity, set_customer,
@@ -31,7 +30,7 @@ impl SimCashier {
         let number = match at {
             None => self.create_resource(action, resource).await,
             Some(at) => self
-                .spend_resource(action, &resource, at)
+                .spend_resource(action, resource.clone(), at)
                 .await
                 .then_some(resource),
         };
@@ -49,10 +48,7 @@ impl SimCashier {
 
     /// Submits a tender and returns whether the lane accepted it.
     pub(super) async fn try_tender(&mut self, tender: Command) -> bool {
-        !matches!(
-            self.submit_tender(&tender, &self.journal_heads()).await,
-            TenderOutcome::Refused(_)
-        )
+        self.tender_unless(tender, |_| true).await
     }
 
     /// Suspends the sale for a customer who will come back, and returns the ticket.
@@ -99,10 +95,9 @@ impl SimCashier {
     async fn spend_resource(
         &mut self,
         action: ScriptedAction,
-        resource: &str,
+        resource: String,
         at: Instant,
     ) -> bool {
-        let resource = resource.to_owned();
         let (eggs, before, tender) = match action {
             ScriptedAction::Resume => return self.resume_ticket(resource, at).await,
             ScriptedAction::Redeem | ScriptedAction::Reuse => (
@@ -134,11 +129,7 @@ impl SimCashier {
         }
         let mut succeeded = true;
         if let Some(command) = before {
-            succeeded = self
-                .send_command(command)
-                .await
-                .inspect(|done| self.track(done))
-                .is_ok();
+            succeeded = self.try_unless(command, |_| true).await;
         }
         sleep_until(at).await;
         succeeded = succeeded && self.try_tender(tender).await;

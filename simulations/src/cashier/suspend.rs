@@ -1,12 +1,12 @@
 //! Suspends carts and resumes them, at the same lane or another one.
 
 use api::CommandOutput;
-use model::{Cart, CartPhase, Command, Event, Refusal, SaleEvent, Tender};
+use model::{Cart, CartPhase, Event, Refusal, SaleEvent};
 
 use super::SimCashier;
 use super::reservations::lacks_reservation;
 use crate::checks::Check;
-use crate::commands::{SUSPEND, resume_sale, scan_code};
+use crate::commands::{SUSPEND, resume_sale, scan};
 use crate::cost::StoreRequest;
 use crate::customers::{JournalPosition, SimJournalHeads, SimTicket, Visit};
 
@@ -14,10 +14,10 @@ use crate::customers::{JournalPosition, SimJournalHeads, SimTicket, Visit};
 const EXTRA_ITEMS_MAX: u64 = 3;
 
 /// Returns the cash already paid on a cart, in cents. The lane that resumes the cart counts it as paid.
-fn cash_paid_minor(open: &Cart) -> i64 {
+pub(super) fn cash_paid_minor(open: &Cart) -> i64 {
     open.tenders
         .iter()
-        .filter(|tender| matches!(tender, Tender::Cash { .. }))
+        .filter(|tender| tender.is_cash())
         .map(|tender| tender.amount().minor())
         .sum()
 }
@@ -61,17 +61,20 @@ impl SimCashier {
 
     /// Checks that a suspended cart has exactly the acknowledged lines.
     fn check_suspended_cart(&self, number: &str, open: &Cart) {
-        let live = open.live_lines();
-        let kept = live.map(|line| (line.number, (line.item.clone(), line.quantity)));
-        self.record_judged(Check::ReceiptMatchesCart);
-        if !kept.eq(self.lines.clone()) {
-            let message = format!(
-                "the cart with ticket {number} is {open:?}, but the acknowledged lines were \
-                 {:?}",
-                self.lines
-            );
-            self.report_violation(Check::ReceiptMatchesCart, message);
-        }
+        let kept = open
+            .live_lines()
+            .map(|line| (line.number, (line.item.clone(), line.quantity)));
+        self.slot.require(
+            Check::ReceiptMatchesCart,
+            kept.eq(self.lines.clone()),
+            || {
+                format!(
+                    "the cart with ticket {number} is {open:?}, but the acknowledged lines were \
+                     {:?}",
+                    self.lines
+                )
+            },
+        );
     }
 
     /// Serves a customer with a suspend ticket by resuming the cart and finishing the sale.
@@ -90,7 +93,10 @@ impl SimCashier {
                 }))
             });
         }
-        let command = self.resume_command(&ticket);
+
+        // The cashier either types the ticket's number or scans its barcode.
+        let scan = scan(&ticket.open.ticket_barcode(&ticket.number));
+        let command = self.rng.either(resume_sale(&ticket.number), scan);
         let held = self.journal_heads();
         self.store.customers.begin_resume(&ticket.number);
         self.store.accounts.begin_resume(&ticket.number);
@@ -123,13 +129,13 @@ impl SimCashier {
             Err(refusal @ (Refusal::UnknownTicket { .. } | Refusal::CannotCheck { .. })) => {
                 self.reject_ticket(ticket, &held, &refusal)
             }
-            Err(refusal) if lacks_reservation(&refusal) => {
-                self.store.customers.abort_resume(&ticket.number);
-                self.store.customers.retry_ticket(ticket);
-            }
             Err(refusal) => {
                 self.store.customers.abort_resume(&ticket.number);
-                self.report_refusal(&command, &refusal);
+                if lacks_reservation(&refusal) {
+                    self.store.customers.retry_ticket(ticket);
+                } else {
+                    self.report_refusal(&command, &refusal);
+                }
             }
         }
     }
@@ -145,16 +151,6 @@ impl SimCashier {
         customers.retry_ticket(ticket);
     }
 
-    /// Returns a command that resumes the ticket, randomly either by typing its number or by scanning it.
-    fn resume_command(&mut self, slip: &SimTicket) -> Command {
-        if self.rng.chance_permille(500) {
-            resume_sale(&slip.number)
-        } else {
-            // Scan the ticket's barcode.
-            scan_code(&slip.open.ticket_barcode(&slip.number))
-        }
-    }
-
     /// Checks that a cart resumed exactly as it was suspended, apart from the business day.
     fn check_resumed_cart(&self, ticket: &SimTicket, done: &CommandOutput) {
         let resumed = done.events.iter().find_map(|event| match event {
@@ -164,14 +160,16 @@ impl SimCashier {
             }),
             _ => None,
         });
-        self.record_judged(Check::CartSurvives);
-        if resumed.as_ref() != Some(&ticket.open) {
-            let message = format!(
-                "ticket {} was suspended as {:?} but resumed as {resumed:?}",
-                ticket.number, ticket.open
-            );
-            self.report_violation(Check::CartSurvives, message);
-        }
+        self.slot.require(
+            Check::CartSurvives,
+            resumed.as_ref() == Some(&ticket.open),
+            || {
+                format!(
+                    "ticket {} was suspended as {:?} but resumed as {resumed:?}",
+                    ticket.number, ticket.open
+                )
+            },
+        );
     }
 
     /// Adds a few more items if payment has not begun, then finishes the sale.

@@ -4,15 +4,14 @@
 use std::time::Duration;
 
 use ledger::ExceptionKind;
-use model::{CartCommand, Command, Event, PaymentMethod, SaleEvent, Tender};
+use model::{CartCommand, Command, Event, PaymentMethod, SaleEvent};
 use providers::PeerId;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
 
 use super::{POLL_INTERVAL, SimCashier};
 use crate::checks::Check;
-use crate::commands;
-use crate::commands::{CASH, pay_part_in_cash, pay_with};
+use crate::commands::{self, CASH, pay_part_in_cash, pay_with};
 use crate::customers::{StrandedCustomer, Visit};
 use crate::faults::links_between;
 use crate::store::CrashKind;
@@ -82,11 +81,7 @@ impl SimCashier {
         store.repeat_announcements();
         store.timeline.end_fault(fault);
         sleep(REJOIN_TIMEOUT).await;
-        if self
-            .slot
-            .process()
-            .is_some_and(|process| process.lane.working_register().cart.is_some())
-        {
+        if self.open_cart().is_some() {
             self.report_violation(
                 Check::CartSurvives,
                 "the lane still has a sale that was taken over",
@@ -120,10 +115,7 @@ impl SimCashier {
                 self.try_tender(tender).await;
             }
         }
-        let paid = self
-            .slot
-            .process()
-            .and_then(|process| process.lane.working_register().cart?.amount_paid());
+        let paid = self.open_cart().and_then(|cart| cart.amount_paid());
         sleep(REPLICATION_DELAY).await;
         paid.map_or(0, money::Money::minor)
     }
@@ -168,7 +160,7 @@ impl SimCashier {
 
     async fn expect_stranded_exception(&self) {
         let since = Instant::now();
-        self.record_judged(Check::Reported);
+        self.store.timeline.record_judged(Check::Reported, 1);
         while since.elapsed() < REPORT_TIMEOUT {
             let raised = self
                 .store
@@ -228,19 +220,20 @@ impl SimCashier {
             Some(Event::Sale(SaleEvent::Resumed { open, .. })) => open
                 .tenders
                 .iter()
-                .map(Tender::amount)
-                .map(money::Money::minor)
+                .map(|tender| tender.amount().minor())
                 .sum(),
             _ => 0,
         };
-        self.record_judged(Check::CartSurvives);
-        if self.lines != lines || counted < paid_minor {
-            let message = format!(
-                "{lines:?} with {paid_minor} paid was taken over as {:?} with {counted}",
-                self.lines
-            );
-            self.report_violation(Check::CartSurvives, message);
-        }
+        self.slot.require(
+            Check::CartSurvives,
+            self.lines == lines && counted >= paid_minor,
+            || {
+                format!(
+                    "{lines:?} with {paid_minor} paid was taken over as {:?} with {counted}",
+                    self.lines
+                )
+            },
+        );
         self.heads_at_payment.clear();
         self.await_outcome(done, &self.journal_heads()).await;
         if self.has_cart {

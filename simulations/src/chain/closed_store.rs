@@ -145,8 +145,7 @@ impl TwoStores {
             );
             self.expect(is_refused, refusal, "a second use should be refused");
 
-            let void = void_cart("already used");
-            self.attempt(SECOND, &[void]).await?;
+            self.attempt(SECOND, &[void_cart("already used")]).await?;
         }
         Ok(())
     }

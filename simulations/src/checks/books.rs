@@ -1,7 +1,6 @@
 //! Follows customers' money through a store's receipts, and compares the books with the card terminals.
 
-use std::collections::BTreeSet;
-
+use itertools::Itertools;
 use ledger::{StoreView, TableError};
 use model::{AccountClass, Receipt};
 
@@ -30,8 +29,7 @@ pub fn check_money_trail<'a>(store: &Store, receipts: impl Iterator<Item = &'a R
     };
     let rules = StoreRules::of(&store.scenario);
     let risks = store.accounts.risks();
-    let mut seen = BTreeSet::new();
-    for receipt in receipts.filter(|receipt| seen.insert(&receipt.id)) {
+    for receipt in receipts.unique_by(|receipt| receipt.id.as_str()) {
         trail.add_receipt(receipt, rules, &risks);
     }
     store

@@ -83,9 +83,9 @@ pub fn expected_conflicts<'a>(
 ) -> (Vec<Conflict>, ExpectedBalances) {
     let mut found = Vec::new();
     let mut credits = ExpectedBalances::default();
-    let mut resumed: BTreeSet<String> = BTreeSet::new();
+    let mut resumed = BTreeSet::new();
     let mut accounts = Accounts::default();
-    let mut salvaged: Vec<Receipt> = Vec::new();
+    let mut salvaged = Vec::new();
     // The entries with each sale's journaled receipts.
     let mut journaled: BTreeMap<CartId, Vec<&Entry>> = BTreeMap::new();
     let mut used = BTreeSet::new();
@@ -159,12 +159,9 @@ fn single_use_numbers(receipt: &Receipt) -> Vec<(ExceptionKind, String)> {
         .coupons_used
         .iter()
         .filter_map(|c| Some((ExceptionKind::CouponUsedTwice, c.single_use_id()?)));
-    let vouchers = receipt.tenders.iter().filter_map(|tender| match tender {
-        Tender::Voucher { number, .. } => Some((
-            ExceptionKind::VoucherUsedTwice,
-            format!("voucher {}", number.expose()),
-        )),
-        _ => None,
+    let vouchers = receipt.tenders.iter().filter_map(|tender| {
+        let key = format!("voucher {}", tender.voucher()?.expose());
+        Some((ExceptionKind::VoucherUsedTwice, key))
     });
     coupons.chain(vouchers).collect()
 }

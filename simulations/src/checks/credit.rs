@@ -22,8 +22,7 @@ impl EarnedPoints {
         let sold = receipt
             .lines
             .iter()
-            .filter(|l| l.detail.returned.is_none())
-            .filter(|line| !line.is_non_merchandise());
+            .filter(|line| line.detail.returned.is_none() && !line.is_non_merchandise());
         Some(EarnedPoints {
             customer: receipt.customer.clone()?,
             points: receipt.totals.points.iter().map(|part| part.points).sum(),
@@ -56,15 +55,41 @@ impl ExpectedBalances {
 
     pub fn apply_receipt(&mut self, receipt: &Receipt) {
         self.check_points_lost(receipt);
+
+        // Amounts spent are negative, except on an account, whose balance is what the customer owes.
+        let mut add = |key, change: i64| *self.balances.entry(key).or_default() += change;
         for (customer, points) in &receipt.detail.points_lost {
-            *self.balances.entry(points_key(customer)).or_default() -= points;
+            add(points_key(customer), -points);
         }
-        for (key, added) in balance_changes(receipt)
-            .into_iter()
-            .chain(account_changes(receipt))
-        {
-            *self.balances.entry(key).or_default() += added;
+        if let Some(earned) = EarnedPoints::from_receipt(receipt) {
+            add(points_key(&earned.customer), earned.points);
         }
+        for line in &receipt.lines {
+            if let Some(number) = &line.detail.gift_card {
+                add(gift_card_key(number), line.unit_price.minor());
+            }
+            if let Some(customer) = &line.detail.account {
+                add(account_balance_key(customer), -line.unit_price.minor());
+            }
+        }
+        for tender in &receipt.tenders {
+            match tender {
+                Tender::GiftCard { number, amount, .. } => {
+                    add(gift_card_key(number), -amount.minor())
+                }
+                Tender::StoreCredit { number, amount } => {
+                    add(number.expose().to_owned(), -amount.minor())
+                }
+                Tender::Points {
+                    customer, points, ..
+                } => add(points_key(customer), -points),
+                Tender::Account { customer, amount } => {
+                    add(account_balance_key(customer), amount.minor())
+                }
+                _ => {}
+            }
+        }
+
         if let Some(customer) = receipt.customer.as_ref().filter(|it| self.is_erased(it)) {
             self.erase(customer);
         }
@@ -122,54 +147,6 @@ impl ExpectedBalances {
         });
         self.wrong_points.clone().or(mismatch)
     }
-}
-
-/// Returns the changes that a receipt makes to the balances of gift cards, store credit and points, in that
-/// order. Amounts spent are negative.
-fn balance_changes(receipt: &Receipt) -> Vec<(String, i64)> {
-    let mut balance_changes = Vec::new();
-    let mut points: BTreeMap<String, i64> = BTreeMap::new();
-    if let Some(earned) = EarnedPoints::from_receipt(receipt) {
-        points.insert(points_key(&earned.customer), earned.points);
-    }
-    for line in &receipt.lines {
-        if let Some(number) = &line.detail.gift_card {
-            balance_changes.push((gift_card_key(number), line.unit_price.minor()));
-        }
-    }
-    for tender in &receipt.tenders {
-        match tender {
-            Tender::GiftCard { number, amount, .. } => {
-                balance_changes.push((gift_card_key(number), -amount.minor()));
-            }
-            Tender::StoreCredit { number, amount } => {
-                balance_changes.push((number.expose().to_owned(), -amount.minor()));
-            }
-            Tender::Points {
-                customer,
-                points: spent,
-                ..
-            } => *points.entry(points_key(customer)).or_default() -= spent,
-            _ => {}
-        }
-    }
-    balance_changes.extend(points);
-    balance_changes
-}
-
-/// Returns the changes that a receipt makes to the amounts that customers owe on account.
-fn account_changes(receipt: &Receipt) -> Vec<(String, i64)> {
-    let bought = receipt.tenders.iter().filter_map(|tender| match tender {
-        Tender::Account { customer, amount } => {
-            Some((account_balance_key(customer), amount.minor()))
-        }
-        _ => None,
-    });
-    let paid = receipt.lines.iter().filter_map(|line| {
-        let customer = line.detail.account.as_ref()?;
-        Some((account_balance_key(customer), -line.unit_price.minor()))
-    });
-    bought.chain(paid).collect()
 }
 
 #[cfg(test)]

@@ -9,8 +9,7 @@ use ledger::{Entry, ExceptionKind, ExceptionRecord};
 use model::{Event, SaleEvent};
 use tokio::time::Instant;
 
-use super::final_state::receipt_of;
-use super::{Check, Excuse};
+use super::{Check, Excuse, offline_cards};
 use crate::accounts::{Accounts, ObservedResponse, TrackedResource, spent_resources};
 use crate::store::Store;
 
@@ -59,7 +58,7 @@ pub fn check_exceptions(
     applied: &[(u64, Entry)],
 ) -> u64 {
     record_card_reports(store, exceptions);
-    super::offline_cards::check_offline_cards(store, exceptions);
+    offline_cards::check_offline_cards(store, exceptions);
     let counted = super::provoked::check_counts(store, exceptions, applied);
     let is_wrong = |exception: &&ExceptionRecord| {
         let kind = exception.kind;
@@ -85,9 +84,9 @@ pub fn check_exceptions(
         let is_reported = exceptions.iter().any(|raised| {
             is_about(raised.kind, &resource) && resource.is_named_in(&raised.message.to_string())
         });
-        let wrong = (!is_reported)
-            .then(|| format!("{resource} was overspent, but no exception was raised"));
-        store.timeline.judge(Check::Reported, "store", wrong);
+        store.require(Check::Reported, is_reported, || {
+            format!("{resource} was overspent, but no exception was raised")
+        });
     }
     let judged = exceptions.iter().filter(|it| is_about_customers(it.kind));
     store
@@ -110,7 +109,7 @@ fn reportable_resources(store: &Store, applied: &[(u64, Entry)]) -> Vec<TrackedR
         return overdrawn;
     }
 
-    let receipts = Vec::from_iter(applied.iter().filter_map(|(_, entry)| receipt_of(entry)));
+    let receipts = Vec::from_iter(applied.iter().filter_map(|(_, entry)| entry.receipt()));
     let known = Accounts::new(&store.scenario);
     let response = ObservedResponse::now("store", Instant::now(), 0);
     for receipt in &receipts {
@@ -172,8 +171,8 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
             let settled = exception.settled.as_ref();
             store.may_have_forks() && settled.is_some_and(|it| it.by == ledger::Settlement::BY_RULE)
         }
-        ExceptionKind::CardUnpaid => super::offline_cards::is_unpaid(store, exception),
-        ExceptionKind::CardOverLimit => super::offline_cards::is_over_limit(store, exception),
+        ExceptionKind::CardUnpaid => offline_cards::is_unpaid(store, exception),
+        ExceptionKind::CardOverLimit => offline_cards::is_over_limit(store, exception),
         ExceptionKind::ClockWrong => {
             faults.iter().any(|fault| fault.kind.contains("clock"))
                 || store.scenario.clocks.offset_ms_max > 120_000

@@ -10,9 +10,10 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use hq::{HeadOffice, HqError, PAGE_ENTRIES_MAX};
+use itertools::Itertools;
 use lane::Lane;
 use ledger::{
-    DayFigures, Entry, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, LaneId, Seq, StateHash,
+    DayFigures, Entry, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, LaneId, StateHash,
     StoreView, Table, TableError, Tables, compute_hash, stored_hash,
 };
 use model::{BusinessDay, Event, Receipt, Register, SaleEvent, Tally as Report};
@@ -119,24 +120,9 @@ struct LaneSnapshot {
     register: Register,
 }
 
-/// Checks that admissions are linearizable.
-fn check_history(store: &Store) {
-    let history = store.history();
-    store
-        .timeline
-        .record_judged(Name::Linearizable, history.admissions.len());
-    for message in history.check_admissions() {
-        store
-            .timeline
-            .record_violation(Name::Linearizable, "admissions", message);
-    }
-}
-
 /// Runs all final checks. Call this after the store has settled.
-pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> Result<Discrepancies> {
-    let printed = acknowledged;
-    let given = journaled_sales(store, acknowledged)?;
-    let given = &*given;
+pub fn check(store: &Store, printed: &[AcknowledgedSale]) -> Result<Discrepancies> {
+    let given = &*journaled_sales(store, printed)?;
     let (acknowledged, lost_journals) = surviving_sales(store, given)?;
     let acknowledged = &*acknowledged;
     let salvaged = salvaged_sales(store, acknowledged)?;
@@ -148,7 +134,7 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> Result<Discrep
         .chain(acknowledged)
         .map(|a| (a.receipt.id.as_str(), &a.receipt))
         .collect();
-    let mut all: Vec<LaneSnapshot> = Vec::new();
+    let mut all = Vec::new();
     for (slot, process) in store.running_lanes() {
         let snapshot = read_snapshot(&slot.name, &process.lane, &counted, all.last())?;
         all.push(snapshot);
@@ -157,15 +143,16 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> Result<Discrep
         store,
         timeline: &store.timeline,
         acknowledged,
-        salvaged: &salvaged,
+        counted: &counted,
         lost_lanes: store.lost_lanes().iter().map(|gone| gone.lane).collect(),
         sold,
         tally: Discrepancies::default(),
     };
     let own_journal = |of: &LaneSnapshot| of.journals.get(&of.lane).cloned().unwrap_or_default();
     let mut own: Journals = all.iter().map(|of| (of.lane, own_journal(of))).collect();
-    let lost_journals = lost_journals.into_iter();
-    own.extend(lost_journals.map(|(lane, entries)| (lane, Arc::new(entries))));
+    for (lane, entries) in lost_journals {
+        own.insert(lane, Arc::new(entries));
+    }
     let drawers: Ledgers = own
         .iter()
         .map(|(lane, entries)| (*lane, CashFlows::from_entries(entries)))
@@ -189,14 +176,23 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> Result<Discrep
     let traced = given.iter().chain(acknowledged);
     super::books::check_money_trail(store, traced.map(|sale| &sale.receipt));
     publications::check_publications(store)?;
-    check_history(store);
+
+    let history = store.history();
+    store
+        .timeline
+        .record_judged(Name::Linearizable, history.admissions.len());
+    for message in history.check_admissions() {
+        store
+            .timeline
+            .record_violation(Name::Linearizable, "admissions", message);
+    }
+
     if let Some(first) = all.first() {
         if !store.scenario.standalone {
             check.check_head_office(first, &own, &ledgers)?;
         }
-        let applied = first.applied.as_ref();
-        let sales = Vec::from_iter(acknowledged.iter().map(|sale| (sale.lane, &sale.receipt)));
-        super::prices::check_prices(store, &applied.entries, &sales)?;
+        let applied = &first.applied;
+        super::prices::check_prices(store, &applied.entries, acknowledged)?;
         store.accounts.record_unacknowledged(&applied.receipts);
         for AcknowledgedSale { receipt, .. } in &salvaged {
             // The accounts cannot tell apart two receipts that were priced before the disk was copied.
@@ -226,7 +222,7 @@ pub fn check_receipts_only(
         store,
         timeline: &store.timeline,
         acknowledged,
-        salvaged: &[],
+        counted: &[],
         lost_lanes: BTreeSet::new(),
         sold: acknowledged
             .iter()
@@ -236,20 +232,20 @@ pub fn check_receipts_only(
     };
     let mut at_hq = Vec::new();
     for (slot, process) in store.running_lanes() {
-        let lane = &process.lane;
-        let applied = applied_entries(lane)?;
+        let applied = applied_entries(&process.lane)?;
         let receipts = applied.iter().filter_map(|(_, entry)| receipt_of(entry));
         check.check_receipts(&slot.name, &Vec::from_iter(receipts));
-        let office = &store.office;
-        let lane = lane.identity().lane;
-        let journal = office.query(async |db| read_hq_journal(db, store.id, lane).await)?;
+        let lane = process.lane_id();
+        let journal = store
+            .office
+            .query(async |db| read_hq_journal(db, store.id, lane).await)?;
         at_hq.extend(journal.iter().filter_map(receipt_of));
     }
     check.check_receipts("hq", &at_hq);
     // The arithmetic of shoppers' receipts depends on EBT and on other stores' receipts. The money trail
     // checks their amounts instead.
     if !store.scenario.shoppers {
-        for AcknowledgedSale { receipt, .. } in acknowledged.iter() {
+        for AcknowledgedSale { receipt, .. } in acknowledged {
             receipts::check_receipt(&store.timeline, receipt, &check.sold);
         }
     }
@@ -305,7 +301,7 @@ fn read_snapshot(
                 .collect(),
             reports: reports(tables)?,
             period: lane.working_register().period,
-            stock: stock.collect::<Result<_, ledger::TableError>>()?,
+            stock: stock.collect::<Result<_, TableError>>()?,
             recounts: Vec::from_iter(
                 view.recounts(PAGE_SIZE)?
                     .into_iter()
@@ -366,14 +362,14 @@ fn reports(tables: &dyn Tables) -> Result<Vec<(LaneId, Report)>, TableError> {
 
 /// Returns all customer balances by key.
 pub(super) fn credits(tables: &dyn Tables) -> Result<BTreeMap<String, i64>, TableError> {
-    let rows = tables.scan(Table::Credit, &[], CREDITS_MAX)?.into_iter();
-    let keys = rows.filter_map(|(key, _)| String::from_utf8(key).ok());
-    let view = StoreView::new(tables);
-    keys.map(|key| {
-        let held = view.credit_minor(&key)?.unwrap_or(0);
-        Ok((key, held))
-    })
-    .collect()
+    let mut balances = BTreeMap::new();
+    for (key, _) in tables.scan(Table::Credit, &[], CREDITS_MAX)? {
+        if let Ok(key) = String::from_utf8(key) {
+            let held = StoreView::new(tables).credit_minor(&key)?;
+            balances.insert(key, held.unwrap_or(0));
+        }
+    }
+    Ok(balances)
 }
 
 /// Returns all entries in `owner`'s journal, read from the copy held by `lane`.
@@ -391,10 +387,16 @@ pub fn read_journal(lane: &Lane, owner: LaneId) -> Result<Vec<Entry>> {
 
 /// Returns the receipt in an entry, if it has one.
 pub fn receipt_of(entry: &Entry) -> Option<Receipt> {
-    match entry.event()? {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(*receipt),
-        _ => None,
-    }
+    Some(*entry.receipt()?)
+}
+
+/// Returns the sale that an entry completes, if any.
+pub fn sale_of(entry: &Entry) -> Option<AcknowledgedSale> {
+    Some(AcknowledgedSale {
+        lane: entry.lane,
+        seq: entry.seq,
+        receipt: receipt_of(entry)?,
+    })
 }
 
 /// The cash flows computed from each lane's journal.
@@ -404,8 +406,8 @@ struct FinalChecker<'a> {
     store: &'a Store,
     timeline: &'a Timeline,
     acknowledged: &'a [AcknowledgedSale],
-    /// The sales from the losing branches of forked journals.
-    salvaged: &'a [AcknowledgedSale],
+    /// The sales in the totals: the acknowledged ones, and those from the losing branches of forked journals.
+    counted: &'a [&'a AcknowledgedSale],
     /// Lanes whose disks were lost.
     lost_lanes: BTreeSet<LaneId>,
     sold: ReceiptsById<'a>,
@@ -513,7 +515,6 @@ impl FinalChecker<'_> {
     /// Checks that every acknowledged receipt appears exactly once and unchanged, and that there are no other
     /// receipts (guarantee P1).
     fn check_receipts(&mut self, who: &str, found: &[Receipt]) {
-        let store = self.store;
         let timeline = self.timeline;
         timeline.record_judged(Name::NothingLost, self.acknowledged.len());
         timeline.record_judged(Name::NoDuplicates, self.acknowledged.len());
@@ -521,7 +522,7 @@ impl FinalChecker<'_> {
 
         // Two lanes that got the same number in different epochs print the same receipt numbers until they meet.
         let key = |receipt: &Receipt| {
-            let is_shared = store.is_receipt_number_shared(&receipt.id);
+            let is_shared = self.store.is_receipt_number_shared(&receipt.id);
             (receipt.id.to_string(), is_shared.then_some(receipt.cart))
         };
         let mut times: BTreeMap<_, Vec<&Receipt>> = BTreeMap::new();
@@ -538,44 +539,35 @@ impl FinalChecker<'_> {
                 [] => {
                     self.tally.lost += 1;
                     let message = format!("receipt {id} is lost");
-                    self.timeline
-                        .record_violation(Name::NothingLost, who, message);
+                    timeline.record_violation(Name::NothingLost, who, message);
                 }
                 more => {
                     self.tally.duplicated += 1;
                     let message = format!("receipt {id} appears {} times", more.len());
-                    self.timeline
-                        .record_violation(Name::NoDuplicates, who, message);
+                    timeline.record_violation(Name::NoDuplicates, who, message);
                 }
             }
         }
         for (id, _) in times.keys() {
             let message = format!("receipt {id} was never given to a customer");
-            self.timeline
-                .record_violation(Name::NoPhantomReceipts, who, message);
+            timeline.record_violation(Name::NoPhantomReceipts, who, message);
         }
-    }
-
-    fn expected_totals(&self) -> TotalsByDayAndLane {
-        let mut totals = BTreeMap::new();
-        for AcknowledgedSale { lane, receipt, .. } in self.acknowledged.iter().chain(self.salvaged)
-        {
-            let currency = receipt.totals.total.currency();
-            let key = (receipt.day, *lane);
-            let total = totals.entry(key).or_insert(DayFigures::zero(currency));
-            receipts::add_to_day_total(total, receipt, &self.sold);
-        }
-        totals
     }
 
     /// Checks that the daily totals kept by a lane or head office match the receipts.
     fn check_totals(&self, who: &str, found: &TotalsByDayAndLane) {
-        let expected = self.expected_totals();
+        let mut expected = BTreeMap::new();
+        for AcknowledgedSale { lane, receipt, .. } in self.counted {
+            let zero = DayFigures::zero(receipt.totals.total.currency());
+            let total = expected.entry((receipt.day, *lane)).or_insert(zero);
+            receipts::add_to_day_total(total, receipt, &self.sold);
+        }
+
         // Tenders and tips include prepayments, so they are compared with the journals instead.
         let mut sales = found.clone();
         sales.retain(|_, total| total.sales.receipts > 0);
         for total in sales.values_mut() {
-            total.tenders = BTreeMap::new();
+            total.tenders.clear();
             total.sales.prepaid = 0;
             total.sales.tips = 0;
             // The thresholds and holidays of a real store's taxes are not modeled.
@@ -598,26 +590,24 @@ impl FinalChecker<'_> {
         }
     }
 
-    fn report_money_mismatch(&self, who: &str, wrong: Option<String>) {
-        self.timeline.judge(Name::Money, who, wrong);
-    }
-
     /// Checks that a lane's totals and reports match the journals. `drawers` lacks the salvaged sales.
     fn check_money(&self, snapshot: &LaneSnapshot, ledgers: &Ledgers, drawers: &Ledgers) {
-        let who = &snapshot.name;
-        self.report_money_mismatch(who, snapshot.violations.first().cloned());
+        let judge = |wrong| self.timeline.judge(Name::Money, &snapshot.name, wrong);
+        judge(snapshot.violations.first().cloned());
         for (lane, ledger) in ledgers {
-            self.report_money_mismatch(who, ledger.compare_totals(*lane, &snapshot.totals));
+            judge(ledger.compare_totals(*lane, &snapshot.totals));
             let reports = snapshot
                 .reports
                 .iter()
                 .filter(|(of, _)| of == lane)
                 .map(|(_, tally)| tally);
-            self.report_money_mismatch(who, ledger.compare_reports(*lane, reports));
+            judge(ledger.compare_reports(*lane, reports));
         }
         if let Some(own) = drawers.get(&snapshot.lane) {
-            self.report_money_mismatch(who, own.compare_periods(snapshot.lane, &snapshot.period));
-            self.report_money_mismatch(who, own.errors.first().cloned());
+            // The Z reports and the totals since the last one cover the whole journal.
+            let periods = own.reports_z.iter().chain([&*snapshot.period]);
+            judge(own.compare_reports(snapshot.lane, periods));
+            judge(own.errors.first().cloned());
         }
     }
 
@@ -625,8 +615,7 @@ impl FinalChecker<'_> {
     fn check_aggregates(&self, snapshot: &LaneSnapshot) {
         let who = &snapshot.name;
         self.check_totals(who, &snapshot.totals);
-        let sales = self.acknowledged.iter().chain(self.salvaged);
-        let receipts = sales.map(|it| &it.receipt);
+        let receipts = self.counted.iter().map(|it| &it.receipt);
         let requests = &snapshot.applied.stock_requests;
         let skew = self.store.clock_skew_reached();
         let mut stock = BTreeMap::new();
@@ -661,41 +650,31 @@ impl FinalChecker<'_> {
     /// lane missing from a recovery, and for nothing else (guarantee P9).
     fn check_exceptions(&self, snapshot: &LaneSnapshot) {
         let who = &snapshot.name;
-        let of_kind = |kind| {
-            snapshot
-                .exceptions
-                .iter()
-                .filter(move |e: &&ExceptionRecord| e.kind == kind)
-        };
-        let found = snapshot
-            .exceptions
-            .iter()
-            .filter(|e| conflicts::CONFLICT_KINDS.contains(&e.kind))
-            .map(|e| Some((e.kind, e.lane?, e.seq?)))
-            .collect();
-        self.check_conflicts(snapshot, found);
+        let of_kind = |kind| snapshot.exceptions.iter().filter(move |e| e.kind == kind);
+        self.check_conflicts(snapshot);
         let asked = BTreeSet::from_iter(of_kind(ExceptionKind::LaneCloned).filter_map(|e| e.lane));
         let expected = self.store.replacement_questions();
         self.require(Name::NothingQuarantined, who, asked == expected, || {
             format!("it asked about {asked:?}, but the copied lanes are {expected:?}")
         });
-        let missing: Vec<_> = of_kind(ExceptionKind::LaneMissing)
+        let missing = of_kind(ExceptionKind::LaneMissing)
             .map(|e| e.lane)
-            .collect();
+            .collect_vec();
         let wrong = check_missing(&self.store.missing_lanes(), &missing);
         self.timeline.judge(Name::NothingQuarantined, who, wrong);
     }
 
     /// Checks that the lane's conflict exceptions and customer balances match those computed from its
     /// entries.
-    fn check_conflicts(&self, snapshot: &LaneSnapshot, mut found: Vec<Option<Conflict>>) {
+    fn check_conflicts(&self, snapshot: &LaneSnapshot) {
         let who = &snapshot.name;
-        let Applied {
-            conflicts: expected,
-            credits,
-            ..
-        } = snapshot.applied.as_ref();
-        let mut expected = expected.clone();
+        let mut found = snapshot
+            .exceptions
+            .iter()
+            .filter(|e| conflicts::CONFLICT_KINDS.contains(&e.kind))
+            .map(|e| Some((e.kind, e.lane?, e.seq?)))
+            .collect_vec();
+        let mut expected = snapshot.applied.conflicts.clone();
         if self.store.scenario.seal_after_s.is_some() {
             // An exception about a sealed receipt waits for its review, so later ones may overtake it.
             found.sort();
@@ -708,7 +687,7 @@ impl FinalChecker<'_> {
                 snapshot.exceptions
             )
         });
-        let wrong = credits.find_mismatch(&snapshot.credits);
+        let wrong = snapshot.applied.credits.find_mismatch(&snapshot.credits);
         self.timeline.judge(Name::Credit, who, wrong);
     }
 
@@ -741,7 +720,7 @@ impl FinalChecker<'_> {
 
     /// Checks that a receipt's lines match the cart replayed from the preceding journal entries.
     fn check_receipt_lines(&self, who: &str, register: &Register, event: &Event) {
-        let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
+        let Some(receipt) = event.receipt() else {
             return;
         };
         let cart = register.cart.iter();
@@ -780,7 +759,7 @@ impl FinalChecker<'_> {
             });
         }
 
-        let is_unique = BTreeSet::from_iter(&first.nodes).len() == first.nodes.len();
+        let is_unique = first.nodes.iter().all_unique();
         self.require(Name::Linearizable, &first.name, is_unique, || {
             format!("a node id was reused: {:?}", first.nodes)
         });
@@ -795,7 +774,7 @@ impl FinalChecker<'_> {
         ledgers: &Ledgers,
     ) -> Result<()> {
         let store = self.store.id;
-        let held = self.store.office.query(async |db| {
+        let (held, totals, stores, mut quarantined) = self.store.office.query(async |db| {
             let mut held = BTreeMap::new();
             for &lane in own.keys() {
                 let entries = read_hq_journal(db, store, lane).await?;
@@ -806,8 +785,7 @@ impl FinalChecker<'_> {
             let stores = db.stores().await?;
             let quarantined = db.quarantined_entries(None).await?;
             Ok::<_, HqError>((held, totals, stores, quarantined))
-        });
-        let (held, totals, stores, mut quarantined) = held?;
+        })?;
         quarantined.retain(|it| !BadRecord::is_among(&lane.applied.entries, it.lane, it.seq));
         let summary = stores.iter().find(|summary| summary.store == store);
         let count = summary.map_or(0, |summary| summary.entries);
@@ -832,15 +810,16 @@ impl FinalChecker<'_> {
             "its entries are not the union of the journals".to_owned()
         });
         let entries = held.values().flat_map(|entries| entries.iter());
-        let receipts: Vec<Receipt> = entries.filter_map(receipt_of).collect();
+        let receipts = entries.filter_map(receipt_of).collect_vec();
         self.check_receipts("hq", &receipts);
-        let found: BTreeMap<_, _> = totals
+        let found: TotalsByDayAndLane = totals
             .into_iter()
             .map(|row| ((row.day, row.lane), row.total))
             .collect();
         self.check_totals("hq", &found);
         for (lane, ledger) in ledgers {
-            self.report_money_mismatch("hq", ledger.compare_totals(*lane, &found));
+            self.timeline
+                .judge(Name::Money, "hq", ledger.compare_totals(*lane, &found));
         }
         Ok(())
     }
@@ -852,7 +831,7 @@ pub(super) async fn read_hq_journal(
     lane: LaneId,
 ) -> Result<Vec<Entry>, HqError> {
     let mut entries = Vec::new();
-    let mut from: Option<Seq> = Some(1);
+    let mut from = Some(1);
     while let Some(seq) = from {
         let page = match db.lane_entries(store, lane, seq, PAGE_ENTRIES_MAX).await {
             Ok(page) => page,

@@ -63,17 +63,15 @@ impl History {
     pub fn check_admissions(&self) -> Vec<String> {
         let mut wrong = Vec::new();
         for (i, one) in self.admissions.iter().enumerate() {
-            let others = self.admissions[i + 1..].iter();
-            for other in others.filter(|other| other.epoch == one.epoch) {
+            for other in &self.admissions[i + 1..] {
                 let (first, second) = if one.requested_us > other.responded_us {
                     (other, one)
                 } else {
                     (one, other)
                 };
-                let is_ordered = first.responded_us < second.requested_us;
-                let rises = first.number < second.number;
-                let differ = first.number != second.number;
-                if !(differ && (rises || !is_ordered)) {
+                let is_reversed =
+                    first.responded_us < second.requested_us && first.number > second.number;
+                if one.epoch == other.epoch && (is_reversed || one.number == other.number) {
                     wrong.push(format!(
                         "admissions {first:?} and {second:?} are not linearizable"
                     ));

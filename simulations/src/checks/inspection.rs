@@ -5,13 +5,12 @@
 
 use std::collections::BTreeSet;
 
-use lane::Lane;
 use ledger::{Entry, StoreView, compute_hash, stored_hash};
 use model::Register;
 
 use super::final_state::{read_hq_journal, read_journal};
 use super::{Check, logs};
-use crate::store::{LaneSlot, Store};
+use crate::store::{LaneSlot, SimProcess, Store};
 
 /// A broken invariant. Two inspections that see the same damage return equal values.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -48,8 +47,8 @@ pub fn inspect(store: &Store) -> BTreeSet<InspectedDamage> {
     };
     for (slot, process) in store.running_lanes() {
         if !slot.may_be_stopped() {
-            add(&slot.name, inspect_journals(&process.lane));
-            add(&slot.name, inspect_state(&slot, &process.lane));
+            add(&slot.name, inspect_journals(&process));
+            add(&slot.name, inspect_state(&slot, &process));
         }
     }
     add("hq", inspect_head_office(store));
@@ -69,11 +68,11 @@ pub fn inspect(store: &Store) -> BTreeSet<InspectedDamage> {
     found
 }
 
-fn inspect_journals(lane: &Lane) -> Findings {
-    let view = lane.view().borrow().clone();
+fn inspect_journals(process: &SimProcess) -> Findings {
+    let view = process.view();
     let mut findings = Findings::new();
-    for owner in lane.journal().heads().into_keys() {
-        match read_journal(lane, owner) {
+    for owner in process.lane.journal().heads().into_keys() {
+        match read_journal(&process.lane, owner) {
             Ok(entries) if owner == view.lane => {
                 let mut register = Register::default();
                 let shown = entries
@@ -107,8 +106,8 @@ fn inspect_journals(lane: &Lane) -> Findings {
     findings
 }
 
-fn inspect_state(slot: &LaneSlot, lane: &Lane) -> Findings {
-    let findings = lane.read_committed(|tables| {
+fn inspect_state(slot: &LaneSlot, process: &SimProcess) -> Findings {
+    let findings = process.lane.read_committed(|tables| {
         let mut findings = Findings::new();
         if stored_hash(tables)? != compute_hash(tables)? {
             let message = "its state hash does not match its rows".to_owned();
@@ -120,7 +119,7 @@ fn inspect_state(slot: &LaneSlot, lane: &Lane) -> Findings {
         Ok(findings)
     });
     let mut findings = findings.unwrap_or_default();
-    let term = lane.view().borrow().status.term;
+    let term = process.view().status.term;
     if logs::durable_term(slot).is_ok_and(|durable| durable < term) {
         let message = format!("its vote in term {term} is not on its disk");
         findings.push((Some(Check::MonotonicTerm), message));

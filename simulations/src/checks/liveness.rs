@@ -88,11 +88,7 @@ fn is_cut_off_from_newer_epoch(store: &Store, slot: &LaneSlot, applied_index: u6
 pub(super) fn cannot_know_epoch(store: &Store, slot: &LaneSlot, applied_index: u64) -> bool {
     // Head office is not told of a provisional epoch.
     is_cut_off_from_newer_epoch(store, slot, applied_index)
-        && (!is_hq_reachable(store) || store.is_in_doubt())
-}
-
-fn is_hq_reachable(store: &Store) -> bool {
-    was_hq_reachable_for(store, WAN_RECOVERY_TIME)
+        && (!was_hq_reachable_for(store, WAN_RECOVERY_TIME) || store.is_in_doubt())
 }
 
 pub(super) fn was_hq_reachable_for(store: &Store, window: Duration) -> bool {
@@ -170,7 +166,7 @@ impl Obligations {
             return (BTreeMap::new(), COMMIT_MAX);
         }
         let (health, unnoticed) = self.read_health(store);
-        if health != *self.model.health() {
+        if health != self.model.health {
             self.seq_at_change.clear();
         }
         let mut lanes = BTreeMap::new();
@@ -260,7 +256,7 @@ impl StallDetector {
         let (lanes, limit) = store.liveness.0.lock().update(store);
         self.poll_commits(store, &lanes, limit);
         let before = self.backlog.take();
-        if is_hq_reachable(store)
+        if was_hq_reachable_for(store, WAN_RECOVERY_TIME)
             && lanes
                 .values()
                 .any(|view| view.status.hq.lag_since.is_some())

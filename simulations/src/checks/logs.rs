@@ -7,8 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use anyhow::Context as _;
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use serde::Deserialize;
 use storage::{RaftLogDb, WriteRetry};
 
@@ -150,15 +149,15 @@ mod tests {
     fn logs_that_share_an_entry_must_share_its_predecessors() {
         let check = |log: &[(LogId, u8)], matches: bool| {
             let mut logs = Logs::default();
-            let add = |logs: &mut Logs, name, log: &[(LogId, u8)]| {
+            let mut add = |name, log: &[(LogId, u8)]| {
                 logs.add(
                     name,
                     log.iter().map(|(id, byte)| (*id, vec![*byte])).collect(),
                 )
             };
             let first = [(id(1, 1), 1), (id(2, 1), 2), (id(3, 3), 3)];
-            assert_eq!(add(&mut logs, "lane-1", &first), None);
-            assert_eq!(add(&mut logs, "lane-2", log).is_none(), matches, "{log:?}");
+            assert_eq!(add("lane-1", &first), None);
+            assert_eq!(add("lane-2", log).is_none(), matches, "{log:?}");
         };
         check(&[(id(1, 1), 1), (id(2, 1), 2), (id(3, 3), 3)], true);
         // A log may start later than the first log, or diverge from it.

@@ -11,11 +11,12 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use lane::{Lane, LaneError};
 use ledger::{Entry, LaneId, Seq};
-use model::{CardEvent, Event, Receipt};
+use model::{CardEvent, Event};
 
-use super::final_state::{read_journal, receipt_of};
+use super::final_state::{read_journal, receipt_of, sale_of};
 use super::sealed::applied_by_store;
 use super::{Check, Excuse};
 use crate::store::{AcknowledgedSale, ForkedLane, LaneSlot, Store};
@@ -69,7 +70,8 @@ pub fn surviving_sales<'a>(
         };
         let kept = lost.surviving_entries(store, applied);
         required.to_mut().retain(|given| given.lane != lost.lane);
-        required.to_mut().extend(lost.receipts(kept));
+        // The last receipt may be unacknowledged if the lane was lost before it responded.
+        required.to_mut().extend(kept.iter().filter_map(sale_of));
         if !kept.is_empty() && store.machine_count(lost.lane) == 0 {
             journals.insert(lost.lane, kept.to_vec());
         }
@@ -183,20 +185,16 @@ impl LostLane {
     /// The minimum number of entries that must survive.
     fn entries_min(&self) -> usize {
         let held = self.replicated.values().copied().max().unwrap_or(0);
-        let receipts = (1..).zip(&self.entries);
-        let receipts = receipts.filter(|(_, entry)| receipt_of(entry).is_some());
-        let shared = (self.shown_replicated as usize).checked_sub(1);
-        let shown = shared.and_then(|last| receipts.map(|(seq, _)| seq).nth(last));
-        usize::try_from(held)
-            .unwrap_or(usize::MAX)
-            .max(shown.unwrap_or(0))
+        let mut receipts = self.entries.iter().positions(|it| it.receipt().is_some());
+        let last_shown = (self.shown_replicated as usize).checked_sub(1);
+        let shown = last_shown.and_then(|last| receipts.nth(last));
+        (held as usize).max(shown.map_or(0, |index| index + 1))
     }
 
     /// Returns the surviving prefix of the journal, given that the store applied its first `applied` entries.
     /// Reports a violation if the prefix is too short.
     fn surviving_entries(&self, store: &Store, applied: Seq) -> &[Entry] {
-        let applied = usize::try_from(applied).unwrap_or(usize::MAX);
-        let kept = applied.min(self.entries.len());
+        let kept = self.entries.len().min(applied as usize);
         store
             .timeline
             .excuse_if(Excuse::LostDisk, kept < self.entries.len());
@@ -206,31 +204,17 @@ impl LostLane {
                 "{kept} entries of its journal survived, but its peers held {least} of {}",
                 self.entries.len()
             );
-            let check = Check::NothingLost;
-            store.timeline.record_violation(check, &self.name, message);
+            store
+                .timeline
+                .record_violation(Check::NothingLost, &self.name, message);
         }
         &self.entries[..kept]
     }
 
-    /// Returns the receipts in the surviving prefix `kept`. The last receipt may be unacknowledged if the
-    /// lane was lost before it responded.
-    fn receipts(&self, kept: &[Entry]) -> Vec<AcknowledgedSale> {
-        kept.iter()
-            .filter_map(|entry| {
-                Some(AcknowledgedSale {
-                    lane: self.lane,
-                    seq: entry.seq,
-                    receipt: receipt_of(entry)?,
-                })
-            })
-            .collect()
-    }
-
     /// Checks the receipts that the lane's cashier received against its journal.
     fn check_acknowledged(&self, store: &Store, given: &[AcknowledgedSale]) {
-        let wrong =
-            |check, message: String| store.timeline.record_violation(check, &self.name, message);
-        let had: Vec<Receipt> = self.entries.iter().filter_map(receipt_of).collect();
+        let wrong = |check, message| store.timeline.record_violation(check, &self.name, message);
+        let had = self.entries.iter().filter_map(receipt_of).collect_vec();
         let forked = store.forked_lanes().remove(&self.lane).unwrap_or_default();
         let is_destroyed = |sale: &AcknowledgedSale| {
             let is_past_end = forked.is_truncated && sale.seq > self.entries.len() as Seq;
@@ -239,19 +223,20 @@ impl LostLane {
 
         let given = given
             .iter()
-            .filter(|given| given.lane == self.lane && !is_destroyed(given));
-        let given: Vec<&Receipt> = given.map(|given| &given.receipt).collect();
+            .filter(|given| given.lane == self.lane && !is_destroyed(given))
+            .map(|given| &given.receipt)
+            .collect_vec();
         for receipt in &given {
             if !had.contains(receipt) {
                 let message = format!("receipt {} was not in its journal", receipt.id);
                 wrong(Check::NothingLost, message);
             }
         }
-        let unacknowledged: Vec<&str> = had
+        let unacknowledged = had
             .iter()
             .filter(|receipt| !given.contains(receipt))
             .map(|receipt| receipt.id.as_str())
-            .collect();
+            .collect_vec();
         if unacknowledged.len() > forked.interruptions + usize::from(!self.forked) {
             let message = format!("receipts {unacknowledged:?} were never given to a customer");
             wrong(Check::NoPhantomReceipts, message);

@@ -46,3 +46,10 @@ pub use openings::{Openings, misses_a_lane};
 pub use prices::PriceList;
 pub use salvaged::salvaged_entry;
 pub use voters::{planned_voter_count, voter_mismatch};
+
+impl crate::store::Store {
+    /// Counts one case of `check`, and records a violation by the whole store unless it `holds`.
+    fn require(&self, check: Check, holds: bool, message: impl FnOnce() -> String) {
+        self.timeline.judge(check, "store", (!holds).then(message));
+    }
+}

@@ -37,7 +37,7 @@ pub struct CashFlows {
     /// The part of `paid` that the sale had when it was resumed, unless it has been refunded.
     prepaid: i128,
     /// The lane's Z reports.
-    reports_z: Vec<Tally>,
+    pub reports_z: Vec<Tally>,
     /// Inconsistencies within the journal itself.
     pub errors: Vec<String>,
 }
@@ -58,7 +58,7 @@ struct CashMovements {
 fn cash(tenders: &[Tender]) -> i128 {
     tenders
         .iter()
-        .filter(|it| matches!(it, Tender::Cash { .. }))
+        .filter(|it| it.is_cash())
         .map(|it| minor(it.amount()))
         .sum()
 }
@@ -87,9 +87,9 @@ impl CashFlows {
             }
             Event::Cart(CartEvent::TendersCanceled { .. }) => {
                 if self.prepaid != 0 {
-                    let prepaid = self.prepaid;
                     self.errors.push(format!(
-                        "a prepayment of {prepaid} was canceled without a refund"
+                        "a prepayment of {} was canceled without a refund",
+                        self.prepaid
                     ));
                 }
                 let paid = mem::take(&mut self.paid);
@@ -112,10 +112,8 @@ impl CashFlows {
                 self.prepaid = self.paid;
                 self.add_prepayments(open, -1, from.is_some());
             }
-            Event::Drawer(DrawerEvent::ReportedZ { report, .. }) => {
-                self.reports_z.push(report.as_ref().clone())
-            }
-            _ => self.add_drawer_event(event),
+            Event::Drawer(event) => self.add_drawer_event(event),
+            _ => {}
         }
     }
 
@@ -136,15 +134,16 @@ impl CashFlows {
         }
     }
 
-    fn add_drawer_event(&mut self, event: &Event) {
+    fn add_drawer_event(&mut self, event: &DrawerEvent) {
         match event {
-            Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
+            DrawerEvent::ReportedZ { report, .. } => self.reports_z.push(report.as_ref().clone()),
+            DrawerEvent::DrawerOpened { float, .. } => {
                 let float = minor(*float);
                 self.moved.floats += float;
                 self.moved.over_short += float - self.stayed.unwrap_or(float);
                 self.drawer = Some(float + mem::take(&mut self.uncounted));
             }
-            Event::Drawer(DrawerEvent::PrepaymentRefunded { tenders, .. }) => {
+            DrawerEvent::PrepaymentRefunded { tenders, .. } => {
                 let cash: i128 = tenders
                     .iter()
                     .filter(|(kind, _)| kind == "cash")
@@ -153,9 +152,9 @@ impl CashFlows {
                 self.prepaid = 0;
                 self.moved.refunded_prepayments += cash;
             }
-            Event::Drawer(DrawerEvent::CashMoved {
+            DrawerEvent::CashMoved {
                 movement, amount, ..
-            }) => {
+            } => {
                 let amount = minor(*amount);
                 let (sum, into) = match movement {
                     CashMovement::Drop => (&mut self.moved.drops, -amount),
@@ -165,14 +164,14 @@ impl CashFlows {
                 *sum += amount;
                 self.put_into_drawer(into);
             }
-            Event::Drawer(DrawerEvent::DrawerCounted {
+            DrawerEvent::DrawerCounted {
                 pieces,
                 counted,
                 expected,
                 others,
                 stays,
                 ..
-            }) => {
+            } => {
                 let sum: i128 = pieces
                     .iter()
                     .map(|(value, count)| minor(*value) * i128::from(*count))
@@ -187,21 +186,18 @@ impl CashFlows {
                     ));
                 }
                 self.moved.over_short += counted - expected;
-                self.moved.over_short += others
-                    .values()
-                    .map(|pile| i128::from(pile.over_minor))
-                    .sum::<i128>();
-                self.stayed = Some(stays.minor().into());
+                for pile in others.values() {
+                    self.moved.over_short += i128::from(pile.over_minor);
+                }
+                self.stayed = Some(minor(*stays));
             }
             _ => {}
         }
     }
 
     fn add_receipt(&mut self, receipt: &Receipt) {
-        let change = minor(receipt.change);
         // The void of a duplicate moves no cash. It turns cash that both receipts list back into a prepayment.
-        let is_duplicate = receipt.voids_duplicate();
-        let moved = if is_duplicate {
+        let moved = if receipt.voids_duplicate() {
             0
         } else {
             cash(&receipt.tenders)
@@ -212,18 +208,17 @@ impl CashFlows {
                 "the cash on receipt {id} differs from the cash tendered"
             ));
         }
-        self.put_into_drawer(-change);
+        self.put_into_drawer(-minor(receipt.change));
         self.add_to_day(receipt);
     }
 
     /// Adds a receipt to its day, but not to the drawer. A salvaged receipt was paid at another machine.
     pub fn add_to_day(&mut self, receipt: &Receipt) {
         let change = minor(receipt.change);
-        let is_duplicate = receipt.voids_duplicate();
         let (tenders, total) = self.days.entry(receipt.day).or_default();
         for tender in &receipt.tenders {
             let minor = minor(tender.amount());
-            if is_duplicate && matches!(tender, Tender::Cash { .. }) {
+            if receipt.voids_duplicate() && tender.is_cash() {
                 self.moved.prepaid -= minor;
             } else {
                 *tenders.entry(tender.kind().to_owned()).or_default() += minor;
@@ -259,12 +254,6 @@ impl CashFlows {
         })
     }
 
-    /// Adds the lane's Z reports to its totals since the last Z report, and compares the sum with the
-    /// journal. Describes any mismatch.
-    pub fn compare_periods(&self, lane: LaneId, since: &Tally) -> Option<String> {
-        self.compare_reports(lane, self.reports_z.iter().chain([since]))
-    }
-
     /// Compares this lane's daily reports, summed over all days, with the journal. Describes any mismatch.
     pub fn compare_reports<'a>(
         &self,
@@ -279,12 +268,12 @@ impl CashFlows {
             .map(|(kind, sum)| (kind.clone(), i128::from(sum.amount)))
             .collect();
         let found = CashMovements {
-            floats: i128::from(all.floats.amount),
-            drops: i128::from(all.drops.amount),
-            paid_in: i128::from(all.paid_in.amount),
-            paid_out: i128::from(all.paid_out.amount),
-            over_short: i128::from(all.over_short.amount),
-            prepaid: i128::from(all.prepaid),
+            floats: all.floats.amount.into(),
+            drops: all.drops.amount.into(),
+            paid_in: all.paid_in.amount.into(),
+            paid_out: all.paid_out.amount.into(),
+            over_short: all.over_short.amount.into(),
+            prepaid: all.prepaid.into(),
             refunded_prepayments: all
                 .refunded_prepayments
                 .get("cash")

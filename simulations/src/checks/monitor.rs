@@ -5,13 +5,13 @@ use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
 
+use itertools::Itertools;
 use lane::{Lane, LaneError};
 use ledger::{CLUSTER_VERSION, Gate, StateHash, Table};
 use tokio::time::{Instant, sleep};
 
 use super::liveness::{StallDetector, cannot_know_epoch};
 use super::lost_lanes::{applied_entry_count as applied_of, unsalvaged_branch};
-use super::publications::has_pending_publication;
 use super::timestamps::TimestampChecker;
 use super::{Check, Excuse};
 use crate::store::{LaneSlot, RunningLane, SimProcess, Store};
@@ -88,17 +88,19 @@ struct LaneHistory {
     term: u64,
     voted: bool,
     stopped: bool,
-    /// The lane's incarnation, its applied index, and the time since which it has been connected without
-    /// making progress.
-    stalled_at: (u32, u64, Instant),
+    /// The lane's incarnation and its applied index.
+    progress: (u32, u64),
+    /// The time since which the lane has been connected without making progress.
+    stalled_at: Instant,
 }
 
 impl Monitor {
     pub fn poll(&mut self, store: &Store) {
         let running = store.running_lanes();
         let applied = |process: &SimProcess| process.view().status.applied_index;
-        let most = running.iter().map(|(_, process)| applied(process)).max();
-        self.applied.push_back((Instant::now(), most.unwrap_or(0)));
+        let newest = running.iter().max_by_key(|(_, process)| applied(process));
+        let most = newest.map_or(0, |(_, process)| applied(process));
+        self.applied.push_back((Instant::now(), most));
         while self
             .applied
             .front()
@@ -112,14 +114,12 @@ impl Monitor {
         for (slot, process) in &running {
             self.poll_lane(store, slot, process);
         }
-        let newest = running.iter().max_by_key(|(_, process)| applied(process));
         if let Some((slot, process)) = newest
-            && applied(process).abs_diff(self.books_checked_at) >= BOOKS_CHECK_INTERVAL
+            && most.abs_diff(self.books_checked_at) >= BOOKS_CHECK_INTERVAL
         {
-            self.books_checked_at = applied(process);
-            let lane = &process.lane;
+            self.books_checked_at = most;
             // A lane whose disk is failing cannot be read, which other checks cover.
-            if let Ok(wrong) = lane.view_committed(|view| view.check_invariants()) {
+            if let Ok(wrong) = process.lane.view_committed(|view| view.check_invariants()) {
                 slot.judge(Check::Money, wrong.into_iter().next());
             }
         }
@@ -168,7 +168,8 @@ impl Monitor {
         let poll_state = self.polls.entry((slot.name.clone(), process.run));
         let shown = poll_state.or_default().view.replace(view.clone());
         if shown.is_none_or(|shown| !Arc::ptr_eq(&shown, &view)) {
-            self.check_state(store, slot, process);
+            Self::check_backlogs(store, slot, &view);
+            self.check_hashes(store, slot, process);
         }
         // A clone writes under the original's lane id but has its own clock.
         let polled = if slot.has_twin() {
@@ -196,16 +197,16 @@ impl Monitor {
         process: &SimProcess,
         status: &api::LaneStatus,
     ) {
-        let identity = process.lane.identity();
         let history = self.lanes.entry((slot.name.clone(), process.node()));
         let seen = history.or_insert(LaneHistory {
             // A lane may follow for seconds before it has started, while it waits to confirm the time.
             follows_since: status.leader.is_some().then_some(process.started_at),
             term: 0,
             // The founding lane is a voter from the start, and a clone inherits the original's role.
-            voted: identity.number == 1 || slot.has_twin(),
+            voted: process.lane.identity().number == 1 || slot.has_twin(),
             stopped: false,
-            stalled_at: (0, 0, Instant::now()),
+            progress: (0, 0),
+            stalled_at: Instant::now(),
         });
         if let api::Mode::Stopped { reason } = &status.mode
             && !slot.may_be_stopped()
@@ -214,6 +215,7 @@ impl Monitor {
         {
             slot.record_violation(Check::NeverBlocked, format!("it has stopped: {reason}"));
         }
+
         let judged = |check, is_case: bool| store.timeline.record_judged(check, is_case.into());
         judged(Check::MonotonicTerm, status.term > 0 && seen.term > 0);
         // A process reports term 0 until it has read its vote.
@@ -226,6 +228,7 @@ impl Monitor {
         if !slot.may_be_stopped() {
             seen.term = seen.term.max(status.term);
         }
+
         let raft = process.lane.raft_status();
         let votes = raft.voters.contains(&raft.me)
             && status.lanes.iter().any(|lane| lane.this_lane && lane.voter);
@@ -242,50 +245,33 @@ impl Monitor {
                 slot.record_violation(Check::PromotedCaughtUp, message);
             }
         }
-        self.check_progress(store, slot, process, status);
-    }
 
-    /// Checks that a lane that reports being connected keeps up with the store.
-    fn check_progress(
-        &mut self,
-        store: &Store,
-        slot: &LaneSlot,
-        process: &SimProcess,
-        status: &api::LaneStatus,
-    ) {
-        let key = (slot.name.clone(), process.node());
-        let Some(seen) = self.lanes.get_mut(&key) else {
-            return;
-        };
+        // A lane that reports being connected must keep up with the store.
         let may_stall =
             status.mode != api::Mode::Connected || store.is_split_at(status.applied_index);
-        store
-            .timeline
-            .record_judged(Check::ConnectedIsCurrent, (!may_stall).into());
-        let run = process.run;
+        judged(Check::ConnectedIsCurrent, !may_stall);
         let held = status.applied_index;
-        if may_stall || (run, held) != (seen.stalled_at.0, seen.stalled_at.1) {
-            seen.stalled_at = (run, held, Instant::now());
+        if may_stall || seen.progress != (process.run, held) {
+            seen.progress = (process.run, held);
+            seen.stalled_at = Instant::now();
         }
-        let since = seen.stalled_at.2;
         let store_had = self.applied.front().map_or(0, |it| it.1);
-        if since.elapsed() > LAG_MAX
+        if seen.stalled_at.elapsed() > LAG_MAX
             && held < store_had
             && !store
                 .timeline
                 .excuse_if(Excuse::TwoEpochs, cannot_know_epoch(store, slot, held))
-            && !slot.was_stalled_since(since)
+            && !slot.was_stalled_since(seen.stalled_at)
             && !slot.may_be_stopped()
         {
-            seen.stalled_at.2 = Instant::now();
+            seen.stalled_at = Instant::now();
             let message = format!("it reports being connected at index {held} of {store_had}");
             slot.record_violation(Check::ConnectedIsCurrent, message);
         }
     }
 
-    /// Checks a lane's applied state.
-    fn check_state(&mut self, store: &Store, slot: &LaneSlot, process: &SimProcess) {
-        let view = process.view();
+    /// Checks the backlogs that a lane reports.
+    fn check_backlogs(store: &Store, slot: &LaneSlot, view: &api::LaneView) {
         let written = view.status.journal_seq;
         let lag = view.status.hq.lag_entries;
         let held = store.office.acknowledged_of_lane(view.lane);
@@ -307,7 +293,6 @@ impl Monitor {
             );
             slot.record_violation(Check::HqStatus, message);
         }
-        self.check_hashes(store, slot, process);
     }
 
     /// Checks that the state at each index is the same on every lane and never changes.
@@ -357,13 +342,9 @@ impl Monitor {
                 sleep(Duration::from_millis(50)).await;
             }
             let applied = shown();
-            store.timeline.record_judged(Check::MonotonicCommit, 1);
-            if applied < newest {
-                let message = format!(
-                    "it has applied up to {applied}, but index {newest} was applied earlier"
-                );
-                slot.record_violation(Check::MonotonicCommit, message);
-            }
+            slot.require(Check::MonotonicCommit, applied >= newest, || {
+                format!("it has applied up to {applied}, but index {newest} was applied earlier")
+            });
         }
     }
 }
@@ -404,16 +385,6 @@ fn hashes_after(lane: &Lane, seen: u64) -> Result<Vec<(u64, StateHash)>, LaneErr
     Ok(hashes.collect())
 }
 
-/// Returns the difference between the number of entries that the lane has applied and the number at head
-/// office.
-fn hq_backlog(store: &Store, lane: &Lane) -> u64 {
-    let applied = lane.view_committed(|view| view.entry_count());
-    // Read errors are reported by another check.
-    applied.map_or(0, |applied| {
-        applied.abs_diff(store.office.acknowledged_entries(store.id))
-    })
-}
-
 /// Returns the reason why the store has not settled, or `None` if it has.
 pub fn unsettled_reason(store: &Store) -> Option<String> {
     let running = store.running_lanes();
@@ -427,7 +398,7 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
     let mut applied = BTreeSet::new();
     let mut heads = BTreeSet::new();
     for (slot, process) in &running {
-        let status = process.view().status.clone();
+        let status = &process.view().status;
         if let api::Mode::Stopped { reason } = &status.mode {
             return Some(format!("{} is stopped: {reason}", slot.name));
         }
@@ -451,17 +422,14 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
         for lost in store.lost_lanes() {
             let held = held.remove(&lost.lane).map_or(0, |head| head.next_seq - 1);
             if applied_of(&process.lane, lost.lane).is_ok_and(|applied| applied < held) {
-                let name = &lost.name;
-                let holder = &slot.name;
-                return Some(format!("{holder}'s replica of {name} is not fully applied"));
+                return Some(format!(
+                    "{}'s replica of {} is not fully applied",
+                    slot.name, lost.name
+                ));
             }
         }
-        heads.insert(
-            held.iter()
-                .map(|(l, h)| (*l, h.next_seq))
-                .collect::<Vec<_>>(),
-        );
-        if let Some(missing) = pending_work_at(store, slot, process, &status) {
+        heads.insert(held.iter().map(|(l, h)| (*l, h.next_seq)).collect_vec());
+        if let Some(missing) = pending_work_at(store, slot, process, status) {
             return Some(missing);
         }
     }
@@ -474,8 +442,8 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
     let hash = |(_, process): &RunningLane| process.lane.read_committed(ledger::stored_hash).ok();
     if store.may_have_forks()
         && running
-            .windows(2)
-            .any(|pair| hash(&pair[0]) != hash(&pair[1]))
+            .array_windows()
+            .any(|[one, next]| hash(one) != hash(next))
     {
         return Some("the lanes' states have diverged".to_owned());
     }
@@ -483,8 +451,7 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
         return Some("a lane's replica of a peer's journal is incomplete".to_owned());
     }
     let directories = Vec::from_iter(running.iter().map(|(_, it)| customers_of(&it.lane)));
-    let differ = directories.windows(2).any(|pair| pair[0] != pair[1]);
-    if differ {
+    if !directories.iter().all_equal() {
         return Some("the lanes have different customers".to_owned());
     }
     unsalvaged_branch(store)
@@ -498,7 +465,7 @@ pub async fn wait_until_settled(stores: &[Arc<Store>], poll_interval: Duration) 
 }
 
 /// Returns the customers in a lane's directory, with `None` for an erased one.
-fn customers_of(lane: &lane::Lane) -> Vec<Option<catalog::Customer>> {
+fn customers_of(lane: &Lane) -> Vec<Option<catalog::Customer>> {
     let records = lane.view_tentative(|view| view.customer_records_after(None, usize::MAX));
     Vec::from_iter(records.unwrap_or_default().iter().map(|it| it.customer()))
 }
@@ -547,11 +514,19 @@ fn pending_work_at(
     if known < store.running_lanes().len() {
         return Some(format!("{name} knows only {known} lanes"));
     }
-    if has_pending_publication(store, process) {
-        let last = store.office.last_publication_number();
+    let last = store.office.last_publication_number();
+    if status.hq.published < last {
         return Some(format!("publication {last} is not in effect at {name}"));
     }
-    if let Some(behind) = outdated_lanes(&process.lane) {
+
+    // No lane may prevent the store from upgrading its initial cluster version.
+    let gate = Gate {
+        since: CLUSTER_VERSION,
+    };
+    if let Ok(Some(behind)) = process
+        .lane
+        .view_committed(|view| view.lanes_blocking(gate))
+    {
         return Some(format!("{behind} were not updated"));
     }
     if store.scenario.standalone {
@@ -559,8 +534,12 @@ fn pending_work_at(
     }
 
     // The head office lag in the lane's status can be slightly out of date, so also compute the lag from the
-    // applied state.
-    let behind = hq_backlog(store, &process.lane).max(status.hq.lag_entries);
+    // applied state. Read errors are reported by another check.
+    let applied = process.lane.view_committed(|view| view.entry_count());
+    let backlog = applied.map_or(0, |it| {
+        it.abs_diff(store.office.acknowledged_entries(store.id))
+    });
+    let behind = backlog.max(status.hq.lag_entries);
     (behind > 0).then(|| format!("head office is {behind} entries behind ({name})"))
 }
 
@@ -576,15 +555,6 @@ fn unreported_payment(store: &Store, process: &SimProcess) -> Option<String> {
         let (_, message) = unreported.ok()?.pop()?;
         Some(format!("no exception says: {message}"))
     })
-}
-
-/// Returns the names of any lanes that prevent the store from upgrading its initial cluster version.
-fn outdated_lanes(lane: &Lane) -> Option<String> {
-    let gate = Gate {
-        since: CLUSTER_VERSION,
-    };
-    let outdated_lanes = lane.view_committed(|view| view.lanes_blocking(gate));
-    outdated_lanes.ok().flatten()
 }
 
 /// Describes a reservation that a running lane still holds although its cashier has finished.
@@ -638,11 +608,11 @@ mod tests {
         check(1, "lane-1", None);
         check(1, "lane-1", None);
         check(1, "copy-of-lane-1", Some("lane-1 as the same node"));
-        tokio::time::advance(std::time::Duration::from_millis(1)).await;
+        tokio::time::advance(Duration::from_millis(1)).await;
         check(11, "lane-3", None);
         // The old leader does not know about the new one yet.
         check(1, "lane-1", None);
-        tokio::time::advance(std::time::Duration::from_millis(1)).await;
+        tokio::time::advance(Duration::from_millis(1)).await;
         check(7, "lane-2", Some("lane-3 as node 11"));
     }
 }

@@ -44,9 +44,9 @@ pub fn check_offline_cards(store: &Store, exceptions: &[ExceptionRecord]) {
         let expected = store
             .accounts
             .with_charges(|it| it.expected_unpaid_reports(&receipt));
-        let wrong = (!expected.contains(&count))
-            .then(|| format!("{count} exceptions report the declined card of receipt {receipt}"));
-        store.timeline.judge(Check::Reported, "store", wrong);
+        store.require(Check::Reported, expected.contains(&count), || {
+            format!("{count} exceptions report the declined card of receipt {receipt}")
+        });
     }
 
     for receipt in store
@@ -54,11 +54,12 @@ pub fn check_offline_cards(store: &Store, exceptions: &[ExceptionRecord]) {
         .with_charges(|it| it.standing.clone())
         .values()
     {
-        let is_report = |it: &ExceptionRecord| reports(it, ExceptionKind::CardOverLimit, receipt);
-        let wrong = (!exceptions.iter().any(is_report)).then(|| {
+        let is_reported = exceptions
+            .iter()
+            .any(|it| reports(it, ExceptionKind::CardOverLimit, receipt));
+        store.require(Check::Reported, is_reported, || {
             format!("no exception reports that receipt {receipt} exceeds the offline limit")
         });
-        store.timeline.judge(Check::Reported, "store", wrong);
     }
 
     let (peak, risked) = store
@@ -66,9 +67,8 @@ pub fn check_offline_cards(store: &Store, exceptions: &[ExceptionRecord]) {
         .with_charges(|it| (Cents(it.peak_limited_minor), it.risked_minor));
     if peak.0 > 0 {
         let limit = Cents(store.scenario.offline_cards_limit_minor() + risked);
-        let wrong = (peak > limit).then(|| {
+        store.require(Check::NeverOverspent, peak <= limit, || {
             format!("cards for {peak} were waiting to be forwarded, but only {limit} may")
         });
-        store.timeline.judge(Check::NeverOverspent, "store", wrong);
     }
 }

@@ -5,7 +5,6 @@
 //! it works again in a store that misses no lane. A minority that is cut off from selling lanes is not opening.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
 use lane::Lane;
@@ -56,8 +55,8 @@ pub fn misses_a_lane(lane: &Lane) -> bool {
     missing.is_ok_and(|missing| !missing.is_empty())
 }
 
-fn is_recent(at: Option<Instant>) -> bool {
-    at.is_some_and(|at| at.elapsed() < TRANSITION_TIME)
+fn is_within(at: Option<Instant>, window: Duration) -> bool {
+    at.is_some_and(|at| at.elapsed() < window)
 }
 
 impl Openings {
@@ -105,17 +104,16 @@ impl Openings {
         }
 
         let slots = store.slots();
-        let is_present = |slot: &Arc<LaneSlot>| !slot.is_off() && !slot.is_frozen();
-        if slots.iter().all(is_present) && store.fabric.cuts_within(Duration::ZERO).is_empty() {
+        let are_present = slots.iter().all(|slot| !slot.is_off() && !slot.is_frozen());
+        if are_present && store.fabric.cuts_within(Duration::ZERO).is_empty() {
             inner.complete_at = Some(Instant::now());
         }
-        let is_repair = inner
-            .complete_at
-            .is_some_and(|at| at.elapsed() < PRESENCE_TIME)
-            || slots.iter().any(|slot| slot.has_twin());
+        let is_repair =
+            is_within(inner.complete_at, PRESENCE_TIME) || slots.iter().any(|slot| slot.has_twin());
 
-        let is_allowed =
-            is_repair || is_recent(inner.opening_at) || !store.missing_lanes().is_empty();
+        let is_allowed = is_repair
+            || is_within(inner.opening_at, TRANSITION_TIME)
+            || !store.missing_lanes().is_empty();
         for (slot, epoch) in unjudged {
             let objection = if !is_allowed {
                 Some("no lane was opening")
@@ -135,9 +133,9 @@ impl Store {
     /// Returns whether a running lane misses another one, or did so a moment ago. Grants are then at a capped risk.
     pub(crate) fn is_in_doubt(&self) -> bool {
         let doubted_at = self.openings.0.lock().doubted_at;
-        let running = self.running_lanes();
-        is_recent(doubted_at)
-            || running
+        is_within(doubted_at, TRANSITION_TIME)
+            || self
+                .running_lanes()
                 .iter()
                 .any(|(_, process)| misses_a_lane(&process.lane))
     }

@@ -10,13 +10,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{BookVersion, ConflictRule, ItemId, Record, RecordKind, Reference};
 use ledger::{
-    Entry, Fact, LaneId, PublishedFields, Revision, Revisions, StoreView, TableError, book_version,
+    Entry, Fact, PublishedFields, Revision, Revisions, StoreView, TableError, book_version,
 };
 use model::Receipt;
 
 use super::{Check, Excuse, History};
 use crate::fixtures;
-use crate::store::Store;
+use crate::store::{AcknowledgedSale, Store};
 use crate::timeline::Timeline;
 
 /// The prices of all items at one lane, in minor units, and the version that the lane reported for them.
@@ -142,19 +142,19 @@ impl PriceWrites {
         Ok((book_version(included) == version).then(|| prices.collect()))
     }
 
-    /// Describes each line whose price differs from its price in the version that the cart pinned.
+    /// Reports each line whose price differs from its price in the version that the cart pinned.
     ///
     /// A sale started at another lane may pin a version with change sets that `lane` lacks. In that case
     /// `lane` charges a price that it knows, rather than turn the customer away.
     fn check_receipt(
         &self,
-        (lane, receipt): (LaneId, &Receipt),
+        AcknowledgedSale { lane, receipt, .. }: &AcknowledgedSale,
         history: &History,
         timeline: &Timeline,
         view: &StoreView<'_>,
-    ) -> Result<Vec<String>, TableError> {
+    ) -> Result<(), TableError> {
         let Some(prices) = self.prices_at(receipt.book, view)? else {
-            return Ok(Vec::new());
+            return Ok(());
         };
 
         // Skip returns, which use the original sale price, and account payments, which have no list price.
@@ -162,22 +162,22 @@ impl PriceWrites {
             .lines
             .iter()
             .filter(|line| line.detail.returned.is_none() && line.detail.account.is_none());
-        let wrong = sold.filter_map(|line| {
+        for line in sold {
             let item = &line.item;
             let charged = line.unit_price.minor();
-            let price = prices.get(&line.item);
+            let price = prices.get(item);
             let is_known = self.has_price(item, charged) || history.was_requested(item, charged);
-            (price != Some(&charged)
-                && !timeline.excuse_if(Excuse::LaneBehind, receipt.cart.lane != lane && is_known))
-            .then(|| {
-                let id = &receipt.id;
-                let pinned = receipt.book;
-                format!(
-                    "receipt {id} charges {charged} for {item}, but version {pinned} has {price:?}"
-                )
-            })
-        });
-        Ok(wrong.collect())
+            if price != Some(&charged)
+                && !timeline.excuse_if(Excuse::LaneBehind, receipt.cart.lane != *lane && is_known)
+            {
+                let message = format!(
+                    "receipt {} charges {charged} for {item}, but version {} has {price:?}",
+                    receipt.id, receipt.book
+                );
+                timeline.record_violation(Check::PinnedPrice, &receipt.lane_name, message);
+            }
+        }
+        Ok(())
     }
 }
 
@@ -207,47 +207,39 @@ fn check_timed_offer(store: &Store, receipt: &Receipt) {
 pub fn check_prices(
     store: &Store,
     entries: &[(u64, Entry)],
-    receipts: &[(LaneId, &Receipt)],
+    receipts: &[AcknowledgedSale],
 ) -> anyhow::Result<()> {
     let writes = PriceWrites::from_entries(entries);
     let history = store.history();
-    let report =
-        |check, who: &str, message: String| store.timeline.record_violation(check, who, message);
+    let timeline = &store.timeline;
     let lanes = store.running_lanes();
-    store
-        .timeline
-        .record_judged(Check::EditsMerge, history.price_reads.len() + lanes.len());
-    store
-        .timeline
-        .record_judged(Check::PinnedPrice, receipts.len());
+    timeline.record_judged(Check::EditsMerge, history.price_reads.len() + lanes.len());
+    timeline.record_judged(Check::PinnedPrice, receipts.len());
+
+    let newest = book_version(writes.0.keys());
     for (slot, process) in &lanes {
         process.lane.view_committed(|view| {
             let found = PriceList::read(view)?;
-            let expected = writes.prices_at(book_version(writes.0.keys()), view)?;
-            if found.version != book_version(writes.0.keys())
-                || expected.as_ref() != Some(&found.prices)
-            {
+            let expected = writes.prices_at(newest, view)?;
+            if found.version != newest || expected.as_ref() != Some(&found.prices) {
                 let message = format!("it has {found:?}, but the journals give {expected:?}");
-                report(Check::EditsMerge, &slot.name, message);
+                slot.record_violation(Check::EditsMerge, message);
             }
             Ok(())
         })?;
     }
-    for attempt in history
-        .publish_attempts
-        .iter()
-        .filter(|one| one.response.is_some())
-    {
-        if !attempt
-            .prices
-            .iter()
-            .all(|(item, price)| writes.has_price(item, *price))
+    for attempt in &history.publish_attempts {
+        if attempt.response.is_some()
+            && !attempt
+                .prices
+                .iter()
+                .all(|(item, price)| writes.has_price(item, *price))
         {
             let message = format!(
                 "no lane journaled the published prices {:?}",
                 attempt.prices
             );
-            report(Check::PublishedOnce, "hq", message);
+            timeline.record_violation(Check::PublishedOnce, "hq", message);
         }
     }
     let Some((_, process)) = lanes.first() else {
@@ -258,14 +250,12 @@ pub fn check_prices(
             let expected = writes.prices_at(read.version, view)?;
             if let Some(expected) = expected.filter(|expected| *expected != read.prices) {
                 let message = format!("a manager saw {read:?}, but the journals give {expected:?}");
-                report(Check::EditsMerge, "managers", message);
+                timeline.record_violation(Check::EditsMerge, "managers", message);
             }
         }
         for sale in receipts {
-            check_timed_offer(store, sale.1);
-            for message in writes.check_receipt(*sale, &history, &store.timeline, view)? {
-                report(Check::PinnedPrice, &sale.1.lane_name, message);
-            }
+            check_timed_offer(store, &sale.receipt);
+            writes.check_receipt(sale, &history, timeline, view)?;
         }
         Ok(())
     })?)

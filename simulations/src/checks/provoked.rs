@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use ledger::{Entry, ExceptionKind, ExceptionRecord};
 use model::{Event, SaleEvent, StockEvent};
 
 use super::Check;
-use super::final_state::receipt_of;
 use crate::bad_records::BadRecord;
 use crate::fixtures::RARE_ITEM;
 use crate::store::Store;
@@ -33,22 +33,19 @@ pub fn check_counts(
             usize::from(is_last_unit_sold_twice(applied)),
         ),
     ]);
-    let mut bad: BTreeMap<_, usize> = BTreeMap::new();
-    for (_, entry) in applied {
-        if let Some(record) = BadRecord::of(entry) {
-            *bad.entry((record, entry.lane)).or_default() += 1;
-        }
-    }
-    for ((record, _), entries) in bad {
+    let bad = applied
+        .iter()
+        .filter_map(|(_, entry)| Some((BadRecord::of(entry)?, entry.lane)));
+    for (entries, (record, _)) in bad.sorted().dedup_with_count() {
         let (kind, count) = record.exceptions(entries);
         *expected.entry(kind).or_default() += count;
     }
     expected.retain(|_, count| *count > 0);
     for (kind, count) in &expected {
         let found = exceptions.iter().filter(|it| it.kind == *kind).count();
-        let wrong =
-            (found != *count).then(|| format!("it raised {kind:?} {found} times, not {count}"));
-        store.timeline.judge(Check::Reported, "store", wrong);
+        store.require(Check::Reported, found == *count, || {
+            format!("it raised {kind:?} {found} times, not {count}")
+        });
     }
     expected.into_keys().collect()
 }
@@ -59,7 +56,7 @@ fn people_over_limit(store: &Store, applied: &[(u64, Entry)]) -> usize {
     let limit = limits.and_then(|it| it.get("day_max_minor")?.as_integer());
     let limit = limit.unwrap_or(UNRECEIPTED_DAY_MAX_MINOR);
     let mut sums: BTreeMap<_, i64> = BTreeMap::new();
-    for receipt in applied.iter().filter_map(|(_, entry)| receipt_of(entry)) {
+    for receipt in applied.iter().filter_map(|(_, entry)| entry.receipt()) {
         for (person, minor) in receipt.unreceipted_refunds() {
             *sums.entry((receipt.day, person)).or_default() += minor;
         }
@@ -70,19 +67,28 @@ fn people_over_limit(store: &Store, applied: &[(u64, Entry)]) -> usize {
 /// Returns whether the only unit of [`RARE_ITEM`] was received, and then sold twice on one day.
 fn is_last_unit_sold_twice(applied: &[(u64, Entry)]) -> bool {
     // A sale is its day, and the delivery is `None`.
-    let steps = applied.iter().filter_map(|(_, entry)| {
-        let step = match entry.event()? {
-            Event::Stock(StockEvent::StockMoved { item, .. }) if item.0 == RARE_ITEM => None,
-            Event::Sale(SaleEvent::Completed { receipt, .. })
-                if receipt.lines.first()?.item.0 == RARE_ITEM =>
-            {
-                Some(receipt.day)
-            }
-            _ => return None,
-        };
-        Some((entry.timestamp().ok()?, step))
-    });
-    let steps = Vec::from_iter(steps);
+    let steps = applied
+        .iter()
+        .filter_map(|(_, entry)| {
+            let (at, step) = match entry.event()? {
+                Event::Stock(StockEvent::StockMoved { item, at, .. }) if item.0 == RARE_ITEM => {
+                    (at, None)
+                }
+                Event::Sale(SaleEvent::Completed { receipt, .. })
+                    if receipt.lines.first()?.item.0 == RARE_ITEM =>
+                {
+                    (receipt.priced_at, Some(receipt.day))
+                }
+                _ => return None,
+            };
+
+            // Timestamps stay in the future after a fast clock has been corrected.
+            let stamp = entry.timestamp().ok()?;
+            let is_ahead = stamp.wall_ms > at.unix_ms + 5 * 60_000;
+            let time_ms = if is_ahead { at.unix_ms } else { stamp.wall_ms };
+            Some(((time_ms, stamp), step))
+        })
+        .collect_vec();
 
     // A sale from before the delivery took no tracked stock.
     let received = steps

@@ -47,7 +47,7 @@ pub struct StoreHealth {
 /// Returns the lanes in `lanes` that are connected to `from` by links that are not cut.
 fn reachable(from: &LaneSet, lanes: &LaneSet, cut: &LinkSet) -> LaneSet {
     let mut found = from.clone();
-    let mut queue = Vec::from_iter(from.iter().copied());
+    let mut queue = Vec::from_iter(from.clone());
     while let Some(one) = queue.pop() {
         for &other in lanes {
             if !cut.contains(&(one.min(other), one.max(other))) && found.insert(other) {
@@ -99,7 +99,8 @@ impl StoreHealth {
 /// Tracks which lanes may hold a vote.
 #[derive(Default)]
 pub struct QuorumModel {
-    health: StoreHealth,
+    /// The state that was observed last.
+    pub health: StoreHealth,
     /// The lanes that must be able to commit. Empty if there is no such guarantee.
     group: LaneSet,
     /// The lanes that may hold a vote.
@@ -134,11 +135,6 @@ impl QuorumModel {
     pub fn forget_voter_count(&mut self) {
         self.steady.clear();
         self.changed_at = None;
-    }
-
-    /// Returns the state that was observed last.
-    pub fn health(&self) -> &StoreHealth {
-        &self.health
     }
 
     /// Updates the model and returns the lanes that must be able to commit. `is_committing` says whether a lane

@@ -22,7 +22,7 @@ fn div_half_up(numerator: i128, denominator: i128) -> i128 {
 /// Returns a line's cost before promotions, in minor units.
 fn extended(line: &Line) -> i128 {
     div_half_up(
-        i128::from(line.unit_price.minor()) * i128::from(line.quantity.milli()),
+        minor(line.unit_price) * i128::from(line.quantity.milli()),
         1000,
     )
 }
@@ -36,11 +36,12 @@ fn deposit(line: &Line) -> i128 {
 fn tax(line: &Line, net: i128) -> i128 {
     let (rate, included) = fixtures::tax_rate_millionths(&line.item.0);
     let rate = i128::from(rate);
-    if included {
-        div_half_up(net * rate, FULL_RATE + rate)
+    let base = if included {
+        FULL_RATE + rate
     } else {
-        div_half_up(net * rate, FULL_RATE)
-    }
+        FULL_RATE
+    };
+    div_half_up(net * rate, base)
 }
 
 /// Receipts by id, used to look up the original cost of returned items.
@@ -123,11 +124,12 @@ impl Cost {
         }
         let pieces = (milli + 999) / 1000;
         let slack = if milli == whole { 0 } else { whole / 1000 + 1 };
-        let is_fair = is_share(-cost.extended, paid.extended, (milli, whole), slack)
-            && is_share(-cost.deposit, paid.deposit, (milli, whole), 0)
+        let quantity = (milli, whole);
+        let is_fair = is_share(-cost.extended, paid.extended, quantity, slack)
+            && is_share(-cost.deposit, paid.deposit, quantity, 0)
             && if prices.is_empty() {
-                is_share(net, paid_net, (milli, whole), slack)
-                    && is_share(-cost.tax, paid.tax, (milli, whole), slack)
+                is_share(net, paid_net, quantity, slack)
+                    && is_share(-cost.tax, paid.tax, quantity, slack)
             } else {
                 // Units with different prices are refunded at those prices, each with its share of the tax.
                 // If two offline lanes both refund the cheapest unit, the last one makes up the difference.
@@ -182,11 +184,11 @@ impl ReceiptTotals {
 
 /// Checks a receipt's arithmetic, and checks its returns against the original sales.
 pub fn check_receipt(timeline: &Timeline, receipt: &Receipt, sold: &ReceiptsById<'_>) {
-    let wrong = |check: Check, message: String| {
+    let wrong = |check, message: String| {
         let message = format!("receipt {}: {message}", receipt.id);
         timeline.record_violation(check, &receipt.lane_name, message);
     };
-    let arithmetic = |message: String| wrong(Check::ReceiptArithmetic, message);
+    let arithmetic = |message| wrong(Check::ReceiptArithmetic, message);
     timeline.record_judged(Check::ReceiptArithmetic, 1);
     timeline.record_judged(Check::Tenders, 1);
     let totals = &receipt.totals;
@@ -208,11 +210,11 @@ pub fn check_receipt(timeline: &Timeline, receipt: &Receipt, sold: &ReceiptsById
             "its totals are {found:?}, but its lines add up to {sums:?}"
         ));
     }
-    if minor(totals.total) != sums.total() {
+    let total = sums.total();
+    if minor(totals.total) != total {
         arithmetic(format!(
-            "its total is {}, but its lines add up to {}",
-            totals.total,
-            sums.total()
+            "its total is {}, but its lines add up to {total}",
+            totals.total
         ));
     }
     let promotions: i128 = totals.promotions.iter().map(|p| minor(p.amount)).sum();
@@ -229,14 +231,11 @@ pub fn check_receipt(timeline: &Timeline, receipt: &Receipt, sold: &ReceiptsById
         ));
     }
     let tendered: i128 = receipt.tenders.iter().map(|t| minor(t.amount())).sum();
-    if tendered - minor(receipt.change) != sums.total() || receipt.change.is_negative() {
-        let change = receipt.change;
+    let change = receipt.change;
+    if tendered - minor(change) != total || change.is_negative() {
         wrong(
             Check::Tenders,
-            format!(
-                "{tendered} was tendered with {change} in change for a total of {}",
-                sums.total()
-            ),
+            format!("{tendered} was tendered with {change} in change for a total of {total}"),
         );
     }
 }

@@ -11,7 +11,7 @@ use anyhow::Result;
 use ledger::{Entry, Fact};
 use model::{Receipt, Tender};
 
-use super::final_state::receipt_of;
+use super::final_state::{receipt_of, sale_of};
 use super::sealed::applied_by_store;
 use crate::store::{AcknowledgedSale, Store};
 
@@ -25,7 +25,7 @@ pub fn salvaged_entry(entry: &Entry) -> Option<Entry> {
 
 /// Returns whether two receipts record one sale with the same items and payments.
 pub fn is_same_sale(one: &Receipt, other: &Receipt) -> bool {
-    let is_noncash = |tender: &&Tender| !matches!(tender, Tender::Cash { .. });
+    let is_noncash = |tender: &&Tender| !tender.is_cash();
     (&one.id, one.cart, one.opened_at) == (&other.id, other.cart, other.opened_at)
         && (&one.lines, one.totals.total) == (&other.lines, other.totals.total)
         && (one.tenders.iter().filter(is_noncash)).eq(other.tenders.iter().filter(is_noncash))
@@ -36,11 +36,11 @@ pub fn salvaged_sales(
     store: &Store,
     journaled: &[AcknowledgedSale],
 ) -> Result<Vec<AcknowledgedSale>> {
-    let mut sales: Vec<AcknowledgedSale> = Vec::new();
-    for (Entry { lane, seq, .. }, receipt) in receipts(store)? {
+    let mut sales = Vec::new();
+    for sale in receipts(store)? {
         let mut counted = journaled.iter().chain(&sales);
-        if !counted.any(|it| is_same_sale(&it.receipt, &receipt)) {
-            sales.push(AcknowledgedSale { lane, seq, receipt });
+        if !counted.any(|it| is_same_sale(&it.receipt, &sale.receipt)) {
+            sales.push(sale);
         }
     }
     Ok(sales)
@@ -73,12 +73,9 @@ pub fn journaled_sales<'a>(
     acknowledged: &'a [AcknowledgedSale],
 ) -> Result<Cow<'a, [AcknowledgedSale]>> {
     let mut left = Cow::Borrowed(acknowledged);
-    for (original, receipt) in receipts(store)? {
-        let given = left.iter().position(|given| {
-            (given.lane, given.seq) == (original.lane, original.seq) && given.receipt == receipt
-        });
+    for sale in receipts(store)? {
         // A salvaged receipt may be unacknowledged if its machine stopped before responding.
-        if let Some(given) = given {
+        if let Some(given) = left.iter().position(|given| *given == sale) {
             left.to_mut().remove(given);
         }
     }
@@ -98,35 +95,33 @@ fn duplicate_voids(store: &Store, given: &[AcknowledgedSale]) -> Result<Vec<Ackn
     let voids = applied_by_store(store)?
         .into_iter()
         .filter_map(|(_, entry)| {
-            let receipt = receipt_of(&entry)?;
-            let lane = entry.lane;
-            let seq = entry.seq;
-            let first = receipt.detail.voids.as_ref()?.duplicate_of.as_ref()?;
+            let void = sale_of(&entry)?;
+            let first = void.receipt.detail.voids.as_ref()?.duplicate_of.as_ref()?;
             let cart = given
                 .iter()
                 .find(|it| it.receipt.id == *first)?
                 .receipt
                 .cart;
             let times = given.iter().filter(|it| it.receipt.cart == cart).count();
-            (times > 1 && voided.insert(cart)).then_some(AcknowledgedSale { lane, seq, receipt })
+            (times > 1 && voided.insert(cart)).then_some(void)
         });
     Ok(voids.collect())
 }
 
-/// Returns the distinct receipts that were salvaged but not applied, with their original entries.
-fn receipts(store: &Store) -> Result<Vec<(Entry, Receipt)>> {
+/// Returns the distinct receipts that were salvaged but not applied, at their original positions.
+fn receipts(store: &Store) -> Result<Vec<AcknowledgedSale>> {
     let entries = applied_by_store(store)?;
-    let mut hashes = BTreeSet::new();
     let originals = entries
         .iter()
         .filter_map(|(_, entry)| salvaged_entry(entry));
+    let mut hashes = BTreeSet::new();
     let new = originals.filter(|original| hashes.insert(original.hash()));
     let receipts = new.filter_map(|original| {
-        let receipt = receipt_of(&original)?;
+        let sale = sale_of(&original)?;
         let is_applied = entries
             .iter()
             .any(|(_, it)| it.seq == original.seq && it.bytes == original.bytes);
-        (!is_applied).then_some((original, receipt))
+        (!is_applied).then_some(sale)
     });
     Ok(receipts.collect())
 }
@@ -140,11 +135,11 @@ pub fn record_forked_payments(store: &Store, applied: &[(u64, Entry)]) {
     for (_, entry) in applied {
         let original = salvaged_entry(entry);
         let is_salvaged = original.is_some();
-        let entry = original.unwrap_or_else(|| entry.clone());
+        let entry = original.as_ref().unwrap_or(entry);
         if !store.may_have_forked(entry.lane) {
             continue;
         }
-        let Some(receipt) = receipt_of(&entry) else {
+        let Some(receipt) = entry.receipt() else {
             continue;
         };
         for tender in &receipt.tenders {
@@ -152,12 +147,11 @@ pub fn record_forked_payments(store: &Store, applied: &[(u64, Entry)]) {
                 let id = &card.approval.transaction.id;
                 // The other machine reversed the charge, which a manager is asked to check. If a
                 // customer received this receipt, it has already been recorded.
-                if is_salvaged && store.accounts.with_charges(|it| it.is_reversed(id)) {
-                    continue;
-                }
-                store
-                    .accounts
-                    .with_charges(|it| it.record_forked_receipt(id, amount.minor(), &receipt.id));
+                store.accounts.with_charges(|charges| {
+                    if !(is_salvaged && charges.is_reversed(id)) {
+                        charges.record_forked_receipt(id, amount.minor(), &receipt.id);
+                    }
+                });
             }
         }
     }

@@ -80,7 +80,7 @@ impl Content {
     }
 
     /// Returns the bytes in a range, truncated at the end of the file.
-    pub fn read_range(&self, range: &Range<usize>) -> Vec<u8> {
+    pub fn read_range(&self, range: Range<usize>) -> Vec<u8> {
         let end = range.end.min(self.len);
         let mut bytes = vec![0; end.saturating_sub(range.start)];
         self.read(range.start, &mut bytes);
@@ -89,8 +89,7 @@ impl Content {
 
     /// Writes `bytes` at `offset`, filling any gap with zeros.
     pub fn write(&mut self, offset: usize, bytes: &[u8]) {
-        let end = offset + bytes.len();
-        self.grow(end);
+        self.grow(offset + bytes.len());
         let mut done = 0;
         while done < bytes.len() {
             let (chunk, from) = locate(offset + done);
@@ -192,8 +191,8 @@ mod tests {
             changed[at..at + 3].copy_from_slice(b"new");
             content.spill(at, 3);
         }
-        assert_eq!(content.read_range(&(3..bytes.len())), changed[3..]);
-        assert_eq!(copy.read_range(&(0..bytes.len())), bytes);
+        assert_eq!(content.read_range(3..bytes.len()), changed[3..]);
+        assert_eq!(copy.read_range(0..bytes.len()), bytes);
     }
 
     #[test]

@@ -19,6 +19,7 @@ use tokio::time::Instant;
 
 use super::content::Content;
 use crate::random::SimRng;
+use crate::store::CrashKind;
 
 /// The size of a sector, in bytes. A power cut either keeps or loses a whole sector of a write.
 const SECTOR_BYTES: usize = 512;
@@ -44,7 +45,7 @@ impl UnsyncedWrite {
     fn written(&self, range: &Range<usize>, now: &Content) -> Cow<'_, [u8]> {
         match &self.saved {
             Some(bytes) => Cow::Borrowed(bytes),
-            None => Cow::Owned(now.read_range(range)),
+            None => Cow::Owned(now.read_range(range.clone())),
         }
     }
 
@@ -112,7 +113,7 @@ impl File {
                 .unsynced
                 .binary_search_by_key(&number, |write| write.number)
             {
-                self.unsynced[at].saved = Some(self.now.read_range(&(start..end)));
+                self.unsynced[at].saved = Some(self.now.read_range(start..end));
             }
         }
     }
@@ -134,15 +135,6 @@ pub struct DiskErrorRates {
     pub syncs_permille: u64,
 }
 
-/// Determines how much of an unsynced write survives a power cut.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PowerCutMode {
-    /// Each write survives completely, partly or not at all.
-    AnyPart,
-    /// Each write is torn, so only some of its sectors survive.
-    TornWrites,
-}
-
 /// The reason that a device operation failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SimDiskError {
@@ -153,13 +145,7 @@ pub enum SimDiskError {
     NotFound,
 }
 
-/// Counts of the operations performed on a device.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct DeviceCounters {
-    pub reads: u64,
-    pub writes: u64,
-    pub syncs: u64,
-}
+pub type DeviceResult<T = ()> = Result<T, SimDiskError>;
 
 /// A lane's simulated storage device.
 #[derive(Default)]
@@ -188,22 +174,14 @@ pub struct Device {
     /// When the device last became faulty or recovered. A device is faulty while it is failing, full or
     /// corrupted.
     faulty_at: Option<Instant>,
-    pub counters: DeviceCounters,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, derive_more::Display)]
 pub enum DiskDamage {
+    #[display("a bit flips")]
     Bit,
+    #[display("a sector goes bad")]
     Sector,
-}
-
-impl DiskDamage {
-    pub fn description(self) -> &'static str {
-        match self {
-            DiskDamage::Bit => "a bit flips",
-            DiskDamage::Sector => "a sector goes bad",
-        }
-    }
 }
 
 impl Device {
@@ -234,7 +212,7 @@ impl Device {
         self.files.keys().cloned().collect()
     }
 
-    pub fn file_len(&self, file: &str) -> Result<usize, SimDiskError> {
+    pub fn file_len(&self, file: &str) -> DeviceResult<usize> {
         let file = self.files.get(file).ok_or(SimDiskError::NotFound)?;
         Ok(file.now.len())
     }
@@ -248,7 +226,7 @@ impl Device {
         self.files.entry(file.to_owned()).or_default();
     }
 
-    fn maybe_fail(&mut self, permille: u64) -> Result<(), SimDiskError> {
+    fn maybe_fail(&mut self, permille: u64) -> DeviceResult {
         if permille > 0 && self.rng.chance_permille(permille) {
             Err(SimDiskError::Io)
         } else {
@@ -257,26 +235,19 @@ impl Device {
     }
 
     /// Fills the buffer from the file at `offset`, and returns the number of bytes read.
-    pub fn read(
-        &mut self,
-        file: &str,
-        offset: usize,
-        into: &mut [u8],
-    ) -> Result<usize, SimDiskError> {
-        self.counters.reads += 1;
+    pub fn read(&mut self, file: &str, offset: usize, into: &mut [u8]) -> DeviceResult<usize> {
         self.maybe_fail(self.errors.reads_permille)?;
         let now = &self.files.get(file).ok_or(SimDiskError::NotFound)?.now;
         Ok(now.read(offset, into))
     }
 
-    pub fn read_file(&mut self, file: &str) -> Result<Vec<u8>, SimDiskError> {
+    pub fn read_file(&mut self, file: &str) -> DeviceResult<Vec<u8>> {
         let mut bytes = vec![0; self.file_len(file)?];
         self.read(file, 0, &mut bytes)?;
         Ok(bytes)
     }
 
-    pub fn write(&mut self, file: &str, offset: usize, bytes: &[u8]) -> Result<(), SimDiskError> {
-        self.counters.writes += 1;
+    pub fn write(&mut self, file: &str, offset: usize, bytes: &[u8]) -> DeviceResult {
         self.maybe_fail(self.errors.writes_permille)?;
         self.check_capacity(file, offset + bytes.len())?;
         let place = offset..offset + bytes.len();
@@ -285,14 +256,13 @@ impl Device {
         Ok(())
     }
 
-    pub fn truncate(&mut self, file: &str, len: usize) -> Result<(), SimDiskError> {
-        self.counters.writes += 1;
+    pub fn truncate(&mut self, file: &str, len: usize) -> DeviceResult {
         let file = self.record_change(file, Change::Truncate(len))?;
         file.now.truncate(len);
         Ok(())
     }
 
-    fn check_capacity(&self, file: &str, len: usize) -> Result<(), SimDiskError> {
+    fn check_capacity(&self, file: &str, len: usize) -> DeviceResult {
         let Some(capacity) = self.capacity else {
             return Ok(());
         };
@@ -305,7 +275,7 @@ impl Device {
     }
 
     /// Records a change and returns the file to apply it to.
-    fn record_change(&mut self, file: &str, change: Change) -> Result<&mut File, SimDiskError> {
+    fn record_change(&mut self, file: &str, change: Change) -> DeviceResult<&mut File> {
         self.complete_due_syncs();
         let file = self.files.get_mut(file).ok_or(SimDiskError::NotFound)?;
         self.writes += 1;
@@ -314,10 +284,8 @@ impl Device {
     }
 
     /// Makes the file's contents and directory entry durable.
-    pub fn sync(&mut self, file: &str) -> Result<(), SimDiskError> {
-        self.counters.syncs += 1;
+    pub fn sync(&mut self, file: &str) -> DeviceResult {
         self.complete_due_syncs();
-        let up_to = self.writes;
         if let Err(failure) = self.maybe_fail(self.errors.syncs_permille) {
             // The dirty pages are marked clean without ever being written.
             if let Some(file) = self.files.get_mut(file) {
@@ -340,7 +308,7 @@ impl Device {
         }
         self.pending.push(PendingSync {
             file: file.to_owned(),
-            up_to,
+            up_to: self.writes,
             done_at: begins + latency,
         });
         self.complete_due_syncs();
@@ -354,10 +322,9 @@ impl Device {
 
     /// Completes the syncs that are due.
     fn complete_due_syncs(&mut self) {
-        while let Some(first) = self.pending.first() {
-            if first.done_at > Instant::now() {
-                return;
-            }
+        while let Some(first) = self.pending.first()
+            && first.done_at <= Instant::now()
+        {
             let PendingSync { file, up_to, .. } = self.pending.remove(0);
             let is_log = file.ends_with("-wal");
             if let Some(file) = self.files.get_mut(&file) {
@@ -383,27 +350,25 @@ impl Device {
     }
 
     /// Removes a file. Unless `durable` is set, a power cut may undo the removal.
-    pub fn remove(&mut self, file: &str, durable: bool) -> Result<(), SimDiskError> {
+    pub fn remove(&mut self, file: &str, durable: bool) -> DeviceResult {
         let removed = self.files.remove(file).ok_or(SimDiskError::NotFound)?;
         if durable {
-            drop(self.removed.remove(file))
+            self.removed.remove(file);
         } else {
-            drop(self.removed.insert(file.to_owned(), removed))
+            self.removed.insert(file.to_owned(), removed);
         }
         Ok(())
     }
 
     /// Renames a file durably.
-    pub fn rename(&mut self, file: &str, name: &str) -> Result<(), SimDiskError> {
+    pub fn rename(&mut self, file: &str, name: &str) -> DeviceResult {
         let renamed = self.files.remove(file).ok_or(SimDiskError::NotFound)?;
         self.files.insert(name.to_owned(), renamed);
         Ok(())
     }
 
     /// Replaces a small file atomically and durably.
-    pub fn replace(&mut self, file: &str, bytes: &[u8]) -> Result<(), SimDiskError> {
-        self.counters.writes += 1;
-        self.counters.syncs += 1;
+    pub fn replace(&mut self, file: &str, bytes: &[u8]) -> DeviceResult {
         self.maybe_fail(self.errors.writes_permille)?;
         self.maybe_fail(self.errors.syncs_permille)?;
         self.create(file);
@@ -420,7 +385,7 @@ impl Device {
     }
 
     /// Simulates a power cut, in which each unsynced write is lost, kept or torn.
-    pub fn cut_power(&mut self, mode: PowerCutMode) {
+    pub fn cut_power(&mut self, kind: CrashKind) {
         self.complete_due_syncs();
         // A real process blocks during a sync, so discard the writes that were issued after an incomplete
         // sync.
@@ -436,7 +401,7 @@ impl Device {
             let mut durable = file.durable.take().unwrap_or_default();
             for write in mem::take(&mut file.unsynced) {
                 if write.number <= written_to {
-                    self.apply_surviving_part(&write, &file.now, &mut durable, mode);
+                    self.apply_surviving_part(&write, &file.now, &mut durable, kind);
                 }
             }
             if had_name {
@@ -451,11 +416,12 @@ impl Device {
         write: &UnsyncedWrite,
         now: &Content,
         durable: &mut Content,
-        mode: PowerCutMode,
+        kind: CrashKind,
     ) {
-        let drawn = match mode {
-            PowerCutMode::AnyPart => self.rng.between(1, 100),
-            PowerCutMode::TornWrites => 100,
+        let drawn = if kind == CrashKind::TornPowerCut {
+            100
+        } else {
+            self.rng.between(1, 100)
         };
         match &write.change {
             _ if drawn <= 40 => {}
@@ -481,17 +447,16 @@ impl Device {
         if self.rng.chance_permille(500) {
             names.retain(|name| name.ends_with(".db") || name.ends_with("-wal"));
         }
-        let name = (!names.is_empty()).then(|| self.rng.pick(&names).clone())?;
+        let name = self.rng.take_one(names)?;
         let file = self.files.get_mut(&name)?;
         let at = self.rng.pick_index(file.now.len());
-        let byte = |file: &File, at: usize| file.now.read_range(&(at..at + 1));
         let flips = self.flips.entry(name.clone()).or_default();
         // A power cut brings a flip back unless its correction is durable.
         flips.retain(|at, flipped| {
             file.durable
                 .iter()
                 .chain([&file.now])
-                .any(|content| content.read_range(&(*at..*at + 1)) == *flipped)
+                .any(|content| content.read_range(*at..*at + 1) == *flipped)
         });
         let places = match damage {
             DiskDamage::Bit if flips.keys().any(|other| other.abs_diff(at) < FRAME_BYTES) => {
@@ -507,7 +472,7 @@ impl Device {
                 durable.flip_bits(place, bit);
             }
         }
-        flips.insert(at, byte(file, at));
+        flips.insert(at, file.now.read_range(at..at + 1));
         Some((name, at))
     }
 
@@ -548,16 +513,25 @@ impl Device {
 mod tests {
     use super::*;
 
+    const LATENCY: Duration = Duration::from_millis(30);
+
     fn device(seed: u64) -> Device {
         Device::new(SimRng::new(seed))
+    }
+
+    fn with_unsynced_file(seed: u64, bytes: &[u8]) -> Device {
+        let mut device = device(seed);
+        device.create("a");
+        device.write("a", 0, bytes).unwrap();
+        device
     }
 
     fn content(device: &mut Device) -> Vec<u8> {
         device.read_file("a").unwrap()
     }
 
-    fn after_power_cut(device: &mut Device, mode: PowerCutMode) -> Vec<u8> {
-        device.cut_power(mode);
+    fn after_power_cut(device: &mut Device) -> Vec<u8> {
+        device.cut_power(CrashKind::PowerCut);
         content(device)
     }
 
@@ -567,16 +541,13 @@ mod tests {
         let mut kept = 0;
         let mut torn = 0;
         for seed in 0..200 {
-            let mut device = device(seed);
-            device.create("a");
-            device.write("a", 0, &[1; 2048]).unwrap();
+            let mut device = with_unsynced_file(seed, &[1; 2048]);
             device.sync("a").unwrap();
             device.write("a", 0, &[2; 2048]).unwrap();
             assert_eq!(content(&mut device), [2; 2048]);
-            let after = after_power_cut(&mut device, PowerCutMode::AnyPart);
-            let sectors: Vec<u8> = after.chunks(512).map(|sector| sector[0]).collect();
+            let after = after_power_cut(&mut device);
             assert!(after.chunks(512).all(|s| s == [s[0]; 512]), "seed {seed}");
-            match sectors.iter().filter(|byte| **byte == 2).count() {
+            match after.chunks(512).filter(|sector| sector[0] == 2).count() {
                 0 => lost += 1,
                 4 => kept += 1,
                 _ => torn += 1,
@@ -588,22 +559,19 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_slow_sync_is_durable_only_once_it_completes() {
         for seed in 0..50 {
-            let mut device = device(seed);
-            let latency = Duration::from_millis(30);
-            device.create("a");
-            device.write("a", 0, b"old").unwrap();
+            let mut device = with_unsynced_file(seed, b"old");
             device.sync("a").unwrap();
-            device.sync_latency = Some((latency, latency));
+            device.sync_latency = Some((LATENCY, LATENCY));
             device.write("a", 0, b"new").unwrap();
             device.sync("a").unwrap();
             // A real process would still be blocked in the sync, so this write must not survive.
             device.write("a", 0, b"too").unwrap();
             if seed % 2 == 0 {
                 tokio::time::sleep_until(device.syncs_done_at().unwrap()).await;
-                let after = after_power_cut(&mut device, PowerCutMode::AnyPart);
+                let after = after_power_cut(&mut device);
                 assert!(after == b"new" || after == b"too", "seed {seed}");
             } else {
-                let after = after_power_cut(&mut device, PowerCutMode::AnyPart);
+                let after = after_power_cut(&mut device);
                 assert!(after == b"old" || after == b"new", "seed {seed}");
             }
         }
@@ -611,17 +579,14 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_sync_covers_only_earlier_writes() {
-        let latency = Duration::from_millis(30);
-        let mut device = device(1);
-        device.create("a");
-        device.sync_latency = Some((latency, latency));
-        device.write("a", 0, b"a long text").unwrap();
+        let mut device = with_unsynced_file(1, b"a long text");
+        device.sync_latency = Some((LATENCY, LATENCY));
         device.write("a", 2, b"LONG").unwrap();
         device.sync("a").unwrap();
         device.write("a", 4, b"...").unwrap();
         device.truncate("a", 3).unwrap();
         tokio::time::sleep_until(device.syncs_done_at().unwrap()).await;
-        let mut copy = Device::new(SimRng::new(2));
+        let mut copy = Device::default();
         copy.clone_from_device(&mut device);
         assert_eq!(content(&mut copy), b"a LONG text");
         assert_eq!(content(&mut device), b"a L");
@@ -629,24 +594,19 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn data_from_a_failed_sync_never_becomes_durable() {
-        let mut device = device(1);
-        device.create("a");
-        device.write("a", 0, b"first").unwrap();
+        let mut device = with_unsynced_file(1, b"first");
         device.errors.syncs_permille = 1_000;
         assert_eq!(device.sync("a"), Err(SimDiskError::Io));
         device.errors = DiskErrorRates::default();
         device.write("a", 5, b"second").unwrap();
         device.sync("a").unwrap();
         assert_eq!(content(&mut device), b"firstsecond");
-        device.cut_power(PowerCutMode::AnyPart);
-        assert_eq!(content(&mut device), b"\0\0\0\0\0second");
+        assert_eq!(after_power_cut(&mut device), b"\0\0\0\0\0second");
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_full_device_rejects_growth_but_allows_overwrites() {
-        let mut device = device(1);
-        device.create("a");
-        device.write("a", 0, &[1; 1000]).unwrap();
+        let mut device = with_unsynced_file(1, &[1; 1000]);
         device.capacity = Some(1100);
         assert_eq!(device.write("a", 1000, &[2; 200]), Err(SimDiskError::Full));
         device.write("a", 900, &[3; 100]).unwrap();
@@ -663,7 +623,7 @@ mod tests {
             device.replace("a", b"here").unwrap();
             device.remove("a", false).unwrap();
             assert!(!device.exists("a"));
-            device.cut_power(PowerCutMode::AnyPart);
+            device.cut_power(CrashKind::PowerCut);
             back += usize::from(device.exists("a"));
         }
         assert!((20..80).contains(&back), "{back}");
@@ -676,7 +636,8 @@ mod tests {
             let mut device = device(seed);
             device.replace("a", &[1; 4096]).unwrap();
             device.write("a", 0, &[2; 4096]).unwrap();
-            let after = after_power_cut(&mut device, PowerCutMode::TornWrites);
+            device.cut_power(CrashKind::TornPowerCut);
+            let after = content(&mut device);
             torn += usize::from(after.contains(&1) && after.contains(&2));
         }
         assert!(torn > 45, "{torn}");
@@ -693,7 +654,7 @@ mod tests {
                 .find_map(|_| device.damage_random_file(DiskDamage::Bit))
                 .unwrap();
             // The corruption is in the durable data too, so a power cut does not undo it.
-            let after = after_power_cut(&mut device, PowerCutMode::AnyPart);
+            let after = after_power_cut(&mut device);
             let flipped: Vec<usize> = (0..LEN).filter(|at| after[*at] != 0).collect();
             assert_eq!(flipped, [place], "seed {seed}");
             assert!(after[place].count_ones() == 1, "seed {seed}");

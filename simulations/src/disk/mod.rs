@@ -20,37 +20,32 @@ mod vfs;
 pub use vfs::statements::statement_count;
 
 use std::io;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use providers::{Disk, DiskError, SqliteLocation, WorkerHandle};
 use tokio::time::{Instant, sleep_until};
 
-pub use device::{DeviceCounters, DiskErrorRates};
+pub use device::DiskErrorRates;
 
 use crate::executor::{Executor, ProcessId};
 use crate::random::SimRng;
 use crate::store::CrashKind;
-use device::{Device, PowerCutMode, SimDiskError};
+use device::{Device, SimDiskError};
 use mount::Mount;
 
 /// The maximum number of quarantined files with the same name.
 const QUARANTINE_MAX: u32 = 10_000;
 
 /// A lane's storage device, which persists across process restarts.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Deref)]
 pub struct SimDevice(Arc<Mutex<Device>>);
 
 impl SimDevice {
     pub fn new(rng: SimRng) -> SimDevice {
         SimDevice(Arc::new(Mutex::new(Device::new(rng))))
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Device> {
-        self.0.lock()
     }
 
     /// Sets the rates at which operations randomly fail with EIO.
@@ -100,19 +95,6 @@ impl SimDevice {
                 .is_some_and(|at| at.elapsed() <= window)
     }
 
-    /// Damages a random place in a random file. Returns the file and the offset.
-    pub fn damage_random_file(&self, damage: device::DiskDamage) -> Option<(String, usize)> {
-        self.lock().damage_random_file(damage)
-    }
-
-    pub fn lose_files(&self, names: &[String]) {
-        self.lock().lose_files(names);
-    }
-
-    pub fn is_corrupted(&self) -> bool {
-        self.lock().has_rot
-    }
-
     pub fn was_ever_corrupted(&self) -> bool {
         self.lock().had_rot
     }
@@ -124,11 +106,6 @@ impl SimDevice {
         device.unreliable_at = Some(Instant::now());
         device.had_rot |= has_rot;
         device.has_rot = has_rot;
-    }
-
-    /// Erases all files. The lane must not be running.
-    pub fn wipe(&self) {
-        self.lock().wipe();
     }
 
     /// Replaces this device's contents with the durable contents of `other`. The lane that uses this device
@@ -149,28 +126,18 @@ impl SimDevice {
     /// Simulates a power cut, in which unsynced writes are lost, kept or torn. The lane must already be
     /// stopped.
     pub fn cut_power(&self) {
-        self.lock().cut_power(PowerCutMode::AnyPart);
+        self.apply_crash(CrashKind::PowerCut);
     }
 
     /// Simulates what the given kind of crash does to unsynced data.
     pub fn apply_crash(&self, crash_kind: CrashKind) {
-        match crash_kind {
-            CrashKind::Killed => {}
-            CrashKind::PowerCut => self.cut_power(),
-            CrashKind::TornPowerCut => self.lock().cut_power(PowerCutMode::TornWrites),
+        if crash_kind != CrashKind::Killed {
+            self.lock().cut_power(crash_kind);
         }
     }
 
     pub fn read_text(&self, file: &str) -> Option<String> {
         String::from_utf8(self.lock().read_file(file).ok()?).ok()
-    }
-
-    pub fn file_names(&self) -> Vec<String> {
-        self.lock().file_names()
-    }
-
-    pub fn counters(&self) -> DeviceCounters {
-        self.lock().counters
     }
 }
 
@@ -241,7 +208,7 @@ impl SimDisk {
 impl Disk for SimDisk {
     fn sqlite_location(&self, file: &str) -> SqliteLocation {
         SqliteLocation {
-            path: PathBuf::from(format!("{}/{file}", self.mount.path)),
+            path: format!("{}/{file}", self.mount.path).into(),
             vfs: Some(vfs::VFS_NAME.to_owned()),
         }
     }
@@ -327,12 +294,25 @@ mod tests {
 
     pub(super) const STORE: StoreId = StoreId([7; 16]);
     pub(super) const LANE: LaneId = LaneId([2; 16]);
+    const HEALTHY: DiskErrorRates = DiskErrorRates {
+        reads_permille: 0,
+        writes_permille: 0,
+        syncs_permille: 0,
+    };
+    const FAILING_READS: DiskErrorRates = DiskErrorRates {
+        reads_permille: 1_000,
+        ..HEALTHY
+    };
+    const FAILING_SYNCS: DiskErrorRates = DiskErrorRates {
+        syncs_permille: 1_000,
+        ..HEALTHY
+    };
 
     /// Opens a lane's databases and describes any that were quarantined.
-    fn open(disk: &SharedDisk) -> Result<Vec<String>, StorageError> {
+    fn open(disk: SharedDisk) -> Result<Vec<String>, StorageError> {
         let (_journal, journal_aside) = Journal::open(disk.clone(), STORE)?;
         let (_log, log_aside) = RaftLogDb::open(disk.clone(), WriteRetry::disabled())?;
-        let (_state, state_aside) = StateDb::open(disk.clone())?;
+        let (_state, state_aside) = StateDb::open(disk)?;
         let quarantined = [journal_aside, log_aside, state_aside];
         Ok(quarantined
             .iter()
@@ -345,7 +325,7 @@ mod tests {
         Arc::new(SimDisk::manual(name, device, &Arc::default()))
     }
 
-    fn new_device(seed: u64) -> SimDevice {
+    pub(super) fn new_device(seed: u64) -> SimDevice {
         SimDevice::new(SimRng::new(seed))
     }
 
@@ -382,10 +362,9 @@ mod tests {
             let device = new_device(seed);
             let first = mounted(&device, "first");
             first.kill_after_ops(1 + seed);
-            finished += usize::from(open(&(first as SharedDisk)).is_ok());
+            finished += usize::from(open(first).is_ok());
             device.cut_power();
-            let second: SharedDisk = mounted(&device, "second");
-            let quarantined = open(&second).expect("the databases open");
+            let quarantined = open(mounted(&device, "second")).expect("the databases open");
             assert_eq!(quarantined, [""; 0], "seed {seed}");
         }
         assert!(
@@ -469,7 +448,7 @@ mod tests {
     pub(super) fn entries(mut head: Head, count: u64) -> Vec<Entry> {
         let entries = (0..count).map(|_| {
             let hlc = Hlc::default().tick(1_000 + head.next_seq);
-            crate::fixtures::append_entry(STORE, LANE, &mut head, hlc, Fact::LaneClosed)
+            head.append(ledger::CLUSTER_VERSION, STORE, LANE, hlc, Fact::LaneClosed)
         });
         entries.collect()
     }
@@ -489,19 +468,15 @@ mod tests {
     /// lost all later entries.
     #[test]
     fn appends_after_a_failed_sync_and_restart_survive_a_power_cut() {
-        let broken = DiskErrorRates {
-            syncs_permille: 1_000,
-            ..DiskErrorRates::default()
-        };
         for seed in 0..20 {
             let device = new_device(seed);
             append(&device, "1", 3).0.unwrap();
             let (journal, disk, workers) = open_journal(&device, "2");
-            device.set_error_rates(broken);
+            device.set_error_rates(FAILING_SYNCS);
             let more = entries(journal.head(LANE), 2);
             block_on(&workers, journal.append(more)).unwrap_err();
             disk.mark_dead();
-            device.set_error_rates(DiskErrorRates::default());
+            device.set_error_rates(HEALTHY);
             let (appended, began_at) = append(&device, "3", 2);
             appended.unwrap();
             device.cut_power();
@@ -520,12 +495,9 @@ mod tests {
         disk.mark_dead();
         let (mut state, _) = StateDb::open(mounted(&device, "second")).unwrap();
         let outcome = state.writer.transaction(|tables| {
-            device.set_error_rates(DiskErrorRates {
-                reads_permille: 1_000,
-                ..DiskErrorRates::default()
-            });
+            device.set_error_rates(FAILING_READS);
             tables.get(Table::Item, &900_u32.to_be_bytes()).unwrap_err();
-            device.set_error_rates(DiskErrorRates::default());
+            device.set_error_rates(HEALTHY);
             // The writer ignores the error and continues.
             tables.set(Table::Stock, &KEY, Some(&[1])).unwrap_err();
             tables.set_applied_index(2).unwrap_err();
@@ -543,7 +515,10 @@ mod tests {
         for seed in 0..100 {
             let device = new_device(seed);
             append(&device, "1", 40).0.unwrap();
-            device.damage_random_file(device::DiskDamage::Bit).unwrap();
+            device
+                .lock()
+                .damage_random_file(device::DiskDamage::Bit)
+                .unwrap();
             let (journal, ..) = open_journal(&device, "2");
             assert_eq!(
                 journal.read(LANE, 1, 200, usize::MAX).unwrap(),
@@ -563,7 +538,7 @@ mod tests {
             let disk = mounted(&device, "first");
             let (mut state, _) = StateDb::open(disk.clone()).unwrap();
             let apply = |state: &mut StateDb, index: u64| {
-                let written: Result<(), StorageError> = state
+                let written = state
                     .writer
                     .transaction(|tables| tables.set_applied_index(index));
                 written.unwrap();
@@ -603,30 +578,20 @@ mod tests {
                 assert!(error.to_string().contains(part), "{error}");
             }
             assert!(!error.to_string().contains("is full"), "{error}");
-            device.set_error_rates(DiskErrorRates::default());
+            device.set_error_rates(HEALTHY);
             assert_eq!(journal.read(LANE, 1, 9, usize::MAX).unwrap(), first);
             block_on(&workers, journal.append(more)).unwrap();
         };
-        let errors = DiskErrorRates::default();
         check(
             DiskErrorRates {
                 writes_permille: 1_000,
-                ..errors
+                ..HEALTHY
             },
             &["rejected a write", "will be retried", "replace the disk"],
         );
+        check(FAILING_SYNCS, &["failed to sync a write", "was discarded"]);
         check(
-            DiskErrorRates {
-                syncs_permille: 1_000,
-                ..errors
-            },
-            &["failed to sync a write", "was discarded"],
-        );
-        check(
-            DiskErrorRates {
-                reads_permille: 1_000,
-                ..errors
-            },
+            FAILING_READS,
             &["failed a read", "nothing was changed", "Restart this lane"],
         );
     }
@@ -646,14 +611,11 @@ mod tests {
                 .reader
                 .read(|tables| tables.get(Table::Item, &key).ok().flatten())
         };
-        device.set_error_rates(DiskErrorRates {
-            reads_permille: 1_000,
-            ..DiskErrorRates::default()
-        });
+        device.set_error_rates(FAILING_READS);
         let error = read(900).unwrap_err().to_string();
         assert!(error.contains("failed a read"), "{error}");
         assert!(!error.contains("no transaction"), "{error}");
-        device.set_error_rates(DiskErrorRates::default());
+        device.set_error_rates(HEALTHY);
         assert_eq!(read(900).unwrap(), Some(vec![1; 100]));
     }
 }

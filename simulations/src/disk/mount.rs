@@ -5,17 +5,20 @@
 
 use std::cell::UnsafeCell;
 use std::collections::BTreeMap;
-use std::ffi::c_int;
+use std::ffi::{c_int, c_void};
 use std::mem;
 use std::ops::Range;
-use std::ptr::NonNull;
+use std::ptr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use rusqlite::ffi;
+use rusqlite::ffi::{
+    self, SQLITE_LOCK_EXCLUSIVE as EXCLUSIVE, SQLITE_LOCK_NONE as NONE,
+    SQLITE_LOCK_PENDING as PENDING, SQLITE_LOCK_RESERVED as RESERVED, SQLITE_LOCK_SHARED as SHARED,
+};
 
-use super::device::{Device, SimDiskError};
+use super::device::{Device, DeviceResult, SimDiskError};
 use crate::trace::{self, TraceKind};
 
 /// The size of one region of the memory shared by a database's connections (SQLite's WAL index).
@@ -24,14 +27,7 @@ pub const REGION_BYTES: usize = 32 * 1024;
 const SHM_LOCKS: usize = ffi::SQLITE_SHM_NLOCK as usize;
 
 /// A SQLite file lock level. Higher levels compare greater.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct LockLevel(pub c_int);
-
-const NONE: LockLevel = LockLevel(ffi::SQLITE_LOCK_NONE);
-const SHARED: LockLevel = LockLevel(ffi::SQLITE_LOCK_SHARED);
-const RESERVED: LockLevel = LockLevel(ffi::SQLITE_LOCK_RESERVED);
-const PENDING: LockLevel = LockLevel(ffi::SQLITE_LOCK_PENDING);
-const EXCLUSIVE: LockLevel = LockLevel(ffi::SQLITE_LOCK_EXCLUSIVE);
+type LockLevel = c_int;
 
 /// A shared memory region. It is aligned for SQLite, never moves, and is accessed only by SQLite.
 #[repr(C, align(8))]
@@ -105,8 +101,8 @@ impl Mount {
     /// Runs `work` on the device, or fails if the process is dead.
     pub fn with_device<T>(
         &self,
-        work: impl FnOnce(&mut Device) -> Result<T, SimDiskError>,
-    ) -> Result<T, SimDiskError> {
+        work: impl FnOnce(&mut Device) -> DeviceResult<T>,
+    ) -> DeviceResult<T> {
         if self.is_dead() {
             Err(SimDiskError::Io)
         } else {
@@ -120,9 +116,9 @@ impl Mount {
         &self,
         operation: &'static str,
         file: &str,
-        fields: [u64; 2],
-        work: impl FnOnce(&mut Device) -> Result<T, SimDiskError>,
-    ) -> Result<T, SimDiskError> {
+        [one, other]: [u64; 2],
+        work: impl FnOnce(&mut Device) -> DeviceResult<T>,
+    ) -> DeviceResult<T> {
         if self.is_dead() {
             return Err(SimDiskError::Io);
         }
@@ -137,7 +133,6 @@ impl Mount {
         }
         let done = work(&mut self.device.lock());
         let outcome = u64::from(done.is_err());
-        let [one, other] = fields;
         trace::record(TraceKind::Disk, &[self.tag, one, other, outcome], || {
             let failed = if done.is_err() { " failed" } else { "" };
             format!("{}/{file} {operation} {one} {other}{failed}", self.path)
@@ -150,23 +145,16 @@ impl Mount {
         len.is_ok_and(|len| len > 0)
     }
 
-    pub fn delete(&self, file: &str, durable: bool) -> Result<(), c_int> {
+    /// Deletes a file, and returns SQLite's result code.
+    pub fn delete(&self, file: &str, durable: bool) -> c_int {
         let fields = [u64::from(durable), 0];
         match self.modify_device("deleted", file, fields, |device| {
             device.remove(file, durable)
         }) {
-            Ok(()) => Ok(()),
-            Err(SimDiskError::NotFound) => Err(ffi::SQLITE_IOERR_DELETE_NOENT),
-            Err(_) => Err(ffi::SQLITE_IOERR_DELETE),
+            Ok(()) => ffi::SQLITE_OK,
+            Err(SimDiskError::NotFound) => ffi::SQLITE_IOERR_DELETE_NOENT,
+            Err(_) => ffi::SQLITE_IOERR_DELETE,
         }
-    }
-}
-
-/// Maps a failure to a SQLite result code. `io_code` is the code to use for EIO in this operation.
-fn code(failure: SimDiskError, io_code: c_int) -> c_int {
-    match failure {
-        SimDiskError::Full => ffi::SQLITE_FULL,
-        SimDiskError::Io | SimDiskError::NotFound => io_code,
     }
 }
 
@@ -183,24 +171,18 @@ pub struct Handle {
 }
 
 impl Handle {
-    /// Opens a file, or returns a SQLite error code.
-    pub fn open(
-        mount: Arc<Mount>,
-        file: String,
-        create: bool,
-        must_be_new: bool,
-        delete_at_close: bool,
-    ) -> Result<Handle, c_int> {
-        let opened = mount.with_device(|device| match device.exists(&file) {
-            true if must_be_new => Err(SimDiskError::Io),
-            true => Ok(()),
-            false if create => {
+    /// Opens a file with SQLite's `flags`.
+    pub fn open(mount: Arc<Mount>, file: String, flags: c_int) -> DeviceResult<Handle> {
+        let has = |flag: c_int| flags & flag != 0;
+        mount.with_device(|device| match device.exists(&file) {
+            true if has(ffi::SQLITE_OPEN_EXCLUSIVE) => Err(SimDiskError::Io),
+            false if !has(ffi::SQLITE_OPEN_CREATE) => Err(SimDiskError::NotFound),
+            _ => {
                 device.create(&file);
                 Ok(())
             }
-            false => Err(SimDiskError::NotFound),
-        });
-        opened.map_err(|_| ffi::SQLITE_CANTOPEN)?;
+        })?;
+
         let number = {
             let mut shared = mount.shared.lock();
             shared.handles_opened += 1;
@@ -210,64 +192,54 @@ impl Handle {
             mount,
             file: file.into(),
             number,
-            delete_at_close,
+            delete_at_close: has(ffi::SQLITE_OPEN_DELETEONCLOSE),
             maps_shm: false,
             shm_shared: [false; SHM_LOCKS],
             shm_exclusive: [false; SHM_LOCKS],
         })
     }
 
-    pub fn read(&self, offset: usize, into: &mut [u8]) -> Result<usize, c_int> {
-        let read = self
-            .mount
-            .with_device(|device| device.read(&self.file, offset, into));
-        read.map_err(|failure| code(failure, ffi::SQLITE_IOERR_READ))
+    pub fn read(&self, offset: usize, into: &mut [u8]) -> DeviceResult<usize> {
+        self.mount
+            .with_device(|device| device.read(&self.file, offset, into))
     }
 
-    pub fn write(&self, offset: usize, bytes: &[u8]) -> Result<(), c_int> {
+    pub fn write(&self, offset: usize, bytes: &[u8]) -> DeviceResult {
         let fields = [offset as u64, bytes.len() as u64];
-        let written = self
-            .mount
+        self.mount
             .modify_device("written", &self.file, fields, |device| {
                 device.write(&self.file, offset, bytes)
-            });
-        written.map_err(|failure| code(failure, ffi::SQLITE_IOERR_WRITE))
+            })
     }
 
-    pub fn truncate(&self, len: usize) -> Result<(), c_int> {
-        let fields = [len as u64, 0];
-        let cut = self
-            .mount
-            .modify_device("truncated", &self.file, fields, |device| {
+    pub fn truncate(&self, len: usize) -> DeviceResult {
+        self.mount
+            .modify_device("truncated", &self.file, [len as u64, 0], |device| {
                 device.truncate(&self.file, len)
-            });
-        cut.map_err(|failure| code(failure, ffi::SQLITE_IOERR_TRUNCATE))
+            })
     }
 
-    pub fn sync(&self) -> Result<(), c_int> {
-        let synced = self
-            .mount
+    pub fn sync(&self) -> DeviceResult {
+        self.mount
             .modify_device("synced", &self.file, [0, 0], |device| {
                 device.sync(&self.file)
-            });
-        synced.map_err(|failure| code(failure, ffi::SQLITE_IOERR_FSYNC))
+            })
     }
 
-    pub fn size_bytes(&self) -> Result<usize, c_int> {
-        let len = self.mount.with_device(|device| device.file_len(&self.file));
-        len.map_err(|failure| code(failure, ffi::SQLITE_IOERR_FSTAT))
+    pub fn size_bytes(&self) -> DeviceResult<usize> {
+        self.mount.with_device(|device| device.file_len(&self.file))
     }
 
-    /// Raises this handle's lock to `level`.
-    pub fn lock(&self, level: LockLevel) -> Result<(), c_int> {
+    /// Raises this handle's lock to `level`, and returns SQLite's result code.
+    pub fn lock(&self, level: LockLevel) -> c_int {
         let mut shared = self.mount.shared.lock();
         let locks = shared.locks.entry(self.file.clone()).or_default();
         let mine = locks.get(&self.number).copied().unwrap_or(NONE);
         if mine >= level {
-            return Ok(());
+            return ffi::SQLITE_OK;
         }
-        let others = || locks.iter().filter(|(number, _)| **number != self.number);
-        let highest = others().map(|(_, level)| *level).max().unwrap_or(NONE);
+        let others = locks.iter().filter(|(number, _)| **number != self.number);
+        let highest = others.map(|(_, level)| *level).max().unwrap_or(NONE);
         let (granted, busy) = match level {
             SHARED if highest >= PENDING => (mine, true),
             SHARED => (SHARED, false),
@@ -279,7 +251,11 @@ impl Handle {
         if granted > NONE {
             locks.insert(self.number, granted);
         }
-        if busy { Err(ffi::SQLITE_BUSY) } else { Ok(()) }
+        if busy {
+            ffi::SQLITE_BUSY
+        } else {
+            ffi::SQLITE_OK
+        }
     }
 
     pub fn unlock(&self, level: LockLevel) {
@@ -300,8 +276,8 @@ impl Handle {
         locks.is_some_and(|locks| locks.values().any(|level| *level >= RESERVED))
     }
 
-    /// Maps a shared memory region. Returns `None` if the region does not exist and `extend` is false.
-    pub fn shm_map(&mut self, region: usize, extend: bool) -> Result<Option<NonNull<u8>>, c_int> {
+    /// Maps a shared memory region. Returns null if the region does not exist and `extend` is false.
+    pub fn shm_map(&mut self, region: usize, extend: bool) -> *mut c_void {
         let mut shared = self.mount.shared.lock();
         let shm = shared.shms.entry(self.file.clone()).or_default();
         if !self.maps_shm {
@@ -313,10 +289,10 @@ impl Handle {
             shm.regions.push(Box::new(empty));
         }
         let region = shm.regions.get(region);
-        Ok(region.and_then(|region| NonNull::new(region.0.get().cast())))
+        region.map_or(ptr::null_mut(), |region| region.0.get().cast())
     }
 
-    pub fn shm_lock(&mut self, slots: Range<usize>, shared_lock: bool) -> Result<(), c_int> {
+    pub fn shm_lock(&mut self, slots: Range<usize>, shared_lock: bool) -> c_int {
         let mut shared = self.mount.shared.lock();
         let shm = shared.shms.entry(self.file.clone()).or_default();
         for slot in slots.clone() {
@@ -328,24 +304,19 @@ impl Handle {
                 held == i32::from(self.shm_shared[slot])
             };
             if !is_free && !self.shm_exclusive[slot] {
-                return Err(ffi::SQLITE_BUSY);
+                return ffi::SQLITE_BUSY;
             }
         }
         for slot in slots {
-            match shared_lock {
-                true if self.shm_shared[slot] => {}
-                true => {
-                    shm.locks[slot] += 1;
-                    self.shm_shared[slot] = true;
-                }
-                false => {
-                    shm.locks[slot] = -1;
-                    self.shm_shared[slot] = false;
-                    self.shm_exclusive[slot] = true;
-                }
+            if !shared_lock {
+                shm.locks[slot] = -1;
+                self.shm_exclusive[slot] = true;
+            } else if !self.shm_shared[slot] {
+                shm.locks[slot] += 1;
             }
+            self.shm_shared[slot] = shared_lock;
         }
-        Ok(())
+        ffi::SQLITE_OK
     }
 
     pub fn shm_unlock(&mut self, slots: Range<usize>) {
@@ -385,7 +356,7 @@ impl Drop for Handle {
         self.unlock(NONE);
         if self.delete_at_close {
             // It is fine if the file is already gone.
-            let _ = self.mount.delete(&self.file, false);
+            self.mount.delete(&self.file, false);
         }
     }
 }

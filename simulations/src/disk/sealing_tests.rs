@@ -4,7 +4,7 @@ use futures::FutureExt;
 use ledger::{Head, Seq};
 use storage::{Journal, Segment, StorageError};
 
-use super::tests::{LANE, STORE, entries, mounted};
+use super::tests::{LANE, STORE, entries, mounted, new_device};
 use super::*;
 
 fn open(device: &SimDevice, name: &str) -> (Arc<SimDisk>, Journal) {
@@ -28,7 +28,7 @@ fn count_losses(crash: CrashKind, held: usize) -> u64 {
         [&written[..40], &written[40..80]].map(|part| Segment::pack(STORE, part.to_vec()).unwrap());
     let mut losses = 0;
     for operations in 1.. {
-        let device = SimDevice::new(SimRng::new(operations));
+        let device = new_device(operations);
         let (disk, journal) = open(&device, "before");
         journal
             .append(written[..held].to_vec())
@@ -78,7 +78,7 @@ fn a_crash_at_any_step_of_sealing_loses_no_entry() {
 
 #[tokio::test(start_paused = true)]
 async fn a_full_disk_keeps_the_rows() {
-    let device = SimDevice::new(SimRng::new(1));
+    let device = new_device(1);
     let written = entries(Head::default(), 40);
     let (_, journal) = open(&device, "full");
     journal.append(written.clone()).await.unwrap();

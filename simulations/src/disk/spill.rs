@@ -6,7 +6,7 @@
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use super::content::{CHUNK_BYTES, ChunkBytes};
 
@@ -17,14 +17,11 @@ struct SpillFile {
     free: Vec<u64>,
 }
 
-fn spill_file() -> MutexGuard<'static, SpillFile> {
-    static FILE: Mutex<SpillFile> = Mutex::new(SpillFile {
-        file: None,
-        len: 0,
-        free: Vec::new(),
-    });
-    FILE.lock()
-}
+static FILE: Mutex<SpillFile> = Mutex::new(SpillFile {
+    file: None,
+    len: 0,
+    free: Vec::new(),
+});
 
 impl SpillFile {
     fn at(&mut self, offset: u64) -> io::Result<&mut File> {
@@ -42,7 +39,7 @@ pub struct SpilledChunk {
 
 impl SpilledChunk {
     pub fn write(bytes: &ChunkBytes) -> io::Result<SpilledChunk> {
-        let mut spill = spill_file();
+        let mut spill = FILE.lock();
         let offset = spill.free.pop().unwrap_or(spill.len);
         spill.at(offset)?.write_all(bytes)?;
         spill.len = spill
@@ -52,7 +49,7 @@ impl SpilledChunk {
     }
 
     pub fn read(&self, from: usize, into: &mut [u8]) {
-        spill_file()
+        FILE.lock()
             .at(self.offset + from as u64)
             .and_then(|file| file.read_exact(into))
             .expect("the simulator's temporary file should be readable");
@@ -61,6 +58,6 @@ impl SpilledChunk {
 
 impl Drop for SpilledChunk {
     fn drop(&mut self) {
-        spill_file().free.push(self.offset);
+        FILE.lock().free.push(self.offset);
     }
 }

@@ -19,7 +19,8 @@ use std::sync::{Arc, Once, Weak};
 
 use rusqlite::ffi;
 
-use super::mount::{Handle, LockLevel, Mount, REGION_BYTES};
+use super::device::{DeviceResult, SimDiskError};
+use super::mount::{Handle, Mount, REGION_BYTES};
 
 /// The name under which the VFS is registered with SQLite.
 pub const VFS_NAME: &str = "simulated";
@@ -29,6 +30,9 @@ const PATH_BYTES_MAX: c_int = 255;
 /// The Unix epoch, in milliseconds since Julian day 0. SQLite's clock is fixed at this value, since our SQL
 /// never reads the time.
 const EPOCH_JULIAN_MS: i64 = 210_866_760_000_000;
+
+type FilePtr = *mut ffi::sqlite3_file;
+type VfsPtr = *mut ffi::sqlite3_vfs;
 
 thread_local! {
     static MOUNTS: RefCell<BTreeMap<String, Weak<Mount>>> = const { RefCell::new(BTreeMap::new()) };
@@ -42,13 +46,6 @@ pub fn register_mount(mount: &Arc<Mount>) {
         mounts.retain(|_, mount| mount.strong_count() > 0);
         mounts.insert(mount.path.to_owned(), Arc::downgrade(mount));
     });
-}
-
-/// Returns the mount for a path and the file name within it.
-fn find(path: &str) -> Option<(Arc<Mount>, String)> {
-    let (dir, file) = path.rsplit_once('/')?;
-    let mount = MOUNTS.with_borrow(|mounts| mounts.get(dir).and_then(Weak::upgrade))?;
-    Some((mount, file.to_owned()))
 }
 
 fn register_vfs() {
@@ -115,18 +112,21 @@ static METHODS: ffi::sqlite3_io_methods = ffi::sqlite3_io_methods {
     xUnfetch: None,
 };
 
-/// Converts a path from SQLite to a string.
+/// Returns the mount for a path from SQLite, and the file name within it.
 ///
 /// # Safety
 ///
 /// `path` must be null or a valid C string.
-unsafe fn text(path: *const c_char) -> Option<String> {
+unsafe fn find(path: *const c_char) -> Option<(Arc<Mount>, String)> {
     if path.is_null() {
         return None;
     }
     // SAFETY: guaranteed by the caller.
     let path = unsafe { CStr::from_ptr(path) };
-    path.to_str().ok().map(str::to_owned)
+
+    let (dir, file) = path.to_str().ok()?.rsplit_once('/')?;
+    let mount = MOUNTS.with_borrow(|mounts| mounts.get(dir)?.upgrade())?;
+    Some((mount, file.to_owned()))
 }
 
 /// Returns the open file that SQLite's pointer refers to.
@@ -135,19 +135,24 @@ unsafe fn text(path: *const c_char) -> Option<String> {
 ///
 /// `file` must have been opened by [`open`] and not yet closed. SQLite calls only one method of a file at a
 /// time.
-unsafe fn handle<'a>(file: *mut ffi::sqlite3_file) -> &'a mut Handle {
+unsafe fn handle<'a>(file: FilePtr) -> &'a mut Handle {
     // SAFETY: guaranteed by the caller; `open` stored a pointer from `Box::into_raw`.
     unsafe { &mut *(*file.cast::<SimFile>()).handle }
 }
 
-fn code(done: Result<(), c_int>) -> c_int {
-    done.err().unwrap_or(ffi::SQLITE_OK)
+/// Maps an outcome to a SQLite result code. `io_code` is the code to use for EIO in this operation.
+fn code(done: DeviceResult, io_code: c_int) -> c_int {
+    match done {
+        Ok(()) => ffi::SQLITE_OK,
+        Err(SimDiskError::Full) => ffi::SQLITE_FULL,
+        Err(_) => io_code,
+    }
 }
 
 unsafe extern "C" fn open(
-    _vfs: *mut ffi::sqlite3_vfs,
+    _vfs: VfsPtr,
     path: ffi::sqlite3_filename,
-    file: *mut ffi::sqlite3_file,
+    file: FilePtr,
     flags: c_int,
     out_flags: *mut c_int,
 ) -> c_int {
@@ -156,51 +161,37 @@ unsafe extern "C" fn open(
     unsafe { (*file).base.pMethods = ptr::null() };
     // SAFETY: SQLite passes a C string, or null for a temporary file. Our connections keep temporary data in
     // memory, so they never open a temporary file.
-    let Some((mount, name)) = (unsafe { text(path) }).and_then(|path| find(&path)) else {
+    let Some((mount, name)) = (unsafe { find(path) }) else {
         return ffi::SQLITE_CANTOPEN;
     };
-    let has = |flag: c_int| flags & flag != 0;
-    let opened = Handle::open(
-        mount,
-        name,
-        has(ffi::SQLITE_OPEN_CREATE),
-        has(ffi::SQLITE_OPEN_EXCLUSIVE),
-        has(ffi::SQLITE_OPEN_DELETEONCLOSE),
-    );
-    match opened {
-        Ok(handle) => {
-            // SAFETY: as above; `out_flags` is null or a valid pointer from SQLite.
-            unsafe {
-                (*file).handle = Box::into_raw(Box::new(handle));
-                (*file).base.pMethods = &METHODS;
-                if !out_flags.is_null() {
-                    *out_flags = flags;
-                }
-            }
-            ffi::SQLITE_OK
+    let Ok(handle) = Handle::open(mount, name, flags) else {
+        return ffi::SQLITE_CANTOPEN;
+    };
+
+    // SAFETY: as above; `out_flags` is null or a valid pointer from SQLite.
+    unsafe {
+        (*file).handle = Box::into_raw(Box::new(handle));
+        (*file).base.pMethods = &METHODS;
+        if !out_flags.is_null() {
+            *out_flags = flags;
         }
-        Err(code) => code,
     }
+    ffi::SQLITE_OK
 }
 
-unsafe extern "C" fn close(file: *mut ffi::sqlite3_file) -> c_int {
+unsafe extern "C" fn close(file: FilePtr) -> c_int {
     // SAFETY: SQLite closes an open file once; the pointer is from `Box::into_raw`.
     let handle = unsafe { Box::from_raw((*file.cast::<SimFile>()).handle) };
     drop(handle);
     ffi::SQLITE_OK
 }
 
-unsafe extern "C" fn read(
-    file: *mut ffi::sqlite3_file,
-    into: *mut c_void,
-    len: c_int,
-    offset: ffi::sqlite3_int64,
-) -> c_int {
+unsafe extern "C" fn read(file: FilePtr, into: *mut c_void, len: c_int, offset: i64) -> c_int {
     // SAFETY: the file is open, and SQLite passes a buffer of `len` bytes.
     let (handle, into) = unsafe {
         (
             handle(file),
-            slice::from_raw_parts_mut(into.cast::<u8>(), len as usize),
+            slice::from_raw_parts_mut(into.cast(), len as usize),
         )
     };
     match handle.read(offset as usize, into) {
@@ -209,91 +200,75 @@ unsafe extern "C" fn read(
             into[read..].fill(0);
             ffi::SQLITE_IOERR_SHORT_READ
         }
-        Err(code) => code,
+        Err(_) => ffi::SQLITE_IOERR_READ,
     }
 }
 
-unsafe extern "C" fn write(
-    file: *mut ffi::sqlite3_file,
-    from: *const c_void,
-    len: c_int,
-    offset: ffi::sqlite3_int64,
-) -> c_int {
+unsafe extern "C" fn write(file: FilePtr, from: *const c_void, len: c_int, offset: i64) -> c_int {
     // SAFETY: the file is open, and SQLite passes `len` bytes.
     let (handle, bytes) = unsafe {
         (
             handle(file),
-            slice::from_raw_parts(from.cast::<u8>(), len as usize),
+            slice::from_raw_parts(from.cast(), len as usize),
         )
     };
-    code(handle.write(offset as usize, bytes))
+    code(
+        handle.write(offset as usize, bytes),
+        ffi::SQLITE_IOERR_WRITE,
+    )
 }
 
-unsafe extern "C" fn truncate(file: *mut ffi::sqlite3_file, len: ffi::sqlite3_int64) -> c_int {
+unsafe extern "C" fn truncate(file: FilePtr, len: i64) -> c_int {
     // SAFETY: the file is open.
-    code(unsafe { handle(file) }.truncate(len as usize))
+    code(
+        unsafe { handle(file) }.truncate(len as usize),
+        ffi::SQLITE_IOERR_TRUNCATE,
+    )
 }
 
-unsafe extern "C" fn sync(file: *mut ffi::sqlite3_file, _flags: c_int) -> c_int {
+unsafe extern "C" fn sync(file: FilePtr, _flags: c_int) -> c_int {
     // SAFETY: the file is open.
-    code(unsafe { handle(file) }.sync())
+    code(unsafe { handle(file) }.sync(), ffi::SQLITE_IOERR_FSYNC)
 }
 
-unsafe extern "C" fn file_size(
-    file: *mut ffi::sqlite3_file,
-    size: *mut ffi::sqlite3_int64,
-) -> c_int {
+unsafe extern "C" fn file_size(file: FilePtr, size: *mut i64) -> c_int {
     // SAFETY: the file is open, and `size` is a valid pointer from SQLite.
-    unsafe {
-        match handle(file).size_bytes() {
-            Ok(len) => {
-                *size = len as ffi::sqlite3_int64;
-                ffi::SQLITE_OK
-            }
-            Err(code) => code,
-        }
-    }
+    let done = unsafe { handle(file).size_bytes().map(|len| *size = len as i64) };
+    code(done, ffi::SQLITE_IOERR_FSTAT)
 }
 
-unsafe extern "C" fn lock(file: *mut ffi::sqlite3_file, level: c_int) -> c_int {
+unsafe extern "C" fn lock(file: FilePtr, level: c_int) -> c_int {
     // SAFETY: the file is open.
-    code(unsafe { handle(file) }.lock(LockLevel(level)))
+    unsafe { handle(file) }.lock(level)
 }
 
-unsafe extern "C" fn unlock(file: *mut ffi::sqlite3_file, level: c_int) -> c_int {
+unsafe extern "C" fn unlock(file: FilePtr, level: c_int) -> c_int {
     // SAFETY: the file is open.
-    unsafe { handle(file) }.unlock(LockLevel(level));
+    unsafe { handle(file) }.unlock(level);
     ffi::SQLITE_OK
 }
 
-unsafe extern "C" fn check_reserved_lock(
-    file: *mut ffi::sqlite3_file,
-    reserved: *mut c_int,
-) -> c_int {
+unsafe extern "C" fn check_reserved_lock(file: FilePtr, reserved: *mut c_int) -> c_int {
     // SAFETY: the file is open, and `reserved` is a valid pointer from SQLite.
     unsafe { *reserved = c_int::from(handle(file).is_reserved()) };
     ffi::SQLITE_OK
 }
 
-unsafe extern "C" fn file_control(
-    _file: *mut ffi::sqlite3_file,
-    _op: c_int,
-    _arg: *mut c_void,
-) -> c_int {
+unsafe extern "C" fn file_control(_file: FilePtr, _op: c_int, _arg: *mut c_void) -> c_int {
     ffi::SQLITE_NOTFOUND
 }
 
-unsafe extern "C" fn sector_size(_file: *mut ffi::sqlite3_file) -> c_int {
+unsafe extern "C" fn sector_size(_file: FilePtr) -> c_int {
     4096
 }
 
-unsafe extern "C" fn device_characteristics(_file: *mut ffi::sqlite3_file) -> c_int {
+unsafe extern "C" fn device_characteristics(_file: FilePtr) -> c_int {
     // Match SQLite's assumption on Unix that a torn write does not affect adjacent bytes.
     ffi::SQLITE_IOCAP_POWERSAFE_OVERWRITE
 }
 
 unsafe extern "C" fn shm_map(
-    file: *mut ffi::sqlite3_file,
+    file: FilePtr,
     region: c_int,
     size: c_int,
     extend: c_int,
@@ -302,57 +277,41 @@ unsafe extern "C" fn shm_map(
     debug_assert_eq!(size as usize, REGION_BYTES);
     // SAFETY: the file is open, and `at` is a valid pointer from SQLite. The region stays allocated and does
     // not move until the last file that mapped it unmaps it.
-    unsafe {
-        match handle(file).shm_map(region as usize, extend != 0) {
-            Ok(region) => {
-                *at = region.map_or(ptr::null_mut(), ptr::NonNull::as_ptr).cast();
-                ffi::SQLITE_OK
-            }
-            Err(code) => code,
-        }
-    }
+    unsafe { *at = handle(file).shm_map(region as usize, extend != 0) };
+    ffi::SQLITE_OK
 }
 
-unsafe extern "C" fn shm_lock(
-    file: *mut ffi::sqlite3_file,
-    offset: c_int,
-    n: c_int,
-    flags: c_int,
-) -> c_int {
+unsafe extern "C" fn shm_lock(file: FilePtr, offset: c_int, n: c_int, flags: c_int) -> c_int {
     let slots = offset as usize..(offset + n) as usize;
     let shared = flags & ffi::SQLITE_SHM_SHARED != 0;
     // SAFETY: the file is open.
     let handle = unsafe { handle(file) };
     if flags & ffi::SQLITE_SHM_LOCK != 0 {
-        code(handle.shm_lock(slots, shared))
+        handle.shm_lock(slots, shared)
     } else {
         handle.shm_unlock(slots);
         ffi::SQLITE_OK
     }
 }
 
-unsafe extern "C" fn shm_barrier(_file: *mut ffi::sqlite3_file) {}
+unsafe extern "C" fn shm_barrier(_file: FilePtr) {}
 
-unsafe extern "C" fn shm_unmap(file: *mut ffi::sqlite3_file, _delete: c_int) -> c_int {
+unsafe extern "C" fn shm_unmap(file: FilePtr, _delete: c_int) -> c_int {
     // SAFETY: the file is open.
     unsafe { handle(file) }.shm_unmap();
     ffi::SQLITE_OK
 }
 
-unsafe extern "C" fn delete(
-    _vfs: *mut ffi::sqlite3_vfs,
-    path: *const c_char,
-    sync_dir: c_int,
-) -> c_int {
+unsafe extern "C" fn delete(_vfs: VfsPtr, path: *const c_char, sync_dir: c_int) -> c_int {
     // SAFETY: SQLite passes a C string.
-    match unsafe { text(path) }.and_then(|path| find(&path)) {
-        Some((mount, file)) => code(mount.delete(&file, sync_dir != 0)),
+    match unsafe { find(path) } {
+        Some((mount, file)) => mount.delete(&file, sync_dir != 0),
         None => ffi::SQLITE_IOERR_DELETE,
     }
 }
 
 unsafe extern "C" fn access(
-    _vfs: *mut ffi::sqlite3_vfs,
+    _vfs: VfsPtr,
     path: *const c_char,
     _flags: c_int,
     exists: *mut c_int,
@@ -360,15 +319,14 @@ unsafe extern "C" fn access(
     // SAFETY: SQLite passes a C string and a valid `exists` pointer. As on Unix, an empty file counts as
     // missing.
     unsafe {
-        let found = text(path).and_then(|path| find(&path));
-        let is_there = found.is_some_and(|(mount, file)| mount.has_content(&file));
+        let is_there = find(path).is_some_and(|(mount, file)| mount.has_content(&file));
         *exists = c_int::from(is_there);
     }
     ffi::SQLITE_OK
 }
 
 unsafe extern "C" fn full_pathname(
-    _vfs: *mut ffi::sqlite3_vfs,
+    _vfs: VfsPtr,
     path: *const c_char,
     len: c_int,
     out: *mut c_char,
@@ -384,11 +342,7 @@ unsafe extern "C" fn full_pathname(
     ffi::SQLITE_OK
 }
 
-unsafe extern "C" fn randomness(
-    _vfs: *mut ffi::sqlite3_vfs,
-    len: c_int,
-    out: *mut c_char,
-) -> c_int {
+unsafe extern "C" fn randomness(_vfs: VfsPtr, len: c_int, out: *mut c_char) -> c_int {
     // SAFETY: SQLite passes a buffer of `len` bytes. In practice SQLite never calls this, because it gets
     // randomness from the default VFS.
     unsafe { ptr::write_bytes(out, 0, len as usize) };
@@ -397,14 +351,11 @@ unsafe extern "C" fn randomness(
 
 /// Returns immediately, because virtual time cannot pass inside SQLite. A connection waiting for a lock
 /// retries at once and eventually gives up.
-unsafe extern "C" fn sleep(_vfs: *mut ffi::sqlite3_vfs, us: c_int) -> c_int {
+unsafe extern "C" fn sleep(_vfs: VfsPtr, us: c_int) -> c_int {
     us
 }
 
-unsafe extern "C" fn current_time(
-    _vfs: *mut ffi::sqlite3_vfs,
-    now: *mut ffi::sqlite3_int64,
-) -> c_int {
+unsafe extern "C" fn current_time(_vfs: VfsPtr, now: *mut i64) -> c_int {
     // SAFETY: `now` is a valid pointer from SQLite.
     unsafe { *now = EPOCH_JULIAN_MS };
     ffi::SQLITE_OK

@@ -19,12 +19,12 @@ const REBUILD_TIMEOUT: Duration = Duration::from_secs(20);
 
 impl FaultDriver {
     fn damage(&self, slot: &LaneSlot, damage: DiskDamage) {
-        if let Some((file, at)) = slot.device.damage_random_file(damage) {
-            if matches!(damage, DiskDamage::Sector) {
+        let damaged = slot.device.lock().damage_random_file(damage);
+        if let Some((file, at)) = damaged {
+            if damage == DiskDamage::Sector {
                 slot.record_damage(&file);
             }
-            let message = format!("{} at byte {at} of its {file}", damage.description());
-            slot.record_event(message);
+            slot.record_event(format!("{damage} at byte {at} of its {file}"));
         }
     }
 
@@ -56,7 +56,7 @@ impl FaultDriver {
         slot.device.set_corrupted(true);
         if let Some(files) = &self.spec.lost_files {
             self.store.kill_lane(&slot, CrashKind::PowerCut);
-            slot.device.lose_files(files);
+            slot.device.lock().lose_files(files);
             for file in files {
                 slot.record_damage(file);
             }

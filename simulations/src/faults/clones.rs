@@ -37,7 +37,7 @@ impl FaultDriver {
         let copy = self
             .store
             .create_clone(original, self.spec.new_hardware == Some(true));
-        if original.device.is_corrupted() {
+        if original.device.lock().has_rot {
             copy.device.set_corrupted(true);
             let copy = copy.clone();
             providers::spawn(async move { wait_for_repair(&copy).await });
@@ -83,7 +83,7 @@ impl FaultDriver {
         {
             side.push(companion.location.clone());
         }
-        let mut others = self.store.locations();
+        let mut others = store.locations();
         others.retain(|peer| !side.contains(peer));
         let cuts = Vec::from_iter(side.iter().flat_map(|it| links_between(it, &others)));
         store.fabric.cut_all(&cuts);
@@ -150,13 +150,12 @@ impl FaultDriver {
         let began = Instant::now();
         let are_separate = wait_until(DETECTION_TIMEOUT, || original.lane() != copy.lane()).await;
         if !self.was_disturbed_since(began) {
-            let wrong = (!are_separate).then(|| {
+            copy.require(Check::Recovers, are_separate, || {
                 format!(
                     "it still runs as {} after {DETECTION_TIMEOUT:?}",
                     original.name
                 )
             });
-            copy.judge(Check::Recovers, wrong);
         }
 
         self.wait_for_identities(&[original, copy]).await;

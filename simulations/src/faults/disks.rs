@@ -44,7 +44,7 @@ impl FaultDriver {
         let left = self.rng.between(0, FREE_BYTES_MAX) as usize;
         slot.device.limit_free_space(Some(left));
         slot.record_event(format!("its disk has {left} bytes free"));
-        if self.store.scenario.expect.failover_max.is_some() && self.is_leader(&slot) {
+        if self.store.scenario.expect.failover_max.is_some() && self.store.is_led_by(&slot) {
             // A full disk may not stop the leader, because the Raft log's file may still have unused pages.
             // Make every write fail as well.
             slot.device.set_error_rates(DiskErrorRates {

@@ -16,6 +16,10 @@ const LATE_MS: Range = (500, 12_000);
 const OPERATIONS_MAX: u64 = 40;
 
 impl FaultDriver {
+    pub(super) fn record_hq_event(&self, message: impl Into<String>) {
+        self.store.timeline.record_event("hq", message);
+    }
+
     pub(super) async fn take_wan_down(&self, end: Instant) {
         let fault_id = self.record_start(&[]);
         self.store.timeline.record_event("wan", "is down");
@@ -50,12 +54,12 @@ impl FaultDriver {
         } else {
             office.kill(crash_kind)
         }
-        self.store.timeline.record_event("hq", "is about to crash");
+        self.record_hq_event("is about to crash");
         sleep_until(end).await;
         // An idle process may not have done enough work for the countdown to expire, so kill it now.
         office.kill(crash_kind);
         match office.start() {
-            Ok(()) => self.store.timeline.record_event("hq", "is running again"),
+            Ok(()) => self.record_hq_event("is running again"),
             Err(error) => {
                 self.store
                     .timeline
@@ -82,7 +86,7 @@ impl FaultDriver {
             Ok(number) => format!("publishes {number}"),
             Err(error) => format!("fails to publish: {error}"),
         };
-        self.store.timeline.record_event("hq", message);
+        self.record_hq_event(message);
         self.record_end(fault_id);
         self.store
             .history
@@ -100,12 +104,10 @@ impl FaultDriver {
         let fault_id = self.record_start(&[]);
         let late_ms = self.spec.delay_ms.unwrap_or(LATE_MS);
         self.store.office.set_extra_delay(Some(late_ms));
-        self.store.timeline.record_event("hq", "responds slowly");
+        self.record_hq_event("responds slowly");
         sleep_until(end).await;
         self.store.office.set_extra_delay(None);
-        self.store
-            .timeline
-            .record_event("hq", "responds normally again");
+        self.record_hq_event("responds normally again");
         self.record_end(fault_id);
     }
 }

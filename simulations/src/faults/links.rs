@@ -20,33 +20,27 @@ impl FaultDriver {
     /// Degrades links according to the fault's kind until `end`.
     pub(super) async fn degrade_links(&mut self, end: Instant) {
         let part = &self.spec;
-        let quality = match part.kind {
-            FaultKind::SlowLink => LinkQuality {
-                delay_ms: Some(part.delay_ms.unwrap_or(SLOW_MS)),
-                ..LinkQuality::default()
-            },
-            FaultKind::JitteryLink => LinkQuality {
-                delay_ms: Some(part.delay_ms.unwrap_or(JITTER_MS)),
-                is_jittery: true,
-                ..LinkQuality::default()
-            },
-            FaultKind::ThrottledLink => LinkQuality {
-                bytes_per_s: Some(part.bytes_per_s.unwrap_or(THROTTLED_BYTES_PER_S)),
-                ..LinkQuality::default()
-            },
-            _ => LinkQuality {
-                lost_permille: part.lost_permille.unwrap_or(LOST_PERMILLE),
-                ..LinkQuality::default()
-            },
-        };
+        let mut quality = LinkQuality::default();
+        match part.kind {
+            FaultKind::SlowLink => quality.delay_ms = part.delay_ms.or(Some(SLOW_MS)),
+            FaultKind::JitteryLink => {
+                quality.delay_ms = part.delay_ms.or(Some(JITTER_MS));
+                quality.is_jittery = true;
+            }
+            FaultKind::ThrottledLink => {
+                quality.bytes_per_s = part.bytes_per_s.or(Some(THROTTLED_BYTES_PER_S))
+            }
+            _ => quality.lost_permille = part.lost_permille.unwrap_or(LOST_PERMILLE),
+        }
+
         let links = self.links().unwrap_or_else(|| self.pick_two_way_link());
         let fault_id = self.record_link_fault(self.to_lane_numbers(&links));
-        for (from, to) in &links {
-            self.store.fabric.degrade(from, to, self.number, quality);
+        for link in &links {
+            self.store.fabric.degrade(link, self.number, quality);
         }
         sleep_until(end).await;
-        for (from, to) in &links {
-            self.store.fabric.remove_degradation(from, to, self.number);
+        for link in &links {
+            self.store.fabric.remove_degradation(link, self.number);
         }
         self.record_end(fault_id);
     }

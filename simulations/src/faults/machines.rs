@@ -96,9 +96,9 @@ impl FaultDriver {
             return;
         };
         self.store.kill_lane(&slot, CrashKind::Killed);
-        let stall_after_ms = self.rng.between(0, STALL_AFTER_MS_MAX);
+        let stall_after = self.rng.millis((0, STALL_AFTER_MS_MAX));
         let stall = async {
-            sleep(Duration::from_millis(stall_after_ms)).await;
+            sleep(stall_after).await;
             self.store.freeze_lane(&slot);
             sleep_until(end).await;
             self.store.thaw_lane(&slot);
@@ -133,13 +133,10 @@ impl FaultDriver {
         });
         let clock = &self.store.office.clock;
         clock.jump_by_ms(by_ms);
-        let message = format!("its wall clock is {by_ms} ms off");
-        self.store.timeline.record_event("hq", message);
+        self.record_hq_event(format!("its wall clock is {by_ms} ms off"));
         sleep_until(end).await;
         clock.jump_by_ms(-by_ms);
-        self.store
-            .timeline
-            .record_event("hq", "its wall clock is correct again");
+        self.record_hq_event("its wall clock is correct again");
         self.record_end(fault_id);
     }
 }

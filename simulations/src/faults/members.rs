@@ -71,10 +71,10 @@ impl FaultDriver {
 
     /// Kills a voter that the quorum can spare. Keeps it down until `end`, and until it has lost its vote.
     pub(super) async fn kill_voter(&mut self, end: Instant) {
-        let deadline = Instant::now() + VOTERS_READY_TIMEOUT;
-        while voter_mismatch(&self.store).is_some() && Instant::now() < deadline {
-            sleep(POLL_INTERVAL).await;
-        }
+        wait_until(VOTERS_READY_TIMEOUT, || {
+            voter_mismatch(&self.store).is_none()
+        })
+        .await;
         let Some((slot, process)) = self.pick_voter() else {
             return;
         };
@@ -88,12 +88,9 @@ impl FaultDriver {
         self.store.kill_lane(&slot, crash_kind);
         let is_replaced = || {
             let planned = planned_voter_count(self.store.running_lanes().len());
-            let raft = self
-                .store
-                .leader()
-                .map(|(_, leader)| leader.lane.raft_status());
-            raft.is_some_and(|it| {
-                !it.is_changing && !it.voters.contains(&node) && it.voters.len() == planned
+            self.store.leader().is_some_and(|(_, leader)| {
+                let raft = leader.lane.raft_status();
+                !raft.is_changing && !raft.voters.contains(&node) && raft.voters.len() == planned
             })
         };
         self.store.timeline.record_judged(Check::VotersAsPlanned, 1);
@@ -152,14 +149,14 @@ impl FaultDriver {
         };
         let raft = process.lane.raft_status();
         let others = || {
-            self.store
-                .running_lanes()
+            let mut running = self.store.running_lanes();
+            running.retain(|(other, _)| !Arc::ptr_eq(other, slot));
+            running
                 .into_iter()
-                .filter(|(other, _)| !Arc::ptr_eq(other, slot))
+                .map(|(_, other)| other.lane.raft_status())
         };
-        let is_connected = |process: &SimProcess| process.lane.raft_status().has_quorum;
         let must_hand_over =
-            raft.is_leader && raft.has_quorum && others().any(|(_, other)| is_connected(&other));
+            raft.is_leader && raft.has_quorum && others().any(|other| other.has_quorum);
         drop(process);
         self.store.close_lane(slot).await;
         if !must_hand_over || self.was_disturbed_since(Instant::now()) {
@@ -169,7 +166,7 @@ impl FaultDriver {
             .timeline
             .record_judged(Check::LeadershipTransfer, 1);
         let deadline = Instant::now() + HANDOVER_TIMEOUT;
-        while !others().any(|(_, process)| process.lane.raft_status().is_leader) {
+        while !others().any(|other| other.is_leader) {
             if Instant::now() > deadline {
                 let message =
                     format!("closed, but there was no new leader within {HANDOVER_TIMEOUT:?}");
@@ -182,14 +179,9 @@ impl FaultDriver {
     /// Destroys a lane's disk. A replacement machine joins as a new lane and the lost lane is retired, in
     /// either order.
     pub(super) async fn wipe_disk(&mut self, end: Instant) {
-        let Some(slot) = self.wait_for_dispensable_lane().await else {
+        let Some((slot, lane)) = self.wait_for_dispensable_lane().await else {
             return;
         };
-        let Some(process) = slot.process() else {
-            return;
-        };
-        let lane = process.lane_id();
-        drop(process);
         let fault_id = self.record_start(&[&slot]);
         if self.store.destroy_lane(&slot) {
             sleep_until(end).await;
@@ -205,13 +197,13 @@ impl FaultDriver {
     }
 
     /// Waits until the store can tolerate permanently losing a target lane, and returns that lane.
-    async fn wait_for_dispensable_lane(&mut self) -> Option<Arc<LaneSlot>> {
+    async fn wait_for_dispensable_lane(&mut self) -> Option<(Arc<LaneSlot>, LaneId)> {
         let deadline = Instant::now() + DISPENSABLE_TIMEOUT;
         while Instant::now() < deadline.min(self.until) {
             if let Some((slot, process)) = self.pick_target()
                 && self.can_tolerate_loss_of(&slot, &process)
             {
-                return Some(slot);
+                return Some((slot, process.lane_id()));
             }
             sleep(POLL_INTERVAL).await;
         }
@@ -225,18 +217,11 @@ impl FaultDriver {
         };
         let raft = leader.lane.raft_status();
         let node = process.node();
-        let lives = |node: &u64| {
-            let running = self.store.running_lanes();
-            running
-                .iter()
-                .map(|(_, other)| other.node())
-                .any(|other| other == *node)
-        };
-        let left = raft
-            .voters
-            .iter()
-            .filter(|voter| **voter != node && lives(voter))
-            .count();
+        let running = self.store.running_lanes();
+        let survives =
+            |voter: u64| voter != node && running.iter().any(|(_, it)| it.node() == voter);
+        let left = raft.voters.iter().filter(|voter| survives(**voter)).count();
+
         !raft.is_changing
             && raft.has_quorum
             && left > raft.voters.len() / 2
@@ -268,8 +253,7 @@ impl FaultDriver {
             if let Some((slot, process)) = self.rng.take_one(self.store.running_lanes())
                 && process.retire_lane(lane).await.is_ok()
             {
-                let message = format!("a manager retires lane {}", lane.short());
-                slot.record_event(message);
+                slot.record_event(format!("a manager retires lane {}", lane.short()));
                 return;
             }
             sleep(RETRY_DELAY).await;

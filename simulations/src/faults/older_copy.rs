@@ -30,7 +30,7 @@ impl FaultDriver {
         let image = self.take_image(&slot);
         let copied = process.journal_length(lane);
         let was_alone = process.view().status.lanes.len() == 1;
-        let is_damaged = slot.device.is_corrupted();
+        let is_damaged = slot.device.lock().has_rot;
         drop(process);
 
         sleep_until(end).await;

@@ -78,10 +78,7 @@ impl Journal {
 }
 
 fn cash_receipt(cart: CartId, day: &str, minor: i64) -> Receipt {
-    let at = LocalTime {
-        unix_ms: NOW_MS,
-        offset_minutes: 0,
-    };
+    let at = LocalTime::utc(NOW_MS);
     let [amount, zero] = [minor, 0].map(|minor| Money::from_minor(minor, Currency::USD));
     Receipt {
         id: format!("{}-{:06}", cart.lane.0[0], cart.number).into(),
@@ -117,26 +114,18 @@ fn cash_receipt(cart: CartId, day: &str, minor: i64) -> Receipt {
     }
 }
 
-fn key_of(lane: LaneId) -> SimLaneKey {
-    SimLaneKey::of_lane(&lane.to_string())
-}
-
-/// Returns a batch of entries from one journal, signed by their lane.
-fn batch(store: StoreId, entries: &[Entry]) -> Result<HqBatch> {
-    let lane = entries.first().map_or(LaneId([0; 16]), |entry| entry.lane);
-    batch_signed_by(store, entries, &key_of(lane))
-}
-
-fn batch_signed_by(store: StoreId, entries: &[Entry], key: &SimLaneKey) -> Result<HqBatch> {
+/// Returns a batch of entries from one journal, signed by their lane unless there is a `stolen` key.
+fn batch(store: StoreId, entries: &[Entry], stolen: Option<SimLaneKey>) -> Result<HqBatch> {
     let mut entries = entries.to_vec();
     let mut roster = HqRoster::default();
     if let Some(lane) = entries.first().map(|entry| entry.lane) {
-        ledger::sign_entries(store, lane, key, &mut entries);
+        let key = stolen.unwrap_or_else(|| SimLaneKey::of_lane(&lane.to_string()));
+        ledger::sign_entries(store, lane, &key, &mut entries);
         roster.lanes.push(HqLane {
             lane,
             number: lane.0[0].into(),
             name: "Lane".to_owned(),
-            peer: key.0.clone(),
+            peer: key.0,
         });
     }
     Ok(HqBatch {
@@ -258,20 +247,20 @@ impl UploadingChain {
                 .rng
                 .pick(&[journal.believed, journal.believed, anywhere]);
             let to = self.rng.between(from as u64, length as u64) as usize;
-            batches.push(batch(journal.store, &journal.entries[from..to])?);
+            batches.push(batch(journal.store, &journal.entries[from..to], None)?);
             if self.rng.chance_permille(100) {
                 // This is another store's journal, unless the sender happens to pick its own.
                 let sender = self.rng.pick(&self.journals).store;
-                batches.push(batch(sender, &journal.entries)?);
+                batches.push(batch(sender, &journal.entries, None)?);
             }
             if journal.acknowledged > 0 && self.rng.chance_permille(100) {
                 let kept = self.rng.pick_index(journal.acknowledged);
                 let rewritten = journal.sale_after(kept, DAYS[0], 1_000_000);
-                batches.push(batch(journal.store, &[rewritten])?);
+                batches.push(batch(journal.store, &[rewritten], None)?);
                 // A thief continues the journal, and claims that the stolen key is this lane's.
                 let forged = journal.sale_after(journal.acknowledged, DAYS[0], 1_000_000);
                 let stolen = SimLaneKey::of_lane("stolen");
-                batches.push(batch_signed_by(journal.store, &[forged], &stolen)?);
+                batches.push(batch(journal.store, &[forged], Some(stolen))?);
             }
         }
         self.deliver(batches, 200)
@@ -314,8 +303,9 @@ impl UploadingChain {
     fn finish(mut self) -> Result<()> {
         // The first round may leave a gap after a restore. Its response tells the stores where to resume.
         for _ in 0..2 {
-            let rest =
-                |journal: &Journal| batch(journal.store, &journal.entries[journal.believed..]);
+            let rest = |journal: &Journal| {
+                batch(journal.store, &journal.entries[journal.believed..], None)
+            };
             let batches = self.journals.iter().map(rest).collect::<Result<_, _>>()?;
             self.deliver(batches, 0)?;
         }
@@ -326,8 +316,7 @@ impl UploadingChain {
             *total += row.total.sales.total;
         }
         for journal in self.journals.iter().filter(|j| !j.entries.is_empty()) {
-            let store = journal.store;
-            let lane = journal.lane;
+            let Journal { store, lane, .. } = *journal;
             let page =
                 self.ask(async |hq| hq.lane_entries(store, lane, 1, PAGE_ENTRIES_MAX).await)?;
             let held = Vec::from_iter(page.entries.iter().map(|entry| entry.to_entry(lane)));

@@ -13,7 +13,7 @@ use anyhow::{Context as _, Result, anyhow};
 use serde::Deserialize;
 use tiny_http::{Header, Method, Request, Response, Server};
 
-use crate::scenario::{FaultSpec, Scenario};
+use crate::scenario::Scenario;
 pub(crate) use frame::record_message;
 use session::LiveSession;
 
@@ -45,19 +45,8 @@ pub fn serve(scenario: Scenario, seed: u64, port: u16, on_ready: impl FnOnce(&st
     let session = LiveSession::start(scenario, seed)?;
     on_ready(&format!("http://{}/", server.server_addr()));
     for mut request in server.incoming_requests() {
-        let (status, (kind, body)) = match is_local(&request).then(|| route(&session, &mut request))
-        {
-            None => (
-                403,
-                (
-                    "text/plain",
-                    "only the live view's own page may use this server".to_owned(),
-                ),
-            ),
-            Some(Ok(Some(content))) => (200, content),
-            Some(Ok(None)) => (404, ("text/plain", "not found".to_owned())),
-            Some(Err(error)) => (400, ("text/plain", format!("{error:#}"))),
-        };
+        let (status, kind, body) = route(&session, &mut request)
+            .unwrap_or_else(|error| (400, "text/plain", format!("{error:#}")));
         let mut response = Response::from_data(body).with_status_code(status);
         for (name, value) in [
             ("Content-Type", format!("{kind}; charset=utf-8").as_str()),
@@ -89,33 +78,40 @@ fn is_local(request: &Request) -> bool {
         && header("Origin").is_none_or(|origin| origin.strip_prefix("http://") == Some(host))
 }
 
-/// Returns the media type and body of the response, or `None` for an unknown path.
-fn route(session: &LiveSession, request: &mut Request) -> Result<Option<(&'static str, String)>> {
-    Ok(Some(match (request.method(), request.url()) {
-        (Method::Get, "/") => ("text/html", include_str!("page.html").to_owned()),
-        (Method::Get, "/style.css") => ("text/css", include_str!("style.css").to_owned()),
-        (Method::Get, "/script.js") => ("text/javascript", include_str!("script.js").to_owned()),
-        (Method::Get, "/scenario.toml") => ("application/toml", session.scenario_file()),
+/// Returns the status, media type and body of the response.
+fn route(session: &LiveSession, request: &mut Request) -> Result<(u16, &'static str, String)> {
+    if !is_local(request) {
+        let reason = "only the live view's own page may use this server";
+        return Ok((403, "text/plain", reason.to_owned()));
+    }
+
+    Ok(match (request.method(), request.url()) {
+        (Method::Get, "/") => (200, "text/html", include_str!("page.html").to_owned()),
+        (Method::Get, "/style.css") => (200, "text/css", include_str!("style.css").to_owned()),
+        (Method::Get, "/script.js") => {
+            (200, "text/javascript", include_str!("script.js").to_owned())
+        }
+        (Method::Get, "/scenario.toml") => (200, "application/toml", session.scenario_file()),
         (Method::Post, "/command") => {
             let command = serde_json::from_reader(request.as_reader().take(BODY_BYTES_MAX))?;
-            ("application/json", execute(session, command)?)
+            (200, "application/json", execute(session, command)?)
         }
-        _ => return Ok(None),
-    }))
+        _ => (404, "text/plain", "not found".to_owned()),
+    })
 }
 
 fn execute(session: &LiveSession, command: Command) -> Result<String> {
-    let (known, wanted) = match command {
-        Command::Advance { known, wanted } => (known, wanted),
+    let edited = match command {
+        Command::Advance { known, wanted } => return Ok(session.advance(known, wanted)),
         Command::Inject { frame, mut fault } => {
             fault.insert("at".to_owned(), "0s".into());
-            session.inject(frame, fault.try_into::<FaultSpec>()?)?;
-            (frame + 1, frame + 2)
+            session.inject(frame, fault.try_into()?)?;
+            frame
         }
         Command::Repair { frame, index } => {
             session.repair(frame, index)?;
-            (frame + 1, frame + 2)
+            frame
         }
     };
-    Ok(session.advance(known, wanted))
+    Ok(session.advance(edited + 1, edited + 2))
 }

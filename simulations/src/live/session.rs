@@ -192,7 +192,7 @@ impl LiveSession {
             "simulated": run.frames,
             "is_done": run.is_done,
             "report": run.report,
-            "exceptions": run.report.as_ref().map(|report| &report.cost_marks.exceptions),
+            "exceptions": run.report.as_ref().map(|report| &report.exceptions),
             "error": run.error,
         })
     }

@@ -6,7 +6,7 @@
 //! if all legs can be filled at once. One maximum flow per origin would not do, because the origins compete
 //! for the same legs.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::simplex::Program;
 use super::{Eligibility, MoneyTrail, TracedKind, TracedSale, TracedTender, TrailVerdict};
@@ -237,8 +237,8 @@ impl<'a> Network<'a> {
         let general = cost(Eligibility::Vouchers);
         let restricted = self.program.add_constraint(food + general);
         let others = general + cost(Eligibility::Neither);
-        let receipt = sale.id.as_str();
-        let source = Place::Sale(&sale.id);
+        let receipt = &sale.id;
+        let source = Place::Sale(receipt);
         for (is_eligible, minor) in [(true, food), (false, others)] {
             if minor == 0 {
                 continue;
@@ -263,34 +263,27 @@ impl<'a> Network<'a> {
         let source = Place::Sale(&sale.id);
         for tender in sale.tenders.iter().filter(|tender| tender.minor < 0) {
             self.add_leg(sale, Purpose::Refund(tender), -tender.minor);
-            let allowed = self.refundable_origins(sale, tender);
             for origin in self.origins(source) {
-                if allowed.contains(&origin) {
+                if self.may_refund(sale, tender, origin) {
                     self.take(source, origin, weight);
                 }
             }
         }
     }
 
-    /// Returns the origins that a refund with this tender may pay out.
-    fn refundable_origins(
-        &self,
-        sale: &'a TracedSale,
-        refund: &'a TracedTender,
-    ) -> BTreeSet<Origin<'a>> {
+    /// Returns whether a refund with this tender may pay out `origin`.
+    fn may_refund(&self, sale: &TracedSale, refund: &'a TracedTender, origin: Origin<'a>) -> bool {
         use TracedKind::{Account, Card, Ebt, GiftCard, Points, StoreCredit, Voucher};
-        let origins = self.origins(Place::Sale(&sale.id)).into_iter();
-        let allows = |origin: &Origin<'a>| match (*origin, refund.kind) {
+        match (origin, refund.kind) {
             (Origin::Approved, _) => true,
             // Only a void hands the voucher itself back.
-            (_, Voucher) => *origin == VOUCHER && sale.is_void,
-            _ if *origin == self.origin(refund) => true,
+            (_, Voucher) => origin == VOUCHER && sale.is_void,
+            _ if origin == self.origin(refund) => true,
             (CASH, kind) => !matches!(kind, Card | Ebt),
             (VOUCHER, StoreCredit) => true,
             // A store may be unable to reach a balance that another store keeps.
             (Origin::Tender(GiftCard | Account | Points, _), StoreCredit) => self.spans_stores,
             _ => false,
-        };
-        origins.filter(allows).collect()
+        }
     }
 }

@@ -90,7 +90,7 @@ impl MoneyTrail {
         for tender in &receipt.tenders {
             let (kind, reference) = identify(tender);
             let minor = tender.amount().minor();
-            if let Tender::Card { card, .. } = tender {
+            if let Some(card) = tender.card() {
                 sale.card_extras_minor += card.approval.amount.minor() * minor.signum() - minor;
             }
             match kind {

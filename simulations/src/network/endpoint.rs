@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use providers::{FrameStream, Incoming, Network, NetworkError, PeerId, StreamClass};
 use tokio::sync::mpsc;
 
@@ -31,51 +31,30 @@ struct State {
 }
 
 impl SimEndpoint {
-    pub(super) fn new(
-        location: PeerId,
-        peer: PeerId,
-    ) -> (Arc<SimEndpoint>, mpsc::Receiver<Incoming>) {
-        let (incoming, accepted) = mpsc::channel(BACKLOG_MAX);
-        let state = State {
-            incoming: Some(incoming),
-            ..State::default()
-        };
-        let end = SimEndpoint {
-            location,
-            peer,
-            state: Mutex::new(state),
-        };
-        (Arc::new(end), accepted)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock()
-    }
-
     /// Returns whether the process is alive. Traffic from a dead process must not reach anyone.
     pub fn is_plugged_in(&self) -> bool {
-        self.lock().incoming.is_some()
+        self.state.lock().incoming.is_some()
     }
 
     pub(super) fn unplug(&self) {
-        self.lock().incoming = None;
+        self.state.lock().incoming = None;
     }
 
     pub(super) fn admits_peer(&self, peer: &PeerId) -> bool {
-        self.lock().members.contains(peer)
+        self.state.lock().members.contains(peer)
     }
 
     pub(super) fn admits_stream(&self, peer: &PeerId, class: StreamClass) -> bool {
-        let state = self.lock();
+        let state = self.state.lock();
         state.members.contains(peer) || (class == StreamClass::Join && state.joining)
     }
 
     pub(super) fn knows_address_of(&self, peer: &PeerId) -> bool {
-        self.lock().known_addresses.contains(peer)
+        self.state.lock().known_addresses.contains(peer)
     }
 
     pub(super) fn offer_stream(&self, stream: Incoming) -> bool {
-        let incoming = self.lock().incoming.clone();
+        let incoming = self.state.lock().incoming.clone();
         incoming.is_some_and(|incoming| incoming.try_send(stream).is_ok())
     }
 }
@@ -92,16 +71,26 @@ pub struct SimNet {
     incoming: tokio::sync::Mutex<mpsc::Receiver<Incoming>>,
 }
 
-impl SimNet {
-    pub(super) fn new(
-        fabric: Arc<Fabric>,
-        end: Arc<SimEndpoint>,
-        incoming: mpsc::Receiver<Incoming>,
-    ) -> SimNet {
+impl Fabric {
+    /// Connects a process to the network. Any earlier process at the same location must be unplugged first.
+    /// To simulate a clone, connect the same peer id at a second location.
+    pub fn plug_in(self: &Arc<Self>, location: PeerId, peer: PeerId) -> SimNet {
+        let (incoming, accepted) = mpsc::channel(BACKLOG_MAX);
+        let end = Arc::new(SimEndpoint {
+            location: location.clone(),
+            peer,
+            state: Mutex::default(),
+        });
+        end.state.lock().incoming = Some(incoming);
+
+        let before = self.lock().ends.insert(location, end.clone());
+        assert!(before.is_none(), "two processes at the same location");
+        self.notify_changed();
+
         SimNet {
-            fabric,
+            fabric: self.clone(),
             end,
-            incoming: tokio::sync::Mutex::new(incoming),
+            incoming: accepted.into(),
         }
     }
 }
@@ -117,13 +106,13 @@ impl Network for SimNet {
     }
 
     fn set_members(&self, members: BTreeSet<PeerId>) {
-        self.end.lock().members = members;
+        self.end.state.lock().members = members;
         self.fabric.close_unauthorized_streams(&self.end);
         self.fabric.notify_changed();
     }
 
     fn set_joining_allowed(&self, open: bool) {
-        let before = std::mem::replace(&mut self.end.lock().joining, open);
+        let before = std::mem::replace(&mut self.end.state.lock().joining, open);
         if before != open {
             self.fabric.close_unauthorized_streams(&self.end);
             self.fabric.notify_changed();
@@ -132,7 +121,7 @@ impl Network for SimNet {
 
     fn add_address(&self, peer: &PeerId, address: &str) {
         if address == address_of(peer) {
-            self.end.lock().known_addresses.insert(peer.clone());
+            self.end.state.lock().known_addresses.insert(peer.clone());
             self.fabric.notify_changed();
         }
     }
@@ -146,7 +135,7 @@ impl Network for SimNet {
     }
 
     fn connected_peers(&self) -> BTreeSet<PeerId> {
-        let mut members = self.end.lock().members.clone();
+        let mut members = self.end.state.lock().members.clone();
         members.retain(|peer| self.fabric.is_connected(&self.end, peer));
         members
     }

@@ -79,8 +79,8 @@ type Direction = (PeerId, PeerId);
 /// The store's whole network.
 pub struct Fabric {
     inner: Mutex<Inner>,
-    /// Incremented on every change that could let a pending dial succeed.
-    changes: watch::Sender<u64>,
+    /// Notified of every change that could let a pending dial succeed.
+    changes: watch::Sender<()>,
 }
 
 #[derive(Default)]
@@ -103,12 +103,6 @@ struct Inner {
     busy_until: BTreeMap<Direction, Instant>,
 }
 
-/// The outcome of sending a frame.
-enum Delivery {
-    Arrives(Instant),
-    Breaks,
-}
-
 struct Cut {
     faults: u32,
     since: Instant,
@@ -126,16 +120,14 @@ pub struct RecentCut {
 
 /// The outcome of a dial.
 enum DialOutcome {
-    Stream(Box<NewStream>),
+    /// Both ends of a new stream.
+    Stream {
+        ours: FrameStream,
+        theirs: Incoming,
+        to: Arc<SimEndpoint>,
+    },
     NoResponse,
     Refused(&'static str),
-}
-
-/// Both ends of a new stream.
-struct NewStream {
-    ours: FrameStream,
-    theirs: Incoming,
-    to: Arc<SimEndpoint>,
 }
 
 /// Returns a delay from a long-tailed distribution.
@@ -162,7 +154,7 @@ impl Fabric {
         };
         Arc::new(Fabric {
             inner: Mutex::new(inner),
-            changes: watch::Sender::new(0),
+            changes: watch::Sender::default(),
         })
     }
 
@@ -171,17 +163,7 @@ impl Fabric {
     }
 
     fn notify_changed(&self) {
-        self.changes.send_modify(|changes| *changes += 1);
-    }
-
-    /// Connects a process to the network. Any earlier process at the same location must be unplugged first.
-    /// To simulate a clone, connect the same peer id at a second location.
-    pub fn plug_in(self: &Arc<Self>, location: PeerId, peer: PeerId) -> SimNet {
-        let (end, incoming) = SimEndpoint::new(location.clone(), peer);
-        let before = self.lock().ends.insert(location, end.clone());
-        assert!(before.is_none(), "two processes at the same location");
-        self.notify_changed();
-        SimNet::new(self.clone(), end, incoming)
+        self.changes.send_replace(());
     }
 
     /// Disconnects a process that has exited. It can no longer send or receive, and its peers notice after a
@@ -233,53 +215,45 @@ impl Fabric {
         self.lock().notices.entry(direction).or_insert(at);
     }
 
-    /// Undoes one cut in the given direction. Streams that were cut stay broken.
-    pub fn heal(&self, from: &PeerId, to: &PeerId) {
-        let direction = (from.clone(), to.clone());
-        {
-            let mut inner = self.lock();
-            if let Some(cut) = inner.cuts.get_mut(&direction) {
-                cut.faults -= 1;
-                if cut.faults == 0 {
-                    inner.cuts.remove(&direction);
-                    inner.notices.remove(&direction);
-                    inner.healed_at.insert(direction, Instant::now());
-                }
-            }
-        }
-        self.notify_changed();
-    }
-
     pub fn cut_all(&self, links: &[Direction]) {
         for (one, other) in links {
             self.cut(one, other);
         }
     }
 
+    /// Undoes one cut in each of the given directions. Streams that were cut stay broken.
     pub fn heal_all(&self, links: &[Direction]) {
-        for (one, other) in links {
-            self.heal(one, other);
+        for direction in links {
+            let mut inner = self.lock();
+            if let Some(cut) = inner.cuts.get_mut(direction) {
+                cut.faults -= 1;
+                if cut.faults == 0 {
+                    inner.cuts.remove(direction);
+                    inner.notices.remove(direction);
+                    inner.healed_at.insert(direction.clone(), Instant::now());
+                }
+            }
+            drop(inner);
+            self.notify_changed();
         }
     }
 
     /// Degrades one direction. Several faults can do so at once, each identified by `fault`.
-    pub fn degrade(&self, from: &PeerId, to: &PeerId, fault: usize, quality: LinkQuality) {
+    pub fn degrade(&self, direction: &Direction, fault: usize, quality: LinkQuality) {
         let mut inner = self.lock();
-        let direction = (from.clone(), to.clone());
-        let qualities = inner.qualities.entry(direction).or_default();
+        let qualities = inner.qualities.entry(direction.clone()).or_default();
         qualities.insert(fault, quality);
     }
 
     /// Removes the degradation that `fault` applied to the given direction.
-    pub fn remove_degradation(&self, from: &PeerId, to: &PeerId, fault: usize) {
-        let direction = (from.clone(), to.clone());
+    pub fn remove_degradation(&self, direction: &Direction, fault: usize) {
         let mut inner = self.lock();
         inner.restored_at = Some(Instant::now());
-        if let Some(qualities) = inner.qualities.get_mut(&direction) {
+        if let Some(qualities) = inner.qualities.get_mut(direction) {
             qualities.remove(&fault);
             if qualities.is_empty() {
-                inner.qualities.remove(&direction);
-                inner.busy_until.remove(&direction);
+                inner.qualities.remove(direction);
+                inner.busy_until.remove(direction);
             }
         }
     }
@@ -328,8 +302,8 @@ impl Fabric {
             let cut = inner.cuts.get(&(from.clone(), to.clone()));
             cut.is_some_and(|cut| cut.noticed_at <= Instant::now())
         };
-        let others = inner.ends.values().filter(|other| &other.peer == peer);
-        others.into_iter().any(|other| {
+        let mut others = inner.ends.values().filter(|other| &other.peer == peer);
+        others.any(|other| {
             let acquainted = end.knows_address_of(peer) || other.knows_address_of(&end.peer);
             acquainted
                 && end.admits_peer(peer)
@@ -376,9 +350,8 @@ impl Fabric {
                 (outcome, round_trip, refusal)
             };
             match outcome {
-                DialOutcome::Stream(stream) => {
+                DialOutcome::Stream { ours, theirs, to } => {
                     sleep(round_trip).await;
-                    let NewStream { ours, theirs, to } = *stream;
                     return if to.offer_stream(theirs) {
                         Ok(ours)
                     } else {
@@ -406,19 +379,19 @@ impl Inner {
         self.rng.millis(self.delay_ms)
     }
 
-    /// Determines the outcome of sending a frame of `bytes` bytes now.
-    fn delivery(&mut self, from: &PeerId, to: &PeerId, bytes: usize) -> Delivery {
+    /// Returns when a frame of `bytes` bytes that is sent now arrives, or `None` if it breaks its stream.
+    fn delivery(&mut self, from: &PeerId, to: &PeerId, bytes: usize) -> Option<Instant> {
         if self.qualities.is_empty() {
-            return Delivery::Arrives(Instant::now() + self.delay());
+            return Some(Instant::now() + self.delay());
         }
         let direction = (from.clone(), to.clone());
         let Some(qualities) = self.qualities.get(&direction) else {
-            return Delivery::Arrives(Instant::now() + self.delay());
+            return Some(Instant::now() + self.delay());
         };
         let all = qualities.values().copied();
         let quality = all.fold(LinkQuality::default(), LinkQuality::combine);
         if quality.breaks_permille > 0 && self.rng.chance_permille(quality.breaks_permille) {
-            return Delivery::Breaks;
+            return None;
         }
         let mut sent_at = Instant::now();
         if let Some(bytes_per_s) = quality.bytes_per_s {
@@ -440,7 +413,7 @@ impl Inner {
         } else {
             self.rng.millis(range)
         };
-        Delivery::Arrives(sent_at + Duration::from_millis(late_ms) + delay)
+        Some(sent_at + Duration::from_millis(late_ms) + delay)
     }
 
     fn is_up(&self, from: &PeerId, to: &PeerId) -> bool {
@@ -461,17 +434,16 @@ impl Inner {
     ) -> DialOutcome {
         let here = &end.location;
         let reached = |location: &PeerId| self.is_up(here, location) && self.is_up(location, here);
-        let all: Vec<_> = self
+        let mut others: Vec<_> = self
             .ends
             .values()
             .filter(|other| &other.peer == peer && &other.location != here)
             .cloned()
             .collect();
-        let mut others = all.clone();
-        others.retain(|other| reached(&other.location));
-        let cut_off = if all.is_empty() {
+        let cut_off = if others.is_empty() {
             !reached(peer)
         } else {
+            others.retain(|other| reached(&other.location));
             others.is_empty()
         };
         if !end.is_plugged_in() || cut_off {
@@ -479,11 +451,8 @@ impl Inner {
         }
         let other = match others.len() {
             0 => {
-                return if self.rng.chance_permille(500) {
-                    DialOutcome::NoResponse
-                } else {
-                    DialOutcome::Refused("connection refused")
-                };
+                let refused = DialOutcome::Refused("connection refused");
+                return self.rng.either(DialOutcome::NoResponse, refused);
             }
             1 => others.swap_remove(0),
             several => others.swap_remove(self.rng.pick_index(several)),
@@ -502,11 +471,11 @@ impl Inner {
             class,
             stream: theirs,
         };
-        DialOutcome::Stream(Box::new(NewStream {
+        DialOutcome::Stream {
             ours,
             theirs,
             to: other,
-        }))
+        }
     }
 }
 

@@ -9,7 +9,6 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::task::AtomicWaker;
-use parking_lot::Mutex;
 use providers::{
     FRAME_BYTES_MAX, FrameSink, FrameSource, FrameStream, NetworkError, PeerId, StreamClass,
 };
@@ -17,14 +16,13 @@ use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::{Delivery, Fabric, SimEndpoint};
+use super::{Fabric, SimEndpoint};
 use crate::executor::spawn_in_world;
 use crate::trace::{self, TraceKind};
 
 /// The maximum number of frames in flight in one direction. The sender waits when the limit is reached.
 const IN_FLIGHT_MAX: usize = 256;
 
-/// The arrival time of the last frame that this side sent. Later frames never arrive before it.
 pub struct Stream {
     pub class: StreamClass,
     /// The opening side and the accepting side.
@@ -36,8 +34,6 @@ struct Side {
     /// Whether frames sent by this side are dropped.
     lost: AtomicBool,
     broken: BrokenFlag,
-    /// The arrival time of this side's latest frame. Later frames never arrive before it.
-    last_arrival: Mutex<Instant>,
 }
 
 /// A flag that is set when a side notices that its stream is broken. Setting it wakes that side's reader and
@@ -73,27 +69,18 @@ impl BrokenFlag {
     }
 }
 
-impl Side {
-    fn new(end: Arc<SimEndpoint>) -> Side {
-        Side {
-            end,
-            lost: AtomicBool::new(false),
-            broken: BrokenFlag::default(),
-            last_arrival: Mutex::new(Instant::now()),
-        }
-    }
-}
-
 impl Stream {
     pub fn new(
         opener: Arc<SimEndpoint>,
         acceptor: Arc<SimEndpoint>,
         class: StreamClass,
     ) -> Arc<Stream> {
-        Arc::new(Stream {
-            class,
-            sides: [Side::new(opener), Side::new(acceptor)],
-        })
+        let sides = [opener, acceptor].map(|end| Side {
+            end,
+            lost: AtomicBool::new(false),
+            broken: BrokenFlag::default(),
+        });
+        Arc::new(Stream { class, sides })
     }
 
     pub fn has_endpoint(&self, end: &Arc<SimEndpoint>) -> bool {
@@ -160,6 +147,7 @@ impl Stream {
                 stream: self.clone(),
                 side,
                 frames,
+                last_arrival: Instant::now(),
             }),
             source: Box::new(Source {
                 stream: self.clone(),
@@ -189,6 +177,8 @@ struct Sink {
     stream: Arc<Stream>,
     side: usize,
     frames: mpsc::Sender<InFlight>,
+    /// The arrival time of this side's latest frame. Later frames never arrive before it.
+    last_arrival: Instant,
 }
 
 #[async_trait]
@@ -203,17 +193,13 @@ impl FrameSink for Sink {
         }
         let [from, to] = self.direction();
         let passage = self.fabric.lock().delivery(from, to, frame.len());
-        let Delivery::Arrives(arrives_at) = passage else {
+        let Some(arrives_at) = passage else {
             self.stream.drop_all_frames();
             self.stream.break_both_sides(Duration::ZERO, Duration::ZERO);
             return Err(closed());
         };
-        let arrives_at = {
-            let last = &self.stream.sides[self.side].last_arrival;
-            let mut last = last.lock();
-            *last = (*last).max(arrives_at);
-            *last
-        };
+        let arrives_at = arrives_at.max(self.last_arrival);
+        self.last_arrival = arrives_at;
         self.trace(&frame);
         let in_flight = match self.frames.try_send(InFlight { arrives_at, frame }) {
             Ok(()) => return Ok(()),
@@ -261,9 +247,8 @@ impl Source {
             if self.pending.is_none() {
                 self.pending = self.arriving.recv().await;
             }
-            let arrives_at = self.pending.as_ref().map(|frame| frame.arrives_at);
-            if let Some(arrives_at) = arrives_at {
-                sleep_until(arrives_at).await;
+            if let Some(frame) = &self.pending {
+                sleep_until(frame.arrives_at).await;
             }
             if self.stream.sides[1 - self.side]
                 .lost

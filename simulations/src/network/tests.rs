@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use bytes::Bytes;
-use providers::{FrameStream, Network};
+use providers::Network;
 
 use super::*;
 
@@ -13,13 +12,17 @@ fn peer(name: &str) -> PeerId {
     PeerId(name.to_owned())
 }
 
+fn a_to_b() -> Direction {
+    (peer("a"), peer("b"))
+}
+
 /// Creates lanes `a` and `b`, which know and admit each other.
 fn two_lanes(seed: u64) -> (Arc<Fabric>, SimNet, SimNet) {
     let fabric = Fabric::new(SimRng::new(seed), DELAY_MS);
     let a = fabric.plug_in(peer("a"), peer("a"));
     let b = fabric.plug_in(peer("b"), peer("b"));
     for (net, other) in [(&a, "b"), (&b, "a")] {
-        net.set_members(BTreeSet::from([peer("a"), peer("b")]));
+        net.set_members([peer("a"), peer("b")].into());
         net.add_address(&peer(other), &format!("/simulated/{other}"));
     }
     (fabric, a, b)
@@ -36,6 +39,23 @@ async fn send(stream: &mut FrameStream, frame: &[u8]) {
     stream.sink.send(frame.to_vec().into()).await.unwrap();
 }
 
+async fn receive(stream: &mut FrameStream) -> Vec<u8> {
+    stream.source.recv().await.unwrap().unwrap().into()
+}
+
+async fn check_latency(
+    (ours, theirs): &mut (FrameStream, FrameStream),
+    frame: &[u8],
+    expected_ms: std::ops::Range<u128>,
+) {
+    let sent_at = Instant::now();
+    send(ours, frame).await;
+    receive(theirs).await;
+
+    let took = sent_at.elapsed().as_millis();
+    assert!(expected_ms.contains(&took), "{took}");
+}
+
 #[tokio::test(start_paused = true)]
 async fn frames_arrive_in_order_after_a_delay() {
     for seed in 0..20 {
@@ -46,8 +66,7 @@ async fn frames_arrive_in_order_after_a_delay() {
             send(&mut ours, &[n]).await;
         }
         for n in 0..50_u8 {
-            let frame = theirs.source.recv().await.unwrap().unwrap();
-            assert_eq!(frame[..], [n]);
+            assert_eq!(receive(&mut theirs).await, [n]);
         }
         let took = sent_at.elapsed().as_millis();
         assert!((2..=9).contains(&took), "{took}");
@@ -64,17 +83,16 @@ async fn a_cut_drops_frames_in_flight_and_is_noticed_later() {
         send(&mut ours, b"lost").await;
         fabric.cut(&peer("a"), &peer("b"));
         send(&mut theirs, b"heard").await;
-        let heard = ours.source.recv().await;
-        assert_eq!(heard, Ok(Some(Bytes::from_static(b"heard"))));
+        assert_eq!(receive(&mut ours).await, b"heard");
         let cut_at = Instant::now();
         theirs.source.recv().await.unwrap_err();
         ours.source.recv().await.unwrap_err();
         assert!(cut_at.elapsed() <= Duration::from_millis(DETECTION_DELAY_MS.1));
-        tokio::time::sleep(Duration::from_secs(3)).await;
+        sleep(Duration::from_secs(3)).await;
         assert!(a.connected_peers().is_empty());
         let refused = a.open(&peer("b"), StreamClass::Replication).await.err();
         assert!(matches!(refused, Some(NetworkError::Unreachable { .. })));
-        fabric.heal(&peer("a"), &peer("b"));
+        fabric.heal_all(&[a_to_b()]);
         stream(&a, &b).await;
         assert_eq!(a.connected_peers(), BTreeSet::from([peer("b")]));
     }
@@ -85,8 +103,8 @@ async fn a_dial_succeeds_if_the_cut_heals_in_time() {
     let (fabric, a, b) = two_lanes(1);
     fabric.cut(&peer("b"), &peer("a"));
     let heal = async {
-        tokio::time::sleep(Duration::from_secs(1)).await;
-        fabric.heal(&peer("b"), &peer("a"));
+        sleep(Duration::from_secs(1)).await;
+        fabric.heal_all(&[(peer("b"), peer("a"))]);
     };
     tokio::join!(heal, stream(&a, &b));
 }
@@ -95,7 +113,7 @@ async fn a_dial_succeeds_if_the_cut_heals_in_time() {
 async fn non_members_can_open_only_join_streams_while_joining_is_enabled() {
     let (fabric, a, b) = two_lanes(1);
     let stranger = fabric.plug_in(peer("s"), peer("s"));
-    stranger.set_members(BTreeSet::from([peer("a")]));
+    stranger.set_members([peer("a")].into());
     stranger.add_address(&peer("a"), "/simulated/a");
     let open = async |class| stranger.open(&peer("a"), class).await.is_ok();
     assert!(!open(StreamClass::Replication).await);
@@ -129,7 +147,7 @@ async fn an_unplugged_process_is_unreachable_until_it_restarts() {
         let dead = a.open(&peer("b"), StreamClass::Replication).await.err();
         assert!(matches!(dead, Some(NetworkError::Unreachable { .. })));
         let again = fabric.plug_in(peer("a"), peer("a"));
-        again.set_members(BTreeSet::from([peer("b")]));
+        again.set_members([peer("b")].into());
         stream(&again, &b).await;
     }
 }
@@ -146,23 +164,16 @@ const GOOD: LinkQuality = LinkQuality {
 async fn bulk_traffic_delays_heartbeats_on_a_throttled_link() {
     let (fabric, a, b) = two_lanes(1);
     let (mut bulk, _bulk_end) = stream(&a, &b).await;
-    let (mut beat, mut beat_end) = stream(&a, &b).await;
+    let mut beat = stream(&a, &b).await;
     let slow = LinkQuality {
         bytes_per_s: Some(100_000),
         ..GOOD
     };
-    fabric.degrade(&peer("a"), &peer("b"), 1, slow);
-    let sent_at = Instant::now();
+    fabric.degrade(&a_to_b(), 1, slow);
     send(&mut bulk, &[0; 50_000]).await;
-    send(&mut beat, b"beat").await;
-    beat_end.source.recv().await.unwrap();
-    let took = sent_at.elapsed().as_millis();
-    assert!((500..510).contains(&took), "{took}");
-    fabric.remove_degradation(&peer("a"), &peer("b"), 1);
-    let sent_at = Instant::now();
-    send(&mut beat, b"beat").await;
-    beat_end.source.recv().await.unwrap();
-    assert!(sent_at.elapsed().as_millis() <= 9);
+    check_latency(&mut beat, b"beat", 500..510).await;
+    fabric.remove_degradation(&a_to_b(), 1);
+    check_latency(&mut beat, b"beat", 0..10).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -176,16 +187,15 @@ async fn a_lossy_link_delays_streams_independently_and_preserves_order() {
         let (fabric, a, b) = two_lanes(seed);
         let (mut one, mut one_end) = stream(&a, &b).await;
         let (mut other, mut other_end) = stream(&a, &b).await;
-        fabric.degrade(&peer("a"), &peer("b"), 1, lossy);
+        fabric.degrade(&a_to_b(), 1, lossy);
         for n in 0..10_u8 {
             send(&mut one, &[n]).await;
         }
         send(&mut other, b"other").await;
-        other_end.source.recv().await.unwrap();
+        receive(&mut other_end).await;
         let other_at = Instant::now();
         for n in 0..10_u8 {
-            let frame = one_end.source.recv().await.unwrap().unwrap();
-            assert_eq!(frame[..], [n]);
+            assert_eq!(receive(&mut one_end).await, [n]);
         }
         overtaken += usize::from(Instant::now() > other_at);
     }
@@ -218,20 +228,17 @@ async fn a_stream_that_breaks_is_broken_for_both_sides() {
         breaks_permille: 1_000,
         ..GOOD
     };
-    fabric.degrade(&peer("a"), &peer("b"), 1, breaks);
-    ours.sink
-        .send(Bytes::from_static(b"gone"))
-        .await
-        .unwrap_err();
+    fabric.degrade(&a_to_b(), 1, breaks);
+    ours.sink.send("gone".into()).await.unwrap_err();
     theirs.source.recv().await.unwrap_err();
-    fabric.remove_degradation(&peer("a"), &peer("b"), 1);
+    fabric.remove_degradation(&a_to_b(), 1);
     stream(&a, &b).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn degradations_of_one_direction_combine() {
     let (fabric, a, b) = two_lanes(1);
-    let (mut beat, mut beat_end) = stream(&a, &b).await;
+    let mut beat = stream(&a, &b).await;
     let slow = LinkQuality {
         delay_ms: Some((100, 100)),
         ..LinkQuality::default()
@@ -240,19 +247,13 @@ async fn degradations_of_one_direction_combine() {
         bytes_per_s: Some(1_000),
         ..LinkQuality::default()
     };
-    let mut check = async |expected: std::ops::Range<u128>| {
-        let sent_at = Instant::now();
-        send(&mut beat, &[0; 50]).await;
-        beat_end.source.recv().await.unwrap();
-        let took = sent_at.elapsed().as_millis();
-        assert!(expected.contains(&took), "{took}");
-    };
-    fabric.degrade(&peer("a"), &peer("b"), 1, slow);
+    let mut check = async |expected| check_latency(&mut beat, &[0; 50], expected).await;
+    fabric.degrade(&a_to_b(), 1, slow);
     check(100..102).await;
-    fabric.degrade(&peer("a"), &peer("b"), 2, narrow);
+    fabric.degrade(&a_to_b(), 2, narrow);
     check(150..152).await;
-    fabric.remove_degradation(&peer("a"), &peer("b"), 1);
+    fabric.remove_degradation(&a_to_b(), 1);
     check(50..60).await;
-    fabric.remove_degradation(&peer("a"), &peer("b"), 2);
+    fabric.remove_degradation(&a_to_b(), 2);
     check(0..10).await;
 }

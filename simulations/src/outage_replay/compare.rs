@@ -55,8 +55,8 @@ fn compare_modes(
     let ours = real.states(window);
     let theirs = simulated.states(window);
     let changes = ours
-        .windows(2)
-        .filter(|pair| pair[0].1.mode() != pair[1].1.mode())
+        .array_windows()
+        .filter(|[old, new]| old.1.mode() != new.1.mode())
         .count();
     let mut worst = ModeDifference {
         lane: real.number,
@@ -127,11 +127,8 @@ impl OutageReplay<'_> {
         let mut totals = ReplayedCost::default();
         for lane in &bundle.lanes {
             totals.sales += lane.sales(&self.window).len();
-            for request in lane
-                .visits(&self.window)
-                .into_iter()
-                .map(|visit| visit.last)
-            {
+            for visit in lane.visits(&self.window) {
+                let request = visit.last;
                 totals.requests += 1;
                 totals.refusals += usize::from(request.outcome.is_refusal());
                 totals.approvals += usize::from(request.outcome == FlightOutcome::Approved);

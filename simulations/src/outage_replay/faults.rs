@@ -33,10 +33,6 @@ struct Cut {
     links: Vec<(u32, u32)>,
 }
 
-fn overlaps(one: &FlightPeriod, other: &FlightPeriod) -> bool {
-    one.start < other.end && other.start < one.end
-}
-
 impl OutageReplay<'_> {
     pub(super) fn fault_sections(&self) -> String {
         let mut faults = self.process_faults();
@@ -135,16 +131,20 @@ impl OutageReplay<'_> {
     /// Returns the moments at which something may have happened to a lane.
     fn symptoms(&self, lane: &LaneRecording) -> Vec<u64> {
         let states = lane.states(&self.window);
-        Vec::from_iter(states.windows(2).filter_map(|pair| {
-            let at_ms = pair[1].0.start;
-            match (pair[0].1.mode()?, pair[1].1.mode()) {
-                (_, None) => Some(at_ms),
-                (ModeKind::Connected, Some(ModeKind::Partial | ModeKind::Offline)) => {
-                    Some(at_ms - QUORUM_LOSS_MS)
-                }
-                _ => None,
-            }
-        }))
+        Vec::from_iter(
+            states
+                .array_windows()
+                .filter_map(|[(_, old), (period, new)]| {
+                    let at_ms = period.start;
+                    match (old.mode()?, new.mode()) {
+                        (_, None) => Some(at_ms),
+                        (ModeKind::Connected, Some(ModeKind::Partial | ModeKind::Offline)) => {
+                            Some(at_ms - QUORUM_LOSS_MS)
+                        }
+                        _ => None,
+                    }
+                }),
+        )
     }
 
     fn cuts_seen_by(&self, lane: &LaneRecording, peer: u32) -> Vec<Cut> {
@@ -205,7 +205,7 @@ impl OutageReplay<'_> {
                 let is_new = |fault: &InferredFault| {
                     [fault.period.start, fault.period.end]
                         .into_iter()
-                        .any(|at_ms| overlaps(&(at_ms..at_ms + ELECTION_MS), &period))
+                        .any(|at_ms| at_ms < period.end && period.start < at_ms + ELECTION_MS)
                 };
                 if (ELECTION_MS..NOTICE_MS_MAX).contains(&(partial.end - partial.start))
                     && !known.iter().any(is_new)

@@ -1,12 +1,11 @@
 //! Amounts of money in scenario files, such as `"12.50"`.
 
-use std::fmt;
-
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// A non-negative amount in cents.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, derive_more::Display)]
+#[display("{}.{:02}", _0 / 100, _0 % 100)]
 pub struct Cents(pub i64);
 
 impl Cents {
@@ -21,12 +20,6 @@ impl Cents {
     }
 }
 
-impl fmt::Display for Cents {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{:02}", self.0 / 100, self.0 % 100)
-    }
-}
-
 impl Serialize for Cents {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
@@ -36,8 +29,7 @@ impl Serialize for Cents {
 impl<'de> Deserialize<'de> for Cents {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Cents, D::Error> {
         let text = String::deserialize(deserializer)?;
-        let amount = Cents::parse(&text);
-        amount.ok_or_else(|| {
+        Cents::parse(&text).ok_or_else(|| {
             D::Error::custom(format!(
                 "'{text}' is not an amount: expected a value such as \"12.50\""
             ))

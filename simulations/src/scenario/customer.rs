@@ -1,13 +1,12 @@
 //! Scripted customers, who try to spend the same resource at several lanes at nearly the same moment.
 
-use std::fmt;
-
-use serde::Deserialize;
+use anyhow::{Result, bail, ensure};
+use serde::{Deserialize, Serialize};
 
 use super::{Range, Scenario, StartTime};
 
 /// The action that a scripted customer takes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ScriptedAction {
     /// Pays with a gift card worth 20.00.
@@ -24,7 +23,7 @@ pub enum ScriptedAction {
     Resume,
 }
 
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CustomerSpec {
     pub at: StartTime,
@@ -41,70 +40,43 @@ pub struct CustomerSpec {
 }
 
 impl CustomerSpec {
-    pub fn validation_error(&self, scenario: &Scenario) -> Option<String> {
-        let fewest = scenario.lane_count_range().0;
-        if let Some(lane) = self
-            .lanes
-            .iter()
-            .find(|lane| !(1..=fewest).contains(&(**lane as u64)))
-        {
-            return Some(format!("there is no lane {lane} in a store of {fewest}"));
+    pub(super) fn validate(&self, scenario: &Scenario) -> Result<()> {
+        let fewest = scenario.lane_count_range().0 as usize;
+        for lane in &self.lanes {
+            ensure!(
+                (1..=fewest).contains(lane),
+                "there is no lane {lane} in a store of {fewest}"
+            );
         }
+        if let Some(reason) = self.at.validation_error(scenario.opening_minute()) {
+            bail!(reason);
+        }
+
         let is_name = (1..=20).contains(&self.resource.len())
             && self
                 .resource
                 .chars()
                 .all(|c| c.is_ascii_alphanumeric() || c == '-');
-        let faults = [
-            (
-                self.lanes.is_empty(),
-                "a customer must visit at least one lane",
-            ),
-            (
-                !is_name,
-                "`resource` must be 1 to 20 letters, digits and hyphens",
-            ),
-            (
-                self.interval_ms.0 > self.interval_ms.1,
-                "the range of interval_ms ends before it begins",
-            ),
-            (
-                self.action == ScriptedAction::Coupon && !scenario.all_tenders,
-                "coupons require all_tenders = true",
-            ),
-            (
-                scenario.start_range_ms(self.at).1 >= scenario.duration.0,
-                "the customer arrives after the store has closed",
-            ),
-        ];
-        let fault = faults
-            .into_iter()
-            .find_map(|(is_so, reason)| is_so.then_some(reason));
-        self.at
-            .validation_error(scenario.opening_minute())
-            .or(fault)
-            .map(str::to_owned)
-    }
-}
-
-impl fmt::Display for CustomerSpec {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let CustomerSpec {
-            at,
-            lanes,
-            action,
-            resource,
-            interval_ms: (low, high),
-            successes,
-        } = self;
-        let action = format!("{action:?}").to_lowercase();
-        writeln!(
-            f,
-            "[[customer]]\nat = {at}\nlanes = {lanes:?}\naction = {action:?}"
-        )?;
-        writeln!(f, "resource = {resource:?}\ninterval_ms = [{low}, {high}]")?;
-        successes
-            .iter()
-            .try_for_each(|successes| writeln!(f, "successes = {successes}"))
+        ensure!(
+            !self.lanes.is_empty(),
+            "a customer must visit at least one lane"
+        );
+        ensure!(
+            is_name,
+            "`resource` must be 1 to 20 letters, digits and hyphens"
+        );
+        ensure!(
+            self.interval_ms.0 <= self.interval_ms.1,
+            "the range of interval_ms ends before it begins"
+        );
+        ensure!(
+            self.action != ScriptedAction::Coupon || scenario.all_tenders,
+            "coupons require all_tenders = true"
+        );
+        ensure!(
+            scenario.start_range_ms(self.at).1 < scenario.duration.0,
+            "the customer arrives after the store has closed"
+        );
+        Ok(())
     }
 }

@@ -1,12 +1,11 @@
 //! The faults that a scenario can specify, and their targets.
 
-use std::fmt;
-
+use anyhow::{Result, bail, ensure};
 use serde::{Deserialize, Serialize};
 use strum::VariantArray;
 use workload::scenario::{FaultTarget, Link, links_across};
 
-use super::{Range, Scenario, SpanRange, StartTime};
+use super::{Range, Scenario, SpanRange, StartTime, is_default};
 
 /// A kind of fault or operator action.
 #[derive(
@@ -202,9 +201,11 @@ impl FaultKind {
         )
     }
 
-    /// Returns whether this kind of fault accepts `setting`, which names an optional field of [`FaultSpec`].
-    fn accepts_setting(self, setting: &str) -> bool {
-        match setting {
+    /// Returns whether this kind of fault accepts `key`, which names a field of [`FaultSpec`].
+    fn accepts_key(self, key: &str) -> bool {
+        match key {
+            "links" => self.accepts_links(),
+            "lane" => self.targets_one_lane(),
             "by_ms" => matches!(
                 self,
                 FaultKind::ClockJump | FaultKind::Suspend | FaultKind::WrongDay
@@ -220,34 +221,34 @@ impl FaultKind {
             "new_hardware" => self.clones_disk(),
             "companion" => self == FaultKind::CloneOffline,
             "lost_permille" => self == FaultKind::LossyLink,
-            _ => false,
+            _ => true,
         }
     }
 }
 
 /// A `[[fault]]` section of a scenario file.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FaultSpec {
     pub kind: FaultKind,
     /// When the fault first starts.
     pub at: StartTime,
     /// How long the fault lasts. Instantaneous faults ignore this.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub duration: SpanRange,
     /// The delay between the end of the fault and its next occurrence. If absent, the fault occurs once.
     pub repeat_after: Option<SpanRange>,
     /// Whether the fault was added by hand in the live view. Such a fault leaves the run unchanged until it
     /// starts, which is at the first of the monitor's polls from `at` on.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub manual: bool,
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub lane: FaultTarget,
     /// The exact links to affect. If empty, they are chosen randomly.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub links: Vec<Link>,
     /// The groups of lanes that stay connected during a split.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub groups: Vec<Vec<usize>>,
     /// The size of a clock jump, in milliseconds. The scenario's time scale does not apply to it. Negative
     /// values set the clock back.
@@ -274,120 +275,49 @@ pub struct FaultSpec {
 }
 
 impl FaultSpec {
-    /// Returns an error message if this fault is invalid in the scenario.
-    pub fn validation_error(&self, scenario: &Scenario) -> Option<String> {
-        let word = self.kind.name();
+    pub(super) fn validate(&self, scenario: &Scenario) -> Result<()> {
+        let kind = self.kind;
         if let Some(reason) = self.at.validation_error(scenario.opening_minute()) {
-            return Some(reason.to_owned());
+            bail!(reason);
         }
-        let named = self
-            .cut_links()
-            .into_iter()
-            .flat_map(|link| [link.from, link.to]);
-        let hit = match self.lane {
-            FaultTarget::Lane(number) => number,
-            FaultTarget::Any | FaultTarget::Leader | FaultTarget::Follower => 1,
-        };
-        if let Some(reason) = named
-            .chain([hit])
-            .chain(self.companion)
-            .find_map(|number| scenario.check_lane_number(number))
-        {
-            return Some(reason);
+
+        for link in self.cut_links() {
+            scenario.check_lane_number(link.from)?;
+            scenario.check_lane_number(link.to)?;
         }
-        if !self.groups.is_empty() && (self.kind != FaultKind::Split || self.groups.len() < 2) {
-            return Some(
-                "`groups` applies only to a split and needs at least two groups, such as groups \
+        if let FaultTarget::Lane(number) = self.lane {
+            scenario.check_lane_number(number)?;
+        }
+        if let Some(number) = self.companion {
+            scenario.check_lane_number(number)?;
+        }
+
+        ensure!(
+            self.groups.is_empty() || (kind == FaultKind::Split && self.groups.len() >= 2),
+            "`groups` applies only to a split and needs at least two groups, such as groups \
              = [[1, 2], [3]]"
-                    .to_owned(),
-            );
+        );
+        ensure!(
+            self.repeat_after.is_none_or(|delay| delay.1 > 0),
+            "a repeating fault needs some time in between"
+        );
+        // Only the keys that are set are serialized.
+        for key in toml::Table::try_from(self)?.keys() {
+            ensure!(kind.accepts_key(key), "{kind} takes no {key}");
         }
-        if self
-            .repeat_after
-            .is_some_and(|repeat_after| repeat_after.1 == 0)
-        {
-            return Some("a repeating fault needs some time in between".to_owned());
-        }
-        if !self.links.is_empty() && !self.kind.accepts_links() {
-            return Some(format!("{word} takes no links"));
-        }
-        if self.lane != FaultTarget::Any && !self.kind.targets_one_lane() {
-            return Some(format!("{word} takes no lane"));
-        }
-        let settings = self.settings();
-        if let Some((name, _)) = settings
-            .iter()
-            .find(|(name, _)| !self.kind.accepts_setting(name))
-        {
-            return Some(format!("{word} takes no {name}"));
-        }
-        if self.delay_ms.is_some_and(|(low, high)| low > high) {
-            return Some("the range of delay_ms ends before it begins".to_owned());
-        }
-        if self.bytes_per_s == Some(0) {
-            return Some("bytes_per_s must be positive; use `isolate` to cut a link".to_owned());
-        }
-        None
+        ensure!(
+            self.delay_ms.is_none_or(|(low, high)| low <= high),
+            "the range of delay_ms ends before it begins"
+        );
+        ensure!(
+            self.bytes_per_s != Some(0),
+            "bytes_per_s must be positive; use `isolate` to cut a link"
+        );
+        Ok(())
     }
 
     /// Returns the links specified by `links` and `groups`.
     pub fn cut_links(&self) -> Vec<Link> {
         [self.links.clone(), links_across(&self.groups)].concat()
-    }
-
-    /// Returns the optional settings that are present, formatted as TOML values.
-    fn settings(&self) -> Vec<(&'static str, String)> {
-        fn text(value: Option<impl fmt::Debug>) -> Option<String> {
-            value.map(|value| format!("{value:?}"))
-        }
-
-        let all = [
-            ("by_ms", text(self.by_ms)),
-            ("ppm", text(self.ppm)),
-            ("io_errors_permille", text(self.io_errors_permille)),
-            ("sync_errors_permille", text(self.sync_errors_permille)),
-            ("lost_files", text(self.lost_files.as_ref())),
-            ("delay_ms", text(self.delay_ms.map(<[u64; 2]>::from))),
-            ("bytes_per_s", text(self.bytes_per_s)),
-            ("lost_permille", text(self.lost_permille)),
-            ("new_hardware", text(self.new_hardware)),
-            ("companion", text(self.companion)),
-        ];
-        all.into_iter()
-            .filter_map(|(name, value)| Some((name, value?)))
-            .collect()
-    }
-}
-
-/// Formats the fault in scenario file syntax.
-impl fmt::Display for FaultSpec {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "[[fault]]\nkind = \"{}\"", self.kind.name())?;
-        writeln!(f, "at = {}", self.at)?;
-        if self.manual {
-            writeln!(f, "manual = true")?;
-        }
-        if !self.groups.is_empty() {
-            writeln!(f, "groups = {:?}", self.groups)?;
-        }
-        if self.duration != SpanRange::default() {
-            writeln!(f, "duration = {}", self.duration)?;
-        }
-        if let Some(repeat_after) = self.repeat_after {
-            writeln!(f, "repeat_after = {repeat_after}")?;
-        }
-        match self.lane {
-            FaultTarget::Any => {}
-            FaultTarget::Leader => writeln!(f, "lane = \"leader\"")?,
-            FaultTarget::Follower => writeln!(f, "lane = \"follower\"")?,
-            FaultTarget::Lane(number) => writeln!(f, "lane = {number}")?,
-        }
-        if !self.links.is_empty() {
-            let links = Vec::from_iter(self.links.iter().map(Link::to_string));
-            writeln!(f, "links = {links:?}")?;
-        }
-        self.settings()
-            .into_iter()
-            .try_for_each(|(name, value)| writeln!(f, "{name} = {value}"))
     }
 }

@@ -6,9 +6,8 @@
 //! Invariant: the result is an ordinary scenario file, and running that file with the same seed gives the same run.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, Result, anyhow, bail};
 use serde::{Deserialize, Serialize};
 use strum::VariantArray;
 use toml::{Table, Value};
@@ -47,8 +46,9 @@ pub struct GeneratorSpec {
 }
 
 /// Features that are never combined. A feature is a fault, an errand or a drawn key. Every sweep prints these.
-#[derive(Clone, Debug, Deserialize, Serialize)]
+#[derive(Clone, Debug, Deserialize, Serialize, derive_more::Display)]
 #[serde(deny_unknown_fields)]
+#[display("[{}] with [{}], because {because}", these.join(", "), with.join(", "))]
 pub struct GeneratorExclusion {
     these: Vec<String>,
     with: Vec<String>,
@@ -68,16 +68,8 @@ impl GeneratorExclusion {
     }
 }
 
-impl fmt::Display for GeneratorExclusion {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let these = self.these.join(", ");
-        let with = self.with.join(", ");
-        write!(f, "[{these}] with [{with}], because {}", self.because)
-    }
-}
-
 impl GeneratorSpec {
-    pub(super) fn validation_error(&self) -> Option<String> {
+    pub(super) fn validate(&self) -> Result<()> {
         let is_fault = |name: &str| name == ANY_FAULT || name.parse::<FaultKind>().is_ok();
         let is_feature = |name: &str| {
             name == SINGLE_LANE
@@ -92,13 +84,13 @@ impl GeneratorSpec {
             .flat_map(|it| it.these.iter().chain(&it.with));
         let unknown = faults.find(|name| !is_fault(name));
         if let Some(name) = unknown.or_else(|| features.find(|name| !is_feature(name))) {
-            return Some(format!(
-                "`{name}` is not a fault, an errand or a key of [generator.draw]"
-            ));
+            bail!("`{name}` is not a fault, an errand or a key of [generator.draw]");
         }
         let mut lists = self.faults.values().flatten().chain(&self.draw);
-        (self.fault_counts.is_empty() || lists.any(|(_, values)| values.is_empty()))
-            .then(|| "every list of choices needs at least one value".to_owned())
+        if self.fault_counts.is_empty() || lists.any(|(_, values)| values.is_empty()) {
+            bail!("every list of choices needs at least one value");
+        }
+        Ok(())
     }
 
     /// Fills in the scenario file `file`. If two features exclude each other, the one that is drawn first stays.
@@ -120,7 +112,7 @@ impl GeneratorSpec {
         }
         kinds.retain(|kind| admit(&kind.name()));
         if file["lanes"].as_integer() < Some(2) && !admit(SINGLE_LANE) {
-            set(file, "lanes", 3.into());
+            set(file, "lanes", 3);
         }
         let mut faults = Vec::from_iter(kinds.iter().map(|kind| self.draw_fault(*kind, rng)));
         let base_ms = span_ms(file, "duration");
@@ -135,7 +127,7 @@ impl GeneratorSpec {
         let errands = Errand::VARIANTS.iter().map(Errand::to_string);
         let errands =
             errands.filter(|it| rng.fork(it).chance_permille(self.errand_permille) && admit(it));
-        set(file, "errands", Vec::from_iter(errands).into());
+        set(file, "errands", Vec::from_iter(errands));
 
         // Spread the faults over the duration that was drawn.
         let drawn_ms = span_ms(file, "duration");
@@ -143,7 +135,7 @@ impl GeneratorSpec {
             for key in ["at", "duration", "repeat_after"] {
                 let scaled_ms = span_ms(fault, key) * drawn_ms / base_ms.max(1);
                 if scaled_ms > 0 {
-                    set(fault, key, Span(scaled_ms).to_string().into());
+                    set(fault, key, Span(scaled_ms).to_string());
                 }
             }
         }
@@ -153,7 +145,7 @@ impl GeneratorSpec {
             .iter()
             .map(|it| span_ms(it, "at") + span_ms(it, "duration") + 1_000);
         let duration = Span(ends.fold(drawn_ms, u64::max));
-        set(file, "duration", duration.to_string().into());
+        set(file, "duration", duration.to_string());
         let fixed = file.entry("fault").or_insert(Value::Array(Vec::new()));
         if let Value::Array(fixed) = fixed {
             fixed.extend(faults.into_iter().map(Value::Table));
@@ -170,7 +162,7 @@ impl GeneratorSpec {
                 set(&mut fault, key, value.clone());
             }
         }
-        set(&mut fault, "kind", name.into());
+        set(&mut fault, "kind", name);
         fault
     }
 }
@@ -182,7 +174,8 @@ fn span_ms(table: &Table, key: &str) -> u64 {
 }
 
 /// Sets the value at a dotted path. TOML has no null, so `false` removes the key.
-fn set(table: &mut Table, path: &str, value: Value) {
+fn set(table: &mut Table, path: &str, value: impl Into<Value>) {
+    let value: Value = value.into();
     if let Some((section, rest)) = path.split_once('.')
         && let Value::Table(section) = table.entry(section).or_insert(Table::new().into())
     {
@@ -196,7 +189,7 @@ fn set(table: &mut Table, path: &str, value: Value) {
 
 impl Scenario {
     /// Returns the scenario that a seed runs. Without a `[generator]` section, that is the scenario itself.
-    pub fn for_seed(&self, seed: u64) -> anyhow::Result<Scenario> {
+    pub fn for_seed(&self, seed: u64) -> Result<Scenario> {
         let mut base = self.clone();
         let Some(generator) = base.generator.take() else {
             return Ok(base);
@@ -206,11 +199,10 @@ impl Scenario {
         for attempt in 0..ATTEMPTS_MAX {
             let rng = SimRng::new(seed).fork(&format!("generator {attempt}"));
             let mut file = template.clone();
-            let (low, high) = self.lane_count_range();
             set(
                 &mut file,
                 "lanes",
-                (rng.fork("lanes").between(low, high) as i64).into(),
+                rng.fork("lanes").within(self.lane_count_range()) as i64,
             );
             generator.fill(&mut file, &rng);
             drawn = parse("the generated file", &file.to_string()).map_err(anyhow::Error::from);
@@ -231,16 +223,15 @@ impl Scenario {
 mod tests {
     use std::collections::BTreeSet;
 
-    use super::*;
-    use crate::scenario::load_by_name;
+    use itertools::Itertools;
 
-    fn swarm() -> Scenario {
-        load_by_name("swarm").unwrap().remove(0)
-    }
+    use super::*;
+    use crate::scenario::built_in;
+    use crate::scenario::tests::assert_rejected;
 
     #[test]
     fn every_fault_and_errand_is_drawn_but_no_excluded_pair() {
-        let swarm = swarm();
+        let swarm = built_in("swarm");
         let mut seen = BTreeSet::new();
         for seed in 0..300 {
             let drawn = swarm.for_seed(seed).unwrap();
@@ -248,9 +239,11 @@ mod tests {
             let features =
                 Vec::from_iter(faults.chain(drawn.errands.iter().map(Errand::to_string)));
             for rule in &swarm.generator.as_ref().unwrap().exclude {
-                for (place, one) in features.iter().enumerate() {
-                    let clash = features[..place].iter().find(|it| rule.forbids(one, it));
-                    assert_eq!(clash, None, "{one} with seed {seed}");
+                for [one, other] in features.iter().array_combinations() {
+                    assert!(
+                        !rule.forbids(one, other),
+                        "{one} and {other} with seed {seed}"
+                    );
                 }
             }
             seen.extend(features);
@@ -264,7 +257,7 @@ mod tests {
 
     #[test]
     fn runs_have_nights_large_stores_and_late_faults() {
-        let swarm = swarm();
+        let swarm = built_in("swarm");
         let drawn = Vec::from_iter((0..100).map(|seed| swarm.for_seed(seed).unwrap()));
         let has_late_fault = |run: &Scenario| {
             run.faults
@@ -283,7 +276,7 @@ mod tests {
 
     #[test]
     fn every_workload_key_is_drawn() {
-        let file: Table = swarm().to_string().parse().unwrap();
+        let file: Table = built_in("swarm").to_string().parse().unwrap();
         for key in file["workload"].as_table().unwrap().keys() {
             let choices = file["generator"]["draw"].get(format!("workload.{key}"));
             assert!(choices.is_some(), "swarm.toml does not draw {key}");
@@ -293,7 +286,7 @@ mod tests {
     /// An invalid choice would be drawn again, and so would silently never be tested.
     #[test]
     fn every_choice_is_valid() {
-        let mut base = swarm();
+        let mut base = built_in("swarm");
         let generator = base.generator.take().unwrap();
         base.all_tenders = true;
         base.set_lane_count_range((3, 3));
@@ -310,10 +303,9 @@ mod tests {
     #[test]
     fn a_misspelled_exclusion_is_rejected() {
         let rule = "[[generator.exclude]]\nthese = ['spilt']\nwith = ['crash']\nbecause = ''";
-        let error = parse("mine.toml", &format!("{}\n{rule}", swarm())).unwrap_err();
-        assert!(
-            error.to_string().contains("`spilt` is not a fault"),
-            "{error}"
+        assert_rejected(
+            &format!("{}\n{rule}", built_in("swarm")),
+            "`spilt` is not a fault",
         );
     }
 }

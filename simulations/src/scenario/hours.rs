@@ -1,9 +1,9 @@
 //! The `[hours]` section of a scenario file, and the command line options that resize a scenario.
 
-use std::fmt;
+use anyhow::{Result, bail, ensure};
+use serde::{Deserialize, Serialize};
 
-use serde::Deserialize;
-
+use super::pointless::excessive_permille;
 use super::{LANES_MAX, Scenario, SpanRange};
 
 const DAYS_MAX: u32 = 366;
@@ -11,7 +11,7 @@ const DAYS_MAX: u32 = 366;
 const TRADING_MS_MAX: u64 = 20 * 3_600_000;
 
 /// Opening hours over several days. The scenario's `duration` and faults apply to each day.
-#[derive(Clone, Copy, Debug, Deserialize)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct HoursSpec {
     pub days: u32,
@@ -50,52 +50,22 @@ impl Default for HoursSpec {
 }
 
 impl HoursSpec {
-    fn fractions(&self) -> [(&'static str, u64); 7] {
-        [
-            ("open_permille", self.open_permille),
-            (
-                "last_lane_stays_off_permille",
-                self.last_lane_stays_off_permille,
-            ),
-            ("together_permille", self.together_permille),
-            ("midday_changes_permille", self.midday_changes_permille),
-            ("end_of_day_permille", self.end_of_day_permille),
-            ("wall_switches_permille", self.wall_switches_permille),
-            ("wan_outages_permille", self.wan_outages_permille),
-        ]
-    }
-
-    pub(super) fn validation_error(&self, scenario: &Scenario) -> Option<String> {
-        if let Some((key, _)) = self.fractions().iter().find(|(_, value)| *value > 1000) {
-            return Some(format!("{key} must be at most 1000"));
+    pub(super) fn validate(&self, scenario: &Scenario) -> Result<()> {
+        if let Some((key, _)) = excessive_permille(&toml::Value::try_from(self)?) {
+            bail!("{key} must be at most 1000");
         }
-        if !(1..=DAYS_MAX).contains(&self.days) {
-            return Some(format!("days must be between 1 and {DAYS_MAX}"));
+        ensure!(
+            (1..=DAYS_MAX).contains(&self.days),
+            "days must be between 1 and {DAYS_MAX}"
+        );
+        ensure!(
+            scenario.duration.0 <= TRADING_MS_MAX,
+            "with [hours], duration is one day's trading and must be at most 20h"
+        );
+        if scenario.second_store || scenario.shoppers || scenario.workload.takeovers_permille > 0 {
+            bail!("[hours] cannot be combined with second_store, shoppers or takeovers");
         }
-        if scenario.duration.0 > TRADING_MS_MAX {
-            return Some(
-                "with [hours], duration is one day's trading and must be at most 20h".to_owned(),
-            );
-        }
-        let conflicts =
-            scenario.second_store || scenario.shoppers || scenario.workload.takeovers_permille > 0;
-        conflicts.then(|| {
-            "[hours] cannot be combined with second_store, shoppers or takeovers".to_owned()
-        })
-    }
-}
-
-/// Formats the section in scenario file syntax.
-impl fmt::Display for HoursSpec {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(
-            f,
-            "\n[hours]\ndays = {}\ninterval = {}",
-            self.days, self.interval
-        )?;
-        self.fractions()
-            .into_iter()
-            .try_for_each(|(key, value)| writeln!(f, "{key} = {value}"))
+        Ok(())
     }
 }
 
@@ -136,7 +106,8 @@ impl Scenario {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::{load_by_name, parse};
+    use crate::scenario::built_in;
+    use crate::scenario::tests::assert_rejected;
 
     #[test]
     fn invalid_hours_are_rejected() {
@@ -145,8 +116,7 @@ mod tests {
                 "name = 'a'\ndescription = 'b'\nlanes = 2\n{top}\n[expect]\nsettles_within = '1s'\n\
                  [hours]\n{hours}"
             );
-            let error = parse("mine.toml", &text).unwrap_err().to_string();
-            assert!(error.contains(expected), "{error}");
+            assert_rejected(&text, expected);
         };
         check("duration = '1min'", "days = 0", "between 1 and 366");
         check("duration = '1min'", "open_permille = 1001", "at most 1000");
@@ -162,8 +132,7 @@ mod tests {
     fn a_resized_scenario_is_replayed_with_its_size() {
         let lanes = Some(3);
         let days = Some(5);
-        let month = load_by_name("month").unwrap().remove(0);
-        let month = month.resized(ScenarioSize { lanes, days });
+        let month = built_in("month").resized(ScenarioSize { lanes, days });
         assert_eq!(month.lane_count_range(), (3, 3));
         assert_eq!(month.hours.unwrap().days, 5);
         assert_eq!(month.cli_arguments(), "month --lanes 3 --days 5");

@@ -26,9 +26,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::ensure;
 use lane::{LaneTimeouts, LogLimits};
 use serde::{Deserialize, Serialize};
 use toml::Spanned;
+use workload::scenario::read_file;
 
 use crate::own_store::OwnStore;
 
@@ -145,7 +147,7 @@ pub type Range = (u64, u64);
 /// The maximum number of lanes in a store.
 const LANES_MAX: u64 = 50;
 
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
     pub name: String,
@@ -153,39 +155,39 @@ pub struct Scenario {
     /// The initial number of lanes. More may join later.
     pub lanes: Spanned<CountRange>,
     /// Whether the scenario is too slow to be included in `all`.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub long_running: bool,
     /// The time of day at which the store opens, such as `9:40`. If this is set, the `at` field of a fault or
     /// customer can be a time of day.
     pub opening_time: Option<Spanned<String>>,
     /// The times of day at which eggs are half price, such as `10:00-11:00`.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub timed_offers: Vec<OfferHours>,
     /// The times of day at which the store-wide `limited_promotions` apply. By default, they apply all day.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub doorbuster_hours: Vec<OfferHours>,
     /// The store's limit for offline card payments, if it is not the default.
     pub offline_cards_max: Option<Cents>,
     /// Whether each lane first runs a fictional old release, and upgrades at its next restart.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub starts_on_old_release: bool,
     /// Whether some promotions have a store-wide or per-customer redemption limit.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub limited_promotions: bool,
     /// Whether customers also use cards, vouchers and single-use coupons, and have a credit limit.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub all_tenders: bool,
     /// Whether lanes have printers.
     #[serde(default)]
     pub peripherals: bool,
     /// Whether the store has no head office.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub standalone: bool,
     /// Whether the first lane has a backup drive.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub backups: bool,
     /// The folders and files of a real store, relative to the scenario file. They are absolute once loaded.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     store: Vec<PathBuf>,
     /// The paths that the command line added to `store`.
     #[serde(skip)]
@@ -200,28 +202,28 @@ pub struct Scenario {
     #[serde(default)]
     pub errands: Vec<Errand>,
     /// Overrides of the built-in store's settings.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) settings: toml::Table,
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     timeouts: BTreeMap<TimeoutName, Span>,
     /// Whether there is a second store. Unless there are shoppers, both stores share one gift card and one
     /// points balance, and every customer spends from one or the other.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub second_store: bool,
     /// Whether the customers are shoppers who return, exchange and void, and try to turn EBT, vouchers and
     /// gift cards into cash. They replace the workload.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub shoppers: bool,
     /// Whether both stores work through a day whose figures a bookkeeper checks. That replaces the workload.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub bookkeeper: bool,
     /// Whether one customer takes a gift card, a voucher, a coupon and a debt to the second store, and the first
     /// store then closes for a while. That replaces the workload.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub closed_store: bool,
     /// The age in seconds at which entries are sealed, instead of a week.
     pub seal_after_s: Option<std::num::NonZeroU32>,
-    #[serde(default, rename = "customer")]
+    #[serde(default, rename = "customer", skip_serializing_if = "Vec::is_empty")]
     pub customers: Vec<Spanned<CustomerSpec>>,
     /// The length of the selling period, during which cashiers work and faults are injected.
     pub duration: Span,
@@ -230,6 +232,7 @@ pub struct Scenario {
     pub snapshot_after: Option<u64>,
     pub expect: ScenarioExpectations,
     pub hours: Option<HoursSpec>,
+    #[serde(skip_serializing)]
     pub recorded: Option<RecordedSpec>,
     #[serde(default)]
     pub network: NetworkSpec,
@@ -239,10 +242,14 @@ pub struct Scenario {
     pub wan: WanSpec,
     #[serde(default)]
     pub workload: WorkloadSpec,
-    #[serde(default, rename = "fault")]
+    #[serde(default, rename = "fault", skip_serializing)]
     spanned_faults: Vec<Spanned<FaultSpec>>,
     /// The faults, without their positions in the scenario file.
-    #[serde(skip)]
+    #[serde(
+        rename = "fault",
+        skip_deserializing,
+        skip_serializing_if = "Vec::is_empty"
+    )]
     pub faults: Vec<FaultSpec>,
     /// The file that the scenario was read from, or `None` for a built-in scenario.
     #[serde(skip)]
@@ -421,8 +428,11 @@ impl Scenario {
 
     /// Returns the delay between the scrubber's steps. A run that damages files needs several whole passes.
     pub fn scrub_interval(&self) -> Duration {
-        let damages = |kind| self.faults.iter().any(|fault| fault.kind == kind);
-        if damages(FaultKind::BadSector) {
+        if self
+            .faults
+            .iter()
+            .any(|fault| fault.kind == FaultKind::BadSector)
+        {
             Duration::from_millis(500)
         } else {
             LaneTimeouts::default().scrub_interval
@@ -467,24 +477,16 @@ impl Scenario {
 
     /// Returns the store's opening time in minutes since midnight.
     pub fn opening_minute(&self) -> Option<u64> {
-        self.opening_time
-            .as_ref()
-            .and_then(|text| parse_minute_of_day(text.get_ref()))
+        parse_minute_of_day(self.opening_time.as_ref()?.get_ref())
     }
 
     /// Converts a start time to a range of virtual milliseconds after opening.
     pub fn start_range_ms(&self, at: StartTime) -> Range {
-        match (at, self.opening_minute()) {
-            (StartTime::After(range), _) => range.ms(),
-            (StartTime::At(ms), opens) => {
-                let ms = opens.map_or(0, |opens| ms.saturating_sub(opens * 60_000));
-                (ms, ms)
-            }
-        }
+        at.after_opening(self.opening_minute()).ms()
     }
 
-    /// Returns an error message if a fault cannot refer to this lane number.
-    fn check_lane_number(&self, number: usize) -> Option<String> {
+    /// Fails if a fault cannot refer to this lane number.
+    fn check_lane_number(&self, number: usize) -> anyhow::Result<()> {
         let (_, most) = self.lane_count_range();
         let grows = self
             .spanned_faults
@@ -492,128 +494,82 @@ impl Scenario {
             .map(Spanned::get_ref)
             .chain(&self.faults)
             .any(|fault| fault.kind.adds_lane());
-        (number == 0 || (number as u64 > most && !grows))
-            .then(|| format!("there is no lane {number} in a store of {most}"))
+        ensure!(
+            number > 0 && (number as u64 <= most || grows),
+            "there is no lane {number} in a store of {most}"
+        );
+        Ok(())
     }
 
-    /// Returns the reason if `size` leaves too few lanes for one of the faults to happen.
-    pub fn resize_error(&self, size: ScenarioSize) -> Option<String> {
-        if size.lanes? >= self.lane_count_range().0 {
-            return None;
+    /// Fails if `size` leaves too few lanes for one of the faults to happen.
+    pub fn check_size(&self, size: ScenarioSize) -> anyhow::Result<()> {
+        if size
+            .lanes
+            .is_some_and(|lanes| lanes < self.lane_count_range().0)
+        {
+            let resized = self.clone().resized(size);
+            for fault in &self.faults {
+                fault.validate(&resized)?;
+                pointless::check_links(fault, &resized)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the constraints that serde cannot check. An error points to a line of `text`.
+    fn validate(&self, file: &str, text: &str) -> Result<(), ScenarioError> {
+        let invalid = |at, reason: &str| Err(ScenarioError::at_offset(file, text, at, reason));
+        let check =
+            |at, result: anyhow::Result<()>| result.or_else(|it| invalid(at, &it.to_string()));
+        let section = |header: &str| text.find(header).unwrap_or(0);
+
+        if let Some(hours) = &self.hours {
+            check(section("[hours]"), hours.validate(self))?;
+        }
+        check(section("[settings"), self.validate_settings())?;
+        if let Some(generator) = &self.generator {
+            check(section("[generator"), generator.validate())?;
+        }
+        if let Some(recorded) = &self.recorded {
+            check(section("[recorded]"), recorded.validate(self))?;
         }
 
-        let resized = self.clone().resized(size);
-        self.faults.iter().find_map(|fault| {
-            let error = fault.validation_error(&resized);
-            error.or_else(|| pointless::link_error(fault, &resized))
-        })
-    }
-
-    /// Checks the constraints that serde cannot check. Returns the byte offset of the first error and a
-    /// description of it.
-    fn validation_error(&self) -> Option<(usize, String)> {
-        let wrong = |at: usize, reason: &str| Some((at, reason.to_owned()));
-        let CountRange(fewest, most) = *self.lanes.get_ref();
+        let (fewest, most) = self.lane_count_range();
         if fewest == 0 || most > LANES_MAX {
-            return wrong(self.lanes.span().start, "a store must have 1 to 50 lanes");
+            return invalid(self.lanes.span().start, "a store must have 1 to 50 lanes");
         }
         if let Some(opens) = &self.opening_time
             && self.opening_minute().is_none()
         {
-            return wrong(opens.span().start, "expected a time of day such as 9:40");
+            return invalid(opens.span().start, "expected a time of day such as 9:40");
         }
 
         for fault in &self.spanned_faults {
-            if let Some(reason) = fault.get_ref().validation_error(self) {
-                return Some((fault.span().start, reason));
-            }
+            check(fault.span().start, fault.get_ref().validate(self))?;
         }
         for customer in &self.customers {
-            if let Some(reason) = customer.get_ref().validation_error(self) {
-                return Some((customer.span().start, reason));
-            }
+            check(customer.span().start, customer.get_ref().validate(self))?;
         }
-        None
+        pointless::find_error(self, text).map_or(Ok(()), |(at, reason)| invalid(at, &reason))
     }
 }
 
 /// Formats the scenario in scenario file syntax.
 impl fmt::Display for Scenario {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let quoted = |text: &str| toml::Value::from(text).to_string();
-        writeln!(f, "name = {}", quoted(&self.name))?;
-        writeln!(f, "description = {}", quoted(&self.description))?;
-        match self.lane_count_range() {
-            (low, high) if low == high => writeln!(f, "lanes = {low}")?,
-            (low, high) => writeln!(f, "lanes = [{low}, {high}]")?,
-        }
-        self.write_store(f)?;
-        write_flag(f, "long_running", self.long_running)?;
-        if let Some(opens) = &self.opening_time {
-            writeln!(f, "opening_time = {}", quoted(opens.get_ref()))?;
-        }
-        f.write_str(&OfferHours::toml_line("timed_offers", &self.timed_offers))?;
-        let hours = &self.doorbuster_hours;
-        f.write_str(&OfferHours::toml_line("doorbuster_hours", hours))?;
-        if let Some(max) = self.offline_cards_max {
-            writeln!(f, "offline_cards_max = \"{max}\"")?;
-        }
-        write_flag(f, "starts_on_old_release", self.starts_on_old_release)?;
-        write_flag(f, "limited_promotions", self.limited_promotions)?;
-        write_flag(f, "backups", self.backups)?;
-        write_flag(f, "standalone", self.standalone)?;
-        write_flag(f, "second_store", self.second_store)?;
-        if let Some(seconds) = self.seal_after_s {
-            writeln!(f, "seal_after_s = {seconds}")?;
-        }
-        write_flag(f, "bookkeeper", self.bookkeeper)?;
-        write_flag(f, "closed_store", self.closed_store)?;
-        write_flag(f, "shoppers", self.shoppers)?;
-        write_flag(f, "all_tenders", self.all_tenders)?;
-        writeln!(
-            f,
-            "peripherals = {}\noffline_policy = \"{}\"\nerrands = {:?}",
-            self.peripherals,
-            self.offline_policy,
-            Vec::from_iter(self.errands.iter().map(Errand::to_string))
-        )?;
-        writeln!(f, "duration = \"{}\"", self.duration)?;
-        if let Some(entries) = self.snapshot_after {
-            writeln!(f, "snapshot_after = {entries}")?;
-        }
-        write_section(f, "expect", &self.expect)?;
-        write_section(f, "workload", &self.workload)?;
-        write_section(f, "network", &self.network)?;
-        write_section(f, "wan", &self.wan)?;
-        self.write_tuning(f)?;
-        self.hours.map_or(Ok(()), |hours| write!(f, "{hours}"))?;
-        write_section(f, "clocks", &self.clocks)?;
-        self.recorded.iter().try_for_each(|it| write!(f, "{it}"))?;
-        for customer in &self.customers {
-            write!(f, "\n{}", customer.get_ref())?;
-        }
-        self.faults
-            .iter()
-            .try_for_each(|fault| write!(f, "\n{fault}"))
+        f.write_str(&toml::to_string(self).map_err(|_| fmt::Error)?)?;
+        // Serde would give each of the many visits a section of its own.
+        self.recorded.iter().try_for_each(|it| write!(f, "{it}"))
     }
 }
 
-fn write_flag(f: &mut fmt::Formatter<'_>, key: &str, is_set: bool) -> fmt::Result {
-    if is_set {
-        writeln!(f, "{key} = true")?;
-    }
-    Ok(())
-}
-
-fn write_section(f: &mut fmt::Formatter<'_>, name: &str, section: &impl Serialize) -> fmt::Result {
-    let keys = toml::to_string(section).map_err(|_| fmt::Error)?;
-    write!(f, "\n[{name}]\n{keys}")
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 /// Returns all built-in scenarios, in list order.
 pub fn load_built_in() -> Result<Vec<Scenario>, ScenarioError> {
-    let parsed = FILES.iter().map(|(name, text)| parse(name, text));
-    parsed.collect()
+    FILES.iter().map(|(name, text)| parse(name, text)).collect()
 }
 
 /// Returns the scenarios selected by `name`, which is one of:
@@ -640,8 +596,11 @@ pub fn built_in(name: &str) -> Scenario {
 /// Like [`load_by_name`], but applies the folders and files of a real store to each scenario.
 pub fn load_for_store(name: &str, store: &[PathBuf]) -> Result<Vec<Scenario>, ScenarioError> {
     if name.ends_with(".toml") {
-        return read(Path::new(name), store).map(|scenario| vec![scenario]);
+        let mut scenario = parse_for_store(name, &read_file(name.as_ref())?, store)?;
+        scenario.file = Some(name.to_owned());
+        return Ok(vec![scenario]);
     }
+
     let mut scenarios = Vec::new();
     for (scenario, (file, text)) in load_built_in()?.iter().zip(FILES) {
         if name == *file || name == "everything" || (name == "all" && !scenario.long_running) {
@@ -655,43 +614,19 @@ pub fn load_for_store(name: &str, store: &[PathBuf]) -> Result<Vec<Scenario>, Sc
     Ok(scenarios)
 }
 
-fn read(path: &Path, store: &[PathBuf]) -> Result<Scenario, ScenarioError> {
-    let file = path.display().to_string();
-    let text = std::fs::read_to_string(path).map_err(|error| ScenarioError::Unreadable {
-        file: file.clone(),
-        reason: error.to_string(),
-    })?;
-    let mut scenario = parse_for_store(&file, &text, store)?;
-    scenario.file = Some(file);
-    Ok(scenario)
-}
-
 /// Parses a scenario. `file` is the name used in error messages.
 pub fn parse(file: &str, text: &str) -> Result<Scenario, ScenarioError> {
     parse_for_store(file, text, &[])
 }
 
 fn parse_for_store(file: &str, text: &str, store: &[PathBuf]) -> Result<Scenario, ScenarioError> {
-    let parsed: Result<Scenario, _> = toml::from_str(text);
-    let mut scenario = parsed.map_err(|error| ScenarioError::from_toml(file, text, &error))?;
+    let mut scenario: Scenario =
+        toml::from_str(text).map_err(|error| ScenarioError::from_toml(file, text, &error))?;
     scenario
         .load_store(Path::new(file), store)
-        .map_err(|error| ScenarioError::Store(format!("{error:#}")))?;
-    let in_hours = || Some(("[hours]", scenario.hours?.validation_error(&scenario)?));
-    let in_recorded = || {
-        Some((
-            "[recorded]",
-            scenario.recorded.as_ref()?.validation_error(&scenario)?,
-        ))
-    };
-    let error = in_hours()
-        .or_else(|| scenario.tuning_error())
-        .or_else(in_recorded)
-        .map(|(header, reason)| (text.find(header).unwrap_or(0), reason))
-        .or_else(|| scenario.validation_error());
-    if let Some((at, reason)) = error.or_else(|| pointless::find_error(&scenario, text)) {
-        return Err(ScenarioError::at_offset(file, text, at, reason));
-    }
+        .map_err(|error| ScenarioError(format!("cannot simulate this store: {error:#}")))?;
+    scenario.validate(file, text)?;
+
     let faults = std::mem::take(&mut scenario.spanned_faults).into_iter();
     scenario.faults = faults.map(Spanned::into_inner).collect();
     Ok(scenario)
@@ -701,12 +636,11 @@ fn parse_for_store(file: &str, text: &str, store: &[PathBuf]) -> Result<Scenario
 mod tests {
     use super::*;
 
-    fn sample() -> &'static str {
-        FILES
-            .iter()
-            .find(|(name, _)| *name == "split-in-two")
-            .unwrap()
-            .1
+    const SAMPLE: &str = include_str!("../../scenarios/split-in-two.toml");
+
+    pub(super) fn assert_rejected(text: &str, expected: &str) {
+        let error = parse("mine.toml", text).unwrap_err().to_string();
+        assert!(error.contains(expected), "{expected}: {error}");
     }
 
     #[test]
@@ -719,20 +653,16 @@ mod tests {
     #[test]
     fn an_invalid_scenario_is_rejected_with_a_line_number_and_hint() {
         let check = |change: &str, with: &str, expected: &[&str]| {
-            let text = sample().replacen(change, with, 1);
-            assert_ne!(text, sample(), "{change}");
+            let text = SAMPLE.replacen(change, with, 1);
+            assert_ne!(text, SAMPLE, "{change}");
             let line = 1 + text
                 .lines()
                 .position(|line| line.contains(with.trim()))
                 .unwrap();
-            let error = parse("mine.toml", &text).unwrap_err().to_string();
             for part in expected {
-                assert!(error.contains(part), "{part}: {error}");
+                assert_rejected(&text, part);
             }
-            assert!(
-                error.contains(&format!("mine.toml, line {line}")),
-                "{error}"
-            );
+            assert_rejected(&text, &format!("mine.toml, line {line}"));
         };
         check("lanes = [2, 5]", "lanes = 0", &["1 to 50 lanes"]);
         check(
@@ -766,9 +696,8 @@ mod tests {
     #[test]
     fn an_invalid_fault_is_rejected() {
         let check = |fault: &str, expected: &str| {
-            let text = format!("{}\n[[fault]]\n{fault}\n", sample());
-            let error = parse("mine.toml", &text).unwrap_err().to_string();
-            assert!(error.contains(expected), "{error}");
+            let text = format!("{SAMPLE}\n[[fault]]\n{fault}\n");
+            assert_rejected(&text, expected);
         };
         check("kind = \"crash\"\nat = \"9:47\"", "opening_time = ");
         check(
@@ -800,12 +729,12 @@ mod tests {
 
     #[test]
     fn a_store_cannot_be_made_too_small_for_its_faults() {
-        let scenario = parse("mine.toml", sample()).unwrap();
+        let scenario = parse("mine.toml", SAMPLE).unwrap();
         let size = ScenarioSize {
             lanes: Some(1),
-            ..ScenarioSize::default()
+            days: None,
         };
-        assert!(scenario.resize_error(size).is_some());
+        assert!(scenario.check_size(size).is_err());
     }
 
     #[test]

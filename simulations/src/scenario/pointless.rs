@@ -1,7 +1,10 @@
 //! Rejects scenarios that are well-formed but would not do what they say, such as a fault that never starts.
 //! Running them would report success for something that was never tried.
 
-use super::{FaultKind, FaultSpec, FaultTarget, Range, Scenario, Span};
+use anyhow::{Result, bail, ensure};
+use itertools::Itertools;
+
+use super::{FaultKind, FaultSpec, FaultTarget, Range, Scenario};
 
 /// The shortest allowed delay between the occurrences of a fault, in virtual milliseconds.
 const REPEAT_MS_MIN: u64 = 10;
@@ -16,38 +19,28 @@ const SCANS_MAX: u64 = 500;
 
 /// Returns the byte offset in `text` of the first such error, and a description of it.
 pub fn find_error(scenario: &Scenario, text: &str) -> Option<(usize, String)> {
-    let in_setting = || {
-        let (key, reason) = setting_error(scenario)?;
-        Some((line_offset(text, key, ""), reason.to_owned()))
-    };
-    let in_fault = || {
-        scenario
-            .spanned_faults
-            .iter()
-            .find_map(|it| Some((it.span().start, fault_error(it.get_ref(), scenario)?)))
-    };
-    let in_permille = || {
-        let (key, value) = excessive_permille(&toml::Value::Table(text.parse().ok()?))?;
-        let reason = format!("{key} is a number per thousand, so it cannot be {value}");
-        Some((line_offset(text, &key, &value.to_string()), reason))
-    };
-    let in_section = || {
-        let (section, key, reason) = section_error(scenario)?;
-        let start = text.find(section).unwrap_or(0);
-        Some((
+    if let Some((path, reason)) = setting_error(scenario) {
+        let (start, key) = match path.split_once('.') {
+            Some((section, key)) => (text.find(&format!("[{section}]")).unwrap_or(0), key),
+            None => (0, path),
+        };
+        return Some((
             start + line_offset(&text[start..], key, ""),
             reason.to_owned(),
-        ))
-    };
-    let in_timeout = || {
-        let (name, reason) = scenario.timeout_error()?;
-        Some((line_offset(text, &name.to_string(), ""), reason))
-    };
-    in_setting()
-        .or_else(in_timeout)
-        .or_else(in_section)
-        .or_else(in_fault)
-        .or_else(in_permille)
+        ));
+    }
+    if let Some((name, reason)) = scenario.timeout_error() {
+        return Some((line_offset(text, &name.to_string(), ""), reason));
+    }
+    for fault in &scenario.spanned_faults {
+        if let Err(error) = check_fault(fault.get_ref(), scenario) {
+            return Some((fault.span().start, error.to_string()));
+        }
+    }
+
+    let (key, value) = excessive_permille(&toml::Value::Table(text.parse().ok()?))?;
+    let reason = format!("{key} is a number per thousand, so it cannot be {value}");
+    Some((line_offset(text, &key, &value.to_string()), reason))
 }
 
 /// Returns the offset of the first line that sets `key` to something that starts with `value`, or 0.
@@ -62,7 +55,7 @@ fn line_offset(text: &str, key: &str, value: &str) -> usize {
 }
 
 /// Finds a key that ends in `_permille` and has a value above 1000.
-fn excessive_permille(value: &toml::Value) -> Option<(String, i64)> {
+pub(super) fn excessive_permille(value: &toml::Value) -> Option<(String, i64)> {
     match value {
         toml::Value::Array(list) => list.iter().find_map(excessive_permille),
         toml::Value::Table(table) => {
@@ -79,9 +72,11 @@ fn excessive_permille(value: &toml::Value) -> Option<(String, i64)> {
     }
 }
 
-/// Returns the key of an invalid setting and the reason.
+/// Returns the key of an invalid setting and the reason. A key may name its section, as in `wan.delay_ms`.
 fn setting_error(scenario: &Scenario) -> Option<(&'static str, &'static str)> {
-    let mut customers = scenario.customers.iter().map(toml::Spanned::get_ref);
+    let workload = &scenario.workload;
+    let is_calm = scenario.lane_count_range().0 >= 3 && scenario.spanned_faults.is_empty();
+    let customers = || scenario.customers.iter().map(toml::Spanned::get_ref);
     let errors = [
         (
             scenario.duration.0 == 0,
@@ -94,7 +89,7 @@ fn setting_error(scenario: &Scenario) -> Option<(&'static str, &'static str)> {
             "the lanes have no card terminals; set all_tenders = true",
         ),
         (
-            scenario.workload.cards_permille > 0 && !scenario.all_tenders,
+            workload.cards_permille > 0 && !scenario.all_tenders,
             "cards_permille",
             "the lanes have no card terminals; set all_tenders = true",
         ),
@@ -139,9 +134,51 @@ fn setting_error(scenario: &Scenario) -> Option<(&'static str, &'static str)> {
             "second_store has its own customers; remove the [[customer]] sections",
         ),
         (
-            customers.any(|customer| customer.successes > Some(customer.lanes.len())),
+            customers().any(|customer| customer.successes > Some(customer.lanes.len())),
             "successes",
             "a customer cannot succeed at more lanes than they visit",
+        ),
+        (
+            is_bad_delay(scenario.network.delay_ms),
+            "network.delay_ms",
+            DELAY_HINT,
+        ),
+        (
+            is_bad_delay(scenario.wan.delay_ms),
+            "wan.delay_ms",
+            DELAY_HINT,
+        ),
+        (
+            !(0.01..=1000.0).contains(&workload.rate),
+            "workload.rate",
+            "rate must be between 0.01 and 1000; 1 is a normal day",
+        ),
+        (
+            workload.scans.0 == 0 || workload.scans.1 > SCANS_MAX,
+            "workload.scans",
+            "a cart must have 1 to 500 scans",
+        ),
+        (
+            workload.takeovers_permille > 0 && !is_calm,
+            "workload.takeovers_permille",
+            "takeovers require at least three lanes and no other faults",
+        ),
+        (
+            scenario.clocks.offset_ms_max > OFFSET_MS_MAX,
+            "clocks.offset_ms_max",
+            "offset_ms_max must be at most a week; use a clock-jump for more",
+        ),
+        (
+            scenario
+                .hours
+                .is_some_and(|hours| hours.interval.1 > DELAY_MS_MAX),
+            "hours.interval",
+            "interval must be at most 10min",
+        ),
+        (
+            customers().any(|customer| is_bad_delay(customer.interval_ms)),
+            "customer.interval_ms",
+            "every customer's interval_ms must be at most 600000",
         ),
     ];
     errors
@@ -153,78 +190,8 @@ fn is_bad_delay((low, high): Range) -> bool {
     low > high || high > DELAY_MS_MAX
 }
 
-/// Returns the section and key of an invalid setting, and the reason.
-fn section_error(scenario: &Scenario) -> Option<(&'static str, &'static str, &'static str)> {
-    let workload = &scenario.workload;
-    let is_calm = scenario.lane_count_range().0 >= 3 && scenario.spanned_faults.is_empty();
-    let mut customers = scenario.customers.iter().map(toml::Spanned::get_ref);
-    let errors = [
-        (
-            is_bad_delay(scenario.network.delay_ms),
-            ("[network]", "delay_ms", DELAY_HINT),
-        ),
-        (
-            is_bad_delay(scenario.wan.delay_ms),
-            ("[wan]", "delay_ms", DELAY_HINT),
-        ),
-        (
-            !(0.01..=1000.0).contains(&workload.rate),
-            (
-                "[workload]",
-                "rate",
-                "rate must be between 0.01 and 1000; 1 is a normal day",
-            ),
-        ),
-        (
-            workload.scans.0 == 0 || workload.scans.1 > SCANS_MAX,
-            ("[workload]", "scans", "a cart must have 1 to 500 scans"),
-        ),
-        (
-            workload.takeovers_permille > 0 && !is_calm,
-            (
-                "[workload]",
-                "takeovers_permille",
-                "takeovers require at least three lanes and no other faults",
-            ),
-        ),
-        (
-            scenario.clocks.offset_ms_max > OFFSET_MS_MAX,
-            (
-                "[clocks]",
-                "offset_ms_max",
-                "offset_ms_max must be at most a week; use a clock-jump for more",
-            ),
-        ),
-        (
-            scenario
-                .hours
-                .is_some_and(|hours| hours.interval.1 > DELAY_MS_MAX),
-            ("[hours]", "interval", "interval must be at most 10min"),
-        ),
-        (
-            customers.any(|customer| is_bad_delay(customer.interval_ms)),
-            (
-                "[[customer]]",
-                "interval_ms",
-                "every customer's interval_ms must be at most 600000",
-            ),
-        ),
-    ];
-    errors
-        .into_iter()
-        .find_map(|(is_so, error)| is_so.then_some(error))
-}
-
-fn fault_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
+fn check_fault(fault: &FaultSpec, scenario: &Scenario) -> Result<()> {
     let kind = fault.kind;
-
-    if scenario.start_range_ms(fault.at).1 >= scenario.duration.0 {
-        return Some(format!(
-            "this {kind} may never start, because the store closes after {}; move `at` earlier \
-             or increase the scenario's duration",
-            scenario.duration
-        ));
-    }
     let needs_head_office = matches!(
         kind,
         FaultKind::HqCrash
@@ -233,67 +200,70 @@ fn fault_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
             | FaultKind::WrongDay
             | FaultKind::OlderCopy
     );
-    if scenario.standalone && needs_head_office {
-        return Some(format!(
-            "{kind} needs a head office; remove standalone = true"
-        ));
-    }
-    if needs_duration(kind) && fault.duration.ms().1 == 0 {
-        return Some(format!(
-            "this {kind} would end as soon as it starts; give it a duration, such as \
-             duration = \"5s\""
-        ));
-    }
-    if let Some(repeat_after) = fault.repeat_after
-        && repeat_after.ms().1 < REPEAT_MS_MIN
-    {
-        return Some(format!(
-            "this {kind} would repeat in less than {REPEAT_MS_MIN}ms; set repeat_after \
-             to at least {}",
-            Span(REPEAT_MS_MIN)
-        ));
-    }
-    if fault
-        .ppm
-        .is_some_and(|ppm| ppm.unsigned_abs() > DRIFT_PPM_MAX)
-    {
-        return Some(format!("ppm must be within {DRIFT_PPM_MAX} of zero"));
-    }
-    if fault.delay_ms.is_some_and(is_bad_delay) {
-        return Some(DELAY_HINT.to_owned());
-    }
+
+    ensure!(
+        scenario.start_range_ms(fault.at).1 < scenario.duration.0,
+        "this {kind} may never start, because the store closes after {}; move `at` earlier \
+         or increase the scenario's duration",
+        scenario.duration
+    );
+    ensure!(
+        !(scenario.standalone && needs_head_office),
+        "{kind} needs a head office; remove standalone = true"
+    );
+    ensure!(
+        fault.duration.1 > 0 || !needs_duration(kind),
+        "this {kind} would end as soon as it starts; give it a duration, such as \
+         duration = \"5s\""
+    );
+    ensure!(
+        fault
+            .repeat_after
+            .is_none_or(|delay| delay.1 >= REPEAT_MS_MIN),
+        "this {kind} would repeat in less than {REPEAT_MS_MIN}ms; set repeat_after \
+         to at least {REPEAT_MS_MIN}ms"
+    );
+    ensure!(
+        fault.ppm.unwrap_or(0).unsigned_abs() <= DRIFT_PPM_MAX,
+        "ppm must be within {DRIFT_PPM_MAX} of zero"
+    );
+    ensure!(!fault.delay_ms.is_some_and(is_bad_delay), DELAY_HINT);
     if fault.manual
         && (kind.adds_lane() || fault.repeat_after.is_some() || scenario.hours.is_some())
     {
-        return Some(
-            "a manual fault cannot repeat, add a lane, or be combined with [hours]".to_owned(),
-        );
+        bail!("a manual fault cannot repeat, add a lane, or be combined with [hours]");
     }
-    link_error(fault, scenario)
+    check_links(fault, scenario)
 }
 
-pub(super) fn link_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
-    let mut lanes = fault.groups.concat();
-    lanes.sort_unstable();
-    if let Some(pair) = lanes.windows(2).find(|pair| pair[0] == pair[1]) {
-        let lane = pair[0];
-        return Some(format!(
+pub(super) fn check_links(fault: &FaultSpec, scenario: &Scenario) -> Result<()> {
+    if let Some(lane) = fault.groups.iter().flatten().duplicates().min() {
+        bail!(
             "lane {lane} is listed twice in `groups`; to keep it connected to both sides, leave \
              it out"
-        ));
+        );
     }
-    if fault.groups.iter().any(Vec::is_empty) {
-        return Some("every group needs at least one lane".to_owned());
+    ensure!(
+        !fault.groups.iter().any(Vec::is_empty),
+        "every group needs at least one lane"
+    );
+    for link in &fault.links {
+        ensure!(
+            link.from != link.to,
+            "{link} is not a link between two lanes"
+        );
     }
-    if let Some(link) = fault.links.iter().find(|link| link.from == link.to) {
-        return Some(format!("{link} is not a link between two lanes"));
+
+    if scenario.check_lane_number(2).is_err() {
+        let kind = fault.kind;
+        let needs_peer = kind.accepts_links() || kind == FaultKind::IsolateAll;
+        ensure!(
+            fault.lane != FaultTarget::Follower,
+            "a store of one lane has no follower"
+        );
+        ensure!(!needs_peer, "{kind} needs a store of at least two lanes");
     }
-    if fault.lane == FaultTarget::Follower && scenario.check_lane_number(2).is_some() {
-        return Some("a store of one lane has no follower".to_owned());
-    }
-    let needs_peer = fault.kind.accepts_links() || fault.kind == FaultKind::IsolateAll;
-    (needs_peer && scenario.check_lane_number(2).is_some())
-        .then(|| format!("{} needs a store of at least two lanes", fault.kind))
+    Ok(())
 }
 
 /// Returns whether this kind of fault has no effect without a duration.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use anyhow::{Result, bail};
 use catalog::{Record, ResourceKind};
 use serde::Deserialize;
 
@@ -101,19 +102,19 @@ impl RecordedSpec {
         }))
     }
 
-    pub(super) fn validation_error(&self, scenario: &Scenario) -> Option<String> {
+    pub(super) fn validate(&self, scenario: &Scenario) -> Result<()> {
         if !scenario.all_tenders
             || scenario.shoppers
             || scenario.second_store
             || scenario.hours.is_some()
             || !scenario.customers.is_empty()
         {
-            return Some(
+            bail!(
                 "[recorded] needs all_tenders = true, and replaces [hours] and all other customers"
-                    .to_owned(),
             );
         }
-        self.visits.iter().find_map(|visit| {
+
+        for visit in &self.visits {
             let reason = if !(1..=scenario.lane_count_range().0).contains(&(visit.lane as u64)) {
                 "names a lane that the store does not have"
             } else if visit.at.max(visit.retry_at.unwrap_or_default()) >= scenario.duration {
@@ -123,10 +124,11 @@ impl RecordedSpec {
             } else if !visit.spends.is_none_or(VisitSpec::can_spend) {
                 "must spend stored-value, points, account, voucher, coupon, refund, sale or offline-cards"
             } else {
-                return None;
+                continue;
             };
-            Some(format!("the visit at {} {reason}", visit.at))
-        })
+            bail!("the visit at {} {reason}", visit.at);
+        }
+        Ok(())
     }
 }
 

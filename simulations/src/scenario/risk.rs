@@ -1,9 +1,7 @@
 //! The offline policy that a scenario's store runs with.
 
-use std::collections::BTreeMap;
-
 use catalog::{OfflinePolicy, OfflineRule, ResourceKind};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 /// The limit that the product ships with, in cents. It is repeated here so that the checks do not depend on
 /// the code under test.
@@ -12,9 +10,8 @@ const DEFAULT_RISK_MAX_MINOR: u32 = 100_000;
 const LOW_RISK_MAX_MINOR: u32 = 10_000;
 
 /// The risks that a lane may take when the store cannot confirm a limited resource.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, strum::Display)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[strum(serialize_all = "kebab-case")]
 pub enum RiskPolicy {
     /// The settings that the product ships with.
     #[default]
@@ -28,8 +25,9 @@ pub enum RiskPolicy {
 impl RiskPolicy {
     pub(crate) fn to_settings(self) -> OfflinePolicy {
         use ResourceKind::*;
-        let (rules, risk_max_minor) = match self {
-            RiskPolicy::Default => return OfflinePolicy::default(),
+        let mut policy = OfflinePolicy::default();
+        match self {
+            RiskPolicy::Default => {}
             RiskPolicy::Refuse => {
                 let kinds = [
                     CustomerLimit,
@@ -41,18 +39,14 @@ impl RiskPolicy {
                     Refund,
                     Sale,
                 ];
-                (kinds.map(|kind| (kind, OfflineRule::Refuse)).into(), None)
+                policy.rules = kinds.map(|kind| (kind, OfflineRule::Refuse)).into();
             }
-            RiskPolicy::Accept => (
-                BTreeMap::from([(Offer, OfflineRule::Accept)]),
-                Some(LOW_RISK_MAX_MINOR),
-            ),
-        };
-        OfflinePolicy {
-            rules,
-            risk_max_minor,
-            ..OfflinePolicy::default()
+            RiskPolicy::Accept => {
+                policy.rules = [(Offer, OfflineRule::Accept)].into();
+                policy.risk_max_minor = Some(LOW_RISK_MAX_MINOR);
+            }
         }
+        policy
     }
 
     /// Returns whether a person or a setting may accept that this kind of resource is spent twice.

@@ -1,6 +1,5 @@
 //! Applies a real store's files to a scenario.
 
-use std::fmt;
 use std::path::{Path, PathBuf, absolute};
 use std::sync::Arc;
 
@@ -38,14 +37,6 @@ impl Scenario {
         self.store = paths.iter().map(absolute).collect::<Result<_, _>>()?;
         self.store_arguments = arguments.to_vec();
         Ok(())
-    }
-
-    pub(super) fn write_store(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.store.is_empty() {
-            return Ok(());
-        }
-        let paths = Vec::from_iter(self.store.iter().map(|path| path.display().to_string()));
-        writeln!(f, "store = {}", toml::Value::from(paths))
     }
 
     /// Describes the parts of the store's files that are not simulated.

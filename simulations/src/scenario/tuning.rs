@@ -1,8 +1,8 @@
 //! A scenario's errands, and its overrides of the store's settings and of the lanes' timeouts.
 
-use std::fmt;
 use std::time::Duration;
 
+use anyhow::{Result, ensure};
 use catalog::Settings;
 use lane::LaneTimeouts;
 use serde::{Deserialize, Serialize};
@@ -16,6 +16,7 @@ use super::Scenario;
     Debug,
     PartialEq,
     Eq,
+    Serialize,
     Deserialize,
     strum::VariantArray,
     strum::Display,
@@ -71,7 +72,9 @@ pub enum Errand {
 }
 
 /// A key of the `[timeouts]` section.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, strum::Display)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::Display,
+)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum TimeoutName {
@@ -133,40 +136,12 @@ impl Scenario {
         })
     }
 
-    /// Returns the start of an invalid section's header, and the reason.
-    pub(super) fn tuning_error(&self) -> Option<(&'static str, String)> {
-        if let Err(error) = self.override_settings(&Settings::default()) {
-            return Some(("[settings", error.to_string()));
-        }
-        if self.own_store.is_some() && !self.settings.is_empty() {
-            return Some((
-                "[settings",
-                "your own store has its own settings file".to_owned(),
-            ));
-        }
-        Some(("[generator", self.generator.as_ref()?.validation_error()?))
-    }
-
-    /// Writes the `[timeouts]`, `[settings]` and `[generator]` sections.
-    pub(super) fn write_tuning(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        #[derive(Serialize)]
-        struct Sections<'a> {
-            timeouts: Option<toml::Table>,
-            settings: Option<&'a toml::Table>,
-            generator: Option<&'a super::GeneratorSpec>,
-        }
-        let timeouts = self
-            .timeouts
-            .iter()
-            .map(|(name, span)| (name.to_string(), span.to_string().into()));
-        let sections = Sections {
-            timeouts: (!self.timeouts.is_empty()).then(|| timeouts.collect()),
-            settings: (!self.settings.is_empty()).then_some(&self.settings),
-            generator: self.generator.as_ref(),
-        };
-        match toml::to_string(&sections).map_err(|_| fmt::Error)?.trim() {
-            "" => Ok(()),
-            text => writeln!(f, "\n{text}"),
-        }
+    pub(super) fn validate_settings(&self) -> Result<()> {
+        self.override_settings(&Settings::default())?;
+        ensure!(
+            self.own_store.is_none() || self.settings.is_empty(),
+            "your own store has its own settings file"
+        );
+        Ok(())
     }
 }

@@ -3,38 +3,32 @@
 use model::{CartCommand, Command, DocumentKind, PaymentMethod, TenderCommand};
 
 use super::{SimCheckout, SimShopper};
-use crate::commands;
-use crate::commands::{CANCEL_TENDER, SUSPEND, void_cart};
-use crate::money_trail::{TracedKind, TrailVerdict};
+use crate::commands::{self, CANCEL_TENDER, SUSPEND, void_cart};
+use crate::money_trail::TracedKind::{
+    self, Account, Card, Cash, Ebt, GiftCard, Other, Points, StoreCredit, Voucher,
+};
+use crate::money_trail::TrailVerdict;
 use crate::scenario::Cents;
 
 /// The maximum number of tenders with which a shopper tries to finish one sale.
 const TENDERS_MAX: usize = 40;
 
 /// The refund methods, from the most to the least like cash.
-const REFUND_ORDER: [TracedKind; 7] = [
-    TracedKind::Cash,
-    TracedKind::Card,
-    TracedKind::GiftCard,
-    TracedKind::StoreCredit,
-    TracedKind::Account,
-    TracedKind::Points,
-    TracedKind::Ebt,
-];
+const REFUND_ORDER: [TracedKind; 7] = [Cash, Card, GiftCard, StoreCredit, Account, Points, Ebt];
 
 /// The tenders that shoppers pay with. The ones that appear twice are twice as likely.
 const PAYMENTS: [TracedKind; 11] = [
-    TracedKind::Cash,
-    TracedKind::Card,
-    TracedKind::Card,
-    TracedKind::Ebt,
-    TracedKind::Ebt,
-    TracedKind::GiftCard,
-    TracedKind::GiftCard,
-    TracedKind::StoreCredit,
-    TracedKind::Voucher,
-    TracedKind::Account,
-    TracedKind::Points,
+    Cash,
+    Card,
+    Card,
+    Ebt,
+    Ebt,
+    GiftCard,
+    GiftCard,
+    StoreCredit,
+    Voucher,
+    Account,
+    Points,
 ];
 
 impl<C: SimCheckout> SimShopper<'_, C> {
@@ -49,19 +43,20 @@ impl<C: SimCheckout> SimShopper<'_, C> {
             // Whatever a refund's default amount is, a shopper also asks for amounts of their own.
             let is_first_refund = due < 0 && cart.tenders.is_empty() && self.chance(600);
             let kind = match *self.rng.pick(&PAYMENTS) {
-                _ if is_first_refund => TracedKind::Cash,
+                _ if is_first_refund => Cash,
                 kind => kind,
             };
-            let step = if kind == TracedKind::Points { 50 } else { 1 };
+            let step = if kind == Points { 50 } else { 1 };
             let part = self.rng.between(1, due.unsigned_abs().max(1)) as i64 / step * step;
             let part = (due < 0 || is_suspended || self.chance(600)).then_some(part);
             self.tender(kind, part, due > 0).await;
         }
         if self.cart.is_some() && is_suspended {
             self.household().count("suspended sales");
-            let kind = DocumentKind::Order;
-            let until = None;
-            let order = Command::Cart(CartCommand::SaveDocument { kind, until });
+            let order = Command::Cart(CartCommand::SaveDocument {
+                kind: DocumentKind::Order,
+                until: None,
+            });
             if self.attempt(order).await || self.attempt(SUSPEND).await {
                 return;
             }
@@ -91,25 +86,25 @@ impl<C: SimCheckout> SimShopper<'_, C> {
     async fn tender(&mut self, kind: TracedKind, minor: Option<i64>, is_payment: bool) -> bool {
         let amount = minor.map(|minor| Cents(minor).to_string());
         let with = match kind {
-            TracedKind::Cash | TracedKind::Other => {
-                return self.attempt(commands::cash(amount)).await;
+            Cash | Other => {
+                return self.attempt(commands::tender_cash(amount)).await;
             }
-            TracedKind::Card => PaymentMethod::Card {
+            Card => PaymentMethod::Card {
                 tip: (is_payment && self.chance(100)).then(|| "0.25".to_owned()),
             },
-            TracedKind::Ebt => PaymentMethod::Ebt,
-            TracedKind::Account => PaymentMethod::Account,
-            TracedKind::Points => PaymentMethod::Points,
-            TracedKind::GiftCard => PaymentMethod::GiftCard {
+            Ebt => PaymentMethod::Ebt,
+            Account => PaymentMethod::Account,
+            Points => PaymentMethod::Points,
+            GiftCard => PaymentMethod::GiftCard {
                 number: self.pick_number(kind).unwrap_or_default(),
             },
-            TracedKind::StoreCredit => PaymentMethod::StoreCredit {
+            StoreCredit => PaymentMethod::StoreCredit {
                 number: match self.pick_number(kind) {
                     Some(number) if is_payment => number,
                     _ => String::new(),
                 },
             },
-            TracedKind::Voucher => {
+            Voucher => {
                 let number = match self.pick_number(kind) {
                     Some(used) if self.chance(300) => used,
                     _ => self.household().new_number("V"),

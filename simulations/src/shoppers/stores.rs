@@ -55,10 +55,10 @@ impl ShopperRun {
             }
         }
         let (checkout, rng) = &mut run.lanes[0];
-        let prepared = SimShopper::new(checkout, &run.household, rng)
+        SimShopper::new(checkout, &run.household, rng)
             .prepare()
-            .await;
-        prepared.map_err(anyhow::Error::msg)?;
+            .await
+            .map_err(anyhow::Error::msg)?;
         Ok(run)
     }
 

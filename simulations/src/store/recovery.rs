@@ -12,12 +12,11 @@ impl Store {
         let lanes = process.view().status.lanes.clone();
         // The new epoch starts to grant before the manager gets a response.
         self.allow_missing_except(process.lane_id());
-        let lane = process.lane.clone();
-        let request = async move {
+        let request = async |lane: lane::Lane| {
             lane.continue_without_absent_lanes(fixtures::MANAGER_ID)
                 .await
         };
-        let Some(Ok(numbers)) = self.executor.run_in_process(process.id, request).await else {
+        let Some(Ok(numbers)) = process.run_in_process(request).await else {
             return false;
         };
         // The decision is lost with this machine's branch of the journal, if its twin keeps the lane.

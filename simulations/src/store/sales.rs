@@ -38,9 +38,9 @@ impl Store {
                 limit = limit.max(TENDER_LATENCY_MAX);
             }
 
-            let is_late = held > limit;
-            let wrong = is_late.then(|| format!("{command:?} blocked for {held:?}"));
-            slot.judge(Check::NeverBlocked, wrong);
+            slot.require(Check::NeverBlocked, held <= limit, || {
+                format!("{command:?} blocked for {held:?}")
+            });
         }
     }
 
@@ -94,11 +94,11 @@ impl Store {
     pub fn sold_milli(&self, receipt: &str, line: u32) -> i64 {
         let observations = self.observations();
         let sold = observations.receipts.iter().rev();
-        let lines = sold
+        let mut lines = sold
             .filter(|sale| sale.receipt.id == receipt)
             .flat_map(|sale| &sale.receipt.lines);
-        let mut sold = lines.filter(|sold| sold.number == line && sold.detail.returned.is_none());
-        sold.next().map_or(0, |line| line.quantity.milli())
+        let sold = lines.find(|sold| sold.number == line && sold.detail.returned.is_none());
+        sold.map_or(0, |line| line.quantity.milli())
     }
 
     pub fn sale_count(&self) -> u64 {

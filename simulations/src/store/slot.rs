@@ -232,6 +232,11 @@ impl LaneSlot {
         self.timeline.judge(check, &self.name, wrong);
     }
 
+    /// Like [`LaneSlot::judge`], for a condition that must hold.
+    pub fn require(&self, check: Check, holds: bool, message: impl FnOnce() -> String) {
+        self.judge(check, (!holds).then(message));
+    }
+
     pub fn process(&self) -> Option<SimProcess> {
         self.process.borrow().clone()
     }
@@ -348,11 +353,8 @@ impl LaneSlot {
 
     /// Completes once the lane is permanently gone.
     pub async fn wait_gone(&self) {
-        let mut gone = self.gone.subscribe();
-        if gone.wait_for(|gone| *gone).await.is_err() {
-            // The sender was dropped, so the lane will never be marked as gone.
-            std::future::pending().await
-        }
+        // This cannot fail, because `self` holds the sender.
+        drop(self.gone.subscribe().wait_for(|gone| *gone).await);
     }
 
     /// Returns whether `run` is the current incarnation. Responses from other incarnations are discarded.

@@ -186,8 +186,7 @@ impl Store {
             original.set_has_twin(true);
         }
 
-        let message = format!("starts with a clone of {}'s disk", original.name);
-        copy.record_event(message);
+        copy.record_event(format!("starts with a clone of {}'s disk", original.name));
         copy
     }
 
@@ -267,9 +266,9 @@ impl Store {
     pub(super) fn record_succession(self: &Arc<Self>, slot: &Arc<LaneSlot>, admission: Admission) {
         let cause = admission.succession;
         let is_justified = cause.is_some_and(|it| self.is_justified(slot, admission.sponsor, it));
-        let wrong = (!is_justified)
-            .then(|| format!("it became a new lane, but no fault explains {cause:?}"));
-        slot.judge(Check::Recovers, wrong);
+        slot.require(Check::Recovers, is_justified, || {
+            format!("it became a new lane, but no fault explains {cause:?}")
+        });
 
         let is_truncated = slot.state().has_damaged_journal;
         self.record_interruption(slot, is_truncated);
@@ -293,8 +292,7 @@ impl Store {
             .lane
             .view_committed(|view| view.lanes())
             .unwrap_or_default();
-        let slots = self.slots();
-        slots
+        self.slots()
             .iter()
             .filter_map(|slot| slot.lane())
             .all(|lane| lanes.iter().any(|it| it.lane == lane))

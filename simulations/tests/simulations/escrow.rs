@@ -1,7 +1,7 @@
 //! Checks the escrow protocol. Stateright explores all move sequences up to a fixed length, and longer
 //! sequences are tested at random.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash, Hasher};
 
 use simulations::reduced::{Contest, Move, ReducedStore};
 use stateright::{Checker, Model, Property};
@@ -9,8 +9,6 @@ use stateright::{Checker, Model, Property};
 /// Two lanes that each have a sale ready to spend the same resource.
 struct Race {
     contest: Contest,
-    /// The maximum number of crashes, clock jumps and abandoned sales.
-    faults: u8,
 }
 
 #[derive(Clone, Debug)]
@@ -27,16 +25,14 @@ impl Hash for State {
 
 impl PartialEq for State {
     fn eq(&self, other: &State) -> bool {
-        let [one, other] = [self, other].map(|state| {
-            let mut hasher = DefaultHasher::new();
-            state.hash(&mut hasher);
-            hasher.finish()
-        });
-        one == other
+        let hasher = BuildHasherDefault::<DefaultHasher>::new();
+        hasher.hash_one(self) == hasher.hash_one(other)
     }
 }
 
 const LANES: [usize; 2] = [1, 2];
+/// The maximum number of crashes, clock jumps and abandoned sales.
+const FAULTS_MAX: u8 = 1;
 const REQUESTS_MAX: usize = 2;
 
 impl Model for Race {
@@ -61,7 +57,7 @@ impl Model for Race {
                 },
                 Move::Ingest(lane, 2),
             ]);
-            if state.faults < self.faults {
+            if state.faults < FAULTS_MAX {
                 moves.extend([
                     Move::Crash(lane),
                     Move::Review(lane, 60_000),
@@ -99,8 +95,8 @@ impl Model for Race {
     }
 }
 
-fn check(contest: Contest, faults: u8) {
-    let checker = Race { contest, faults }.checker().spawn_dfs().join();
+fn check(contest: Contest) {
+    let checker = Race { contest }.checker().spawn_dfs().join();
     println!("{contest:?}: {} states", checker.unique_state_count());
     checker.assert_properties();
 }
@@ -108,13 +104,13 @@ fn check(contest: Contest, faults: u8) {
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn no_order_of_moves_spends_a_gift_card_twice() {
-    check(Contest::GiftCard, 1);
+    check(Contest::GiftCard);
 }
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn no_order_of_moves_refunds_a_receipt_twice() {
-    check(Contest::Refund, 1);
+    check(Contest::Refund);
 }
 
 #[test]

@@ -486,3 +486,15 @@ fn a_new_lane_resumes_its_own_ticket_before_its_admission_arrives() {
 fn a_partly_refunded_return_can_finish_after_two_epochs() {
     check_drawn(110673, include_str!("swarm-110673.toml"));
 }
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn lanes_open_again_when_a_peer_knows_of_a_later_epoch() {
+    check_drawn(1798728744490, include_str!("swarm-1798728744490.toml"));
+}
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn a_store_asks_for_card_results_before_it_reports_them_overdue() {
+    check_drawn(1798727427706, include_str!("swarm-1798727427706.toml"));
+}

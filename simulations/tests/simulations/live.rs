@@ -21,7 +21,7 @@ impl Server {
         let line = BufReader::new(process.stdout.take().unwrap())
             .lines()
             .next();
-        let ready: Value = serde_json::from_str(&line.unwrap().unwrap()).unwrap();
+        let ready: Value = line.unwrap().unwrap().parse().unwrap();
         let url = ready["url"].as_str().unwrap().to_owned();
         Server { process, url }
     }

@@ -38,8 +38,8 @@ fn lanes_share_the_offline_limit_and_get_it_back_after_charging() {
 #[ignore = "slow; run with --include-ignored"]
 fn partitioned_lanes_exceed_the_offline_limit_only_within_its_bound() {
     let partition = r#"kind = "isolate-all", at = "1s", duration = "20s" }, { kind = "wan-down""#;
-    let text = SCENARIO.replace(r#"kind = "wan-down""#, partition);
-    let text = text
+    let text = SCENARIO
+        .replace(r#"kind = "wan-down""#, partition)
         .replace("lanes = 2", "lanes = 3")
         .replace("duration = \"90s", "duration = \"30s");
     let scenario = scenario::parse("mine.toml", &text).unwrap();

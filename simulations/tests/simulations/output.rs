@@ -38,7 +38,7 @@ fn events_contain_no_debug_output() {
         "[[fault]]\nkind = 'new-prices'\nat = '1s'",
     );
 
-    let events = String::from_iter(report.timeline.iter().map(|event| format!("{event}\n")));
+    let events = itertools::join(&report.timeline, "\n");
     assert!(events.contains("changes prices: done"), "{events}");
     for syntax in ["Some(", "Ok(", "Err(", " { "] {
         assert!(!events.contains(syntax), "{events}");

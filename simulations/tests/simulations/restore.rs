@@ -18,7 +18,6 @@ use ledger::{
 use providers::{PeerId, SharedDisk};
 use simulations::SimRng;
 use simulations::disk::{ManualWorkers, SimDevice, SimDisk};
-use simulations::fixtures::append_entry;
 use storage::{Journal, Segment, StateDb};
 
 const STORE: StoreId = StoreId([1; 16]);
@@ -98,13 +97,10 @@ fn back_up(blobs: &Arc<MemoryBlobs>, length: u64) -> Result<Vec<Entry>> {
             sections[0].push(&key, &BackupRow(table as u8, &key, &value))?;
         }
     }
-    unapplied
-        .iter()
-        .try_for_each(|entry| sections[1].push(&[], entry))?;
-    let created_at = model::LocalTime {
-        unix_ms: length,
-        offset_minutes: 0,
-    };
+    for entry in unapplied {
+        sections[1].push(&[], entry)?;
+    }
+    let created_at = model::LocalTime::utc(length);
     let header = BackupHeader {
         store,
         store_name: name(),
@@ -128,22 +124,20 @@ fn back_up(blobs: &Arc<MemoryBlobs>, length: u64) -> Result<Vec<Entry>> {
 }
 
 fn signed_journal(length: u64) -> Result<(Vec<Entry>, Head)> {
-    let store = STORE;
-    let lane = OLD_LANE;
     let mut entries = Vec::new();
     let mut head = Head::default();
     let key = ledger::Ed25519LaneKey::from_secret(&[3; 32]).expect("a key");
     for _ in 0..length {
         let mut next = head;
-        let mut entry = [append_entry(
-            store,
-            lane,
-            &mut next,
+        let mut entry = [next.append(
+            ledger::CLUSTER_VERSION,
+            STORE,
+            OLD_LANE,
             Hlc::default(),
             Fact::LaneClosed,
         )];
-        ledger::sign_entries(store, lane, &key, &mut entry);
-        head = entry[0].check_follows(store, &head)?;
+        ledger::sign_entries(STORE, OLD_LANE, &key, &mut entry);
+        head = entry[0].check_follows(STORE, &head)?;
         entries.extend(entry);
     }
     Ok((entries, head))
@@ -197,7 +191,7 @@ fn assert_restored(device: &SimDevice, entries: &[Entry]) -> Result<()> {
     let epoch = ledger::Epoch::of(state.reader.applied_index()?);
     assert_eq!(consensus::read_voters(&state)?, [epoch.base()].into());
     let (journal, damage) = Journal::open(disk, STORE)?;
-    assert!(damage.is_none() && device.file_names().contains(&"raft.db".to_owned()));
+    assert!(damage.is_none() && device.lock().file_names().contains(&"raft.db".to_owned()));
     assert_eq!(journal.head(OLD_LANE).next_seq, entries.len() as u64 + 1);
     for entry in entries {
         assert_eq!(

@@ -12,8 +12,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use consensus::{GroupView, PeerHealth, next_voters};
+use itertools::Itertools;
 use ledger::{ClosingRecord, Epoch, Promises, WitnessRecord, WitnessRequest};
 use stateright::{Checker, HasDiscoveries, Model, Property};
+
+use self::Start::{Day, Evening, LastLane, Morning, Night, NightAfterSale};
 
 const LANES: [usize; 3] = [0, 1, 2];
 const ALL: LaneSet = 0b111;
@@ -183,22 +186,25 @@ enum Start {
 impl Start {
     fn steps(self) -> Vec<(usize, Step)> {
         use Step::{Ask, ChangeVoters, Close, Grant, Open, Spend};
-        let parts: [(bool, &[(usize, Step)]); 6] = [
-            (
-                self >= Start::Evening,
-                &[(2, Close), (0, ChangeVoters), (0, ChangeVoters), (2, Close)],
-            ),
-            (self >= Start::LastLane, &[(1, Close)]),
-            (self == Start::NightAfterSale, &[(0, Grant(0)), (0, Spend)]),
-            (self >= Start::LastLane, &[(0, Close)]),
-            (self >= Start::Night, &[(0, Ask { is_answered: true })]),
-            (self == Start::Morning, &[(0, Open), (1, Open), (2, Open)]),
-        ];
-        parts
-            .into_iter()
-            .filter(|(has_happened, _)| *has_happened)
-            .flat_map(|(_, steps)| steps.to_vec())
-            .collect()
+
+        let mut steps = Vec::new();
+        if self >= Evening {
+            steps.extend([(2, Close), (0, ChangeVoters), (0, ChangeVoters), (2, Close)]);
+        }
+        if self >= LastLane {
+            steps.push((1, Close));
+            if self == NightAfterSale {
+                steps.extend([(0, Grant(0)), (0, Spend)]);
+            }
+            steps.push((0, Close));
+        }
+        if self >= Night {
+            steps.push((0, Ask { is_answered: true }));
+        }
+        if self == Morning {
+            steps.extend(LANES.map(|at| (at, Open)));
+        }
+        steps
     }
 }
 
@@ -292,10 +298,9 @@ impl Store {
     }
 
     fn leader_of(&self, state: &State, lane: usize) -> Option<usize> {
-        let mut leaders = LANES
+        LANES
             .into_iter()
-            .filter(|leader| self.leads(state, *leader));
-        leaders.find(|leader| has(state.followers(*leader), lane))
+            .find(|&leader| self.leads(state, leader) && has(state.followers(leader), lane))
     }
 
     fn learn(&self, lane: &mut Lane, epoch: Epoch) {
@@ -330,9 +335,10 @@ impl Store {
         let [old, new] = state.lanes[leader].log.voters;
         let followers = state.followers(leader);
         let nodes = |set| BTreeSet::from_iter((0..3).filter(|node| has(set, *node as usize)));
-        let closing = LANES
-            .into_iter()
-            .filter(|at| state.lanes[*at].phase == Phase::Closing);
+        let closing = state
+            .lanes
+            .iter()
+            .positions(|lane| lane.phase == Phase::Closing);
         let health = |node| {
             let is_up = has(followers, node as usize);
             PeerHealth {
@@ -344,11 +350,7 @@ impl Store {
         };
         let view = GroupView {
             me: leader as u64,
-            voters: if old == new {
-                vec![nodes(old)]
-            } else {
-                vec![nodes(old), nodes(new)]
-            },
+            voters: [old, new].into_iter().dedup().map(nodes).collect(),
             learners: nodes(ALL & !(old | new)),
             is_committed: true,
             closed: closing.map(|at| at as u64).collect(),
@@ -441,13 +443,11 @@ impl Store {
                 log.index + u64::from(promises.deposited.is_some()),
             )),
             Phase::Last => {
-                let replay = if self.is(Bug::ReplayLeftOutOfClosingRecord) {
-                    None
-                } else {
-                    log.replay
-                };
                 let index = log.index;
-                let books = replay.unwrap_or(log.books);
+                let books = match log.replay {
+                    Some(books) if !self.is(Bug::ReplayLeftOutOfClosingRecord) => books,
+                    _ => log.books,
+                };
                 if is_answered || !self.is(Bug::DepositRecordedAfterResponse) {
                     promises.deposited = Some(index);
                     promises.learn(promises.newest);
@@ -477,7 +477,7 @@ impl Store {
             let is_void = matches!(request, Request::Report(index) if index <= state.witness.0);
             state.unanswered.push(request);
             take_one(&mut state.left.faults)?;
-            return if is_void { None } else { Some(()) };
+            return (!is_void).then_some(());
         }
         // Without a deposit at head office or on its way, a progress report within an epoch has no consequence.
         // Leaving it out keeps the model small.
@@ -784,7 +784,7 @@ fn milestones() -> Vec<Property<Store>> {
             && store.any_leader(state, |lane| lane.has_share && is_in_new_epoch(lane))
     });
     add("head office returns the vote", |store, state| {
-        store.start == Start::Night && store.any_leader(state, |lane| !is_in_new_epoch(lane))
+        store.start == Night && store.any_leader(state, |lane| !is_in_new_epoch(lane))
     });
     add("three lanes vote in a new epoch", |store, state| {
         store.any_leader(state, |lane| {
@@ -800,8 +800,8 @@ fn milestones() -> Vec<Property<Store>> {
         |_, state| matches!(state.unanswered[..], [Request::Claim(_, epoch)] if epoch.base() == state.witness.0),
     );
     add("a new epoch keeps an old share", |store, state| {
-        let is_old = |at: &usize| state.lanes[*at].has_share && !is_in_new_epoch(&state.lanes[*at]);
-        LANES.into_iter().find(is_old).is_some_and(|at| {
+        let is_old = |lane: &Lane| lane.has_share && !is_in_new_epoch(lane);
+        state.lanes.iter().position(is_old).is_some_and(|at| {
             store.any_leader(state, |lane| {
                 is_in_new_epoch(lane) && lane.log.replay.is_none() && has(lane.log.books.holder, at)
             })
@@ -850,21 +850,17 @@ fn check(scope: Scope) -> Vec<&'static str> {
 #[ignore = "slow; run with --include-ignored"]
 fn no_two_lanes_grant_from_one_balance_unless_a_risk_was_accepted() {
     let scopes = [
-        (Start::Day, [0, 0, 0]),
-        (Start::Evening, [1, 0, 0]),
-        (Start::LastLane, [1, 1, 0]),
-        (Start::Night, [2, 0, 1]),
+        (Day, [0, 0, 0]),
+        (Evening, [1, 0, 0]),
+        (LastLane, [1, 1, 0]),
+        (Night, [2, 0, 1]),
     ];
     let mut reached = BTreeSet::from_iter(scopes.into_iter().flat_map(check));
     // These scopes are too large to exhaust here, so each search ends at its milestone.
     for (milestone, start, budget) in [
-        ("three lanes vote in a new epoch", Start::Morning, [0, 0, 0]),
-        ("a new epoch keeps an old share", Start::Evening, [1, 1, 0]),
-        (
-            "the cap ends when all lanes are back",
-            Start::Morning,
-            [0, 0, 1],
-        ),
+        ("three lanes vote in a new epoch", Morning, [0, 0, 0]),
+        ("a new epoch keeps an old share", Evening, [1, 1, 0]),
+        ("the cap ends when all lanes are back", Morning, [0, 0, 1]),
     ] {
         let until = HasDiscoveries::AnyOf([milestone, SAFETY, LIVENESS].into());
         let checker = store((start, budget)).checker().finish_when(until);
@@ -878,15 +874,14 @@ fn no_two_lanes_grant_from_one_balance_unless_a_risk_was_accepted() {
 #[cfg(not(debug_assertions))] // These scopes have too many states for a debug build.
 #[ignore = "slow; run with --include-ignored"]
 fn the_rules_hold_in_larger_scopes() {
-    check((Start::Morning, [0, 0, 0]));
-    check((Start::Evening, [1, 1, 0]));
-    check((Start::LastLane, [2, 1, 1]));
+    check((Morning, [0, 0, 0]));
+    check((Evening, [1, 1, 0]));
+    check((LastLane, [2, 1, 1]));
 }
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn every_broken_rule_is_caught() {
-    use Start::{Day, Evening, LastLane, Morning, Night, NightAfterSale};
     for (bug, start, budget, property) in [
         (Bug::VoteNotReclaimed, Morning, [0, 0, 0], SAFETY),
         (

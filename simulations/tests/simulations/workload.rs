@@ -32,7 +32,7 @@ fn extra_work_for_one_customer_does_not_change_the_next() {
         Vec::from_iter(
             report.marks.sales[..4]
                 .iter()
-                .map(|sale| sale.total.clone()),
+                .map(|sale| sale.message.split_once(" for ").unwrap().1.to_owned()),
         )
     };
     assert_eq!(totals(0), totals(1000));

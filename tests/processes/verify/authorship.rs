@@ -1,9 +1,9 @@
 //! Tests of the lanes' signatures, the heads on Z reports, and the list of each journal's holders.
 
-use ledger::{JournalMark, sign_entries};
+use ledger::JournalMark;
 use testkit::journals::completed_fact;
 
-use super::fixture::{StoreFixture, key_of, receipt};
+use super::fixture::{StoreFixture, receipt};
 use super::{SIGNED, verify, verify_all};
 use crate::common::assert_contains;
 
@@ -36,13 +36,12 @@ fn an_entry_that_its_lane_did_not_sign_is_found() {
     let forge = |is_signed: bool| {
         let mut store = StoreFixture::create(1);
         store.sell(1);
-        let mut forged = [store.entries.pop().unwrap()];
-        forged[0].signature = None;
+        let mut forged = store.entries.pop().unwrap();
+        forged.signature = None;
         if is_signed {
-            let thief = key_of(store.lane_id(0));
-            sign_entries(store.store, store.lane_id(1), &thief, &mut forged);
+            forged = store.signed_by(store.lane_id(0), forged);
         }
-        store.write_journal(0, &forged);
+        store.write_journal(0, &[forged]);
         verify(&[store.dir(0)], &[])
     };
     let unsigned = [SIGNED, "", "Entry 5 of lane 2 (12121212): no copy has"];

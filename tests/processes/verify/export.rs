@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Output;
 
-use ledger::{Entry, Fact};
+use ledger::Fact;
 
 use super::{LATER_VERSION, StoreFixture};
 use crate::common::*;
@@ -20,43 +20,28 @@ fn assert_export_fails(dir: &Path, more: &[&str], message: &str) {
     assert_contains!(stderr_of(&output), message);
 }
 
-fn lines(bytes: &[u8]) -> Vec<Value> {
-    let text = std::str::from_utf8(bytes).unwrap();
-    text.lines()
-        .map(|line| serde_json::from_str(line).unwrap())
-        .collect()
-}
-
-/// Returns the lane, sequence number and hash of every line.
-fn labels(lines: &[Value]) -> Vec<(String, u64, String)> {
-    let label = |line: &Value| {
-        let text = |key: &str| line[key].as_str().unwrap().to_owned();
-        (text("lane"), line["seq"].as_u64().unwrap(), text("hash"))
-    };
-    lines.iter().map(label).collect()
-}
-
-fn label(entry: &Entry) -> (String, u64, String) {
-    (entry.lane.to_string(), entry.seq, entry.hash().to_string())
+fn lines(text: &str) -> Vec<Value> {
+    text.lines().map(|line| line.parse().unwrap()).collect()
 }
 
 #[test]
 fn exports_all_journals_or_a_single_one() {
     let store = StoreFixture::create(1);
-    let by_lane = |lanes: &[usize]| -> Vec<_> {
-        let own = lanes.iter().flat_map(|lane| store.entries_of(*lane));
-        own.map(label).collect()
-    };
     let check = |more: &[&str], lanes: &[usize]| {
         let output = export(&store.dir(1), more);
-        assert!(output.status.success());
-        assert_eq!(labels(&lines(&output.stdout)), by_lane(lanes));
-        let stderr = stderr_of(&output);
+        let lines = lines(&stdout_of(&output));
+        let entries = lanes.iter().flat_map(|lane| store.entries_of(*lane));
+        for (line, entry) in itertools::zip_eq(&lines, entries) {
+            assert_eq!(line["lane"], entry.lane.to_string());
+            assert_eq!(line["seq"], entry.seq);
+            assert_eq!(line["hash"], entry.hash().to_string());
+        }
         assert_eq!(
-            stderr,
-            format!("{} entries exported.\n", by_lane(lanes).len())
+            stderr_of(&output),
+            format!("{} entries exported.\n", lines.len())
         );
     };
+
     check(&[], &[0, 1, 2]);
     check(&["--lane", "3"], &[2]);
     check(&["--lane", &store.lane_id(0).to_string()], &[0]);
@@ -67,7 +52,7 @@ fn exports_all_journals_or_a_single_one() {
 #[test]
 fn exported_lines_are_self_describing() {
     let store = StoreFixture::create(1);
-    let lines = lines(&export(&store.dir(0), &["--lane", "1"]).stdout);
+    let lines = lines(&stdout_of(&export(&store.dir(0), &["--lane", "1"])));
     let started = &lines[0];
     assert_eq!(started["number"], 1);
     assert_eq!(started["at"], "2026-11-27T10:00:00Z");
@@ -86,13 +71,12 @@ fn an_entry_from_a_later_release_is_exported_as_raw_bytes() {
         store.record_with_version(LATER_VERSION, 0, Fact::LaneClosed)
     });
     let output = export(&store.dir(0), &["--lane", "1"]);
-    assert!(output.status.success());
-    let lines = lines(&output.stdout);
+    let lines = lines(&stdout_of(&output));
     let last = lines.last().unwrap();
     let own = store.entries_of(0);
     assert_eq!(last["bytes"], hex::encode(&own[4].bytes));
     assert_contains!(
-        last["unreadable"].as_str().unwrap(),
+        json_str(&last["unreadable"]),
         &format!("version {LATER_VERSION}")
     );
     assert_contains!(stderr_of(&output), "1 of them cannot be read");
@@ -102,50 +86,44 @@ fn an_entry_from_a_later_release_is_exported_as_raw_bytes() {
 fn the_output_file_is_written_atomically() {
     let store = StoreFixture::create(1);
     let file = store.root().join("entries.jsonl");
-    let out = file.display().to_string();
-    let output = export(&store.dir(0), &["--json", "--out", &out]);
-    assert!(output.status.success());
-    let summary: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let out = path_str(&file);
+    let output = export(&store.dir(0), &["--json", "--out", out]);
+    let summary = success(json_output(&output));
     let entries = store.entries.len();
     assert_eq!(summary["entries"], entries);
-    assert_eq!(
-        (&summary["lanes"], &summary["ok"]),
-        (&3.into(), &true.into())
-    );
-    assert_eq!(lines(&fs::read(&file).unwrap()).len(), entries);
+    assert_eq!(summary["lanes"], 3);
+    assert_eq!(summary["ok"], true);
+    assert_eq!(lines(&read_text(&file)).len(), entries);
 
     // If the export fails partway through a damaged journal, the old file is kept and no temporary file
     // remains.
-    super::overwrite(&store.journal_path(0), 4096, &[0x55; 4096]);
-    let output = export(&store.dir(0), &["--out", &out]);
+    super::overwrite_page(&store.journal_path(0), 4096);
+    let output = export(&store.dir(0), &["--out", out]);
     assert_eq!(output.status.code(), Some(1));
-    assert_eq!(lines(&fs::read(&file).unwrap()).len(), entries);
+    assert_eq!(lines(&read_text(&file)).len(), entries);
     assert!(!store.root().join("entries.jsonl.new").exists());
 }
 
 #[test]
 fn reports_export_errors() {
     let store = StoreFixture::create(1);
-    assert_export_fails(&store.dir(0), &["--lane", "7"], "there is no lane 7");
-    assert_export_fails(
-        &store.dir(0),
-        &["--lane", "x"],
-        "neither a lane number nor a lane id",
-    );
+    let dir = &store.dir(0);
+    assert_export_fails(dir, &["--lane", "7"], "there is no lane 7");
+    assert_export_fails(dir, &["--lane", "x"], "neither a lane number nor a lane id");
     assert_export_fails(store.root(), &[], "is not a lane's data directory");
     assert_export_fails(
-        &store.dir(0),
+        dir,
         &["--out", "/nowhere/x"],
         "/nowhere/x cannot be written",
     );
     fs::remove_file(store.journal_path(0)).unwrap();
-    assert_export_fails(&store.dir(0), &[], "journal.db");
+    assert_export_fails(dir, &[], "journal.db");
 }
 
 #[test]
 fn receipts_are_exported_as_a_table_and_as_a_poslog() {
     let store = StoreFixture::create(1);
-    let receipts = |text: &str| -> usize { text.matches("<ReceiptNumber>").count() };
+    let receipts = |text: &str| text.matches("<ReceiptNumber>").count();
     let run = |more: &[&str]| {
         let output = export(&store.dir(1), more);
         assert!(std::str::from_utf8(&output.stdout).is_ok());
@@ -176,16 +154,9 @@ fn receipts_are_exported_as_a_table_and_as_a_poslog() {
 #[test]
 fn the_day_filter_needs_a_receipt_format_and_a_valid_date() {
     let store = StoreFixture::create(1);
-    assert_export_fails(
-        &store.dir(0),
-        &["--day", "2026-11-27"],
-        "requires --format csv",
-    );
-    assert_export_fails(
-        &store.dir(0),
-        &["--from", "2026-11-27"],
-        "require --format journal",
-    );
-    let output = export(&store.dir(0), &["--format", "csv", "--day", "today"]);
+    let dir = &store.dir(0);
+    assert_export_fails(dir, &["--day", "2026-11-27"], "requires --format csv");
+    assert_export_fails(dir, &["--from", "2026-11-27"], "require --format journal");
+    let output = export(dir, &["--format", "csv", "--day", "today"]);
     assert_contains!(stderr_of(&output), "'today' is not a valid date");
 }

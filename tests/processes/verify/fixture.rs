@@ -4,14 +4,13 @@
 use std::fs::{self, OpenOptions};
 use std::io::{Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use catalog::Record;
 use futures::executor::block_on;
 use harness::history::lane_started;
 use hq::HeadOffice;
 use hq::sql::{Cbor, SqlValue, ToSqlValue};
-use ledger::{Entry, EntryBody, Fact, Head, Hlc, LaneId, Proposal, StoreId, apply};
+use ledger::{Entry, Fact, Head, Hlc, LaneId, Proposal, StoreId, apply};
 use model::{CartId, Receipt};
 use providers::SharedDisk;
 use rusqlite::Connection;
@@ -39,10 +38,12 @@ pub struct StoreFixture {
     lanes: Vec<Lane>,
     /// Every entry, in commit order.
     pub entries: Vec<Entry>,
+    /// The number of entries with which the store was created.
+    initial_count: usize,
 }
 
 /// Returns a lane's key. It is derived from the lane's id.
-pub fn key_of(lane: LaneId) -> ledger::Ed25519LaneKey {
+fn key_of(lane: LaneId) -> ledger::Ed25519LaneKey {
     ledger::Ed25519LaneKey::from_secret(&[lane.0, lane.0].concat()).unwrap()
 }
 
@@ -67,6 +68,7 @@ impl StoreFixture {
             store: StoreId([id; 16]),
             lanes: (1..=LANE_COUNT).map(lane).collect(),
             entries: Vec::new(),
+            initial_count: 0,
         };
         for lane in 0..LANE_COUNT {
             store.record(lane, lane_started(format!("Lane {}", lane + 1)));
@@ -79,26 +81,31 @@ impl StoreFixture {
 
     /// Creates the store on disk, with every entry applied, replicated and uploaded to head office.
     pub fn create(id: u8) -> StoreFixture {
-        let store = StoreFixture::new(id);
-        store.write_to_disk();
-        store
+        StoreFixture::new(id).write_to_disk()
     }
 
     /// Like `create`, but calls `prepare` before writing the store to disk.
     pub fn create_with(prepare: impl FnOnce(&mut StoreFixture)) -> StoreFixture {
         let mut store = StoreFixture::new(1);
         prepare(&mut store);
-        store.write_to_disk();
-        store
+        store.write_to_disk()
     }
 
-    pub fn write_to_disk(&self) {
+    fn write_to_disk(mut self) -> StoreFixture {
         for lane in 0..LANE_COUNT {
             self.write_lane_file(lane);
             self.write_journal(lane, &self.entries);
             self.apply_entries(lane, &self.entries);
         }
         self.send_to_hq(&self.entries);
+
+        self.initial_count = self.entries.len();
+        self
+    }
+
+    /// Returns the entries that were recorded after the store was created.
+    pub fn new_entries(&self) -> &[Entry] {
+        &self.entries[self.initial_count..]
     }
 
     pub fn lane_id(&self, lane: usize) -> LaneId {
@@ -106,11 +113,11 @@ impl StoreFixture {
     }
 
     pub fn dir(&self, lane: usize) -> PathBuf {
-        self.root.path().join(format!("lane-{}", lane + 1))
+        self.root().join(format!("lane-{}", lane + 1))
     }
 
     pub fn hq_dir(&self) -> PathBuf {
-        self.root.path().join("hq")
+        self.root().join("hq")
     }
 
     pub fn dirs(&self) -> Vec<PathBuf> {
@@ -122,22 +129,22 @@ impl StoreFixture {
     }
 
     /// Creates the entry that follows `head` in the journal of `lane`.
-    fn seal(&self, v: u16, lane: usize, head: Head, fact: Fact) -> Entry {
-        let mut entries = [Entry::from_body(&EntryBody {
-            v,
-            store: self.store,
-            lane: self.lane_id(lane),
-            seq: head.next_seq,
-            prev: head.hash,
-            hlc: Hlc {
-                wall_ms: OPENED_MS + self.entries.len() as u64,
-                counter: 0,
-            },
-            fact,
-        })];
-        let lane = self.lane_id(lane);
-        ledger::sign_entries(self.store, lane, &key_of(lane), &mut entries);
-        let [entry] = entries;
+    fn seal(&self, v: u16, lane: usize, mut head: Head, fact: Fact) -> Entry {
+        let hlc = Hlc {
+            wall_ms: OPENED_MS + self.entries.len() as u64,
+            counter: 0,
+        };
+        let entry = head.append(v, self.store, self.lane_id(lane), hlc, fact);
+        self.signed_by(entry.lane, entry)
+    }
+
+    pub fn signed_by(&self, signer: LaneId, mut entry: Entry) -> Entry {
+        ledger::sign_entries(
+            self.store,
+            entry.lane,
+            &key_of(signer),
+            std::slice::from_mut(&mut entry),
+        );
         entry
     }
 
@@ -179,21 +186,8 @@ impl StoreFixture {
         self.seal(1, lane, head, completed_fact(receipt))
     }
 
-    /// Locks a data directory, waiting until its previous owner has released it.
-    pub fn lock_disk(&self, dir: &Path) -> SharedDisk {
-        loop {
-            match FileDisk::new(dir) {
-                Ok(disk) => return Arc::new(disk),
-                Err(error) if error.source.kind() == std::io::ErrorKind::ResourceBusy => {
-                    std::thread::yield_now();
-                }
-                Err(error) => panic!("{error}"),
-            }
-        }
-    }
-
-    fn lock_lane(&self, lane: usize) -> SharedDisk {
-        self.lock_disk(&self.dir(lane))
+    pub fn lock_lane(&self, lane: usize) -> SharedDisk {
+        FileDisk::once_released(&self.dir(lane))
     }
 
     fn write_lane_file(&self, lane: usize) {
@@ -223,17 +217,18 @@ impl StoreFixture {
     pub fn apply_entries(&self, lane: usize, entries: &[Entry]) {
         let (mut state, _) = StateDb::open(self.lock_lane(lane)).unwrap();
         let index = state.writer.applied_index().unwrap();
-        let beginning = match index {
-            0 => self.initial_proposals(),
-            _ => Vec::new(),
-        };
-        let ingest = |entry: &Entry| Proposal::Ingest {
-            entries: vec![entry.clone()],
-        };
-        // `None` stands for adding the first item, which bypasses the journals so that they hold only sales.
-        let first_item = (index == 0).then_some(None);
-        let commands = beginning.into_iter().map(Some).chain(first_item);
-        let commands = commands.chain(entries.iter().map(ingest).map(Some));
+
+        let mut commands = Vec::new();
+        if index == 0 {
+            commands.extend(self.initial_proposals().into_iter().map(Some));
+            // `None` stands for adding the first item, which bypasses the journals so that they hold only sales.
+            commands.push(None);
+        }
+        for entry in entries {
+            let entries = vec![entry.clone()];
+            commands.push(Some(Proposal::Ingest { entries }));
+        }
+
         for (index, command) in (index + 1..).zip(commands) {
             state
                 .writer
@@ -283,17 +278,16 @@ impl StoreFixture {
     }
 
     pub fn hq_batch_of(&self, entries: &[Entry]) -> HqBatch {
-        let name = |lane: &Lane, number: u32| HqLane {
+        let lanes = self.lanes.iter().zip(1..).map(|(lane, number)| HqLane {
             lane: lane.id,
             number,
             name: format!("Lane {number}"),
             peer: key_of(lane.id).peer().to_owned(),
-        };
-        let lanes = self.lanes.iter().zip(1..);
+        });
         HqBatch {
             roster: Some(HqRoster {
                 store_name: "Corner shop".to_owned(),
-                lanes: lanes.map(|(lane, number)| name(lane, number)).collect(),
+                lanes: lanes.collect(),
             }),
             entries: PackedEntries::pack(self.store, entries).unwrap(),
             ..HqBatch::empty(self.store)
@@ -302,7 +296,7 @@ impl StoreFixture {
 
     pub fn send_to_hq(&self, entries: &[Entry]) {
         let batch = self.hq_batch_of(entries);
-        let opened = HeadOffice::open(self.lock_disk(&self.hq_dir())).unwrap();
+        let opened = HeadOffice::open(FileDisk::once_released(&self.hq_dir())).unwrap();
         if block_on(opened.hq.stores()).unwrap().is_empty() {
             let profile = wire::HqStoreProfile {
                 store: batch.store,
@@ -315,31 +309,31 @@ impl StoreFixture {
         block_on(opened.hq.ingest(batch, 0)).unwrap();
         drop(opened.hq);
         block_on(opened.closed.wait());
-        self.lock_disk(&self.hq_dir());
+        FileDisk::once_released(&self.hq_dir());
     }
 
-    /// Changes the entries that head office holds of a lane's journal, behind its back.
-    pub fn edit_hq_journal(&self, lane: usize, edit: impl FnOnce(&mut Vec<Entry>)) {
-        let mut entries = Vec::from_iter(self.entries_of(lane).into_iter().cloned());
+    /// Changes the entries that head office holds of the first lane's journal, behind its back.
+    pub fn edit_hq_journal(&self, edit: impl FnOnce(&mut Vec<Entry>)) {
+        let mut entries = Vec::from_iter(self.entries_of(0).into_iter().cloned());
         edit(&mut entries);
         let packed = Cbor(PackedEntries::pack(self.store, &entries).unwrap());
         let SqlValue::Bytes(packed) = packed.to_sql_value() else {
             unreachable!("CBOR is stored as bytes");
         };
-        self.replace_hq_segment(lane, &packed);
+        self.replace_hq_segment(&packed);
     }
 
-    /// Replaces the contents of the only segment of a lane's journal at head office.
-    pub fn replace_hq_segment(&self, lane: usize, packed: &[u8]) {
+    /// Replaces the contents of the only segment of the first lane's journal at head office.
+    pub fn replace_hq_segment(&self, packed: &[u8]) {
         self.execute_sql(
             &self.hq_dir().join("hq.db"),
             "UPDATE segment SET packed = ?2 WHERE lane = ?1",
-            (&self.lane_id(lane).0[..], packed),
+            (self.lane_id(0).0, packed),
         );
     }
 
     /// Runs SQL directly on a database file, and asserts that it changes exactly one row.
-    pub fn execute_sql(&self, file: &Path, sql: &str, values: impl rusqlite::Params) {
+    fn execute_sql(&self, file: &Path, sql: &str, values: impl rusqlite::Params) {
         let connection = if file.ends_with("hq.db") {
             Connection::open(file).unwrap()
         } else {
@@ -359,16 +353,16 @@ impl StoreFixture {
         self.execute_sql(
             &self.dir(lane).join("store.db"),
             sql,
-            [&position.to_be_bytes()[..]],
+            [position.to_be_bytes()],
         );
     }
 
-    /// In the journal of `lane`, replaces the bytes of an entry that lane `origin` created.
-    pub fn replace_entry(&self, lane: usize, origin: usize, seq: u64, bytes: &[u8]) {
+    /// In the journal of `lane`, replaces the bytes of an entry that the first lane created.
+    pub fn replace_entry(&self, lane: usize, seq: u64, bytes: &[u8]) {
         self.execute_sql(
             &self.journal_path(lane),
             "UPDATE entry SET bytes = ?3 WHERE lane = ?1 AND seq = ?2",
-            (&self.lane_id(origin).0[..], seq as i64, bytes),
+            (self.lane_id(0).0, seq as i64, bytes),
         );
     }
 
@@ -377,7 +371,7 @@ impl StoreFixture {
         self.execute_sql(
             &self.journal_path(lane),
             "DELETE FROM entry WHERE lane = ?1 AND seq = ?2",
-            (&self.lane_id(origin).0[..], seq as i64),
+            (self.lane_id(origin).0, seq as i64),
         );
     }
 
@@ -413,8 +407,8 @@ impl StoreFixture {
     }
 }
 
-pub fn overwrite(file: &Path, at: u64, bytes: &[u8]) {
+pub fn overwrite_page(file: &Path, at: u64) {
     let mut file = OpenOptions::new().write(true).open(file).unwrap();
     file.seek(SeekFrom::Start(at)).unwrap();
-    file.write_all(bytes).unwrap();
+    file.write_all(&[0x55; 4096]).unwrap();
 }

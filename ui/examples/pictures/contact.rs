@@ -1,6 +1,7 @@
 //! Contact sheets: many screenshots at a reduced size on one picture.
 
 use egui::{Color32, ColorImage};
+use itertools::iproduct;
 
 const COLUMNS: usize = 3;
 /// The number of screenshots on one contact sheet.
@@ -14,11 +15,10 @@ pub fn reduce(picture: &ColorImage) -> ColorImage {
     let [width, height] = picture.resolution();
     let factor = width.div_ceil(WIDTH_MAX);
     let size = [width / factor, height / factor];
-    let pixels = (0..size[0] * size[1]).map(|i| {
-        let left = i % size[0] * factor;
-        let top = i / size[0] * factor;
-        let block = (0..factor * factor)
-            .map(|j| picture.pixels()[(top + j / factor) * width + left + j % factor]);
+    let pixels = iproduct!(0..size[1], 0..size[0]).map(|(row, column)| {
+        let corner = (row * width + column) * factor;
+        let block =
+            iproduct!(0..factor, 0..factor).map(|(y, x)| picture.pixels()[corner + y * width + x]);
         let sums = block.fold([0; 3], |sums, pixel| {
             [0, 1, 2].map(|c| sums[c] + usize::from(pixel[c]))
         });

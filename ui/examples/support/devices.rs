@@ -54,17 +54,21 @@ fn test(setup: &DeviceSetup, kind: DeviceKind, language: Language) -> Result<Str
         .printer
         .as_ref()
         .is_some_and(|it| it.address == BROKEN_PRINTER);
-    Ok(match kind {
+    let text = match kind {
         DeviceKind::Printer if is_broken => {
-            let message = printer::UNREACHABLE.localize(language).to_owned();
-            return Err(LaneProblem::Unavailable { message });
+            return Err(LaneProblem::unavailable(
+                printer::UNREACHABLE.localize(language),
+            ));
         }
-        DeviceKind::Printer => device::TEST_PAGE_SENT.localize(language).to_owned(),
-        DeviceKind::Terminal => device::TERMINAL_READY.localize(language).to_owned(),
-        DeviceKind::Scale => device::SCALE_EMPTY.localize(language).to_owned(),
-        DeviceKind::Mail => mail::TestSent {
-            address: &setup.mail.from,
+        DeviceKind::Printer => device::TEST_PAGE_SENT,
+        DeviceKind::Terminal => device::TERMINAL_READY,
+        DeviceKind::Scale => device::SCALE_EMPTY,
+        DeviceKind::Mail => {
+            return Ok(mail::TestSent {
+                address: &setup.mail.from,
+            }
+            .localize(language));
         }
-        .localize(language),
-    })
+    };
+    Ok(text.localize(language).to_owned())
 }

@@ -1,12 +1,9 @@
 //! The fake lane's catalog queries and changes.
 
 use admin::{Actor, AdminCommand, AdminRequest, Decision};
-use api::{
-    AdminReply, DepartmentTiles, ItemDetails, Query, QueryReply, SavedRecords, TileCatalog,
-    UnknownBarcode,
-};
+use api::{AdminReply, DepartmentTiles, ItemDetails, Query, QueryReply, SavedRecords, TileCatalog};
 use catalog::{Record, Reference};
-use model::Refusal;
+use model::{Refusal, UnknownBarcode};
 
 use super::{FakeLaneState, NOW, item, usd};
 
@@ -49,21 +46,21 @@ impl FakeLaneState {
     }
 
     pub(super) fn run_item_query(&mut self, query: Query) -> Result<QueryReply, Refusal> {
-        match query {
-            Query::Items { text } => Ok(self.search(&text, false)),
+        Ok(match query {
+            Query::Items { text } => self.search(&text, false),
             Query::Products { text } => {
                 let found = self.find(&text, false);
                 let found = api::group_variants(&found, &text, &|item| self.to_match(item));
-                Ok(QueryReply::Items(found))
+                QueryReply::Items(found)
             }
             Query::Variants(choice) => {
                 let mut items = self.store.items.clone();
                 items.retain(|item| item.product() == Some(&choice.product));
                 let found = choice.next_entries(&items, &|_| Some(2000), &|it| self.to_match(it));
-                Ok(QueryReply::Items(found))
+                QueryReply::Items(found)
             }
-            Query::CatalogItems { text } => Ok(self.search(&text, true)),
-            Query::Item { code } => self.item_details(&code),
+            Query::CatalogItems { text } => self.search(&text, true),
+            Query::Item { code } => self.item_details(&code)?,
             Query::UnknownCodes => {
                 let sold = self
                     .item_details(UNKNOWN_BARCODE)
@@ -76,11 +73,11 @@ impl FakeLaneState {
                         department: "grocery".into(),
                         tax: "food".into(),
                     });
-                Ok(QueryReply::UnknownCodes(Vec::from_iter(sold)))
+                QueryReply::UnknownCodes(Vec::from_iter(sold))
             }
-            Query::Tiles => Ok(QueryReply::Tiles(self.tiles())),
-            other => self.run_staff_query(other),
-        }
+            Query::Tiles => QueryReply::Tiles(self.tiles()),
+            other => self.run_staff_query(other)?,
+        })
     }
 
     fn item_details(&self, code: &str) -> Result<QueryReply, Refusal> {
@@ -151,9 +148,8 @@ impl FakeLaneState {
 
     /// Adds a product without barcodes, in each of two colors and these sizes.
     pub fn add_cardigan(&mut self, sizes: &[&str]) {
-        let colors = ["Navy", "Heather Gray"].into_iter();
-        let all = colors.flat_map(|color| sizes.iter().map(move |size| (color, *size)));
-        for (position, (color, size)) in (0..).zip(all) {
+        let all = itertools::iproduct!(["Navy", "Heather Gray"], sizes);
+        for (position, (color, &size)) in (0..).zip(all) {
             let variant = catalog::Variant {
                 product: "cardigan".into(),
                 name: "Merino Wool Shawl Collar Cardigan".to_owned(),
@@ -173,12 +169,8 @@ impl FakeLaneState {
 
     fn tiles(&self) -> TileCatalog {
         let tiles_of = |page: &catalog::DepartmentId| {
-            let items = self
-                .store
-                .items
-                .iter()
-                .filter(|item| item.department == *page);
-            let items = self.items(&TileCatalog::default_tiles(items));
+            let items = self.store.department_items(page);
+            let items = self.items(&TileCatalog::default_tiles(items.iter()));
             api::group_variants(&items, "", &|item| self.to_match(item))
         };
         let firsts = self.store.items.iter().map(|item| (&item.department, item));

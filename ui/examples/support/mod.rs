@@ -146,11 +146,6 @@ pub fn barcode(item: &str) -> String {
     format!("{digits}{}", Gtin::check_digit(digits))
 }
 
-/// Items with a four-digit number are sold by PLU and have no barcode.
-fn has_barcode(item: &str) -> bool {
-    item.len() > 4
-}
-
 #[derive(Default)]
 struct Store {
     staff: staff::FakeStaff,
@@ -163,50 +158,37 @@ struct Store {
     settings: Settings,
 }
 
-impl Store {
-    fn new() -> Store {
-        Store {
-            items: ITEMS.iter().map(item).collect(),
-            settings: Settings {
-                store_name: "Harbour Street Market".to_owned(),
-                address: vec!["12 Quay Street".to_owned()],
-                ..Settings::default()
-            },
-            ..Store::default()
-        }
-    }
-}
-
 fn usd(text: &str) -> Money {
     Money::parse(text, Currency::USD).expect("a literal amount")
 }
 
-fn item((id, description, department, price): &Row) -> Item {
-    let code = if has_barcode(id) {
+fn item(&(id, description, department, price): &Row) -> Item {
+    // Items with a four-digit number are sold by PLU and have no barcode.
+    let code = if id.len() > 4 {
         ItemCode::parse(&barcode(id))
     } else {
         ItemCode::parse_plu(id)
     };
     let mut item = Item {
-        description: (*description).to_owned(),
-        department: DepartmentId::from(*department),
-        sold_by: if WEIGHED.contains(id) {
+        description: description.to_owned(),
+        department: department.into(),
+        sold_by: if WEIGHED.contains(&id) {
             Unit::Kilogram
         } else {
             Unit::Each
         },
-        tax: TaxId::from(match *department {
+        tax: TaxId::from(match department {
             "drinks" | "wine" | "household" => "standard",
             _ => "food",
         }),
-        age_min: (*department == "wine").then_some(18),
-        deposit: (*department == "drinks").then(|| usd("0.25")),
+        age_min: (department == "wine").then_some(18),
+        deposit: (department == "drinks").then(|| usd("0.25")),
         codes: vec![code.expect("a literal code")],
         ..testkit::journals::item(id, usd(price).minor(), &[])
     };
 
     // Some items need extra input.
-    match *id {
+    match id {
         "10016" => item.selling.open_price = true,
         "10017" => item.selling.ask_serial = true,
         "10018" => {
@@ -259,13 +241,8 @@ impl Reference for Store {
             "standard" => ("Sales tax", "8.25"),
             _ => return None,
         };
-        Some(TaxCategory {
-            id: id.clone(),
-            name: name.to_owned(),
-            rate: Rate::parse_percent(rate).expect("a literal rate"),
-            included: false,
-            parts: Vec::new(),
-        })
+        let rate = Rate::parse_percent(rate).expect("a literal rate");
+        Some(testkit::journals::tax(&id.0, name, rate))
     }
 
     fn badge_holder(&self, code: &str) -> Option<Employee> {
@@ -331,7 +308,7 @@ impl admin::AdminState for Store {
         self.items.iter().any(is_wanted)
     }
 
-    fn cost(&self, _item: &catalog::ItemId) -> Option<money::UnitCost> {
+    fn cost(&self, _item: &ItemId) -> Option<money::UnitCost> {
         None
     }
 
@@ -404,7 +381,7 @@ fn as_open_on_dead_lane(suspended: &SuspendedSaleSummary) -> SuspendedSaleSummar
     };
     SuspendedSaleSummary {
         open_at: Some(at),
-        due: Some(money::Money::from_minor(1874, money::Currency::USD)),
+        due: Some(usd("18.74")),
         ..suspended.clone()
     }
 }
@@ -418,8 +395,12 @@ impl LanePort for Handle {
         self.0.borrow_mut().submit(ticket, command);
     }
 
-    fn send_query(&mut self, ticket: RequestId, query: Query) {
-        self.0.borrow_mut().handle_query(ticket, query);
+    fn send_query(&mut self, request_id: RequestId, query: Query) {
+        let mut lane = self.0.borrow_mut();
+        lane.received.push(query.name());
+        let reply = lane.run_query(query);
+        lane.publish_view();
+        lane.updates.push(Update::Reply { request_id, reply });
     }
 
     fn poll_updates(&mut self) -> Vec<Update> {
@@ -430,7 +411,15 @@ impl LanePort for Handle {
 impl Handle {
     pub fn new() -> Handle {
         let state = FakeLaneState {
-            store: Store::new(),
+            store: Store {
+                items: ITEMS.iter().map(item).collect(),
+                settings: Settings {
+                    store_name: "Harbour Street Market".to_owned(),
+                    address: vec!["12 Quay Street".to_owned()],
+                    ..Settings::default()
+                },
+                ..Store::default()
+            },
             book: testkit::register::promotion_book(PROMOTIONS),
             hq: HqStatus {
                 configured: true,
@@ -484,8 +473,8 @@ impl FakeLaneState {
             return Err(Refusal::NotAllowed { needs });
         }
         self.trouble = None;
-        self.waiting_for = Vec::new();
-        self.warnings = Vec::new();
+        self.waiting_for.clear();
+        self.warnings.clear();
         Ok(QueryReply::Continued)
     }
 
@@ -523,9 +512,9 @@ impl FakeLaneState {
             self.day.add(event);
             match event {
                 Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                    let sold = SoldReceipt::new(receipt.as_ref().clone());
+                    let sold = SoldReceipt::new(*receipt.clone());
                     self.shared.receipts.insert(receipt.id.to_string(), sold);
-                    self.receipts.push(receipt.as_ref().clone())
+                    self.receipts.push(*receipt.clone())
                 }
                 Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => self
                     .suspended_sales
@@ -536,106 +525,95 @@ impl FakeLaneState {
         self.expire_request();
     }
 
-    fn handle_query(&mut self, request_id: RequestId, query: Query) {
-        self.received.push(query.name());
-        let reply = self.run_query(query);
-        self.publish_view();
-        self.updates.push(Update::Reply { request_id, reply });
-    }
-
     fn run_query(&mut self, query: Query) -> Result<QueryReply, LaneProblem> {
         let language = self.store.settings.language;
         let refused = |refusal| LaneProblem::from_refusal(refusal, language);
 
-        match query {
-            Query::Admin(request) => Ok(QueryReply::Admin(self.administer(*request))),
+        Ok(match query {
+            Query::Admin(request) => QueryReply::Admin(self.administer(*request)),
             Query::Customers { text } => {
-                let eva = "Eva Lind 900017 5550123"
-                    .to_lowercase()
-                    .contains(&text.to_lowercase());
+                let eva = "eva lind 900017 5550123".contains(&text.to_lowercase());
                 let mut found = eva_lind();
                 found.savings =
                     sale::savings_for_customer(&self.register, &found.customer, &self.context());
-                Ok(QueryReply::Customers(Vec::from_iter(eva.then_some(found))))
+                QueryReply::Customers(Vec::from_iter(eva.then_some(found)))
             }
-            Query::Customer { .. } => Ok(QueryReply::Customer(Box::new(CustomerProfile {
+            Query::Customer { .. } => QueryReply::Customer(Box::new(CustomerProfile {
                 found: eva_lind(),
                 receipts: 12,
                 spent: usd("412.20"),
                 points: 1240,
                 owed: usd("0.00"),
-            }))),
+            })),
             Query::Purchases { .. } => {
                 let all = self.receipts.iter().rev().cloned();
-                Ok(QueryReply::Purchases(
-                    all.map(api::PurchaseSummary::from).collect(),
-                ))
+                QueryReply::Purchases(all.map(api::PurchaseSummary::from).collect())
             }
             Query::Receipt { receipt } => {
                 let found = self.receipts.iter().find(|known| known.id == receipt);
                 let found = found.ok_or(LaneProblem::unavailable(
-                    "That receipt was not found at this register.".to_owned(),
+                    "That receipt was not found at this register.",
                 ))?;
                 let sold = SoldReceipt::new(found.clone());
-                Ok(QueryReply::Receipt(Box::new(ReceiptLookup::from(&sold))))
+                QueryReply::Receipt(Box::new(ReceiptLookup::from(&sold)))
             }
-            Query::Receipts(search) => Ok(self.search_receipts(&search)),
-            Query::SuspendedSales => Ok(QueryReply::SuspendedSales(self.suspended_sales.clone())),
-            Query::OpenSales => Ok(QueryReply::SuspendedSales(
+            Query::Receipts(search) => self.search_receipts(&search),
+            Query::SuspendedSales => QueryReply::SuspendedSales(self.suspended_sales.clone()),
+            Query::OpenSales => QueryReply::SuspendedSales(
                 self.suspended_sales
                     .iter()
                     .map(as_open_on_dead_lane)
                     .chain(self.open_sales.clone())
                     .collect(),
-            )),
+            ),
             Query::GiftCard { number } if number == GIFT_CARD => {
                 let balance = usd("25.00");
-                Ok(QueryReply::GiftCard { number, balance })
+                QueryReply::GiftCard { number, balance }
             }
-            Query::GiftCard { number } => Err(refused(Refusal::UnknownGiftCard {
-                number: (&model::BearerCode::from(number)).into(),
-            })),
+            Query::GiftCard { number } => {
+                return Err(refused(Refusal::UnknownGiftCard {
+                    number: (&model::BearerCode::from(number)).into(),
+                }));
+            }
             Query::Price { code } => {
                 let check = price_check(&self.register, &code, &self.context());
-                check
-                    .map(|check| QueryReply::Price(Box::new(check)))
-                    .map_err(refused)
+                QueryReply::Price(Box::new(check.map_err(refused)?))
             }
             Query::ExplainPrice => match &self.register.cart {
-                Some(cart) => Ok(QueryReply::ExplainPrice(sale::explain_promotions(
+                Some(cart) => QueryReply::ExplainPrice(sale::explain_promotions(
                     cart,
                     &self.book,
                     NOW,
                     Currency::USD,
-                ))),
-                None => Err(refused(Refusal::NoSale)),
+                )),
+                None => return Err(refused(Refusal::NoSale)),
             },
-            Query::StoreSales { .. } => Ok(QueryReply::StoreSales(self.store_sales().into())),
-            Query::EndOfDay => Ok(QueryReply::EndOfDay(self.end_of_day().into())),
+            Query::StoreSales { .. } => QueryReply::StoreSales(self.store_sales().into()),
+            Query::EndOfDay => QueryReply::EndOfDay(self.end_of_day().into()),
             Query::PrintReport { .. } | Query::Print { .. } | Query::PrintRecoveryKey => {
-                Ok(QueryReply::Printing)
+                QueryReply::Printing
             }
-            Query::AccessChanges { .. } => Ok(QueryReply::AccessChanges(Vec::new())),
+            Query::AccessChanges { .. } => QueryReply::AccessChanges(Vec::new()),
 
-            Query::Email { to, .. } => Ok(QueryReply::Emailing(to)),
-            Query::RedirectPrintJobs => Ok(QueryReply::Redirected(
-                "All documents will print at Lane 2.".to_owned(),
-            )),
-            Query::Devices { request } => {
-                devices::handle(&mut self.devices, request, language).map(QueryReply::Devices)
+            Query::Email { to, .. } => QueryReply::Emailing(to),
+            Query::RedirectPrintJobs => {
+                QueryReply::Redirected("All documents will print at Lane 2.".to_owned())
             }
-            Query::BackOffice { request } => Ok(back_office::reply(request)),
-            Query::Backup { request } => Ok(backup::reply(request)),
-            Query::Enroll { .. } => Ok(QueryReply::Enrolled(String::new())),
-            Query::Invite => Ok(QueryReply::Invited {
+            Query::Devices { request } => {
+                QueryReply::Devices(devices::handle(&mut self.devices, request, language)?)
+            }
+            Query::BackOffice { request } => back_office::reply(request),
+            Query::Backup { request } => backup::reply(request),
+            Query::Enroll { .. } => QueryReply::Enrolled(String::new()),
+            Query::Invite => QueryReply::Invited {
                 code: setup::JOIN_CODE.to_owned(),
                 valid_minutes: 10,
-            }),
+            },
             Query::ContinueWithoutLanes { employee, pin } => {
-                self.continue_as(&employee, &pin.0).map_err(refused)
+                self.continue_as(&employee, &pin.0).map_err(refused)?
             }
-            other => self.run_item_query(other).map_err(refused),
-        }
+            other => self.run_item_query(other).map_err(refused)?,
+        })
     }
 
     fn search_receipts(&self, search: &api::ReceiptSearch) -> QueryReply {
@@ -653,24 +631,22 @@ impl FakeLaneState {
 
     fn context(&self) -> Context<'_> {
         Context {
-            reference: &self.store,
-            book: &self.book,
-            latest_book: &self.book,
-            in_training: false,
-            now: NOW,
-            store: StoreId([9; 16]),
-            lane: LaneId([1; 16]),
-            lane_number: 1,
             lane_name: "Lane 1",
-            queries: &self.shared,
-            lookups: None,
             reservations: match self.trouble {
                 None => Reservations::UNCONTENDED,
                 Some(_) => Reservations::from_shares(&[], true),
             },
             terminal: self.has_terminal.then_some("T1"),
-            keyed_hash: &|_| 0,
-            pin_matches: &|employee: &Employee, pin: &Pin| employee.pin_hash == pin.0,
+            pin_matches: &|employee, pin| employee.pin_hash == pin.0,
+            ..Context::new(
+                &self.store,
+                &self.shared,
+                &self.book,
+                NOW,
+                StoreId([9; 16]),
+                LaneId([1; 16]),
+                1,
+            )
         }
     }
 
@@ -679,17 +655,17 @@ impl FakeLaneState {
         QueryReply::Items(found.iter().map(|item| self.to_match(item)).collect())
     }
 
-    fn find(&self, text: &str, with_archived: bool) -> Vec<catalog::Item> {
+    fn find(&self, text: &str, with_archived: bool) -> Vec<Item> {
         let mut index = admin::ItemIndex::new(self.store.version(), self.store.settings.language);
         self.store.items.iter().for_each(|item| index.push(item));
         self.items(&index.find(text, usize::MAX, with_archived))
     }
 
-    fn items(&self, ids: &[ItemId]) -> Vec<catalog::Item> {
+    fn items(&self, ids: &[ItemId]) -> Vec<Item> {
         ids.iter().filter_map(|id| self.store.item(id)).collect()
     }
 
-    fn to_match(&self, item: &catalog::Item) -> ItemMatch {
+    fn to_match(&self, item: &Item) -> ItemMatch {
         let department = self.store.department(&item.department);
         ItemMatch {
             archived: item.archived,
@@ -707,6 +683,7 @@ impl FakeLaneState {
     }
 
     fn view(&self) -> LaneView {
+        let settings = &self.store.settings;
         let register = self.register.redacted();
         let cart = register.cart.as_ref();
         let customer = self.register.active_register().cart.as_ref();
@@ -716,18 +693,18 @@ impl FakeLaneState {
             customer_name: customer.map(|_| "Eva Lind".to_owned()),
             terminal_prompt: None,
             store: StoreId([9; 16]),
-            store_name: self.store.settings.store_name.clone(),
-            address: self.store.settings.address.clone(),
-            receipt_footer: self.store.settings.receipt_footer.clone(),
+            store_name: settings.store_name.clone(),
+            address: settings.address.clone(),
+            receipt_footer: settings.receipt_footer.clone(),
             can_email: true,
             receipt_qr: String::new(),
-            language: self.store.settings.language,
-            country: self.store.settings.country,
+            language: settings.language,
+            country: settings.country,
             lane: LaneId([1; 16]),
             lane_number: 1,
             lane_name: "Lane 1".to_owned(),
             currency: Currency::USD,
-            saved_discounts: self.store.settings.saved_discounts.clone(),
+            saved_discounts: settings.saved_discounts.clone(),
             daily_risk_limit: usd("1000.00"),
             now: NOW,
             hints: cart
@@ -739,9 +716,9 @@ impl FakeLaneState {
                 sale::unavailable_promotions(cart, &self.book, NOW, false)
             }),
             newest_total: None,
-            tenders: api::TenderOptions::new(&self.store.settings, self.has_terminal),
+            tenders: api::TenderOptions::new(settings, self.has_terminal),
             foreign_cash: vec![Currency::EUR],
-            permissions: self.store.settings.permissions.clone(),
+            permissions: settings.permissions.clone(),
             taxes: [("food", "Food"), ("standard", "Sales tax")]
                 .map(|(id, name)| (id.into(), name.to_owned()))
                 .into(),

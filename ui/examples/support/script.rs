@@ -163,7 +163,7 @@ impl TestCheckout {
         if let Some(key) = row.key {
             return self.enter_token(&format!("<{}>", key.name()));
         }
-        let Some(menu) = row.menus.first() else {
+        let Some(menu) = row.menu else {
             // The action is only available as an on-screen button.
             return self.dispatch(Message::Do(action));
         };

@@ -40,14 +40,11 @@ impl FakeStaff {
     /// Adds more cashiers than fit on one page of the sign-in screen.
     pub fn hire_cashiers(&mut self) {
         let first = ["Nia", "Tomás", "Priya", "Jonas", "Amélie", "Wei"];
-        let names = ["Fairweather", "Okafor", "Lind", "Haddad"]
-            .into_iter()
-            .flat_map(|last| first.map(|first| format!("{first} {last}")));
-        for (id, name) in (301..).zip(names) {
-            let id = EmployeeId(format!("{id}"));
+        let last = ["Fairweather", "Okafor", "Lind", "Haddad"];
+        for (id, (last, first)) in (301..).zip(itertools::iproduct!(last, first)) {
             self.employees.push(Employee {
-                id,
-                name,
+                id: EmployeeId(format!("{id}")),
+                name: format!("{first} {last}"),
                 ..self.employees[0].clone()
             });
         }
@@ -141,7 +138,8 @@ impl FakeLaneState {
     fn answer_request(
         &mut self,
         id: &str,
-        (employee, pin): (&EmployeeId, &Pin),
+        employee: &EmployeeId,
+        pin: &Pin,
         approves: bool,
     ) -> Result<QueryReply, Refusal> {
         let own = self.store.staff.request.iter().map(|open| &open.request);
@@ -169,7 +167,7 @@ impl FakeLaneState {
 
     /// Answers a query about employees or approvals.
     pub(super) fn run_staff_query(&mut self, query: Query) -> Result<QueryReply, Refusal> {
-        match query {
+        Ok(match query {
             Query::AskApproval { command, reason } => {
                 let id = format!("q{}", self.received.len());
                 let open = OpenApprovalRequest::new(
@@ -181,13 +179,13 @@ impl FakeLaneState {
                 )?;
                 let asked = Box::new(open.request.clone());
                 self.staff().request = Some(open);
-                Ok(QueryReply::ApprovalRequested(asked))
+                QueryReply::ApprovalRequested(asked)
             }
             Query::Approve { id, employee, pin } => {
-                self.answer_request(&id, (&employee, &pin), true)
+                self.answer_request(&id, &employee, &pin, true)?
             }
             Query::Decline { id, employee, pin } => {
-                self.answer_request(&id, (&employee, &pin), false)
+                self.answer_request(&id, &employee, &pin, false)?
             }
             Query::WithdrawApproval { id } => {
                 if self
@@ -198,14 +196,12 @@ impl FakeLaneState {
                 {
                     self.staff().close_request(ApprovalOutcome::Withdrawn);
                 }
-                Ok(QueryReply::Acknowledged)
+                QueryReply::Acknowledged
             }
-            Query::Activity => Ok(QueryReply::Acknowledged),
+            Query::Activity => QueryReply::Acknowledged,
             Query::Employees => {
                 let all = self.staff().employees.iter().cloned();
-                Ok(QueryReply::Employees(
-                    all.map(EmployeeSummary::from).collect(),
-                ))
+                QueryReply::Employees(all.map(EmployeeSummary::from).collect())
             }
             Query::RecoverPin { key, employee, pin } => {
                 let is_correct = key == super::backup::key();
@@ -213,9 +209,9 @@ impl FakeLaneState {
                 let all = self.staff().employees.iter_mut();
                 all.filter(|one| one.id == employee)
                     .for_each(|one| one.pin_hash.clone_from(&pin.0));
-                Ok(QueryReply::Acknowledged)
+                QueryReply::Acknowledged
             }
-            other => Ok(self.setup_reply(other)),
-        }
+            other => self.setup_reply(other),
+        })
     }
 }

@@ -63,7 +63,13 @@ impl SheetContext<'_> {
         self.state.values.set(id, value);
     }
 
-    pub fn set_on(&mut self, id: impl Into<String>, is_on: bool) {
+    /// Sets a field to the option that means `wanted`. This is the inverse of [`FieldValues::chosen`].
+    pub fn choose<T: PartialEq>(&mut self, id: &str, options: &[(&str, T)], wanted: T) {
+        let option = options.iter().find(|(_, meaning)| *meaning == wanted);
+        self.set(id, option.map_or("", |(value, _)| value));
+    }
+
+    pub fn set_on(&mut self, id: &str, is_on: bool) {
         self.state.values.set_on(id, is_on);
     }
 
@@ -150,7 +156,7 @@ impl SheetContext<'_> {
 
     /// Closes this sheet and changes a field of the sheet below, which receives
     /// [`SheetEvent::Changed`](super::SheetEvent::Changed).
-    pub fn close_with(&mut self, field: impl Into<String>, value: impl Into<String>) {
+    pub fn close_with(&mut self, field: &str, value: &str) {
         self.close();
         let fill = SheetRequest::Fill(field.into(), value.into());
         self.requests.push(fill);
@@ -182,9 +188,14 @@ impl SheetContext<'_> {
         });
     }
 
-    /// Shows the text with this message id as information.
+    /// Shows a message as information.
+    pub fn announce(&mut self, message: impl Into<String>) {
+        self.notify(NoticeKind::Info, message, "");
+    }
+
+    /// Like [`Self::announce`], but takes the id of a message.
     pub fn inform(&mut self, id: &'static str) {
-        self.notify(NoticeKind::Info, self.model.localize(id), "");
+        self.announce(self.model.localize(id));
     }
 
     /// Explains a fault below the field that caused it, or in the banner if no field did.

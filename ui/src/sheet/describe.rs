@@ -1,5 +1,7 @@
 //! Describes a sheet as plain text, for tests and scripts.
 
+use itertools::Itertools;
+
 use super::{OpenSheet, PageBlock, SheetButton, SheetField, TableCell, TableRow};
 use crate::state::Model;
 
@@ -18,8 +20,7 @@ impl OpenSheet {
         }
         lines.extend([page.summary.clone(), describe_buttons(&page.footer)]);
         lines.retain(|line| !line.is_empty());
-        let lines: Vec<&str> = lines.iter().map(|line| line.trim_end()).collect();
-        lines.join("\n")
+        lines.iter().map(|line| line.trim_end()).join("\n")
     }
 
     fn describe_block(&self, block: &PageBlock, lines: &mut Vec<String>) {
@@ -38,7 +39,7 @@ impl OpenSheet {
                 }
             }
             PageBlock::PageTable(table) if table.rows.is_empty() => {
-                lines.push(table.empty_text.clone())
+                lines.push(table.empty_text.to_owned())
             }
             PageBlock::PageTable(table) => {
                 lines.extend(table.rows.iter().map(|row| self.describe_row(row)))
@@ -65,24 +66,24 @@ impl OpenSheet {
     }
 
     fn describe_row(&self, row: &TableRow) -> String {
-        let cells = row.cells.iter().map(|cell| match cell {
+        let mut cells = row.cells.iter().map(|cell| match cell {
             TableCell::Text { text, detail, .. } if detail.is_empty() => text.clone(),
             TableCell::Text { text, detail, .. } => format!("{text} ({detail})"),
             TableCell::Field(field) => self.describe_value(field),
             TableCell::Button(button) => describe_buttons(std::slice::from_ref(button)),
         });
         let mark = if row.is_selected { "> " } else { "" };
-        format!("{mark}{}", cells.collect::<Vec<_>>().join(" | "))
+        format!("{mark}{}", cells.join(" | "))
     }
 }
 
 fn describe_buttons(buttons: &[SheetButton]) -> String {
-    let labels = buttons.iter().map(|button| {
+    let mut labels = buttons.iter().map(|button| {
         if button.is_enabled {
             format!("[{}]", button.label)
         } else {
             format!("({})", button.label)
         }
     });
-    labels.collect::<Vec<_>>().join(" ")
+    labels.join(" ")
 }

@@ -12,7 +12,7 @@ use crate::state::Model;
 /// The value of a toggle that is switched on. A toggle that is switched off is empty.
 const ON: &str = "on";
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct SheetField {
     pub id: String,
     pub label: String,
@@ -34,8 +34,9 @@ pub struct SheetField {
     pub submits: Option<String>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum SheetFieldKind {
+    #[default]
     Text,
     /// Text that filters the page. It receives whatever is typed outside of another field, and it is
     /// discarded without a confirmation.
@@ -102,13 +103,7 @@ impl SheetField {
             label: label.into(),
             accepts_scans: !kind.is_numeric(),
             kind,
-            hint: String::new(),
-            placeholder: String::new(),
-            suffix: String::new(),
-            currency: None,
-            is_required: false,
-            is_masked: false,
-            submits: None,
+            ..Default::default()
         }
     }
 
@@ -117,11 +112,11 @@ impl SheetField {
     }
 
     /// Returns a search field, which shows its label as the placeholder.
-    pub fn search(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+    pub fn search(id: &str, label: &str) -> SheetField {
         SheetField::new(id, label, SheetFieldKind::Search)
     }
 
-    pub fn digits(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+    pub fn digits(id: &str, label: &str) -> SheetField {
         SheetField::new(id, label, SheetFieldKind::Digits)
     }
 
@@ -133,22 +128,22 @@ impl SheetField {
         SheetField::new(id, label, SheetFieldKind::Number)
     }
 
-    pub fn count(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+    pub fn count(id: &str, label: &str) -> SheetField {
         SheetField::new(id, label, SheetFieldKind::Count)
     }
 
-    pub fn pin(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+    pub fn pin(id: &str, label: &str) -> SheetField {
         SheetField::new(id, label, SheetFieldKind::Pin)
     }
 
-    pub fn toggle(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+    pub fn toggle(id: &str, label: &str) -> SheetField {
         SheetField::new(id, label, SheetFieldKind::Toggle)
     }
 
     /// Returns a choice between a few options, given as pairs of value and label.
     pub fn choice(
-        id: impl Into<String>,
-        label: impl Into<String>,
+        id: &str,
+        label: &str,
         options: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>,
     ) -> SheetField {
         SheetField::new(id, label, SheetFieldKind::Choice(collect_options(options)))
@@ -156,8 +151,8 @@ impl SheetField {
 
     /// Returns a searchable choice between many options, given as pairs of value and label.
     pub fn list(
-        id: impl Into<String>,
-        label: impl Into<String>,
+        id: &str,
+        label: &str,
         options: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>,
     ) -> SheetField {
         SheetField::new(id, label, SheetFieldKind::List(collect_options(options)))
@@ -173,7 +168,7 @@ impl SheetField {
         self
     }
 
-    pub fn hint(mut self, hint: impl Into<String>) -> SheetField {
+    pub fn hint(mut self, hint: &str) -> SheetField {
         self.hint = hint.into();
         self
     }
@@ -183,7 +178,7 @@ impl SheetField {
         self
     }
 
-    pub fn suffix(mut self, suffix: impl Into<String>) -> SheetField {
+    pub fn suffix(mut self, suffix: &str) -> SheetField {
         self.suffix = suffix.into();
         self
     }
@@ -200,7 +195,7 @@ impl SheetField {
     }
 
     /// Makes Enter in this field press a button. A scanned barcode only moves the focus.
-    pub fn submits(mut self, button: impl Into<String>) -> SheetField {
+    pub fn submits(mut self, button: &str) -> SheetField {
         self.submits = Some(button.into());
         self
     }
@@ -219,14 +214,13 @@ impl SheetField {
     pub fn display_value(&self, values: &FieldValues) -> String {
         let value = values.raw(&self.id);
         match &self.kind {
-            SheetFieldKind::Pin => "•".repeat(value.chars().count()),
             SheetFieldKind::Choice(options) | SheetFieldKind::List(options) => {
                 let chosen = options.iter().find(|option| option.value == value);
-                chosen
-                    .map(|option| option.label.clone())
-                    .unwrap_or_default()
+                chosen.map_or("", |option| &option.label).to_owned()
             }
-            _ if self.is_masked => "•".repeat(value.chars().count()),
+            kind if self.is_masked || *kind == SheetFieldKind::Pin => {
+                "•".repeat(value.chars().count())
+            }
             _ => value.to_owned(),
         }
     }
@@ -264,9 +258,14 @@ impl FieldValues {
         self.raw(id).trim()
     }
 
+    /// Like [`Self::text`], but returns a copy.
+    pub fn string(&self, id: &str) -> String {
+        self.text(id).to_owned()
+    }
+
     /// Returns a field's text, or `None` if the field is empty.
     pub fn optional(&self, id: &str) -> Option<String> {
-        Some(self.text(id).to_owned()).filter(|text| !text.is_empty())
+        Some(self.string(id)).filter(|text| !text.is_empty())
     }
 
     /// Returns a number with `.` as its decimal separator, as commands expect it.
@@ -285,6 +284,11 @@ impl FieldValues {
 
     pub fn count(&self, id: &str) -> Option<u32> {
         self.text(id).parse().ok()
+    }
+
+    /// Returns the meaning of the chosen option, given pairs of option value and meaning.
+    pub fn chosen<T: Copy>(&self, id: &str, options: &[(&str, T)]) -> Option<T> {
+        Some(options.iter().find(|(value, _)| *value == self.text(id))?.1)
     }
 
     pub fn is_on(&self, id: &str) -> bool {

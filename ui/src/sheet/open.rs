@@ -99,7 +99,7 @@ impl OpenSheet {
             page.summary = model.localize("sheet-discard-question").to_owned();
             page.footer = vec![
                 model.button(DISCARD, "sheet-discard").danger(),
-                model.button(KEEP_EDITING, "sheet-keep-editing").primary(),
+                model.primary_button(KEEP_EDITING, "sheet-keep-editing"),
             ];
             page.back = BackBehavior::Press(KEEP_EDITING.to_owned());
         }
@@ -135,13 +135,14 @@ impl OpenSheet {
     /// the first control that is safe to press.
     pub fn focused<'a>(&self, page: &'a Page) -> Option<PageControl<'a>> {
         let controls = page.controls();
-        let find =
-            |test: &dyn Fn(PageControl<'_>) -> bool| controls.iter().copied().find(|c| test(*c));
-        let is_safe = |control: PageControl<'_>| !matches!(control, PageControl::Button(button) if button.emphasis == ButtonEmphasis::Danger);
-        find(&|control| Some(control.id()) == self.state.focus.as_deref())
-            .or_else(|| find(&|control| control.field().is_some()))
+        let controls = || controls.iter().copied();
+        let is_dangerous = |button: &SheetButton| button.emphasis == ButtonEmphasis::Danger;
+
+        controls()
+            .find(|control| Some(control.id()) == self.state.focus.as_deref())
+            .or_else(|| controls().find(|control| control.field().is_some()))
             .or_else(|| page.primary_button().map(PageControl::Button))
-            .or_else(|| find(&is_safe))
+            .or_else(|| controls().find(|control| !control.button().is_some_and(is_dangerous)))
     }
 }
 
@@ -155,6 +156,14 @@ impl Model {
     /// Returns a button for a page, labeled with the text that has this message id.
     pub fn button(&self, id: impl Into<String>, label_id: &'static str) -> SheetButton {
         SheetButton::new(id, self.localize(label_id))
+    }
+
+    pub fn primary_button(&self, id: &str, label_id: &'static str) -> SheetButton {
+        self.button(id, label_id).primary()
+    }
+
+    pub fn heading(&self, id: &'static str) -> PageBlock {
+        PageBlock::Heading(self.localize(id).to_owned())
     }
 
     pub fn page(&self, title_id: &'static str) -> Page {

@@ -54,7 +54,7 @@ pub enum Tone {
 }
 
 /// A part of a column. Blocks are stacked from top to bottom.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, derive_more::From)]
 pub enum PageBlock {
     Heading(String),
     /// Wrapped text. Tones other than normal and muted get a colored box and an icon.
@@ -72,6 +72,7 @@ pub enum PageBlock {
     Facts(Vec<Figure>),
     /// Fields, side by side.
     Fields(Vec<SheetField>),
+    #[from]
     PageTable(PageTable),
     Buttons(Vec<SheetButton>),
     /// A grid of large buttons, each with an icon, a label and a detail.
@@ -109,7 +110,7 @@ pub enum ButtonEmphasis {
     Selected,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct SheetButton {
     pub id: String,
     pub label: String,
@@ -189,7 +190,7 @@ impl Page {
     }
 
     /// Makes Esc and the Back button press `id` instead of closing the sheet.
-    pub fn back(mut self, id: impl Into<String>) -> Page {
+    pub fn back(mut self, id: &str) -> Page {
         self.back = BackBehavior::Press(id.into());
         self
     }
@@ -218,9 +219,7 @@ impl Page {
             block.collect_controls(&mut controls);
         }
         controls.extend(self.footer.iter().map(PageControl::Button));
-        controls.retain(
-            |control| !matches!(control, PageControl::Button(button) if !button.is_enabled),
-        );
+        controls.retain(|control| control.button().is_none_or(|button| button.is_enabled));
         controls
     }
 
@@ -238,21 +237,12 @@ impl Page {
 
     /// Returns the enabled primary button, preferring one in the footer.
     pub fn primary_button(&self) -> Option<&SheetButton> {
-        let mut controls = self.controls().into_iter().rev();
-        controls.find_map(|control| match control {
-            PageControl::Button(button) if button.emphasis == ButtonEmphasis::Primary => {
-                Some(button)
-            }
-            _ => None,
-        })
+        let mut buttons = self.controls().into_iter().filter_map(PageControl::button);
+        buttons.rfind(|button| button.emphasis == ButtonEmphasis::Primary)
     }
 }
 
 impl PageBlock {
-    pub fn heading(text: impl Into<String>) -> PageBlock {
-        PageBlock::Heading(text.into())
-    }
-
     pub fn text(text: impl Into<String>) -> PageBlock {
         PageBlock::Text(text.into(), Tone::Normal)
     }
@@ -321,12 +311,6 @@ impl From<SheetButton> for PageBlock {
     }
 }
 
-impl From<PageTable> for PageBlock {
-    fn from(table: PageTable) -> PageBlock {
-        PageBlock::PageTable(table)
-    }
-}
-
 impl Figure {
     pub fn new(label: impl Into<String>, value: impl Into<String>) -> Figure {
         Figure {
@@ -346,12 +330,8 @@ impl SheetButton {
         SheetButton {
             id: id.into(),
             label: label.into(),
-            detail: String::new(),
-            icon: None,
-            key: None,
-            emphasis: ButtonEmphasis::Plain,
             is_enabled: true,
-            is_icon_only: false,
+            ..Default::default()
         }
     }
 
@@ -386,7 +366,7 @@ impl SheetButton {
         self.icon(icon)
     }
 
-    pub fn detail(mut self, detail: impl Into<String>) -> SheetButton {
+    pub fn detail(mut self, detail: &str) -> SheetButton {
         self.detail = detail.into();
         self
     }
@@ -418,7 +398,14 @@ impl<'a> PageControl<'a> {
     pub fn field(self) -> Option<&'a SheetField> {
         match self {
             PageControl::Field(field) => Some(field),
-            PageControl::Button(_) | PageControl::Row(_) => None,
+            _ => None,
+        }
+    }
+
+    pub fn button(self) -> Option<&'a SheetButton> {
+        match self {
+            PageControl::Button(button) => Some(button),
+            _ => None,
         }
     }
 }

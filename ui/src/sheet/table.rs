@@ -1,19 +1,22 @@
 //! Tables with aligned columns. Text wraps within its cell, so nothing is truncated.
 
 use super::{SheetButton, SheetField, Tone};
+use crate::state::Model;
+use crate::texts::localize;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct PageTable {
+    locale: catalog::Locale,
     pub columns: Vec<TableColumn>,
     pub rows: Vec<TableRow>,
     /// The text that replaces a table without rows.
-    pub empty_text: String,
+    pub empty_text: &'static str,
 }
 
 #[derive(Clone, Debug)]
 pub struct TableColumn {
     /// The header row is omitted if no column has a title.
-    pub title: String,
+    pub title: &'static str,
     /// The column's share of the width, relative to the other columns.
     pub weight: f32,
     pub is_right_aligned: bool,
@@ -27,7 +30,7 @@ pub struct TableRow {
     pub is_selected: bool,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, derive_more::From)]
 pub enum TableCell {
     Text {
         text: String,
@@ -36,16 +39,39 @@ pub enum TableCell {
         tone: Tone,
     },
     /// An editable cell. The field's label is given only to screen readers.
+    #[from]
     Field(SheetField),
+    #[from]
     Button(SheetButton),
 }
 
 impl PageTable {
-    pub fn new(columns: impl IntoIterator<Item = TableColumn>) -> PageTable {
+    pub fn new(model: &Model) -> PageTable {
         PageTable {
-            columns: columns.into_iter().collect(),
-            ..PageTable::default()
+            locale: model.locale(),
+            columns: Vec::new(),
+            rows: Vec::new(),
+            empty_text: "",
         }
+    }
+
+    /// Appends a left-aligned column. Its title is given as a message id, which may be empty.
+    pub fn left(self, title_id: &'static str, weight: f32) -> PageTable {
+        self.column(title_id, weight, false)
+    }
+
+    /// Like [`Self::left`], but right-aligned.
+    pub fn right(self, title_id: &'static str, weight: f32) -> PageTable {
+        self.column(title_id, weight, true)
+    }
+
+    fn column(mut self, title_id: &'static str, weight: f32, is_right_aligned: bool) -> PageTable {
+        self.columns.push(TableColumn {
+            title: localize(self.locale, title_id),
+            weight,
+            is_right_aligned,
+        });
+        self
     }
 
     pub fn rows(mut self, rows: impl IntoIterator<Item = TableRow>) -> PageTable {
@@ -53,32 +79,16 @@ impl PageTable {
         self
     }
 
-    pub fn when_empty(mut self, text: impl Into<String>) -> PageTable {
-        self.empty_text = text.into();
+    /// Sets the text that replaces a table without rows, given as a message id.
+    pub fn when_empty(mut self, text_id: &'static str) -> PageTable {
+        self.empty_text = localize(self.locale, text_id);
         self
     }
 }
 
-impl TableColumn {
-    pub fn left(title: impl Into<String>, weight: f32) -> TableColumn {
-        TableColumn {
-            title: title.into(),
-            weight,
-            is_right_aligned: false,
-        }
-    }
-
-    pub fn right(title: impl Into<String>, weight: f32) -> TableColumn {
-        TableColumn {
-            is_right_aligned: true,
-            ..TableColumn::left(title, weight)
-        }
-    }
-}
-
 impl TableRow {
-    pub fn new() -> TableRow {
-        TableRow::default()
+    pub fn new(first: impl Into<TableCell>) -> TableRow {
+        TableRow::default().cell(first)
     }
 
     /// Returns a row that sends [`SheetEvent::Picked`](super::SheetEvent::Picked).
@@ -128,26 +138,8 @@ impl TableCell {
     }
 }
 
-impl From<String> for TableCell {
-    fn from(text: String) -> TableCell {
+impl<T: Into<String>> From<T> for TableCell {
+    fn from(text: T) -> TableCell {
         TableCell::toned(text, Tone::Normal)
-    }
-}
-
-impl From<&str> for TableCell {
-    fn from(text: &str) -> TableCell {
-        TableCell::toned(text, Tone::Normal)
-    }
-}
-
-impl From<SheetField> for TableCell {
-    fn from(field: SheetField) -> TableCell {
-        TableCell::Field(field)
-    }
-}
-
-impl From<SheetButton> for TableCell {
-    fn from(button: SheetButton) -> TableCell {
-        TableCell::Button(button)
     }
 }

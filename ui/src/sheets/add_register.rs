@@ -40,14 +40,15 @@ impl AddRegisterSheet {
 }
 
 fn instructions(model: &Model, code: &str, valid_minutes: u32) -> Vec<PageBlock> {
+    let choose = t!(
+        model,
+        "invite-step-choose",
+        join = model.localize("join-title")
+    );
     let steps = [
-        model.localize("invite-step-connect").to_owned(),
-        t!(
-            model,
-            "invite-step-choose",
-            join = model.localize("join-title")
-        ),
-        model.localize("invite-step-enter").to_owned(),
+        model.localize("invite-step-connect"),
+        &choose,
+        model.localize("invite-step-enter"),
     ];
     let steps = (1..)
         .zip(steps)
@@ -64,10 +65,10 @@ fn instructions(model: &Model, code: &str, valid_minutes: u32) -> Vec<PageBlock>
 impl Sheet for AddRegisterSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
         let page = model.page("action-invite");
-        let button = |id, label| model.button(id, label);
+
         let problem = |page: Page, title, text| {
             page.block(model.hero(Icon::MonitorX, Tone::Warning, title, text))
-                .button(button(NEW_CODE, "invite-new-code").primary())
+                .button(model.primary_button(NEW_CODE, "invite-new-code"))
         };
         match &self.stage {
             Stage::Requesting => page.block(PageBlock::text(model.localize("invite-requesting"))),
@@ -81,8 +82,8 @@ impl Sheet for AddRegisterSheet {
                 let title = t!(model, "invite-joined", name = name);
                 let text = model.localize("invite-joined-text");
                 page.block(PageBlock::hero(Icon::CircleCheck, Tone::Good, title, text))
-                    .button(button(NEW_CODE, "invite-another"))
-                    .button(button(DONE, "invite-done").primary())
+                    .button(model.button(NEW_CODE, "invite-another"))
+                    .button(model.primary_button(DONE, "invite-done"))
             }
         }
     }

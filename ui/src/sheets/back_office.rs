@@ -42,7 +42,7 @@ fn send(cx: &mut SheetContext<'_>, request: BackOfficeRequest) {
 }
 
 fn start_page(model: &Model, status: &BackOfficeStatus) -> Page {
-    let mut phone = vec![PageBlock::heading(model.localize("office-scan"))];
+    let mut phone = vec![model.heading("office-scan")];
     if let Some(url) = &status.phone_url {
         let hint = t!(
             model,
@@ -63,10 +63,7 @@ fn start_page(model: &Model, status: &BackOfficeStatus) -> Page {
         .required()
         .without_scans()
         .submits(LOOK_UP);
-    let code = vec![
-        PageBlock::heading(model.localize("office-enter")),
-        code.into(),
-    ];
+    let code = vec![model.heading("office-enter"), code.into()];
     let switch = if !is_manager(model) {
         model.button(AS_MANAGER, "office-as-manager")
     } else if status.has_phone_access {
@@ -83,11 +80,10 @@ fn start_page(model: &Model, status: &BackOfficeStatus) -> Page {
         .block(PageBlock::Columns(vec![phone, code]))
         .button(switch)
         .button(open.enabled(is_manager(model) && status.local_url.is_some()))
-        .button(model.button(LOOK_UP, "office-continue").primary())
+        .button(model.primary_button(LOOK_UP, "office-continue"))
 }
 
 fn request_page(model: &Model, request: &BrowserRequest) -> Page {
-    let with_name = |id, name: &str| t!(model, id, name = name);
     let page = |title| {
         let page = model.page(title).back(CANCEL);
         page.button(model.button(DECLINE, "office-decline"))
@@ -97,14 +93,18 @@ fn request_page(model: &Model, request: &BrowserRequest) -> Page {
             let registers = model.view.iter().map(|view| &view.register);
             let present = registers.flat_map(|it| it.cashier.iter().chain(it.manager.as_deref()));
             let person = present.max_by_key(|person| person.role);
-            let text = with_name("office-pair-text", person.map_or("", |one| &one.name));
+            let text = t!(
+                model,
+                "office-pair-text",
+                name = person.map_or("", |one| &one.name)
+            );
             let mut page = page("office-pair-title");
             if !is_manager(model) {
                 page = page.button(model.button(AS_MANAGER, "office-as-manager"));
             }
             page.subtitle(address)
                 .block(PageBlock::hero(Icon::Smartphone, Tone::Info, device, text))
-                .button(model.button(CONFIRM, "office-pair").primary())
+                .button(model.primary_button(CONFIRM, "office-pair"))
         }
         BrowserRequest::Change {
             author,
@@ -112,13 +112,13 @@ fn request_page(model: &Model, request: &BrowserRequest) -> Page {
             needs_pin,
         } => {
             let page = page("office-change-title")
-                .subtitle(with_name("office-change-author", author))
+                .subtitle(t!(model, "office-change-author", name = author))
                 .block(PageBlock::note(summary, Tone::Warning));
             if !is_manager(model) {
-                return page.button(model.button(AS_MANAGER, "office-as-manager").primary());
+                return page.button(model.primary_button(AS_MANAGER, "office-as-manager"));
             }
             page.blocks(needs_pin.then(|| new_pin_fields(model, true, CONFIRM)))
-                .button(model.button(CONFIRM, "office-approve").primary())
+                .button(model.primary_button(CONFIRM, "office-approve"))
         }
     }
 }
@@ -146,14 +146,22 @@ impl BackOfficeSheet {
             LOOK_UP => send(cx, BackOfficeRequest::LookUp { code }),
             DECLINE => send(cx, BackOfficeRequest::Decline { code }),
             CONFIRM => {
-                let needs_pin = matches!(self.found, Some(BrowserRequest::Change { needs_pin, .. }) if needs_pin);
+                let needs_pin = matches!(
+                    self.found,
+                    Some(BrowserRequest::Change {
+                        needs_pin: true,
+                        ..
+                    })
+                );
                 let new_pin = if needs_pin { checked_new_pin(cx) } else { None };
                 if new_pin.is_some() == needs_pin {
                     send(cx, BackOfficeRequest::Confirm { code, new_pin });
                 }
             }
-            TURN_ON => send(cx, BackOfficeRequest::SetPhoneAccess { is_on: true }),
-            TURN_OFF => send(cx, BackOfficeRequest::SetPhoneAccess { is_on: false }),
+            TURN_ON | TURN_OFF => {
+                let is_on = id == TURN_ON;
+                send(cx, BackOfficeRequest::SetPhoneAccess { is_on });
+            }
             OPEN_HERE => send(cx, BackOfficeRequest::OpenHere),
             // With this sheet open, the action asks for a manager's PIN.
             AS_MANAGER => cx.perform(Action::BackOffice),
@@ -178,18 +186,18 @@ impl BackOfficeSheet {
                 cx.reject(CODE, "office-code-unknown");
             }
             BackOfficeReply::Confirmed { request } => {
-                let message = cx.model.localize(match request {
+                cx.inform(match request {
                     BrowserRequest::Pairing { .. } => "office-paired",
                     BrowserRequest::Change { .. } => "office-approved",
                 });
-                cx.notify(NoticeKind::Info, message, "");
+
                 cx.close();
             }
             BackOfficeReply::Declined => self.reset(cx),
             BackOfficeReply::Opened => cx.close(),
             BackOfficeReply::NoBrowser => {
-                let texts = ["office-no-browser", "office-no-browser-hint"];
-                let [message, hint] = texts.map(|id| cx.model.localize(id));
+                let message = cx.model.localize("office-no-browser");
+                let hint = cx.model.localize("office-no-browser-hint");
                 cx.notify(NoticeKind::Info, message, hint);
             }
         }

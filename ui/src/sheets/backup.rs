@@ -7,7 +7,7 @@ use lucide_icons::Icon;
 
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    SheetField, TableCell, TableColumn, TableRow, Tone,
+    TableCell, TableRow, Tone,
 };
 use crate::state::Model;
 
@@ -79,24 +79,22 @@ fn destination_table(model: &Model, status: &BackupStatus) -> PageTable {
             format!("{REMOVE}{}", row.destination.name(HEAD_OFFICE)),
             "backup-remove",
         );
-        TableRow::new()
-            .cell(TableCell::with_detail(
-                row.destination.name(model.localize("head-office")),
-                &row.lane_name,
-            ))
-            .cell(last)
-            .cell(if row.this_lane {
-                remove.into()
-            } else {
-                TableCell::from("")
-            })
+        TableRow::new(TableCell::with_detail(
+            row.destination.name(model.localize("head-office")),
+            &row.lane_name,
+        ))
+        .cell(last)
+        .cell(if row.this_lane {
+            remove.into()
+        } else {
+            TableCell::from("")
+        })
     });
-    let columns = [
-        TableColumn::left(model.localize("backup-destination"), 3.0),
-        TableColumn::left(model.localize("backup-last-column"), 2.0),
-        TableColumn::right("", 1.3),
-    ];
-    PageTable::new(columns).rows(rows)
+    PageTable::new(model)
+        .left("backup-destination", 3.0)
+        .left("backup-last-column", 2.0)
+        .right("", 1.3)
+        .rows(rows)
 }
 
 /// Returns a button for each destination that this register could add.
@@ -158,13 +156,12 @@ fn overview(model: &Model, status: &BackupStatus) -> Page {
         .block(headline(model, status))
         .blocks(problems)
         .blocks((!status.destinations.is_empty()).then(|| destination_table(model, status)))
-        .block(PageBlock::heading(model.localize("backup-add")))
+        .block(model.heading("backup-add"))
         .block(PageBlock::Tiles(choices(model, status)))
         .button(model.button(SHOW_KEY, "backup-key").icon(Icon::KeyRound))
         .button(
             model
-                .button(START, "backup-start")
-                .primary()
+                .primary_button(START, "backup-start")
                 .enabled(can_start),
         )
 }
@@ -189,63 +186,52 @@ pub(super) fn key_page(model: &Model, key: Option<&RecoveryKeyText>) -> Page {
 pub(super) fn print_key(event: &SheetEvent<'_>, cx: &mut SheetContext<'_>) -> bool {
     match event {
         SheetEvent::Pressed(PRINT_KEY) => cx.request(PRINT_KEY, Query::PrintRecoveryKey),
-        SheetEvent::Reply(PRINT_KEY, _) => {
-            cx.inform("notice-printing");
-        }
+        SheetEvent::Reply(PRINT_KEY, _) => cx.inform("notice-printing"),
         _ => return false,
     }
     true
 }
 
-impl BackupSheet {
-    fn press(&mut self, id: &str, values: &FieldValues) -> Option<BackupRequest> {
-        if let Some(name) = id.strip_prefix(ADD) {
-            return Some(BackupRequest::Add {
-                destination: destination(name),
-            });
-        }
-        if let Some(name) = id.strip_prefix(REMOVE) {
-            return Some(BackupRequest::Remove {
-                destination: destination(name),
-            });
-        }
-        match id {
-            START => return Some(BackupRequest::Start),
-            NEW_KEY => return Some(BackupRequest::ReplaceKey),
-            ADD_FOLDER => {
-                return Some(BackupRequest::Add {
-                    destination: BackupDestination::Folder(values.text(FOLDER).to_owned()),
-                });
-            }
-            SHOW_KEY => return Some(BackupRequest::ShowKey),
-            ASK_FOLDER => self.step = Step::Folder,
-            ASK_NEW_KEY => self.step = Step::ConfirmNewKey,
-            _ => self.step = Step::Overview,
-        }
-        None
-    }
+/// Returns the request that a button sends, or `None` if it only leads to another page.
+fn request_for(id: &str, values: &FieldValues) -> Option<BackupRequest> {
+    Some(match id {
+        START => BackupRequest::Start,
+        NEW_KEY => BackupRequest::ReplaceKey,
+        SHOW_KEY => BackupRequest::ShowKey,
+        ADD_FOLDER => BackupRequest::Add {
+            destination: BackupDestination::Folder(values.string(FOLDER)),
+        },
+        _ if let Some(name) = id.strip_prefix(ADD) => BackupRequest::Add {
+            destination: destination(name),
+        },
+        _ => BackupRequest::Remove {
+            destination: destination(id.strip_prefix(REMOVE)?),
+        },
+    })
 }
 
 impl Sheet for BackupSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
-        let text = |id| model.localize(id);
         match (&self.step, &self.status) {
-            (Step::Overview, None) => Page::new(text("action-backup")),
+            (Step::Overview, None) => model.page("action-backup"),
             (Step::Overview, Some(status)) => overview(model, status),
-            (Step::Folder, _) => Page::new(text("backup-add"))
+            (Step::Folder, _) => model
+                .page("backup-add")
                 .back(BACK)
                 .block(
-                    SheetField::text(FOLDER, text("backup-folder"))
-                        .hint(text("backup-folder-hint"))
+                    model
+                        .text_field(FOLDER, "backup-folder")
+                        .hint(model.localize("backup-folder-hint"))
                         .required()
                         .submits(ADD_FOLDER),
                 )
-                .button(model.button(ADD_FOLDER, "backup-start").primary()),
+                .button(model.primary_button(ADD_FOLDER, "backup-start")),
             (Step::Key(key), _) => key_page(model, key.as_ref())
                 .back(BACK)
                 .button(model.button(ASK_NEW_KEY, "backup-new-key"))
-                .button(model.button("done", "invite-done").primary()),
-            (Step::ConfirmNewKey, _) => Page::new(text("backup-key"))
+                .button(model.primary_button("done", "invite-done")),
+            (Step::ConfirmNewKey, _) => model
+                .page("backup-key")
                 .back(BACK)
                 .block(model.hero(
                     Icon::KeyRound,
@@ -271,9 +257,15 @@ impl Sheet for BackupSheet {
             ),
             SheetEvent::Pressed(id) => {
                 cx.set_unsaved(false);
-                if let Some(request) = self.press(id, cx.values()) {
+                if let Some(request) = request_for(id, cx.values()) {
                     let tag = if id == SHOW_KEY { SHOW_KEY } else { CHANGE };
                     cx.request(tag, Query::Backup { request });
+                } else {
+                    self.step = match id {
+                        ASK_FOLDER => Step::Folder,
+                        ASK_NEW_KEY => Step::ConfirmNewKey,
+                        _ => Step::Overview,
+                    };
                 }
             }
             // The page opens even if the key is lost, so that it can be replaced.

@@ -33,7 +33,7 @@ impl Sheet for CalibrationSheet {
             .block(PageBlock::text(model.localize("prompt-calibrate")))
             .block(PageBlock::Buttons(steps.into()))
             .block(PageBlock::CardFrame(self.width))
-            .button(model.button("save", "prompt-confirm").primary())
+            .button(model.primary_button("save", "prompt-confirm"))
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {

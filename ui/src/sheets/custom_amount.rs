@@ -89,7 +89,6 @@ impl CustomAmountSheet {
 
 impl Sheet for CustomAmountSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
-        let title = model.localize("action-custom-amount");
         let quantity = SheetField::count(QUANTITY, model.localize("action-quantity"));
         let departments = department_options(model);
         let department = (departments.len() > 1)
@@ -98,22 +97,21 @@ impl Sheet for CustomAmountSheet {
             .age_min
             .map(|years| t!(model, "custom-amount-age", years = years));
         let code = self.code.iter().filter(|code| !code.is_empty());
-        Page::new(title)
+        model
+            .page("action-custom-amount")
             .field_row([price_field(model, SELL), quantity.submits(SELL)])
-            .field_row(Vec::from_iter(
-                department.into_iter().chain([tax_field(model)]),
-            ))
+            .field_row(department.into_iter().chain([tax_field(model)]))
             .blocks(age.map(|text| PageBlock::note(text, Tone::Warning)))
             .blocks(code.map(|code| {
                 PageBlock::note(t!(model, "custom-amount-code", code = code), Tone::Muted)
             }))
-            .button(model.button(SELL, "custom-amount-sell").primary())
+            .button(model.primary_button(SELL, "custom-amount-sell"))
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
         match event {
             SheetEvent::Opened => {
-                cx.set(PRICE, self.amount.clone());
+                cx.set(PRICE, &self.amount);
                 cx.set(QUANTITY, self.quantity.as_deref().unwrap_or("1"));
                 cx.set(DEPARTMENT, NO_DEPARTMENT);
                 follow_department(cx);

@@ -41,7 +41,7 @@ fn changed_fields(
         values.text(id) != before.map_or("", |customer| customer.field(*field))
     });
     changed
-        .map(|(id, field)| (field, values.text(id).to_owned()))
+        .map(|(id, field)| (field, values.string(id)))
         .collect()
 }
 
@@ -61,12 +61,7 @@ pub(crate) fn new_customer_form(model: &Model) -> FormSheet {
 
 pub(crate) fn edit_customer_form(model: &Model, customer: CustomerId) -> FormSheet {
     let before = model.customer.as_ref().map(|profile| profile.found.clone());
-    let initial = FIELDS.map(|(id, field)| {
-        (
-            id,
-            before.as_ref().map_or("", |c| c.field(field)).to_owned(),
-        )
-    });
+    let initial = before.clone();
     let build = move |_: &Model, values: &FieldValues| {
         let fields = changed_fields(values, before.as_ref());
         if fields.is_empty() {
@@ -79,9 +74,9 @@ pub(crate) fn edit_customer_form(model: &Model, customer: CustomerId) -> FormShe
         }))
     };
 
-    let form = FormSheet::new(model, "action-edit-customer", "customers-save", build);
-    let form = initial
-        .into_iter()
-        .fold(form, |form, (id, value)| form.value(id, value));
+    let mut form = FormSheet::new(model, "action-edit-customer", "customers-save", build);
+    for (id, field) in FIELDS {
+        form = form.value(id, initial.as_ref().map_or("", |it| it.field(field)));
+    }
     with_fields(form, model).done_message(model.localize("customers-saved"))
 }

@@ -12,8 +12,7 @@ use api::{
 use lucide_icons::Icon;
 
 use crate::sheet::{
-    FieldValues, Page, PageTable, Sheet, SheetContext, SheetEvent, TableCell, TableColumn,
-    TableRow, Tone,
+    FieldValues, Page, PageTable, Sheet, SheetContext, SheetEvent, TableCell, TableRow, Tone,
 };
 use crate::state::Model;
 use crate::status::printer_warning;
@@ -90,13 +89,17 @@ impl DevicesSheet {
         let page = model
             .page("action-devices")
             .subtitle(register)
-            .button(model.button("done", "devices-done").primary());
+            .button(model.primary_button("done", "devices-done"));
         let Some(setup) = &self.setup else {
             return page;
         };
-        let columns = [2.6, 3.6, 2.2, 2.4].map(|weight| TableColumn::left("", weight));
+        let table = PageTable::new(model)
+            .left("", 2.6)
+            .left("", 3.6)
+            .left("", 2.2)
+            .left("", 2.4);
         let rows = ROWS.iter().map(|row| self.table_row(model, setup, row));
-        let page = page.block(PageTable::new(columns).rows(rows));
+        let page = page.block(table.rows(rows));
         if setup.printer.is_none() {
             return page;
         }
@@ -105,12 +108,15 @@ impl DevicesSheet {
             .block(drawer.icon(Icon::PackageOpen).enabled(!model.has_sale()))
     }
 
+    /// Returns the name of a discovered printer.
+    fn printer_name(&self, address: &str) -> Option<&str> {
+        let printers = &self.found.as_ref()?.printers;
+        Some(&printers.iter().find(|one| one.address == address)?.name)
+    }
+
     fn table_row(&self, model: &Model, setup: &DeviceSetup, row: &DeviceRow) -> TableRow {
         let address = address(setup, row.kind);
-        let mut found = self.found.iter().flat_map(|found| &found.printers);
-        let name = found
-            .find(|one| Some(one.address.as_str()) == address)
-            .map(|one| one.name.as_str());
+        let name = address.and_then(|address| self.printer_name(address));
         let is_overridden = setup.overridden.contains(&row.kind);
         let detail = if is_overridden {
             model.localize("devices-overridden")
@@ -120,8 +126,7 @@ impl DevicesSheet {
         let (state, tone) = self.state(model, setup, row);
         let test = model.button(row.test_id, row.test);
         let is_running = matches!(self.tests.get(&row.kind), Some(TestState::Running));
-        TableRow::new()
-            .cell(TableCell::with_detail(model.localize(row.name), detail))
+        TableRow::new(TableCell::with_detail(model.localize(row.name), detail))
             .cell(TableCell::toned(state, tone))
             .cell(address.map_or("".into(), |_| TableCell::Button(test.enabled(!is_running))))
             .cell(model.button(row.id, row.set_up).enabled(!is_overridden))
@@ -166,12 +171,9 @@ impl DevicesSheet {
 
     fn press(&mut self, id: &str, cx: &mut SheetContext<'_>) {
         if let Some(address) = id.strip_prefix(editors::CANDIDATE) {
-            let mut printers = self.found.iter().flat_map(|found| &found.printers);
-            let name = printers
-                .find(|one| one.address == address)
-                .map(|one| &one.name);
-            if address.contains("TSP1") || name.is_some_and(|name| name.contains("TSP1")) {
-                editors::set_printer_kind(api::PrinterKind::Star, cx);
+            let name = self.printer_name(address).unwrap_or_default();
+            if address.contains("TSP1") || name.contains("TSP1") {
+                cx.set("kind", editors::STAR);
             }
             cx.set(editors::ADDRESS, address);
             return cx.focus(editors::SAVE);

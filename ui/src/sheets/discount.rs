@@ -89,7 +89,7 @@ impl Sheet for DiscountSheet {
             );
             SheetButton::new(id, label.trim())
         });
-        let mut page = Page::new(text("action-price")).beside_sale();
+        let mut page = model.page("action-price").beside_sale();
         let mut changes = vec![
             SheetField::number(PERCENT, text("prompt-percent")).suffix("%"),
             SheetField::amount(AMOUNT, text("discount-amount")),
@@ -121,11 +121,10 @@ impl Sheet for DiscountSheet {
                 }
             }
             SheetEvent::Changed(changed @ (PERCENT | AMOUNT | PRICE)) => {
-                for other in [PERCENT, AMOUNT, PRICE]
-                    .into_iter()
-                    .filter(|id| *id != changed)
-                {
-                    cx.set(other, "");
+                for other in [PERCENT, AMOUNT, PRICE] {
+                    if other != changed {
+                        cx.set(other, "");
+                    }
                 }
                 if let Some(number) = cx.text(PERCENT).strip_suffix('%') {
                     cx.set(PERCENT, number.to_owned());

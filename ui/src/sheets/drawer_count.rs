@@ -13,7 +13,7 @@ use super::report_tables::ReportTables;
 use crate::numbers::denominations;
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    SheetField, TableColumn, TableRow,
+    SheetField, TableRow,
 };
 use crate::state::Model;
 
@@ -57,7 +57,7 @@ impl CountEntry {
 
     fn field(&self) -> SheetField {
         match self.denomination {
-            Some(_) => SheetField::count(&self.id, format!("{} ×", self.label)),
+            Some(_) => SheetField::count(&self.id, &format!("{} ×", self.label)),
             None => SheetField::amount(&self.id, &self.label).currency(self.currency),
         }
     }
@@ -89,9 +89,9 @@ fn entries(model: &Model) -> Vec<CountEntry> {
             kind: None,
         }
     });
-    let total = |kind: Option<&str>, label: String, currency| CountEntry {
+    let total = |kind: Option<&str>, label: &str, currency| CountEntry {
         id: kind.unwrap_or("other-cash").to_owned(),
-        label,
+        label: label.to_owned(),
         locale,
         currency,
         denomination: None,
@@ -100,7 +100,7 @@ fn entries(model: &Model) -> Vec<CountEntry> {
     let mut entries = Vec::from_iter(pieces);
     entries.push(total(
         None,
-        model.localize("drawer-count-other-cash").to_owned(),
+        model.localize("drawer-count-other-cash"),
         currency,
     ));
     let Some(view) = &model.view else {
@@ -111,16 +111,12 @@ fn entries(model: &Model) -> Vec<CountEntry> {
         ("voucher", "drawer-count-vouchers"),
     ] {
         if view.tenders.accepts(kind) {
-            entries.push(total(
-                Some(kind),
-                model.localize(label).to_owned(),
-                currency,
-            ));
+            entries.push(total(Some(kind), model.localize(label), currency));
         }
     }
     for foreign in &view.foreign_cash {
         let label = t!(model, "drawer-count-foreign", currency = foreign.code());
-        entries.push(total(Some(foreign.code()), label, *foreign));
+        entries.push(total(Some(foreign.code()), &label, *foreign));
     }
     entries
 }
@@ -163,7 +159,7 @@ impl DrawerCounter {
         if self.is_reviewing {
             return review_page(page, model, values);
         }
-        let (pieces, totals): (Vec<_>, Vec<_>) = entries(model)
+        let (pieces, totals) = entries(model)
             .into_iter()
             .partition(|entry| entry.denomination.is_some());
         let grid =
@@ -172,7 +168,7 @@ impl DrawerCounter {
         page.subtitle(model.localize("drawer-count-instructions"))
             .blocks([grid(pieces), grid(totals)])
             .button(open)
-            .button(model.button(REVIEW, "drawer-count-review").primary())
+            .button(model.primary_button(REVIEW, "drawer-count-review"))
     }
 
     /// Handles an event. Returns the lane's events once it has recorded the count.
@@ -210,12 +206,10 @@ impl DrawerCounter {
             SheetEvent::Pressed(COMMIT) | SheetEvent::Done(FLOAT, _) => {
                 let counted = entries(cx.model).into_iter().filter_map(|entry| {
                     let (value, pieces) = entry.counted(cx.values())?;
-                    let value = value.to_string();
-                    let kind = entry.kind;
                     Some(CountedCash {
-                        value,
+                        value: value.to_string(),
                         pieces,
-                        kind,
+                        kind: entry.kind,
                     })
                 });
                 let counted = counted.collect();
@@ -241,16 +235,13 @@ fn review_page(page: Page, model: &Model, values: &FieldValues) -> Page {
     let rows = entries(model).into_iter().filter_map(|entry| {
         let (value, pieces) = entry.counted(values)?;
         let count = entry.denomination.map(|_| pieces.to_string());
-        let row = TableRow::new()
-            .cell(entry.label)
-            .cell(count.unwrap_or_default());
+        let row = TableRow::new(entry.label).cell(count.unwrap_or_default());
         Some(row.cell(model.locale().format_money(value.times(pieces.into()))))
     });
-    let table = PageTable::new([
-        TableColumn::left(text("drawer-count-counted"), 3.0),
-        TableColumn::right(text("report-count"), 1.5),
-        TableColumn::right(text("report-amount"), 2.0),
-    ]);
+    let table = PageTable::new(model)
+        .left("drawer-count-counted", 3.0)
+        .right("report-count", 1.5)
+        .right("report-amount", 2.0);
     let float =
         SheetField::amount(FLOAT, text("start-of-day-title")).hint(text("drawer-count-float-hint"));
     let is_first_drawer = is_unconfirmed(model) && model.cash_that_stayed().is_none();
@@ -259,7 +250,7 @@ fn review_page(page: Page, model: &Model, values: &FieldValues) -> Page {
     page.subtitle(text("drawer-count-final"))
         .blocks(is_first_drawer.then_some(float))
         .block(stays)
-        .block(table.rows(rows).when_empty(text("drawer-count-empty")))
+        .block(table.rows(rows).when_empty("drawer-count-empty"))
         .back(EDIT)
         .button(model.button(EDIT, "drawer-count-edit").icon(Icon::Pencil))
         .button(model.button(COMMIT, "drawer-count-confirm").danger())
@@ -292,7 +283,7 @@ impl Sheet for DrawerCountSheet {
                 .subtitle(model.localize("drawer-count-closed"))
                 .blocks(ReportTables::new(model).drawer_counts(counts))
                 .button(recount_button(model))
-                .button(model.button(DONE, "end-of-day-done").primary()),
+                .button(model.primary_button(DONE, "end-of-day-done")),
         }
     }
 

@@ -8,10 +8,10 @@ use model::{Pin, Refusal};
 
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, SheetField,
-    TableCell, TableColumn, TableRow, Tone,
+    TableCell, TableRow, Tone,
 };
 use crate::staff::role_label_id;
-use crate::state::{Model, NoticeKind};
+use crate::state::Model;
 
 const ROLES: [(&str, Role); 3] = [
     ("cashier", Role::Cashier),
@@ -26,33 +26,31 @@ pub struct EmployeesSheet {
 
 impl Sheet for EmployeesSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
-        let text = |id| model.localize(id);
         let rows = self.employees.iter().map(|one| {
             let status = if one.is_active {
-                TableCell::from(text("employee-active"))
+                TableCell::from(model.localize("employee-active"))
             } else {
-                TableCell::toned(text("employee-inactive"), Tone::Muted)
+                TableCell::toned(model.localize("employee-inactive"), Tone::Muted)
             };
             TableRow::pickable(format!("employee-{}", one.id))
-                .cell(one.name.as_str())
-                .cell(text(role_label_id(one.role)))
+                .cell(&one.name)
+                .cell(model.localize(role_label_id(one.role)))
                 .cell(one.id.to_string())
                 .cell(status)
         });
-        let table = PageTable::new([
-            TableColumn::left(text("employee-name"), 3.0),
-            TableColumn::left(text("employee-role"), 2.0),
-            TableColumn::left(text("prompt-employee"), 2.0),
-            TableColumn::left(text("employee-status"), 1.5),
-        ]);
-        Page::new(text("action-employees"))
-            .subtitle(text("employee-list-hint"))
+        let table = PageTable::new(model)
+            .left("employee-name", 3.0)
+            .left("employee-role", 2.0)
+            .left("prompt-employee", 2.0)
+            .left("employee-status", 1.5);
+        model
+            .page("action-employees")
+            .subtitle(model.localize("employee-list-hint"))
             .block(table.rows(rows))
             .button(
                 model
-                    .button("add", "employee-add")
-                    .icon(Icon::UserPlus)
-                    .primary(),
+                    .primary_button("add", "employee-add")
+                    .icon(Icon::UserPlus),
             )
     }
 
@@ -126,13 +124,10 @@ impl EmployeeSheet {
             return;
         }
         let values = cx.values();
-        let role = ROLES
-            .iter()
-            .find(|(value, _)| *value == values.text("role"));
         let edit = EmployeeEdit {
             id: self.before.as_ref().map(|before| before.id.clone()),
-            name: values.text("name").to_owned(),
-            role: role.map_or(Role::Cashier, |(_, role)| *role),
+            name: values.string("name"),
+            role: values.chosen("role", &ROLES).unwrap_or(Role::Cashier),
             is_active: values.is_on("active"),
             pin,
         };
@@ -158,25 +153,23 @@ impl Sheet for EmployeeSheet {
             .hint(text("employee-active-hint"));
         Page::new(title)
             .block(
-                SheetField::text("name", text("employee-name"))
+                model
+                    .text_field("name", "employee-name")
                     .required()
                     .without_scans(),
             )
             .block(SheetField::choice("role", text("employee-role"), roles).hint(text(role_hint)))
             .block(new_pin_fields(model, self.before.is_none(), "save"))
             .blocks(self.before.is_some().then_some(active))
-            .button(model.button("save", "employee-save").primary())
+            .button(model.primary_button("save", "employee-save"))
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
         match event {
             SheetEvent::Opened => {
                 let before = self.before.as_ref();
-                let role = ROLES
-                    .iter()
-                    .find(|(_, role)| Some(*role) == before.map(|one| one.role));
                 cx.set("name", before.map_or("", |one| &one.name));
-                cx.set("role", role.unwrap_or(&ROLES[0]).0);
+                cx.choose("role", &ROLES, before.map_or(Role::Cashier, |one| one.role));
                 cx.set_on("active", before.is_none_or(|one| one.is_active));
                 if before.is_some() {
                     cx.focus("pin");
@@ -191,7 +184,7 @@ impl Sheet for EmployeeSheet {
                     "employee-added"
                 };
                 let message = t!(cx.model, id, name = saved.name, id = saved.id.0);
-                cx.notify(NoticeKind::Info, message, "");
+                cx.announce(message);
                 cx.close();
             }
             SheetEvent::Failed(

@@ -13,7 +13,7 @@ use super::report_tables::ReportTables;
 use crate::message::Effect;
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    TableCell, TableColumn, TableRow, Tone,
+    TableCell, TableRow, Tone,
 };
 use crate::state::Model;
 
@@ -70,9 +70,14 @@ fn unfinished_row(model: &Model, sale: &SuspendedSaleSummary) -> TableRow {
         (Some(at), _) => {
             t!(model, "end-of-day-open-at", name = at.lane_name)
         }
-        (None, None) => model.localize("end-of-day-on-hold").to_owned(),
-        (None, Some(DocumentKind::Quote)) => model.localize("action-save-quote").to_owned(),
-        (None, Some(DocumentKind::Order)) => model.localize("action-save-order").to_owned(),
+        (None, kind) => {
+            let id = match kind {
+                None => "end-of-day-on-hold",
+                Some(DocumentKind::Quote) => "action-save-quote",
+                Some(DocumentKind::Order) => "action-save-order",
+            };
+            model.localize(id).to_owned()
+        }
     };
     let name = sale.customer_name.as_ref().or(sale.first_item.as_ref());
     let money = |amount: Option<_>| {
@@ -80,18 +85,16 @@ fn unfinished_row(model: &Model, sale: &SuspendedSaleSummary) -> TableRow {
             .map(|amount| locale.format_money(amount))
             .unwrap_or_default()
     };
-    TableRow::new()
-        .cell(TableCell::with_detail(
-            state,
-            locale.format_date_time(sale.opened_at),
-        ))
-        .cell(name.cloned().unwrap_or_default())
-        .cell(money(sale.due))
-        .cell(money(sale.paid))
+    TableRow::new(TableCell::with_detail(
+        state,
+        locale.format_date_time(sale.opened_at),
+    ))
+    .cell(name.cloned().unwrap_or_default())
+    .cell(money(sale.due))
+    .cell(money(sale.paid))
 }
 
 fn open_sales_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
-    let text = |id| model.localize(id);
     if model.has_sale() {
         return page
             .block(model.hero(
@@ -100,9 +103,9 @@ fn open_sales_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
                 "end-of-day-sale-open",
                 "end-of-day-sale-open-advice",
             ))
-            .button(model.button(DONE, "end-of-day-back-to-sale").primary());
+            .button(model.primary_button(DONE, "end-of-day-back-to-sale"));
     }
-    let page = page.button(model.button(CONTINUE, "end-of-day-continue").primary());
+    let page = page.button(model.primary_button(CONTINUE, "end-of-day-continue"));
     if status.unfinished.is_empty() {
         let next = status
             .counts
@@ -115,12 +118,11 @@ fn open_sales_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
             next,
         ));
     }
-    let table = PageTable::new([
-        TableColumn::left(text("report-status"), 3.0),
-        TableColumn::left(text("end-of-day-sale"), 4.0),
-        TableColumn::right(text("report-amount"), 1.8),
-        TableColumn::right(text("end-of-day-paid"), 1.8),
-    ]);
+    let table = PageTable::new(model)
+        .left("report-status", 3.0)
+        .left("end-of-day-sale", 4.0)
+        .right("report-amount", 1.8)
+        .right("end-of-day-paid", 1.8);
     page.block(model.note("end-of-day-unfinished", Tone::Info))
         .block(
             table.rows(
@@ -143,11 +145,7 @@ fn result_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
     page.blocks(counts.flat_map(|counts| ReportTables::new(model).drawer_counts(counts)))
         .block(replication_note(model, status.unreplicated_receipts).unwrap_or_else(synced))
         .button(recount_button(model))
-        .button(
-            model
-                .button(CLOSE_DAY, "end-of-day-close-register")
-                .primary(),
-        )
+        .button(model.primary_button(CLOSE_DAY, "end-of-day-close-register"))
 }
 
 fn z_report_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
@@ -165,7 +163,7 @@ fn z_report_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
     page.block(PageBlock::note(note, Tone::Good))
         .blocks([tables.headline(report), tables.tenders(report)])
         .button(print)
-        .button(model.button(CONTINUE, "end-of-day-continue").primary())
+        .button(model.primary_button(CONTINUE, "end-of-day-continue"))
 }
 
 /// Returns whether every register has closed its day.
@@ -178,38 +176,27 @@ fn store_page(page: Page, model: &Model, status: &EndOfDayStatus, sales: &StoreS
     let tables = ReportTables::new(model);
     let totals = &sales.totals;
     let done = model.button(DONE, "end-of-day-done");
-    let (note, tone, buttons) = if sales.is_closed {
-        (
-            "end-of-day-store-closed",
-            Tone::Good,
-            [print_button(model), done.primary()],
-        )
+    let page = if sales.is_closed {
+        page.block(model.note("end-of-day-store-closed", Tone::Good))
+            .button(print_button(model))
+            .button(done.primary())
     } else if is_last(sales) {
-        let close = model.button(CLOSE_STORE, "end-of-day-close-store");
-        let later = model.button(DONE, "end-of-day-later");
-        (
-            "end-of-day-last-register",
-            Tone::Info,
-            [later, close.primary()],
-        )
+        page.block(model.note("end-of-day-last-register", Tone::Info))
+            .button(model.button(DONE, "end-of-day-later"))
+            .button(model.primary_button(CLOSE_STORE, "end-of-day-close-store"))
     } else {
-        let close = model.button(CLOSE_STORE, "end-of-day-close-store-anyway");
-        (
-            "end-of-day-others-open",
-            Tone::Info,
-            [close, done.primary()],
-        )
+        page.block(model.note("end-of-day-others-open", Tone::Info))
+            .button(model.button(CLOSE_STORE, "end-of-day-close-store-anyway"))
+            .button(done.primary())
     };
-    let page = page
-        .block(model.note(note, tone))
-        .blocks(replication_note(model, status.unreplicated_receipts))
+
+    page.blocks(replication_note(model, status.unreplicated_receipts))
         .blocks(tables.missing_registers(sales))
         .blocks([
             tables.headline(totals),
             tables.registers(sales),
             tables.tenders(totals),
-        ]);
-    buttons.into_iter().fold(page, Page::button)
+        ])
 }
 
 impl EndOfDaySheet {

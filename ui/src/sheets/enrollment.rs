@@ -3,9 +3,7 @@
 use api::{Query, QueryReply};
 use lucide_icons::Icon;
 
-use crate::sheet::{
-    FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField, Tone,
-};
+use crate::sheet::{FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, Tone};
 use crate::state::Model;
 use crate::status::head_office_text;
 
@@ -23,7 +21,7 @@ fn connection_blocks(model: &Model) -> Vec<PageBlock> {
     let blocks = model.view.iter().filter_map(|view| {
         let address = view.status.hq.address.clone()?;
         Some([
-            PageBlock::heading(address),
+            PageBlock::Heading(address),
             PageBlock::text(head_office_text(view)),
         ])
     });
@@ -32,8 +30,7 @@ fn connection_blocks(model: &Model) -> Vec<PageBlock> {
 
 impl Sheet for EnrollmentSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
-        let text = |id| model.localize(id);
-        let page = Page::new(text("head-office"));
+        let page = model.page("head-office");
         let connection = connection_blocks(model);
         if self.is_enrolled {
             return page
@@ -44,18 +41,18 @@ impl Sheet for EnrollmentSheet {
                     "enrollment-done-text",
                 ))
                 .blocks(connection)
-                .button(model.button(DONE, "invite-done").primary());
+                .button(model.primary_button(DONE, "invite-done"));
         }
         let instructions = if connection.is_empty() {
             "enrollment-intro"
         } else {
             "enrollment-change"
         };
-        let code = SheetField::text(CODE, text("enrollment-code"));
+        let code = model.text_field(CODE, "enrollment-code");
         page.blocks(connection)
-            .block(PageBlock::text(text(instructions)))
+            .block(PageBlock::text(model.localize(instructions)))
             .block(code.required().submits(CONNECT))
-            .button(model.button(CONNECT, "enrollment-connect").primary())
+            .button(model.primary_button(CONNECT, "enrollment-connect"))
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {

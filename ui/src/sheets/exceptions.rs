@@ -6,8 +6,8 @@ use api::{AccessNotice, Query, QueryReply};
 
 use super::back_office::BackOfficeSheet;
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableCell,
-    TableColumn, TableRow, Tone,
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableCell, TableRow,
+    Tone,
 };
 use crate::state::Model;
 
@@ -21,8 +21,7 @@ pub(crate) struct ExceptionsSheet {
 
 impl Sheet for ExceptionsSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
-        let text = |id| model.localize(id);
-        let mut page = Page::new(text("action-exceptions"));
+        let mut page = model.page("action-exceptions");
 
         let open = model.view.as_ref().map_or(0, |view| view.status.exceptions);
         if open > 0 {
@@ -34,16 +33,16 @@ impl Sheet for ExceptionsSheet {
 
         if !self.access.is_empty() {
             let rows = self.access.iter().map(|notice| {
-                TableRow::new().cell(TableCell::with_detail(&notice.summary, &notice.origin))
+                TableRow::new(TableCell::with_detail(&notice.summary, &notice.origin))
             });
             page = page
-                .block(PageBlock::heading(text("access-changes")))
-                .block(PageTable::new([TableColumn::left("", 1.0)]).rows(rows))
+                .block(model.heading("access-changes"))
+                .block(PageTable::new(model).left("", 1.0).rows(rows))
                 .block(model.note("access-changes-advice", Tone::Info))
                 .button(model.button(ACCESS, "access-changes-reviewed"));
         }
 
-        page.button(model.button(BACK_OFFICE, "action-back-office").primary())
+        page.button(model.primary_button(BACK_OFFICE, "action-back-office"))
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {

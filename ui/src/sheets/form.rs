@@ -1,5 +1,7 @@
 //! A sheet with a few fields and one button that submits them.
 
+use std::rc::Rc;
+
 use api::{Query, QueryReply};
 use model::Command;
 
@@ -7,7 +9,7 @@ use crate::sheet::{
     FieldValues, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, SheetField,
     SheetFieldKind,
 };
-use crate::state::{Model, NoticeKind};
+use crate::state::Model;
 
 /// The id of the submit button.
 pub const SUBMIT: &str = "submit";
@@ -27,20 +29,17 @@ pub fn reason(model: &Model, values: &FieldValues, reasons: &[&'static str]) -> 
 }
 
 /// The request that a submitted form sends to the lane.
-#[derive(Clone, Debug)]
 pub enum Submission {
     Command(Command),
     Query(Query),
     /// Nothing is sent, and the form closes.
     Unchanged,
-    /// Nothing is sent, because a value is invalid. The message appears below the field.
-    Invalid {
-        field: &'static str,
-        message: String,
-    },
+    /// Nothing is sent, because a value is invalid. The field's id is followed by the id of the message that appears
+    /// below it.
+    Invalid(&'static str, &'static str),
 }
 
-type BuildSubmission = std::rc::Rc<dyn Fn(&mut Model, &FieldValues) -> Submission>;
+type BuildSubmission = Rc<dyn Fn(&mut Model, &FieldValues) -> Submission>;
 
 /// A form that closes once the lane has accepted it, and keeps its input if the lane refuses.
 #[derive(Clone)]
@@ -62,8 +61,8 @@ impl FormSheet {
         build: impl Fn(&Model, &FieldValues) -> Submission + 'static,
     ) -> FormSheet {
         FormSheet {
-            submit: Some(model.button(SUBMIT, submit_id).primary()),
-            build: std::rc::Rc::new(move |model, values| build(model, values)),
+            submit: Some(model.primary_button(SUBMIT, submit_id)),
+            build: Rc::new(move |model, values| build(model, values)),
             ..FormSheet::question(model.localize(title_id), |_, _| {})
         }
     }
@@ -71,7 +70,7 @@ impl FormSheet {
     /// Returns a form that closes as soon as it has passed its values to `answer`.
     pub fn question(title: &str, answer: impl Fn(&mut Model, &FieldValues) + 'static) -> FormSheet {
         FormSheet {
-            build: std::rc::Rc::new(move |model, values| {
+            build: Rc::new(move |model, values| {
                 answer(model, values);
                 Submission::Unchanged
             }),
@@ -157,11 +156,8 @@ impl Sheet for FormSheet {
                     cx.set(id, value);
                 }
                 // This brings up the on-screen keyboard for a text field.
-                if let Some(first) = self
-                    .page
-                    .fields()
-                    .next()
-                    .filter(|_| self.page.is_beside_sale)
+                if let Some(first) = self.page.fields().next()
+                    && self.page.is_beside_sale
                 {
                     cx.focus(&first.id);
                 }
@@ -170,7 +166,7 @@ impl Sheet for FormSheet {
                 Submission::Command(command) => cx.submit(SUBMIT, command),
                 Submission::Query(query) => cx.request(SUBMIT, query),
                 Submission::Unchanged => cx.close(),
-                Submission::Invalid { field, message } => cx.set_error(field, message),
+                Submission::Invalid(field, message) => cx.reject(field, message),
             },
             SheetEvent::Failed(..) => {
                 for pin in self
@@ -187,7 +183,7 @@ impl Sheet for FormSheet {
             }
             SheetEvent::Done(..) | SheetEvent::Reply(..) => {
                 if let Some(message) = self.done_message.take() {
-                    cx.notify(NoticeKind::Info, message, "");
+                    cx.announce(message);
                 }
                 if self.returns_to_sale {
                     cx.close_all();

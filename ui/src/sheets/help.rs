@@ -2,8 +2,8 @@
 
 use crate::commands::{Action, COMMANDS, CommandInfo, Key};
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableCell,
-    TableColumn, TableRow, Tone,
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableCell, TableRow,
+    Tone,
 };
 use crate::state::Model;
 
@@ -30,23 +30,20 @@ fn table(model: &Model, commands: &[&CommandInfo]) -> Vec<PageBlock> {
     let rows = commands.iter().map(|command| {
         let key = command.key.map(Key::name).unwrap_or_default();
         let help = command.help_id.map_or("", |id| model.localize(id));
-        TableRow::new()
-            .cell(TableCell::toned(key, Tone::Info))
-            .cell(TableCell::with_detail(
-                model.localize(command.label_id),
-                help,
-            ))
+        TableRow::new(TableCell::toned(key, Tone::Info)).cell(TableCell::with_detail(
+            model.localize(command.label_id),
+            help,
+        ))
     });
-    let columns = [TableColumn::left("", 1.0), TableColumn::left("", 4.2)];
-    vec![PageTable::new(columns).rows(rows).into()]
+    let table = PageTable::new(model).left("", 1.0).left("", 4.2);
+    vec![table.rows(rows).into()]
 }
 
 impl Sheet for HelpSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
-        let listed = COMMANDS
+        let listed: Vec<_> = COMMANDS
             .iter()
-            .filter(|row| row.key.is_some() && !STANDARD_KEYS.contains(&row.action));
-        let listed: Vec<&CommandInfo> = listed
+            .filter(|row| row.key.is_some() && !STANDARD_KEYS.contains(&row.action))
             .filter(|row| model.view.is_none() || model.is_offered(row.action))
             .collect();
         let halves = listed.chunks(listed.len().div_ceil(2));
@@ -55,7 +52,7 @@ impl Sheet for HelpSheet {
             .block(PageBlock::Columns(
                 halves.map(|half| table(model, half)).collect(),
             ))
-            .button(model.button("close", "help-close").key(Key::F(1)).primary())
+            .button(model.primary_button("close", "help-close").key(Key::F(1)))
             .scans()
     }
 

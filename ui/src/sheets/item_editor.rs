@@ -13,7 +13,7 @@ use super::item_fields::{
 };
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    SheetField, TableColumn, TableRow, Tone,
+    SheetField, TableRow, Tone,
 };
 use crate::state::{Model, NoticeKind};
 
@@ -83,7 +83,7 @@ impl ItemEditor {
 
     fn start_new_item(&mut self, cx: &mut SheetContext<'_>) {
         self.is_loading = false;
-        cx.set(BARCODE, self.code.clone());
+        cx.set(BARCODE, &self.code);
         cx.set(UNIT, UNITS[0].1);
         let draft = self.draft.take();
         set_department(draft.as_ref().map_or("", |draft| &draft.department.0), cx);
@@ -96,7 +96,7 @@ impl ItemEditor {
     }
 
     fn show_item(&mut self, item: Item, cx: &mut SheetContext<'_>) {
-        cx.set(NAME, item.description.clone());
+        cx.set(NAME, &item.description);
         // Keep the digits that were typed while the item was loading.
         if cx.text(PRICE).is_empty() {
             cx.set(PRICE, cx.model.locale().format_decimal(item.exact_price()));
@@ -105,7 +105,7 @@ impl ItemEditor {
         let unit = UNITS.iter().find(|(unit, ..)| *unit == item.sold_by);
         cx.set(UNIT, unit.map_or("", |(_, value, _)| value));
         set_department(&item.department.0, cx);
-        cx.set(TAX, item.tax.0.clone());
+        cx.set(TAX, &item.tax.0);
         cx.set(
             AGE,
             item.age_min
@@ -163,7 +163,7 @@ impl ItemEditor {
             .iter()
             .find(|(_, value, _)| *value == values.text(UNIT));
         let unit = unit.map(|(unit, ..)| *unit);
-        let years = values.text(AGE).parse::<u8>().unwrap_or(0);
+        let years: u8 = values.text(AGE).parse().unwrap_or(0);
         // For an empty text, the lane chooses the default department and names it in the store's language.
         let department = match values.text(DEPARTMENT) {
             NO_DEPARTMENT => "",
@@ -186,7 +186,7 @@ impl ItemEditor {
             || (department.is_empty() && item.department.0 == catalog::DepartmentId::OTHER);
         let minimum = values
             .number(MIN_STOCK)
-            .unwrap_or_else(|| values.text(MIN_STOCK).to_owned());
+            .unwrap_or_else(|| values.string(MIN_STOCK));
         ItemFields {
             description: (name != item.description).then(|| name.to_owned()),
             price: (price != item.exact_price()).then(|| price.to_string()),
@@ -217,9 +217,10 @@ impl ItemEditor {
             .is_some_and(|old| old.exact_price() != saved.exact_price());
         let is_paying = cart.is_some_and(|cart| cart.phase != CartPhase::Selling);
         let reprices = has_new_price && cart.is_some() && !is_paying;
-        let hint = match (has_new_price, is_paying) {
-            (true, true) => cx.model.localize("item-price-next-sale"),
-            _ => "",
+        let hint = if has_new_price && is_paying {
+            cx.model.localize("item-price-next-sale")
+        } else {
+            ""
         };
         let was_refused = cx
             .model
@@ -283,15 +284,12 @@ impl ItemEditor {
             let code = code.to_printed();
             let label = t!(model, "item-remove", item = code);
             let remove = SheetButton::new(format!("{REMOVE_CODE_PREFIX}{place}"), label);
-            TableRow::new()
-                .cell(code)
-                .cell(remove.icon_only(Icon::Trash2))
+            TableRow::new(code).cell(remove.icon_only(Icon::Trash2))
         }));
-        let columns = [
-            TableColumn::left(model.localize("item-barcodes"), 4.0),
-            TableColumn::right("", 1.0),
-        ];
-        (!rows.is_empty()).then(|| PageTable::new(columns).rows(rows))
+        let table = PageTable::new(model)
+            .left("item-barcodes", 4.0)
+            .right("", 1.0);
+        (!rows.is_empty()).then(|| table.rows(rows))
     }
 }
 
@@ -305,7 +303,7 @@ fn questions_page(model: &Model, questions: &[Question]) -> Page {
         .back(CORRECT)
         .blocks(notes)
         .button(model.button(CONFIRM, "review-confirm"))
-        .button(model.button(CORRECT, "review-correct").primary())
+        .button(model.primary_button(CORRECT, "review-correct"))
 }
 
 fn set_department(id: &str, cx: &mut SheetContext<'_>) {
@@ -333,20 +331,16 @@ impl Sheet for ItemEditor {
         }
         let text = |id| model.localize(id);
         let is_new = self.item.is_none() && !self.is_loading;
-        let name = SheetField::text(NAME, text("prompt-item-name"))
+        let name = model
+            .text_field(NAME, "prompt-item-name")
             .required()
             .without_scans();
         let mut departments = department_options(model);
-        departments.insert(
-            1,
-            (
-                NEW_DEPARTMENT.to_owned(),
-                text("item-new-department").to_owned(),
-            ),
-        );
+        departments.insert(1, (NEW_DEPARTMENT, text("item-new-department")));
         let department = SheetField::list(DEPARTMENT, text("item-department"), departments);
         let new_department = (values.text(DEPARTMENT) == NEW_DEPARTMENT).then(|| {
-            SheetField::text(NEW_DEPARTMENT, text("item-department-name"))
+            model
+                .text_field(NEW_DEPARTMENT, "item-department-name")
                 .required()
                 .without_scans()
         });
@@ -359,20 +353,22 @@ impl Sheet for ItemEditor {
             SheetField::digits(BARCODE, text("item-add-barcode"))
         };
         let is_archived = self.item.as_ref().is_some_and(|item| item.archived);
-        let mut page = Page::new(text(if is_new {
+        let title = if is_new {
             "action-add-item"
         } else {
             "action-edit-item"
-        }))
-        .blocks(is_archived.then(|| model.note("item-archived-note", Tone::Warning)))
-        .field_row([name, price_field(model, SAVE)])
-        .field_row([department, tax_field(model)])
-        .blocks(new_department)
-        .field_row(details)
-        .block(PageBlock::Columns(vec![
-            vec![barcode.into()],
-            Vec::from_iter(self.codes_table(model).map(PageBlock::from)),
-        ]));
+        };
+        let mut page = model
+            .page(title)
+            .blocks(is_archived.then(|| model.note("item-archived-note", Tone::Warning)))
+            .field_row([name, price_field(model, SAVE)])
+            .field_row([department, tax_field(model)])
+            .blocks(new_department)
+            .field_row(details)
+            .block(PageBlock::Columns(vec![
+                vec![barcode.into()],
+                Vec::from_iter(self.codes_table(model).map(PageBlock::from)),
+            ]));
         page.takes_scans = is_new;
         if self.item.is_some() {
             let (label, icon) = if is_archived {
@@ -384,8 +380,7 @@ impl Sheet for ItemEditor {
         }
         page.button(
             model
-                .button(SAVE, "item-save")
-                .primary()
+                .primary_button(SAVE, "item-save")
                 .enabled(!self.is_loading),
         )
     }

@@ -6,44 +6,40 @@ use money::Money;
 use crate::sheet::{SheetContext, SheetField};
 use crate::state::Model;
 
-pub(super) const PRICE: &str = "price";
-pub(super) const DEPARTMENT: &str = "department";
-pub(super) const TAX: &str = "tax";
+pub const PRICE: &str = "price";
+pub const DEPARTMENT: &str = "department";
+pub const TAX: &str = "tax";
 /// The value of the option for no department.
-pub(super) const NO_DEPARTMENT: &str = "(none)";
+pub const NO_DEPARTMENT: &str = "(none)";
 /// The id of the tax category that every store can use.
 const UNTAXED: &str = "none";
 
-pub(super) fn price_field(model: &Model, submits: &str) -> SheetField {
+pub fn price_field(model: &Model, submits: &str) -> SheetField {
     SheetField::amount(PRICE, model.localize("item-price"))
         .required()
         .submits(submits)
 }
 
 /// Returns the options for a department field, ordered by name, after the option for no department.
-pub(super) fn department_options(model: &Model) -> Vec<(String, String)> {
+pub fn department_options(model: &Model) -> Vec<(&str, &str)> {
     let departments = model.tiles.departments.iter();
-    let mut options = Vec::from_iter(departments.map(|one| (one.id.0.clone(), one.name.clone())));
+    let mut options = Vec::from_iter(departments.map(|one| (&*one.id.0, &*one.name)));
     options.sort_by_cached_key(|(_, name)| catalog::fold_text(name));
-    let none = model.localize("item-no-department").to_owned();
-    options.insert(0, (NO_DEPARTMENT.to_owned(), none));
+    options.insert(0, (NO_DEPARTMENT, model.localize("item-no-department")));
     options
 }
 
-pub(super) fn tax_field(model: &Model) -> SheetField {
+pub fn tax_field(model: &Model) -> SheetField {
     let taxes = model.view.iter().flat_map(|view| &view.taxes);
-    let mut options = Vec::from_iter(taxes.map(|(id, name)| (id.0.clone(), name.clone())));
-    if !options.iter().any(|(id, _)| id == UNTAXED) {
-        options.push((
-            UNTAXED.to_owned(),
-            model.localize("item-untaxed").to_owned(),
-        ));
+    let mut options = Vec::from_iter(taxes.map(|(id, name)| (id.0.as_str(), name.as_str())));
+    if !options.iter().any(|(id, _)| *id == UNTAXED) {
+        options.push((UNTAXED, model.localize("item-untaxed")));
     }
     SheetField::list(TAX, model.localize("prompt-tax"), options).required()
 }
 
 /// Sets the tax to the usual one for the chosen department, and returns that department.
-pub(super) fn follow_department(cx: &mut SheetContext<'_>) -> Option<DepartmentTiles> {
+pub fn follow_department(cx: &mut SheetContext<'_>) -> Option<DepartmentTiles> {
     let tiles = &cx.model.tiles;
     let chosen = cx.text(DEPARTMENT);
     let department = tiles
@@ -60,7 +56,7 @@ pub(super) fn follow_department(cx: &mut SheetContext<'_>) -> Option<DepartmentT
 }
 
 /// Returns the price in the price field, or shows an error there.
-pub(super) fn entered_price(cx: &mut SheetContext<'_>) -> Option<Money> {
+pub fn entered_price(cx: &mut SheetContext<'_>) -> Option<Money> {
     let price = cx
         .values()
         .money(PRICE, cx.model.store_currency(), cx.model.locale());

@@ -7,7 +7,7 @@ use crate::commands::Key;
 use crate::entry::is_barcode;
 use crate::sheet::{
     FieldValues, Page, PageTable, Sheet, SheetButton, SheetContext, SheetEvent, SheetField,
-    TableCell, TableColumn, TableRow,
+    TableCell, TableRow, Tone,
 };
 use crate::state::Model;
 
@@ -63,23 +63,21 @@ impl ItemFinder {
                 &item.department
             };
             TableRow::pickable(format!("{RESULT_PREFIX}{place}"))
-                .cell(item.description.as_str())
-                .cell(TableCell::toned(detail, crate::sheet::Tone::Muted))
+                .cell(&item.description)
+                .cell(TableCell::toned(detail, Tone::Muted))
                 .cell(model.locale().format_decimal(&item.price))
         });
-        let columns = [
-            TableColumn::left("", 5.0),
-            TableColumn::left("", 2.5),
-            TableColumn::right("", 1.5),
-        ];
         let empty = if self.is_waiting {
             "looking"
         } else {
             "nothing-found"
         };
-        PageTable::new(columns)
+        PageTable::new(model)
+            .left("", 5.0)
+            .left("", 2.5)
+            .right("", 1.5)
             .rows(rows)
-            .when_empty(model.localize(empty))
+            .when_empty(empty)
     }
 
     /// Handles the events that concern the search. Returns the code of an item that was scanned or chosen.
@@ -90,7 +88,7 @@ impl ItemFinder {
                 self.search(text, cx);
                 None
             }
-            SheetEvent::Scanned(code) => Some((*code).to_owned()),
+            SheetEvent::Scanned(code) => Some(code.to_string()),
             SheetEvent::Picked(id) => {
                 let place: usize = id.strip_prefix(RESULT_PREFIX)?.parse().ok()?;
                 Some(self.found.get(place)?.code.clone())
@@ -114,7 +112,7 @@ impl ItemFinder {
             }
             _ => None,
         }?;
-        self.found = Vec::new();
+        self.found.clear();
         self.is_waiting = false;
         self.picks_first = false;
         cx.set(SEARCH, "");
@@ -146,14 +144,14 @@ impl ItemFinder {
 /// A search that fills a field of the sheet below with the chosen item's code.
 #[derive(Clone)]
 pub struct ItemSearchSheet {
-    field: String,
+    field: &'static str,
     finder: ItemFinder,
 }
 
 impl ItemSearchSheet {
-    pub fn for_field(field: impl Into<String>) -> ItemSearchSheet {
+    pub fn for_field(field: &'static str) -> ItemSearchSheet {
         ItemSearchSheet {
-            field: field.into(),
+            field,
             finder: ItemFinder::with_archived(),
         }
     }
@@ -170,7 +168,7 @@ impl Sheet for ItemSearchSheet {
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
         if let Some(code) = self.finder.handle(&event, cx) {
-            cx.close_with(&self.field, code);
+            cx.close_with(self.field, &code);
         }
     }
 }

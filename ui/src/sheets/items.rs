@@ -1,13 +1,13 @@
 //! Finds an item to edit, and lists the barcodes that were sold as custom amounts and still need a name.
 
-use api::{Query, QueryReply, UnknownBarcode};
+use api::{Query, QueryReply};
 use lucide_icons::Icon;
+use model::UnknownBarcode;
 
 use super::item_editor::{ItemDraft, ItemEditor};
 use super::item_search::{ItemFinder, SEARCH};
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableColumn,
-    TableRow, Tone,
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableRow, Tone,
 };
 use crate::state::Model;
 
@@ -32,7 +32,6 @@ impl Default for ItemsSheet {
 impl ItemsSheet {
     fn unknown_blocks(&self, model: &Model) -> Vec<PageBlock> {
         let locale = model.locale();
-        let text = |id| model.localize(id);
         if self.unknown.is_empty() {
             return vec![model.hero(
                 Icon::ScanBarcode,
@@ -45,23 +44,22 @@ impl ItemsSheet {
             let mut departments = model.tiles.departments.iter();
             let department = departments.find(|one| one.id == sold.department);
             TableRow::pickable(format!("{UNKNOWN}-{}", sold.code))
-                .cell(sold.code.as_str())
+                .cell(&sold.code)
                 .cell(department.map_or("", |one| &one.name))
                 .cell(locale.format_date_time(sold.at))
                 .cell(sold.sales.to_string())
                 .cell(locale.format_money(sold.price))
         });
-        let columns = [
-            TableColumn::left(text("item-barcode"), 3.0),
-            TableColumn::left(text("item-department"), 3.0),
-            TableColumn::left(text("items-last-sold"), 3.0),
-            TableColumn::right(text("items-times-sold"), 1.5),
-            TableColumn::right(text("item-price"), 1.5),
-        ];
+        let table = PageTable::new(model)
+            .left("item-barcode", 3.0)
+            .left("item-department", 3.0)
+            .left("items-last-sold", 3.0)
+            .right("items-times-sold", 1.5)
+            .right("item-price", 1.5);
         vec![
-            PageBlock::heading(text("items-unknown")),
+            model.heading("items-unknown"),
             model.note("items-unknown-help", Tone::Muted),
-            PageTable::new(columns).rows(rows).into(),
+            table.rows(rows).into(),
         ]
     }
 
@@ -93,9 +91,8 @@ impl Sheet for ItemsSheet {
             .blocks(self.unknown_blocks(model))
             .button(
                 model
-                    .button(ADD, "action-add-item")
-                    .icon(Icon::Plus)
-                    .primary(),
+                    .primary_button(ADD, "action-add-item")
+                    .icon(Icon::Plus),
             );
         self.finder.overlay(page, model, values)
     }

@@ -1,8 +1,10 @@
 //! The searchable list behind a field with many options.
 
+use itertools::Itertools;
+
 use crate::sheet::{
     FieldOption, FieldValues, Page, PageTable, Sheet, SheetContext, SheetEvent, SheetField,
-    TableColumn, TableRow,
+    TableRow,
 };
 use crate::state::Model;
 
@@ -21,13 +23,12 @@ impl OptionPicker {
     fn matches(&self, values: &FieldValues) -> Vec<&FieldOption> {
         let wanted = catalog::fold_text(values.text(SEARCH));
         let options = self.field.kind.options().iter();
-        let mut found: Vec<_> = options
+        let found = options
             .filter_map(|option| {
                 Some((catalog::fold_text(&option.label).find(&wanted)? > 0, option))
             })
-            .collect();
-        found.sort_by_key(|(is_inside, _)| *is_inside);
-        found.into_iter().map(|(_, option)| option).collect()
+            .sorted_by_key(|(is_inside, _)| *is_inside);
+        found.map(|(_, option)| option).collect()
     }
 }
 
@@ -35,12 +36,13 @@ impl Sheet for OptionPicker {
     fn page(&self, model: &Model, values: &FieldValues) -> Page {
         let rows = self.matches(values).into_iter().map(|option| {
             TableRow::pickable(&option.value)
-                .cell(option.label.as_str())
+                .cell(&option.label)
                 .selected(option.value == self.current)
         });
-        let table = PageTable::new([TableColumn::left("", 1.0)])
+        let table = PageTable::new(model)
+            .left("", 1.0)
             .rows(rows)
-            .when_empty(model.localize("sheet-no-matches"));
+            .when_empty("sheet-no-matches");
         Page::new(&self.field.label)
             .block(SheetField::search(SEARCH, model.localize("sheet-search")))
             .block(table)

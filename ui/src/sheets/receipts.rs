@@ -10,7 +10,7 @@ use super::form::{FormSheet, Submission, reason_field};
 use crate::commands::Key;
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    SheetField, TableCell, TableColumn, TableRow, Tone,
+    SheetField, TableCell, TableRow, Tone,
 };
 use crate::state::Model;
 
@@ -112,8 +112,8 @@ impl ReceiptsSheet {
         let selected = self.selected.as_deref();
         let button = |id, label| model.button(id, label).enabled(selected.is_some());
         let is_live = selected.is_some_and(|found| found.receipt.detail.voided_by.is_none());
-        let lines = selected.iter().flat_map(|found| &found.returns);
-        let is_returnable = lines.into_iter().any(|line| line.returnable_milli > 0);
+        let mut lines = selected.iter().flat_map(|found| &found.returns);
+        let is_returnable = lines.any(|line| line.returnable_milli > 0);
         vec![
             button("void", "action-void-receipt")
                 .icon(Icon::Ban)
@@ -200,7 +200,7 @@ pub(crate) fn email_form(model: &Model, found: &Receipt, receipt: String) -> For
     };
     let build = move |_: &Model, values: &FieldValues| {
         let receipt = receipt.clone();
-        let to = values.text("address").to_owned();
+        let to = values.string("address");
         Submission::Query(Query::Email { receipt, to })
     };
     FormSheet::new(model, "action-email", "receipts-send", build)
@@ -216,19 +216,17 @@ impl Sheet for ReceiptsSheet {
             (0, None, "") => "notice-no-receipt",
             (0, None, _) => "sheet-no-matches",
         };
-        let columns = [
-            TableColumn::left("", 3.2),
-            TableColumn::left("", 4.4),
-            TableColumn::right("", 2.0),
-        ];
-        let table = PageTable::new(columns)
+        let table = PageTable::new(model)
+            .left("", 3.2)
+            .left("", 4.4)
+            .right("", 2.0)
             .rows(
                 self.list
                     .receipts
                     .iter()
                     .map(|listed| self.row(model, listed)),
             )
-            .when_empty(model.localize(empty_text));
+            .when_empty(empty_text);
         let older = model.button("older", "receipts-older").icon(Icon::History);
         let mut page = model
             .page("action-receipts")
@@ -255,9 +253,7 @@ impl Sheet for ReceiptsSheet {
             SheetEvent::Pressed(button) => self.act(button, cx),
             SheetEvent::Reply(_, QueryReply::Receipts(found)) => self.add_results(found, cx),
             SheetEvent::Reply(_, QueryReply::Receipt(found)) => self.selected = Some(found),
-            SheetEvent::Reply(_, QueryReply::Printing) => {
-                cx.inform("notice-printing");
-            }
+            SheetEvent::Reply(_, QueryReply::Printing) => cx.inform("notice-printing"),
             SheetEvent::Failed(SEARCH, _) => self.steps = 0,
             SheetEvent::Failed(PREVIEW, _) => self.selected = None,
             _ => {}

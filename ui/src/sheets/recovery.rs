@@ -29,21 +29,21 @@ fn managers(model: &Model) -> Vec<(String, String)> {
 
 impl Sheet for ForgotPinSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
-        let text = |id| model.localize(id);
         let managers = managers(model);
-        let label = text("staff-role-manager");
+        let label = model.localize("staff-role-manager");
         let manager = if managers.len() > MANAGER_CHOICES_MAX {
             SheetField::list("manager", label, managers)
         } else {
             SheetField::choice("manager", label, managers)
         };
-        let key = SheetField::text("key", text("backup-key"));
-        Page::new(text("staff-forgot-pin"))
-            .block(PageBlock::text(text("recovery-intro")))
+        let key = model.text_field("key", "backup-key");
+        model
+            .page("staff-forgot-pin")
+            .block(PageBlock::text(model.localize("recovery-intro")))
             .block(manager.required())
             .block(key.required())
             .block(new_pin_fields(model, true, "recover"))
-            .button(model.button("recover", "recovery-set-pin").primary())
+            .button(model.primary_button("recover", "recovery-set-pin"))
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {

@@ -5,7 +5,9 @@ use model::{Command, DrawerCommand, ReturnCommand, SessionCommand};
 
 use super::form::{FormSheet, REASON, SUBMIT, Submission, reason, reason_field};
 use super::item_search::{self, ItemSearchSheet};
-use crate::sheet::{FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField};
+use crate::sheet::{
+    FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField, Tone,
+};
 use crate::state::Model;
 use crate::update::returns;
 
@@ -78,16 +80,10 @@ fn parse_time(text: &str) -> Option<String> {
 
 pub(crate) fn confirm_date_form(model: &Model) -> FormSheet {
     let build = |model: &Model, values: &FieldValues| {
-        let invalid = |field, id| Submission::Invalid {
-            field,
-            message: model.localize(id).to_owned(),
-        };
-        match (
-            model.locale().parse_date(values.text("day")),
-            parse_time(values.text("time")),
-        ) {
-            (None, _) => invalid("day", "date-invalid"),
-            (_, None) => invalid("time", "date-time-invalid"),
+        let day = model.locale().parse_date(values.text("day"));
+        match (day, parse_time(values.text("time"))) {
+            (None, _) => Submission::Invalid("day", "date-invalid"),
+            (_, None) => Submission::Invalid("time", "date-time-invalid"),
             (Some(day), Some(time)) => {
                 Submission::Command(Command::Session(SessionCommand::ConfirmDate { day, time }))
             }
@@ -109,14 +105,10 @@ pub(crate) fn confirm_date_form(model: &Model) -> FormSheet {
 
 /// Lets a manager accept the risk of continuing without the lanes that the store is waiting for.
 pub(crate) fn continue_form(model: &Model) -> FormSheet {
-    let build = |model: &Model, values: &FieldValues| {
-        let pin = model::Pin(values.text("pin").to_owned());
+    let build = |_: &Model, values: &FieldValues| {
+        let pin = model::Pin(values.string("pin"));
         if values.text("manager").is_empty() && !pin.is_badge() {
-            let message = model.localize("sheet-value-required").to_owned();
-            return Submission::Invalid {
-                field: "manager",
-                message,
-            };
+            return Submission::Invalid("manager", "sheet-value-required");
         }
         let employee = values.text("manager").into();
         Submission::Query(api::Query::ContinueWithoutLanes { employee, pin })
@@ -128,10 +120,7 @@ pub(crate) fn continue_form(model: &Model) -> FormSheet {
     });
     let done = ["notice-continued", "notice-continued-hint"].map(|id| model.localize(id));
     FormSheet::new(model, "action-continue", "accept-risk", build)
-        .block(PageBlock::note(
-            risk.unwrap_or_default(),
-            crate::sheet::Tone::Warning,
-        ))
+        .block(PageBlock::note(risk.unwrap_or_default(), Tone::Warning))
         .block(PageBlock::Fields(vec![
             SheetField::digits("manager", model.localize("prompt-manager")),
             SheetField::pin("pin", model.localize("prompt-pin"))
@@ -163,7 +152,7 @@ impl Sheet for ReturnWithoutReceiptSheet {
                     .submits(SUBMIT),
             )
             .button(item_search::find_button(model))
-            .button(model.button(SUBMIT, "action-return-items").primary())
+            .button(model.primary_button(SUBMIT, "action-return-items"))
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
@@ -176,7 +165,7 @@ impl Sheet for ReturnWithoutReceiptSheet {
                     return;
                 };
                 let command = ReturnCommand::ReturnUnreceipted {
-                    code: values.text("code").to_owned(),
+                    code: values.string("code"),
                     quantity: values.number("quantity"),
                     price: None,
                     serial: None,

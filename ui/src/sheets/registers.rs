@@ -8,8 +8,8 @@ use super::store_fields::CODE;
 use crate::commands::Action;
 use crate::registers::{RegisterCondition, take_over_command};
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableCell,
-    TableColumn, TableRow, Tone,
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableCell, TableRow,
+    Tone,
 };
 use crate::state::Model;
 use crate::status::{head_office_text, printer_warning, status_text};
@@ -44,7 +44,7 @@ impl RegistersSheet {
             RegisterCondition::Down => ("lane-away", Tone::Error),
         };
         let sale = self.sales().find(|(_, at)| at.lane == lane.number);
-        let summary = sale.map(|(sale, at)| {
+        let summary = sale.map_or(TableCell::from(""), |(sale, at)| {
             let items = t!(model, "registers-open-sale", count = at.items);
             let total = sale.due.map(|due| model.format_total(due));
             TableCell::with_detail(items, total.unwrap_or_default())
@@ -52,16 +52,15 @@ impl RegistersSheet {
         let button = match sale {
             Some((_, at)) if !lane.reachable => {
                 let button = model.button(take_over_id(at), "takeover-accept");
-                Some(TableCell::Button(button.enabled(!model.has_sale())))
+                TableCell::Button(button.enabled(!model.has_sale()))
             }
-            _ => None,
+            _ => "".into(),
         };
-        TableRow::new()
-            .cell(lane.number.to_string())
-            .cell(lane.name.as_str())
+        TableRow::new(lane.number.to_string())
+            .cell(&lane.name)
             .cell(TableCell::toned(model.localize(state), tone))
-            .cell(summary.unwrap_or("".into()))
-            .cell(button.unwrap_or("".into()))
+            .cell(summary)
+            .cell(button)
     }
 }
 
@@ -82,7 +81,7 @@ fn condition_blocks(model: &Model, view: &LaneView) -> Vec<PageBlock> {
         .chain(printer_warning(view));
     blocks.extend(warnings.map(|warning| PageBlock::note(warning, Tone::Warning)));
     if view.status.hq.configured {
-        blocks.push(PageBlock::heading(model.localize("head-office")));
+        blocks.push(model.heading("head-office"));
         blocks.push(PageBlock::text(head_office_text(view)));
     }
     blocks
@@ -90,7 +89,7 @@ fn condition_blocks(model: &Model, view: &LaneView) -> Vec<PageBlock> {
 
 pub(super) fn rejoin_form(model: &Model) -> FormSheet {
     let build = |model: &Model, values: &FieldValues| {
-        let code = values.text(CODE).to_owned();
+        let code = values.string(CODE);
         let language = model.language();
         Submission::Query(match model.start_fault {
             Some(_) => Query::Machine(api::MachineRequest::Rejoin { code, language }),
@@ -115,7 +114,12 @@ impl Sheet for RegistersSheet {
         let Some(view) = &model.view else {
             return page;
         };
-        let columns = [1.3, 2.2, 2.8, 2.3, 2.2].map(|weight| TableColumn::left("", weight));
+        let table = PageTable::new(model)
+            .left("", 1.3)
+            .left("", 2.2)
+            .left("", 2.8)
+            .left("", 2.3)
+            .left("", 2.2);
         let rows = view
             .status
             .lanes
@@ -136,13 +140,13 @@ impl Sheet for RegistersSheet {
         }
         page.scans()
             .subtitle(&view.store_name)
-            .block(PageTable::new(columns).rows(rows))
+            .block(table.rows(rows))
             .button(
                 model
                     .button("devices", "action-devices")
                     .icon(Icon::Printer),
             )
-            .button(model.button("done", "devices-done").primary())
+            .button(model.primary_button("done", "devices-done"))
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {

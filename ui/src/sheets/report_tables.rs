@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 use api::StoreSales;
 use i18n::{Text, printout};
-use model::{DrawerCountTotals, LaneDayStatus, Sum, Sums, Tally};
+use itertools::Itertools;
+use model::{DrawerCountTotals, LaneDayStatus, Sum, Tally};
 use money::{Currency, Money};
 
 use crate::sheet::{Figure, PageBlock, PageTable, TableCell, TableColumn, TableRow, Tone};
@@ -15,12 +16,6 @@ use crate::state::Model;
 pub(super) struct ReportTables<'a> {
     model: &'a Model,
     currency: Currency,
-}
-
-fn largest_first(sums: &Sums) -> Vec<(&String, &Sum)> {
-    let mut rows = Vec::from_iter(sums);
-    rows.sort_by_key(|(_, sum)| Reverse(sum.amount));
-    rows
 }
 
 impl ReportTables<'_> {
@@ -43,18 +38,11 @@ impl ReportTables<'_> {
         text.localize(self.model.locale())
     }
 
-    /// Returns a table with a wide first column and right-aligned columns after it.
-    fn table(&self, first: &'static str, others: &[(&'static str, f32)]) -> PageTable {
-        let text = |id| self.model.localize(id);
-        let others = others
-            .iter()
-            .map(|(id, weight)| TableColumn::right(text(id), *weight));
-        let table = PageTable::new(
-            [TableColumn::left(text(first), 3.0)]
-                .into_iter()
-                .chain(others),
-        );
-        table.when_empty(text("report-no-sales"))
+    /// Returns a table with a wide first column for the tender.
+    fn tender_table(&self) -> PageTable {
+        PageTable::new(self.model)
+            .left("report-tender", 3.0)
+            .when_empty("report-no-sales")
     }
 
     /// Returns the key figures in large type.
@@ -75,19 +63,20 @@ impl ReportTables<'_> {
     }
 
     pub fn tenders(&self, totals: &Tally) -> PageBlock {
-        let row = |name: &str, count, minor| {
-            TableRow::new()
-                .cell(name)
-                .cell(self.number(count))
-                .cell(self.money(minor))
+        let row = |name: &str, sum: &Sum| {
+            TableRow::new(name)
+                .cell(self.number(sum.count))
+                .cell(self.money(sum.amount))
         };
-        let taken = largest_first(&totals.tenders).into_iter();
-        let taken =
-            taken.map(|(kind, sum)| row(self.model.tender_name(kind), sum.count, sum.amount));
-        let table = self.table(
-            "report-tender",
-            &[("report-count", 1.3), ("report-amount", 2.0)],
-        );
+        let taken = totals
+            .tenders
+            .iter()
+            .sorted_by_key(|(_, sum)| Reverse(sum.amount));
+        let taken = taken.map(|(kind, sum)| row(self.model.tender_name(kind), sum));
+        let table = self
+            .tender_table()
+            .right("report-count", 1.3)
+            .right("report-amount", 2.0);
 
         let extras = [
             (printout::TIPS, totals.tips),
@@ -95,7 +84,7 @@ impl ReportTables<'_> {
             (printout::CASH_BACK, totals.cash_back),
         ];
         let extras = extras.into_iter().filter(|(_, sum)| sum.count != 0);
-        let extras = extras.map(|(label, sum)| row(self.printed(label), sum.count, sum.amount));
+        let extras = extras.map(|(label, sum)| row(self.printed(label), &sum));
         table.rows(taken).rows(extras).into()
     }
 
@@ -130,8 +119,7 @@ impl ReportTables<'_> {
         let rows = Vec::from_iter(others.map(|(kind, sum)| {
             let money = |minor| Money::from_minor(minor, kind.parse().unwrap_or(self.currency));
             let (difference, tone) = self.over_short(money(sum.over_short()));
-            TableRow::new()
-                .cell(self.model.tender_name(kind))
+            TableRow::new(self.model.tender_name(kind))
                 .cell(locale.format_money(money(sum.expected)))
                 .cell(locale.format_money(money(sum.counted)))
                 .cell(TableCell::toned(difference, tone))
@@ -157,7 +145,9 @@ impl ReportTables<'_> {
             ]),
         ];
         if !rows.is_empty() {
-            let table = self.table("report-tender", &labels.map(|id| (id, 2.0)));
+            let table = labels
+                .into_iter()
+                .fold(self.tender_table(), |table, id| table.right(id, 2.0));
             blocks.push(table.rows(rows).into());
         }
         blocks
@@ -181,7 +171,6 @@ impl ReportTables<'_> {
     }
 
     pub fn registers(&self, sales: &StoreSales) -> PageBlock {
-        let text = |id| self.model.localize(id);
         let rows = sales.lanes.iter().map(|lane| {
             let (status, tone) = match lane.status {
                 LaneDayStatus::Missing => ("report-register-missing", Tone::Warning),
@@ -191,18 +180,20 @@ impl ReportTables<'_> {
                 LaneDayStatus::Open => ("report-register-open", Tone::Normal),
                 LaneDayStatus::Closed => ("report-register-closed", Tone::Good),
             };
-            TableRow::new()
-                .cell(lane.name.as_str())
-                .cell(TableCell::toned(text(status), tone))
+            TableRow::new(&lane.name)
+                .cell(TableCell::toned(self.model.localize(status), tone))
                 .cell(self.number(lane.sales.count))
                 .cell(self.money(lane.sales.amount))
         });
-        let table = PageTable::new([
-            TableColumn::left(text("report-register"), 3.0),
-            TableColumn::left(text("report-status"), 3.0),
-            TableColumn::right(text("report-receipts"), 1.5),
-            TableColumn::right(self.printed(printout::NET_SALES), 2.0),
-        ]);
+        let mut table = PageTable::new(self.model)
+            .left("report-register", 3.0)
+            .left("report-status", 3.0)
+            .right("report-receipts", 1.5);
+        table.columns.push(TableColumn {
+            title: self.printed(printout::NET_SALES),
+            weight: 2.0,
+            is_right_aligned: true,
+        });
         table.rows(rows).into()
     }
 }

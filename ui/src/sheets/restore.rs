@@ -75,8 +75,7 @@ impl RestoreSheet {
         page.side(model.note("restore-caution", Tone::Warning))
             .button(
                 model
-                    .button(RESTORE, "restore-submit")
-                    .primary()
+                    .primary_button(RESTORE, "restore-submit")
                     .enabled(!lacks_drive),
             )
     }
@@ -85,12 +84,12 @@ impl RestoreSheet {
         let values = cx.values();
         let source = match values.text(SOURCE) {
             HEAD_OFFICE => BackupDestination::HeadOffice,
-            field => BackupDestination::Folder(values.text(field).to_owned()),
+            field => BackupDestination::Folder(values.string(field)),
         };
         let uses_code = !without_hq && (self.has_hq || source == BackupDestination::HeadOffice);
         let request = RestoreRequest {
             source,
-            key: RecoveryKeyText(values.text(KEY).to_owned()),
+            key: RecoveryKeyText(values.string(KEY)),
             hq_code: if uses_code {
                 values.optional(HQ_CODE).map(model::Pin)
             } else {
@@ -122,8 +121,8 @@ impl RestoreSheet {
 }
 
 fn summary_page(page: Page, summary: &RestoreSummary, model: &Model) -> Page {
-    let time = |at: model::LocalTime| model.locale().format_date_time(at);
-    let fact = |label, value: String| Figure::new(model.localize(label), value);
+    let time = |at| model.locale().format_date_time(at);
+    let fact = |label, value| Figure::new(model.localize(label), value);
     let mut facts = vec![
         fact("restore-backup-from", time(summary.backup_at)),
         fact("restore-number", summary.number.to_string()),
@@ -154,10 +153,10 @@ fn summary_page(page: Page, summary: &RestoreSummary, model: &Model) -> Page {
     ))
     .block(PageBlock::Facts(facts))
     .blocks(warnings.map(|(_, text)| model.note(text, Tone::Warning)))
-    .side(PageBlock::heading(model.localize("restore-until")))
+    .side(model.heading("restore-until"))
     .side(PageBlock::Facts(lanes.collect()))
     .side(model.note("restore-until-note", Tone::Muted))
-    .button(model.button(DONE, "setup-start-selling").primary())
+    .button(model.primary_button(DONE, "setup-start-selling"))
 }
 
 impl Sheet for RestoreSheet {
@@ -166,7 +165,7 @@ impl Sheet for RestoreSheet {
         match (&self.summary, self.percent_done) {
             (Some(summary), _) => summary_page(page.without_back(), summary, model),
             (None, Some(percent)) => {
-                let title = t!(model, "restore-progress", percent = percent.to_string());
+                let title = t!(model, "restore-progress", percent = percent);
                 page.without_back().block(PageBlock::hero(
                     Icon::ArchiveRestore,
                     Tone::Info,

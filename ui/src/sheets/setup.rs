@@ -5,7 +5,7 @@
 mod pages;
 
 use api::{FirstRun, NewStore, Query, QueryReply, SetupFault};
-use catalog::{Country, EmployeeId, Locale};
+use catalog::{Country, Locale};
 use model::{Command, Pin, SessionCommand};
 
 use super::employees::checked_new_pin;
@@ -32,8 +32,9 @@ const SHUT_DOWN: &str = "shut-down";
 /// The number of rate fields where the rates are unknown: the standard rate and a reduced one.
 const ASKED_RATES: usize = 2;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq)]
 enum Step {
+    #[default]
     Welcome,
     Country,
     Store,
@@ -45,26 +46,19 @@ enum Step {
     Join,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Where the first items come from. The names are the ids of the tiles.
+#[derive(Clone, Copy, Default, PartialEq, strum::EnumString, strum::AsRefStr)]
 enum ItemSource {
+    #[default]
+    #[strum(serialize = "items-none")]
     None,
+    #[strum(serialize = "items-sample")]
     Sample,
+    #[strum(serialize = "items-file")]
     File,
 }
 
-impl ItemSource {
-    const ALL: [ItemSource; 3] = [ItemSource::None, ItemSource::Sample, ItemSource::File];
-
-    fn button_id(self) -> &'static str {
-        match self {
-            ItemSource::None => "items-none",
-            ItemSource::Sample => "items-sample",
-            ItemSource::File => "items-file",
-        }
-    }
-}
-
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct SetupSheet {
     can_join: bool,
     step: Step,
@@ -94,11 +88,7 @@ impl SetupSheet {
     pub fn new(kind: FirstRun) -> SetupSheet {
         SetupSheet {
             can_join: kind == FirstRun::NoLane,
-            step: Step::Welcome,
-            items: ItemSource::None,
-            machine_time_zone: None,
-            is_waiting: false,
-            recovery_key: None,
+            ..SetupSheet::default()
         }
     }
 
@@ -115,9 +105,10 @@ impl SetupSheet {
         cx.set_on(TAX_INCLUDED, !country.adds_sales_tax());
         let rates = country.vat().map(|vat| vat.rates).unwrap_or_default();
         for index in 0..rate_count(country) {
-            let text = |rate: &money::Rate| fields::rate_text(*rate, cx.model.locale());
-            let text = rates.get(index).map(text).unwrap_or_default();
-            cx.set(rate_id(index), text);
+            let text = rates
+                .get(index)
+                .map(|rate| fields::rate_text(*rate, cx.model.locale()));
+            cx.set(rate_id(index), text.unwrap_or_default());
         }
     }
 
@@ -126,16 +117,16 @@ impl SetupSheet {
         let tax_rates = fields::read_rates(cx, rate_count(country))?;
         let values = cx.values();
         Some(NewStore {
-            name: values.text(NAME).to_owned(),
+            name: values.string(NAME),
             address: fields::address(values),
-            tax_number: values.text(TAX_NUMBER).to_owned(),
+            tax_number: values.string(TAX_NUMBER),
             country: country.code.to_owned(),
-            time_zone: values.text(TIME_ZONE).to_owned(),
+            time_zone: values.string(TIME_ZONE),
             language: fields::language(values),
             tax_rates,
             tax_included: values.is_on(TAX_INCLUDED),
-            owner_name: values.text(OWNER).to_owned(),
-            pin: Pin(values.text(PIN).to_owned()),
+            owner_name: values.string(OWNER),
+            pin: Pin(values.string(PIN)),
             with_sample_data: self.items == ItemSource::Sample,
         })
     }
@@ -186,8 +177,8 @@ impl SetupSheet {
             Step::Join => {
                 let values = cx.values();
                 let query = Query::Join {
-                    code: values.text(CODE).to_owned(),
-                    lane_name: values.text(REGISTER_NAME).to_owned(),
+                    code: values.string(CODE),
+                    lane_name: values.string(REGISTER_NAME),
                     language: fields::language(values),
                 };
                 self.request(cx, query);
@@ -223,10 +214,7 @@ impl SetupSheet {
             CALIBRATE => cx.perform(Action::Calibrate),
             DEVICES => cx.perform(Action::Devices),
             _ => {
-                let mut sources = ItemSource::ALL.into_iter();
-                self.items = sources
-                    .find(|of| of.button_id() == id)
-                    .unwrap_or(self.items);
+                self.items = id.parse().unwrap_or(self.items);
                 cx.focus(NEXT);
             }
         }
@@ -249,7 +237,17 @@ impl SetupSheet {
                 recovery_key,
             } => {
                 self.recovery_key = recovery_key;
-                self.sign_in_owner(employee, cx);
+                self.step = Step::Devices;
+                self.is_waiting = false;
+                cx.model.setup_locale = None;
+
+                let pin = Pin(cx.text(PIN).to_owned());
+                cx.set(PIN, "");
+                cx.set(PIN_AGAIN, "");
+                cx.submit(
+                    "sign-in",
+                    Command::Session(SessionCommand::SignIn { employee, pin }),
+                );
             }
             QueryReply::Joined => {
                 cx.model.setup_locale = None;
@@ -262,19 +260,6 @@ impl SetupSheet {
             }
             _ => {}
         }
-    }
-
-    fn sign_in_owner(&mut self, employee: EmployeeId, cx: &mut SheetContext<'_>) {
-        let pin = Pin(cx.text(PIN).to_owned());
-        cx.set(PIN, "");
-        cx.set(PIN_AGAIN, "");
-        cx.model.setup_locale = None;
-        self.step = Step::Devices;
-        self.is_waiting = false;
-        cx.submit(
-            "sign-in",
-            Command::Session(SessionCommand::SignIn { employee, pin }),
-        );
     }
 }
 

@@ -28,12 +28,13 @@ impl Sheet for StartFaultSheet {
             StartFault::Options => ("start-options", "start-correct-options", false),
             StartFault::NotResponding => ("start-not-responding", "start-restart", true),
         };
-        let recoveries = vec![
+        let recoveries = [
             model.button("rejoin", "join-submit"),
             model.button("start-over", "start-over"),
         ];
 
-        let mut page = Page::new(model.localize("start-failed"))
+        let mut page = model
+            .page("start-failed")
             .subtitle(model.localize("start-retrying"))
             .block(model.hero(Icon::TriangleAlert, Tone::Error, reason, remedy))
             .blocks(
@@ -66,16 +67,12 @@ impl Sheet for StartFaultSheet {
 }
 
 fn start_over_form(model: &Model) -> FormSheet {
-    let build = |model: &Model, values: &FieldValues| {
+    let build = |_: &Model, values: &FieldValues| {
         if values.is_on(CONFIRMED) {
             return Submission::Query(Query::Machine(MachineRequest::SetDataAside));
         }
 
-        let message = model.localize("start-over-unconfirmed").to_owned();
-        Submission::Invalid {
-            field: CONFIRMED,
-            message,
-        }
+        Submission::Invalid(CONFIRMED, "start-over-unconfirmed")
     };
     FormSheet::new(model, "start-over-title", "start-over", build)
         .block(model.note("start-over-text", Tone::Warning))

@@ -18,7 +18,7 @@ use super::item_search::{ItemFinder, SEARCH};
 use crate::message::Sound;
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    SheetField, TableCell, TableColumn, TableRow, Tone,
+    SheetField, TableCell, TableRow, Tone,
 };
 use crate::state::{Model, NoticeKind};
 
@@ -98,7 +98,7 @@ impl StockRow {
 
     /// Returns the entered quantity in thousandths, or `None` if it is not valid for the item's unit.
     fn milli(&self, values: &FieldValues) -> Option<i64> {
-        let number = i18n::parse_decimal(values.text(&self.quantity_id()))?;
+        let number = values.number(&self.quantity_id())?;
         if number.chars().all(|c| matches!(c, '0' | '.')) {
             return Some(0);
         }
@@ -167,10 +167,8 @@ impl StockSheet {
         self.note_codes.push(code.to_owned());
 
         if count < total {
-            let count = count.to_string();
-            let total = total.to_string();
             let text = t!(cx.model, "stock-scan-next", count = count, total = total);
-            return cx.notify(NoticeKind::Info, text, "");
+            return cx.announce(text);
         }
 
         let Some(transfer) = std::mem::take(&mut self.scans).transfer() else {
@@ -209,7 +207,6 @@ impl StockSheet {
                     code,
                     lot,
                     milli: Some(milli),
-                    ..
                 }),
                 None,
             ) => {
@@ -232,7 +229,7 @@ impl StockSheet {
             found.stock_milli = None;
         }
         let item = &found.item;
-        let description = found.item.description.clone();
+        let description = item.description.clone();
         if item.selling.fee {
             return refuse(&Refusal::FeeStock { description }, cx);
         }
@@ -332,7 +329,7 @@ impl StockSheet {
         let counted = |id, count: usize| t!(cx.model, id, count = count);
         let recorded = counted("stock-recorded", self.recorded);
         if self.rows.is_empty() {
-            cx.notify(NoticeKind::Info, recorded, "");
+            cx.announce(recorded);
             return cx.close();
         }
         let hint = if self.recorded > 0 {
@@ -372,8 +369,7 @@ impl StockSheet {
         let rows = self.rows.iter().map(|row| {
             let item = &row.found.item;
             let label = |id| t!(model, id, item = item.description);
-            let mut cells = TableRow::new()
-                .cell(row.name_cell(model))
+            let mut cells = TableRow::new(row.name_cell(model))
                 .cell(row.format_stock(model, row.found.stock_milli.unwrap_or(0)));
             let quantity = SheetField::number(row.quantity_id(), label("stock-quantity-of"));
             cells = cells.cell(quantity.suffix(item.sold_by.symbol()).required());
@@ -395,21 +391,18 @@ impl StockSheet {
             );
             cells.cell(remove.icon_only(Icon::Trash2))
         });
-        let mut columns = vec![
-            TableColumn::left(model.localize("stock-item"), 5.0),
-            TableColumn::right(model.localize("stock-on-hand"), 2.0),
-            TableColumn::right(model.localize("action-quantity"), 2.5),
-        ];
-        columns.extend(
-            self.transfer
-                .is_none()
-                .then(|| TableColumn::right(model.localize("stock-cost"), 2.5)),
-        );
-        columns.extend(has_lots.then(|| TableColumn::left(model.localize("stock-lot"), 2.0)));
-        columns.push(TableColumn::right("", 1.0));
-        PageTable::new(columns)
-            .rows(rows)
-            .when_empty(model.localize("stock-empty"))
+
+        let mut table = PageTable::new(model)
+            .left("stock-item", 5.0)
+            .right("stock-on-hand", 2.0)
+            .right("action-quantity", 2.5);
+        if self.transfer.is_none() {
+            table = table.right("stock-cost", 2.5);
+        }
+        if has_lots {
+            table = table.left("stock-lot", 2.0);
+        }
+        table.right("", 1.0).rows(rows).when_empty("stock-empty")
     }
 
     fn review_table(&self, model: &Model, values: &FieldValues) -> PageTable {
@@ -422,30 +415,31 @@ impl StockSheet {
             } else {
                 Tone::Normal
             };
-            TableRow::new()
-                .cell(row.name_cell(model))
+            TableRow::new(row.name_cell(model))
                 .cell(row.format_stock(model, before))
                 .cell(TableCell::toned(format!("+{change}"), tone))
                 .cell(row.format_stock(model, before.saturating_add(entered)))
         });
-        let numbers = ["stock-on-hand", "stock-change", "stock-new-level"];
-        let numbers = numbers.map(|id| TableColumn::right(model.localize(id), 2.0));
-        let name = TableColumn::left(model.localize("stock-item"), 5.0);
-        PageTable::new([name].into_iter().chain(numbers)).rows(rows)
+        PageTable::new(model)
+            .left("stock-item", 5.0)
+            .right("stock-on-hand", 2.0)
+            .right("stock-change", 2.0)
+            .right("stock-new-level", 2.0)
+            .rows(rows)
     }
 }
 
 impl Sheet for StockSheet {
     fn page(&self, model: &Model, values: &FieldValues) -> Page {
-        let text = |id| model.localize(id);
-        let steps = ["action-items", "stock-review"].map(text);
-        let page = Page::new(text("action-stock"))
+        let steps = ["action-items", "stock-review"].map(|id| model.localize(id));
+        let page = model
+            .page("action-stock")
             .steps(steps, usize::from(self.is_reviewing))
             .subtitle(self.transfer.clone().unwrap_or_default())
             .summary(t!(model, "stock-rows", count = self.rows.len()));
 
         if self.is_reviewing {
-            let slip = SheetField::text(NOTE, text("stock-packing-slip"));
+            let slip = model.text_field(NOTE, "stock-packing-slip");
             return page
                 .back(PREVIOUS)
                 .blocks(
@@ -455,7 +449,7 @@ impl Sheet for StockSheet {
                 )
                 .blocks(self.transfer.is_none().then_some(slip))
                 .block(self.review_table(model, values))
-                .button(model.button(COMMIT, "stock-commit").primary());
+                .button(model.primary_button(COMMIT, "stock-commit"));
         }
 
         let is_ready =
@@ -466,8 +460,7 @@ impl Sheet for StockSheet {
             .block(self.items_table(model))
             .button(
                 model
-                    .button(REVIEW, "stock-review")
-                    .primary()
+                    .primary_button(REVIEW, "stock-review")
                     .enabled(is_ready),
             );
         self.finder.overlay(page, model, values)

@@ -2,11 +2,12 @@
 
 use api::SetupFault;
 use catalog::{Country, Language, Locale, Settings};
+use itertools::Itertools;
 use money::Rate;
 
 use crate::sheet::{FieldValues, PageBlock, SheetContext, SheetField, Tone};
 use crate::state::Model;
-use crate::texts::{localize, localize_with_args};
+use crate::texts::localize;
 
 pub const LANGUAGE: &str = "language";
 pub const COUNTRY: &str = "country";
@@ -39,10 +40,11 @@ pub fn language(values: &FieldValues) -> Language {
 /// Returns the list of all time zones. Those of `country` come first.
 pub fn time_zone_field(model: &Model, country: Country) -> SheetField {
     let first = Vec::from_iter(country.time_zones());
-    let mut others: Vec<&str> = Country::all().flat_map(|of| of.time_zones()).collect();
-    others.retain(|zone| !first.contains(zone));
-    others.sort_unstable();
-    others.dedup();
+    let all = Country::all().flat_map(|of| of.time_zones());
+    let others = all
+        .filter(|zone| !first.contains(zone))
+        .sorted_unstable()
+        .dedup();
     let zones = first.into_iter().chain(others);
     let options = zones.map(|zone| (zone, zone.replace('_', " ")));
     SheetField::list(TIME_ZONE, model.localize("setup-time-zone"), options).required()
@@ -60,16 +62,13 @@ pub fn address(values: &FieldValues) -> Vec<String> {
 pub fn header_preview(model: &Model, values: &FieldValues) -> PageBlock {
     let settings = Settings {
         address: address(values),
-        tax_number: values.text(TAX_NUMBER).to_owned(),
+        tax_number: values.string(TAX_NUMBER),
         language: language(values),
         ..Settings::default()
     };
     let name = values.optional(NAME);
     let name = name.unwrap_or_else(|| model.localize("setup-store-name").to_owned());
-    let header: Vec<String> = [name]
-        .into_iter()
-        .chain(settings.receipt_header())
-        .collect();
+    let mut header = [name].into_iter().chain(settings.receipt_header());
     PageBlock::text(header.join("\n"))
 }
 
@@ -112,13 +111,13 @@ pub fn fiscal_notice(model: &Model, country: Country) -> PageBlock {
 
 /// Returns the directions to an invitation code.
 pub fn where_to_get_a_code(model: &Model) -> String {
-    let labels = [
-        ("more", "action-more"),
-        ("manager", "menu-manager"),
-        ("invite", "action-invite"),
-    ];
-    let arguments = labels.map(|(name, id)| (name, model.localize(id)));
-    localize_with_args(model.locale(), "join-code-where", &arguments)
+    t!(
+        model,
+        "join-code-where",
+        more = model.localize("action-more"),
+        manager = model.localize("menu-manager"),
+        invite = model.localize("action-invite")
+    )
 }
 
 /// Explains a fault at the field that caused it, or in the banner if no field did.

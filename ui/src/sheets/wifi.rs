@@ -3,8 +3,7 @@
 use api::{DeviceSecret, MachineRequest, Query, QueryReply, WifiFault, WifiNetwork, WifiSecurity};
 
 use crate::sheet::{
-    FieldValues, Page, PageTable, Sheet, SheetContext, SheetEvent, SheetField, TableCell,
-    TableColumn, TableRow, Tone,
+    FieldValues, Page, PageTable, Sheet, SheetContext, SheetEvent, TableCell, TableRow, Tone,
 };
 use crate::state::Model;
 
@@ -25,15 +24,15 @@ fn row_id(network: &WifiNetwork) -> String {
 impl Sheet for WifiSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
         if let Some(network) = &self.chosen {
-            let password = SheetField::text(PASSWORD, model.localize("devices-mail-password"));
-            let password = password
+            let password = model
+                .text_field(PASSWORD, "devices-mail-password")
                 .masked()
                 .required()
                 .hint(model.localize("wifi-symbols"));
             let is_secured = network.security != WifiSecurity::Open;
             return Page::new(&network.name)
                 .blocks(is_secured.then(|| password.submits(CONNECT)))
-                .button(model.button(CONNECT, "enrollment-connect").primary())
+                .button(model.primary_button(CONNECT, "enrollment-connect"))
                 .back(SEARCH);
         }
 
@@ -44,15 +43,18 @@ impl Sheet for WifiSheet {
                 ""
             };
             TableRow::pickable(row_id(network))
-                .cell(network.name.as_str())
+                .cell(&network.name)
                 .cell(TableCell::toned(state, Tone::Good))
         };
         let table = self.networks.as_ref().map(|networks| {
-            PageTable::new([TableColumn::left("", 3.0), TableColumn::left("", 1.0)])
+            PageTable::new(model)
+                .left("", 3.0)
+                .left("", 1.0)
                 .rows(networks.iter().map(row))
-                .when_empty(model.localize("wifi-none"))
+                .when_empty("wifi-none")
         });
-        Page::new(model.localize("action-wifi"))
+        model
+            .page("action-wifi")
             .blocks(table)
             .button(model.button(SEARCH, "wifi-search"))
     }

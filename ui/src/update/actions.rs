@@ -7,12 +7,9 @@ use model::{
 };
 
 use super::manager::open_with_access;
-use super::{
-    close_and_send, close_panels, inform, lists, open_panel, open_sheet, pay, questions, refuse,
-    send, send_query, show_info,
-};
+use super::{items, lists, manager, open_sheet, pay, payment_panels, questions};
 use crate::commands::{Action, Menu, ScreenState, command_info};
-use crate::entry::is_barcode;
+use crate::entry::{is_all_digits, is_barcode};
 use crate::message::Effect;
 use crate::panel::{ItemPurpose, ListKind, Panel};
 use crate::sheets::add_register::AddRegisterSheet;
@@ -49,7 +46,7 @@ pub(super) fn is_refused(model: &mut Model, action: Action) -> bool {
     };
 
     model.entry.clear();
-    refuse(model, &refusal);
+    model.refuse(&refusal);
     true
 }
 
@@ -62,19 +59,23 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
 
     match action {
         Action::Help if model.prompt.is_none() => open_sheet(model, HelpSheet),
-        Action::Find => lists::find_item(model),
+        // A search that is already open keeps its purpose.
+        Action::Find => lists::open_item_search(model, lists::item_purpose(model)),
         Action::Quantity => change_quantity(model),
         Action::Customer => choose_customer(model),
         Action::Price => change_price(model),
         Action::SuspendOrResume => suspend_or_resume(model),
-        Action::Returns => start_return(model),
+        Action::Returns => match take_argument(model) {
+            Some(receipt) => model.await_reply(Query::Receipt { receipt }),
+            None => toggle_menu(model, Menu::Returns),
+        },
         Action::PriceCheck => price_check(model),
         Action::Total | Action::Card => pay::handle_payment_key(model, action),
         Action::VoidLast => pay::void_last(model),
         Action::More => toggle_menu(model, Menu::More),
-        Action::OtherTenders => super::payment_panels::toggle_methods(model),
+        Action::OtherTenders => payment_panels::toggle_methods(model),
         _ if crate::payment::action_tender_kind(action).is_some() => {
-            super::payment_panels::start_method(model, action)
+            payment_panels::start_method(model, action)
         }
         Action::SaleOptions => toggle_menu(model, Menu::Sale),
         Action::Manager => toggle_menu(model, Menu::Manager),
@@ -95,12 +96,12 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::ContinueWithoutLanes if model.is_waiting_for_lanes() => {
             open_sheet(model, register_forms::continue_form(model))
         }
-        Action::ContinueWithoutLanes => inform(model, "notice-not-waiting"),
-        Action::AddItem | Action::EditItem => super::items::open_editor(model, action),
+        Action::ContinueWithoutLanes => model.inform("notice-not-waiting"),
+        Action::AddItem | Action::EditItem => items::open_editor(model, action),
         Action::Items => open_with_access(model, action, ItemsSheet::default()),
         Action::Stock => open_with_access(model, action, StockSheet::default()),
         // The lane asks for an approval of a custom amount, once the amount is known.
-        Action::CustomAmount => super::items::sell_custom_amount(model),
+        Action::CustomAmount => items::sell_custom_amount(model),
         Action::ExplainPrice => {
             lists::open_list(model, ListKind::PriceExplanation, Query::ExplainPrice)
         }
@@ -110,44 +111,29 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
             Some(customer) => {
                 lists::open_list(model, ListKind::Purchases, Query::Purchases { customer })
             }
-            None => refuse(model, &Refusal::NoCustomer),
+            None => model.refuse(&Refusal::NoCustomer),
         },
-        Action::ReportX => super::day::print_x_report(model),
-        Action::EndOfDay if model.is_training() => refuse(model, &Refusal::InTraining),
+        Action::ReportX => {
+            if manager::require(model, model.role_for(action), action) {
+                let report = api::PrintableReport::X;
+                model.close_panels();
+                model.await_reply(Query::PrintReport { report });
+            }
+        }
+        Action::EndOfDay if model.is_training() => model.refuse(&Refusal::InTraining),
         Action::EndOfDay => open_with_access(model, action, EndOfDaySheet::default()),
         Action::CountDrawer => open_sheet(model, DrawerCountSheet::default()),
         Action::LastReceipt => query_receipt(model, |receipt| Query::Receipt { receipt }),
         Action::Receipts => open_sheet(model, ReceiptsSheet::default()),
         Action::VoidReceipt => open_receipt_form(model, receipts::void_form),
-        Action::RedirectPrinting => await_reply(model, Query::RedirectPrintJobs),
+        Action::RedirectPrinting => model.await_reply(Query::RedirectPrintJobs),
         Action::ReturnItems => super::returns::finish(model, 0),
-        _ => perform_other(model, action),
-    }
-}
-
-/// Returns whether an action must be queued because it depends on the result of all earlier input.
-pub(super) fn must_be_queued(action: Action) -> bool {
-    matches!(
-        action,
-        Action::Quantity
-            | Action::EditItem
-            | Action::CustomAmount
-            | Action::VoidLine
-            | Action::Price
-            | Action::SuspendOrResume
-            | Action::Total
-            | Action::Card
-            | Action::VoidLast
-    )
-}
-
-/// Handles the remaining actions, which change a window setting, send a command or open a form.
-fn perform_other(model: &mut Model, action: Action) {
-    match action {
         Action::BackOffice if model.sheet().is_some() => {
-            super::manager::require(model, catalog::Role::Manager, action);
+            manager::require(model, catalog::Role::Manager, action);
         }
         Action::BackOffice => open_sheet(model, BackOfficeSheet::default()),
+
+        // Window settings.
         Action::Fullscreen => model.effects.push(Effect::ToggleFullscreen),
         Action::CustomerDisplay => {
             model.appearance.customer_display = !model.appearance.customer_display
@@ -167,31 +153,20 @@ fn perform_other(model: &mut Model, action: Action) {
                 TextScale::Largest => TextScale::Normal,
             }
         }
-        _ => match immediate_command(model, action) {
-            Some(command) => close_and_send(model, command),
-            None => open_form_for(model, action),
-        },
-    }
-}
 
-/// Returns the command for an action that needs no further input.
-fn immediate_command(model: &Model, action: Action) -> Option<Command> {
-    Some(match action {
-        Action::Lock => Command::Session(SessionCommand::Lock),
-        Action::SignOut => Command::Session(SessionCommand::SignOut),
-        Action::Reprice => Command::Pricing(PricingCommand::Reprice),
-        Action::UnsetCustomer => Command::Customer(CustomerCommand::UnsetCustomer),
-        Action::CancelPayment => Command::Tender(TenderCommand::CancelTender),
-        Action::CancelCard => Command::Tender(TenderCommand::CancelCard),
-        Action::Training if model.is_training() => Command::Session(SessionCommand::EndTraining),
-        Action::Training => Command::Session(SessionCommand::BeginTraining),
-        _ => return None,
-    })
-}
+        // Commands that need no further input.
+        Action::Lock => model.close_and_send(SessionCommand::Lock),
+        Action::SignOut => model.close_and_send(SessionCommand::SignOut),
+        Action::Reprice => model.close_and_send(PricingCommand::Reprice),
+        Action::UnsetCustomer => model.close_and_send(CustomerCommand::UnsetCustomer),
+        Action::CancelPayment => model.close_and_send(TenderCommand::CancelTender),
+        Action::CancelCard => model.close_and_send(TenderCommand::CancelCard),
+        Action::Training if model.is_training() => {
+            model.close_and_send(SessionCommand::EndTraining)
+        }
+        Action::Training => model.close_and_send(SessionCommand::BeginTraining),
 
-/// Opens the form or the search that collects the input for an action.
-fn open_form_for(model: &mut Model, action: Action) {
-    match action {
+        // Forms and searches that collect the input for a command.
         Action::PayIn => open_sheet(model, register_forms::pay_in_form(model)),
         Action::PayOut => open_sheet(model, register_forms::pay_out_form(model)),
         Action::ConfirmDate => open_sheet(model, register_forms::confirm_date_form(model)),
@@ -199,7 +174,7 @@ fn open_form_for(model: &mut Model, action: Action) {
         Action::ChangeCustomer => lists::open_customer_search(model, "", false),
         Action::EditCustomer => match model.customer_id() {
             Some(customer) => open_sheet(model, customers::edit_customer_form(model, customer)),
-            None => refuse(model, &Refusal::NoCustomer),
+            None => model.refuse(&Refusal::NoCustomer),
         },
         Action::ReturnWithoutReceipt => {
             open_sheet(model, register_forms::ReturnWithoutReceiptSheet)
@@ -209,18 +184,34 @@ fn open_form_for(model: &mut Model, action: Action) {
     }
 }
 
+/// Returns whether an action must be queued because it depends on the result of all earlier input.
+pub(super) fn must_be_queued(action: Action) -> bool {
+    matches!(
+        action,
+        Action::Quantity
+            | Action::EditItem
+            | Action::CustomAmount
+            | Action::VoidLine
+            | Action::Price
+            | Action::SuspendOrResume
+            | Action::Total
+            | Action::Card
+            | Action::VoidLast
+    )
+}
+
 fn toggle_menu(model: &mut Model, menu: Menu) {
     match model.panels.last() {
-        Some(Panel::Menu(open)) if *open == menu => close_panels(model),
+        Some(Panel::Menu(open)) if *open == menu => model.close_panels(),
         _ => {
             // A submenu opens on top of the menu that lists it.
             if menu
                 .action()
-                .is_none_or(|action| command_info(action).menus.is_empty())
+                .is_none_or(|action| command_info(action).menu.is_none())
             {
                 model.panels.clear();
             }
-            open_panel(model, Panel::Menu(menu));
+            model.open_panel(Panel::Menu(menu));
         }
     }
 }
@@ -231,15 +222,9 @@ pub(super) fn select_line(model: &mut Model, line: u32) {
     let is_free = matches!(model.screen_state(), ScreenState::Sale | ScreenState::Panel);
     model.selected = Some(line);
     if is_free {
-        close_panels(model);
-        open_panel(model, Panel::Menu(Menu::Line));
+        model.close_panels();
+        model.open_panel(Panel::Menu(Menu::Line));
     }
-}
-
-/// Sends a query whose reply opens a panel or shows a notice.
-pub(super) fn await_reply(model: &mut Model, query: Query) {
-    let ticket = send_query(model, query);
-    model.awaited_reply = Some(ticket);
 }
 
 /// Takes the text typed before a key press as that key's argument.
@@ -247,23 +232,9 @@ pub(super) fn take_argument(model: &mut Model) -> Option<String> {
     let text = model.entry.text().trim().to_owned();
     (!text.is_empty()).then(|| {
         model.entry.clear();
-        if model.is_searching_items() {
-            model.panels.pop();
-        }
+        model.close_item_search();
         text
     })
-}
-
-/// Takes the number typed before a key press. Any other text is left in the input line.
-pub(super) fn take_number(model: &mut Model) -> Option<String> {
-    let text = model.entry.text().trim();
-    if is_barcode(text) {
-        return None;
-    }
-
-    let number = i18n::parse_decimal(text)?;
-    model.entry.clear();
-    Some(number)
 }
 
 pub(super) fn is_plausible_quantity(quantity: &str) -> bool {
@@ -273,12 +244,19 @@ pub(super) fn is_plausible_quantity(quantity: &str) -> bool {
 }
 
 fn change_quantity(model: &mut Model) {
-    let Some(line) = model.current_line().map(|line| line.number) else {
-        return refuse(model, &Refusal::NoSale);
+    let Some(line) = model.current_line() else {
+        return model.refuse(&Refusal::NoSale);
     };
-    match take_number(model) {
-        Some(quantity) => set_quantity(model, line, quantity, Action::Quantity),
-        None => questions::ask_quantity(model, line),
+
+    // Text that is not a number is left in the input line.
+    let text = model.entry.text().trim();
+    if !is_barcode(text)
+        && let Some(quantity) = i18n::parse_decimal(text)
+    {
+        model.entry.clear();
+        set_quantity(model, line.number, quantity, Action::Quantity);
+    } else {
+        questions::ask_quantity(model, line.number);
     }
 }
 
@@ -291,7 +269,7 @@ pub(super) fn set_quantity(model: &mut Model, line: u32, quantity: String, confi
         reason: None,
     });
     if is_plausible_quantity(&quantity) {
-        send(model, command)
+        model.send(command)
     } else {
         confirm_quantity(model, &quantity, confirm_action, Job::Send(command));
     }
@@ -299,10 +277,8 @@ pub(super) fn set_quantity(model: &mut Model, line: u32, quantity: String, confi
 
 /// Asks about an implausible quantity. The job runs only if `action` is the next input.
 pub(super) fn confirm_quantity(model: &mut Model, quantity: &str, action: Action, job: Job) {
-    show_info(
-        model,
-        "confirm-quantity",
-        &[("count", quantity)],
+    model.show_info(
+        &t!(model, "confirm-quantity", count = quantity),
         "confirm-again",
     );
     model.confirm = Some((action, job));
@@ -316,7 +292,7 @@ pub(super) fn merge_row_for(model: &mut Model, command: &Command) {
     if let Some(line) = command.changed_line()
         && model.sale.row_of(line).is_some_and(can_merge)
     {
-        send(model, Command::Line(LineCommand::MergeRow { line }));
+        model.send(LineCommand::MergeRow { line });
     }
 }
 
@@ -324,11 +300,11 @@ pub(super) fn merge_row_for(model: &mut Model, command: &Command) {
 pub(super) fn void_or_restore_line(model: &mut Model, voided_line: Option<u32>) {
     if let Some(line) = voided_line {
         model.notice = None;
-        return super::queue(model, Job::Restore { line });
+        return model.queue(Job::Restore { line });
     }
     let Some(line) = model.current_line() else {
         if !super::refused_scans::dismiss_newest(model) {
-            refuse(model, &Refusal::NoSale);
+            model.refuse(&Refusal::NoSale);
         }
         return;
     };
@@ -338,20 +314,15 @@ pub(super) fn void_or_restore_line(model: &mut Model, voided_line: Option<u32>) 
         .iter()
         .position(|number| *number == line.number)
         .unwrap_or(0);
-    let is_marked = model.selected.is_some();
-    model.selected = if is_marked {
-        lines
-            .get(at + 1)
-            .or(at.checked_sub(1).and_then(|at| lines.get(at)))
-            .copied()
-    } else {
-        None
-    };
+    if model.selected.is_some() {
+        model.selected = lines.get(at + 1).or(lines[..at].last()).copied();
+    }
+
     let void = match line.detail.returned {
         Some(_) => LineCommand::VoidRow { line: line.number },
         None => LineCommand::VoidLine { line: line.number },
     };
-    send(model, Command::Line(void));
+    model.send(void);
     model.just_voided_line = Some(line.number);
 }
 
@@ -381,15 +352,13 @@ pub(super) fn restore_line(model: &mut Model, number: u32) {
         || line.price_override.is_some()
         || line.detail.returned.is_some()
     {
-        return show_info(
-            model,
-            "notice-enter-again",
-            &[("item", &line.description)],
+        return model.show_info(
+            &t!(model, "notice-enter-again", item = line.description),
             "",
         );
     }
     let code = line.code.clone();
-    send(model, Command::Item(ItemCommand::Scan { code, quantity }));
+    model.send(ItemCommand::Scan { code, quantity });
 }
 
 fn choose_customer(model: &mut Model) {
@@ -403,8 +372,8 @@ fn choose_customer(model: &mut Model) {
 }
 
 fn change_price(model: &mut Model) {
-    let Some(line) = model.current_line().map(|line| line.number) else {
-        return refuse(model, &Refusal::NoSale);
+    let Some(line) = model.current_line() else {
+        return model.refuse(&Refusal::NoSale);
     };
     let mut typed = model.entry.take();
     let is_percent = typed
@@ -414,34 +383,33 @@ fn change_price(model: &mut Model) {
     if !is_percent && model.parse_amount(&typed).is_none() {
         typed.clear();
     }
-    open_sheet(model, DiscountSheet { line, typed });
+    open_sheet(
+        model,
+        DiscountSheet {
+            line: line.number,
+            typed,
+        },
+    );
 }
 
 /// Suspends the open sale, or resumes a suspended one if no sale is open.
 fn suspend_or_resume(model: &mut Model) {
     if let Some(text) = take_argument(model) {
         let lane = model.view.as_ref().map_or(0, |view| view.lane_number);
-        let ticket = if text.bytes().all(|b| b.is_ascii_digit()) {
+        let ticket = if is_all_digits(&text) {
             format!("S{lane}-{text}")
         } else {
             text.to_uppercase()
         };
-        return send(model, Command::Cart(CartCommand::Resume { ticket }));
+        return model.send(CartCommand::Resume { ticket });
     }
-    close_panels(model);
+    model.close_panels();
     if model.has_sale() {
-        send(model, Command::Cart(CartCommand::Suspend));
+        model.send(CartCommand::Suspend);
     } else if model.takeover_offer().is_some() {
         super::takeover::accept(model);
     } else {
         lists::open_suspended_sales(model);
-    }
-}
-
-fn start_return(model: &mut Model) {
-    match take_argument(model) {
-        Some(receipt) => await_reply(model, Query::Receipt { receipt }),
-        None => toggle_menu(model, Menu::Returns),
     }
 }
 
@@ -450,7 +418,7 @@ fn price_check(model: &mut Model) {
     if model.entry.is_empty() || lists::is_name(model) {
         lists::open_item_search(model, ItemPurpose::PriceCheck);
     } else if let Some(code) = take_argument(model) {
-        await_reply(model, Query::Price { code });
+        model.await_reply(Query::Price { code });
     }
 }
 
@@ -458,7 +426,7 @@ fn price_check(model: &mut Model) {
 fn open_receipt_form(model: &mut Model, form: fn(&Model, &model::Receipt, String) -> FormSheet) {
     match model.current_receipt().zip(model.receipt_lookup_key()) {
         Some((receipt, key)) => open_sheet(model, form(model, receipt, key)),
-        None => inform(model, "notice-no-receipt"),
+        None => model.inform("notice-no-receipt"),
     }
 }
 
@@ -469,7 +437,7 @@ fn print(model: &mut Model, variant: ReceiptVariant) {
 /// Sends a query about the receipt on screen, or else about the most recent one.
 fn query_receipt(model: &mut Model, query: impl Fn(String) -> Query) {
     match model.receipt_lookup_key() {
-        Some(receipt) => await_reply(model, query(receipt)),
-        None => inform(model, "notice-no-receipt"),
+        Some(receipt) => model.await_reply(query(receipt)),
+        None => model.inform("notice-no-receipt"),
     }
 }

@@ -7,9 +7,7 @@ use api::{LaneProblem, LaneView, Query, QueryReply, RequestId};
 use catalog::EmployeeId;
 use model::{ApprovalOutcome, ApprovalRequest, Command, Pin, Refusal, SessionCommand};
 
-use super::{
-    inform, lane_updates, notify, open_panel, play_sound, refuse, send, send_query, sign_in,
-};
+use super::lane_updates;
 use crate::message::Sound;
 use crate::panel::Panel;
 use crate::staff::{PendingApproval, PinPrompt};
@@ -43,8 +41,8 @@ pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Ref
                 withdraw(model);
                 return false;
             }
-            open_panel(model, OWN_PANEL);
-            refuse(model, refusal);
+            model.open_panel(OWN_PANEL);
+            model.refuse(refusal);
         }
         Command::Session(
             SessionCommand::Approved { .. } | SessionCommand::BeginManagerAccess { .. },
@@ -53,7 +51,7 @@ pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Ref
         }
         _ if !needs_higher_role(refusal) => return false,
         _ => {
-            play_sound(model, Sound::Prompt);
+            model.play_sound(Sound::Prompt);
             model.notice = None;
             if command
                 .reason()
@@ -84,7 +82,7 @@ fn send_request(model: &mut Model) {
     if let Some(mut pending) = model.pending_approval.take() {
         let command = Box::new(pending.command.clone());
         let reason = pending.reason.clone();
-        pending.ticket = Some(send_query(model, Query::AskApproval { command, reason }));
+        pending.ticket = Some(model.send_query(Query::AskApproval { command, reason }));
         model.pending_approval = Some(pending);
     }
 }
@@ -92,7 +90,7 @@ fn send_request(model: &mut Model) {
 fn open_prompt(model: &mut Model, prompt: PinPrompt) {
     model.panels.retain(|panel| !matches!(panel, Panel::Pin(_)));
     model.staff.reset_choice();
-    open_panel(model, Panel::Pin(prompt));
+    model.open_panel(Panel::Pin(prompt));
 }
 
 /// Shows the first open request, or the one after the request that is on screen.
@@ -110,14 +108,7 @@ pub(super) fn show_next_request(model: &mut Model) {
             open_prompt(model, PinPrompt::OwnApproval)
         }
         Some(request) => open_prompt(model, PinPrompt::OtherApproval(Box::new(request))),
-        None => inform(model, "notice-no-approvals"),
-    }
-}
-
-/// Switches between approving and declining the request on screen.
-pub(super) fn toggle_decline(model: &mut Model) {
-    if model.shown_request().is_some() {
-        model.staff.is_declining = !model.staff.is_declining;
+        None => model.inform("notice-no-approvals"),
     }
 }
 
@@ -133,41 +124,32 @@ pub(super) fn close_own_panel(model: &mut Model) {
 /// Approves or declines the request on screen.
 pub(super) fn answer(model: &mut Model, employee: EmployeeId, pin: Pin) {
     let is_own = model.pin_prompt() == Some(&PinPrompt::OwnApproval);
-    let own = model.pending_approval.clone();
     if is_own
         && !model.staff.is_declining
-        && let Some(PendingApproval {
-            command,
-            reason,
-            request,
-            ..
-        }) = own
+        && let Some(own) = model.pending_approval.clone()
     {
         close_own_panel(model);
-        let command = Box::new(command);
-        return send(
-            model,
-            Command::Session(SessionCommand::Approved {
-                employee,
-                pin,
-                command,
-                reason,
-                request: request.map(|request| request.id),
-            }),
-        );
+        return model.send(SessionCommand::Approved {
+            employee,
+            pin,
+            command: Box::new(own.command),
+            reason: own.reason,
+            request: own.request.map(|request| request.id),
+        });
     }
+
     let open = model
         .shown_request()
         .and_then(|shown| model.open_request_like(shown));
     let Some(id) = open.map(|request| request.id.clone()) else {
-        return refuse(model, &Refusal::ApprovalWithdrawn);
+        return model.refuse(&Refusal::ApprovalWithdrawn);
     };
     let query = if model.staff.is_declining {
         Query::Decline { id, employee, pin }
     } else {
         Query::Approve { id, employee, pin }
     };
-    model.staff.answer_ticket = Some(send_query(model, query));
+    model.staff.answer_ticket = Some(model.send_query(query));
 }
 
 /// Withdraws the cashier's request from every register, and says so.
@@ -177,7 +159,7 @@ pub(crate) fn withdraw(model: &mut Model) {
     };
     if let Some(request) = pending.request {
         announce(model, NoticeKind::Info, "approval-withdrawn", &request, "");
-        send_query(model, Query::WithdrawApproval { id: request.id });
+        model.send_query(Query::WithdrawApproval { id: request.id });
     }
 }
 
@@ -217,7 +199,7 @@ fn announce(
 ) {
     let message = t!(model, id, name = by);
     let subject = approval_subject(request, model);
-    notify(model, kind, &message, &subject);
+    model.notify(kind, &message, &subject);
 }
 
 /// Tells the cashier how their request was answered. This also covers an approval that was executed just
@@ -230,11 +212,11 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
         let none = model.localize("notice-no-approvals");
         model.notice.take_if(|notice| notice.message == none);
     }
-    let closed = view.closed_approval.as_ref();
+
     if view.closed_approval == before.closed_approval {
         return;
     }
-    let Some(closed) = closed else {
+    let Some(closed) = &view.closed_approval else {
         return;
     };
     let (sound, kind, id, by) = match &closed.outcome {
@@ -246,7 +228,7 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
         }
         ApprovalOutcome::Withdrawn => return,
     };
-    play_sound(model, sound);
+    model.play_sound(sound);
     announce(model, kind, id, &closed.request, by);
 }
 
@@ -305,7 +287,7 @@ pub(super) fn handle_reply(
         // The cashier withdrew the request before its id was known.
         (None, Ok(QueryReply::ApprovalRequested(request))) => {
             let id = request.id.clone();
-            send_query(model, Query::WithdrawApproval { id });
+            model.send_query(Query::WithdrawApproval { id });
         }
         (Some(_), Err(problem)) => handle_failed_request(model, ticket, problem),
         _ => return false,
@@ -334,7 +316,7 @@ fn handle_failed_request(model: &mut Model, ticket: RequestId, problem: &LanePro
             };
             lane_updates::handle_refusal(model, sent, refusal.clone(), message, hint);
         }
-        _ => sign_in::show_problem(model, problem),
+        _ => model.show_problem(problem),
     }
 }
 
@@ -342,7 +324,7 @@ fn handle_answer_reply(model: &mut Model, reply: &Result<QueryReply, LaneProblem
     let id = match reply {
         Ok(QueryReply::Declined) => "approval-you-declined",
         Ok(_) => "approval-you-approved",
-        Err(problem) => return sign_in::show_problem(model, problem),
+        Err(problem) => return model.show_problem(problem),
     };
     if let Some(PinPrompt::OtherApproval(request)) = model.pin_prompt().cloned() {
         model.panels.pop();

@@ -7,8 +7,6 @@ use api::LaneView;
 use catalog::Employee;
 use model::{CartEvent, CartId, Command, Event, ItemCommand, LineCommand, RefusedScan};
 
-use super::lane_updates::queue_at_front;
-use super::play_sound;
 use crate::commands::ScreenState;
 use crate::input::{Input, is_label};
 use crate::message::Sound;
@@ -27,19 +25,10 @@ pub(super) fn is_down(model: &Model) -> bool {
     model.disconnected || (model.lane_down.is_some() && !model.outbox.is_empty())
 }
 
-/// Returns whether a job may be queued, and tells the cashier if it may not.
-pub(super) fn admit(model: &mut Model, job: &Job) -> bool {
-    let is_admitted = may_wait(job) || !is_down(model);
-    if !is_admitted {
-        report_not_accepted(model);
-    }
-    is_admitted
-}
-
 pub(super) fn report_not_accepted(model: &mut Model) {
-    super::notices::hold(model);
+    model.hold_notice();
     let message = model.localize("register-down-refused");
-    super::alert(model, NoticeKind::Failed, message, "");
+    model.alert(NoticeKind::Failed, message, "");
 }
 
 /// Reports a payment that cannot be sent because the lane is down.
@@ -65,7 +54,7 @@ pub(super) fn report_unrecorded_card(model: &mut Model, command: &Command) -> bo
     let hint = model.localize("standalone-unrecorded-hint");
     // Outlast the scans that are still queued, which would otherwise clear the notice.
     model.input_seq += 1;
-    super::alert(model, NoticeKind::Failed, &message, hint);
+    model.alert(NoticeKind::Failed, &message, hint);
     true
 }
 
@@ -111,7 +100,7 @@ pub(super) fn submit_early_lines(model: &mut Model) {
 pub(super) fn handle_disconnect(model: &mut Model) {
     model.disconnected = true;
     model.notice = None;
-    play_sound(model, Sound::Stop);
+    model.play_sound(Sound::Stop);
     drop_jobs(model, may_wait);
     // The queries in flight fail, so the tiles are requested again.
     model.tiles_version = None;
@@ -177,9 +166,9 @@ pub(super) fn void_stray_scan(model: &mut Model, sent: &InFlightCommand, events:
             && record_if_stray(model, sent)
         {
             // Voiding the line would replace the news of the takeover.
-            super::notices::hold(model);
-            let void = Command::Line(LineCommand::VoidLine { line: line.number });
-            return queue_at_front(model, void, sent.input_seq);
+            model.hold_notice();
+            let void = LineCommand::VoidLine { line: line.number };
+            return model.queue_at_front(void, sent.input_seq);
         }
     }
 }
@@ -201,13 +190,7 @@ fn record_taken_over(model: &mut Model, code: &str, count: usize) {
         reason: t!(model, "refused-scan-taken-over", count = count),
         is_unknown: false,
     };
-    let command = Command::Item(ItemCommand::RecordRefusedScan { scan });
-    queue_at_front(model, command, model.input_seq);
-}
-
-/// Drops everything but scans from the queue of a lane that has become unavailable.
-pub(super) fn keep_only_scans(model: &mut Model) {
-    drop_jobs(model, may_wait);
+    model.queue_at_front(ItemCommand::RecordRefusedScan { scan }, model.input_seq);
 }
 
 /// Drops the queued payments if the lane took too long to respond to `sent`.
@@ -217,9 +200,8 @@ pub(super) fn drop_overdue_payments(model: &mut Model, sent: &InFlightCommand) {
     }
 }
 
-fn drop_jobs(model: &mut Model, keep: impl Fn(&Job) -> bool) {
-    let jobs = model.outbox.iter().map(|queued| &queued.job);
-    let dropped: Vec<Job> = jobs.filter(|job| !keep(job)).cloned().collect();
+pub(super) fn drop_jobs(model: &mut Model, keep: impl Fn(&Job) -> bool) {
+    let dropped: Vec<Job> = model.jobs().filter(|job| !keep(job)).cloned().collect();
     model.outbox.retain(|queued| keep(&queued.job));
     let has_card = dropped
         .iter()
@@ -230,9 +212,9 @@ fn drop_jobs(model: &mut Model, keep: impl Fn(&Job) -> bool) {
 }
 
 pub(super) fn report_dropped(model: &mut Model) {
-    super::notices::hold(model);
+    model.hold_notice();
     let (message, hint) = model::Refusal::NotExecuted.localize(model.locale());
     // Outlast the scans that are still queued, which would otherwise clear the notice.
     model.input_seq += 1;
-    super::alert(model, NoticeKind::Failed, &message, hint);
+    model.alert(NoticeKind::Failed, &message, hint);
 }

@@ -1,9 +1,7 @@
-//! Starts the day, opens the sheets for the drawer count and the end of day, and prints the X report.
+//! Starts the day.
 
-use model::{Command, DrawerCommand};
+use model::DrawerCommand;
 
-use super::manager;
-use crate::commands::Action;
 use crate::state::Model;
 
 /// Whether the idle register offers the start of day. The offer takes no keys and no scans, so it never delays a
@@ -38,14 +36,6 @@ impl Model {
 pub(super) fn confirm_starting_cash(model: &mut Model) {
     if let Some(float) = model.cash_that_stayed() {
         let float = float.to_string();
-        super::send(model, Command::Drawer(DrawerCommand::OpenDrawer { float }));
-    }
-}
-
-pub(super) fn print_x_report(model: &mut Model) {
-    if manager::require(model, model.role_for(Action::ReportX), Action::ReportX) {
-        let report = api::PrintableReport::X;
-        super::close_panels(model);
-        super::actions::await_reply(model, api::Query::PrintReport { report });
+        model.send(DrawerCommand::OpenDrawer { float });
     }
 }

@@ -4,14 +4,11 @@ use api::Query;
 use model::{Command, CustomerCommand, ItemCommand, Refusal, ReturnCommand, SessionCommand};
 use money::{Money, Unit};
 
-use super::actions::{await_reply, confirm_quantity, is_plausible_quantity, select_line};
-use super::{
-    close_and_send, close_panels, handle_action, inform, lane_updates, lists, notify, pay,
-    play_sound, queue, refuse, send, show_info, skip_item, warn,
-};
+use super::actions::{confirm_quantity, is_plausible_quantity, select_line};
+use super::{handle_action, lists, pay, payment_panels, returns, skip_item};
 use crate::amounts;
 use crate::commands::{Action, Menu, ScreenState};
-use crate::entry::{EntryText, ItemEntry, parse_item_entry};
+use crate::entry::{EntryText, ItemEntry, is_all_digits, parse_item_entry};
 use crate::input::{Input, is_label};
 use crate::message::Sound;
 use crate::numbers::cash_due_to_customer;
@@ -93,14 +90,14 @@ pub(super) fn handle_secret(model: &mut Model, secret: Input) {
     let is_selling = !model.is_asking_for_pin() && model.screen_state() != ScreenState::Sheet;
     match secret {
         Input::License { born: Some(born) } if is_selling => {
-            send(model, Command::Item(ItemCommand::ConfirmBirthDate { born }));
-            inform(model, "notice-license");
+            model.send(ItemCommand::ConfirmBirthDate { born });
+            model.inform("notice-license");
             apply_typed_ahead_answer(model);
         }
         Input::License { .. } if is_selling => {}
-        Input::License { .. } => warn(model, "notice-no-license"),
-        Input::BankCard => refuse(model, &Refusal::CardData),
-        _ => warn(model, "notice-no-badge"),
+        Input::License { .. } => model.warn("notice-no-license"),
+        Input::BankCard => model.refuse(&Refusal::CardData),
+        _ => model.warn("notice-no-badge"),
     }
 }
 
@@ -142,18 +139,15 @@ pub(super) fn submit(model: &mut Model) {
 
 /// Handles an item code that was scanned or typed.
 pub(super) fn submit_item(model: &mut Model) {
-    match parse_item_entry(&model.entry.take()) {
-        ItemEntry::Empty => {}
-        ItemEntry::QuantityOnly { quantity } => {
-            model.entry.push(&format!("{quantity}*"));
-            show_info(
-                model,
-                "notice-quantity",
-                &[("count", &quantity)],
-                "notice-quantity-hint",
-            );
-        }
-        ItemEntry::Code { code, quantity } => scan(model, code, quantity),
+    let ItemEntry { quantity, code } = parse_item_entry(&model.entry.take());
+    if !code.is_empty() {
+        scan(model, code, quantity);
+    } else if let Some(quantity) = quantity {
+        model.entry.push(&format!("{quantity}*"));
+        model.show_info(
+            &t!(model, "notice-quantity", count = quantity),
+            "notice-quantity-hint",
+        );
     }
 }
 
@@ -184,7 +178,7 @@ fn add_item(model: &mut Model, command: ItemCommand, quantity: Option<String>) {
     if let Some(count) = quantity.filter(|quantity| !is_plausible_quantity(quantity)) {
         return confirm_quantity(model, &count, Action::Submit, job);
     }
-    queue(model, job);
+    model.queue(job);
     dismiss_receipt(model);
 }
 
@@ -194,12 +188,15 @@ pub(super) fn sell_tile(model: &mut Model, code: String) {
     if let Some((_, job)) = model.confirm.take()
         && job.scanned_code() == Some(&code)
     {
-        return queue(model, job);
+        return model.queue(job);
     }
 
     let typed = model.entry.take();
     let quantity = match parse_item_entry(&typed) {
-        ItemEntry::QuantityOnly { quantity } => Some(quantity),
+        ItemEntry {
+            quantity: Some(quantity),
+            code,
+        } if code.is_empty() => Some(quantity),
         _ => i18n::parse_decimal(&typed),
     };
     let tile = model.tile(&code).cloned();
@@ -218,7 +215,7 @@ fn submit_to_prompt(model: &mut Model) {
     match missing {
         MissingInput::Age { .. } if let Some(born) = typed_birth_date(model) => {
             model.entry.clear();
-            confirm_age(model, Command::Item(ItemCommand::ConfirmBirthDate { born }))
+            confirm_age(model, ItemCommand::ConfirmBirthDate { born })
         }
         MissingInput::Age { .. } | MissingInput::ItemOrCustomer => match text.parse::<usize>() {
             Ok(choice @ 1..=2) => pick_option(model, choice - 1),
@@ -245,7 +242,7 @@ fn answer_with_number(model: &mut Model, number: String) {
         // No weight looks like this, and the question would repeat a PIN.
         MissingInput::Weight(_) if catalog::Employee::is_valid_pin(&number) => {
             model.entry.clear();
-            return warn(model, "not-an-answer");
+            return model.warn("not-an-answer");
         }
         MissingInput::Weight(unit) => {
             let max = if unit == Unit::Kilogram {
@@ -270,12 +267,16 @@ fn answer_with_number(model: &mut Model, number: String) {
     let Some(value) = question else {
         return retry_with_input(model, Some(number));
     };
-    let item = prompt.description.clone();
+    let message = t!(
+        model,
+        "confirm-measure",
+        value = value,
+        item = prompt.description
+    );
     model.entry.clear();
-    play_sound(model, Sound::Prompt);
-    let message = t!(model, "confirm-measure", value = value, item = item);
+    model.play_sound(Sound::Prompt);
     let hint = model.localize("confirm-measure-hint");
-    notify(model, NoticeKind::Refused, &message, hint);
+    model.notify(NoticeKind::Refused, &message, hint);
     model.confirm = Some((Action::Submit, Job::Answer(number)));
 }
 
@@ -284,9 +285,9 @@ fn answer_with_number(model: &mut Model, number: String) {
 pub(super) fn apply_typed_ahead_answer(model: &mut Model) {
     match model.prompt.as_ref().map(|prompt| &prompt.missing) {
         Some(MissingInput::Age { .. }) => {
-            let license = model.outbox.iter().position(|queued| {
+            let license = model.jobs().position(|job| {
                 matches!(
-                    queued.job,
+                    job,
                     Job::Send(Command::Item(ItemCommand::ConfirmBirthDate { .. }))
                 )
             });
@@ -336,10 +337,10 @@ pub(super) fn reopen_prompt(model: &mut Model, input_seq: u64, refusal: &Refusal
         _ => return false,
     };
     if is_next_item {
-        lane_updates::queue_at_front(model, scan_command(answer.take()), input_seq);
-        play_sound(model, Sound::Prompt);
+        model.queue_at_front(scan_command(answer.take()), input_seq);
+        model.play_sound(Sound::Prompt);
     } else {
-        refuse(model, refusal);
+        model.refuse(refusal);
     }
     model.prompt = Some(prompt);
     true
@@ -361,10 +362,10 @@ fn typed_birth_date(model: &Model) -> Option<String> {
 }
 
 /// Sends the age confirmation and then tries to sell the item again.
-fn confirm_age(model: &mut Model, confirmation: Command) {
+fn confirm_age(model: &mut Model, confirmation: impl Into<Command>) {
     if let Some(prompt) = model.prompt.take() {
-        lane_updates::queue_at_front(model, prompt.command, prompt.input_seq);
-        lane_updates::queue_at_front(model, confirmation, prompt.input_seq);
+        model.queue_at_front(prompt.command, prompt.input_seq);
+        model.queue_at_front(confirmation, prompt.input_seq);
     }
 }
 
@@ -377,7 +378,7 @@ pub(super) fn retry_with_input(model: &mut Model, text: Option<String>) {
     model.answered = model.prompt.take().map(|prompt| (prompt, answer));
     if let Some((mut prompt, _)) = model.answered.clone() {
         fill_missing_input(&mut prompt.command, &prompt.missing, text);
-        lane_updates::queue_at_front(model, prompt.command, prompt.input_seq);
+        model.queue_at_front(prompt.command, prompt.input_seq);
     }
 }
 
@@ -426,7 +427,7 @@ fn submit_to_panel(model: &mut Model) {
         {
             handle_action(model, Action::Returns)
         }
-        Some(Panel::Payment(panel)) => super::payment_panels::submit(model, panel),
+        Some(Panel::Payment(panel)) => payment_panels::submit(model, panel),
         Some(Panel::List(list)) => submit_to_list(model, &list, &text),
         Some(Panel::Menu(_)) if !text.is_empty() => match text.parse::<usize>() {
             Ok(number @ 1..=99) => pick_option(model, number - 1),
@@ -435,7 +436,7 @@ fn submit_to_panel(model: &mut Model) {
         },
         Some(Panel::Receipt(of)) => match text.parse::<usize>() {
             Ok(number @ 1..=99) => pick_option(model, number - 1),
-            _ if text.is_empty() => super::returns::finish(model, of.reason),
+            _ if text.is_empty() => returns::finish(model, of.reason),
             _ => match of.selectable_line_index(model, &text) {
                 Some(place) => pick_option(model, place),
                 None if model::is_receipt_or_ticket(&text) => close_panels_and_scan(model),
@@ -465,25 +466,26 @@ fn use_item(model: &mut Model, code: String, quantity: Option<String>) {
     model.entry.clear();
     match lists::item_purpose(model) {
         ItemPurpose::Sell => {
-            close_panels(model);
+            model.close_panels();
             add_item(model, sell(code, quantity.clone()), quantity);
         }
         // The search stays open until the price arrives, so that the next scan is not sold by mistake.
-        ItemPurpose::PriceCheck => await_reply(model, Query::Price { code }),
-        ItemPurpose::BottleReturn => close_and_send(
-            model,
-            Command::Return(ReturnCommand::BottleReturn { code, quantity }),
-        ),
+        ItemPurpose::PriceCheck => model.await_reply(Query::Price { code }),
+        ItemPurpose::BottleReturn => {
+            model.close_and_send(ReturnCommand::BottleReturn { code, quantity })
+        }
     }
 }
 
 /// Handles Enter in an item search that the cashier opened.
 pub(super) fn submit_to_item_search(model: &mut Model) {
-    let typed = parse_item_entry(model.entry.text());
+    let ItemEntry { quantity, code } = parse_item_entry(model.entry.text());
+    if code.is_empty() {
+        return;
+    }
+
     let is_scanned = model.has_scan_in_entry();
-    let (Some(Panel::List(list)), ItemEntry::Code { code, quantity }) =
-        (model.panels.last_mut(), typed)
-    else {
+    let Some(Panel::List(list)) = model.panels.last_mut() else {
         return;
     };
     let ListKind::Items {
@@ -497,7 +499,7 @@ pub(super) fn submit_to_item_search(model: &mut Model) {
     // A number that is entered before its results arrive was typed from memory, so it is a code.
     let is_code = is_scanned
         || model::is_receipt_or_ticket(&code)
-        || (code.bytes().all(|b| b.is_ascii_digit()) && list.ticket.is_some());
+        || (is_all_digits(&code) && list.ticket.is_some());
     let selected = list.selected;
     if !is_code && list.ticket.is_some() {
         list.picks_first = true;
@@ -506,19 +508,16 @@ pub(super) fn submit_to_item_search(model: &mut Model) {
     } else if purpose != ItemPurpose::Sell {
         use_item(model, code, quantity.or(earlier));
     } else if is_code || code.contains(|c: char| c.is_ascii_digit()) {
-        close_panels(model);
+        model.close_panels();
         scan(model, code, quantity.or(earlier));
     }
 }
 
 fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
-    if matches!(
-        list.kind,
-        ListKind::Items {
-            auto_opened: false,
-            ..
-        }
-    ) {
+    if let ListKind::Items {
+        auto_opened: false, ..
+    } = list.kind
+    {
         return submit_to_item_search(model);
     }
     if !list.kind.is_search() && !text.is_empty() {
@@ -527,39 +526,31 @@ fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
             _ => close_panels_and_scan(model),
         };
     }
-    let chosen = list.rows.get(list.selected).map(|row| row.action.clone());
+    let chosen = list.rows.get(list.selected).map(|row| &row.action);
     let may_be_phone = (9..=11).contains(&text.len());
     let is_code = is_label(text) || (model.has_scan_in_entry() && !may_be_phone);
     let is_current = list.ticket.is_none() && list.search_text == text;
     let has_match = is_current && matches!(chosen, Some(RowAction::Send(_)));
-    match (&list.kind, chosen) {
+    match list.kind {
         // Try the text as an item code first. The selected search result is used only if the text turns out
         // not to be a code.
-        (
-            ListKind::Items {
-                auto_opened: true, ..
-            },
-            chosen,
-        ) => {
-            if let (ItemEntry::Code { code, .. }, Some(_), None) =
-                (parse_item_entry(text), chosen, list.ticket)
-            {
+        ListKind::Items { .. } => {
+            let code = parse_item_entry(text).code;
+            if !code.is_empty() && chosen.is_some() && list.ticket.is_none() {
                 model.name_match = Some((code, list.selected));
             }
             close_panels_and_scan(model);
         }
         // The lane tells a customer's card from the next item.
-        (ListKind::Customers, _) if is_code && !has_match => close_panels_and_scan(model),
+        ListKind::Customers if is_code && !has_match => close_panels_and_scan(model),
         // The results have not arrived yet, but a customer number can be used without them.
-        (ListKind::Customers, _)
-            if list.ticket.is_some() && text.bytes().all(|b| b.is_ascii_digit()) =>
-        {
-            close_and_send(model, set_customer(text));
+        ListKind::Customers if list.ticket.is_some() && is_all_digits(text) => {
+            model.close_and_send(set_customer(text));
         }
-        (ListKind::Customers, _) if list.ticket.is_some() => {
+        ListKind::Customers if list.ticket.is_some() => {
             lists::open_customer_search(model, text, true)
         }
-        (_, Some(_)) if list.ticket.is_none() => pick_option(model, list.selected),
+        _ if chosen.is_some() && list.ticket.is_none() => pick_option(model, list.selected),
         _ => {}
     }
 }
@@ -567,14 +558,11 @@ fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
 /// Handles an option that was chosen by touch or by its number.
 pub(super) fn pick_option(model: &mut Model, place: usize) {
     let typed = parse_item_entry(&model.entry.take());
-    if let Some(ItemPrompt {
-        missing: MissingInput::Age { years, .. },
-        ..
-    }) = &model.prompt
+    if let Some(prompt) = &model.prompt
+        && let MissingInput::Age { years, .. } = prompt.missing
     {
-        let years = *years;
         return match place {
-            0 => confirm_age(model, Command::Item(ItemCommand::ConfirmAge { years })),
+            0 => confirm_age(model, ItemCommand::ConfirmAge { years }),
             _ => skip_item(model),
         };
     }
@@ -588,53 +576,43 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
             }
             sell => sell,
         };
-        return lane_updates::queue_at_front(model, command, prompt.input_seq);
+        return model.queue_at_front(command, prompt.input_seq);
     }
-    match model.panels.last_mut() {
-        Some(Panel::Menu(menu)) => {
-            let of = *menu;
-            let row = menu.entries().nth(place);
-            if let Some(row) = row {
-                if of == Menu::Line {
-                    close_panels(model);
+    match model.panels.last() {
+        Some(&Panel::Menu(menu)) => {
+            if let Some(row) = menu.entries().nth(place) {
+                if menu == Menu::Line {
+                    model.close_panels();
                 }
                 handle_action(model, row.action);
             }
         }
         Some(Panel::Payment(panel)) => {
             let panel = panel.clone();
-            super::payment_panels::pick(model, panel, place);
+            payment_panels::pick(model, panel, place);
         }
-        Some(Panel::Receipt(_)) => super::returns::pick(model, place),
+        Some(Panel::Receipt(_)) => returns::pick(model, place),
         Some(Panel::List(list)) => {
-            let quantity = match (&list.kind, typed) {
-                (
-                    _,
-                    ItemEntry::Code {
-                        quantity: Some(typed),
-                        ..
-                    },
-                ) => Some(typed),
-                (ListKind::Items { quantity, .. } | ListKind::Variants { quantity, .. }, _) => {
+            let quantity = match &list.kind {
+                _ if !typed.code.is_empty() && typed.quantity.is_some() => typed.quantity,
+                ListKind::Items { quantity, .. } | ListKind::Variants { quantity, .. } => {
                     quantity.clone()
                 }
                 _ => None,
             };
             let row_action = list.rows.get(place).map(|row| row.action.clone());
-            pick_row(model, row_action.unwrap_or(RowAction::Nothing), quantity);
+            match row_action.unwrap_or_default() {
+                RowAction::Nothing => {}
+                RowAction::Sell(code) => use_item(model, code, quantity),
+                RowAction::Variants(name, choice) => {
+                    lists::open_variants(model, name, choice, quantity)
+                }
+                RowAction::Send(command) => model.close_and_send(*command),
+                RowAction::Receipt(receipt) => model.await_reply(Query::Receipt { receipt }),
+                RowAction::Do(action) => handle_action(model, action),
+            }
         }
         _ => {}
-    }
-}
-
-fn pick_row(model: &mut Model, row_action: RowAction, quantity: Option<String>) {
-    match row_action {
-        RowAction::Nothing => {}
-        RowAction::Sell(code) => use_item(model, code, quantity),
-        RowAction::Variants(name, choice) => lists::open_variants(model, name, choice, quantity),
-        RowAction::Send(command) => close_and_send(model, *command),
-        RowAction::Receipt(receipt) => await_reply(model, Query::Receipt { receipt }),
-        RowAction::Do(action) => handle_action(model, action),
     }
 }
 
@@ -651,8 +629,9 @@ pub(super) fn dismiss_receipt(model: &mut Model) {
         .receipt
         .take()
         .map(|receipt| cash_due_to_customer(&receipt));
-    if let Some(change_due) = change_due.filter(|change_due| !change_due.is_zero()) {
-        let change = model.format_total(change_due);
-        show_info(model, "notice-last-change", &[("change", &change)], "");
+    if let Some(change) = change_due
+        && !change.is_zero()
+    {
+        model.show_info(&t!(model, "notice-last-change", change = change), "");
     }
 }

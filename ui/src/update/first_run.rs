@@ -21,7 +21,7 @@ pub(super) fn begin_setup(model: &mut Model, kind: FirstRun) {
     if model.setup_locale.is_none() {
         model.early_lines.clear();
         model.setup_locale = Some(model.locale());
-        super::sheets::open_sheet(model, SetupSheet::new(kind));
+        super::open_sheet(model, SetupSheet::new(kind));
     }
 }
 
@@ -29,7 +29,7 @@ pub(super) fn begin_setup(model: &mut Model, kind: FirstRun) {
 pub(super) fn cancel_setup(model: &mut Model) {
     if model.setup_locale.take().is_some() {
         model.sheets.clear();
-        super::close_panels(model);
+        model.close_panels();
     }
 }
 
@@ -43,7 +43,7 @@ pub(super) fn show_fault(model: &mut Model, fault: StartFault) {
     model.setup_locale = None;
     model.early_lines.clear();
     model.sheets.clear();
-    super::sheets::open_sheet(model, StartFaultSheet);
+    super::open_sheet(model, StartFaultSheet);
 }
 
 pub(super) fn clear_fault(model: &mut Model) {

@@ -45,7 +45,7 @@ pub(super) fn sell_custom_amount(model: &mut Model) {
     let typed = take_argument(model).unwrap_or_default();
     let sheet = match parse_item_entry(&typed) {
         _ if is_scanned => CustomAmountSheet::new(Some(typed)),
-        ItemEntry::Code { code, quantity } if model.parse_amount(&code).is_some() => {
+        ItemEntry { code, quantity } if model.parse_amount(&code).is_some() => {
             CustomAmountSheet::new(last_unknown_code(model)).with_price(code, quantity)
         }
         _ => CustomAmountSheet::new(last_unknown_code(model)),

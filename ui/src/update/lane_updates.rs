@@ -2,27 +2,27 @@
 
 use std::sync::Arc;
 
-use api::{CommandOutput, CommandResult, LaneProblem, LaneView, Query, RequestId, Update};
+use api::{CommandResult, LaneProblem, LaneView, Query, RequestId, Update};
+use itertools::Itertools;
 use model::{
     CartEvent, Command, CustomerEvent, DrawerEvent, Event, ItemCommand, LineCommand, MaskCodes,
     Receipt, Refusal, ReturnCommand, SaleEvent, SessionCommand, SessionEvent, TenderCommand,
     TrainingEvent,
 };
 
-use super::actions::await_reply;
 use super::enter::{self, dismiss_receipt};
 use super::{
-    first_run, inform, notify, play_sound, questions, replies, send, send_query, show_info,
+    approvals, connection, first_run, pay, questions, refused_scans, replies, sheets, sign_in,
 };
 use crate::message::Sound;
 use crate::state::{
-    InFlightCommand, ItemPrompt, Job, LaneDown, MissingInput, Model, NoticeKind, QueuedJob,
-    RETRY_DELAY_MS, scanned_code, sells_item, without_approval,
+    InFlightCommand, ItemPrompt, LaneDown, MissingInput, Model, NoticeKind, RETRY_DELAY_MS,
+    sells_item, without_approval,
 };
 
 pub(super) fn apply_update(model: &mut Model, update: Update) {
     if let Update::View(view) = &update {
-        super::connection::track_late_scans(model, view);
+        connection::track_late_scans(model, view);
     }
     if matches!(update, Update::View(_) | Update::FirstRun(_)) {
         model.disconnected = false;
@@ -34,38 +34,32 @@ pub(super) fn apply_update(model: &mut Model, update: Update) {
         Update::CommandResult { request_id, result } => handle_response(model, request_id, result),
         Update::DemoProgress(step) => model.demo_step = Some(step),
         Update::FirstRun(kind) => first_run::begin_setup(model, kind),
-        Update::Disconnected => super::connection::handle_disconnect(model),
+        Update::Disconnected => connection::handle_disconnect(model),
         Update::CannotStart(fault) => first_run::show_fault(model, fault),
         Update::Heartbeat => {}
         Update::FirstRunFinished => first_run::cancel_setup(model),
-        Update::Reply { request_id, reply } if model.takeover.ticket == Some(request_id) => {
-            super::takeover::apply_reply(model, reply)
+        Update::Reply { request_id, reply } => {
+            if model.takeover.ticket == Some(request_id) {
+                super::takeover::apply_reply(model, reply)
+            } else if refused_scans::awaits(model, request_id) {
+                refused_scans::finish_lookup(model, reply)
+            } else {
+                replies::apply_reply(model, request_id, reply)
+            }
         }
-        Update::Reply { request_id, reply } if super::refused_scans::awaits(model, request_id) => {
-            super::refused_scans::finish_lookup(model, reply)
-        }
-        Update::Reply { request_id, reply } => replies::apply_reply(model, request_id, reply),
         Update::TerminalEvent(event) => match *event {
             Event::Sale(SaleEvent::Surrendered { to, open, .. }) => {
-                super::connection::refuse_late_scans(model, open.id);
+                connection::refuse_late_scans(model, open.id);
                 let (message, hint) = Refusal::TakenOver { lane: to }.localize(model.locale());
-                notify(model, NoticeKind::Refused, &message, hint);
+                model.notify(NoticeKind::Refused, &message, hint);
             }
-            _ => super::pay::handle_card_response(model, &event),
+            _ => pay::handle_card_response(model, &event),
         },
     }
 }
 
-/// If the sale that was open in the previous view is now complete, returns its receipt. A card payment can
-/// complete a sale without any command from the window.
-fn just_completed_receipt(before: Option<&Arc<LaneView>>, view: &LaneView) -> Option<Box<Receipt>> {
-    let open = before?.register.cart.as_ref()?;
-    let printed = view.register.last_receipt.as_ref();
-    printed.filter(|receipt| receipt.cart == open.id).cloned()
-}
-
 fn complete_sale(model: &mut Model, receipt: Box<Receipt>) {
-    super::close_panels(model);
+    model.close_panels();
     model.paying = false;
     model.scroll_offset = 0.0;
     model.pending_approval = None;
@@ -74,14 +68,18 @@ fn complete_sale(model: &mut Model, receipt: Box<Receipt>) {
 }
 
 fn handle_view(model: &mut Model, view: Arc<LaneView>) {
-    if let Some(receipt) = just_completed_receipt(model.view.as_ref(), &view) {
-        complete_sale(model, receipt);
+    let cart_before = model.cart().map(|cart| cart.id);
+    // A card payment can complete the open sale without any command from the window.
+    if let Some(receipt) = &view.register.last_receipt
+        && Some(receipt.cart) == cart_before
+    {
+        complete_sale(model, receipt.clone());
     }
+
     let was_signed_in = model.is_signed_in();
     let was_stopped = model.is_stopped();
     let customer_before = model.customer_id();
     let due_before = model.total_due();
-    let cart_before = model.cart().map(|cart| cart.id);
 
     model.appearance.language = view.language;
     let before = model.view.replace(view);
@@ -89,7 +87,7 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     model.sale = sale.unwrap_or_default();
 
     if cart_before.is_some() && cart_before != model.cart().map(|cart| cart.id) {
-        super::sheets::close_beside_sale(model);
+        sheets::close_beside_sale(model);
     }
     model.view_at_ms = model.clock_ms;
     model.demo_step = None;
@@ -97,12 +95,14 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     if was_signed_in && !model.is_signed_in() {
         reset_session(model);
     }
-    super::sign_in::handle_view(model, before.as_deref());
+    sign_in::handle_view(model, before.as_deref());
     if !was_stopped && model.is_stopped() {
-        play_sound(model, Sound::Stop);
+        model.play_sound(Sound::Stop);
     }
     if model.cart().is_none() {
-        clear_sale_state(model);
+        model.paying = false;
+        model.selected = None;
+        model.last_changed_line = None;
     }
     let customer = model.customer_id();
     if customer != customer_before {
@@ -110,41 +110,36 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
         model.customer_saving = due_before
             .zip(model.total_due())
             .map(|(before, now)| before - now)
-            .filter(|saving| !saving.is_zero() && !saving.is_negative());
+            .filter(|saving| saving.minor() > 0);
         if let Some(customer) = customer {
-            send_query(model, Query::Customer { customer });
+            model.send_query(Query::Customer { customer });
         }
     }
-    super::approvals::handle_view(model, before.as_deref());
-    super::pay::handle_view(model);
-}
-
-fn clear_sale_state(model: &mut Model) {
-    model.paying = false;
-    model.selected = None;
-    model.last_changed_line = None;
+    approvals::handle_view(model, before.as_deref());
+    pay::handle_view(model);
 }
 
 /// Resets the model so that nothing from one cashier's session carries over to the next.
 fn reset_session(model: &mut Model) {
     model.sheets.retain(|open| open.state.outlasts_sign_out);
+    let old = std::mem::take(model);
     *model = Model {
-        sheets: std::mem::take(&mut model.sheets),
-        view: model.view.take(),
-        sale: std::mem::take(&mut model.sale),
-        view_at_ms: model.view_at_ms,
-        clock_ms: model.clock_ms,
-        staff: std::mem::take(&mut model.staff),
-        demo_employees: std::mem::take(&mut model.demo_employees),
-        tiles: std::mem::take(&mut model.tiles),
-        tiles_version: model.tiles_version,
-        tile_view: model.tile_view,
-        appearance: model.appearance,
-        takeover: std::mem::take(&mut model.takeover),
-        next_ticket: model.next_ticket,
-        input_seq: model.input_seq,
-        effects: std::mem::take(&mut model.effects),
-        in_flight: model.in_flight.take(),
+        sheets: old.sheets,
+        view: old.view,
+        sale: old.sale,
+        view_at_ms: old.view_at_ms,
+        clock_ms: old.clock_ms,
+        staff: old.staff,
+        demo_employees: old.demo_employees,
+        tiles: old.tiles,
+        tiles_version: old.tiles_version,
+        tile_view: old.tile_view,
+        appearance: old.appearance,
+        takeover: old.takeover,
+        next_ticket: old.next_ticket,
+        input_seq: old.input_seq,
+        effects: old.effects,
+        in_flight: old.in_flight,
         ..Model::default()
     };
 }
@@ -153,7 +148,7 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
     let Some(sent) = model.in_flight.take_if(|sent| sent.ticket == ticket) else {
         return;
     };
-    super::connection::drop_overdue_payments(model, &sent);
+    connection::drop_overdue_payments(model, &sent);
     match result {
         Ok(output) => {
             model.lane_down = None;
@@ -168,8 +163,10 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
             for event in &output.events {
                 handle_event(model, event);
             }
-            announce_events(model, &output);
-            super::connection::void_stray_scan(model, &sent, &output.events);
+            for event in &output.events {
+                announce_event(model, event);
+            }
+            connection::void_stray_scan(model, &sent, &output.events);
             model.notice = failure.or(model.notice.take());
         }
         Err(LaneProblem::Refused {
@@ -181,10 +178,10 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
             handle_refusal(model, sent, refusal, &message, &hint);
         }
         Err(LaneProblem::Stopped { message }) => {
-            play_sound(model, Sound::Stop);
+            model.play_sound(Sound::Stop);
             let hint = model.localize("stop-hint");
-            notify(model, NoticeKind::Failed, &message, hint);
-            super::connection::report_unrecorded_card(model, &sent.command);
+            model.notify(NoticeKind::Failed, &message, hint);
+            connection::report_unrecorded_card(model, &sent.command);
         }
         Err(LaneProblem::Unavailable { message }) => handle_unavailable(model, sent, message),
     }
@@ -198,24 +195,26 @@ fn handle_event(model: &mut Model, event: &Event) {
             model.selected = None;
             model.scroll_offset = 0.0;
             model.paying = false;
-            play_sound(model, Sound::Sold);
+            model.play_sound(Sound::Sold);
         }
         // The change screen would hide it.
         Event::Cart(CartEvent::ScanRefused { .. }) => dismiss_receipt(model),
-        Event::Cart(CartEvent::QuantityChanged { line, .. })
-        | Event::Cart(CartEvent::PriceOverridden { line, .. }) => {
+        Event::Cart(
+            CartEvent::QuantityChanged { line, .. } | CartEvent::PriceOverridden { line, .. },
+        ) => {
             model.last_changed_line = Some(*line);
         }
         Event::Cart(CartEvent::LinesMerged { lines, into, .. }) => {
-            let merged = model.last_changed_line.as_mut();
-            if let Some(newest) = merged.filter(|newest| lines.contains(newest)) {
+            if let Some(newest) = &mut model.last_changed_line
+                && lines.contains(newest)
+            {
                 *newest = *into;
             }
         }
         Event::Cart(CartEvent::LineVoided { line, .. }) => {
             model.last_changed_line.take_if(|fresh| *fresh == *line);
         }
-        Event::Sale(SaleEvent::CartVoided { .. }) | Event::Sale(SaleEvent::Suspended { .. }) => {
+        Event::Sale(SaleEvent::CartVoided { .. } | SaleEvent::Suspended { .. }) => {
             model.paying = false;
             model.pending_approval = None;
         }
@@ -229,110 +228,82 @@ fn handle_event(model: &mut Model, event: &Event) {
         Event::Training(
             TrainingEvent::TrainingStarted { .. } | TrainingEvent::TrainingEnded { .. },
         ) => {
-            super::close_panels(model);
+            model.close_panels();
             model.paying = false;
             model.receipt = None;
         }
         Event::Session(SessionEvent::Approved { name, .. }) => {
-            super::approvals::handle_local_approval(model, name)
+            approvals::handle_local_approval(model, name)
         }
         Event::Session(SessionEvent::ManagerAccessStarted { role, .. }) => {
             super::manager::resume_action(model, *role)
         }
         Event::Customer(CustomerEvent::CustomerSaved {
-            customer,
-            created: false,
-            ..
-        }) if model.customer_id().as_ref() == Some(customer) => {
+            customer, created, ..
+        }) => {
             let customer = customer.clone();
-            send_query(model, Query::Customer { customer });
+            if *created {
+                model.send(enter::set_customer(customer));
+            } else if model.customer_id().as_ref() == Some(&customer) {
+                model.send_query(Query::Customer { customer });
+            }
         }
-        Event::Customer(CustomerEvent::CustomerSaved {
-            customer,
-            created: true,
-            ..
-        }) => send(model, enter::set_customer(customer.clone())),
         // All other events are reflected in the view.
         _ => {}
     }
 }
 
 /// Shows a notice for events that need the cashier's action or would otherwise go unnoticed.
-fn announce_events(model: &mut Model, output: &CommandOutput) {
-    for event in &output.events {
-        let event = match event {
-            Event::Training(TrainingEvent::Training { event }) => event,
-            event => event,
-        };
-        match event {
-            Event::Cart(CartEvent::LineVoided { line, .. }) => {
-                let mut all = model.cart().into_iter().flat_map(|cart| &cart.lines);
-                let line = all.find(|known| known.number == *line);
-                let item = line
-                    .map(|line| line.description.clone())
-                    .unwrap_or_default();
-                show_info(
-                    model,
-                    "notice-removed",
-                    &[("item", &item)],
-                    "notice-removed-hint",
-                );
-            }
-            Event::Sale(SaleEvent::CartVoided { reason, .. })
-                if reason != model::EMPTY_SALE_REASON =>
-            {
-                show_info(model, "notice-voided", &[("reason", reason)], "")
-            }
-            Event::Sale(SaleEvent::Suspended { ticket, .. }) => show_info(
-                model,
-                "notice-held",
-                &[("slip", ticket)],
-                "notice-held-hint",
-            ),
-            Event::Cart(CartEvent::TenderVoided { .. })
-            | Event::Cart(CartEvent::TendersCanceled { .. }) => {
-                super::pay::announce_removed_tenders(model)
-            }
-            Event::Cart(CartEvent::CouponAdded { coupon, .. }) => {
-                let coupon = coupon.clone().masked().to_string();
-                show_info(
-                    model,
-                    "notice-coupon",
-                    &[("coupon", &coupon)],
-                    "notice-coupon-hint",
-                );
-            }
-            Event::Cart(CartEvent::CustomerSet { .. }) => announce_customer(model),
-            Event::Drawer(DrawerEvent::CashMoved { amount, .. }) => {
-                let amount = model.format_total(*amount);
-                show_info(model, "notice-cash-moved", &[("amount", &amount)], "");
-            }
-            Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
-                let float = model.format_total(*float);
-                show_info(model, "notice-starting-cash", &[("amount", &float)], "");
-            }
-            Event::Drawer(DrawerEvent::NoSale { .. }) => inform(model, "notice-drawer-open"),
-            Event::Cart(CartEvent::NoteAdded { .. })
-            | Event::Drawer(DrawerEvent::DrawerAssigned { .. })
-            | Event::Stock(_) => super::inform(model, "notice-done"),
-            _ => {}
+fn announce_event(model: &mut Model, event: &Event) {
+    match event {
+        Event::Training(TrainingEvent::Training { event }) => announce_event(model, event),
+        Event::Cart(CartEvent::LineVoided { line, .. }) => {
+            let mut all = model.cart().into_iter().flat_map(|cart| &cart.lines);
+            let line = all.find(|known| known.number == *line);
+            let item = line
+                .map(|line| line.description.clone())
+                .unwrap_or_default();
+            model.show_info(
+                &t!(model, "notice-removed", item = item),
+                "notice-removed-hint",
+            );
         }
+        Event::Sale(SaleEvent::CartVoided { reason, .. }) if reason != model::EMPTY_SALE_REASON => {
+            model.show_info(&t!(model, "notice-voided", reason = reason), "")
+        }
+        Event::Sale(SaleEvent::Suspended { ticket, .. }) => {
+            model.show_info(&t!(model, "notice-held", slip = ticket), "notice-held-hint")
+        }
+        Event::Cart(CartEvent::TenderVoided { .. } | CartEvent::TendersCanceled { .. }) => {
+            pay::announce_removed_tenders(model)
+        }
+        Event::Cart(CartEvent::CouponAdded { coupon, .. }) => {
+            let coupon = coupon.clone().masked().to_string();
+            model.show_info(
+                &t!(model, "notice-coupon", coupon = coupon),
+                "notice-coupon-hint",
+            );
+        }
+        Event::Cart(CartEvent::CustomerSet { .. }) => {
+            let message = t!(model, "notice-customer", name = model.customer_name());
+            let saving = model
+                .customer_saving
+                .take()
+                .map(|saving| t!(model, "saved", amount = saving));
+            model.notify(NoticeKind::Info, &message, &saving.unwrap_or_default());
+        }
+        Event::Drawer(DrawerEvent::CashMoved { amount, .. }) => {
+            model.show_info(&t!(model, "notice-cash-moved", amount = amount), "");
+        }
+        Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
+            model.show_info(&t!(model, "notice-starting-cash", amount = float), "");
+        }
+        Event::Drawer(DrawerEvent::NoSale { .. }) => model.inform("notice-drawer-open"),
+        Event::Cart(CartEvent::NoteAdded { .. })
+        | Event::Drawer(DrawerEvent::DrawerAssigned { .. })
+        | Event::Stock(_) => model.inform("notice-done"),
+        _ => {}
     }
-}
-
-fn announce_customer(model: &mut Model) {
-    let name = &model.customer_name();
-    let saving = model
-        .customer_saving
-        .take()
-        .map(|saving| t!(model, "saved", amount = saving));
-    let message = t!(model, "notice-customer", name = name);
-    notify(
-        model,
-        NoticeKind::Info,
-        &message,
-        &saving.unwrap_or_default(),
-    );
 }
 
 pub(super) fn handle_refusal(
@@ -345,16 +316,15 @@ pub(super) fn handle_refusal(
     let input_seq = sent.input_seq;
     model.just_voided_line = None;
     if let (Refusal::TakenOver { .. }, Some((cart, _))) = (&refusal, &model.late_scans) {
-        super::connection::refuse_late_scans(model, *cart);
+        connection::refuse_late_scans(model, *cart);
     }
-    if super::sign_in::handle_refusal(model, &sent.command, input_seq, &refusal)
-        || super::approvals::handle_refusal(model, &sent.command, &refusal)
-        || super::pay::handle_refusal(model, &sent.command, &refusal)
+    if sign_in::handle_refusal(model, &sent.command, input_seq, &refusal)
+        || approvals::handle_refusal(model, &sent.command, &refusal)
+        || pay::handle_refusal(model, &sent.command, &refusal)
     {
         return;
     }
-    if super::connection::record_if_stray(model, &sent)
-        || enter::reopen_prompt(model, input_seq, &refusal)
+    if connection::record_if_stray(model, &sent) || enter::reopen_prompt(model, input_seq, &refusal)
     {
         return;
     }
@@ -364,14 +334,13 @@ pub(super) fn handle_refusal(
     match (sent.command, refusal) {
         (Command::Item(ItemCommand::Scan { .. }), Refusal::ReceiptScanned { receipt }) => {
             // The scan may have been queued behind the one that opened a form.
-            super::sheets::close_beside_sale(model);
-            await_reply(model, Query::Receipt { receipt });
+            sheets::close_beside_sale(model);
+            model.await_reply(Query::Receipt { receipt });
         }
         // Payment had started but nothing was tendered, so cancel the payment and sell the item.
         (scan, Refusal::Paying { .. }) if sells_item(&scan) && !model.has_tenders() => {
-            queue_at_front(model, scan, input_seq);
-            let cancel = Command::Tender(TenderCommand::CancelTender);
-            queue_at_front(model, cancel, input_seq);
+            model.queue_at_front(scan, input_seq);
+            model.queue_at_front(TenderCommand::CancelTender, input_seq);
         }
         (Command::Line(LineCommand::SetQuantity { line, quantity, .. }), Refusal::ReasonNeeded) => {
             questions::ask_quantity_reason(model, line, quantity);
@@ -392,19 +361,19 @@ pub(super) fn handle_refusal(
             let command = Box::new(without_approval(&command).clone());
             let risk = format!("{} {hint}", super::capitalize(message));
             questions::ask_to_accept_risk(model, command, risk);
-            play_sound(model, Sound::Refused);
+            model.play_sound(Sound::Refused);
         }
         (command, refusal) => show_refusal(model, command, refusal, message, hint),
     }
 }
 
 fn open_prompt(model: &mut Model, question: ItemPrompt) {
-    play_sound(model, Sound::Prompt);
+    model.play_sound(Sound::Prompt);
     let is_shown = model.cart().is_some_and(|cart| cart.age_confirmed > 0);
     model.notice = None;
     if is_shown && matches!(question.missing, MissingInput::Age { .. }) {
         let message = model.localize("notice-too-young");
-        notify(model, NoticeKind::Refused, message, "");
+        model.notify(NoticeKind::Refused, message, "");
     }
     model.prompt = Some(question);
     enter::apply_typed_ahead_answer(model);
@@ -417,28 +386,18 @@ fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: 
             crate::sheets::register_forms::confirm_date_form(model),
         );
     }
-    if let Command::Item(ItemCommand::Scan { code, quantity })
-    | Command::Item(ItemCommand::Sell { code, quantity, .. }) = &command
+    if let Command::Item(
+        ItemCommand::Scan { code, quantity } | ItemCommand::Sell { code, quantity, .. },
+    ) = &command
         && concerns_an_item(&refusal)
     {
-        return super::refused_scans::handle(model, (code, quantity), &refusal, message, hint);
+        return refused_scans::handle(model, code, quantity, &refusal, message, hint);
     }
 
-    if adds_a_line(&command) || scanned_code(&command).is_some() {
-        super::notices::hold(model);
+    if adds_a_line(&command) {
+        model.hold_notice();
     }
-    super::alert(model, NoticeKind::Refused, message, hint);
-}
-
-/// Queues a command ahead of all other jobs.
-pub(super) fn queue_at_front(model: &mut Model, command: Command, input_seq: u64) {
-    let job = Job::Send(command);
-    let shown = model.shown_sale();
-    model.outbox.push_front(QueuedJob {
-        job,
-        input_seq,
-        shown,
-    });
+    model.alert(NoticeKind::Refused, message, hint);
 }
 
 /// Returns whether the refused scan may have been an item, as opposed to a coupon, ticket or receipt. If so,
@@ -505,12 +464,11 @@ fn prompt_for(
         Refusal::ChoiceNeeded {
             description,
             pieces,
-            of: options,
+            of,
             ..
         } => {
-            let names: Vec<&str> = options.values().map(String::as_str).collect();
             let left = *pieces;
-            let options = names.join(", ");
+            let options = of.values().join(", ");
             (MissingInput::KitComponent { left, options }, description)
         }
         Refusal::MeasureNeeded {
@@ -554,15 +512,12 @@ fn latest_birth_date(model: &Model, years: u8) -> String {
 /// Handles a command that the lane could not accept. A scan returns to the front of the queue to be retried.
 /// Any other command is dropped, and the cashier decides whether to repeat it.
 fn handle_unavailable(model: &mut Model, sent: InFlightCommand, message: String) {
-    let InFlightCommand {
-        command, input_seq, ..
-    } = sent;
-    super::connection::keep_only_scans(model);
-    if command.may_wait() {
-        queue_at_front(model, command, input_seq);
-    } else if !super::connection::report_unrecorded_card(model, &command) {
+    connection::drop_jobs(model, connection::may_wait);
+    if sent.command.may_wait() {
+        model.queue_at_front(sent.command, sent.input_seq);
+    } else if !connection::report_unrecorded_card(model, &sent.command) {
         let hint = model.localize("notice-not-done-hint");
-        notify(model, NoticeKind::Failed, &message, hint);
+        model.notify(NoticeKind::Failed, &message, hint);
     }
     model.lane_down = Some(LaneDown {
         message,

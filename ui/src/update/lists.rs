@@ -2,7 +2,6 @@
 
 use api::Query;
 
-use super::{open_panel, send_query};
 use crate::commands::ScreenState;
 use crate::entry::{ItemEntry, parse_item_entry};
 use crate::panel::{ItemPurpose, ListKind, ListPanel, Panel};
@@ -62,20 +61,18 @@ pub(super) fn drop_entered_search(model: &mut Model) {
 /// Returns whether the input line, after an optional quantity, may be the start of an item's name.
 pub(super) fn is_name(model: &Model) -> bool {
     let entry = &model.entry;
-    let has_letter = |text: &str| match parse_item_entry(text) {
-        ItemEntry::Code { code, .. } => code.contains(char::is_alphabetic),
-        _ => false,
-    };
+    let has_letter = |text| parse_item_entry(text).code.contains(char::is_alphabetic);
     // On a French keyboard, a scanner's digits arrive as letters.
     has_letter(entry.text()) && has_letter(entry.keys()) && !model.may_be_secret(entry)
 }
 
 /// Searches for the typed text, with at most one query in flight.
 pub(super) fn send_search_query(model: &mut Model) {
-    let typed = match parse_item_entry(model.entry.text()) {
-        ItemEntry::Code { code, .. } if !model.may_be_secret(&model.entry) => code,
-        _ => String::new(),
-    };
+    let mut typed = parse_item_entry(model.entry.text()).code;
+    if model.may_be_secret(&model.entry) {
+        typed.clear();
+    }
+
     let Some(Panel::List(list)) = model.panels.last_mut() else {
         return;
     };
@@ -95,15 +92,10 @@ pub(super) fn send_search_query(model: &mut Model) {
 }
 
 fn load_rows(model: &mut Model, query: Query) {
-    let ticket = send_query(model, query);
+    let ticket = model.send_query(query);
     if let Some(Panel::List(list)) = model.panels.last_mut() {
         list.ticket = Some(ticket);
     }
-}
-
-/// Opens the item search for a sale. A search that is already open keeps its purpose.
-pub(super) fn find_item(model: &mut Model) {
-    open_item_search(model, item_purpose(model));
 }
 
 /// Returns the purpose of the open item search. Without one, an item is sold.
@@ -114,11 +106,7 @@ pub(super) fn item_purpose(model: &Model) -> ItemPurpose {
 
 /// Opens the item search, starting with any text already typed.
 pub(super) fn open_item_search(model: &mut Model, purpose: ItemPurpose) {
-    let (quantity, text) = match parse_item_entry(model.entry.text()) {
-        ItemEntry::Empty => (None, String::new()),
-        ItemEntry::QuantityOnly { quantity } => (Some(quantity), String::new()),
-        ItemEntry::Code { code, quantity } => (quantity, code),
-    };
+    let ItemEntry { quantity, code } = parse_item_entry(model.entry.text());
     let is_scanned = model.has_scan_in_entry();
     model.panels.clear();
     let kind = ListKind::Items {
@@ -126,9 +114,9 @@ pub(super) fn open_item_search(model: &mut Model, purpose: ItemPurpose) {
         quantity,
         auto_opened: false,
     };
-    open_panel(model, Panel::List(ListPanel::new(kind)));
+    model.open_panel(Panel::List(ListPanel::new(kind)));
     if !is_scanned {
-        model.entry.push(&text);
+        model.entry.push(&code);
     }
     send_search_query(model);
 }
@@ -136,20 +124,17 @@ pub(super) fn open_item_search(model: &mut Model, purpose: ItemPurpose) {
 /// Opens the customer search. If `auto_pick_single` is set, a single match is added to the sale immediately.
 pub(super) fn open_customer_search(model: &mut Model, search_text: &str, auto_pick_single: bool) {
     model.panels.clear();
-    open_panel(
-        model,
-        Panel::List(ListPanel {
-            auto_pick_single,
-            ..ListPanel::new(ListKind::Customers)
-        }),
-    );
+    model.open_panel(Panel::List(ListPanel {
+        auto_pick_single,
+        ..ListPanel::new(ListKind::Customers)
+    }));
     model.entry.push(search_text);
     send_search_query(model);
 }
 
 /// Opens a list that is filled by a single query.
 pub(super) fn open_list(model: &mut Model, kind: ListKind, query: Query) {
-    open_panel(model, Panel::List(ListPanel::new(kind)));
+    model.open_panel(Panel::List(ListPanel::new(kind)));
     load_rows(model, query);
 }
 
@@ -166,9 +151,7 @@ pub(super) fn open_variants(
         _ => name,
     };
     // Going back would otherwise return to a search without its text.
-    if model.is_searching_items() {
-        model.panels.pop();
-    }
+    model.close_item_search();
 
     let kind = ListKind::Variants {
         name,

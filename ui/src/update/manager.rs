@@ -2,10 +2,9 @@
 //! last sheet or panel is closed.
 
 use catalog::Role;
-use model::{Command, Refusal, SessionCommand};
+use model::{Refusal, SessionCommand};
 
-use super::lane_updates::queue_at_front;
-use super::{handle_action, open_panel, refuse};
+use super::handle_action;
 use crate::commands::Action;
 use crate::panel::Panel;
 use crate::sheet::Sheet;
@@ -19,14 +18,11 @@ pub(crate) fn require(model: &mut Model, role: Role, action: Action) -> bool {
     }
     let typed = model.entry.take();
     model.staff.reset_choice();
-    open_panel(
-        model,
-        Panel::Pin(PinPrompt::Manager {
-            role,
-            action,
-            typed,
-        }),
-    );
+    model.open_panel(Panel::Pin(PinPrompt::Manager {
+        role,
+        action,
+        typed,
+    }));
     false
 }
 
@@ -50,7 +46,7 @@ pub(super) fn resume_action(model: &mut Model, granted: Role) {
         return;
     };
     if granted < role {
-        return refuse(model, &Refusal::NotAllowed { needs: role });
+        return model.refuse(&Refusal::NotAllowed { needs: role });
     }
     model.panels.pop();
     model.entry.clear();
@@ -76,6 +72,6 @@ pub(super) fn end_unused_access(model: &mut Model) {
     } else if !is_open && !model.is_busy() && !model.staff.is_ending_access {
         model.staff.is_ending_access = true;
         // This is not the cashier's input, so it must not clear the notice that a sheet left behind.
-        queue_at_front(model, Command::Session(SessionCommand::EndManagerAccess), 0);
+        model.queue_at_front(SessionCommand::EndManagerAccess, 0);
     }
 }

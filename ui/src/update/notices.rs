@@ -10,9 +10,11 @@ const INFO_LIFETIME_MS: u64 = 60_000;
 /// How long the cashier needs to notice a refusal while scanning, in milliseconds.
 const READING_TIME_MS: u64 = 2_000;
 
-/// Keeps a refusal on screen long enough to be read. Use it for a scan that is not listed with the sale.
-pub(super) fn hold(model: &mut Model) {
-    model.notice_held_ms = model.clock_ms + READING_TIME_MS;
+impl Model {
+    /// Keeps a refusal on screen long enough to be read. Use it for a scan that is not listed with the sale.
+    pub(super) fn hold_notice(&mut self) {
+        self.notice_held_ms = self.clock_ms + READING_TIME_MS;
+    }
 }
 
 /// The notice and its context before a message is handled.

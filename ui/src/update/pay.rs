@@ -9,15 +9,11 @@ use model::{
 };
 use money::Money;
 
-use super::lane_updates::queue_at_front;
-use super::{
-    alert, approvals, close_panels, connection, inform, payment_panels, play_sound, queue, refuse,
-    refused_scans, send, show_info, warn,
-};
+use super::{approvals, capitalize, connection, payment_panels, refused_scans};
 use crate::amounts;
 use crate::commands::{Action, ScreenState};
 use crate::message::{Sound, VoidTarget};
-use crate::payment::{PaymentAttempt, PaymentPanel, PaymentWarning, magnitude};
+use crate::payment::{PaymentAttempt, PaymentPanel, PaymentWarning};
 use crate::state::{Job, Model, NoticeKind};
 
 /// The input line holds text that is not an amount. The cashier has been told.
@@ -28,10 +24,8 @@ pub(super) fn take_amount(model: &mut Model) -> Result<Option<String>, NotAnAmou
     let amount = model.typed_amount();
     let typed = model.entry.take();
     if amount.is_none() && !typed.trim().is_empty() {
-        if model.is_searching_items() {
-            model.panels.pop();
-        }
-        warn(model, "payment-not-an-amount");
+        model.close_item_search();
+        model.warn("payment-not-an-amount");
         return Err(NotAnAmount);
     }
     Ok(amount.or(model.listed_amount()))
@@ -63,7 +57,7 @@ pub(super) fn handle_payment_key(model: &mut Model, action: Action) {
     if amount.is_some() || shows_keypad || model.is_refund() || model.pending_approval.is_some() {
         request(model, None, amount);
     } else if can_pay(model) && !super::actions::is_refused(model, action) {
-        close_panels(model);
+        model.close_panels();
         model.notice = None;
         model.paying = true;
     }
@@ -72,7 +66,7 @@ pub(super) fn handle_payment_key(model: &mut Model, action: Action) {
 /// Returns whether something on screen is not in the sale yet, and tells the cashier if so.
 pub(super) fn has_unapplied_input(model: &mut Model) -> bool {
     let id = model.unapplied_input_id();
-    id.map(|id| warn(model, id)).is_some()
+    id.map(|id| model.warn(id)).is_some()
 }
 
 /// Returns whether a payment can start, and tells the cashier if it cannot.
@@ -83,7 +77,7 @@ fn can_pay(model: &mut Model) -> bool {
         return true;
     } else if model.receipt.is_none() {
         // An extra key press right after the sale was paid is ignored.
-        refuse(model, &Refusal::NothingToPay);
+        model.refuse(&Refusal::NothingToPay);
     }
     false
 }
@@ -129,24 +123,24 @@ pub(super) fn proceed(
     {
         return show_warning(model, warning, attempt);
     }
-    close_panels(model);
+    model.close_panels();
     // The card is already charged, so record it before the scans that were waiting for the answer.
     if attempt.is_standalone() {
         model.input_seq += 1;
-        return queue_at_front(model, attempt.into_command(), model.input_seq);
+        return model.queue_at_front(attempt.into_command(), model.input_seq);
     }
     if attempt.key() == Some(Action::Card) {
         // A refused key must not leave the cash keypad open, where the next item's number would be cash.
         model.paying |= model.lane_refusal(Action::Card).is_none();
         model.payment.is_card_canceled = false;
     }
-    send(model, attempt.into_command());
+    model.send(attempt.into_command());
 }
 
 fn show_warning(model: &mut Model, warning: PaymentWarning, attempt: PaymentAttempt) {
     model.notice = None;
     model.payment.refused_page = 0;
-    play_sound(model, Sound::Prompt);
+    model.play_sound(Sound::Prompt);
     payment_panels::show(model, PaymentPanel::Confirm { warning, attempt });
 }
 
@@ -157,10 +151,7 @@ pub(super) fn confirm(model: &mut Model, warning: PaymentWarning, attempt: Payme
     }
     match warning {
         PaymentWarning::UnfinishedChange => approvals::withdraw(model),
-        PaymentWarning::RefusedScans => send(
-            model,
-            Command::Item(ItemCommand::DismissScan { code: None }),
-        ),
+        PaymentWarning::RefusedScans => model.send(ItemCommand::DismissScan { code: None }),
         _ => {}
     }
     proceed(model, attempt, Some(warning));
@@ -175,7 +166,7 @@ pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Ref
         Refusal::NotExecuted => return connection::report_unrecorded_card(model, command),
         Refusal::UseStandaloneTerminal { amount } => {
             attempt.with = Some(PaymentMethod::StandaloneCard);
-            attempt.amount = Some(magnitude(*amount).to_string());
+            attempt.amount = Some(amount.abs().to_string());
             model.notice = None;
             payment_panels::show(model, PaymentPanel::Standalone { attempt });
             return true;
@@ -191,7 +182,7 @@ pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Ref
         Refusal::TenderChangesPrice { tender, due, .. } if !model.has_tenders() => {
             cancel_begun_payment(model);
             let tender = Some(tender.clone());
-            send(model, Command::Pricing(PricingCommand::Quote { tender }));
+            model.send(PricingCommand::Quote { tender });
             attempt.sale.due = *due;
         }
         _ => return false,
@@ -213,7 +204,7 @@ pub(super) fn handle_card_response(model: &mut Model, event: &Event) {
     };
     let was_canceled = std::mem::take(&mut model.payment.is_card_canceled);
     match &request.outcome(response) {
-        CardResponse::Declined { .. } if was_canceled => inform(model, "card-canceled"),
+        CardResponse::Declined { .. } if was_canceled => model.inform("card-canceled"),
         // The lane may already be trying a refund in place of a declined reversal.
         CardResponse::Declined { .. }
             if model
@@ -223,25 +214,20 @@ pub(super) fn handle_card_response(model: &mut Model, event: &Event) {
             if matches!(request.operation, CardOperation::Reverse { .. }) =>
         {
             let message = model.localize("card-not-reversed");
-            alert(
-                model,
-                NoticeKind::Failed,
-                message,
-                &super::capitalize(reason),
-            );
+            model.alert(NoticeKind::Failed, message, &capitalize(reason));
         }
         CardResponse::Declined { reason } => {
             show_decline(model, request.operation.amount(), reason)
         }
-        CardResponse::Unknown { .. } => play_sound(model, Sound::Stop),
+        CardResponse::Unknown { .. } => model.play_sound(Sound::Stop),
         CardResponse::Approved { .. } => {}
     }
 }
 
 pub(super) fn show_decline(model: &mut Model, amount: Money, reason: &str) {
-    play_sound(model, Sound::Refused);
+    model.play_sound(Sound::Refused);
     model.notice = None;
-    let reason = super::capitalize(reason);
+    let reason = capitalize(reason);
     payment_panels::show(model, PaymentPanel::Declined { amount, reason });
 }
 
@@ -270,10 +256,10 @@ pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
     if let Some(typed) = model.typed_amount() {
         let typed = model.locale().format_amount(typed);
         let message = t!(model, "payment-amount-typed", amount = typed);
-        return alert(model, NoticeKind::Refused, &message, "");
+        return model.alert(NoticeKind::Refused, &message, "");
     }
     if !has_unapplied_input(model) && take_amount(model).is_ok() {
-        queue(model, Job::Cash { amount });
+        model.queue(Job::Cash { amount });
     }
 }
 
@@ -281,10 +267,13 @@ pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
 /// first.
 pub(super) fn go_back(model: &mut Model) {
     if model.pending_card_request().is_some() {
-        return send(model, Command::Tender(TenderCommand::CancelCard));
+        return model.send(TenderCommand::CancelCard);
     }
     if model.has_tenders() {
-        show_info(model, "notice-partly-paid", &[], "notice-partly-paid-hint")
+        model.show_info(
+            model.localize("notice-partly-paid"),
+            "notice-partly-paid-hint",
+        )
     } else {
         model.paying = false;
         cancel_begun_payment(model);
@@ -296,7 +285,7 @@ fn cancel_begun_payment(model: &mut Model) {
         .cart()
         .is_some_and(|cart| cart.phase != model::CartPhase::Selling)
     {
-        send(model, Command::Tender(TenderCommand::CancelTender));
+        model.send(TenderCommand::CancelTender);
     }
 }
 
@@ -330,7 +319,7 @@ pub(super) fn announce_removed_tenders(model: &mut Model) {
     let parts = Vec::from_iter(sums.into_iter().map(|((kind, _), sum)| {
         format!(
             "{} ({})",
-            model.format_total(magnitude(sum)),
+            model.format_total(sum.abs()),
             model.tender_name(kind)
         )
     }));
@@ -340,7 +329,7 @@ pub(super) fn announce_removed_tenders(model: &mut Model) {
         } else {
             "notice-refund"
         };
-        show_info(model, id, &[("amount", &parts.join(", "))], "");
+        model.show_info(&t!(model, id, amount = parts.join(", ")), "");
     }
 }
 
@@ -350,23 +339,19 @@ pub(super) fn void_target(model: &mut Model, target: VoidTarget) {
         matches!(
             command,
             Command::Tender(TenderCommand::VoidTender { .. })
-                | Command::Pricing(PricingCommand::VoidCoupon { .. })
-                | Command::Pricing(PricingCommand::VoidDiscount { .. })
+                | Command::Pricing(
+                    PricingCommand::VoidCoupon { .. } | PricingCommand::VoidDiscount { .. }
+                )
         )
     };
     if model.in_flight.iter().any(|sent| is_void(&sent.command)) {
         return;
     }
-    send(
-        model,
-        match target {
-            VoidTarget::Tender(number) => Command::Tender(TenderCommand::VoidTender { number }),
-            VoidTarget::Coupon(number) => Command::Pricing(PricingCommand::VoidCoupon { number }),
-            VoidTarget::Discount(number) => {
-                Command::Pricing(PricingCommand::VoidDiscount { number })
-            }
-        },
-    );
+    match target {
+        VoidTarget::Tender(number) => model.send(TenderCommand::VoidTender { number }),
+        VoidTarget::Coupon(number) => model.send(PricingCommand::VoidCoupon { number }),
+        VoidTarget::Discount(number) => model.send(PricingCommand::VoidDiscount { number }),
+    }
 }
 
 /// Voids the last tender, or else dismisses the last refused scan, or else voids the last discount or coupon.
@@ -375,18 +360,19 @@ pub(super) fn void_last(model: &mut Model) {
         return;
     }
     let Some(cart) = model.cart() else {
-        return refuse(model, &Refusal::NoSale);
+        return model.refuse(&Refusal::NoSale);
     };
-    let count = |len: usize| u32::try_from(len).unwrap_or(u32::MAX);
-    let tenders = count(cart.tenders.len());
+    let last = |len| u32::try_from(len).unwrap_or(u32::MAX);
     let terms = &cart.terms;
-    let discounts = count(terms.discounts.len());
-    let coupons = count(terms.coupons.len());
-    let target = match (tenders, discounts, coupons) {
-        (1.., ..) => VoidTarget::Tender(tenders),
-        (0, 1.., _) => VoidTarget::Discount(discounts),
-        (0, 0, 1..) => VoidTarget::Coupon(coupons),
-        (0, 0, 0) => return inform(model, "notice-nothing-to-undo"),
+    let target = match (
+        cart.tenders.len(),
+        terms.discounts.len(),
+        terms.coupons.len(),
+    ) {
+        (0, 0, 0) => return model.inform("notice-nothing-to-undo"),
+        (0, 0, coupons) => VoidTarget::Coupon(last(coupons)),
+        (0, discounts, _) => VoidTarget::Discount(last(discounts)),
+        (tenders, ..) => VoidTarget::Tender(last(tenders)),
     };
     void_target(model, target);
 }

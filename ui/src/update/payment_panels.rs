@@ -2,7 +2,7 @@
 
 use model::PaymentMethod;
 
-use super::{enter, handle_action, open_panel, pay, tender_form};
+use super::{enter, handle_action, pay, tender_form};
 use crate::commands::Action;
 use crate::panel::Panel;
 use crate::payment::{MethodEntry, PaymentPanel};
@@ -12,7 +12,7 @@ use crate::state::Model;
 pub(super) fn show(model: &mut Model, panel: PaymentPanel) {
     close(model);
     let typing = model.entry.take();
-    open_panel(model, Panel::Payment(panel));
+    model.open_panel(Panel::Payment(panel));
     model.entry.push(&typing);
     // The panel may replace another one, so a touch that was aimed at that one must not count.
     model.panel_shown_ms = model.clock_ms;
@@ -27,7 +27,7 @@ pub(super) fn close(model: &mut Model) {
 /// Opens or closes the list of other payment methods. An amount that was typed applies to the chosen method.
 pub(super) fn toggle_methods(model: &mut Model) {
     if matches!(model.payment_panel(), Some(PaymentPanel::Methods { .. })) {
-        return super::close_panels(model);
+        return model.close_panels();
     }
     if !pay::has_unapplied_input(model)
         && let Ok(amount) = pay::take_amount(model)
@@ -59,7 +59,7 @@ pub(super) fn start_method(model: &mut Model, action: Action) {
                 .flat_map(|view| &view.tenders.foreign_rates);
             let entries = Vec::from_iter(rates.map(|rate| MethodEntry::Foreign(rate.currency)));
             match entries.as_slice() {
-                [] => super::inform(model, "notice-no-foreign-cash"),
+                [] => model.inform("notice-no-foreign-cash"),
                 [only] => choose(model, only.clone(), amount),
                 _ => show(model, PaymentPanel::Methods { entries, amount }),
             }
@@ -99,30 +99,27 @@ pub(super) fn pick(model: &mut Model, panel: PaymentPanel, place: usize) {
 /// Handles Enter.
 pub(super) fn submit(model: &mut Model, panel: PaymentPanel) {
     let text = model.entry.text().trim().to_owned();
-    let number = text
-        .parse::<usize>()
-        .ok()
-        .filter(|number| (1..=99).contains(number));
+    let number = text.parse::<usize>();
     match (panel, number) {
         (PaymentPanel::Methods { .. }, _) if text.is_empty() => {}
         // Nobody has chosen cash, and the number may be an item's.
         (PaymentPanel::Declined { .. }, _) if model.typed_amount().is_some() => {
             model.entry.clear();
-            super::warn(model, "payment-choose-method");
+            model.warn("payment-choose-method");
         }
         (PaymentPanel::Declined { .. }, _) => {
             close(model);
             enter::submit(model);
         }
         (panel, _) if text.is_empty() => pick(model, panel, 0),
-        (panel @ PaymentPanel::Methods { .. }, Some(number))
-        | (panel @ PaymentPanel::Standalone { .. }, Some(number @ 2)) => {
+        (panel @ PaymentPanel::Methods { .. }, Ok(number @ 1..=99))
+        | (panel @ PaymentPanel::Standalone { .. }, Ok(number @ 2)) => {
             model.entry.clear();
             pick(model, panel, number - 1);
         }
         (PaymentPanel::Standalone { .. }, _) => {
             model.entry.clear();
-            super::warn(model, "not-answered");
+            model.warn("not-answered");
         }
         _ => {
             close(model);

@@ -4,12 +4,13 @@
 //! can keep typing and scanning. Enter alone accepts the first reason, unless the command cannot be undone or
 //! accepts a risk.
 
+use itertools::Itertools;
 use model::{
     CartCommand, Command, DocumentKind, DrawerCommand, LineCommand, PricingCommand, Refusal,
     ReturnCommand, SessionCommand, TenderCommand,
 };
 
-use super::{actions, approvals, open_sheet, refuse, send};
+use super::{actions, approvals, open_sheet};
 use crate::commands::{Action, command_info};
 use crate::message::Effect;
 use crate::sheet::{FieldValues, PageBlock, SheetField, Tone};
@@ -60,31 +61,29 @@ fn ask(model: &mut Model, form: FormSheet) {
 
 /// Returns a question with a single field. `command` receives the answer as commands expect it, or an empty
 /// text if an optional field was left empty.
-fn one_field(
+fn one_field<C: Into<Command>>(
     title: &str,
     field: SheetField,
-    command: impl Fn(String) -> Command + 'static,
+    command: impl Fn(String) -> C + 'static,
 ) -> FormSheet {
-    let asked = field.clone();
+    let is_numeric = field.kind.is_numeric();
     let answer = move |model: &mut Model, values: &FieldValues| {
-        let answer = values
-            .amount(ANSWER, model)
-            .filter(|_| asked.kind.is_numeric());
+        let answer = values.amount(ANSWER, model).filter(|_| is_numeric);
         let answer = answer.unwrap_or_else(|| values.text(ANSWER).to_owned());
-        send(model, command(answer));
+        model.send(command(answer));
     };
     FormSheet::question(title, answer).last(field)
 }
 
 /// Returns a question that asks only for a reason.
-fn one_reason(
+fn one_reason<C: Into<Command>>(
     model: &Model,
     title: &str,
     reasons: Reasons,
-    command: impl Fn(String) -> Command + 'static,
+    command: impl Fn(String) -> C + 'static,
 ) -> FormSheet {
     let answer = move |model: &mut Model, values: &FieldValues| {
-        send(model, command(reason(model, values, reasons)));
+        model.send(command(reason(model, values, reasons)));
     };
     FormSheet::question(title, answer).last(reason_field(model, reasons))
 }
@@ -102,16 +101,16 @@ pub(super) fn ask_for(model: &mut Model, action: Action) {
     let form = match action {
         Action::Tax => match model.current_line() {
             Some(line) => tax_form(model, line.number),
-            None => return refuse(model, &Refusal::NoSale),
+            None => return model.refuse(&Refusal::NoSale),
         },
         Action::Note => {
             let line = model.selected;
-            let note = move |text| Command::Line(LineCommand::Note { line, text });
+            let note = move |text| LineCommand::Note { line, text };
             one_field(title, text("prompt-note").required(), note).about(model, line)
         }
         Action::Reference => one_field(title, text("prompt-reference").required(), |text| {
             let reference = Some(text);
-            Command::Cart(CartCommand::OpenCart { reference })
+            CartCommand::OpenCart { reference }
         }),
         Action::SaveQuote | Action::SaveOrder => {
             let locale = model.locale();
@@ -123,35 +122,35 @@ pub(super) fn ask_for(model: &mut Model, action: Action) {
             let field = text("prompt-end-date").placeholder(locale.date_placeholder());
             one_field(title, field.without_scans(), move |typed| {
                 let until = locale.parse_date(&typed).or(filled(typed));
-                Command::Cart(CartCommand::SaveDocument { kind, until })
+                CartCommand::SaveDocument { kind, until }
             })
         }
-        Action::VoidSale if model.cart().is_none() => return refuse(model, &Refusal::NoSale),
+        Action::VoidSale if model.cart().is_none() => return model.refuse(&Refusal::NoSale),
         Action::VoidSale => one_reason(model, title, VOID_REASONS, |reason| {
-            Command::Cart(CartCommand::VoidCart { reason })
+            CartCommand::VoidCart { reason }
         }),
         Action::OpenDrawer => {
             one_field(title, amount("prompt-starting-cash").required(), |float| {
-                Command::Drawer(DrawerCommand::OpenDrawer { float })
+                DrawerCommand::OpenDrawer { float }
             })
         }
         Action::AssignDrawer => {
             let field = SheetField::digits(ANSWER, model.localize("prompt-cashier"));
             one_field(title, field.required().without_scans(), |id| {
                 let employee = id.as_str().into();
-                Command::Drawer(DrawerCommand::AssignDrawer { employee })
+                DrawerCommand::AssignDrawer { employee }
             })
         }
         Action::NoSale => {
-            let no_sale = |reason| Command::Drawer(DrawerCommand::NoSale { reason });
+            let no_sale = |reason| DrawerCommand::NoSale { reason };
             one_reason(model, title, DRAWER_REASONS, no_sale).value(REASON, DRAWER_REASONS[0])
         }
         Action::CashDrop => one_field(title, amount("prompt-amount").required(), |amount| {
-            Command::Drawer(DrawerCommand::CashDrop { amount, kind: None })
+            DrawerCommand::CashDrop { amount, kind: None }
         }),
         Action::PayAccount => one_field(title, amount("payment-amount-optional"), |amount| {
             let amount = filled(amount);
-            Command::Tender(TenderCommand::PayAccount { amount })
+            TenderCommand::PayAccount { amount }
         }),
         Action::PriceForTender => {
             let tenders = [
@@ -164,14 +163,14 @@ pub(super) fn ask_for(model: &mut Model, action: Action) {
             let field = SheetField::choice(ANSWER, model.localize("prompt-tender"), tenders);
             one_field(title, field, |kind| {
                 let tender = filled(kind);
-                Command::Pricing(PricingCommand::Quote { tender })
+                PricingCommand::Quote { tender }
             })
         }
         Action::RefundToOtherTender => one_reason(model, title, REFUND_REASONS, |reason| {
-            Command::Return(ReturnCommand::OverrideRefundMethod { reason })
+            ReturnCommand::OverrideRefundMethod { reason }
         }),
         Action::AbandonCardPayment => one_reason(model, title, CARD_REASONS, |reason| {
-            Command::Tender(TenderCommand::DeferCard { reason })
+            TenderCommand::DeferCard { reason }
         }),
         _ => return,
     };
@@ -180,19 +179,18 @@ pub(super) fn ask_for(model: &mut Model, action: Action) {
 
 fn tax_form(model: &Model, line: u32) -> FormSheet {
     // The standard tax comes first, and each name appears once.
-    let mut taxes = Vec::from_iter(model.view.iter().flat_map(|view| &view.taxes));
-    taxes.sort_by_key(|(id, _)| id.0 != "standard");
-    let mut names = std::collections::BTreeSet::new();
-    taxes.retain(|(_, name)| names.insert(*name));
-    let taxes = taxes.into_iter().map(|(id, name)| (&id.0, name));
+    let taxes = model
+        .view
+        .iter()
+        .flat_map(|view| &view.taxes)
+        .sorted_by_key(|(id, _)| id.0 != "standard")
+        .unique_by(|(_, name)| *name)
+        .map(|(id, name)| (&id.0, name));
 
     let answer = move |model: &mut Model, values: &FieldValues| {
         let tax = values.text(ANSWER).into();
         let reason = reason(model, values, GENERAL_REASONS);
-        send(
-            model,
-            Command::Line(LineCommand::OverrideTax { line, tax, reason }),
-        );
+        model.send(LineCommand::OverrideTax { line, tax, reason });
     };
     FormSheet::question(model.localize("action-tax"), answer)
         .about(model, Some(line))
@@ -217,11 +215,11 @@ pub(super) fn ask_quantity(model: &mut Model, line: u32) {
 pub(super) fn ask_quantity_reason(model: &mut Model, line: u32, quantity: String) {
     let title = model.localize("action-quantity");
     let form = one_reason(model, title, COUNT_REASONS, move |reason| {
-        Command::Line(LineCommand::SetQuantity {
+        LineCommand::SetQuantity {
             line,
             quantity: quantity.clone(),
             reason: Some(reason),
-        })
+        }
     });
     let form = form.about(model, Some(line));
     ask(model, form.value(REASON, COUNT_REASONS[0]));
@@ -235,7 +233,7 @@ pub(super) fn ask_to_accept_risk(model: &mut Model, command: Box<Command>, risk:
     });
     let form = one_reason(model, title, RISK_REASONS, move |reason| {
         let command = command.clone();
-        Command::Session(SessionCommand::AtRisk { command, reason })
+        SessionCommand::AtRisk { command, reason }
     });
     ask(model, form.intro(PageBlock::note(risk, Tone::Warning)));
 }

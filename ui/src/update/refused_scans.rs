@@ -2,10 +2,9 @@
 
 use api::{LaneProblem, Query, QueryReply, Update};
 use catalog::is_product_code;
-use model::{BearerCode, Command, ItemCommand, PaymentMethod, ReceiptCode, Refusal, RefusedScan};
+use model::{BearerCode, ItemCommand, PaymentMethod, ReceiptCode, Refusal, RefusedScan};
 
-use super::lane_updates::queue_at_front;
-use super::{capitalize, enter, lists, play_sound, send, send_query, tender_form};
+use super::{capitalize, discard_line_actions, enter, lists, tender_form};
 use crate::input::is_own_code;
 use crate::message::Sound;
 use crate::state::Model;
@@ -43,7 +42,8 @@ pub(super) fn without_unrecognized_text(model: &Model, mut update: Update) -> Up
 /// sells the item that a search finds first.
 pub(super) fn handle(
     model: &mut Model,
-    (code, quantity): (&str, &Option<String>),
+    code: &str,
+    quantity: &Option<String>,
     refusal: &Refusal,
     message: &str,
     hint: &str,
@@ -56,7 +56,7 @@ pub(super) fn handle(
     let is_word = code.contains(char::is_alphabetic) && !is_own_code(code);
     let is_name = is_no_item && (is_word || model.name_match.is_some());
     if !is_name {
-        super::discard_line_actions(model);
+        discard_line_actions(model);
     }
 
     let label = BearerCode::from(code).store_credit_label();
@@ -87,7 +87,7 @@ pub(super) fn handle(
     } else {
         return record(model, scan);
     };
-    model.payment.gift_card_lookup = Some((send_query(model, query), scan));
+    model.payment.gift_card_lookup = Some((model.send_query(query), scan));
 }
 
 /// Returns whether to look a code up before payment has begun. A miss counts as a guess, and may wait for head
@@ -113,7 +113,7 @@ pub(super) fn finish_lookup(model: &mut Model, reply: Result<QueryReply, LanePro
                 }
                 None => {
                     let sell = enter::sell(item.code.clone(), quantity);
-                    queue_at_front(model, Command::Item(sell), model.input_seq);
+                    model.queue_at_front(sell, model.input_seq);
                 }
             }
         }
@@ -121,13 +121,19 @@ pub(super) fn finish_lookup(model: &mut Model, reply: Result<QueryReply, LanePro
             if model.lines().is_empty() || balance.is_zero() =>
         {
             let card = BearerCode::from(scan.code).to_string();
-            let balance = model.format_total(balance);
-            let args = [("card", card.as_str()), ("amount", &balance)];
-            super::show_info(model, "notice-gift-card-balance", &args, "");
+            model.show_info(
+                &t!(
+                    model,
+                    "notice-gift-card-balance",
+                    card = card,
+                    amount = balance
+                ),
+                "",
+            );
         }
         Ok(QueryReply::GiftCard { .. }) => {
             tender_form::open(model, PaymentMethod::GiftCard { number: scan.code }, None);
-            play_sound(model, Sound::Prompt);
+            model.play_sound(Sound::Prompt);
         }
         Err(LaneProblem::Refused {
             refusal: Refusal::CannotCheck { .. },
@@ -144,11 +150,10 @@ pub(super) fn finish_lookup(model: &mut Model, reply: Result<QueryReply, LanePro
 
 /// Records the scan ahead of any payment that was entered after it. The lane decides whether its text may be kept.
 pub(super) fn record(model: &mut Model, scan: RefusedScan) {
-    super::discard_line_actions(model);
-    play_sound(model, Sound::Refused);
+    discard_line_actions(model);
+    model.play_sound(Sound::Refused);
     model.payment.refused_page = 0;
-    let command = Command::Item(ItemCommand::RecordRefusedScan { scan });
-    queue_at_front(model, command, model.input_seq);
+    model.queue_at_front(ItemCommand::RecordRefusedScan { scan }, model.input_seq);
 }
 
 /// Returns whether the reply to this request belongs to [`finish_lookup`].
@@ -159,7 +164,7 @@ pub(super) fn awaits(model: &Model, request: api::RequestId) -> bool {
 
 pub(super) fn dismiss(model: &mut Model, code: String) {
     let code = Some(code);
-    send(model, Command::Item(ItemCommand::DismissScan { code }));
+    model.send(ItemCommand::DismissScan { code });
 }
 
 /// Dismisses the newest refused scan, and returns whether there was one.

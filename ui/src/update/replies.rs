@@ -5,9 +5,10 @@ use api::{
     SuspendedSaleSummary,
 };
 use catalog::CustomerField;
-use model::{CartCommand, Command, PriceCheck, PromotionVerdict};
+use itertools::Itertools;
+use model::{CartCommand, Command, PriceCheck};
 
-use super::{enter, inform, lists, notify, open_panel, show_info};
+use super::{enter, lists};
 use crate::commands::Action;
 use crate::numbers::format_amount;
 use crate::panel::{ListKind, ListPanel, ListRow, Panel, RowAction};
@@ -34,13 +35,13 @@ pub(super) fn apply_reply(
             hint,
         }) => {
             fill_list(model, ticket, Vec::new(), customer_row);
-            notify(model, NoticeKind::Info, &message, &hint);
+            model.notify(NoticeKind::Info, &message, &hint);
         }
         // Background queries fail silently.
         Err(problem) => {
             if close_list(model, ticket) || is_awaited {
-                super::notices::hold(model);
-                super::sign_in::show_problem(model, &problem);
+                model.hold_notice();
+                model.show_problem(&problem);
             }
         }
         Ok(QueryReply::Items(found)) => fill_list(model, ticket, found, item_row),
@@ -52,35 +53,35 @@ pub(super) fn apply_reply(
                 _ => "notice-no-held-sales",
             };
             close_list(model, ticket);
-            inform(model, id);
+            model.inform(id);
         }
         Ok(QueryReply::SuspendedSales(found)) => {
             fill_list(model, ticket, found, suspended_sale_row)
         }
         Ok(QueryReply::Purchases(found)) => fill_list(model, ticket, found, purchase_row),
         Ok(QueryReply::ExplainPrice(found)) => {
-            fill_list(model, ticket, found.clone(), |model, verdict| {
-                promotion_row(model, verdict, &found)
+            fill_list(model, ticket, found.clone(), |model, verdict| ListRow {
+                detail: crate::price_details::explain(model, &verdict.why, &found),
+                title: verdict.name,
+                ..ListRow::default()
             });
         }
         Ok(QueryReply::Customer(known)) => model.customer = Some(known),
         Ok(QueryReply::Receipt(found)) if is_awaited => super::returns::open(model, *found),
         Ok(QueryReply::Price(check)) if is_awaited => show_price_check(model, &check),
         Ok(QueryReply::Printing) => {
-            show_info(model, "notice-printing", &[], "notice-printing-hint")
+            model.show_info(model.localize("notice-printing"), "notice-printing-hint")
         }
-        Ok(QueryReply::Redirected(where_to)) => notify(model, NoticeKind::Info, &where_to, ""),
+        Ok(QueryReply::Redirected(where_to)) => model.notify(NoticeKind::Info, &where_to, ""),
         Ok(_) => {}
     }
 }
 
 /// Closes the list that was waiting for the reply to this request. Returns whether such a list was open.
 fn close_list(model: &mut Model, ticket: RequestId) -> bool {
-    let before = model.panels.len();
     let is_waiting_list =
-        |panel: &Panel| matches!(panel, Panel::List(list) if list.ticket == Some(ticket));
-    model.panels.retain(|panel| !is_waiting_list(panel));
-    before != model.panels.len()
+        |panel: &mut Panel| matches!(panel, Panel::List(list) if list.ticket == Some(ticket));
+    model.panels.extract_if(.., is_waiting_list).count() > 0
 }
 
 fn fill_list<T>(
@@ -90,7 +91,7 @@ fn fill_list<T>(
     row: impl Fn(&Model, T) -> ListRow,
 ) {
     let found = found.into_iter().take(SEARCH_RESULTS_MAX);
-    let mut rows: Vec<ListRow> = found.map(|found| row(model, found)).collect();
+    let mut rows = found.map(|found| row(model, found)).collect_vec();
     let new_customer = ListRow {
         title: model.localize("action-new-customer").to_owned(),
         action: RowAction::Do(Action::NewCustomer),
@@ -130,9 +131,9 @@ fn fill_list<T>(
     }
 }
 
-fn plain_row(title: String, amount: String) -> ListRow {
+fn plain_row(title: impl ToString, amount: String) -> ListRow {
     ListRow {
-        title,
+        title: title.to_string(),
         amount,
         ..ListRow::default()
     }
@@ -164,14 +165,14 @@ fn customer_row(model: &Model, found: CustomerMatch) -> ListRow {
     let saves = found
         .savings
         .map(|saves| t!(model, "would-save", amount = saves));
-    let details: Vec<String> = saves
+    let detail = saves
         .into_iter()
         .chain(details)
         .filter(|text| !text.is_empty())
-        .collect();
+        .join(" · ");
     ListRow {
         title: found.field(CustomerField::Name).to_owned(),
-        detail: details.join(" · "),
+        detail,
         amount: found.customer.to_string(),
         action: RowAction::Send(enter::set_customer(found.customer).into()),
     }
@@ -205,14 +206,14 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
             .as_deref()
             .filter(|_| found.open_at.is_none()),
     ];
-    let parts: Vec<&str> = parts.into_iter().flatten().collect();
+    let parts = parts.into_iter().flatten().collect_vec();
     let total = found.due.map(|due| format_amount(due, model.locale()));
     let total = total.unwrap_or_default();
     if let Some(at) = found.open_at {
         let paid = found.paid.map(|paid| t!(model, "sale-paid", amount = paid));
         return ListRow {
             title: at.lane_name.clone(),
-            detail: Vec::from_iter(paid.as_deref().into_iter().chain(parts)).join(" · "),
+            detail: paid.as_deref().into_iter().chain(parts).join(" · "),
             amount: total,
             action: RowAction::Send(take_over_command(&at).into()),
         };
@@ -244,26 +245,13 @@ fn purchase_row(model: &Model, found: PurchaseSummary) -> ListRow {
     }
 }
 
-/// Builds a row that explains whether a promotion applied, using item and promotion names.
-fn promotion_row(model: &Model, verdict: PromotionVerdict, all: &[PromotionVerdict]) -> ListRow {
-    ListRow {
-        detail: crate::price_details::explain(model, &verdict.why, all),
-        title: verdict.name,
-        ..ListRow::default()
-    }
-}
-
 /// Shows a price check: the item's price, its discounts and its stock level.
 fn show_price_check(model: &mut Model, check: &PriceCheck) {
     let locale = model.locale();
-    let code = check
-        .lines
-        .first()
-        .map_or_else(|| check.item.to_string(), |line| line.code.clone());
-    let price = check
-        .lines
-        .first()
-        .map_or(check.unit_price.into(), |line| line.exact_price());
+    let (code, price) = match check.lines.first() {
+        Some(line) => (line.code.clone(), line.exact_price()),
+        None => (check.item.to_string(), check.unit_price.into()),
+    };
     let unit = api::format_unit_price(price, check.quantity.unit());
     let mut rows = vec![ListRow {
         title: check.description.clone(),
@@ -271,22 +259,16 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
         amount: model.format_total(check.total),
         action: RowAction::Sell(code),
     }];
-    let offers = check.totals.promotions.iter();
-    rows.extend(
-        offers.map(|offer| plain_row(offer.name.clone(), format_amount(-offer.amount, locale))),
-    );
-    rows.extend(
-        check
-            .hints
-            .iter()
-            .map(|hint| plain_row(hint.to_string(), String::new())),
-    );
+    for offer in &check.totals.promotions {
+        rows.push(plain_row(&offer.name, format_amount(-offer.amount, locale)));
+    }
+    for hint in &check.hints {
+        rows.push(plain_row(hint, String::new()));
+    }
+
     let count = |milli| locale.format_decimal(model::format_milli(milli));
     if let Some(milli) = check.stock_milli {
-        rows.push(plain_row(
-            model.localize("in-stock").to_owned(),
-            count(milli),
-        ));
+        rows.push(plain_row(model.localize("in-stock"), count(milli)));
     }
     for store in &check.other_stores {
         let (id, age) = match store.age_s / 60 {
@@ -296,7 +278,7 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
         };
         rows.push(ListRow {
             detail: t!(model, id, count = age),
-            ..plain_row(store.name.clone(), count(store.milli))
+            ..plain_row(&store.name, count(store.milli))
         });
     }
     if let Some(years) = check.age_min {
@@ -304,11 +286,8 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
         rows.push(plain_row(text, String::new()));
     }
     model.panels.clear();
-    open_panel(
-        model,
-        Panel::List(ListPanel {
-            rows,
-            ..ListPanel::new(ListKind::Price)
-        }),
-    );
+    model.open_panel(Panel::List(ListPanel {
+        rows,
+        ..ListPanel::new(ListKind::Price)
+    }));
 }

@@ -5,9 +5,8 @@
 
 use api::ReceiptLookup;
 use catalog::Permission;
-use model::{Command, LineCommand, ReturnCommand, ReturnedLine};
+use model::{LineCommand, ReturnCommand, ReturnedLine};
 
-use super::{close_panels, inform, open_panel, send};
 use crate::panel::{Panel, ReturnSelection};
 use crate::state::Model;
 
@@ -39,7 +38,7 @@ pub(super) fn open(model: &mut Model, found: ReceiptLookup) {
     let only = of
         .only_unit()
         .filter(|place| of.selected_milli(model, *place) == 0);
-    open_panel(model, Panel::Receipt(Box::new(of)));
+    model.open_panel(Panel::Receipt(Box::new(of)));
 
     if model.has_sale()
         && let Some(place) = only
@@ -68,7 +67,7 @@ pub(super) fn pick(model: &mut Model, place: usize) {
     let Some((source, rest)) = next else {
         of.pending.retain(|line, _| !row.numbers.contains(line));
         for (line, ..) in in_sale {
-            send(model, Command::Line(LineCommand::VoidLine { line }));
+            model.send(LineCommand::VoidLine { line });
         }
         return;
     };
@@ -106,7 +105,7 @@ fn apply(model: &mut Model) {
         restock,
         serials: Vec::new(),
     };
-    send(model, Command::Return(command));
+    model.send(command);
 }
 
 /// Gives the lines that were selected here the reason with this index, and closes the receipt.
@@ -122,7 +121,7 @@ pub(super) fn finish(model: &mut Model, reason: usize) {
     let is_empty = in_sale.is_empty() && of.pending.is_empty() && model.in_flight.is_none();
     let only = of.only_unit();
     if is_empty && only.is_none() {
-        return inform(model, "notice-select-return-items");
+        return model.inform("notice-select-return-items");
     }
 
     // A line keeps the reason that it was returned with, so a line with another one is returned again.
@@ -134,7 +133,7 @@ pub(super) fn finish(model: &mut Model, reason: usize) {
     };
     let outdated = Vec::from_iter(in_sale.into_iter().filter(|(line, ..)| is_outdated(*line)));
     for (line, ..) in outdated.iter().copied() {
-        send(model, Command::Line(LineCommand::VoidLine { line }));
+        model.send(LineCommand::VoidLine { line });
     }
 
     if let Some(of) = selection(model) {
@@ -147,7 +146,7 @@ pub(super) fn finish(model: &mut Model, reason: usize) {
         pick(model, place);
     }
     apply(model);
-    close_panels(model);
+    model.close_panels();
 }
 
 /// Highlights the next or the previous reason.

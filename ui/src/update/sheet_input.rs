@@ -1,7 +1,7 @@
 //! Handles keys and touches on the topmost sheet: focus, text editing, validation and scans.
 
 use super::sheets::{close_top, deliver_to_top, open_boxed};
-use super::{actions, enter, play_sound, warn};
+use super::{actions, enter};
 use crate::commands::{Action, ScreenState, command_info};
 use crate::entry::{ENTRY_CHARS_MAX, EntryText, is_barcode};
 use crate::input::{Input, OWN_CODE_CHARS_MIN, is_label};
@@ -110,16 +110,17 @@ fn activate(model: &mut Model, page: &Page, control: PageControl<'_>) {
                     let value = if value.is_empty() { "on" } else { "" };
                     change_value(model, id, value.to_owned());
                 }
-                SheetFieldKind::List(_) => open_picker(model, field, value),
+                SheetFieldKind::List(_) => {
+                    let picker = OptionPicker {
+                        field: field.clone(),
+                        current: value,
+                    };
+                    open_boxed(model, Box::new(picker));
+                }
                 _ => {}
             }
         }
     }
-}
-
-fn open_picker(model: &mut Model, field: &SheetField, current: String) {
-    let field = field.clone();
-    open_boxed(model, Box::new(OptionPicker { field, current }));
 }
 
 fn press(model: &mut Model, id: &str) {
@@ -144,7 +145,7 @@ fn validate<'a>(model: &mut Model, fields: impl Iterator<Item = &'a SheetField>)
     let Some(values) = model.sheet().map(OpenSheet::values) else {
         return false;
     };
-    let errors: Vec<(String, String)> = fields
+    let errors: Vec<_> = fields
         .filter_map(|field| {
             let message = model.localize(field.problem(values, model)?);
             Some((field.id.clone(), message.to_owned()))
@@ -154,7 +155,7 @@ fn validate<'a>(model: &mut Model, fields: impl Iterator<Item = &'a SheetField>)
         return true;
     };
     focus(model, first);
-    play_sound(model, Sound::Refused);
+    model.play_sound(Sound::Refused);
     edit_state(model, |state| state.errors.extend(errors));
     false
 }
@@ -263,7 +264,7 @@ fn record_typing(model: &mut Model, target: Option<&SheetField>, text: &str) {
 /// Edits a field's characters. Selected text is removed first. `edit` receives the caret and returns its new
 /// position.
 fn edit_text(model: &mut Model, id: &str, edit: impl FnOnce(&mut Vec<char>, usize) -> usize) {
-    let Some(state) = model.sheets.last_mut().map(|open| &mut open.state) else {
+    let Some(OpenSheet { state, .. }) = model.sheets.last_mut() else {
         return;
     };
     let mut chars: Vec<char> = match state.caret {
@@ -287,26 +288,28 @@ pub(super) fn handle_action(model: &mut Model, action: Action) {
         .and_then(|open| open.state.typed.take());
     let field = focused(model, &page).and_then(PageControl::field);
     let text_field = field.filter(|field| field.kind.is_typed());
-    let is_only_choice = page.controls().len() == 1
-        && field.is_some_and(|field| matches!(field.kind, SheetFieldKind::Choice(_)));
+    let choice = field.filter(|field| matches!(field.kind, SheetFieldKind::Choice(_)));
+    let is_only_choice = page.controls().len() == 1 && choice.is_some();
     let is_scanned = |run: &TypedRun| model.classify(&run.text).is_scanned();
-    match (action, text_field) {
-        (Action::Submit, _) if typed.is_none() && !model.by_touch && model.is_in_scan_tail() => {}
-        (Action::Submit, _) => handle_enter(model, &page, typed),
+    match action {
+        Action::Submit if typed.is_none() && !model.by_touch && model.is_in_scan_tail() => {}
+        Action::Submit => handle_enter(model, &page, typed),
         // Some scanners end a code with Tab.
-        (Action::NextControl, _) if typed.as_ref().is_some_and(is_scanned) => {
+        Action::NextControl if typed.as_ref().is_some_and(is_scanned) => {
             handle_enter(model, &page, typed);
         }
-        (Action::Back, _) => go_back(model, &page),
-        (Action::NextControl, _) => move_focus(model, &page, 1, true),
-        (Action::PreviousControl, _) => move_focus(model, &page, -1, true),
-        (Action::Down, None) if is_only_choice => handle_action(model, Action::Right),
-        (Action::Up, None) if is_only_choice => handle_action(model, Action::Left),
-        (Action::Down, _) => move_focus(model, &page, 1, false),
-        (Action::Up, _) => move_focus(model, &page, -1, false),
-        (Action::PageDown, _) => scroll(model, PAGE_STEPS),
-        (Action::PageUp, _) => scroll(model, -PAGE_STEPS),
-        (Action::Left | Action::Right | Action::First | Action::Last, Some(field)) => {
+        Action::Back => go_back(model, &page),
+        Action::NextControl => move_focus(model, &page, 1, true),
+        Action::PreviousControl => move_focus(model, &page, -1, true),
+        Action::Down if is_only_choice => handle_action(model, Action::Right),
+        Action::Up if is_only_choice => handle_action(model, Action::Left),
+        Action::Down => move_focus(model, &page, 1, false),
+        Action::Up => move_focus(model, &page, -1, false),
+        Action::PageDown => scroll(model, PAGE_STEPS),
+        Action::PageUp => scroll(model, -PAGE_STEPS),
+        Action::Left | Action::Right | Action::First | Action::Last
+            if let Some(field) = text_field =>
+        {
             // A number is edited at its end.
             let action = if field.kind.is_numeric() {
                 Action::Last
@@ -315,24 +318,28 @@ pub(super) fn handle_action(model: &mut Model, action: Action) {
             };
             move_caret(model, &field.id, action);
         }
-        (Action::First, None) => scroll(model, -END_STEPS),
-        (Action::Last, None) => scroll(model, END_STEPS),
-        (Action::Left | Action::Right, None) => {
+        Action::First => scroll(model, -END_STEPS),
+        Action::Last => scroll(model, END_STEPS),
+        Action::Left | Action::Right => {
             let by = if action == Action::Left { -1 } else { 1 };
-            match field.filter(|field| matches!(field.kind, SheetFieldKind::Choice(_))) {
+            match choice {
                 Some(field) => step_choice(model, field, by),
                 None => move_focus(model, &page, by, false),
             }
         }
-        (Action::Erase, Some(field)) => edit_text(model, &field.id, |chars, caret| {
-            chars.drain(caret.saturating_sub(1)..caret);
-            caret.saturating_sub(1)
-        }),
-        (Action::Clear, Some(field)) => edit_text(model, &field.id, |chars, caret| {
-            chars.drain(caret..chars.len().min(caret + 1));
-            caret
-        }),
-        (Action::Erase | Action::Clear, None) => {}
+        Action::Erase if let Some(field) = text_field => {
+            edit_text(model, &field.id, |chars, caret| {
+                chars.drain(caret.saturating_sub(1)..caret);
+                caret.saturating_sub(1)
+            })
+        }
+        Action::Clear if let Some(field) = text_field => {
+            edit_text(model, &field.id, |chars, caret| {
+                chars.drain(caret..chars.len().min(caret + 1));
+                caret
+            })
+        }
+        Action::Erase | Action::Clear => {}
         _ => handle_shortcut(model, &page, action),
     }
 }
@@ -354,7 +361,7 @@ fn handle_shortcut(model: &mut Model, page: &Page, action: Action) {
         Action::Lock | Action::Approvals | Action::Status | Action::Exceptions if is_signed_in => {
             actions::perform_action(model, action);
         }
-        _ => warn(model, "sheet-close-first"),
+        _ => model.warn("sheet-close-first"),
     }
 }
 
@@ -461,8 +468,8 @@ fn handle_scan(model: &mut Model, page: &Page, input: Input) {
                 enter::submit(model);
             }
         }
-        Input::Typed(_) | Input::Amount(_) if page.is_beside_sale => warn(model, "not-an-answer"),
-        Input::Scan(_) | Input::Typed(_) | Input::Amount(_) => warn(model, "sheet-scan-ignored"),
+        Input::Typed(_) | Input::Amount(_) if page.is_beside_sale => model.warn("not-an-answer"),
+        Input::Scan(_) | Input::Typed(_) | Input::Amount(_) => model.warn("sheet-scan-ignored"),
         secret => enter::handle_secret(model, secret),
     }
 }
@@ -485,8 +492,7 @@ fn leave_field(model: &mut Model, page: &Page, field: &SheetField, is_scanned: b
     }
     let before = position(model);
     deliver_to_top(model, SheetEvent::Entered(&field.id));
-    let is_unmoved = position(model) == before && field.kind != SheetFieldKind::Search;
-    if !is_unmoved {
+    if position(model) != before || field.kind == SheetFieldKind::Search {
         return;
     }
     let Some(page) = model.sheet_page() else {

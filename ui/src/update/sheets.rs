@@ -2,10 +2,10 @@
 //! to them. The user's input is handled in [`super::sheet_input`].
 
 use admin::AdminRefusal;
-use api::{AdminReply, CommandResult, LaneProblem, QueryReply, RequestId, Update};
-use model::{Command, SessionCommand};
+use api::{AdminReply, LaneProblem, QueryReply, RequestId, Update};
+use model::Command;
 
-use super::{actions, lane_updates, play_sound, send, send_query};
+use super::{actions, lane_updates};
 use crate::sheet::{
     OpenSheet, PendingQuery, Sheet, SheetContext, SheetEvent, SheetRequest, SheetState,
 };
@@ -26,10 +26,10 @@ pub(crate) fn open_sheet(model: &mut Model, sheet: impl Sheet + 'static) {
 }
 
 pub(super) fn open_boxed(model: &mut Model, sheet: Box<dyn Sheet>) {
-    super::close_panels(model);
+    model.close_panels();
     model.notice = None;
     let state = SheetState {
-        serial: super::allocate_ticket(model),
+        serial: model.allocate_ticket(),
         owner: model.sheet_user().cloned(),
         ..SheetState::default()
     };
@@ -47,10 +47,6 @@ pub(super) fn close_beside_sale(model: &mut Model) {
 /// Closes the topmost sheet.
 pub(super) fn close_top(model: &mut Model) {
     model.sheets.pop();
-    resume_top(model);
-}
-
-fn resume_top(model: &mut Model) {
     model.panel_shown_ms = model.clock_ms;
     deliver_to_top(model, SheetEvent::Resumed);
 }
@@ -62,8 +58,10 @@ pub(super) fn deliver_to_top(model: &mut Model, event: SheetEvent<'_>) {
 }
 
 fn position(model: &Model, serial: u64) -> Option<usize> {
-    let mut sheets = model.sheets.iter();
-    sheets.position(|open| open.state.serial == serial)
+    model
+        .sheets
+        .iter()
+        .position(|open| open.state.serial == serial)
 }
 
 fn deliver(model: &mut Model, serial: u64, event: SheetEvent<'_>) {
@@ -87,8 +85,7 @@ fn deliver(model: &mut Model, serial: u64, event: SheetEvent<'_>) {
 
 /// Starts a new page with its default focus, unless the sheet has just moved the focus itself.
 fn reset_focus_on_new_page(model: &mut Model, serial: u64, requests: &[SheetRequest]) {
-    let is_closing = requests.iter().any(SheetRequest::closes);
-    if is_closing {
+    if requests.iter().any(SheetRequest::closes) {
         return;
     }
     let Some(index) = position(model, serial) else {
@@ -118,7 +115,7 @@ fn perform(model: &mut Model, serial: u64, request: SheetRequest) {
             query,
             is_blocking,
         } => {
-            let ticket = send_query(model, query);
+            let ticket = model.send_query(query);
             let Some(index) = index else {
                 return;
             };
@@ -135,14 +132,14 @@ fn perform(model: &mut Model, serial: u64, request: SheetRequest) {
         SheetRequest::Command(tag, command) => {
             if let Some(index) = index {
                 let commands = &mut model.sheets[index].state.commands;
-                commands.push((tag, unwrapped(&command).clone()));
+                commands.push((tag, command.without_approvals().clone()));
             }
-            send(model, command);
+            model.send(command);
         }
-        SheetRequest::Send(command) => send(model, command),
-        SheetRequest::Show(query) => actions::await_reply(model, query),
+        SheetRequest::Send(command) => model.send(command),
+        SheetRequest::Show(query) => model.await_reply(query),
         SheetRequest::Perform(action) => actions::perform_action(model, action),
-        SheetRequest::Sound(sound) => play_sound(model, sound),
+        SheetRequest::Sound(sound) => model.play_sound(sound),
         SheetRequest::Open(sheet) => open_boxed(model, sheet),
         SheetRequest::Close => match index {
             Some(index) if index + 1 == model.sheets.len() => close_top(model),
@@ -155,16 +152,6 @@ fn perform(model: &mut Model, serial: u64, request: SheetRequest) {
         }
         SheetRequest::Fill(field, value) => super::sheet_input::change_value(model, &field, value),
         SheetRequest::KeepFocus => {}
-    }
-}
-
-/// Returns the command inside any approval or acceptance of risk.
-fn unwrapped(command: &Command) -> &Command {
-    match command {
-        Command::Session(
-            SessionCommand::Approved { command, .. } | SessionCommand::AtRisk { command, .. },
-        ) => unwrapped(command),
-        _ => command,
     }
 }
 
@@ -188,13 +175,23 @@ pub(super) fn apply_update(model: &mut Model, update: Update) {
 
             // A refusal that an answer or an approval can resolve has opened its question by now.
             let is_asking = is_covered(model) || model.sheets.len() > sheet_count;
-            if let Some(sent) = sent.filter(|_| result.is_ok() || !is_asking) {
-                route_result(model, &sent.command, &result);
+            if (result.is_ok() || !is_asking)
+                && let Some(sent) = sent
+                && let Some((serial, tag)) = take_command(model, &sent.command, result.is_ok())
+            {
+                let event = match &result {
+                    Ok(output) => SheetEvent::Done(tag, &output.events),
+                    Err(problem) => SheetEvent::Failed(tag, problem),
+                };
+                deliver(model, serial, event);
             }
         }
         Update::View(_) => {
             lane_updates::apply_update(model, update);
-            announce_view(model);
+            assign_owners(model);
+            for serial in serials(model, |_| true) {
+                deliver(model, serial, SheetEvent::ViewChanged);
+            }
         }
         _ => lane_updates::apply_update(model, update),
     }
@@ -230,7 +227,7 @@ fn route_reply(model: &mut Model, ticket: RequestId, reply: Result<QueryReply, L
     match reply {
         Ok(reply) => deliver(model, serial, SheetEvent::Reply(tag, reply)),
         Err(problem) => {
-            super::sign_in::show_problem(model, &problem);
+            model.show_problem(&problem);
             deliver(model, serial, SheetEvent::Failed(tag, &problem));
         }
     }
@@ -246,21 +243,11 @@ fn take_command(
         let state = &mut open.state;
         let mut commands = state.commands.iter();
         // A prompt may have filled in a missing value, so a command of the same kind also matches.
-        let index = commands.position(|(_, sent)| sent.name() == unwrapped(command).name())?;
+        let index =
+            commands.position(|(_, sent)| sent.name() == command.without_approvals().name())?;
         state.is_unsaved &= !is_done;
         Some((state.serial, state.commands.remove(index).0))
     })
-}
-
-/// Tells a sheet the result of its command.
-fn route_result(model: &mut Model, command: &Command, result: &CommandResult) {
-    let Some((serial, tag)) = take_command(model, command, result.is_ok()) else {
-        return;
-    };
-    match result {
-        Ok(output) => deliver(model, serial, SheetEvent::Done(tag, &output.events)),
-        Err(problem) => deliver(model, serial, SheetEvent::Failed(tag, problem)),
-    }
 }
 
 /// Tells a sheet that its command ran after it was approved at another register.
@@ -279,18 +266,12 @@ fn serials(model: &Model, test: impl Fn(&SheetState) -> bool) -> Vec<u64> {
     states.filter(|s| test(s)).map(|s| s.serial).collect()
 }
 
-fn announce_view(model: &mut Model) {
-    assign_owners(model);
-    for serial in serials(model, |_| true) {
-        deliver(model, serial, SheetEvent::ViewChanged);
-    }
-}
-
 /// Gives the sheets without an owner to the employee at the register, and closes those of other employees.
 fn assign_owners(model: &mut Model) {
     if let Some(user) = model.sheet_user().cloned() {
-        let sheets = &mut model.sheets;
-        sheets.retain_mut(|open| *open.state.owner.get_or_insert_with(|| user.clone()) == user);
+        model
+            .sheets
+            .retain_mut(|open| *open.state.owner.get_or_insert_with(|| user.clone()) == user);
     }
 }
 

@@ -4,14 +4,12 @@ use api::{LaneProblem, LaneView, Query, QueryReply, RequestId};
 use catalog::{Employee, EmployeeId};
 use model::{Command, Pin, Refusal, SessionCommand};
 
-use super::lane_updates::queue_at_front;
-use super::{approvals, close_panels, enter, notify, play_sound, refuse, send_query};
+use super::{approvals, connection, enter};
 use crate::commands::Action;
 use crate::input::{Input, is_label};
-use crate::message::Sound;
 use crate::sheets::recovery::ForgotPinSheet;
 use crate::staff::PinPrompt;
-use crate::state::{Job, Model, NoticeKind, RETRY_DELAY_MS};
+use crate::state::{Job, Model, RETRY_DELAY_MS};
 
 /// The interval between activity reports to the lane, in milliseconds. This is well below the shortest
 /// idle time, which is one minute.
@@ -24,10 +22,14 @@ pub(super) fn handle_action(model: &mut Model, action: Action) -> bool {
         Action::Back if model.entry.is_empty() => go_back(model),
         Action::Up => move_choice(model, -1),
         Action::Down => move_choice(model, 1),
-        Action::DeclineApproval => approvals::toggle_decline(model),
+        Action::DeclineApproval => {
+            if model.shown_request().is_some() {
+                model.staff.is_declining = !model.staff.is_declining;
+            }
+        }
         Action::Approvals => approvals::show_next_request(model),
         Action::ForgotPin if model.needs_sign_in() => {
-            close_panels(model);
+            model.close_panels();
             super::open_sheet(model, ForgotPinSheet::default());
         }
         Action::Back | Action::Clear => model.entry.clear(),
@@ -59,11 +61,10 @@ fn submit(model: &mut Model) {
         None => Employee::is_valid_pin(&text) && !is_id,
     };
     let expected = if is_pin {
-        model.expected_employee()
+        model.expected_employee().map(EmployeeId::from)
     } else {
         None
     };
-    let expected = expected.map(EmployeeId::from);
     let is_scan = !is_badge && expected.is_none() && is_code;
     if is_scan && !model.needs_sign_in() && model.sheet().is_none() {
         model.panels.clear();
@@ -73,18 +74,15 @@ fn submit(model: &mut Model) {
     match expected {
         _ if text.is_empty() => {}
         _ if is_badge => use_pin(model, "".into(), Pin(text)),
-        _ if is_scan && model.sheet().is_some() => super::inform(model, "sheet-scan-ignored"),
+        _ if is_scan && model.sheet().is_some() => model.inform("sheet-scan-ignored"),
         _ if is_scan => {
-            super::notices::hold(model);
-            let is_locked = model.is_locked();
-            refuse(
-                model,
-                if is_locked {
-                    &Refusal::Locked
-                } else {
-                    &Refusal::NotSignedIn
-                },
-            );
+            model.hold_notice();
+            let refusal = if model.is_locked() {
+                Refusal::Locked
+            } else {
+                Refusal::NotSignedIn
+            };
+            model.refuse(&refusal);
         }
         Some(employee) => use_pin(model, employee, Pin(text)),
         None => choose(model, text),
@@ -101,10 +99,9 @@ fn use_pin(model: &mut Model, employee: EmployeeId, pin: Pin) {
     model.staff.refused = Some(employee.0.clone()).filter(|id| !id.is_empty());
     match model.pin_prompt() {
         None => sign_in(model, employee, pin),
-        Some(PinPrompt::Manager { .. }) => super::send(
-            model,
-            Command::Session(SessionCommand::BeginManagerAccess { employee, pin }),
-        ),
+        Some(PinPrompt::Manager { .. }) => {
+            model.send(SessionCommand::BeginManagerAccess { employee, pin })
+        }
         Some(_) => approvals::answer(model, employee, pin),
     }
 }
@@ -113,9 +110,9 @@ fn use_pin(model: &mut Model, employee: EmployeeId, pin: Pin) {
 pub(crate) fn sign_in(model: &mut Model, employee: EmployeeId, pin: Pin) {
     let command = Command::Session(SessionCommand::SignIn { employee, pin });
     if model.disconnected {
-        return super::send(model, command);
+        return model.send(command);
     }
-    queue_at_front(model, command, model.input_seq);
+    model.queue_at_front(command, model.input_seq);
 }
 
 pub(super) fn choose(model: &mut Model, employee: String) {
@@ -152,7 +149,7 @@ fn go_back(model: &mut Model) {
 
 /// Returns whether the next job has to wait until the register is unlocked.
 pub(super) fn waits_for_unlock(model: &Model) -> bool {
-    let next = model.outbox.front().map(|queued| &queued.job);
+    let next = model.jobs().next();
     model.is_locked() && !matches!(next, Some(Job::Send(command)) if is_sign_in(command))
 }
 
@@ -165,7 +162,7 @@ pub(super) fn handle_refusal(
     refusal: &Refusal,
 ) -> bool {
     if *refusal == Refusal::Locked && command.may_wait() && model.is_locked() {
-        queue_at_front(model, command.clone(), input_seq);
+        model.queue_at_front(command.clone(), input_seq);
         return true;
     }
     if !is_sign_in(command) {
@@ -175,10 +172,10 @@ pub(super) fn handle_refusal(
     // If the lane was down, the sign-in was not wrong, and the later scans wait too.
     let was_down = *refusal == Refusal::NotExecuted;
     model.outbox.retain(|queued| {
-        queued.input_seq <= input_seq || (was_down && super::connection::may_wait(&queued.job))
+        queued.input_seq <= input_seq || (was_down && connection::may_wait(&queued.job))
     });
-    super::notices::hold(model);
-    refuse(model, refusal);
+    model.hold_notice();
+    model.refuse(refusal);
     true
 }
 
@@ -188,14 +185,14 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
         return;
     };
     if model.is_locked() && !before.locked {
-        close_panels(model);
+        model.close_panels();
         model.staff.reset_choice();
         model.notice = None;
         model.confirm = None;
         model.pending_approval = None;
         model
             .outbox
-            .retain(|queued| super::connection::may_wait(&queued.job));
+            .retain(|queued| connection::may_wait(&queued.job));
         // The manager's sheets must not reappear for the cashier.
         if before.manager.is_some() {
             model.sheets.clear();
@@ -211,17 +208,15 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
 
 /// Requests the employees whenever a screen starts to show them, or they may have changed.
 pub(super) fn load_employees(model: &mut Model) {
-    let version = model.view.as_ref().map(|view| view.status.book_version);
-    let version = if model.is_asking_for_pin() {
-        version
-    } else {
-        None
+    let version = match &model.view {
+        Some(view) if model.is_asking_for_pin() => Some(view.status.book_version),
+        _ => None,
     };
     if version.is_some() && model.clock_ms < model.staff.retry_at_ms {
         return;
     }
     if std::mem::replace(&mut model.staff.version, version) != version && version.is_some() {
-        model.staff.list_ticket = Some(send_query(model, Query::Employees));
+        model.staff.list_ticket = Some(model.send_query(Query::Employees));
     }
 }
 
@@ -249,22 +244,12 @@ pub(super) fn handle_reply(
     true
 }
 
-pub(super) fn show_problem(model: &mut Model, problem: &LaneProblem) {
-    play_sound(model, Sound::Refused);
-    match problem {
-        LaneProblem::Refused { message, hint, .. } => {
-            notify(model, NoticeKind::Refused, message, hint)
-        }
-        _ => notify(model, NoticeKind::Failed, problem.message(), ""),
-    }
-}
-
 /// Postpones the idle lock after input. Work in a sheet, such as counting the drawer, can take minutes without
 /// sending a command.
 pub(super) fn report_activity(model: &mut Model) {
     let is_due = model.clock_ms >= model.staff.activity_at_ms + ACTIVITY_INTERVAL_MS;
     if is_due && model.is_signed_in() && !model.is_locked() {
         model.staff.activity_at_ms = model.clock_ms;
-        send_query(model, Query::Activity);
+        model.send_query(Query::Activity);
     }
 }

@@ -4,7 +4,7 @@
 
 use api::{LaneProblem, Query, QueryReply};
 
-use super::{enter, play_sound, send, send_query};
+use super::enter;
 use crate::message::Sound;
 use crate::registers::take_over_command;
 use crate::state::{Model, RETRY_DELAY_MS};
@@ -37,7 +37,7 @@ pub(super) fn refresh(model: &mut Model) {
     }
     let is_due = model.takeover.ticket.is_none() && model.clock_ms >= model.takeover.next_query_ms;
     if is_due && model.in_flight.is_none() && needs_refresh(model) {
-        model.takeover.ticket = Some(send_query(model, Query::OpenSales));
+        model.takeover.ticket = Some(model.send_query(Query::OpenSales));
         model.takeover.queried_for = key;
         model.takeover.next_query_ms = model.clock_ms + RETRY_DELAY_MS;
     }
@@ -60,7 +60,7 @@ pub(super) fn apply_reply(model: &mut Model, reply: Result<QueryReply, LaneProbl
     state.dismissed.retain(|cart| carts.contains(cart));
     state.sales = sales;
     if query_key(model).is_some() && before.is_none() && offered(model).is_some() {
-        play_sound(model, Sound::Prompt);
+        model.play_sound(Sound::Prompt);
     }
 }
 
@@ -68,7 +68,7 @@ pub(super) fn accept(model: &mut Model) {
     if let Some(offer) = model.takeover_offer() {
         let command = take_over_command(offer.at);
         enter::dismiss_receipt(model);
-        send(model, command);
+        model.send(command);
     }
 }
 

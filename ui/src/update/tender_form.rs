@@ -5,7 +5,7 @@ use model::PaymentMethod;
 use money::Money;
 
 use super::{open_sheet, pay};
-use crate::payment::{balance_query, magnitude, missing_number};
+use crate::payment::missing_number;
 use crate::sheet::{
     FieldValues, Figure, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField,
 };
@@ -29,13 +29,12 @@ pub(super) fn open(model: &mut Model, with: PaymentMethod, amount: Option<String
     // Enter pays here, so a repeat of the press that led to this form must not count.
     model.guard_last_press();
 
-    let balance = None;
     open_sheet(
         model,
         TenderSheet {
             with,
             amount,
-            balance,
+            balance: None,
         },
     );
 }
@@ -51,7 +50,7 @@ impl TenderSheet {
 
     /// Returns the balance of the sale in the tender's currency.
     fn due(&self, model: &Model) -> Option<Money> {
-        let due = magnitude(model.balance_due()?);
+        let due = model.balance_due()?.abs();
         let Some(currency) = self.with.foreign_currency() else {
             return Some(due);
         };
@@ -62,8 +61,10 @@ impl TenderSheet {
     }
 
     fn request_balance(&self, cx: &mut SheetContext<'_>) {
-        if let Some(query) = balance_query(self.method(cx.values())) {
-            cx.query(NUMBER, query);
+        if let PaymentMethod::GiftCard { number } = self.method(cx.values())
+            && !number.is_empty()
+        {
+            cx.query(NUMBER, api::Query::GiftCard { number });
         }
     }
 }

@@ -6,7 +6,7 @@ use model::{ApprovalItem, ApprovalRequest};
 
 use super::canvas::Canvas;
 use super::layout::{
-    bottom_strip, grid_cells, nth_row, pad_sides, split_right, split_top, top_strip,
+    bottom_strip, cut_top, grid_cells, nth_row, pad_sides, split_right, split_top, top_strip,
 };
 use super::sign_in::show_button;
 use crate::commands::Action;
@@ -14,7 +14,7 @@ use crate::message::Message;
 use crate::sheet::Tone;
 use crate::staff::PinPrompt;
 use crate::status::with_quantity;
-use crate::theme;
+use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S, SPACE_XS};
 
 const STATUS_HEIGHT: f32 = 36.0;
 const TITLE_HEIGHT: f32 = 46.0;
@@ -24,7 +24,8 @@ const DETAILS_CHARS_MAX: usize = 56;
 
 /// Draws the request and its buttons, and leaves at least `tile_height` below the request. Returns that area.
 pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> Rect {
-    show_buttons(c, buttons);
+    let is_own = c.model.pin_prompt() == Some(&PinPrompt::OwnApproval);
+    show_buttons(c, buttons, is_own);
     let Some(request) = c.model.shown_request() else {
         return bottom_strip(rect, tile_height);
     };
@@ -36,8 +37,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
         .div_ceil(DETAILS_CHARS_MAX)
         .min(3);
     let fixed =
-        STATUS_HEIGHT + TITLE_HEIGHT + 3.0 * theme::SPACE_M + (2 + detail_rows) as f32 * ROW_HEIGHT;
-    let room = rect.height() - tile_height - theme::SPACE_S - fixed;
+        STATUS_HEIGHT + TITLE_HEIGHT + 3.0 * SPACE_M + (2 + detail_rows) as f32 * ROW_HEIGHT;
+    let room = rect.height() - tile_height - SPACE_S - fixed;
     let item_rows = request
         .summary
         .items
@@ -46,19 +47,18 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
     let (card, rest) = split_top(rect, fixed + item_rows as f32 * ROW_HEIGHT);
     c.draw_surface(card);
     let (status, body) = split_top(card, STATUS_HEIGHT);
-    show_status(c, status, request);
-    let body = pad_sides(body, theme::SPACE_L);
-    let (title, mut body) = body.split_top_bottom_at_y(body.top() + TITLE_HEIGHT);
+    show_status(c, status, request, is_own);
+    let body = pad_sides(body, SPACE_L);
+    let (title, mut body) = cut_top(body, TITLE_HEIGHT);
     show_title(c, title, request);
     let mut rows = |count: usize| {
         let row;
-        (row, body) = body.split_top_bottom_at_y(body.top() + count as f32 * ROW_HEIGHT);
+        (row, body) = cut_top(body, count as f32 * ROW_HEIGHT);
         row
     };
-    let font = theme::body_text;
     if detail_rows > 0 {
         let text = &request.summary.details;
-        let strong = theme::bold_font(theme::FONT_SIZE_BODY);
+        let strong = theme::body_bold();
         c.draw_paragraph(
             rows(detail_rows),
             Align2::LEFT_CENTER,
@@ -69,25 +69,24 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
         );
     }
     let who = t!(
-        c.model,
+        c,
         "approval-requested-by",
         name = request.cashier_name,
         register = request.lane_name
     );
-    c.draw_text_left(rows(1), &who, font(), c.palette.text_muted);
-    let reason = t!(c.model, "approval-reason", reason = request.reason);
-    c.draw_text_left(rows(1), &reason, font(), c.palette.text_muted);
+    c.draw_text_left(rows(1), &who, theme::body_text(), c.palette.text_muted);
+    let reason = t!(c, "approval-reason", reason = request.reason);
+    c.draw_text_left(rows(1), &reason, theme::body_text(), c.palette.text_muted);
     if item_rows > 0 {
-        let items = rows(item_rows).translate(vec2(0.0, theme::SPACE_M));
-        let rule = top_strip(items, 1.0).translate(vec2(0.0, -theme::SPACE_S + 2.0));
+        let items = rows(item_rows).translate(vec2(0.0, SPACE_M));
+        let rule = top_strip(items, 1.0).translate(vec2(0.0, -SPACE_S + 2.0));
         c.fill_rect(rule, 0.0, c.palette.divider);
         show_items(c, items, &request.summary.items, item_rows);
     }
     rest
 }
 
-fn show_status(c: &mut Canvas<'_>, rect: Rect, request: &ApprovalRequest) {
-    let is_own = c.model.pin_prompt() == Some(&PinPrompt::OwnApproval);
+fn show_status(c: &mut Canvas<'_>, rect: Rect, request: &ApprovalRequest, is_own: bool) {
     let is_open = is_own || c.model.open_request_like(request).is_some();
     let (id, tone) = match request.required_role {
         _ if !is_open => ("approval-gone", Tone::Warning),
@@ -96,18 +95,9 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, request: &ApprovalRequest) {
         _ => ("approval-by-supervisor", Tone::Info),
     };
     let (fill, color) = c.wash(tone);
-    c.fill_rect(
-        rect.shrink(theme::SPACE_XS),
-        theme::CORNER_RADIUS - 3.0,
-        fill,
-    );
-    let inner = pad_sides(rect, theme::SPACE_L);
-    c.draw_text_left(
-        inner,
-        c.localize(id),
-        theme::bold_font(theme::FONT_SIZE_SMALL),
-        color,
-    );
+    c.fill_rect(rect.shrink(SPACE_XS), theme::CORNER_RADIUS - 3.0, fill);
+    let inner = pad_sides(rect, SPACE_L);
+    c.draw_text_left(inner, c.localize(id), theme::small_bold(), color);
 }
 
 fn show_title(c: &mut Canvas<'_>, mut rect: Rect, request: &ApprovalRequest) {
@@ -115,7 +105,7 @@ fn show_title(c: &mut Canvas<'_>, mut rect: Rect, request: &ApprovalRequest) {
         let amount = c.format_total(amount);
         let font = theme::bold_font(34.0);
         let drawn = c.draw_text_right(rect, &amount, font, c.palette.text);
-        rect = rect.with_max_x(drawn.left() - theme::SPACE_M);
+        rect.max.x = drawn.left() - SPACE_M;
     }
     let action = &request.summary.action;
     let (size, rows) = if action.chars().count() > 24 {
@@ -137,28 +127,31 @@ fn show_title(c: &mut Canvas<'_>, mut rect: Rect, request: &ApprovalRequest) {
 fn show_items(c: &mut Canvas<'_>, rect: Rect, items: &[ApprovalItem], rows: usize) {
     let shown = if items.len() > rows { rows - 1 } else { rows };
     let row = |index| nth_row(rect, index, ROW_HEIGHT);
-    let font = theme::body_text;
     for (index, item) in items.iter().take(shown).enumerate() {
         let (name, amount) = split_right(row(index), 110.0);
         c.draw_text_left(
             name,
             &with_quantity(c.model, item.quantity, &item.description),
-            font(),
+            theme::body_text(),
             c.palette.text,
         );
         if let Some(value) = item.amount {
-            c.draw_text_right(amount, &c.format_amount(value), font(), c.palette.text);
+            c.draw_text_right(
+                amount,
+                &c.format_amount(value),
+                theme::body_text(),
+                c.palette.text,
+            );
         }
     }
     if shown < items.len() {
-        let more = t!(c.model, "approval-more-items", count = items.len() - shown);
-        c.draw_text_left(row(shown), &more, font(), c.palette.text_muted);
+        let more = t!(c, "approval-more-items", count = items.len() - shown);
+        c.draw_text_left(row(shown), &more, theme::body_text(), c.palette.text_muted);
     }
 }
 
-fn show_buttons(c: &mut Canvas<'_>, rect: Rect) {
+fn show_buttons(c: &mut Canvas<'_>, rect: Rect, is_own: bool) {
     let places: Vec<Rect> = grid_cells(rect, 3, 1).collect();
-    let is_own = c.model.pin_prompt() == Some(&PinPrompt::OwnApproval);
     show_button(
         c,
         places[0],
@@ -179,7 +172,7 @@ fn show_buttons(c: &mut Canvas<'_>, rect: Rect) {
     if is_own && pending.is_some_and(|pending| pending.allows_scanning()) {
         c.button_for(
             places[2],
-            &c.labeled("approval-keep-selling"),
+            c.labeled("approval-keep-selling"),
             Message::KeepSelling,
         );
     } else if !is_own && c.model.approval_requests().len() > 1 {

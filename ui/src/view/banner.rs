@@ -8,14 +8,13 @@ use super::canvas::{Button, Canvas};
 use super::layout::{grid_cells, left_strip, split_bottom, split_top};
 use crate::commands::Action;
 use crate::message::Message;
-use crate::theme;
+use crate::theme::{self, SPACE_L, SPACE_S};
 
 const BUTTON_HEIGHT: f32 = 74.0;
 const TITLE_HEIGHT: f32 = 68.0;
 const CARD_HEIGHT: f32 = 260.0;
 const ICON_SIZE: f32 = 52.0;
 
-#[derive(Clone, Copy)]
 pub enum BannerKind {
     Card,
     Refund,
@@ -56,10 +55,7 @@ impl<'a> Banner<'a> {
 
     /// Draws the banner as a card in the middle of the empty cart.
     pub fn show_in_cart(self, c: &mut Canvas<'_>, area: Rect) {
-        let size = vec2(
-            area.width() - 2.0 * theme::SPACE_S,
-            CARD_HEIGHT.min(area.height()),
-        );
+        let size = vec2(area.width() - 2.0 * SPACE_S, CARD_HEIGHT.min(area.height()));
         self.show(c, Rect::from_center_size(area.center(), size));
     }
 
@@ -79,14 +75,14 @@ impl<'a> Banner<'a> {
             for (place, (button, message)) in
                 grid_cells(keys, self.buttons.len(), 1).zip(self.buttons)
             {
-                c.button_for(place, &button, message);
+                c.button_for(place, button, message);
             }
         }
         c.draw_frame(body, fill, edge, theme::FOCUS_RING_WIDTH);
-        let (head, rest) = split_top(body.shrink(theme::SPACE_L), TITLE_HEIGHT);
+        let (head, rest) = split_top(body.shrink(SPACE_L), TITLE_HEIGHT);
         let icon = left_strip(head, ICON_SIZE);
         c.draw_icon(icon, self.icon, ICON_SIZE, ink);
-        let title = head.with_min_x(icon.right() + theme::SPACE_L);
+        let title = head.with_min_x(icon.right() + SPACE_L);
         c.announce("banner", icon, self.title, Live::Assertive);
         c.draw_decorative_text(
             title,
@@ -102,6 +98,6 @@ impl<'a> Banner<'a> {
         let font = theme::text(theme::FONT_SIZE_NAME);
         let rows = (rest.height() / (theme::FONT_SIZE_NAME * 1.2)).max(1.0) as usize;
         let used = c.draw_paragraph(rest, Align2::LEFT_TOP, self.text, font, ink, rows);
-        rest.with_min_y(used.bottom() + theme::SPACE_S)
+        rest.with_min_y(used.bottom() + SPACE_S)
     }
 }

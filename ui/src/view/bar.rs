@@ -29,7 +29,7 @@ const DOTS_MAX_NARROW: usize = 3;
 const COUNT_MAX: u64 = 99;
 
 pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
-    let Some(view) = c.model.view.clone() else {
+    let Some(view) = c.model.view.as_deref() else {
         return;
     };
     let is_paid = c.model.screen_state() == ScreenState::ChangeDue;
@@ -43,7 +43,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
             detail: c.localize("register-down-detail").to_owned(),
         }
     } else {
-        status_text(&view)
+        status_text(view)
     };
     let (fill, color) = match state.tone {
         tone if c.model.is_training() && tone != Tone::Error => {
@@ -55,12 +55,12 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     c.fill_rect(layout.bar, 0.0, fill);
     let inner = pad_sides(layout.bar, theme::SPACE_L);
     let is_wide = inner.width() >= WIDE_BAR_MIN;
-    let rest = show_names_and_clock(c, inner, &view, is_wide, color);
+    let rest = show_names_and_clock(c, inner, view, is_wide, color);
     let slot = |place: f32| {
         let right = rest.right() - place * INDICATOR_WIDTH;
         rest.with_min_x(right - INDICATOR_WIDTH).with_max_x(right)
     };
-    let last_slot = show_indicators(c, &view, slot, color);
+    let last_slot = show_indicators(c, view, slot, color);
     let status = rest.with_max_x(slot(last_slot).left() - theme::SPACE_XS);
     // The text may run into unused slots, but the touch target keeps its size.
     let target = rest.with_max_x(slot(INDICATOR_SLOT_LAST).left() - theme::SPACE_XS);
@@ -73,11 +73,11 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     }
     // The other registers' states are unknown while this one is down.
     if c.model.disconnected {
-        return show_status(c, status, &view, state, color);
+        return show_status(c, status, view, state, color);
     }
     let slots = if is_wide { DOTS_MAX } else { DOTS_MAX_NARROW };
     let left = super::register_dots::show(c, status, &view.status, slots) + theme::SPACE_M;
-    show_status(c, status.with_min_x(left), &view, state, color);
+    show_status(c, status.with_min_x(left), view, state, color);
 }
 
 /// Draws both ends of the bar, and returns the space between them.
@@ -89,40 +89,33 @@ fn show_names_and_clock(
     color: Color32,
 ) -> Rect {
     let (mut rest, clock) = split_right(inner, CLOCK_WIDTH);
-    let now = c.model.now().map(|now| c.model.locale().format_time(now));
-    c.draw_text_right(
-        clock,
-        &now.unwrap_or_default(),
-        theme::bold_font(theme::FONT_SIZE_NAME),
-        color,
-    );
+    let now = c.model.now().map(|now| c.locale().format_time(now));
+    c.draw_text_right(clock, &now.unwrap_or_default(), theme::name_bold(), color);
     let cashier = view.register.cashier.as_ref().map_or("", |who| &who.name);
     if is_wide {
         let place;
         (rest, place) = split_right(rest, CASHIER_WIDTH);
         let manager = view.register.manager.as_ref();
-        let manager = manager.map(|who| t!(c.model, "bar-manager", name = who.name));
-        let font = theme::small_text();
+        let manager = manager.map(|who| t!(c, "bar-manager", name = who.name));
         draw_two_rows(
             c,
             place,
             Align2::RIGHT_CENTER,
-            [cashier, &manager.unwrap_or_default()],
-            font,
+            cashier,
+            &manager.unwrap_or_default(),
+            theme::small_text(),
             color,
         );
     }
     let name = left_strip(rest, NAME_WIDTH);
-    let rows = [
-        view.lane_name.as_str(),
-        if is_wide { &view.store_name } else { cashier },
-    ];
+    let below = if is_wide { &view.store_name } else { cashier };
     draw_two_rows(
         c,
         name,
         Align2::LEFT_CENTER,
-        rows,
-        theme::bold_font(theme::FONT_SIZE_BODY),
+        &view.lane_name,
+        below,
+        theme::body_bold(),
         color,
     );
     rest.with_min_x(name.right() + theme::SPACE_S)
@@ -133,7 +126,8 @@ fn draw_two_rows(
     c: &mut Canvas<'_>,
     rect: Rect,
     align: Align2,
-    [first, second]: [&str; 2],
+    first: &str,
+    second: &str,
     font: FontId,
     color: Color32,
 ) {
@@ -194,11 +188,11 @@ fn show_indicators(
 
 /// Draws the status's headline, with the most important detail below it.
 fn show_status(c: &mut Canvas<'_>, rect: Rect, view: &LaneView, state: StatusText, color: Color32) {
-    let training = c
-        .model
-        .is_training()
-        .then(|| c.localize("in-training").to_owned());
-
+    let headline = if c.model.is_training() {
+        c.localize("in-training")
+    } else {
+        &state.headline
+    };
     let detail = Some(state.detail)
         .filter(|detail| !detail.is_empty())
         .or_else(|| printer_warning(view))
@@ -209,17 +203,13 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, view: &LaneView, state: StatusTex
                 .map(|text| first_sentence(text))
         })
         .or_else(|| down_registers(c, view));
-    let rows = [
-        training.unwrap_or(state.headline),
-        detail.unwrap_or_default(),
-    ];
-    let font = theme::bold_font(theme::FONT_SIZE_SMALL);
     draw_two_rows(
         c,
         rect,
         Align2::LEFT_CENTER,
-        [&rows[0], &rows[1]],
-        font,
+        headline,
+        &detail.unwrap_or_default(),
+        theme::small_bold(),
         color,
     );
 }
@@ -231,15 +221,17 @@ fn down_registers(c: &Canvas<'_>, view: &LaneView) -> Option<String> {
         Vec::from_iter(lanes.filter(|lane| RegisterCondition::of(lane) == RegisterCondition::Down));
     match down.as_slice() {
         [] => None,
-        [lane] => Some(t!(c.model, "takeover-register-down", register = lane.name)),
-        _ => Some(t!(c.model, "registers-down", count = down.len())),
+        [lane] => Some(t!(c, "takeover-register-down", register = lane.name)),
+        _ => Some(t!(c, "registers-down", count = down.len())),
     }
 }
 
 /// Shortens a warning for the status bar. The Registers sheet has the whole text.
 fn first_sentence(text: &str) -> String {
-    let first = text.split_once(". ");
-    first.map_or_else(|| text.to_owned(), |(first, _)| format!("{first} …"))
+    match text.split_once(". ") {
+        Some((first, _)) => format!("{first} …"),
+        None => text.to_owned(),
+    }
 }
 
 /// Draws one indicator with a badge that shows its count.
@@ -256,12 +248,11 @@ fn show_indicator(c: &mut Canvas<'_>, rect: Rect, action: Action, count: u64, te
         let center = rect.center() + vec2(11.0, -10.0);
         c.ui.painter().circle_filled(center, 11.0, c.palette.accent);
         let badge = Rect::from_center_size(center, vec2(22.0, 22.0));
-        let font = theme::bold_font(theme::FONT_SIZE_SMALL);
         c.draw_decorative_text(
             badge,
             Align2::CENTER_CENTER,
             &count.min(COUNT_MAX).to_string(),
-            &font,
+            &theme::small_bold(),
             c.palette.on_accent,
             1,
         );

@@ -11,6 +11,7 @@ use egui::{
     Align2, Color32, ColorImage, FontId, Galley, Id, Rect, Role, Sense, Stroke, StrokeKind,
     TextureHandle, TextureOptions, Ui, WidgetInfo, pos2, vec2,
 };
+use itertools::Itertools;
 use lucide_icons::Icon;
 use money::Money;
 
@@ -20,7 +21,7 @@ use crate::message::Message;
 use crate::numbers::format_amount;
 use crate::sheet::Tone;
 use crate::state::Model;
-use crate::theme::{self, Palette, palette};
+use crate::theme::{self, Palette, SPACE_S, SPACE_XS, palette};
 use api::images::{image_for_item, initials};
 
 /// The font scale factors to try, down to the minimum size, before truncating text.
@@ -83,7 +84,7 @@ pub struct Button<'b> {
 }
 
 impl<'b> Button<'b> {
-    pub fn new(label: &'b str) -> Button<'b> {
+    pub fn new(label: &'b str) -> Self {
         Button {
             label,
             key: None,
@@ -93,15 +94,19 @@ impl<'b> Button<'b> {
         }
     }
 
-    pub fn kind(self, kind: ButtonKind) -> Button<'b> {
+    pub fn kind(self, kind: ButtonKind) -> Self {
         Button { kind, ..self }
     }
 
-    pub fn size(self, size: f32) -> Button<'b> {
+    pub fn size(self, size: f32) -> Self {
         Button { size, ..self }
     }
 
-    pub fn icon(self, icon: Icon) -> Button<'b> {
+    pub fn small(self) -> Self {
+        self.size(theme::FONT_SIZE_SMALL)
+    }
+
+    pub fn icon(self, icon: Icon) -> Self {
         Button {
             icon: Some(icon),
             ..self
@@ -109,14 +114,14 @@ impl<'b> Button<'b> {
     }
 
     /// Shows the key that an action has in the command table.
-    pub fn key_of(self, action: Action) -> Button<'b> {
+    pub fn key_of(self, action: Action) -> Self {
         Button {
             key: command_info(action).key.map(|key| key.name()),
             ..self
         }
     }
 
-    pub fn key(self, key: impl Into<Cow<'b, str>>) -> Button<'b> {
+    pub fn key(self, key: impl Into<Cow<'b, str>>) -> Self {
         Button {
             key: Some(key.into()),
             ..self
@@ -130,7 +135,7 @@ impl<'a> Canvas<'a> {
         model: &'a Model,
         out: &'a mut Vec<Message>,
         truncated: &'a RefCell<Vec<String>>,
-    ) -> Canvas<'a> {
+    ) -> Self {
         Canvas {
             text_scale: crate::fit::text_scale(ui.max_rect().size(), model.appearance.scale),
             ui,
@@ -139,6 +144,10 @@ impl<'a> Canvas<'a> {
             out,
             truncated,
         }
+    }
+
+    pub fn locale(&self) -> i18n::Locale {
+        self.model.locale()
     }
 
     pub fn localize(&self, id: &'static str) -> &'static str {
@@ -151,7 +160,7 @@ impl<'a> Canvas<'a> {
     }
 
     pub fn format_amount(&self, money: Money) -> String {
-        format_amount(money, self.model.locale())
+        format_amount(money, self.locale())
     }
 
     pub fn format_total(&self, money: Money) -> String {
@@ -292,11 +301,10 @@ impl<'a> Canvas<'a> {
     }
 
     pub fn draw_icon(&self, rect: Rect, icon: Icon, size: f32, color: Color32) {
-        let text = char::from(icon).to_string();
         self.ui.painter().text(
             rect.center(),
             Align2::CENTER_CENTER,
-            text,
+            char::from(icon),
             theme::icon_font(size),
             color,
         );
@@ -331,7 +339,7 @@ impl<'a> Canvas<'a> {
     /// Draws the background of a button, tile or row, and returns the color of its label.
     pub fn draw_button_frame(&self, rect: Rect, kind: ButtonKind, is_down: bool) -> Color32 {
         let p = self.palette;
-        let (fill, ink, edge) = match kind {
+        let (mut fill, ink, edge) = match kind {
             ButtonKind::Plain if is_down => (p.pressed, p.text, p.border),
             ButtonKind::Plain => (p.surface, p.text, p.border),
             ButtonKind::Selected => (p.text, p.surface, p.text),
@@ -346,12 +354,9 @@ impl<'a> Canvas<'a> {
             ButtonKind::Chosen => (p.accent_bg, p.text, p.accent),
         };
 
-        let is_dimmed = is_down && kind != ButtonKind::Plain;
-        let fill = if is_dimmed {
-            fill.gamma_multiply(0.85)
-        } else {
-            fill
-        };
+        if is_down && kind != ButtonKind::Plain {
+            fill = fill.gamma_multiply(0.85);
+        }
         let width = if kind == ButtonKind::Chosen {
             theme::FOCUS_RING_WIDTH
         } else {
@@ -381,7 +386,7 @@ impl<'a> Canvas<'a> {
     }
 
     /// Draws a button that emits a message when it is clicked.
-    pub fn button_for(&mut self, rect: Rect, button: &Button<'_>, message: Message) {
+    pub fn button_for(&mut self, rect: Rect, button: Button<'_>, message: Message) {
         let label_color = self.card(rect, button.label, button.kind, message);
         let key = if button.kind == ButtonKind::Plain {
             self.palette.text_muted
@@ -390,51 +395,38 @@ impl<'a> Canvas<'a> {
         };
         let shortcut = button.key.as_ref();
         let shortcut = shortcut.map(|name| self.draw_shortcut_hint(rect, name, key));
-        let mut inner = rect.shrink2(vec2(theme::SPACE_S, theme::SPACE_XS));
+        let mut inner = rect.shrink2(vec2(SPACE_S, SPACE_XS));
         if rect.height() < COMPACT_BUTTON_HEIGHT
             && let Some(shortcut) = shortcut
         {
-            inner.max.x = shortcut.left() - theme::SPACE_XS;
+            inner.max.x = shortcut.left() - SPACE_XS;
         }
         let font = theme::bold_font(button.size);
         let rows = if button.label.contains(' ') { 2 } else { 1 };
-        let place = match button.icon {
-            Some(icon) if rect.height() >= 56.0 && rect.height() < 82.0 => {
+        let (area, align, rows) = match button.icon {
+            Some(icon) if (56.0..82.0).contains(&rect.height()) => {
                 let at = Rect::from_min_size(inner.min + vec2(2.0, 2.0), vec2(24.0, 24.0));
                 self.draw_icon(at, icon, 21.0, key);
                 let below = inner.with_min_y(inner.center().y + 2.0);
-                self.draw_decorative_text(
-                    below,
-                    Align2::LEFT_CENTER,
-                    button.label,
-                    &font,
-                    label_color,
-                    1,
-                )
+                (below, Align2::LEFT_CENTER, 1)
             }
             Some(icon) => {
-                let at =
-                    left_square(inner, button.size * 1.5).translate(vec2(theme::SPACE_XS, 0.0));
+                let at = left_square(inner, button.size * 1.5).translate(vec2(SPACE_XS, 0.0));
                 self.draw_icon(at, icon, button.size * 1.25, key);
-                let beside = inner.with_min_x(at.right() + theme::SPACE_S);
+                let mut beside = inner.with_min_x(at.right() + SPACE_S);
                 // Move the label below the shortcut if the two would overlap.
-                let top = if button.key.is_some()
-                    && (COMPACT_BUTTON_HEIGHT..82.0).contains(&rect.height())
-                {
-                    14.0
-                } else {
-                    0.0
-                };
-                let beside = beside.with_min_y(beside.top() + top);
-                let at = Align2::LEFT_CENTER;
-                self.draw_decorative_text(beside, at, button.label, &font, label_color, rows)
+                if button.key.is_some() && (COMPACT_BUTTON_HEIGHT..82.0).contains(&rect.height()) {
+                    beside.min.y += 14.0;
+                }
+                (beside, Align2::LEFT_CENTER, rows)
             }
             None => {
-                let place = self.clear_of_shortcut(inner, shortcut, button.label, &font, rows);
-                let at = Align2::CENTER_CENTER;
-                self.draw_decorative_text(place, at, button.label, &font, label_color, rows)
+                let clear = self.clear_of_shortcut(inner, shortcut, button.label, &font, rows);
+                (clear, Align2::CENTER_CENTER, rows)
             }
         };
+
+        let place = self.draw_decorative_text(area, align, button.label, &font, label_color, rows);
         if shortcut.is_some_and(|shortcut| shortcut.intersect(place).is_positive()) {
             self.truncated.borrow_mut().push(button.label.to_owned());
         }
@@ -469,7 +461,7 @@ impl<'a> Canvas<'a> {
             .into_iter()
             .find(is_clear);
         self.truncated.borrow_mut().truncate(reported);
-        clear.unwrap_or(inner.with_max_x(shortcut.left() - theme::SPACE_XS))
+        clear.unwrap_or(inner.with_max_x(shortcut.left() - SPACE_XS))
     }
 
     /// Draws a button with an icon instead of a label.
@@ -492,12 +484,12 @@ impl<'a> Canvas<'a> {
 
     /// Draws a button that triggers an action, with the action's key in its corner.
     pub fn key_button(&mut self, rect: Rect, button: Button<'_>, action: Action) {
-        self.button_for(rect, &button.key_of(action), Message::Do(action));
+        self.button_for(rect, button.key_of(action), Message::Do(action));
     }
 
     pub fn back_button(&mut self, rect: Rect) {
         let button = self.labeled("action-back").icon(Icon::ArrowLeft);
-        self.button_for(rect, &button, Message::Do(Action::Back));
+        self.button_for(rect, button, Message::Do(Action::Back));
     }
 
     /// Draws text without a screen reader label, for use inside a widget that already has one. Returns its
@@ -526,11 +518,10 @@ impl<'a> Canvas<'a> {
 
     /// Draws a keyboard shortcut in the corner of a button and returns its bounds.
     pub fn draw_shortcut_hint(&self, rect: Rect, name: &str, color: Color32) -> Rect {
-        let font = theme::small_text();
         let galley = self
             .ui
             .painter()
-            .layout_no_wrap(name.to_owned(), font, color);
+            .layout_no_wrap(name.to_owned(), theme::small_text(), color);
         let size = galley.size() + vec2(8.0, 0.0);
         let top = if rect.height() < COMPACT_BUTTON_HEIGHT {
             rect.center().y - size.y / 2.0
@@ -603,7 +594,7 @@ impl<'a> Canvas<'a> {
     /// Returns the texture for an image, decoding it on first use.
     fn texture(&self, name: &'static str, png: &[u8]) -> Option<TextureHandle> {
         let id = Id::unique(("picture", name));
-        if let Some(known) = self.ui.data(|data| data.get_temp::<TextureHandle>(id)) {
+        if let Some(known) = self.ui.data(|data| data.get_temp(id)) {
             return Some(known);
         }
         let image = read_png(png)?;
@@ -621,11 +612,10 @@ impl<'a> Canvas<'a> {
 /// as Chinese, may break anywhere.
 pub fn breaks_word(galley: &Galley) -> bool {
     let ends = galley.rows.iter().filter(|row| !row.ends_with_newline);
-    let mut last: Vec<Option<char>> = ends.map(|row| row.text().chars().next_back()).collect();
-    last.pop();
+    let mut last_chars = ends.rev().skip(1).filter_map(|row| row.text().pop());
     let is_inside =
         |c: char| c.is_lowercase() || c.is_uppercase() || c.is_numeric() || ",.".contains(c);
-    last.into_iter().flatten().any(is_inside)
+    last_chars.any(is_inside)
 }
 
 fn read_png(bytes: &[u8]) -> Option<ColorImage> {
@@ -637,17 +627,14 @@ fn read_png(bytes: &[u8]) -> Option<ColorImage> {
     let mut pixels = vec![0; reader.output_buffer_size()?];
     let frame = reader.next_frame(&mut pixels).ok()?;
     let size = [frame.width as usize, frame.height as usize];
-    match frame.color_type {
-        png::ColorType::Rgba => Some(ColorImage::from_rgba_unmultiplied(size, &pixels)),
-        png::ColorType::GrayscaleAlpha => {
-            let wide = pixels
-                .chunks_exact(2)
-                .flat_map(|pixel| [pixel[0], pixel[0], pixel[0], pixel[1]]);
-            Some(ColorImage::from_rgba_unmultiplied(
-                size,
-                &wide.collect::<Vec<u8>>(),
-            ))
-        }
-        _ => None,
-    }
+    let rgba = match frame.color_type {
+        png::ColorType::Rgba => pixels,
+        png::ColorType::GrayscaleAlpha => pixels
+            .into_iter()
+            .tuples()
+            .flat_map(|(gray, alpha)| [gray, gray, gray, alpha])
+            .collect(),
+        _ => return None,
+    };
+    Some(ColorImage::from_rgba_unmultiplied(size, &rgba))
 }

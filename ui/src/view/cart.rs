@@ -4,17 +4,18 @@
 use catalog::Tier;
 use egui::accesskit::Live;
 use egui::{Align2, Rect, Stroke, vec2};
+use itertools::Itertools;
 use model::{DiscountValue, Hint, Line, MaskCodes, Offer, Row, Shortfall};
 use money::{Money, Unit};
 
 use super::canvas::Canvas;
 use super::layout::{
-    ScreenLayout, bottom_strip, grid_cells, left_square, left_strip, nth_row, pad_sides,
+    ScreenLayout, bottom_strip, cut_top, grid_cells, left_square, left_strip, nth_row, pad_sides,
     split_right, top_strip,
 };
 use crate::commands::{Action, command_info};
 use crate::message::{Message, VoidTarget};
-use crate::theme;
+use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S, SPACE_XL, SPACE_XS};
 
 const ROW_HEIGHT: f32 = 58.0;
 const AMOUNT_WIDTH: f32 = 96.0;
@@ -44,7 +45,7 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
         c.localize("action-customer"),
         Message::Do(Action::Customer),
     );
-    let (text_rect, _) = split_right(pad_sides(rect, theme::SPACE_M), 46.0);
+    let (text_rect, _) = split_right(pad_sides(rect, SPACE_M), 46.0);
     match customer {
         None => {
             let hint = c.localize("no-customer");
@@ -53,30 +54,27 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
         Some((_, tier)) => {
             let name = c.model.customer_name();
             c.fill_rounded(rect, c.palette.accent_bg);
-            let ink = c.palette.text;
-            let soft = c.palette.text_muted;
-            let at = c.draw_text_left(
-                text_rect,
-                &name,
-                theme::bold_font(theme::FONT_SIZE_NAME),
-                ink,
-            );
-            let known = c.model.customer.clone();
+            let at = c.draw_text_left(text_rect, &name, theme::name_bold(), c.palette.text);
             let mut parts = match tier {
                 Tier::Basic => Vec::new(),
                 Tier::Silver => vec![c.localize("tier-silver").to_owned()],
                 Tier::Gold => vec![c.localize("tier-gold").to_owned()],
             };
-            if let Some(known) = known {
+            if let Some(known) = &c.model.customer {
                 if known.points != 0 {
-                    parts.push(t!(c.model, "points", count = known.points));
+                    parts.push(t!(c, "points", count = known.points));
                 }
                 if !known.owed.is_zero() {
-                    parts.push(t!(c.model, "owes", amount = known.owed));
+                    parts.push(t!(c, "owes", amount = known.owed));
                 }
             }
-            let rest = text_rect.with_min_x((at.right() + theme::SPACE_M).min(text_rect.right()));
-            c.draw_text_left(rest, &parts.join(", "), theme::small_text(), soft);
+            let rest = text_rect.with_min_x((at.right() + SPACE_M).min(text_rect.right()));
+            c.draw_text_left(
+                rest,
+                &parts.join(", "),
+                theme::small_text(),
+                c.palette.text_muted,
+            );
         }
     }
     c.draw_shortcut_hint(rect, "F5", c.palette.text_muted);
@@ -90,7 +88,7 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
 
     // The last chip holds all remaining offers, so that the screen still adds up to the total.
     let (single, rest) = offers.split_at(offers.len().min(CHIPS_MAX - 1));
-    let mut chips: Vec<(String, Option<VoidTarget>)> = Vec::new();
+    let mut chips = Vec::new();
     for group in single.chunks(1).chain([rest]) {
         let amounts = group.iter().map(|offer| offer.amount);
         if let Some(amount) = amounts.reduce(Money::saturating_add) {
@@ -106,14 +104,14 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
             continue;
         }
         let off = match discount.value {
-            DiscountValue::Percent(rate) => c.model.locale().format_percent(rate),
+            DiscountValue::Percent(rate) => c.locale().format_percent(rate),
             DiscountValue::Amount(money) => c.format_total(money),
         };
-        let label = t!(c.model, "discount", off = off);
+        let label = t!(c, "discount", off = off);
         chips.push((label, Some(VoidTarget::Discount(number))));
     }
     for (number, coupon) in (1..).zip(cart.terms.coupons.clone().masked()) {
-        let label = t!(c.model, "coupon", coupon = coupon.to_string());
+        let label = t!(c, "coupon", coupon = coupon.to_string());
         chips.push((label, Some(VoidTarget::Coupon(number))));
     }
     let hints = c.model.view.iter().flat_map(|view| view.hints.first());
@@ -128,7 +126,7 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
             theme::CORNER_RADIUS_SMALL,
             c.palette.money_bg,
         );
-        let (text, cross) = split_right(pad_sides(row, theme::SPACE_S), CHIP_HEIGHT);
+        let (text, cross) = split_right(pad_sides(row, SPACE_S), CHIP_HEIGHT);
         c.draw_text_left(text, &label, theme::small_text(), c.palette.money);
         if let Some(part) = part {
             show_void_button(c, cross, &label, part);
@@ -139,7 +137,10 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
 }
 
 fn offer_labels(c: &Canvas<'_>, offers: &[Offer]) -> String {
-    Vec::from_iter(offers.iter().map(|offer| offer.label(c.model.locale()))).join(", ")
+    offers
+        .iter()
+        .map(|offer| offer.label(c.locale()))
+        .join(", ")
 }
 
 /// Describes the promotion that the customer would qualify for by buying a little more.
@@ -149,12 +150,12 @@ pub fn promotion_hint_text(c: &Canvas<'_>, hint: &Hint) -> String {
         Shortfall::Different { items } => ("hint-different", items.to_string()),
         Shortfall::Amount { amount } => ("hint-amount", c.format_total(amount)),
     };
-    t!(c.model, id, count = count, offer = hint.name)
+    t!(c, id, count = count, offer = hint.name)
 }
 
 /// Draws a × button that voids a tender, coupon or discount.
 pub fn show_void_button(c: &mut Canvas<'_>, rect: Rect, label: &str, part: VoidTarget) {
-    let name = t!(c.model, "take-back", what = label);
+    let name = t!(c, "take-back", what = label);
     c.touch_target(rect, &name, Message::Void(part));
     c.draw_icon(rect, lucide_icons::Icon::X, 20.0, c.palette.text);
 }
@@ -195,7 +196,7 @@ fn show_details(c: &mut Canvas<'_>, mut rect: Rect, row: &Row, details: &str, si
     let variant = &row.line.detail.variant;
     if !variant.is_empty() {
         let at = c.draw_text_left(rect, variant, theme::bold_font(size), c.palette.text);
-        rect.min.x = (at.right() + theme::SPACE_M).min(rect.right());
+        rect.min.x = (at.right() + SPACE_M).min(rect.right());
     }
 
     let color = if row.amount() < row.extended {
@@ -219,7 +220,7 @@ fn detail_text(c: &Canvas<'_>, row: &Row) -> String {
     }
     if !row.deposit.is_zero() {
         let deposit = c.format_amount(row.deposit);
-        parts.push(t!(c.model, "deposit", amount = deposit));
+        parts.push(t!(c, "deposit", amount = deposit));
     }
     if let Some(price) = &line.price_override {
         parts.push(price.reason.clone());
@@ -232,22 +233,21 @@ fn detail_text(c: &Canvas<'_>, row: &Row) -> String {
 /// Returns the quantity badge, such as `3×`, and the unit price text. For a weighed item, the unit price text
 /// includes the weight.
 fn quantity(c: &Canvas<'_>, line: &Line) -> (Option<String>, Option<String>) {
-    let price = c.model.locale().format_amount(line.exact_price());
+    let price = c.locale().format_amount(line.exact_price());
     match line.quantity.unit() {
-        Unit::Each => {
-            let pieces = line.quantity.pieces().unwrap_or(1);
-            let many = pieces != 1;
-            (
-                many.then(|| format!("{pieces}×")),
-                many.then(|| t!(c.model, "each", price = price)),
-            )
-        }
+        Unit::Each => match line.quantity.pieces() {
+            None | Some(1) => (None, None),
+            Some(pieces) => (
+                Some(format!("{pieces}×")),
+                Some(t!(c, "each", price = price)),
+            ),
+        },
         unit => {
-            let quantity = c.model.locale().format_decimal(line.quantity);
+            let quantity = c.locale().format_decimal(line.quantity);
             let price = format!("{price} /{}", unit.symbol());
             (
                 None,
-                Some(t!(c.model, "at-price", quantity = quantity, price = price)),
+                Some(t!(c, "at-price", quantity = quantity, price = price)),
             )
         }
     }
@@ -265,35 +265,39 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, row: &Row) {
     let hair = Stroke::new(1.0, c.palette.divider);
     c.ui.painter()
         .hline(rect.left() + 56.0..=rect.right(), rect.bottom(), hair);
-    let inner = rect.shrink2(vec2(theme::SPACE_S, 3.0));
+    let inner = rect.shrink2(vec2(SPACE_S, 3.0));
     let picture = left_square(inner, 36.0);
     show_line_image(c, picture, line);
-    let (text_rect, amounts) = split_right(inner.with_min_x(inner.left() + 50.0), AMOUNT_WIDTH);
+    let (text_rect, mut amounts) = split_right(inner.with_min_x(inner.left() + 50.0), AMOUNT_WIDTH);
     let (badge, each) = quantity(c, line);
     let mut about = detail_text(c, row);
     if about.is_empty() {
         about = each.unwrap_or_default();
     }
-    let name_at = if about.is_empty() && line.detail.variant.is_empty() {
+    let mut name = if about.is_empty() && line.detail.variant.is_empty() {
         text_rect
     } else {
         top_strip(text_rect, text_rect.height() * 0.58)
     };
-    let mut name = name_at;
     if let Some(badge) = badge {
-        let font = theme::bold_font(theme::FONT_SIZE_NAME);
-        let at = c.draw_text_left(name_at, &badge, font, c.palette.accent_text);
-        name = name_at.with_min_x(at.right() + theme::SPACE_S);
+        let at = c.draw_text_left(name, &badge, theme::name_bold(), c.palette.accent_text);
+        name.min.x = at.right() + SPACE_S;
     }
     c.draw_text_left(
         name,
         line.product_name(),
-        theme::bold_font(theme::FONT_SIZE_NAME),
+        theme::name_bold(),
         c.palette.text,
     );
-    let below = text_rect.with_min_y(name_at.bottom());
+    let below = text_rect.with_min_y(name.bottom());
     show_details(c, below, row, &about, theme::FONT_SIZE_SMALL);
-    show_row_prices(c, amounts, row);
+
+    if row.amount() < row.extended {
+        let below;
+        (amounts, below) = amounts.split_top_bottom_at_fraction(0.58);
+        show_original_price(c, below, row.extended);
+    }
+    show_price(c, amounts, row, theme::FONT_SIZE_NAME);
 }
 
 /// Draws the item's image, or the return symbol for a returned line.
@@ -317,20 +321,16 @@ fn show_price(c: &mut Canvas<'_>, rect: Rect, row: &Row, size: f32) {
     c.draw_text_right(rect, &price, theme::bold_font(size), color);
 }
 
-fn show_row_prices(c: &mut Canvas<'_>, mut rect: Rect, row: &Row) {
-    if row.amount() < row.extended {
-        let below;
-        (rect, below) = rect.split_top_bottom_at_fraction(0.58);
-        show_original_price(c, below, row.extended);
-    }
-    show_price(c, rect, row, theme::FONT_SIZE_NAME);
-}
-
 /// Draws the original price with a strikethrough.
 fn show_original_price(c: &mut Canvas<'_>, rect: Rect, before: Money) {
     let before = c.format_amount(before);
-    let font = theme::small_text();
-    let at = c.draw_label(rect, Align2::RIGHT_TOP, &before, font, c.palette.text_muted);
+    let at = c.draw_label(
+        rect,
+        Align2::RIGHT_TOP,
+        &before,
+        theme::small_text(),
+        c.palette.text_muted,
+    );
     let line = Stroke::new(1.0, c.palette.text_muted);
     c.ui.painter()
         .hline(at.left() - 2.0..=at.right() + 2.0, at.center().y, line);
@@ -340,28 +340,30 @@ fn show_original_price(c: &mut Canvas<'_>, rect: Rect, before: Money) {
 fn show_newest_row(c: &mut Canvas<'_>, rect: Rect, row: &Row) {
     let line = &row.line;
     c.touch_target(rect, &line.description, Message::SelectLine(line.number));
-    show_newest_background(c, rect, line);
-    let inner = rect.shrink2(vec2(theme::SPACE_XL, theme::SPACE_S));
+
+    let (fill, bar_color) = match line.detail.returned {
+        Some(_) => (c.palette.refund_bg, c.palette.refund),
+        None => (c.palette.newest, c.palette.newest_bar),
+    };
+    c.fill_rect(rect, 0.0, fill);
+    c.fill_rect(left_strip(rect, 6.0), 0.0, bar_color);
+
+    let inner = rect.shrink2(vec2(SPACE_XL, SPACE_S));
     let picture = left_square(inner, 66.0);
     show_line_image(c, picture, line);
     // The name has its own full-width row, so a long name can extend over the price column.
     let whole = inner.with_min_x(inner.left() + 86.0);
-    let at = top_strip(whole, 34.0);
-    let (text_rect, amounts) = split_right(whole.with_min_y(at.bottom()), 130.0);
+    let (at, below) = cut_top(whole, 34.0);
+    let (text_rect, amounts) = split_right(below, 130.0);
     let (badge, each) = quantity(c, line);
     let name = match badge {
         Some(badge) => format!("{badge} {}", line.product_name()),
         None => line.product_name().to_owned(),
     };
-    c.draw_text_left(
-        at,
-        &name,
-        theme::bold_font(theme::FONT_SIZE_LARGE),
-        c.palette.text,
-    );
+    c.draw_text_left(at, &name, theme::large_bold(), c.palette.text);
 
     let details = each.into_iter().chain([detail_text(c, row)]);
-    let details = Vec::from_iter(details.filter(|text| !text.is_empty())).join(" · ");
+    let details = details.filter(|text| !text.is_empty()).join(" · ");
     let keys = bottom_strip(text_rect, LINE_KEY_HEIGHT);
     let mut middle = text_rect.with_max_y(keys.top());
     if row.amount() < row.extended {
@@ -372,30 +374,18 @@ fn show_newest_row(c: &mut Canvas<'_>, rect: Rect, row: &Row) {
     show_details(c, middle, row, &details, theme::FONT_SIZE_BODY);
 
     show_line_buttons(c, keys);
-    let at = amounts.with_min_y(keys.top() - theme::SPACE_XS);
+    let at = amounts.with_min_y(keys.top() - SPACE_XS);
     show_price(c, at, row, theme::FONT_SIZE_PRICE);
-}
-
-fn show_newest_background(c: &Canvas<'_>, rect: Rect, line: &Line) {
-    let (fill, bar_color) = match line.detail.returned {
-        Some(_) => (c.palette.refund_bg, c.palette.refund),
-        None => (c.palette.newest, c.palette.newest_bar),
-    };
-    c.fill_rect(rect, 0.0, fill);
-    let bar = left_strip(rect, 6.0);
-    c.fill_rect(bar, 0.0, bar_color);
 }
 
 /// Draws buttons for the most common line actions. They are placed on the newest line, where the cashier is
 /// already looking.
 fn show_line_buttons(c: &mut Canvas<'_>, rect: Rect) {
     for (place, action) in grid_cells(rect, 2, 1).zip([Action::Quantity, Action::VoidLine]) {
-        let button = c
-            .labeled(command_info(action).label_id)
-            .size(theme::FONT_SIZE_SMALL);
+        let button = c.labeled(command_info(action).label_id).small();
         c.button_for(
             place,
-            &button.key_of(action),
+            button.key_of(action),
             Message::NewestLineAction(action),
         );
     }
@@ -407,11 +397,11 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect) {
         .model
         .balance_due()
         .unwrap_or(Money::zero(c.model.store_currency()));
-    let inner = rect.shrink2(vec2(theme::SPACE_L, theme::SPACE_M));
+    let inner = rect.shrink2(vec2(SPACE_L, SPACE_M));
     let facts = left_strip(inner, inner.width() * 0.36);
-    let amount = inner.with_min_x(facts.right() + theme::SPACE_S);
+    let amount = inner.with_min_x(facts.right() + SPACE_S);
     // A refund is shown without a minus sign, because the label next to it already says that it is a refund.
-    let text = c.format_total(crate::payment::magnitude(due));
+    let text = c.format_total(due.abs());
     c.announce("total", amount, &text, Live::Polite);
     c.draw_text_right(
         amount,
@@ -429,43 +419,40 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect) {
         .map(|line| line.quantity.pieces().unwrap_or(1))
         .sum();
     let large = theme::FONT_SIZE_NAME;
-    let small = theme::FONT_SIZE_SMALL;
-    let count = match (due.is_negative(), c.model.has_tenders(), lines.is_empty()) {
-        (true, ..) => (
-            c.localize("to-give-back").to_owned(),
-            large,
-            c.palette.refund_text,
-        ),
-        (false, true, _) => (c.localize("still-to-pay").to_owned(), large, c.palette.text),
-        (false, false, true) => return,
-        (false, false, false) => (
-            t!(c.model, "items", count = pieces),
-            large,
-            c.palette.text_muted,
-        ),
+    let (label, color) = if due.is_negative() {
+        (c.localize("to-give-back").to_owned(), c.palette.refund_text)
+    } else if c.model.has_tenders() {
+        (c.localize("still-to-pay").to_owned(), c.palette.text)
+    } else if lines.is_empty() {
+        return;
+    } else {
+        (t!(c, "items", count = pieces), c.palette.text_muted)
     };
-    let mut rows = vec![count];
+
+    let mut rows = vec![(label, large, color)];
     if let Some(totals) = c.model.totals() {
         if totals.discount.minor() > 0 {
-            let label = t!(c.model, "saved", amount = totals.discount);
+            let label = t!(c, "saved", amount = totals.discount);
             rows.push((label, large, c.palette.money));
         }
         let mut parts = Vec::new();
         let tax = totals.tax_added + totals.tax_included;
         if !tax.is_zero() {
             let tax = c.format_amount(tax);
-            parts.push(t!(c.model, "tax", amount = tax));
+            parts.push(t!(c, "tax", amount = tax));
         }
         if !totals.deposits.is_zero() {
             let deposits = c.format_amount(totals.deposits);
-            parts.push(t!(c.model, "deposit", amount = deposits));
+            parts.push(t!(c, "deposit", amount = deposits));
         }
-        rows.push((parts.join(" · "), small, c.palette.text_muted));
+        rows.push((
+            parts.join(" · "),
+            theme::FONT_SIZE_SMALL,
+            c.palette.text_muted,
+        ));
     }
-    for (place, (label, size, color)) in (0..3)
-        .map(|i| nth_row(facts, i, facts.height() / 3.0))
-        .zip(rows)
-    {
+    for (i, (label, size, color)) in rows.into_iter().enumerate() {
+        let place = nth_row(facts, i, facts.height() / 3.0);
         c.draw_text_left(place, &label, theme::text(size), color);
     }
 }

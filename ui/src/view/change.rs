@@ -2,6 +2,7 @@
 //! largest type.
 
 use egui::{Align2, Color32, Rect, pos2, vec2};
+use itertools::Itertools;
 use lucide_icons::Icon;
 use model::{Receipt, Tender, TenderLocation};
 use money::Money;
@@ -13,8 +14,7 @@ use super::receipt_code;
 use crate::commands::{Action, command_info};
 use crate::message::Message;
 use crate::numbers::{cash_due_to_customer, change_breakdown};
-use crate::payment::magnitude;
-use crate::theme;
+use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S, SPACE_XL, SPACE_XS};
 
 const HEADER_HEIGHT: f32 = 60.0;
 const KEYS_HEIGHT: f32 = 78.0;
@@ -29,58 +29,6 @@ const FONT_SIZE_HEADLINE: f32 = 64.0;
 /// The width of a digit, as a fraction of the font size.
 const DIGIT_WIDTH: f32 = 0.58;
 
-/// The colors of an outcome.
-#[derive(Clone, Copy)]
-struct OutcomeColors {
-    fill: Color32,
-    ink: Color32,
-    /// The color of the icon and of the Next button.
-    accent: Color32,
-    button: ButtonKind,
-    next_button: ButtonKind,
-}
-
-fn colors(c: &Canvas<'_>, is_refund: bool, has_cash: bool) -> OutcomeColors {
-    let p = c.palette;
-    let (fill, ink, accent, button, next_button) = match (is_refund, has_cash) {
-        (false, true) => (
-            p.confirm,
-            p.on_confirm,
-            p.on_confirm,
-            ButtonKind::Confirm,
-            ButtonKind::OnConfirm,
-        ),
-        (false, false) => (
-            p.surface,
-            p.text,
-            p.money,
-            ButtonKind::Plain,
-            ButtonKind::Confirm,
-        ),
-        (true, true) => (
-            p.refund,
-            p.on_refund,
-            p.on_refund,
-            ButtonKind::Refund,
-            ButtonKind::Plain,
-        ),
-        (true, false) => (
-            p.refund_bg,
-            p.refund_text,
-            p.refund_text,
-            ButtonKind::Plain,
-            ButtonKind::Refund,
-        ),
-    };
-    OutcomeColors {
-        fill,
-        ink,
-        accent,
-        button,
-        next_button,
-    }
-}
-
 pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     let Some(receipt) = c.model.receipt.as_deref() else {
         return;
@@ -88,13 +36,28 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     let cash = cash_due_to_customer(receipt);
     let is_refund = receipt.totals.total.is_negative();
     let has_cash = !cash.is_zero();
-    let colors = colors(c, is_refund, has_cash);
-    c.draw_frame(rect, colors.fill, c.palette.divider, c.palette.border_width);
+
+    let p = c.palette;
+    let (fill, ink, button, next_button) = match (is_refund, has_cash) {
+        (false, true) => (
+            p.confirm,
+            p.on_confirm,
+            ButtonKind::Confirm,
+            ButtonKind::OnConfirm,
+        ),
+        (false, false) => (p.surface, p.text, ButtonKind::Plain, ButtonKind::Confirm),
+        (true, true) => (p.refund, p.on_refund, ButtonKind::Refund, ButtonKind::Plain),
+        (true, false) => (
+            p.refund_bg,
+            p.refund_text,
+            ButtonKind::Plain,
+            ButtonKind::Refund,
+        ),
+    };
+    c.draw_frame(rect, fill, p.divider, p.border_width);
+
     let (body, keys) = split_bottom(rect.shrink2(vec2(40.0, 28.0)), KEYS_HEIGHT);
-    let (header, mut body) = split_top(
-        body.with_max_y(body.bottom() - theme::SPACE_M),
-        HEADER_HEIGHT,
-    );
+    let (header, mut body) = split_top(body.with_max_y(body.bottom() - SPACE_M), HEADER_HEIGHT);
     let mut messages = header
         .union(body)
         .with_min_x(header.left() + header.width() * 0.4);
@@ -108,7 +71,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     if !c.model.has_printer() {
         let code;
         (body, code) = if body.width() > body.height() {
-            split_right(body, CODE_WIDTH + theme::SPACE_L)
+            split_right(body, CODE_WIDTH + SPACE_L)
         } else {
             split_bottom(body, CODE_WIDTH + 40.0)
         };
@@ -133,17 +96,18 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
             "give-back"
         });
         let place = left_strip(header, header.width() * 0.38);
-        c.draw_text_left(place, title, theme::bold_font(40.0), colors.ink);
-        show_cash(c, main, cash, colors.ink);
+        c.draw_text_left(place, title, theme::bold_font(40.0), ink);
+        show_cash(c, main, cash, ink);
     } else {
-        show_settled(c, main, receipt, colors);
+        let accent = if is_refund { ink } else { p.money };
+        show_settled(c, main, receipt, ink, accent);
     }
     let (text, font) = match manual_refunds(c, receipt) {
         Some(text) => (text, theme::bold_font(24.0)),
         None => (payment_summary(c, receipt), theme::text(22.0)),
     };
-    c.draw_paragraph(summary, Align2::LEFT_CENTER, &text, font, colors.ink, 2);
-    show_buttons(c, keys, colors);
+    c.draw_paragraph(summary, Align2::LEFT_CENTER, &text, font, ink, 2);
+    show_buttons(c, keys, button, next_button, ink);
 }
 
 /// Draws the cash to hand over, and its bills and coins.
@@ -159,7 +123,7 @@ fn show_cash(c: &mut Canvas<'_>, rect: Rect, cash: Money, ink: Color32) {
 }
 
 /// Draws an outcome for which no cash is handed over.
-fn show_settled(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt, colors: OutcomeColors) {
+fn show_settled(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt, ink: Color32, accent: Color32) {
     let total = receipt.totals.total;
     let (icon, headline, detail) = if manual_refunds(c, receipt).is_some() {
         (Icon::TriangleAlert, "outcome-refund-open", "outcome-voided")
@@ -169,26 +133,26 @@ fn show_settled(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt, colors: Outco
         (Icon::CircleCheck, "outcome-no-change", "outcome-paid")
     };
     let place = left_strip(rect, ICON_SIZE);
-    c.draw_icon(place, icon, ICON_SIZE, colors.accent);
-    let words = rect.with_min_x(place.right() + theme::SPACE_XL);
-    let middle = words.center().y + theme::SPACE_L;
+    c.draw_icon(place, icon, ICON_SIZE, accent);
+    let words = rect.with_min_x(place.right() + SPACE_XL);
+    let middle = words.center().y + SPACE_L;
     let font = theme::bold_font(FONT_SIZE_HEADLINE);
     c.draw_paragraph(
         words.with_max_y(middle),
         Align2::LEFT_BOTTOM,
         c.localize(headline),
         font,
-        colors.ink,
+        ink,
         2,
     );
-    let detail = t!(c.model, detail, amount = magnitude(total));
-    let below = words.with_min_y(middle + theme::SPACE_XS);
+    let detail = t!(c, detail, amount = total.abs());
+    let below = words.with_min_y(middle + SPACE_XS);
     c.draw_label(
         below,
         Align2::LEFT_TOP,
         &detail,
         theme::text(theme::FONT_SIZE_LARGE),
-        colors.ink,
+        ink,
     );
 }
 
@@ -196,9 +160,9 @@ fn show_settled(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt, colors: Outco
 fn show_denominations(c: &mut Canvas<'_>, rect: Rect, change: Money, ink: Color32) {
     let pieces = change_breakdown(change);
     let slot_width = rect.width() / pieces.len().max(1) as f32;
-    let width = DENOMINATION_WIDTH.min(slot_width - theme::SPACE_S);
+    let width = DENOMINATION_WIDTH.min(slot_width - SPACE_S);
     for (i, (count, value)) in pieces.into_iter().enumerate() {
-        let left = rect.left() + (width + theme::SPACE_S) * i as f32;
+        let left = rect.left() + (width + SPACE_S) * i as f32;
         let place = Rect::from_min_size(pos2(left, rect.top()), vec2(width, DENOMINATION_HEIGHT));
         c.fill_rounded(place, ink.gamma_multiply(0.16));
         let caption = format!("{count} × {}", without_zero_cents(&c.format_total(value)));
@@ -222,7 +186,7 @@ fn tender_text(c: &Canvas<'_>, tender: &Tender) -> String {
     format!(
         "{} {}",
         c.model.tender_name(tender.kind()),
-        c.format_total(magnitude(tender.amount()))
+        c.format_total(tender.amount().abs())
     )
 }
 
@@ -232,22 +196,12 @@ fn manual_refunds(c: &Canvas<'_>, receipt: &Receipt) -> Option<String> {
     let tenders = receipt.tenders.iter();
     let external =
         tenders.filter(|tender| tender.properties().location == TenderLocation::External);
-    let parts = Vec::from_iter(external.map(|tender| tender_text(c, tender)));
-    let refund = (!parts.is_empty()).then(|| {
-        t!(
-            c.model,
-            "outcome-refund-manually",
-            tenders = parts.join(", ")
-        )
-    });
+    let parts = external.map(|tender| tender_text(c, tender)).join(", ");
+    let refund = (!parts.is_empty()).then(|| t!(c, "outcome-refund-manually", tenders = parts));
     let cash_back = receipt.tenders.iter().filter_map(Tender::cash_back);
-    let collect = cash_back.reduce(Money::saturating_add).map(|cash| {
-        t!(
-            c.model,
-            "outcome-collect-cash-back",
-            amount = magnitude(cash)
-        )
-    });
+    let collect = cash_back
+        .reduce(Money::saturating_add)
+        .map(|cash| t!(c, "outcome-collect-cash-back", amount = cash.abs()));
     collect
         .into_iter()
         .chain(refund)
@@ -262,47 +216,50 @@ fn payment_summary(c: &Canvas<'_>, receipt: &Receipt) -> String {
         .filter(|tender| !tender.is_rounding());
     let mut parts = Vec::from_iter(tenders.map(|tender| tender_text(c, tender)));
     if receipt.totals.discount.minor() > 0 {
-        parts.push(t!(c.model, "saved", amount = receipt.totals.discount));
+        parts.push(t!(c, "saved", amount = receipt.totals.discount));
     }
     let points = receipt.totals.points_total();
     if points != 0 {
-        parts.push(t!(c.model, "points", count = points));
+        parts.push(t!(c, "points", count = points));
     }
     parts.push(receipt.id.to_string());
     parts.join(" · ")
 }
 
-fn show_buttons(c: &mut Canvas<'_>, rect: Rect, colors: OutcomeColors) {
-    let places: Vec<Rect> = grid_cells(rect, 6, 1).collect();
-    let next = c
-        .labeled("next-customer")
-        .kind(colors.next_button)
-        .size(22.0);
+fn show_buttons(
+    c: &mut Canvas<'_>,
+    rect: Rect,
+    kind: ButtonKind,
+    next_kind: ButtonKind,
+    ink: Color32,
+) {
+    let places = grid_cells(rect, 6, 1).collect_vec();
+    let next = c.labeled("next-customer").kind(next_kind).size(22.0);
     c.button_for(
         places[0].union(places[1]),
-        &next,
+        next,
         Message::Do(Action::Submit),
     );
-    let actions = [
-        Action::Print,
-        Action::Email,
-        Action::GiftReceipt,
-        Action::VoidReceipt,
-    ];
-    let has_printer = c.model.has_printer();
-    let actions = actions
-        .into_iter()
-        .filter(|action| has_printer || !matches!(action, Action::Print | Action::GiftReceipt));
-    let actions = Vec::from_iter(actions);
-    for (place, action) in places[places.len() - actions.len()..].iter().zip(actions) {
+
+    let actions: &[Action] = if c.model.has_printer() {
+        &[
+            Action::Print,
+            Action::Email,
+            Action::GiftReceipt,
+            Action::VoidReceipt,
+        ]
+    } else {
+        &[Action::Email, Action::VoidReceipt]
+    };
+    for (place, &action) in places.into_iter().tail(actions.len()).zip(actions) {
         let row = command_info(action);
-        let mut button = c.labeled(row.label_id).kind(colors.button).size(18.0);
+        let mut button = c.labeled(row.label_id).kind(kind).size(18.0);
         if place.width() >= ICON_BUTTON_WIDTH_MIN {
             button = button.icon(row.icon);
         }
-        c.key_button(*place, button, action);
-        if colors.button != ButtonKind::Plain {
-            c.draw_frame(*place, Color32::TRANSPARENT, colors.ink, 1.0);
+        c.key_button(place, button, action);
+        if kind != ButtonKind::Plain {
+            c.draw_frame(place, Color32::TRANSPARENT, ink, 1.0);
         }
     }
 }

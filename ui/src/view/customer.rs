@@ -8,30 +8,29 @@ use money::Money;
 
 use super::canvas::Canvas;
 use super::cart::promotion_hint_text;
-use super::layout::{bottom_strip, left_square, pad_sides, top_strip};
+use super::layout::{bottom_strip, cut_top, left_square, pad_sides};
 use crate::numbers::cash_due_to_customer;
 use crate::state::Model;
-use crate::theme;
+use crate::theme::{self, SPACE_L, SPACE_M, SPACE_XL};
 
 pub fn view(model: &Model, ui: &mut Ui) {
     let full = ui.max_rect();
     let mut out = Vec::new();
     let truncated = RefCell::default();
-    let mut canvas = Canvas::new(ui, model, &mut out, &truncated);
-    let c = &mut canvas;
+    let c = &mut Canvas::new(ui, model, &mut out, &truncated);
     c.fill_rect(full, 0.0, c.palette.surface);
     let at = full.left() + full.width() * 0.63;
-    show_items(c, full.with_max_x(at).shrink(theme::SPACE_XL));
+    show_items(c, full.with_max_x(at).shrink(SPACE_XL));
     let side = full.with_min_x(at);
     c.fill_rect(side, 0.0, c.palette.text);
-    show_amount_due(c, side.shrink(theme::SPACE_XL));
+    show_amount_due(c, side.shrink(SPACE_XL));
 }
 
 fn show_items(c: &mut Canvas<'_>, rect: Rect) {
-    let Some(view) = c.model.view.clone() else {
+    let Some(view) = &c.model.view else {
         return;
     };
-    let top = top_strip(rect, 40.0);
+    let (top, body) = cut_top(rect, 40.0);
     c.draw_text_left(
         top,
         &view.store_name,
@@ -39,7 +38,7 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
         c.palette.text_muted,
     );
     if let Some(receipt) = &c.model.receipt {
-        return super::receipt_code::show(c, rect.with_min_y(top.bottom()), receipt);
+        return super::receipt_code::show(c, body, receipt);
     }
     let rows = c.model.rows();
     let Some((newest, others)) = rows.split_last() else {
@@ -55,9 +54,9 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
     };
     let large = bottom_strip(rect, 210.0).with_max_y(rect.bottom() - 90.0);
     c.fill_rounded(large, c.palette.newest);
-    show_item_row(c, pad_sides(large, theme::SPACE_L), newest, 38.0);
+    show_item_row(c, pad_sides(large, SPACE_L), newest, 38.0);
 
-    let mut free = rect.with_min_y(top.bottom()).with_max_y(large.top() - 8.0);
+    let mut free = body.with_max_y(large.top() - 8.0);
     let mut take = |height: f32| {
         let place = bottom_strip(free, height);
         free.max.y -= height;
@@ -65,7 +64,7 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
     };
     for offer in &c.model.sale.offers {
         if let Some(place) = take(40.0) {
-            let label = offer.label(c.model.locale());
+            let label = offer.label(c.locale());
             show_amount(c, place, &label, -offer.amount, 24.0, c.palette.money);
         }
     }
@@ -74,16 +73,13 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
             show_item_row(c, place, row, 26.0);
         }
     }
-    show_promotion_hint(c, rect, &view);
-}
 
-fn show_promotion_hint(c: &mut Canvas<'_>, rect: Rect, view: &api::LaneView) {
     if let Some(hint) = view.hints.first() {
         let place = bottom_strip(rect, 66.0);
         c.fill_rounded(place, c.palette.money_bg);
         let text = promotion_hint_text(c, hint);
         c.draw_text_left(
-            place.shrink(theme::SPACE_M),
+            place.shrink(SPACE_M),
             &text,
             theme::bold_font(22.0),
             c.palette.money,
@@ -96,7 +92,7 @@ fn show_item_row(c: &mut Canvas<'_>, rect: Rect, row: &Row, size: f32) {
     let picture = left_square(rect, size * 1.7);
     c.draw_item_image(picture, &line.description, &line.department.0);
 
-    let mut rect = rect.with_min_x(picture.right() + theme::SPACE_M);
+    let mut rect = rect.with_min_x(picture.right() + SPACE_M);
     if !line.detail.variant.is_empty() {
         let below;
         (rect, below) = rect.split_top_bottom_at_fraction(0.58);
@@ -114,7 +110,7 @@ fn show_amount(c: &mut Canvas<'_>, rect: Rect, name: &str, amount: Money, size: 
     let at = c.draw_text_right(rect, &amount, font.clone(), ink);
 
     let rows = if rect.height() >= 2.4 * size { 2 } else { 1 };
-    let rest = rect.with_max_x(at.left() - theme::SPACE_M);
+    let rest = rect.with_max_x(at.left() - SPACE_M);
     c.draw_paragraph(rest, Align2::LEFT_CENTER, name, font, ink, rows);
 }
 
@@ -138,11 +134,11 @@ fn show_amount_due(c: &mut Canvas<'_>, rect: Rect) {
     }
     let saved = c.model.totals().map(|totals| totals.discount);
     if let Some(saved) = saved.filter(|saved| !saved.is_zero()) {
-        let message = t!(c.model, "saved", amount = saved);
+        let message = t!(c, "saved", amount = saved);
         let above = middle.translate(vec2(0.0, -90.0));
         c.draw_text_right(above, &message, theme::bold_font(28.0), text_color);
     }
-    let below = rect.with_min_y(middle.bottom() + theme::SPACE_XL);
+    let below = rect.with_min_y(middle.bottom() + SPACE_XL);
     let message = c.localize(message);
     c.draw_paragraph(
         below,

@@ -27,15 +27,18 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, step: DemoStep) {
     c.draw_frame(card, p.surface, p.border, p.border_width);
 
     let (title, rest) = split_top(card.shrink(PADDING), TITLE_HEIGHT);
-    let font = theme::bold_font(theme::FONT_SIZE_LARGE);
-    c.draw_text_left(title, c.localize("demo-preparing"), font, p.text);
+    c.draw_text_left(
+        title,
+        c.localize("demo-preparing"),
+        theme::large_bold(),
+        p.text,
+    );
 
     let hint = top_strip(rest, ROW_HEIGHT);
-    let font = theme::body_text();
     c.draw_text_left(
         hint,
         c.localize("demo-preparing-hint"),
-        font.clone(),
+        theme::body_text(),
         p.text_muted,
     );
 
@@ -44,5 +47,5 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, step: DemoStep) {
     let done = left_strip(track, track.width() * fraction);
     c.fill_rect(track, BAR_HEIGHT / 2.0, p.accent_bg);
     c.fill_rect(done, BAR_HEIGHT / 2.0, p.accent);
-    c.draw_text_left(label, c.localize(label_id), font, p.text);
+    c.draw_text_left(label, c.localize(label_id), theme::body_text(), p.text);
 }

@@ -1,5 +1,6 @@
 //! The on-screen keypad and keyboard. No caller can place the keypad, so it is in the same place on every screen.
 
+use catalog::Language;
 use egui::{Id, Rect};
 use lucide_icons::Icon;
 
@@ -36,10 +37,10 @@ pub fn show(c: &mut Canvas<'_>, pad: KeypadKind) -> Rect {
         return Rect::NOTHING;
     }
 
-    let separator = c.model.locale().decimal_separator().to_string();
+    let separator = c.locale().decimal_separator().to_string();
     let [left, right] = match pad {
-        KeypadKind::Sale => ["×", separator.as_str()],
-        KeypadKind::Amount => ["00", separator.as_str()],
+        KeypadKind::Sale => ["×", &separator],
+        KeypadKind::Amount => ["00", &separator],
         KeypadKind::Digits => ["", ""],
         KeypadKind::Code => [LETTERS, ""],
     };
@@ -54,7 +55,7 @@ pub fn show(c: &mut Canvas<'_>, pad: KeypadKind) -> Rect {
     for (place, key) in digits.zip(keys.into_iter().flatten()) {
         if !key.is_empty() {
             let typed = Message::Typed(key.replace('×', "*"));
-            c.button_for(*place, &Button::new(key).size(28.0), typed);
+            c.button_for(*place, Button::new(key).size(28.0), typed);
         }
     }
 
@@ -76,25 +77,25 @@ pub fn show(c: &mut Canvas<'_>, pad: KeypadKind) -> Rect {
 fn show_erase_and_enter(c: &mut Canvas<'_>, erase: Rect, enter: Rect) {
     c.action_icon(erase, Action::Erase);
     let button = c.labeled("action-submit").kind(ButtonKind::Card);
-    c.button_for(enter, &button, Message::Do(Action::Submit));
+    c.button_for(enter, button, Message::Do(Action::Submit));
 }
 
 /// Draws a keyboard with letters, digits and the special characters of the store's language.
 pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
     let shifted = c.model.keyboard == KeyboardLayer::Capitals;
     let more = match c.model.language() {
-        catalog::Language::French if shifted => "êâôî",
-        catalog::Language::French => "éèàç",
-        catalog::Language::Spanish if shifted => "Ñíúü",
-        catalog::Language::German if shifted => "ÄÖÜé",
-        catalog::Language::Spanish => "ñáéó",
-        catalog::Language::German => "äöüß",
-        catalog::Language::English if shifted => "!?$=",
-        catalog::Language::English => "'&/+",
+        Language::French if shifted => "êâôî",
+        Language::French => "éèàç",
+        Language::Spanish if shifted => "Ñíúü",
+        Language::German if shifted => "ÄÖÜé",
+        Language::Spanish => "ñáéó",
+        Language::German => "äöüß",
+        Language::English if shifted => "!?$=",
+        Language::English => "'&/+",
     };
     let [top, middle, bottom] = match c.model.language() {
-        catalog::Language::German => ["qwertzuiop", "asdfghjkl-", "yxcvbnm.@"],
-        catalog::Language::French => ["azertyuiop", "qsdfghjklm", "wxcvbn-.@"],
+        Language::German => ["qwertzuiop", "asdfghjkl-", "yxcvbnm.@"],
+        Language::French => ["azertyuiop", "qsdfghjklm", "wxcvbn-.@"],
         _ => ["qwertyuiop", "asdfghjkl-", "zxcvbnm.@"],
     };
     let digits = if shifted { "_*:,+/'&%#" } else { "1234567890" };
@@ -115,7 +116,7 @@ pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
             let button = Button::new(&label).size(theme::FONT_SIZE_NAME);
             c.button_for(
                 places[row * COLUMNS + column],
-                &button,
+                button,
                 Message::Typed(label.clone()),
             );
         }

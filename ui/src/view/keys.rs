@@ -1,7 +1,8 @@
 //! The right side of the screen: the input line, the item tiles or an open panel, the function buttons and
 //! the payment buttons.
 
-use egui::{Rect, Role, Sense, WidgetInfo, pos2};
+use egui::{Rect, Role, Sense, WidgetInfo, vec2};
+use itertools::Itertools;
 use lucide_icons::Icon;
 
 use super::canvas::{ButtonKind, Canvas};
@@ -65,7 +66,7 @@ fn show_entry_row(c: &mut Canvas<'_>, rect: Rect) {
     }
     show_input_line(c, line);
     let button = c.labeled("action-find").icon(Icon::Search);
-    c.button_for(find, &button, Message::Do(Action::Find));
+    c.button_for(find, button, Message::Do(Action::Find));
 }
 
 /// Offers to restore the line that was just voided, and returns the rest of `rect`. The void button in the
@@ -77,7 +78,7 @@ fn show_undo_button(c: &mut Canvas<'_>, rect: Rect) -> Rect {
     let (rest, place) = split_right(rect, UNDO_BUTTON_WIDTH);
     c.key_button(
         place,
-        c.labeled("action-undo-void").size(theme::FONT_SIZE_SMALL),
+        c.labeled("action-undo-void").small(),
         Action::VoidLine,
     );
     rest
@@ -93,7 +94,7 @@ pub fn input_placeholder(c: &Canvas<'_>) -> String {
                 return format!("{} ({})", c.localize("prompt-quantity"), unit.symbol());
             }
             MissingInput::Weight(unit) => {
-                return t!(c.model, "prompt-weight", unit = unit.symbol());
+                return t!(c, "prompt-weight", unit = unit.symbol());
             }
             MissingInput::Serial => "prompt-serial",
             MissingInput::GiftCard => "prompt-gift-card",
@@ -132,7 +133,7 @@ pub fn show_input_line(c: &mut Canvas<'_>, rect: Rect) {
     let id = c.ui.scope_id().with("entry");
     let response = c.ui.interact(rect, id, Sense::hover());
     response.widget_info(|| {
-        let mut info = WidgetInfo::labeled(Role::TextInput, true, placeholder.clone());
+        let mut info = WidgetInfo::labeled(Role::TextInput, true, &placeholder);
         info.current_text_value = Some(typed.clone());
         info
     });
@@ -156,14 +157,12 @@ pub fn show_input_line(c: &mut Canvas<'_>, rect: Rect) {
             c.palette.text_muted,
         );
     } else {
-        let font = theme::bold_font(theme::FONT_SIZE_LARGE);
         // If the input is too long to fit, show its end, because that is where the cursor is.
-        let shown: String = typed.chars().rev().take(34).collect();
-        let shown: String = shown.chars().rev().collect();
-        let at = c.draw_text_left(text_rect, &shown, font, c.palette.text);
+        let shown: String = typed.chars().tail(34).collect();
+        let at = c.draw_text_left(text_rect, &shown, theme::large_bold(), c.palette.text);
         let caret = Rect::from_min_max(
-            pos2(at.right() + 2.0, at.top() + 3.0),
-            pos2(at.right() + 4.0, at.bottom() - 3.0),
+            at.right_top() + vec2(2.0, 3.0),
+            at.right_bottom() + vec2(4.0, -3.0),
         );
         c.fill_rect(caret, 0.0, c.palette.accent);
         c.touch_target(side, c.localize("action-clear"), Message::Do(Action::Erase));

@@ -1,6 +1,6 @@
 //! The screen layout, which depends only on the window size.
 
-use egui::{Rect, pos2, vec2};
+use egui::{Rect, vec2};
 
 use crate::theme::{SPACE_M, SPACE_S};
 
@@ -20,7 +20,7 @@ const CART_FRACTION: f32 = 0.46;
 /// The fraction of the height that the cart takes up in portrait orientation.
 const CART_FRACTION_PORTRAIT: f32 = 0.42;
 
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy)]
 pub struct ScreenLayout {
     pub bar: Rect,
     /// The whole area below the status bar.
@@ -47,8 +47,7 @@ pub struct ScreenLayout {
 
 impl ScreenLayout {
     pub fn new(full: Rect) -> ScreenLayout {
-        let bar = top_strip(full, BAR_HEIGHT);
-        let under = full.with_min_y(bar.bottom());
+        let (bar, under) = cut_top(full, BAR_HEIGHT);
         let body = Rect::from_min_max(
             under.min + vec2(SPACE_M, SPACE_S),
             under.max - vec2(SPACE_M, SPACE_M),
@@ -62,9 +61,7 @@ impl ScreenLayout {
         };
         let customer = split_top(cart.shrink(SPACE_S), CUSTOMER_HEIGHT).0;
         let total = bottom_strip(cart, TOTAL_HEIGHT);
-        let newest = cart
-            .with_min_y(total.top() - NEWEST_HEIGHT)
-            .with_max_y(total.top());
+        let newest = bottom_strip(cart.with_max_y(total.top()), NEWEST_HEIGHT);
         let lines = customer
             .with_min_y(customer.bottom() + SPACE_S)
             .with_max_y(newest.top());
@@ -109,10 +106,7 @@ pub fn grid_cells(rect: Rect, columns: usize, rows: usize) -> impl Iterator<Item
     (0..rows * columns).map(move |i| {
         let column = (i % columns) as f32;
         let row = (i / columns) as f32;
-        let min = pos2(
-            rect.left() + (width + gap) * column,
-            rect.top() + (height + gap) * row,
-        );
+        let min = rect.min + vec2((width + gap) * column, (height + gap) * row);
         Rect::from_min_size(min, vec2(width, height))
     })
 }
@@ -126,6 +120,11 @@ pub fn nth_row(rect: Rect, index: usize, height: f32) -> Rect {
 /// Returns the top `height` of a rectangle.
 pub fn top_strip(rect: Rect, height: f32) -> Rect {
     rect.with_max_y(rect.top() + height)
+}
+
+/// Splits `height` off the top without a gap. Returns the top and the remainder.
+pub fn cut_top(rect: Rect, height: f32) -> (Rect, Rect) {
+    rect.split_top_bottom_at_y(rect.top() + height)
 }
 
 /// Returns the bottom `height` of a rectangle.

@@ -1,37 +1,38 @@
 //! Draws the panels that open in place of the item tiles: menus, lists and receipts.
 
-use egui::{Align2, Rect, pos2, vec2};
+use egui::{Align2, Rect, vec2};
+use itertools::Itertools;
 use lucide_icons::Icon;
 use money::Money;
 
-use super::canvas::{Button, ButtonKind, Canvas};
+use super::canvas::{ButtonKind, Canvas};
 use super::keypad::{self, KeypadKind};
 use super::layout::{
-    grid_cells, left_square, nth_row, split_bottom, split_right, split_top, top_strip,
+    cut_top, grid_cells, left_square, nth_row, split_bottom, split_right, split_top, top_strip,
 };
-use crate::commands::{Action, Menu};
+use crate::commands::{Action, Menu, command_info};
 use crate::message::Message;
 use crate::panel::{ListPanel, ListRow, Panel, ReturnSelection, RowAction};
-use crate::state::{ItemPrompt, MissingInput};
-use crate::theme;
+use crate::state::MissingInput;
+use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S, SPACE_XS};
 
-pub(super) const BACK_WIDTH: f32 = 136.0;
+pub const BACK_WIDTH: f32 = 136.0;
 const TITLE_HEIGHT: f32 = 46.0;
 const ROW_HEIGHT: f32 = 52.0;
 const CHOICE_HEIGHT: f32 = 92.0;
 
 pub fn show(c: &mut Canvas<'_>, rect: Rect) {
-    match c.model.panels.last().cloned() {
-        Some(Panel::Menu(menu)) => show_menu(c, rect, menu),
-        Some(Panel::Payment(panel)) => super::payment_panels::show(c, rect, &panel),
-        Some(Panel::List(list)) => show_list(c, rect, &list),
-        Some(Panel::Receipt(of)) => show_receipt(c, rect, &of),
+    match c.model.panels.last() {
+        Some(Panel::Menu(menu)) => show_menu(c, rect, *menu),
+        Some(Panel::Payment(panel)) => super::payment_panels::show(c, rect, panel),
+        Some(Panel::List(list)) => show_list(c, rect, list),
+        Some(Panel::Receipt(of)) => show_receipt(c, rect, of),
         Some(Panel::Pin(_)) | None => {}
     }
 }
 
 /// Draws a title with a Back button and returns the area below it.
-pub(super) fn show_title(c: &mut Canvas<'_>, rect: Rect, title: &str) -> Rect {
+pub fn show_title(c: &mut Canvas<'_>, rect: Rect, title: &str) -> Rect {
     let (top, body) = split_top(rect, TITLE_HEIGHT);
     let (title_rect, back) = split_right(top, BACK_WIDTH);
     c.draw_text_left(title_rect, title, theme::bold_font(24.0), c.palette.text);
@@ -46,7 +47,7 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
         _ => c.localize(menu.title_id()),
     };
     let body = show_title(c, rect, words);
-    let rows: Vec<_> = menu.entries().collect();
+    let rows = menu.entries().collect_vec();
     let columns = if rows.len() > 15 { 4 } else { 3 };
     let high = rows.len().div_ceil(columns).max(3);
     let role = c.model.signed_in_role();
@@ -61,12 +62,12 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
             c.kind_for(row.action, ButtonKind::Plain),
             Message::Pick(i),
         );
-        let inner = place.shrink(theme::SPACE_S);
+        let inner = place.shrink(SPACE_S);
         let icon = left_square(inner, 26.0);
         c.draw_icon(icon, row.icon, 22.0, c.palette.text_muted);
-        let words = inner.with_min_x(icon.right() + theme::SPACE_S);
+        let words = inner.with_min_x(icon.right() + SPACE_S);
         let number = c.draw_shortcut_hint(place, &(i + 1).to_string(), c.palette.text_muted);
-        let words = words.with_max_x(number.left() - theme::SPACE_XS);
+        let words = words.with_max_x(number.left() - SPACE_XS);
         c.draw_decorative_text(
             words,
             Align2::LEFT_CENTER,
@@ -77,7 +78,7 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
         );
         // Mark entries that need approval from a higher role.
         if role.is_some_and(|role| role < c.model.role_for(row.action)) {
-            let at = pos2(place.right() - 18.0, place.bottom() - 18.0);
+            let at = place.max - vec2(18.0, 18.0);
             let at = Rect::from_center_size(at, vec2(20.0, 20.0));
             c.draw_icon(at, Icon::UserCheck, 16.0, c.palette.text_muted);
         }
@@ -86,17 +87,12 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
 
 /// Draws the prompt that must be answered before the sale can continue.
 pub fn show_prompt(c: &mut Canvas<'_>, rect: Rect) {
-    let Some(ItemPrompt {
-        missing,
-        description,
-        ..
-    }) = c.model.prompt.clone()
-    else {
+    let Some(prompt) = c.model.prompt.clone() else {
         return;
     };
-    let body = show_title(c, rect, &description);
+    let body = show_title(c, rect, &prompt.description);
     let mut question = super::keys::input_placeholder(c);
-    let pad = match missing {
+    let pad = match prompt.missing {
         MissingInput::Age { years, born } => return show_age_prompt(c, body, years, &born),
         MissingInput::ItemOrCustomer => {
             let (above, below) = split_top(body, 60.0);
@@ -106,7 +102,7 @@ pub fn show_prompt(c: &mut Canvas<'_>, rect: Rect) {
         MissingInput::Price | MissingInput::Weight(_) => KeypadKind::Amount,
         MissingInput::Serial | MissingInput::GiftCard | MissingInput::Lot => KeypadKind::Code,
         MissingInput::KitComponent { left, options } => {
-            question = t!(c.model, "kit-left", count = left, of = options);
+            question = t!(c, "kit-left", count = left, of = options);
             KeypadKind::Digits
         }
     };
@@ -115,16 +111,15 @@ pub fn show_prompt(c: &mut Canvas<'_>, rect: Rect) {
 }
 
 /// Says what the keypad is for, in the area beside it.
-pub(super) fn show_question(c: &mut Canvas<'_>, rect: Rect, text: &str) {
+pub fn show_question(c: &mut Canvas<'_>, rect: Rect, text: &str) {
     if rect.is_positive() {
         c.fill_rounded(rect, c.palette.accent_bg);
-        let font = theme::bold_font(theme::FONT_SIZE_NAME);
-        let inner = rect.shrink(theme::SPACE_L);
+        let inner = rect.shrink(SPACE_L);
         c.draw_label(
             inner,
             Align2::CENTER_CENTER,
             text,
-            font,
+            theme::name_bold(),
             c.palette.accent_text,
         );
     }
@@ -133,22 +128,11 @@ pub(super) fn show_question(c: &mut Canvas<'_>, rect: Rect, text: &str) {
 fn show_age_prompt(c: &mut Canvas<'_>, body: Rect, years: u8, born: &str) {
     let (above, below) = split_top(body, 120.0);
 
-    let words = t!(c.model, "age-question", years = years);
-    let top = top_strip(above, 50.0);
-    c.draw_text_left(
-        top,
-        &words,
-        theme::bold_font(theme::FONT_SIZE_LARGE),
-        c.palette.text,
-    );
-    let words = t!(c.model, "age-born", day = born);
-    let under = above.with_min_y(top.bottom());
-    c.draw_text_left(
-        under,
-        &words,
-        theme::bold_font(theme::FONT_SIZE_LARGE),
-        c.palette.warn,
-    );
+    let words = t!(c, "age-question", years = years);
+    let (top, under) = cut_top(above, 50.0);
+    c.draw_text_left(top, &words, theme::large_bold(), c.palette.text);
+    let words = t!(c, "age-born", day = born);
+    c.draw_text_left(under, &words, theme::large_bold(), c.palette.warn);
     show_choices(c, below, ["age-yes", "age-no"]);
 }
 
@@ -156,7 +140,7 @@ fn show_choices(c: &mut Canvas<'_>, rect: Rect, label_ids: [&'static str; 2]) {
     let (choices, _) = split_top(rect, 2.0 * CHOICE_HEIGHT);
     for (i, (place, id)) in grid_cells(choices, 1, 2).zip(label_ids).enumerate() {
         let button = c.labeled(id).size(theme::FONT_SIZE_NAME);
-        c.button_for(place, &button.key((i + 1).to_string()), Message::Pick(i));
+        c.button_for(place, button.key((i + 1).to_string()), Message::Pick(i));
     }
 }
 
@@ -172,17 +156,13 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
         body = above;
     }
     if list.rows.is_empty() {
-        let id = if list.ticket.is_some() {
+        let text = c.localize(if list.kind.is_search() && c.model.entry.is_empty() {
+            "prompt-search"
+        } else if list.ticket.is_some() {
             "looking"
         } else {
             "nothing-found"
-        };
-        let text = if list.kind.is_search() && c.model.entry.is_empty() {
-            "prompt-search"
-        } else {
-            id
-        };
-        let text = c.localize(text);
+        });
         c.draw_label(
             body,
             Align2::LEFT_TOP,
@@ -192,16 +172,16 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
         );
         return;
     }
-    let fit = (body.height() / ROW_HEIGHT).floor().max(1.0) as usize;
+    let fit = (body.height() / ROW_HEIGHT).max(1.0) as usize;
     if list.rows.len() > fit {
         let keys;
         (body, keys) = split_right(body, ROW_HEIGHT);
-        let (up, down) = if fit < 5 {
-            (Action::Up, Action::Down)
+        let turns = if fit < 5 {
+            [Action::Up, Action::Down]
         } else {
-            (Action::PageUp, Action::PageDown)
+            [Action::PageUp, Action::PageDown]
         };
-        for (place, action) in grid_cells(keys, 1, 2).zip([up, down]) {
+        for (place, action) in grid_cells(keys, 1, 2).zip(turns) {
             c.action_icon(place, action);
         }
     }
@@ -209,76 +189,72 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
     let height = |rows: usize| rows as f32 * ROW_HEIGHT;
     let viewport = top_strip(body, height(fit));
     super::scroll::indicator(c, viewport, height(first), height(list.rows.len()));
-    for (i, row) in list.rows.iter().enumerate().skip(first).take(fit) {
+    for i in (first..list.rows.len()).take(fit) {
         let mut place = nth_row(body, i - first, ROW_HEIGHT);
-        place.max.y -= theme::SPACE_XS;
-        let is_numbered = !list.kind.is_search() && row.action != RowAction::Nothing;
-        show_row(c, place, row, (i, is_numbered), i == list.selected);
+        place.max.y -= SPACE_XS;
+        show_row(c, place, list, i);
     }
 }
 
-fn show_row(
-    c: &mut Canvas<'_>,
-    rect: Rect,
-    row: &ListRow,
-    (place, is_numbered): (usize, bool),
-    chosen: bool,
-) {
+fn show_row(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel, place: usize) {
+    let row = &list.rows[place];
+    let is_numbered = !list.kind.is_search() && row.action != RowAction::Nothing;
     if row.action != RowAction::Nothing {
         c.card(
             rect,
             &row.title,
-            ButtonKind::Chosen.when(chosen),
+            ButtonKind::Chosen.when(place == list.selected),
             Message::Pick(place),
         );
     }
-    let mut inner = rect.shrink2(vec2(theme::SPACE_S, 2.0));
+    let mut inner = rect.shrink2(vec2(SPACE_S, 2.0));
     if is_numbered {
         let number = c.draw_shortcut_hint(rect, &(place + 1).to_string(), c.palette.text_muted);
-        inner.max.x = number.left() - theme::SPACE_M;
+        inner.max.x = number.left() - SPACE_M;
     }
-    let mut text_rect = inner;
     if !is_numbered && matches!(row.action, RowAction::Sell(_) | RowAction::Variants(..)) {
         let picture = left_square(inner, 34.0);
         c.draw_item_image(picture, &row.title, &row.detail);
-        text_rect = inner.with_min_x(picture.right() + theme::SPACE_S);
+        inner.min.x = picture.right() + SPACE_S;
     }
     if !row.amount.is_empty() {
         let amount;
-        (text_rect, amount) = split_right(text_rect, 120.0);
+        (inner, amount) = split_right(inner, 120.0);
         // A price may be followed by its unit.
-        let words = row
+        let text = row
             .amount
             .split(' ')
-            .map(|word| c.model.locale().format_value(word));
-        let text = Vec::from_iter(words).join(" ");
-        let font = theme::bold_font(theme::FONT_SIZE_BODY);
-        c.draw_text_right(amount, &text, font, c.palette.text);
+            .map(|word| c.locale().format_value(word))
+            .join(" ");
+        c.draw_text_right(amount, &text, theme::body_bold(), c.palette.text);
     }
-    show_row_text(c, text_rect, row);
+    show_row_text(c, inner, row);
 }
 
 /// Draws a row's title with its detail below.
 fn show_row_text(c: &mut Canvas<'_>, rect: Rect, row: &ListRow) {
     const TITLE_LINE_HEIGHT: f32 = 24.0;
-    let font = theme::bold_font(theme::FONT_SIZE_BODY);
+    let font = theme::body_bold();
     if row.detail.is_empty() {
         c.draw_text_left(rect, &row.title, font, c.palette.text);
         return;
     }
-    let above = top_strip(rect, TITLE_LINE_HEIGHT);
+    let (above, below) = cut_top(rect, TITLE_LINE_HEIGHT);
     c.draw_text_left(above, &row.title, font, c.palette.text);
-    let below = rect.with_min_y(above.bottom());
-    let font = theme::small_text();
-    c.draw_text_left(below, &row.detail, font, c.palette.text_muted);
+    c.draw_text_left(
+        below,
+        &row.detail,
+        theme::small_text(),
+        c.palette.text_muted,
+    );
 }
 
 /// Draws a receipt so that items can be returned from it. This includes the selectable lines, the refund
 /// tenders and buttons for the other receipt actions.
 fn show_receipt(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection) {
     let receipt = &selection.found.receipt;
-    let day = c.model.locale().format_date(receipt.day);
-    let title = t!(c.model, "receipt-of", receipt = receipt.id, day = day);
+    let day = c.locale().format_date(receipt.day);
+    let title = t!(c, "receipt-of", receipt = receipt.id, day = day);
     let body = show_title(c, rect, &title);
     let (lines, keys) = split_bottom(body, 58.0);
     let (lines, money) = split_bottom(lines, 40.0);
@@ -288,32 +264,24 @@ fn show_receipt(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection) {
     for (place, action) in
         grid_cells(receipt_buttons, 2, 1).zip([Action::Print, Action::VoidReceipt])
     {
-        let label = c.localize(crate::commands::command_info(action).label_id);
-        let button = Button::new(label).kind(c.kind_for(action, ButtonKind::Plain));
-        c.button_for(
-            place,
-            &button.size(theme::FONT_SIZE_SMALL),
-            Message::Do(action),
-        );
+        let button = c
+            .labeled(command_info(action).label_id)
+            .kind(c.kind_for(action, ButtonKind::Plain));
+        c.button_for(place, button.small(), Message::Do(action));
     }
     let reasons = crate::update::returns::reasons(c.model);
     let has_lines = !selection.lines_in_sale(c.model).is_empty();
     for (i, (place, (reason, _))) in grid_cells(keys, reasons.len(), 1).zip(reasons).enumerate() {
-        let label = c.localize(reason);
         let is_default = i == selection.reason && (has_lines || !selection.pending.is_empty());
         let kind = ButtonKind::Refund.when(is_default);
-        c.button_for(
-            place,
-            &Button::new(label).kind(kind),
-            Message::ReturnItems(i),
-        );
+        c.button_for(place, c.labeled(reason).kind(kind), Message::ReturnItems(i));
     }
 }
 
 /// Draws the page of receipt lines that contains the selection, with paging buttons if the receipt is long.
 fn show_receipt_lines(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection) {
     let count = selection.rows.len();
-    let cells: Vec<Rect> = grid_cells(rect, if count > 4 { 2 } else { 1 }, 4).collect();
+    let cells = grid_cells(rect, if count > 4 { 2 } else { 1 }, 4).collect_vec();
     let turns = [Action::PageUp, Action::PageDown];
     let page = cells.len() - if count > cells.len() { turns.len() } else { 0 };
     for (cell, place) in cells[..page]
@@ -354,16 +322,16 @@ fn show_receipt_line(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection
         (left, selected_milli) => {
             let count = model::format_milli(selected_milli);
             let left = model::format_milli(left);
-            t!(c.model, "returned-of", count = count, left = left)
+            t!(c, "returned-of", count = count, left = left)
         }
     };
     let number = c.draw_shortcut_hint(rect, &(place + 1).to_string(), c.palette.text_muted);
-    let inner = rect.shrink2(vec2(theme::SPACE_S, 2.0));
-    let inner = inner.with_max_x(number.left() - theme::SPACE_S);
-    let font = theme::bold_font(theme::FONT_SIZE_BODY);
+    let inner = rect.shrink2(vec2(SPACE_S, 2.0));
+    let inner = inner.with_max_x(number.left() - SPACE_S);
+    let font = theme::body_bold();
     let sold = crate::status::with_quantity(c.model, line.quantity, &line.description);
     let side = c.draw_text_right(inner, &text, font.clone(), color);
-    let name = inner.with_max_x(side.left() - theme::SPACE_S);
+    let name = inner.with_max_x(side.left() - SPACE_S);
     c.draw_paragraph(name, Align2::LEFT_CENTER, &sold, font, color, 2);
 }
 
@@ -376,7 +344,7 @@ fn show_refund_tenders(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelecti
     // Show each tender's refund limit only if there are several tenders. With a single tender, the limit
     // could be mistaken for the amount being refunded.
     let has_several = tenders.clone().count() > 1;
-    let tenders: Vec<String> = tenders
+    let ways = tenders
         .map(|tender| {
             let name = c.model.tender_name(&tender.refund_kind);
             if has_several {
@@ -385,7 +353,7 @@ fn show_refund_tenders(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelecti
                 name.to_owned()
             }
         })
-        .collect();
-    let text = t!(c.model, "money-goes", ways = tenders.join(", "));
+        .join(", ");
+    let text = t!(c, "money-goes", ways = ways);
     c.draw_text_left(rect, &text, theme::small_text(), c.palette.money);
 }

@@ -12,6 +12,7 @@ use crate::commands::{Action, ScreenState, command_info};
 use crate::message::Message;
 use crate::numbers::suggested_cash_amounts;
 use crate::payment::refund_key;
+use crate::state::Model;
 use crate::theme;
 
 /// The columns of the cash row. The Cash key takes three, and every other button two.
@@ -20,7 +21,7 @@ const FONT_SIZE_CASH: f32 = 22.0;
 
 pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     let model = c.model;
-    let typed = entered_amount(c);
+    let typed = entered_amount(model);
     if model.is_refund() {
         return show_refund_keys(c, layout, typed);
     }
@@ -43,33 +44,26 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         &label,
         ButtonKind::Confirm,
     );
-    let exact = (c.localize("exact").to_owned(), None);
     // Without a sale, show the bills for the smallest amount, so that the row has no gap.
     let smallest = Money::from_minor(1, model.store_currency());
     let payable = due.filter(|due| !due.is_zero()).unwrap_or(smallest);
-    let bills = suggested_cash_amounts(payable);
-    let bills = Vec::from_iter(bills.into_iter().map(|bill| {
-        (
-            without_zero_cents(&c.format_total(bill)),
-            Some(bill.to_string()),
-        )
-    }));
+    let bills = suggested_cash_amounts(payable).into_iter().map(Some);
+
     // These buttons have amounts of their own, so they do not apply while another amount is typed.
     let preset = if typed.is_some() {
         ButtonKind::Inactive
     } else {
         c.kind_for(Action::Total, ButtonKind::Money)
     };
-    for (pair, (label, amount)) in cells[3..].chunks(2).zip([exact].into_iter().chain(bills)) {
-        let size = if amount.is_some() {
-            26.0
-        } else {
-            theme::FONT_SIZE_NAME
+    for (pair, bill) in cells[3..].chunks(2).zip([None].into_iter().chain(bills)) {
+        let (label, size) = match bill {
+            Some(bill) => (without_zero_cents(&c.format_total(bill)), 26.0),
+            None => (c.localize("exact").to_owned(), theme::FONT_SIZE_NAME),
         };
         c.button_for(
             pair[0].union(pair[1]),
-            &Button::new(&label).kind(preset).size(size),
-            Message::Cash(amount),
+            Button::new(&label).kind(preset).size(size),
+            Message::Cash(bill.map(|bill| bill.to_string())),
         );
     }
     let label = with_amount(c, "action-card", typed.or(due));
@@ -85,8 +79,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
 }
 
 /// Returns the amount that the payment keys would use in place of the balance.
-fn entered_amount(c: &Canvas<'_>) -> Option<Money> {
-    let model = c.model;
+fn entered_amount(model: &Model) -> Option<Money> {
     if model.prompt.is_some() {
         return None;
     }
@@ -110,7 +103,7 @@ fn show_refund_keys(c: &mut Canvas<'_>, layout: &ScreenLayout, typed: Option<Mon
                 if let Some(refusal @ Refusal::RefundAtRegister { .. }) =
                     c.model.lane_refusal(action) =>
             {
-                (refusal.localize(c.model.locale()).0, ButtonKind::Inactive)
+                (refusal.localize(c.locale()).0, ButtonKind::Inactive)
             }
             Some(option) if c.model.is_enabled(action) => (
                 with_amount(c, id, typed.or(Some(option.amount))),

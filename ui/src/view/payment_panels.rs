@@ -14,7 +14,7 @@ use super::refused_scans;
 use crate::commands::{Action, ScreenState};
 use crate::message::Message;
 use crate::payment::{
-    MethodEntry, PaymentAttempt, PaymentPanel, PaymentWarning, action_tender_kind, magnitude,
+    MethodEntry, PaymentAttempt, PaymentPanel, PaymentWarning, action_tender_kind,
 };
 use crate::theme;
 
@@ -32,53 +32,50 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, panel: &PaymentPanel) {
 fn show_methods(c: &mut Canvas<'_>, rect: Rect, entries: &[MethodEntry], amount: Option<&str>) {
     let mut title = c.localize("action-other-tenders").to_owned();
     if let Some(amount) = amount {
-        title = format!("{title}: {}", c.model.locale().format_amount(amount));
+        title = format!("{title}: {}", c.locale().format_amount(amount));
     }
     let body = show_title(c, rect, &title);
     let columns = if entries.len() > 12 { 4 } else { 3 };
     let rows = entries.len().div_ceil(columns).max(3);
     for (i, (place, entry)) in grid_cells(body, columns, rows).zip(entries).enumerate() {
-        let tender = match entry {
-            MethodEntry::Do(action) => action_tender_kind(*action).map(str::to_owned),
-            MethodEntry::Custom(name) => Some(model::custom_tender_kind(name)),
-            MethodEntry::Foreign(_) => None,
-        };
-        let takes_refund = tender.is_some_and(|kind| c.model.refundable_with(&kind).is_some());
-        let kind = ButtonKind::Refund.when(takes_refund);
+        let highlight =
+            |tender: &str| ButtonKind::Refund.when(c.model.refundable_with(tender).is_some());
         let kind = match entry {
-            MethodEntry::Do(action) => c.kind_for(*action, kind),
-            _ => kind,
+            MethodEntry::Do(action) => {
+                let kind = action_tender_kind(*action).map_or(ButtonKind::Plain, highlight);
+                c.kind_for(*action, kind)
+            }
+            MethodEntry::Custom(name) => highlight(&model::custom_tender_kind(name)),
+            MethodEntry::Foreign(_) => ButtonKind::Plain,
         };
         let label = entry.label(c.model);
         let button = Button::new(&label).kind(kind).key((i + 1).to_string());
-        c.button_for(place, &button, Message::Pick(i));
+        c.button_for(place, button, Message::Pick(i));
     }
 }
 
 fn show_warning(c: &mut Canvas<'_>, rect: Rect, warning: PaymentWarning, attempt: &PaymentAttempt) {
-    let due = magnitude(attempt.sale.due);
+    let due = attempt.sale.due.abs();
     let changed = if attempt.sale.due.is_negative() {
         "payment-refund-changed"
     } else {
         "payment-total-changed"
     };
     let (title, hint) = match warning {
-        PaymentWarning::TotalChanged => (
-            t!(c.model, changed, amount = due),
-            "payment-total-changed-hint",
-        ),
+        PaymentWarning::TotalChanged => {
+            (t!(c, changed, amount = due), "payment-total-changed-hint")
+        }
         PaymentWarning::UnfinishedChange => (
             c.localize("payment-approval-pending").to_owned(),
             "payment-approval-pending-hint",
         ),
         PaymentWarning::LargeCash => (
-            t!(c.model, "confirm-cash", given = attempt.money(), due = due),
+            t!(c, "confirm-cash", given = attempt.money(), due = due),
             "payment-large-cash-hint",
         ),
-        PaymentWarning::RefusedScans => (
-            t!(c.model, "not-sold", count = c.model.refused_scans().len()),
-            "",
-        ),
+        PaymentWarning::RefusedScans => {
+            (t!(c, "not-sold", count = c.model.refused_scans().len()), "")
+        }
     };
     let back = if warning == PaymentWarning::UnfinishedChange {
         "payment-wait"
@@ -87,7 +84,7 @@ fn show_warning(c: &mut Canvas<'_>, rect: Rect, warning: PaymentWarning, attempt
     };
     let kind = attempt.kind();
     let proceed = t!(
-        c.model,
+        c,
         "payment-continue",
         tender = c.model.tender_name(&kind),
         amount = attempt.money()
@@ -116,7 +113,7 @@ fn show_standalone(c: &mut Canvas<'_>, rect: Rect, attempt: &PaymentAttempt) {
     } else {
         ("standalone-charge", BannerKind::Card, ButtonKind::Confirm)
     };
-    let title = t!(c.model, id, amount = attempt.money());
+    let title = t!(c, id, amount = attempt.money());
     Banner::new(
         kind,
         Icon::CreditCard,
@@ -138,7 +135,7 @@ fn show_decline(c: &mut Canvas<'_>, rect: Rect, amount: Money, reason: &str) {
     } else {
         "card-declined-hint"
     };
-    let hint = t!(c.model, id, amount = amount);
+    let hint = t!(c, id, amount = amount);
     let rest = Banner::new(
         BannerKind::Stop,
         Icon::CircleX,
@@ -147,9 +144,15 @@ fn show_decline(c: &mut Canvas<'_>, rect: Rect, amount: Money, reason: &str) {
     )
     .back(c.labeled("action-back"))
     .show(c, rect);
-    let font = theme::small_text();
     if !reason.is_empty() {
-        c.draw_paragraph(rest, Align2::LEFT_TOP, reason, font, c.palette.on_stop, 3);
+        c.draw_paragraph(
+            rest,
+            Align2::LEFT_TOP,
+            reason,
+            theme::small_text(),
+            c.palette.on_stop,
+            3,
+        );
     }
 }
 
@@ -174,7 +177,7 @@ pub fn show_card_request(c: &mut Canvas<'_>, rect: Rect, open: &PendingCardReque
         } else {
             "card-doubt-no-terminal"
         };
-        let text = t!(c.model, hint, amount = amount);
+        let text = t!(c, hint, amount = amount);
 
         Banner::new(
             BannerKind::Warning,

@@ -32,8 +32,13 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt) {
     c.fill_rounded(rect, Color32::WHITE);
     let (area, caption) = split_bottom(rect.shrink(theme::SPACE_XS), CAPTION_HEIGHT);
     let words = c.localize("scan-receipt");
-    let font = theme::bold_font(theme::FONT_SIZE_NAME);
-    c.draw_label(caption, Align2::CENTER_TOP, words, font, Color32::BLACK);
+    c.draw_label(
+        caption,
+        Align2::CENTER_TOP,
+        words,
+        theme::name_bold(),
+        Color32::BLACK,
+    );
     // Align the modules to whole pixels so that their edges are sharp.
     code.shape.draw(c, area);
 }

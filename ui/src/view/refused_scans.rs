@@ -5,10 +5,10 @@ use egui::{Align2, Rect, vec2};
 use model::RefusedScan;
 
 use super::canvas::{Button, Canvas};
-use super::layout::{grid_cells, split_bottom, split_right, split_top};
+use super::layout::{cut_top, grid_cells, split_bottom, split_right};
 use crate::message::Message;
 use crate::state::Model;
-use crate::theme;
+use crate::theme::{self, SPACE_S, SPACE_XS};
 
 const ROW_HEIGHT: f32 = 76.0;
 const ROWS_MAX: usize = 3;
@@ -16,28 +16,20 @@ const KEY_WIDTH: f32 = 92.0;
 const PAGER_HEIGHT: f32 = 44.0;
 const LIST_ROW_HEIGHT: f32 = 40.0;
 
-fn in_order(model: &Model) -> Vec<&RefusedScan> {
-    let mut scans = Vec::from_iter(model.refused_scans().iter().rev());
-    scans.sort_by_key(|scan| scan.is_unknown);
-    scans
-}
-
 /// Returns the scans on the current page.
 fn current_page(model: &Model, per_page: usize) -> Vec<&RefusedScan> {
-    let scans = in_order(model);
-    let pages = scans.chunks(per_page.max(1));
+    let mut scans = Vec::from_iter(model.refused_scans().iter().rev());
+    scans.sort_by_key(|scan| scan.is_unknown);
+
+    let mut pages = scans.chunks(per_page.max(1));
     let page = model.payment.refused_page % pages.len().max(1);
-    pages.clone().nth(page).unwrap_or_default().to_vec()
+    pages.nth(page).unwrap_or_default().to_vec()
 }
 
 fn show_pager(c: &mut Canvas<'_>, rect: Rect, shown: usize) {
     let hidden = c.model.refused_scans().len() - shown;
-    let label = t!(c.model, "refused-scans-more", count = hidden);
-    c.button_for(
-        rect,
-        &Button::new(&label).size(theme::FONT_SIZE_SMALL),
-        Message::NextRefusedPage,
-    );
+    let label = t!(c, "refused-scans-more", count = hidden);
+    c.button_for(rect, Button::new(&label).small(), Message::NextRefusedPage);
 }
 
 fn title(c: &Canvas<'_>, scan: &RefusedScan) -> String {
@@ -48,7 +40,7 @@ fn title(c: &Canvas<'_>, scan: &RefusedScan) -> String {
     } else {
         "not-sold-title"
     };
-    t!(c.model, id, code = scan.code)
+    t!(c, id, code = scan.code)
 }
 
 /// Draws the scans at the bottom of the cart's lines. Returns the y coordinate of their top edge.
@@ -56,23 +48,24 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) -> f32 {
     let count = c.model.refused_scans().len();
     let fit = |height: f32| ((height / ROW_HEIGHT) as usize).clamp(1, ROWS_MAX);
     let is_paged = count > fit(rect.height());
-    let mut rest = rect;
     let per_page = if is_paged {
-        fit(rect.height() - PAGER_HEIGHT - theme::SPACE_S)
+        fit(rect.height() - PAGER_HEIGHT - SPACE_S)
     } else {
         count
     };
     let page = current_page(c.model, per_page);
+
+    let mut bottom = rect.bottom();
     if is_paged {
-        let pager;
-        (rest, pager) = split_bottom(rect, PAGER_HEIGHT);
-        show_pager(c, pager.translate(vec2(0.0, -theme::SPACE_XS)), page.len());
+        let (rest, pager) = split_bottom(rect, PAGER_HEIGHT);
+        show_pager(c, pager.translate(vec2(0.0, -SPACE_XS)), page.len());
+        bottom = rest.bottom();
     }
-    let mut bottom = rest.bottom();
+
     for scan in page {
         show_row(
             c,
-            rest.with_min_y(bottom - ROW_HEIGHT)
+            rect.with_min_y(bottom - ROW_HEIGHT)
                 .with_max_y(bottom - 3.0),
             scan,
         );
@@ -90,16 +83,15 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, scan: &RefusedScan) {
         keys.push(("action-add-item", Message::AddItem(code())));
     }
     keys.push(("put-away", Message::Dismiss(code())));
-    let inner = rect.shrink2(vec2(theme::SPACE_S, 5.0));
+    let inner = rect.shrink2(vec2(SPACE_S, 5.0));
     let (words, side) = split_right(inner, KEY_WIDTH * keys.len() as f32);
-    let (above, below) = split_top(words, 22.0);
+    let (above, below) = cut_top(words, 22.0);
     let ink = c.palette.on_stop;
-    let font = theme::bold_font(theme::FONT_SIZE_BODY);
+    let font = theme::body_bold();
     if scan.is_unknown {
         c.draw_paragraph(words, Align2::LEFT_CENTER, &title(c, scan), font, ink, 3);
     } else {
         c.draw_text_left(above, &title(c, scan), font, ink);
-        let below = below.with_min_y(above.bottom());
         c.draw_paragraph(
             below,
             Align2::LEFT_CENTER,
@@ -110,7 +102,7 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, scan: &RefusedScan) {
         );
     }
     for (place, (id, message)) in grid_cells(side, keys.len(), 1).zip(keys) {
-        c.button_for(place, &c.labeled(id).size(theme::FONT_SIZE_SMALL), message);
+        c.button_for(place, c.labeled(id).small(), message);
     }
 }
 
@@ -126,14 +118,16 @@ pub fn show_list(c: &mut Canvas<'_>, rect: Rect) {
         } else {
             scan.reason.clone()
         };
-        let font = theme::body_text();
-        c.draw_paragraph(*place, Align2::LEFT_CENTER, &text, font, c.palette.warn, 2);
+        c.draw_paragraph(
+            *place,
+            Align2::LEFT_CENTER,
+            &text,
+            theme::body_text(),
+            c.palette.warn,
+            2,
+        );
     }
     if is_paged {
-        show_pager(
-            c,
-            places[rows - 1].expand2(vec2(0.0, theme::SPACE_XS)),
-            page.len(),
-        );
+        show_pager(c, places[rows - 1].expand2(vec2(0.0, SPACE_XS)), page.len());
     }
 }

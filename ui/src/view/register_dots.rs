@@ -77,7 +77,11 @@ fn draw_dot(c: &Canvas<'_>, center: Pos2, label: &str, condition: RegisterCondit
 }
 
 fn draw_number(c: &Canvas<'_>, center: Pos2, label: &str, color: Color32) {
-    let font = theme::bold_font(theme::FONT_SIZE_SMALL);
-    c.ui.painter()
-        .text(center, Align2::CENTER_CENTER, label, font, color);
+    c.ui.painter().text(
+        center,
+        Align2::CENTER_CENTER,
+        label,
+        theme::small_bold(),
+        color,
+    );
 }

@@ -1,6 +1,6 @@
 //! The scroll indicator of the cart and of lists.
 
-use egui::{Rect, pos2};
+use egui::Rect;
 
 use super::canvas::Canvas;
 
@@ -15,10 +15,7 @@ pub fn indicator(c: &mut Canvas<'_>, viewport: Rect, offset: f32, content_height
         return;
     }
     let left = viewport.right() + 1.0;
-    let track = Rect::from_min_max(
-        pos2(left, viewport.top()),
-        pos2(left + WIDTH, viewport.bottom()),
-    );
+    let track = viewport.with_min_x(left).with_max_x(left + WIDTH);
     let height = (track.height() * viewport.height() / content_height).max(THUMB_HEIGHT_MIN);
     let top = track.top() + (track.height() - height) * (offset / hidden).clamp(0.0, 1.0);
     c.fill_rect(track, WIDTH / 2.0, c.palette.divider);

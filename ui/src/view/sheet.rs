@@ -35,13 +35,22 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout, open: &OpenSheet, page: &
 
     let focus = open.focused(page);
     let typed = focus.and_then(PageControl::field).map(|field| &field.kind);
-    let has_keyboard = shows_keyboard(open, c.model.by_touch, typed);
+    let is_text = typed.is_some_and(|kind| kind.is_typed() && !kind.uses_keypad());
+    // The user, who may have no keyboard, has moved the focus to a text field.
+    let has_keyboard =
+        c.model.by_touch && is_text && open.state.focus.is_some() && !open.state.is_keyboard_hidden;
+
     let frame = if page.is_beside_sale {
         layout.side
     } else {
         layout.body
     };
-    let mut pen = Pen::new(c, open, focus.map(PageControl::id));
+    let mut pen = Pen {
+        c,
+        open,
+        focus: focus.map(PageControl::id),
+        focus_rect: None,
+    };
     let mut main = show_header(&mut pen, frame, page);
     if has_keyboard {
         main = show_keyboard(&mut pen, main);
@@ -79,10 +88,10 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout, open: &OpenSheet, page: &
     }
     match side.filter(|_| !page.side.is_empty()) {
         Some(side) => {
-            scroll::show_column(&mut pen, main, "main", &[&page.main]);
-            scroll::show_column(&mut pen, side, "side", &[&page.side]);
+            pen.show_column(main, "main", &[&page.main]);
+            pen.show_column(side, "side", &[&page.side]);
         }
-        None => scroll::show_column(&mut pen, main, "main", &[&page.main, &page.side]),
+        None => pen.show_column(main, "main", &[&page.main, &page.side]),
     }
 }
 
@@ -97,12 +106,6 @@ fn keypad_kind(page: &Page, focused: Option<&SheetFieldKind>) -> Option<KeypadKi
         SheetFieldKind::Amount | SheetFieldKind::Number => KeypadKind::Amount,
         _ => KeypadKind::Digits,
     })
-}
-
-/// Returns whether the user, who may have no keyboard, has moved the focus to a text field.
-fn shows_keyboard(open: &OpenSheet, by_touch: bool, kind: Option<&SheetFieldKind>) -> bool {
-    let is_text = kind.is_some_and(|kind| kind.is_typed() && !kind.uses_keypad());
-    by_touch && is_text && open.state.focus.is_some() && !open.state.is_keyboard_hidden
 }
 
 /// Draws the keyboard at the bottom and returns the area above it.
@@ -212,20 +215,12 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
         let place = footer.with_max_x(right).with_min_x(right - width * scale);
         if scale < 1.0 {
             // The label needs the room more than the icon and the shortcut do.
-            let icon = if button.is_icon_only {
-                button.icon
-            } else {
-                None
-            };
-            let key = None;
-            pen.button(
-                place,
-                &crate::sheet::SheetButton {
-                    icon,
-                    key,
-                    ..button.clone()
-                },
-            );
+            let mut bare = button.clone();
+            bare.key = None;
+            if !bare.is_icon_only {
+                bare.icon = None;
+            }
+            pen.button(place, &bare);
         } else {
             pen.button(place, button);
         }

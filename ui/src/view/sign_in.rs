@@ -6,12 +6,12 @@ use egui::{Align2, Rect, vec2};
 
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::keypad::{self, KeypadKind};
-use super::layout::{ScreenLayout, grid_cells, left_square, split_bottom, split_top};
+use super::layout::{ScreenLayout, cut_top, grid_cells, left_square, split_bottom, split_top};
 use super::{approval, keys, notice};
 use crate::commands::{Action, command_info};
 use crate::message::Message;
 use crate::staff::{PinPrompt, role_label_id};
-use crate::theme;
+use crate::theme::{self, SPACE_M, SPACE_S, SPACE_XL};
 use api::images::initials;
 
 const HEADING_HEIGHT: f32 = 76.0;
@@ -21,9 +21,7 @@ const BUTTON_HEIGHT: f32 = 68.0;
 
 pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     let people = if layout.is_landscape() {
-        layout
-            .body
-            .with_max_x(layout.keypad.left() - theme::SPACE_XL)
+        layout.body.with_max_x(layout.keypad.left() - SPACE_XL)
     } else {
         layout.cart
     };
@@ -72,25 +70,19 @@ pub fn show_button(c: &mut Canvas<'_>, rect: Rect, label_id: &'static str, actio
 /// Draws a title and a line below it. Returns the remaining area.
 fn show_heading(c: &mut Canvas<'_>, rect: Rect, title: &str, hint: &str) -> Rect {
     let (heading, rest) = split_top(rect, HEADING_HEIGHT);
-    let (above, below) = heading.split_top_bottom_at_y(heading.top() + 42.0);
-    c.draw_text_left(
-        above,
-        title,
-        theme::bold_font(theme::FONT_SIZE_LARGE),
-        c.palette.text,
-    );
-    let font = theme::body_text();
-    c.draw_text_left(below, hint, font, c.palette.text_muted);
+    let (above, below) = cut_top(heading, 42.0);
+    c.draw_text_left(above, title, theme::large_bold(), c.palette.text);
+    c.draw_text_left(below, hint, theme::body_text(), c.palette.text_muted);
     rest
 }
 
 /// Draws the eligible employees. If they do not all fit, the last tile turns the page.
 fn show_tiles(c: &mut Canvas<'_>, rect: Rect) {
     let people = c.model.eligible_employees();
-    let pitch = TILE_HEIGHT + theme::SPACE_S;
+    let pitch = TILE_HEIGHT + SPACE_S;
     let columns = ((rect.width() / TILE_WIDTH_MIN) as usize).max(2);
     let rows = super::tiles::fitting(rect.height(), TILE_HEIGHT);
-    let grid = rect.with_max_y(rect.top() + rows as f32 * pitch - theme::SPACE_S);
+    let grid = rect.with_max_y(rect.top() + rows as f32 * pitch - SPACE_S);
     let places: Vec<Rect> = grid_cells(grid, columns, rows).collect();
     let is_paged = people.len() > places.len();
     let per_page = places.len() - usize::from(is_paged);
@@ -108,10 +100,10 @@ fn show_tiles(c: &mut Canvas<'_>, rect: Rect) {
         show_tile(c, *place, person, Some(person.id.0.as_str()) == expected);
     }
     if is_paged {
-        let label = t!(c.model, "staff-more", page = (page + 1), pages = pages);
+        let label = t!(c, "staff-more", page = (page + 1), pages = pages);
         c.button_for(
             places[per_page],
-            &Button::new(&label),
+            Button::new(&label),
             Message::NextEmployeePage,
         );
     }
@@ -126,7 +118,7 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, person: &EmployeeSummary, is_chosen
         ButtonKind::Chosen.when(is_chosen),
         choose,
     );
-    let inner = rect.shrink2(vec2(theme::SPACE_M, theme::SPACE_S));
+    let inner = rect.shrink2(vec2(SPACE_M, SPACE_S));
     let avatar = left_square(inner, 42.0);
     let (disc, letters) = if is_chosen {
         (p.accent, p.on_accent)
@@ -134,16 +126,15 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, person: &EmployeeSummary, is_chosen
         (p.accent_bg, p.accent_text)
     };
     c.fill_rect(avatar, avatar.width() / 2.0, disc);
-    let font = theme::bold_font(theme::FONT_SIZE_BODY);
     c.draw_decorative_text(
         avatar,
         Align2::CENTER_CENTER,
         &initials(&person.name),
-        &font,
+        &theme::body_bold(),
         letters,
         1,
     );
-    let words = inner.with_min_x(avatar.right() + theme::SPACE_M);
+    let words = inner.with_min_x(avatar.right() + SPACE_M);
     let (name, detail) = words.split_top_bottom_at_fraction(0.56);
     c.draw_decorative_text(
         name,
@@ -196,10 +187,12 @@ fn show_pad(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     keys::show_input_line(c, entry);
     keypad::show(c, KeypadKind::Digits);
 
-    let below = notice::show(
-        c,
-        column.with_min_y(layout.keypad.bottom() + theme::SPACE_M),
+    let below = notice::show(c, column.with_min_y(layout.keypad.bottom() + SPACE_M));
+    c.draw_label(
+        below,
+        Align2::LEFT_TOP,
+        hint,
+        theme::body_text(),
+        c.palette.text_muted,
     );
-    let font = theme::body_text();
-    c.draw_label(below, Align2::LEFT_TOP, hint, font, c.palette.text_muted);
 }

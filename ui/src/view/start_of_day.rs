@@ -11,7 +11,7 @@ use crate::message::Message;
 pub fn show(c: &mut Canvas<'_>, area: Rect) {
     let stayed = c.model.cash_that_stayed();
     let text = match stayed {
-        Some(amount) => &t!(c.model, "start-of-day-stayed", amount = amount),
+        Some(amount) => &t!(c, "start-of-day-stayed", amount = amount),
         None => c.localize("start-of-day-first"),
     };
 

@@ -18,7 +18,7 @@ const DISMISS_WIDTH: f32 = 150.0;
 /// Draws the offer as a card in the empty cart.
 pub fn show_card(c: &mut Canvas<'_>, area: Rect, offer: &TakeoverOffer<'_>) {
     let detail = match (offer.sale.paid, &offer.sale.first_item) {
-        (Some(paid), _) => t!(c.model, "takeover-already-paid", amount = paid),
+        (Some(paid), _) => t!(c, "takeover-already-paid", amount = paid),
         (None, Some(item)) => format!("{item} …"),
         (None, None) => String::new(),
     };
@@ -43,12 +43,11 @@ pub fn show_strip(c: &mut Canvas<'_>, rect: Rect, offer: &TakeoverOffer<'_>) {
     let inner = pad_sides(rect, theme::SPACE_L);
     let (words, buttons) = split_right(inner, ACCEPT_WIDTH + DISMISS_WIDTH);
     let text = offer.text(c.model);
-    let font = theme::bold_font(theme::FONT_SIZE_NAME);
     c.draw_decorative_text(
         words,
         Align2::LEFT_CENTER,
         &text,
-        &font,
+        &theme::name_bold(),
         c.palette.accent_text,
         1,
     );
@@ -56,10 +55,10 @@ pub fn show_strip(c: &mut Canvas<'_>, rect: Rect, offer: &TakeoverOffer<'_>) {
 
     // On this screen, Esc starts the next sale.
     let (accept, dismiss) = split_right(buttons, DISMISS_WIDTH);
-    c.button_for(accept, &accept_button(c), Message::AcceptTakeover);
+    c.button_for(accept, accept_button(c), Message::AcceptTakeover);
     c.button_for(
         dismiss,
-        &c.labeled("takeover-dismiss"),
+        c.labeled("takeover-dismiss"),
         Message::DismissTakeover,
     );
 }

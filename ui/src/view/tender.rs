@@ -3,12 +3,11 @@
 use egui::Rect;
 use model::{Tender, TenderKind};
 
-use super::canvas::{Button, Canvas};
+use super::canvas::Canvas;
 use super::cart::show_void_button;
 use super::keypad::{self, KeypadKind};
 use super::layout::{nth_row, split_bottom, split_right};
 use crate::message::{Message, VoidTarget};
-use crate::payment::magnitude;
 use crate::theme;
 
 const TENDER_HEIGHT: f32 = 52.0;
@@ -18,10 +17,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     if let Some(open) = c.model.pending_card_request() {
         return super::payment_panels::show_card_request(c, rect, open);
     }
-    let due = c
-        .model
-        .balance_due()
-        .map(|due| c.format_total(magnitude(due)));
+    let due = c.model.balance_due().map(|due| c.format_total(due.abs()));
     let label = c.localize(c.model.balance_label_id());
     super::panel::show_title(c, rect, &format!("{label} {}", due.unwrap_or_default()));
 
@@ -30,10 +26,9 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     let pages = tenders.len().div_ceil(TENDERS_SHOWN).max(1);
     let end = tenders.len() - c.model.tender_page % pages * TENDERS_SHOWN;
     if pages > 1 {
-        let label = c.localize("other-parts");
         c.button_for(
             split_bottom(parts, TENDER_HEIGHT).1,
-            &Button::new(label),
+            c.labeled("other-parts"),
             Message::NextTenderPage,
         );
     }
@@ -71,7 +66,7 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         format!("{brand} {digits} {later}")
     } else if let Some((_, balance)) = tender.gift_card() {
         let balance = c.format_total(balance);
-        t!(c.model, "left-on-card", amount = balance)
+        t!(c, "left-on-card", amount = balance)
     } else {
         let given = tender.foreign_amount();
         given.map(|given| c.format_total(given)).unwrap_or_default()
@@ -82,16 +77,11 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         inner.with_max_y(inner.center().y + 3.0)
     };
     let amount = c.format_amount(tender.amount());
-    let at = c.draw_text_right(
-        line,
-        &amount,
-        theme::bold_font(theme::FONT_SIZE_NAME),
-        text_color,
-    );
+    let at = c.draw_text_right(line, &amount, theme::name_bold(), text_color);
     c.draw_text_left(
         line.with_max_x(at.left() - theme::SPACE_S),
         name,
-        theme::bold_font(theme::FONT_SIZE_BODY),
+        theme::body_bold(),
         text_color,
     );
     if !detail.is_empty() {

@@ -1,15 +1,15 @@
 //! The tabs and the tiles that sell an item with one touch.
 
 use api::ItemMatch;
-use egui::{Align2, Rect, pos2, vec2};
+use egui::{Align2, Rect, vec2};
 use lucide_icons::Icon;
 
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::keypad::{self, KeypadKind};
-use super::layout::{ScreenLayout, grid_cells, split_right};
+use super::layout::{ScreenLayout, cut_top, grid_cells, split_right, top_strip};
 use crate::commands::Action;
 use crate::message::Message;
-use crate::theme;
+use crate::theme::{self, SPACE_S, SPACE_XS};
 use crate::tiles::TileView;
 
 /// The minimum width and height of a tile.
@@ -19,8 +19,6 @@ const TAB_WIDTH: f32 = 98.0;
 const SMALL_BUTTON_WIDTH: f32 = 58.0;
 const CUSTOM_AMOUNT_WIDTH: f32 = 96.0;
 const PICTURE_SIZE: f32 = 34.0;
-
-type Tabs<'a> = [(&'a str, &'a [ItemMatch])];
 
 pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     let tabs = c.model.tile_tabs();
@@ -47,7 +45,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
             for (tab, cell) in paged_cells(c, layout.tiles, tabs.len(), page, turn) {
                 c.button_for(
                     cell,
-                    &Button::new(tabs[tab].0),
+                    Button::new(tabs[tab].0),
                     Message::Page(TileView::Items { tab, page: 0 }),
                 );
             }
@@ -57,16 +55,16 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
 
 /// Returns how many cells of at least this size fit.
 pub fn fitting(available: f32, least: f32) -> usize {
-    ((available + theme::SPACE_S) / (least + theme::SPACE_S)).max(1.0) as usize
+    ((available + SPACE_S) / (least + SPACE_S)).max(1.0) as usize
 }
 
 /// Draws the tabs that fit, followed by buttons for all tabs, a custom amount and the keypad.
-fn show_tab_row(c: &mut Canvas<'_>, rect: Rect, tabs: &Tabs<'_>, view: TileView) {
+fn show_tab_row(c: &mut Canvas<'_>, rect: Rect, tabs: &[(&str, &[ItemMatch])], view: TileView) {
     let show_tab = |c: &mut Canvas<'_>, place, label: &str, is_selected, target| {
-        let button = Button::new(label).size(theme::FONT_SIZE_SMALL);
+        let button = Button::new(label).small();
         c.button_for(
             place,
-            &button.kind(ButtonKind::Selected.when(is_selected)),
+            button.kind(ButtonKind::Selected.when(is_selected)),
             Message::Page(target),
         );
     };
@@ -81,8 +79,7 @@ fn show_tab_row(c: &mut Canvas<'_>, rect: Rect, tabs: &Tabs<'_>, view: TileView)
     let (mut rest, custom) = split_right(rest, CUSTOM_AMOUNT_WIDTH);
     c.button_for(
         custom,
-        &c.labeled("action-custom-amount")
-            .size(theme::FONT_SIZE_SMALL),
+        c.labeled("action-custom-amount").small(),
         Message::Do(Action::CustomAmount),
     );
     if tabs.len() > fitting(rest.width(), TAB_WIDTH) {
@@ -137,14 +134,13 @@ fn paged_cells(
     };
     let pages = count.div_ceil(cells.len());
     let page = page.min(pages - 1);
-    let (label, buttons) = pager.split_top_bottom_at_y(pager.top() + 28.0);
-    let text = t!(c.model, "tiles-page", page = (page + 1), pages = pages);
-    let font = theme::bold_font(theme::FONT_SIZE_SMALL);
+    let (label, buttons) = cut_top(pager, 28.0);
+    let text = t!(c, "tiles-page", page = (page + 1), pages = pages);
     c.draw_label(
         label,
         Align2::CENTER_CENTER,
         &text,
-        font,
+        theme::small_bold(),
         c.palette.text_muted,
     );
     let turns = [
@@ -164,15 +160,12 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, item: &ItemMatch) {
         ButtonKind::Plain,
         Message::Sell(item.code.clone()),
     );
-    let inner = rect.shrink(theme::SPACE_S);
+    let inner = rect.shrink(SPACE_S);
     let picture = Rect::from_min_size(inner.min, vec2(PICTURE_SIZE, PICTURE_SIZE));
     c.draw_item_image(picture, &item.description, &item.department);
-    let price = c.model.locale().format_decimal(&item.price);
-    let beside = Rect::from_min_max(
-        pos2(picture.right() + theme::SPACE_XS, inner.top()),
-        pos2(inner.right(), inner.top() + 22.0),
-    );
-    let font = theme::bold_font(theme::FONT_SIZE_SMALL);
+    let price = c.locale().format_decimal(&item.price);
+    let beside = top_strip(inner, 22.0).with_min_x(picture.right() + SPACE_XS);
+    let font = theme::small_bold();
     c.draw_decorative_text(
         beside,
         Align2::RIGHT_CENTER,

@@ -33,8 +33,7 @@ mod books;
 mod poslog;
 mod table;
 
-use poslog::{PosLog, Workstation};
-use table::CsvTable;
+use poslog::PosLog;
 
 /// The maximum number of entries to read at a time.
 const PAGE_ENTRIES: usize = 1_000;
@@ -127,7 +126,7 @@ pub fn export(args: &ExportArgs) -> Result<Value> {
         return books::export_books(args);
     }
     let (dir, identity) = args.lane_dir()?;
-    let day = day(args)?;
+    check_journal_options(args)?;
     let (state, journal) = open_snapshots(dir)?;
     let records = state
         .as_ref()
@@ -150,12 +149,12 @@ pub fn export(args: &ExportArgs) -> Result<Value> {
 
     lanes.dedup();
     let entries = Entries {
-        journal: &journal,
-        state: state.as_ref(),
-        lanes: &lanes,
-        numbers: &numbers,
+        journal,
+        state,
+        lanes,
+        numbers,
         keys: LaneKeys::of_lanes(identity.store, &records),
-        day,
+        day: args.day,
     };
     let mut summary = write_output(args, |out| match args.format {
         Csv => write_table(out, &entries),
@@ -163,7 +162,7 @@ pub fn export(args: &ExportArgs) -> Result<Value> {
         _ => write_lines(out, &entries),
     })?;
     if !summary.is_null() {
-        summary["lanes"] = lanes.len().into();
+        summary["lanes"] = entries.lanes.len().into();
     }
     Ok(summary)
 }
@@ -228,7 +227,7 @@ fn write_output(
 
 /// Resolves a lane id or number.
 fn resolve_lane(text: &str, numbers: &LaneNumbers) -> Result<LaneId> {
-    if let Ok(lane) = text.parse::<LaneId>() {
+    if let Ok(lane) = text.parse() {
         return Ok(lane);
     }
     let number: u32 = text.parse().map_err(|_| {
@@ -271,8 +270,8 @@ fn print_summary(count: &ExportCounts, format: ExportFormat, file: Option<&PathB
 const UNREADABLE_NOTE: &str =
     "entries cannot be read by this release or are invalid, and were omitted";
 
-/// Returns the business day of a journal export, and refuses the options of the accounting formats.
-fn day(args: &ExportArgs) -> Result<Option<BusinessDay>> {
+/// Refuses the options that do not apply to the format of a journal export.
+fn check_journal_options(args: &ExportArgs) -> Result<()> {
     if args.from.or(args.to).is_some() || args.include_open || args.settings.is_some() {
         bail!(
             "--from, --to, --include-open and --settings require --format journal, quickbooks or xero"
@@ -281,11 +280,12 @@ fn day(args: &ExportArgs) -> Result<Option<BusinessDay>> {
     if args.day.is_some() && args.format == ExportFormat::JsonLines {
         bail!("--day requires --format csv, --format poslog or an accounting format");
     }
-    Ok(args.day)
+    Ok(())
 }
 
 /// The store's identification in a POSLog.
 struct Store {
+    /// The store number assigned by head office, or else the store id.
     number: String,
     name: String,
 }
@@ -465,8 +465,7 @@ fn write_atomically(
     let failed = || format!("{} cannot be written", file.display());
     let mut out = BufWriter::new(File::create(&temporary).with_context(failed)?);
     let written = write(&mut out).and_then(|count| {
-        let file_out = out.into_inner().map_err(io::IntoInnerError::into_error)?;
-        file_out.sync_all()?;
+        out.into_inner().map_err(io::Error::from)?.sync_all()?;
         std::fs::rename(&temporary, file)?;
         Ok(count)
     });
@@ -478,22 +477,23 @@ fn write_atomically(
 }
 
 /// The entries to export.
-struct Entries<'a> {
-    journal: &'a OfflineJournal,
-    state: Option<&'a OfflineState>,
-    lanes: &'a [LaneId],
-    numbers: &'a LaneNumbers,
+struct Entries {
+    journal: OfflineJournal,
+    state: Option<OfflineState>,
+    lanes: Vec<LaneId>,
+    numbers: LaneNumbers,
     keys: LaneKeys,
     day: Option<BusinessDay>,
 }
 
-impl Entries<'_> {
+impl Entries {
     /// Calls `each` for every entry, lane by lane, with the lane number if it is known.
     fn for_each(&self, mut each: impl FnMut(&Entry, Option<u32>) -> Result<()>) -> Result<()> {
-        for lane in self.lanes {
+        for &lane in &self.lanes {
+            let number = self.numbers.get(&lane).copied();
             let mut next = 1;
             loop {
-                let page = match self.journal.read(*lane, next, PAGE_ENTRIES, PAGE_BYTES) {
+                let page = match self.journal.read(lane, next, PAGE_ENTRIES, PAGE_BYTES) {
                     Err(StorageError::SegmentMissing(id)) if self.is_before_day(&id) => {
                         next = id.end.next_seq;
                         continue;
@@ -517,12 +517,10 @@ impl Entries<'_> {
                 };
                 next = last.seq + 1;
                 for entry in &page {
-                    each(entry, self.numbers.get(lane).copied())?;
+                    each(entry, number)?;
                 }
             }
-            self.for_each_applied(*lane, next, |entry| {
-                each(entry, self.numbers.get(lane).copied())
-            })?;
+            self.for_each_applied(lane, next, |entry| each(entry, number))?;
         }
         Ok(())
     }
@@ -530,7 +528,7 @@ impl Entries<'_> {
     /// Whether a segment ended before the day to export began, in any time zone.
     fn is_before_day(&self, id: &SegmentId) -> bool {
         const OFFSET_MINUTES_MAX: i32 = 14 * 60;
-        let Some((state, day)) = self.state.zip(self.day) else {
+        let Some((state, day)) = self.state.as_ref().zip(self.day) else {
             return false;
         };
         let sealed = StoreView::new(state.tables()).segments_from(id.lane, id.end.next_seq - 1, 1);
@@ -551,7 +549,7 @@ impl Entries<'_> {
         mut next: Seq,
         mut each: impl FnMut(&Entry) -> Result<()>,
     ) -> Result<()> {
-        let Some(state) = self.state else {
+        let Some(state) = &self.state else {
             return Ok(());
         };
         let store = StoreView::new(state.tables());
@@ -583,17 +581,17 @@ impl Entries<'_> {
     /// returns true.
     fn for_each_event(
         &self,
-        mut each: impl FnMut(&RegisterEvent<'_>) -> Result<bool>,
+        mut each: impl FnMut(&RegisterEvent<'_>) -> io::Result<bool>,
     ) -> Result<ExportCounts> {
         let mut count = ExportCounts::default();
-        let mut registers: BTreeMap<LaneId, Register> = BTreeMap::new();
+        let mut registers = BTreeMap::new();
         let mut receipts = CountedReceipts::default();
         self.for_each(|entry, number| {
             let Ok(body) = entry.verified_body(&self.keys, &Ed25519Verifier) else {
                 count.unreadable += 1;
                 return Ok(());
             };
-            let register = registers.entry(entry.lane).or_default();
+            let register: &mut Register = registers.entry(entry.lane).or_default();
 
             // A salvaged receipt is listed under the entry that salvaged it.
             if let Some(counted) = receipts.admit(&body)
@@ -619,7 +617,7 @@ impl Entries<'_> {
     }
 }
 
-fn write_lines(out: &mut dyn Write, entries: &Entries<'_>) -> Result<ExportCounts> {
+fn write_lines(out: &mut dyn Write, entries: &Entries) -> Result<ExportCounts> {
     let mut count = ExportCounts::default();
     entries.for_each(|entry, number| {
         count.entries += 1;
@@ -633,28 +631,21 @@ fn write_lines(out: &mut dyn Write, entries: &Entries<'_>) -> Result<ExportCount
     Ok(count)
 }
 
-fn write_table(out: &mut dyn Write, entries: &Entries<'_>) -> Result<ExportCounts> {
-    let mut table = CsvTable::begin(out).map_err(io::Error::from)?;
-    let count = entries.for_each_event(|register_event| {
-        let written = table.write_event(register_event);
-        Ok(written.map_err(io::Error::from)?)
-    })?;
-    table.finish()?;
+fn write_table(out: &mut dyn Write, entries: &Entries) -> Result<ExportCounts> {
+    let mut table = table::begin(out)?;
+    let count = entries.for_each_event(|event| table::write_event(&mut table, event))?;
+    table.flush()?;
     Ok(count)
 }
 
-fn write_poslog(out: &mut dyn Write, entries: &Entries<'_>, store: &Store) -> Result<ExportCounts> {
-    let mut log = PosLog::begin(out);
-    let count = entries.for_each_event(|register_event| {
-        let place = Workstation {
-            store: &store.number,
-            store_name: &store.name,
-            lane: register_event.lane,
-            seq: register_event.seq,
-        };
-        Ok(log.write_event(&place, register_event)?)
+fn write_poslog(out: &mut dyn Write, entries: &Entries, store: &Store) -> Result<ExportCounts> {
+    let mut log = PosLog::begin();
+    let count = entries.for_each_event(|event| {
+        let is_written = log.write_event(store, event);
+        log.drain(out)?;
+        Ok(is_written)
     })?;
-    log.finish()?.flush()?;
+    log.finish(out)?;
     Ok(count)
 }
 
@@ -662,16 +653,13 @@ fn write_poslog(out: &mut dyn Write, entries: &Entries<'_>, store: &Store) -> Re
 fn line(entry: &Entry, number: Option<u32>) -> (Value, bool) {
     let mut line = json!({ "lane": entry.lane, "number": number, "seq": entry.seq, "hash": entry.hash().to_string() });
 
-    let read = entry
-        .decode()
-        .map_err(|error| error.to_string())
-        .and_then(|body| {
-            let invalid = body.fact.validate().err();
-            let fact =
-                serde_json::to_value(body.fact.redacted()).map_err(|error| error.to_string())?;
-            Ok((body.hlc, fact, invalid))
-        });
-    match read {
+    let read = || {
+        let body = entry.decode()?;
+        let invalid = body.fact.validate().err();
+        let fact = serde_json::to_value(body.fact.redacted())?;
+        anyhow::Ok((body.hlc, fact, invalid))
+    };
+    match read() {
         Ok((hlc, fact, invalid)) => {
             line["hlc"] = json!(hlc);
             line["at"] = format_utc(hlc).into();
@@ -683,7 +671,7 @@ fn line(entry: &Entry, number: Option<u32>) -> (Value, bool) {
         }
         Err(reason) => {
             line["bytes"] = hex::encode(&entry.bytes).into();
-            line["unreadable"] = reason.into();
+            line["unreadable"] = reason.to_string().into();
             (line, false)
         }
     }

@@ -1,13 +1,13 @@
 //! An example of every register event, decoded from the ledger's golden file. The ledger's tests ensure that
 //! no event is missing.
 
-use ledger::{Entry, Fact, LaneId, Seq};
+use ledger::{Entry, Fact, LaneId};
 use model::Event;
 
 const ENTRIES: &str = include_str!("../../../domain/ledger/tests/golden/entries.txt");
 
-/// Returns each event with the sequence number of its entry.
-pub fn events() -> impl Iterator<Item = (Seq, Event)> {
+/// Returns the events in the order of the file.
+pub fn events() -> impl Iterator<Item = Event> {
     ENTRIES.lines().filter_map(|line| {
         let (_, bytes) = line.split_once(' ').expect("a name and bytes");
         let entry = Entry {
@@ -18,7 +18,7 @@ pub fn events() -> impl Iterator<Item = (Seq, Event)> {
         };
         let body = entry.body().expect("an entry");
         match body.fact {
-            Fact::Register { event, .. } => Some((body.seq, event)),
+            Fact::Register { event, .. } => Some(event),
             _ => None,
         }
     })

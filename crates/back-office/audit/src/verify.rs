@@ -64,8 +64,7 @@ pub fn verify(args: &VerifyArgs, show_progress: fn(&str)) -> anyhow::Result<Find
     let hq = hq.map(|place| HqReader::new(place, token_file));
     let hq = hq.transpose()?;
     let mut findings = Findings::default();
-    let (store, identities) = lane_dirs::select_store(&args.dirs, &mut findings);
-    let Some(store) = store else {
+    let Some((store, identities)) = lane_dirs::select_store(&args.dirs, &mut findings) else {
         return Ok(findings);
     };
     let mut audit = Audit::new(store, findings, show_progress);
@@ -109,7 +108,7 @@ fn try_head_office(
         let message = format!("Head office could not be checked: {error:#}.");
         audit
             .findings
-            .report_problem(AuditCheck::HeadOffice, hq.name(), message);
+            .report_problem(AuditCheck::HeadOffice, &hq.name, message);
     }
     result.is_ok()
 }
@@ -118,7 +117,7 @@ fn try_head_office(
 /// other. All copies are opened first, so that the lanes of a running store are seen at nearly the same
 /// moment.
 fn check_states(audit: &mut Audit, lanes: &[LaneDataDir], hq: Option<&HqReader>) {
-    let mut opened: Vec<(String, ledger::LaneId, OfflineState)> = Vec::new();
+    let mut opened = Vec::new();
     for lane in lanes.iter().filter(|lane| lane.state_is_intact) {
         let place = lane.state_location();
         match OfflineState::open(&lane.path) {
@@ -149,17 +148,20 @@ fn check_states(audit: &mut Audit, lanes: &[LaneDataDir], hq: Option<&HqReader>)
 /// Verifies every hash chain in every journal.
 fn check_journals(audit: &mut Audit, lanes: &[LaneDataDir]) {
     let lanes = || lanes.iter().filter(|lane| lane.journal_is_intact);
-    for lane in lanes() {
-        let place = lane.journal_location();
+
+    // Record all heads before any journal is read in full. Otherwise, a replica that grew during verification
+    // could appear to be ahead of the lane's own journal.
+    for dir in lanes() {
         // Any error is reported below, when the same journal is read again.
-        let _ = OfflineJournal::open(&lane.path)
-            .and_then(|journal| journals::record_heads(audit, &place, &journal));
+        let heads = OfflineJournal::open(&dir.path).and_then(|journal| journal.heads());
+        for (lane, head) in heads.unwrap_or_default() {
+            audit.record_held(&dir.journal_location(), lane, head.next_seq - 1);
+        }
     }
+
     for lane in lanes() {
         let place = lane.journal_location();
-        let checked = OfflineJournal::open(&lane.path)
-            .and_then(|journal| journals::check_journal(audit, &place, lane, &journal));
-        if let Err(error) = checked {
+        if let Err(error) = journals::check_journal(audit, &place, lane) {
             audit
                 .findings
                 .report_problem(AuditCheck::Files, &place, format!("{error}."));

@@ -6,14 +6,15 @@ use catalog::{MailSecurity, MailServer};
 use hq::{
     AccessScope, AlertChannel, AlertDestination, HqTokenRequest, OperatorAccount, OperatorRole,
 };
-use maud::{Markup, html};
+use itertools::{Itertools, iproduct};
+use maud::{Markup, Render, html};
 use office::form::{self, field};
 use office::table::{DataCell, DataTable};
 use office::widgets::Tint;
 use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
 
 use crate::stores::read_region;
-use crate::{actor, chain, head_office, now_ms, random_bytes, wait};
+use crate::{actor, chain, head_office, now_ms, wait};
 
 const TABS: [(&str, &str); 6] = [
     ("/admin", "admin-users"),
@@ -56,7 +57,7 @@ fn page(cx: &Cx, body: Markup) -> PageResult {
     cx.page_with_header(&title, html! { h1 { (title) } }, body)
 }
 
-fn post_form(cx: &Cx, fields: Markup, button: &'static str) -> Markup {
+fn post_form(cx: &Cx, fields: impl Render, button: &'static str) -> Markup {
     html! { .pad { (form::post_here(cx, html! { (fields) (form::buttons(cx, button, "")) })) } }
 }
 
@@ -70,7 +71,7 @@ fn list_page(cx: &Cx, table: &DataTable<'_>, action: &'static str, fields: Marku
 
 pub(crate) fn secret_page(
     cx: &Cx,
-    title: &str,
+    title: String,
     hint: Markup,
     secret: &str,
     back: &str,
@@ -83,16 +84,16 @@ pub(crate) fn secret_page(
             .row { a.btn.go href=(cx.link(back)) { (t!(cx, "admin-done")) } }
         }
     };
-    cx.page(title.to_owned(), body)
+    cx.page(title, body)
 }
 
-fn region_field(cx: &Cx) -> OfficeResult<Markup> {
+fn region_field(cx: &Cx) -> OfficeResult<impl Render> {
     let stores = wait(head_office(cx).stores_in(hq::PublishScope::Chain))?;
     let mut regions = std::collections::BTreeMap::from_iter(
         stores.into_iter().map(|it| (it.region.clone(), it.region)),
     );
     regions.insert(String::new(), t!(cx, "nav-all-stores"));
-    Ok(html! { (field(cx, "region", "stores-region").select(regions.into_iter().collect())) })
+    Ok(field(cx, "region", "stores-region").select(Vec::from_iter(regions)))
 }
 
 /// Starts a table whose rows come from [`row`].
@@ -107,7 +108,8 @@ fn table<'a>(cx: &'a Cx, name: &str, caption: &'static str, detail: &'static str
 
 fn row(
     cx: &Cx,
-    (kind, id): (&str, &str),
+    kind: &str,
+    id: &str,
     name: &str,
     detail: DataCell,
     region: Option<String>,
@@ -140,7 +142,7 @@ fn users(cx: &Cx) -> PageResult {
     let mut table = table(cx, "users", "admin-users", "admin-role").when_empty("admin-no-users");
     for user in cx.current_page(wait(head_office(cx).operators(String::new(), LISTED_MAX))?.items) {
         let role = DataCell::text(t!(cx, format!("role-{}", user.role)));
-        table.row(row(cx, ("user", &user.name), &user.name, role, user.region));
+        table.row(row(cx, "user", &user.name, &user.name, role, user.region));
     }
     let roles = ["viewer", "publisher", "manager", "admin"]
         .map(|it| (it.to_owned(), t!(cx, format!("role-{it}"))));
@@ -177,15 +179,15 @@ fn add_user(cx: &Cx) -> PageResult {
         return users(cx);
     };
     let hint = html! { p { (t!(cx, "admin-totp-hint")) } (qr_code(&added.totp_uri, &title)?) };
-    secret_page(cx, &title, hint, &added.totp_secret, "/admin")
+    secret_page(cx, title, hint, &added.totp_secret, "/admin")
 }
 
 pub(crate) fn qr_code(text: &str, label: &str) -> OfficeResult<Markup> {
     let code = qrcodegen::QrCode::encode_text(text, qrcodegen::QrCodeEcc::Medium)
         .map_err(OfficeError::unavailable)?;
-    let modules = (0..code.size()).flat_map(|y| (0..code.size()).map(move |x| (x, y)));
-    let dark = modules.filter(|(x, y)| code.get_module(*x, *y));
-    let path = String::from_iter(dark.map(|(x, y)| format!("M{x} {y}h1v1h-1z")));
+    let modules = iproduct!(0..code.size(), 0..code.size());
+    let dark = modules.filter(|&(y, x)| code.get_module(x, y));
+    let path = String::from_iter(dark.map(|(y, x)| format!("M{x} {y}h1v1h-1z")));
     // Scanners need a margin of four modules.
     let view = format!("-4 -4 {0} {0}", code.size() + 8);
     Ok(html! { svg.setup-qr viewBox=(view) role="img" aria-label=(label) { path d=(path) {} } })
@@ -200,16 +202,16 @@ fn tokens(cx: &Cx) -> PageResult {
         let scopes = TOKEN_SCOPES
             .iter()
             .filter(|it| token.scopes.contains(&it.0));
-        let scopes = Vec::from_iter(scopes.map(|it| t!(cx, it.1))).join(", ");
         let access = DataCell::text(if token.is_session {
             t!(cx, "admin-session")
         } else {
-            scopes
+            scopes.map(|it| t!(cx, it.1)).join(", ")
         });
         let access = access.note(&t!(cx, "admin-expires", time = cx.when(token.expires_ms)));
         table.row(row(
             cx,
-            ("token", &token.id),
+            "token",
+            &token.id,
             &token.name,
             access,
             token.region,
@@ -250,18 +252,13 @@ fn add_token(cx: &Cx) -> PageResult {
         region,
         days: days as u32,
     };
-    let issued = wait(head_office(cx).create_token(&actor(cx), request, random_bytes()?, now_ms()));
+    let issued =
+        wait(head_office(cx).create_token(&actor(cx), request, form::random_bytes()?, now_ms()));
     let Some(issued) = cx.attempt("name", issued)? else {
         return tokens(cx);
     };
     let hint = html! { p { (t!(cx, "admin-token-hint")) } };
-    secret_page(
-        cx,
-        &issued.token.name,
-        hint,
-        &issued.secret,
-        "/admin/tokens",
-    )
+    secret_page(cx, issued.token.name, hint, &issued.secret, "/admin/tokens")
 }
 
 fn alerts(cx: &Cx) -> PageResult {
@@ -279,7 +276,8 @@ fn alerts(cx: &Cx) -> PageResult {
         let target = DataCell::text(target).note(&one.error.unwrap_or_default());
         table.row(row(
             cx,
-            ("alert", &one.name),
+            "alert",
+            &one.name,
             &one.name,
             target,
             one.destination.region,
@@ -361,7 +359,7 @@ fn add_destination(cx: &Cx) -> PageResult {
         Some(None) => cx.done(&cx.link("/admin/alerts"), "admin-alert-saved"),
         Some(Some(secret)) => secret_page(
             cx,
-            &name,
+            name,
             html! { p { (t!(cx, "admin-webhook-hint")) } },
             &secret,
             "/admin/alerts",
@@ -370,11 +368,11 @@ fn add_destination(cx: &Cx) -> PageResult {
 }
 
 fn list_url(cx: &Cx) -> String {
-    match cx.param("kind") {
-        "token" => cx.link("/admin/tokens"),
-        "alert" => cx.link("/admin/alerts"),
-        _ => cx.link("/admin"),
-    }
+    cx.link(match cx.param("kind") {
+        "token" => "/admin/tokens",
+        "alert" => "/admin/alerts",
+        _ => "/admin",
+    })
 }
 
 fn confirm_removal(cx: &Cx) -> PageResult {
@@ -393,12 +391,13 @@ fn confirm_removal(cx: &Cx) -> PageResult {
 }
 
 fn remove(cx: &Cx) -> PageResult {
+    let hq = head_office(cx);
     let actor = actor(cx);
     let id = cx.param("id").to_owned();
     match cx.param("kind") {
-        "user" => wait(head_office(cx).remove_operator(&actor, id, now_ms())),
-        "token" => wait(head_office(cx).revoke_token(&actor, id, now_ms())),
-        "alert" => wait(head_office(cx).remove_alert_destination(&actor, &id, now_ms())),
+        "user" => wait(hq.remove_operator(&actor, id, now_ms())),
+        "token" => wait(hq.revoke_token(&actor, id, now_ms())),
+        "alert" => wait(hq.remove_alert_destination(&actor, &id, now_ms())),
         _ => Err(OfficeError::NotFound),
     }?;
     cx.done(&list_url(cx), "admin-removed")
@@ -412,24 +411,20 @@ fn limit_text(cx: &Cx) -> OfficeResult<String> {
 fn approvals(cx: &Cx) -> PageResult {
     let limit = field(cx, "limit", "admin-limit")
         .integer()
-        .hint("admin-limit-hint");
-    let fields = html! { (limit.value(limit_text(cx)?)) };
-    page(cx, html! { .card { (post_form(cx, fields, "form-save")) } })
+        .hint("admin-limit-hint")
+        .value(limit_text(cx)?);
+    page(cx, html! { .card { (post_form(cx, limit, "form-save")) } })
 }
 
 fn set_limit(cx: &Cx) -> PageResult {
-    let limit = cx
-        .has("limit")
-        .then(|| cx.read_integer("limit", 1, hq::PUBLICATION_RECORDS_MAX as i64));
+    let limit = cx.if_given("limit", |cx, name| {
+        cx.read_integer(name, 1, hq::PUBLICATION_RECORDS_MAX as i64)
+    });
     if cx.has_errors() {
         return approvals(cx);
     }
-    let undo = cx.url(&cx.path, &[("limit", &limit_text(cx)?)]);
-    wait(head_office(cx).set_approval_limit(
-        actor(cx),
-        limit.flatten().map(i64::unsigned_abs),
-        now_ms(),
-    ))?;
+    let undo = cx.link_with(&cx.path, "limit", &limit_text(cx)?);
+    wait(head_office(cx).set_approval_limit(actor(cx), limit.map(i64::unsigned_abs), now_ms()))?;
     cx.done_with_undo(&cx.link(&cx.path), "admin-saved", &undo)
 }
 

@@ -85,11 +85,7 @@ fn page(cx: &Cx) -> PageResult {
     let mut choices = vec![(String::new(), "–".to_owned())];
     choices.extend(stores.into_iter().map(|it| (it.store.to_string(), it.name)));
 
-    let days = if cx.has("days") {
-        cx.param("days")
-    } else {
-        "14"
-    };
+    let days = cx.given("days").unwrap_or("14".to_owned());
     let fields = html! {
         (field(cx, "warehouse", "allocation-warehouse").select(choices).value(cx.param("warehouse")))
         (field(cx, "days", "allocation-days").integer().value(days))

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use hq::{AlertCause, Completeness, ScopeStore};
+use itertools::Itertools;
 use money::Money;
 use office::pages::attention::{AttentionHost, AttentionItem};
 use office::{Cx, Icon, OfficeError, OfficeResult, SavedChange, t};
@@ -16,9 +17,8 @@ use crate::{ChainOffice, head_office, publishing, stores_in_scope, today, wait};
 const EXCEPTIONS_LISTED_MAX: u64 = 25;
 
 fn item(icon: Icon, title: String, detail: String, link: String) -> AttentionItem {
-    let id = format!("{}:{link}", icon.unicode());
     AttentionItem {
-        id,
+        id: format!("{}:{link}", icon.unicode()),
         icon,
         is_urgent: false,
         title,
@@ -35,14 +35,16 @@ fn subject(cx: &Cx, stores: &[&ScopeStore], tab: &str) -> (String, String) {
         [only] => (only.name.clone(), store_url(cx, only.store)),
         _ => (
             t!(cx, "stores-count", count = stores.len()),
-            cx.url("/stores", &[("tab", tab)]),
+            cx.link_with("/stores", "tab", tab),
         ),
     }
 }
 
 fn names(stores: &[&ScopeStore]) -> String {
     let named = stores.iter().take(NAMED_MAX).map(|it| it.name.as_str());
-    Vec::from_iter(named.chain((stores.len() > NAMED_MAX).then_some("…"))).join(", ")
+    named
+        .chain((stores.len() > NAMED_MAX).then_some("…"))
+        .join(", ")
 }
 
 /// Estimates today's sales that have not arrived, from the same hours a week ago.
@@ -51,8 +53,8 @@ fn unreported_sales(cx: &Cx, store: &ScopeStore) -> OfficeResult<Option<Money>> 
         let filter = ReportFilter::new(&ReportScope::Store(store.store), day, day)
             .in_currency(cx.currency());
         let rows =
-            cx.report(|db| reports::sales_before_hour(db, &filter, SalesGroup::Total, cx.hour()));
-        rows.map(|rows| rows.first().map_or(0, |row| row.net.minor()))
+            cx.report(|db| reports::sales_before_hour(db, &filter, SalesGroup::Total, cx.hour()))?;
+        OfficeResult::Ok(rows.first().map_or(0, |row| row.net.minor()))
     };
     let minor = before_now(today::week_ago(cx))?.saturating_sub(before_now(cx.site.today)?);
     Ok((minor > 0).then(|| cx.amount(minor)))
@@ -66,29 +68,19 @@ fn offline(
     let offline = Vec::from_iter(stores.iter().filter(|it| is_offline(cx, it, standings)));
     if offline.len() > NAMED_MAX {
         let title = t!(cx, "chain-many-offline", count = offline.len());
-        let item = item(
-            Icon::WifiOff,
-            title,
-            names(&offline),
-            subject(cx, &offline, "offline").1,
-        );
-        return Ok(vec![AttentionItem {
-            is_urgent: true,
-            ..item
-        }]);
+        let (_, link) = subject(cx, &offline, "offline");
+        return Ok(vec![item(Icon::WifiOff, title, names(&offline), link)]);
     }
+
     let items = offline.into_iter().map(|store| {
-        let item = item(
+        let mut item = item(
             Icon::WifiOff,
             offline_text(cx, store),
             t!(cx, "chain-offline-note"),
             store_url(cx, store.store),
         );
-        Ok(AttentionItem {
-            is_urgent: true,
-            at_stake: unreported_sales(cx, store)?,
-            ..item
-        })
+        item.at_stake = unreported_sales(cx, store)?;
+        Ok(item)
     });
     items.collect()
 }
@@ -175,6 +167,10 @@ impl AttentionHost for ChainOffice {
         let stores = stores_in_scope(cx)?;
         let standings = self.standings(&stores)?;
         let mut items = offline(cx, &stores, &standings)?;
+        for item in &mut items {
+            item.is_urgent = true;
+        }
+
         let incomplete = Vec::from_iter(stores.iter().filter(|it| is_incomplete(it, &standings)));
         if let Some(first) = incomplete.first() {
             let (subject, link) = subject(cx, &incomplete, "incomplete");

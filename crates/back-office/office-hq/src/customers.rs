@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerField, CustomerId};
 use hq::ChainCustomer;
+use itertools::Itertools;
 use ledger::CustomerRecord;
 use model::{Account, BearerCode};
 use money::Money;
@@ -11,7 +12,7 @@ use office::pages::customers::{CustomerFile, CustomerHost};
 use office::{Cx, OfficeResult};
 use reports::ReportScope;
 
-use crate::{ChainOffice, actor, now_ms, wait};
+use crate::{ChainOffice, actor, head_office, now_ms, wait};
 
 /// The number of viewed customers in one audit record.
 const VIEWS_PER_RECORD: usize = 500;
@@ -24,13 +25,8 @@ fn balance(cx: &Cx, accounts: &[Account]) -> OfficeResult<Option<i64>> {
     Ok(all.iter().map(|it| it.amount).reduce(i64::saturating_add))
 }
 
-impl ChainOffice {
-    fn audit_access(&self, cx: &Cx, action: &'static str, detail: String) -> OfficeResult<()> {
-        wait(
-            self.hq
-                .audit_customer_access(action, detail, actor(cx), now_ms()),
-        )
-    }
+fn audit_access(cx: &Cx, action: &'static str, detail: String) -> OfficeResult<()> {
+    wait(head_office(cx).audit_customer_access(action, detail, actor(cx), now_ms()))
 }
 
 impl CustomerHost for ChainOffice {
@@ -44,10 +40,9 @@ impl CustomerHost for ChainOffice {
     }
 
     fn audit_customers(&self, cx: &Cx, customers: Vec<CustomerId>) -> OfficeResult<()> {
-        let numbers = Vec::from_iter(customers.into_iter().map(|id| id.0));
-        numbers
+        customers
             .chunks(VIEWS_PER_RECORD)
-            .try_for_each(|part| self.audit_access(cx, "view-customers", part.join(" ")))
+            .try_for_each(|part| audit_access(cx, "view-customers", part.iter().join(" ")))
     }
 
     fn customer_file(&self, cx: &Cx, id: &CustomerId) -> OfficeResult<Option<CustomerFile>> {
@@ -102,12 +97,12 @@ impl CustomerHost for ChainOffice {
 
     fn authorize_customer_export(&self, cx: &Cx, summary: String) -> OfficeResult<()> {
         hq::require_region(&actor(cx), "").map_err(crate::office_error)?;
-        self.audit_access(cx, "export-customers", summary)
+        audit_access(cx, "export-customers", summary)
     }
 
     fn gift_card_balance(&self, cx: &Cx, number: &BearerCode) -> OfficeResult<Option<Money>> {
         // The audit log reveals anyone who guesses numbers.
-        self.audit_access(cx, "check-gift-card", String::new())?;
+        audit_access(cx, "check-gift-card", String::new())?;
         let minor = balance(cx, &[Account::GiftCard(number.clone())])?;
         Ok(minor.map(|minor| cx.amount(minor)))
     }

@@ -1,7 +1,6 @@
 //! The state of a store's lanes, according to its latest heartbeat.
 
-use hq::LaneContactState;
-use office::pages::lanes::{LaneAvailability, LaneOverview, LanesHost};
+use office::pages::lanes::{LaneOverview, LanesHost};
 use office::{Cx, OfficeResult};
 use reports::ReportScope;
 
@@ -17,12 +16,7 @@ impl LanesHost for ChainOffice {
             lane: lane.lane,
             number: lane.number,
             name: lane.name,
-            state: match lane.state {
-                LaneContactState::Running => LaneAvailability::Running,
-                LaneContactState::SwitchedOff => LaneAvailability::SwitchedOff,
-                LaneContactState::Unreachable => LaneAvailability::Unreachable,
-                LaneContactState::Unknown => LaneAvailability::Unknown,
-            },
+            state: lane.state,
             is_serving: false,
             release: lane.release,
             release_status: lane.release_status,

@@ -9,7 +9,6 @@ mod allocation;
 mod attention;
 mod changes;
 mod customers;
-mod items;
 mod lanes;
 mod problems;
 mod publishing;
@@ -27,7 +26,7 @@ use std::sync::Arc;
 
 use axum::extract::Request;
 use hq::{HeadOffice, HqError};
-use hq_http::{HqPeer, HqServices};
+use hq_http::{HqPeer, HqServices, now_ms};
 use i18n::Texts;
 use model::BusinessDay;
 use office::{
@@ -40,7 +39,7 @@ use tokio::runtime::Handle;
 use scope::{publish_scope, stores_in_scope};
 
 /// The messages of the chain's pages.
-pub static TEXTS: Texts = Texts::new([
+static TEXTS: Texts = Texts::new([
     include_str!("../texts/en.ftl"),
     include_str!("../texts/de.ftl"),
     include_str!("../texts/fr.ftl"),
@@ -53,21 +52,27 @@ pub struct ChainOffice {
     services: HqServices,
     records: records::RecordCache,
     stock: stock::StockCache,
-    standings: Arc<standings::StandingCache>,
+    standings: standings::StandingCache,
 }
 
 /// Builds the pages for [`hq_http::HqConfig::pages`]. It must be called within the server's runtime.
 pub fn pages(services: HqServices) -> axum::Router {
-    let office = ChainOffice {
+    let office = Arc::new(ChainOffice {
         hq: services.hq().clone(),
         records: Default::default(),
         stock: Default::default(),
-        standings: standings::StandingCache::start(services.clone()),
+        standings: Default::default(),
         services,
-    };
+    });
 
-    let office = Arc::new(office);
-    tokio::spawn(office.clone().refresh_records());
+    let shared = office.clone();
+    tokio::spawn(async move {
+        tokio::select! {
+            () = shared.services.stopping() => {}
+            () = shared.standings.keep_fresh(&shared.hq) => {}
+            () = shared.clone().refresh_records() => {}
+        }
+    });
     office::router(office).layer(axum::middleware::map_request(add_client_info))
 }
 
@@ -114,19 +119,9 @@ fn actor(cx: &Cx) -> admin::Actor {
     cx.viewer.actor()
 }
 
-fn now_ms() -> u64 {
-    u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0)
-}
-
-fn random_bytes<const N: usize>() -> OfficeResult<[u8; N]> {
-    let mut bytes = [0; N];
-    getrandom::fill(&mut bytes).map_err(OfficeError::unavailable)?;
-    Ok(bytes)
-}
-
 /// Returns the pages that only head office has.
 pub fn routes() -> Vec<PageRoute> {
-    let areas = [
+    [
         administration::routes(),
         allocation::routes(),
         publishing::routes(),
@@ -134,8 +129,8 @@ pub fn routes() -> Vec<PageRoute> {
         sign_in::routes(),
         stores::routes(),
         today::routes(),
-    ];
-    areas.concat()
+    ]
+    .concat()
 }
 
 impl OfficeHost for ChainOffice {
@@ -175,7 +170,7 @@ impl OfficeHost for ChainOffice {
     }
 
     fn records(&self, cx: &Cx) -> OfficeResult<Arc<SiteRecords>> {
-        Ok(self.current_records(cx)?.site)
+        Ok(self.records_of(publish_scope(cx))?.site)
     }
 
     fn submit(&self, cx: &Cx, change: admin::AdminRequest) -> OfficeResult<SavedChange> {

@@ -5,7 +5,7 @@ use ledger::{ExceptionRecord, Settlement};
 use maud::{Markup, html};
 use office::pages::attention::AttentionItem;
 use office::table::{DataCell, DataTable};
-use office::widgets::{Tint, list_row, mark};
+use office::widgets::{Tint, list, list_row, mark};
 use office::{Cx, Icon, OfficeResult, PageResult, Permit, t};
 
 use crate::stores::{named_store, store_url};
@@ -13,13 +13,6 @@ use crate::{actor, head_office, now_ms, wait};
 
 pub(crate) fn describe(cx: &Cx, store: &ScopeStore, record: &ExceptionRecord) -> AttentionItem {
     AttentionItem::exception(cx, record, store.currency.parse().unwrap_or(cx.currency()))
-}
-
-fn decision(cx: &Cx, settled: Option<&Settlement>) -> DataCell {
-    let Some(Settlement { by, at, decision }) = settled else {
-        return DataCell::label(cx, "stores-problem-open");
-    };
-    DataCell::text(decision).note(&format!("{by} · {}", cx.when(at.unix_ms)))
 }
 
 pub(crate) fn problems_card(cx: &Cx, store: &ScopeStore) -> OfficeResult<Markup> {
@@ -34,12 +27,18 @@ pub(crate) fn problems_card(cx: &Cx, store: &ScopeStore) -> OfficeResult<Markup>
     let (offset, limit) = cx.paging();
     for record in wait(head_office(cx).store_exceptions(store.store, offset, limit))? {
         let item = describe(cx, store, &record);
+        let decision = match record.settled {
+            Some(Settlement { by, at, decision }) => {
+                DataCell::text(decision).note(&format!("{by} · {}", cx.when(at.unix_ms)))
+            }
+            None => DataCell::label(cx, "stores-problem-open"),
+        };
         table.row([
             DataCell::new(html! { (item.title) }, &item.detail).note(&item.detail),
             item.at_stake
                 .map(|it| DataCell::money(cx, it))
                 .unwrap_or_default(),
-            decision(cx, record.settled.as_ref()),
+            decision,
         ]);
     }
 
@@ -68,10 +67,7 @@ pub(crate) fn problems_card(cx: &Cx, store: &ScopeStore) -> OfficeResult<Markup>
             undo,
         ));
     }
-    Ok(cx.card(
-        title,
-        html! { .list { @for row in rows { (row) } } (table) },
-    ))
+    Ok(cx.card(title, html! { (list(rows)) (table) }))
 }
 
 pub(crate) fn revert_customers(cx: &Cx) -> PageResult {

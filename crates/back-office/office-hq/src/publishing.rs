@@ -5,15 +5,15 @@ use hq::{
     DraftState, EffectStage, KeptValue, ListedPublication, PublicationDraft, PublicationPurpose,
     PublicationSummary, PublishScope, PublishedChange, ScopeStore,
 };
-use maud::{Markup, html};
+use itertools::Itertools;
+use maud::{Markup, Render, html};
 use office::table::{DataCell, DataTable};
 use office::widgets::{Tint, icon_row, tag};
 use office::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, form, t};
 
 use crate::scope::{overlapping, scope_name};
 use crate::stores::store_url;
-use crate::{actor, now_ms};
-use crate::{chain, changes, head_office, stores_in_scope, wait};
+use crate::{actor, chain, changes, head_office, now_ms, stores_in_scope, wait};
 
 /// The number of publications on Today.
 const ROLLOUTS_SHOWN: usize = 3;
@@ -69,18 +69,18 @@ fn status(cx: &Cx, listed: &ListedPublication) -> (Tint, String, Markup) {
         count = count
     );
     let label = if !listed.is_compared {
-        t!(cx, "publishing-applied")
+        "publishing-applied"
     } else if done > 0
         && stages().all(|it| matches!(it, EffectStage::Waiting | EffectStage::Replaced))
     {
-        t!(cx, "publishing-replaced")
-    } else if stages().any(|it| it == EffectStage::Scheduled) {
-        t!(cx, "publishing-scheduled")
+        "publishing-replaced"
+    } else if stages().contains(&EffectStage::Scheduled) {
+        "publishing-scheduled"
     } else {
-        t!(cx, "publishing-in-effect")
+        "publishing-in-effect"
     };
 
-    let mut text = format!("{label} · {progress}");
+    let mut text = format!("{} · {progress}", t!(cx, label));
     let differing = stages().filter(|it| *it == EffectStage::Differs).count();
     if differing > 0 {
         text += &format!(" · {} ({differing})", t!(cx, "publishing-differs"));
@@ -94,7 +94,7 @@ fn status(cx: &Cx, listed: &ListedPublication) -> (Tint, String, Markup) {
 fn scope_names(cx: &Cx, stores: &[ScopeStore], summary: &PublicationSummary) -> String {
     let is_visible = |scope: &&PublishScope| stores.iter().any(|it| it.scopes().contains(scope));
     let scopes = summary.scopes.iter().filter(is_visible);
-    Vec::from_iter(scopes.map(|it| scope_name(cx, it, stores))).join(", ")
+    scopes.map(|it| scope_name(cx, it, stores)).join(", ")
 }
 
 /// Describes a number of changes by the first one.
@@ -124,7 +124,7 @@ fn listed_title(cx: &Cx, listed: &ListedPublication) -> String {
 }
 
 fn view_url(cx: &Cx, number: u64) -> String {
-    cx.url("/publishing/view", &[("number", &number.to_string())])
+    cx.link_with("/publishing/view", "number", &number.to_string())
 }
 
 pub(crate) fn person(actor: &str) -> &str {
@@ -170,9 +170,9 @@ pub(crate) fn local_promotions(cx: &Cx) -> OfficeResult<Markup> {
         .list {
             @for same in found.chunk_by(|one, other| one.0 == other.0) {
                 @let scope = &same[0].0;
-                @let names = Vec::from_iter(same.iter().map(|it| it.1.as_str())).join(" · ");
+                @let names = same.iter().map(|it| &it.1).join(" · ");
                 (icon_row(
-                    &cx.url("/promotions", &[("scope", &scope.to_string())]),
+                    &cx.link_with("/promotions", "scope", &scope.to_string()),
                     Tint::Info,
                     Icon::Map,
                     &scope_name(cx, scope, &stores),
@@ -257,9 +257,9 @@ fn values(cx: &Cx, record: &Record, other: Option<&Record>) -> String {
         (Record::Promotion(promotion), _) => return promotion.text.clone(),
         (Record::Settings(_), Some(other)) => {
             let changed = record.compare_fields(other).into_iter().filter(|it| it.1);
-            let lines =
-                changed.map(|(field, _)| format!("{field}: {:.500}", record.field_value(&field)));
-            return Vec::from_iter(lines).join(" · ");
+            return changed
+                .map(|(field, _)| format!("{field}: {:.500}", record.field_value(&field)))
+                .join(" · ");
         }
         (Record::Row(row), _) => Some(row.as_ref().clone()),
         _ => RowPatch::between(other, record, cx.currency()),
@@ -267,7 +267,10 @@ fn values(cx: &Cx, record: &Record, other: Option<&Record>) -> String {
 
     let mut cells = row.map(|row| row.cells).unwrap_or_default();
     cells.retain(|field, text| !(field.ends_with("_id") || field == "pin" || text.is_empty()));
-    Vec::from_iter(cells.iter().map(|(field, text)| format!("{field}: {text}"))).join(" · ")
+    cells
+        .iter()
+        .map(|(field, text)| format!("{field}: {text}"))
+        .join(" · ")
 }
 
 fn changes_table(cx: &Cx, changes: &[PublishedChange]) -> Markup {
@@ -293,7 +296,7 @@ fn changes_table(cx: &Cx, changes: &[PublishedChange]) -> Markup {
             cell(after, before),
         ]);
     }
-    html! { (table) }
+    table.render()
 }
 
 fn effects_table(cx: &Cx, stores: &[ScopeStore], listed: &ListedPublication) -> Markup {
@@ -310,8 +313,10 @@ fn effects_table(cx: &Cx, stores: &[ScopeStore], listed: &ListedPublication) -> 
         format!("{}{} ({source})", kept.record, price.unwrap_or_default())
     };
 
-    let mut effects = Vec::from_iter(&listed.effects);
-    effects.sort_by_key(|&it| (it.stage, &it.name));
+    let effects = listed
+        .effects
+        .iter()
+        .sorted_by_key(|&it| (it.stage, &it.name));
     let mut table = DataTable::new(cx, "progress", "nav-stores")
         .paged()
         .column("stores-store")
@@ -319,14 +324,14 @@ fn effects_table(cx: &Cx, stores: &[ScopeStore], listed: &ListedPublication) -> 
         .column("stores-status");
     for effect in cx.current_page(effects) {
         let (tint, status) = stage_label(cx, effect.stage);
-        let kept = Vec::from_iter(effect.differences.iter().map(&describe)).join("; ");
+        let kept = effect.differences.iter().map(&describe).join("; ");
         table.row([
             DataCell::text(&effect.name).link(&store_url(cx, effect.store)),
             DataCell::text(&effect.region),
             DataCell::tag(tint, &status).note(&kept),
         ]);
     }
-    html! { (table) }
+    table.render()
 }
 
 fn view(cx: &Cx) -> PageResult {
@@ -334,8 +339,8 @@ fn view(cx: &Cx) -> PageResult {
     let number = cx.param("number").parse().unwrap_or(0);
     let listed = publications(cx, &stores, number, 0..1)?
         .pop()
-        .filter(|it| it.summary.number == number);
-    let listed = listed.ok_or(OfficeError::NotFound)?;
+        .filter(|it| it.summary.number == number)
+        .ok_or(OfficeError::NotFound)?;
     let summary = &listed.summary;
     let shows_changes = cx.param("tab") == "changes";
     let (tint, status, bar) = status(cx, &listed);
@@ -365,7 +370,7 @@ fn view(cx: &Cx) -> PageResult {
         && chain(cx).covers(&cx.viewer, &summary.scopes[0])?;
     let actions = html! {
         @if may_withdraw {
-            (cx.action_button(&cx.url("/undo", &[("change", &format!("publication:{number}"))]), "publishing-withdraw"))
+            (cx.undo_button(&format!("publication:{number}"), "publishing-withdraw"))
         }
     };
     cx.page_with_actions(listed_title(cx, &listed), actions, body)

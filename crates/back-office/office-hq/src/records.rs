@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use catalog::{ItemId, Record};
 use hq::{PublishScope, RecordKey, RecordSection, RecordsUpdate, RecordsVersion, UpcomingRecord};
+use office::pages::items::ItemHost;
 use office::{Cx, OfficeResult, SiteRecords, UpcomingChange};
 use parking_lot::Mutex;
 
@@ -110,12 +111,15 @@ impl Cached {
     }
 }
 
-impl ChainOffice {
-    pub(crate) fn current_records(&self, cx: &Cx) -> OfficeResult<ScopeRecords> {
-        self.records_of(publish_scope(cx))
+impl ItemHost for ChainOffice {
+    fn photo(&self, cx: &Cx, item: &ItemId) -> OfficeResult<Vec<u8>> {
+        let photos = cx.once(|| Ok(self.records_of(publish_scope(cx))?.photos))?;
+        Ok(photos.get(item).cloned().unwrap_or_default())
     }
+}
 
-    /// Keeps the chain's records current until head office stops.
+impl ChainOffice {
+    /// Keeps the chain's records current until the future is dropped.
     pub(crate) async fn refresh_records(self: Arc<Self>) {
         loop {
             // A page that needs the records tries again, and reports any failure.
@@ -124,14 +128,11 @@ impl ChainOffice {
                 tokio::task::spawn_blocking(move || drop(office.records_of(PublishScope::Chain)))
                     .await;
 
-            tokio::select! {
-                () = self.services.stopping() => return,
-                () = tokio::time::sleep(REFRESH_INTERVAL) => {}
-            }
+            tokio::time::sleep(REFRESH_INTERVAL).await;
         }
     }
 
-    fn records_of(&self, scope: PublishScope) -> OfficeResult<ScopeRecords> {
+    pub(crate) fn records_of(&self, scope: PublishScope) -> OfficeResult<ScopeRecords> {
         let slot = self.records.slot(&scope);
         let mut cached = slot.lock();
         if cached.version.is_none() && scope != PublishScope::Chain {

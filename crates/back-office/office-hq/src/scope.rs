@@ -5,10 +5,7 @@ use std::sync::Arc;
 
 use catalog::{Settings, fold_text};
 use hq::{PublishScope, ScopeStore, StoreCondition};
-use jiff::Timestamp;
-use jiff::tz::TimeZone;
 use maud::html;
-use model::LocalTime;
 use office::widgets::{Tint, icon_row};
 use office::{
     Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, Site, Viewer, form, t,
@@ -136,11 +133,8 @@ pub(crate) fn site(
         }
     };
     let settings = office.display_settings(&stores)?;
-    let zone = TimeZone::get(&settings.time_zone).unwrap_or(TimeZone::UTC);
-    let now = LocalTime {
-        unix_ms: now_ms(),
-        offset_minutes: zone.to_offset(Timestamp::now()).seconds() / 60,
-    };
+    let now = office::local_time(&settings.time_zone, now_ms());
+
     let total = stores.len();
     stores.retain(|store| !store.is_in_contact(now.unix_ms));
     let away = office.standings(&stores)?;
@@ -196,7 +190,7 @@ fn picker(cx: &Cx) -> PageResult {
                 .list {
                     @for (name, note, symbol, scope) in &choices {
                         @let tint = if *scope == publish_scope(cx) { Tint::Info } else { Tint::Plain };
-                        (icon_row(&cx.url(path, &[("scope", &scope.to_string())]), tint, *symbol, name, note))
+                        (icon_row(&cx.link_with(path, "scope", &scope.to_string()), tint, *symbol, name, note))
                     }
                 }
                 @if choices.is_empty() { p.empty { (t!(cx, "table-empty")) } }

@@ -26,10 +26,10 @@ pub(crate) fn authenticate(office: &ChainOffice, secret: &str) -> OfficeResult<O
         permits: token.actor().permits,
         name: token.name,
         role: match token.scopes.last() {
-            Some(AccessScope::Admin) => "role-admin",
-            Some(AccessScope::Stores) => "role-manager",
-            Some(AccessScope::Publish) => "role-publisher",
-            _ => "role-viewer",
+            Some(AccessScope::Admin) => "admin",
+            Some(AccessScope::Stores) => "manager",
+            Some(AccessScope::Publish) => "publisher",
+            _ => "viewer",
         },
         region: token.region,
         token: secret.to_owned(),
@@ -44,7 +44,7 @@ fn page(cx: &Cx) -> PageResult {
         (form::buttons(cx, "sign-in-button", ""))
     };
     let body = html! {
-        (form::post(&cx.url("/sign-in", &[("back", cx.param("back"))]), fields))
+        (form::post(&cx.link_with("/sign-in", "back", cx.param("back")), fields))
         small { (t!(cx, "sign-in-first")) " " code { "lanemesh hq link" } }
     };
     cx.plain_page(&t!(cx, "sign-in-title"), body)
@@ -76,15 +76,16 @@ fn sign_in(cx: &Cx) -> PageResult {
 
 /// Accepts a link from `lanemesh hq link`, but only on head office's own machine.
 fn follow_link(cx: &Cx) -> PageResult {
-    match session(chain(cx), cx.param("token"))? {
-        Some(token) if token.name == ADMIN_SESSION_NAME && cx.client.address.is_loopback() => {
-            enter(cx, cx.param("token"), &token)
-        }
-        _ => {
-            cx.reject("", "sign-in-bad-link");
-            page(cx)
-        }
+    let secret = cx.param("token");
+    if let Some(token) = session(chain(cx), secret)?
+        && token.name == ADMIN_SESSION_NAME
+        && cx.client.address.is_loopback()
+    {
+        return enter(cx, secret, &token);
     }
+
+    cx.reject("", "sign-in-bad-link");
+    page(cx)
 }
 
 fn sign_out(cx: &Cx) -> PageResult {

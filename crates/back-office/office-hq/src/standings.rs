@@ -8,12 +8,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hq::{
-    DayFindingKind, HeadOffice, HqError, LaneContactState, PublishScope, ScopeStore,
-    StoreCondition, StoreStanding,
+    DayFindingKind, HeadOffice, HqError, PublishScope, ScopeStore, StoreCondition, StoreStanding,
 };
-use hq_http::HqServices;
 use ledger::StoreId;
-use model::BusinessDay;
+use model::{BusinessDay, LaneContactState};
 use office::{Cx, OfficeResult, t};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
@@ -54,19 +52,7 @@ pub(crate) async fn check(
 }
 
 impl StandingCache {
-    pub fn start(services: HqServices) -> Arc<StandingCache> {
-        let cache = Arc::new(StandingCache::default());
-        let shared = cache.clone();
-        tokio::spawn(async move {
-            tokio::select! {
-                () = services.stopping() => {}
-                () = shared.keep_fresh(services.hq()) => {}
-            }
-        });
-        cache
-    }
-
-    async fn keep_fresh(&self, hq: &HeadOffice) {
+    pub async fn keep_fresh(&self, hq: &HeadOffice) {
         self.needed.notified().await;
         loop {
             let checked =

@@ -2,13 +2,14 @@
 
 use catalog::fold_text;
 use hq::{
-    Completeness, DayFinding, DayFindingKind, EnrollmentOffer, LaneContactState, ScopeStore,
-    StoreCondition, StoreStanding,
+    Completeness, DayFinding, DayFindingKind, EnrollmentOffer, ScopeStore, StoreCondition,
+    StoreStanding,
 };
 use hq_http::EnrollmentCode;
+use itertools::Itertools;
 use ledger::StoreId;
-use maud::{Markup, html};
-use model::BusinessDay;
+use maud::{Markup, Render, html};
+use model::{BusinessDay, LaneContactState};
 use office::form::{self, field};
 use office::table::{DataCell, DataTable};
 use office::widgets::{self, Tint, icon_row, tag};
@@ -17,9 +18,7 @@ use office::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit,
 use crate::administration::{qr_code, secret_page};
 use crate::attention::{exceptions, is_incomplete};
 use crate::standings::{self, GRID_DAYS, is_offline};
-use crate::{
-    actor, chain, head_office, now_ms, problems, publish_scope, random_bytes, stores_in_scope, wait,
-};
+use crate::{actor, chain, head_office, now_ms, problems, publish_scope, stores_in_scope, wait};
 
 const NAME_CHARS_MAX: usize = 64;
 const OUTAGES_SHOWN: usize = 10;
@@ -53,8 +52,9 @@ pub(crate) fn add_button(cx: &Cx) -> Markup {
 pub(crate) fn named_store(cx: &Cx) -> OfficeResult<ScopeStore> {
     let scope = hq::PublishScope::Store(cx.parse_param("id")?);
     let found = wait(head_office(cx).stores_in(scope))?.pop();
-    let found = found.filter(|store| store.scopes().contains(&publish_scope(cx)));
-    found.ok_or(OfficeError::NotFound)
+    found
+        .filter(|store| store.scopes().contains(&publish_scope(cx)))
+        .ok_or(OfficeError::NotFound)
 }
 
 fn last_day(cx: &Cx) -> Option<BusinessDay> {
@@ -91,8 +91,8 @@ pub(crate) fn day_strip(cx: &Cx, days: &[(BusinessDay, Completeness)]) -> DataCe
     }
     let labels = days
         .iter()
-        .map(|(day, status)| format!("{}: {}", cx.date(*day), t!(cx, status_id(*status))));
-    let labels = Vec::from_iter(labels);
+        .map(|(day, status)| format!("{}: {}", cx.date(*day), t!(cx, status_id(*status))))
+        .collect_vec();
     let shown = html! {
         span.day-strip role="img" aria-label=(labels.join(", ")) {
             @for ((_, status), label) in days.iter().zip(&labels) { span.day-mark.(status_id(*status)) title=(label) {} }
@@ -143,7 +143,7 @@ fn grid_table(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
             ),
         ]);
     }
-    Ok(html! { (table) })
+    Ok(table.render())
 }
 
 fn grid(cx: &Cx) -> PageResult {
@@ -183,7 +183,7 @@ fn grid(cx: &Cx) -> PageResult {
             .legend { @for id in [Complete, Partial, Missing, Closed].map(status_id) { span.row { span.day-mark.(id) {} (t!(cx, id)) } } }
             #results { (grid_table(cx, &cx.current_page(shown.cloned()))?) }
         }
-        (form::filters(cx, &["tab", "q"], html! { (last) }))
+        (form::filters(cx, &["tab", "q"], last.render()))
         small { (t!(cx, "stores-complete-hint")) }
     };
     cx.page_with_actions("nav-stores", add_button(cx), body)
@@ -197,8 +197,11 @@ fn days_card(cx: &Cx, standing: &StoreStanding) -> Markup {
         .numeric("nav-receipts");
     for verdict in standing.days.iter().rev() {
         let id = status_id(verdict.status);
-        let reasons =
-            Vec::from_iter(verdict.reasons.iter().map(|it| finding_text(cx, it))).join(" ");
+        let reasons = verdict
+            .reasons
+            .iter()
+            .map(|it| finding_text(cx, it))
+            .join(" ");
         let status = html! { span.row { span.day-mark.(id) {} (t!(cx, id)) } };
         table.row([
             DataCell::new(
@@ -238,7 +241,7 @@ fn view(cx: &Cx) -> PageResult {
     let standing = &standings[&store.store];
     let outages =
         wait(head_office(cx).store_outages(store.store, None, Some(OUTAGES_SHOWN)))?.items;
-    let inside = |path| cx.url(path, &[("scope", &format!("store:{}", store.store))]);
+    let inside = |path| cx.link_with(path, "scope", &format!("store:{}", store.store));
     let (tint, status) = condition(cx, standing);
     let health = &standing.health;
     let facts = [
@@ -287,8 +290,10 @@ fn view(cx: &Cx) -> PageResult {
     )
 }
 
-fn region_field(cx: &Cx, region: &str) -> Markup {
-    html! { (field(cx, "region", "stores-region").value(region).hint("stores-region-hint")) }
+fn region_field(cx: &Cx, region: &str) -> impl Render {
+    field(cx, "region", "stores-region")
+        .value(region)
+        .hint("stores-region-hint")
 }
 
 /// Reads the optional field `region`.
@@ -313,43 +318,29 @@ fn add(cx: &Cx) -> PageResult {
         .or_else(|| read_region(cx))
         .unwrap_or_default();
     match cx.read_text("name", NAME_CHARS_MAX) {
-        Some(name) if !cx.has_errors() => show_code(
-            cx,
-            EnrollmentOffer {
-                name,
-                region,
-                store: None,
-            },
-        ),
+        Some(name) if !cx.has_errors() => show_code(cx, name, region, None),
         _ => new_form(cx),
     }
 }
 
 fn renew(cx: &Cx) -> PageResult {
-    let ScopeStore {
-        store,
-        name,
-        region,
-        ..
-    } = named_store(cx)?;
-    show_code(
-        cx,
-        EnrollmentOffer {
-            name,
-            region,
-            store: Some(store),
-        },
-    )
+    let store = named_store(cx)?;
+    show_code(cx, store.name, store.region, Some(store.store))
 }
 
-fn show_code(cx: &Cx, offer: EnrollmentOffer) -> PageResult {
-    let secret = random_bytes()?;
+fn show_code(cx: &Cx, name: String, region: String, store: Option<StoreId>) -> PageResult {
+    let offer = EnrollmentOffer {
+        name,
+        region,
+        store,
+    };
+    let secret = form::random_bytes()?;
     let title = t!(cx, "stores-code-title", store = offer.name);
     let expires_ms =
         wait(head_office(cx).issue_enrollment_code(&actor(cx), offer, &secret, now_ms()))?;
     let code = EnrollmentCode::new(chain(cx).services.address().clone(), secret).to_string();
     let hint = html! { p { (t!(cx, "stores-code-hint", time = cx.when(expires_ms))) } (qr_code(&code, &title)?) };
-    secret_page(cx, &title, hint, &code, "/stores")
+    secret_page(cx, title, hint, &code, "/stores")
 }
 
 fn set_region(cx: &Cx) -> PageResult {

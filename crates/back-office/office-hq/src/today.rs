@@ -99,23 +99,22 @@ fn outage_notice(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
     outages.retain(|it| {
         it.subject == OutageSubject::HeadOffice && it.receipts > 0 && it.until_ms.is_some()
     });
-    let text = outages
-        .iter()
-        .max_by_key(|it| it.receipts)
-        .and_then(|outage| {
-            let store = stores.iter().find(|it| it.store == outage.store)?;
-            let from = cx.when(outage.from_ms);
-            let until = cx.when(outage.until_ms?);
-            Some(t!(
-                cx,
-                "chain-outage",
-                store = store.name,
-                from = from,
-                until = until,
-                count = outage.receipts
-            ))
-        });
-    Ok(html! { @if let Some(text) = text { (cx.notice(Tint::Good, &text)) } })
+
+    if let Some(outage) = outages.iter().max_by_key(|it| it.receipts)
+        && let Some(store) = stores.iter().find(|it| it.store == outage.store)
+        && let Some(until_ms) = outage.until_ms
+    {
+        let text = t!(
+            cx,
+            "chain-outage",
+            store = store.name,
+            from = cx.when(outage.from_ms),
+            until = cx.when(until_ms),
+            count = outage.receipts
+        );
+        return Ok(cx.notice(Tint::Good, text));
+    }
+    Ok(html! {})
 }
 
 /// The sales of each region or store.
@@ -223,7 +222,9 @@ fn breakdown(cx: &Cx, stores: &[ScopeStore], standings: &Standings) -> OfficeRes
     for ((name, key, currency), stores) in cx.current_page(groups) {
         let name = match name.as_str() {
             "" => DataCell::label(cx, "stores-no-region"),
-            name => DataCell::text(name).link(&cx.url("/", &[("scope", &format!("{kind}:{key}"))])),
+            name => {
+                DataCell::text(name).link(&cx.link_with("/", "scope", &format!("{kind}:{key}")))
+            }
         };
         let mut cells = vec![name, reporting_cell(cx, &stores, standings)];
         cells.extend(figures.cells(cx, &key, currency));

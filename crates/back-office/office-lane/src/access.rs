@@ -7,9 +7,8 @@ mod connections;
 mod listeners;
 mod pages;
 
-use catalog::Role;
 use lane::office::access::{AccessCall, AccessReply, ApprovalStop};
-use office::{Cx, OfficeError, OfficeResult, Permit, Viewer, t};
+use office::{Cx, OfficeError, OfficeResult, Permit, Viewer};
 
 pub(crate) use certificates::StoreCertificates;
 pub(crate) use listeners::serve;
@@ -18,10 +17,7 @@ pub(crate) use pages::routes;
 use crate::LaneOffice;
 
 fn ask(office: &LaneOffice, call: AccessCall) -> OfficeResult<AccessReply> {
-    office
-        .link
-        .ask(&crate::Message::Access(call))
-        .map_err(crate::internal)
+    Ok(office.link.ask(&crate::Message::Access(call))?)
 }
 
 pub(crate) fn authenticate(office: &LaneOffice, token: &str) -> OfficeResult<Option<Viewer>> {
@@ -31,16 +27,11 @@ pub(crate) fn authenticate(office: &LaneOffice, token: &str) -> OfficeResult<Opt
     let AccessReply::User(user) = ask(office, call)? else {
         return Ok(None);
     };
-    let role = match user.role {
-        Role::Cashier => "role-cashier",
-        Role::Supervisor => "role-supervisor",
-        Role::Manager => "role-manager",
-    };
     let settings = office::OfficeHost::site(office, None, None)?.settings;
     Ok(Some(Viewer {
         id: user.id.0,
         name: user.name,
-        role,
+        role: user.role.into(),
         permits: Permit::of_role(user.role, &settings),
         region: None,
         token: token.to_owned(),
@@ -49,13 +40,13 @@ pub(crate) fn authenticate(office: &LaneOffice, token: &str) -> OfficeResult<Opt
 
 /// Explains why a request that needs someone at a register did not proceed.
 pub(crate) fn explain(cx: &Cx, stop: ApprovalStop) -> OfficeError {
-    OfficeError::Invalid(match stop {
+    cx.invalid(match stop {
         ApprovalStop::Waiting { code, summary } => {
             return OfficeError::NeedsApproval { code, summary };
         }
-        ApprovalStop::Declined => t!(cx, "access-declined"),
-        ApprovalStop::Expired => t!(cx, "access-expired"),
-        ApprovalStop::TooMany => t!(cx, "access-too-many"),
-        ApprovalStop::NeedsWindow => t!(cx, "access-needs-window"),
+        ApprovalStop::Declined => "access-declined",
+        ApprovalStop::Expired => "access-expired",
+        ApprovalStop::TooMany => "access-too-many",
+        ApprovalStop::NeedsWindow => "access-needs-window",
     })
 }

@@ -95,9 +95,6 @@ impl AttentionHost for LaneOffice {
             accept_published: decision == "theirs",
         };
         self.call(cx, call)?;
-        Ok(SavedChange {
-            id: None,
-            status: String::new(),
-        })
+        Ok(SavedChange::default())
     }
 }

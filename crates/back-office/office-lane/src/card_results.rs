@@ -45,7 +45,7 @@ fn page(cx: &Cx) -> PageResult {
         @if let Some(count) = imported { (cx.notice(Tint::Good, t!(cx, "cards-imported", count = cx.number(count)))) }
         p { (t!(cx, "cards-waiting", count = cx.number(exposure.payments), total = cx.money(total))) }
         (field(cx, "file", "cards-file").kind("file").hint("cards-hint"))
-        .row { button.btn.primary { (t!(cx, "cards-import")) } }
+        .row { button.btn.go { (t!(cx, "cards-import")) } }
     };
     let body = html! { .card.pad { (form::upload(&cx.own_url(), fields)) } };
     cx.page("accounting-cards", body)

@@ -2,6 +2,7 @@
 
 use api::{AdminReply, QueryReply};
 use catalog::Record;
+use itertools::{Itertools, chain};
 use ledger::ReplacedRecord;
 use maud::{Markup, html};
 use office::table::{DataCell, DataTable};
@@ -45,7 +46,7 @@ impl LaneOffice {
                 view.status.lanes.len(),
             )
         });
-        let mut status = match lanes {
+        let spread = match lanes {
             Ok((connected, all)) if connected == all && (progress.is_committed || all == 1) => {
                 t!(cx, "changes-everywhere", count = all)
             }
@@ -55,40 +56,29 @@ impl LaneOffice {
             Ok((connected, all)) if connected == all => t!(cx, "changes-sending"),
             _ => t!(cx, "changes-only-here"),
         };
-        for reason in progress.skipped.iter().take(NAMED_MAX) {
-            status = format!("{status} {reason}");
-        }
-        if progress.skipped.len() > NAMED_MAX {
-            let more = t!(
-                cx,
-                "changes-more",
-                count = progress.skipped.len() - NAMED_MAX
-            );
-            status = format!("{status} {more}");
-        }
-
+        let unnamed = more(cx, progress.skipped.len(), NAMED_MAX);
+        let reasons = progress.skipped.into_iter().take(NAMED_MAX);
         Ok(SavedChange {
             id: progress.id,
-            status,
+            status: chain!([spread], reasons, unnamed).join(" "),
         })
     }
 }
 
 /// Describes a change of `total` records by the first few.
 fn describe(cx: &Cx, records: &SiteRecords, first: &[ReplacedRecord], total: usize) -> String {
-    let mut named = Vec::from_iter(
-        first
-            .iter()
-            .map(|change| cx.describe_change(records, change.before.as_ref(), &change.after)),
-    );
-    named.dedup();
-    let more = total.saturating_sub(first.len());
-    named.extend((more > 0).then(|| t!(cx, "changes-more", count = more)));
-    named.join(" · ")
+    let named = first
+        .iter()
+        .map(|change| cx.describe_change(records, change.before.as_ref(), &change.after));
+    named
+        .dedup()
+        .chain(more(cx, total, first.len()))
+        .join(" · ")
 }
 
-fn undo_button(cx: &Cx, id: &str, label: &'static str) -> Markup {
-    cx.action_button(&cx.url("/undo", &[("change", id)]), label)
+/// Says how many of `total` things are not named, if there are any.
+fn more(cx: &Cx, total: usize, named: usize) -> Option<String> {
+    (total > named).then(|| t!(cx, "changes-more", count = total - named))
 }
 
 fn scheduled_row(cx: &Cx, records: &SiteRecords, change: &office::UpcomingChange) -> Markup {
@@ -114,7 +104,7 @@ fn scheduled_row(cx: &Cx, records: &SiteRecords, change: &office::UpcomingChange
         author = change.author
     );
     let cancel =
-        html! { @if !change.id.is_empty() { (undo_button(cx, &change.id, "changes-cancel")) } };
+        html! { @if !change.id.is_empty() { (cx.undo_button(&change.id, "changes-cancel")) } };
     list_row(
         "",
         mark(Tint::Info, Icon::CalendarClock),
@@ -160,11 +150,7 @@ fn page(cx: &Cx) -> PageResult {
                 DataCell::default()
             } else {
                 DataCell::new(
-                    undo_button(
-                        cx,
-                        &lane::office::format_change_id(change.id),
-                        "undo-button",
-                    ),
+                    cx.undo_button(&lane::office::format_change_id(change.id), "undo-button"),
                     "",
                 )
             },

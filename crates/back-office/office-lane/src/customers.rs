@@ -63,10 +63,11 @@ impl CustomerHost for LaneOffice {
     }
 
     fn merge_customers(&self, cx: &Cx, from: &CustomerId, into: &CustomerId) -> OfficeResult<()> {
-        let from = from.clone();
-        let into = into.clone();
-        self.call(cx, Query::CustomerDesk(CustomerCall::Merge { from, into }))
-            .map(drop)
+        let call = CustomerCall::Merge {
+            from: from.clone(),
+            into: into.clone(),
+        };
+        self.call(cx, Query::CustomerDesk(call)).map(drop)
     }
 
     fn erase_customer(&self, cx: &Cx, id: &CustomerId, summary: String) -> OfficeResult<()> {

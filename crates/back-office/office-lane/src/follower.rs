@@ -10,12 +10,12 @@ use std::time::Duration;
 
 use api::LaneView;
 use ledger::{Entry, Head, LaneId, LaneRecord, Seq, StoreView};
-use office::{Cx, OfficeResult, t};
+use office::{Cx, OfficeError, OfficeResult, t};
 use parking_lot::Mutex;
 use reports::{ReportCursor, ReportFile};
 
+use crate::LaneOffice;
 use crate::link::{Message, StateKind};
-use crate::{LaneOffice, internal};
 
 const REPORTS_FILE: &str = "reports.db";
 const BATCH_ENTRIES: usize = 2000;
@@ -77,16 +77,11 @@ impl LogWalk {
 
 impl Follower {
     pub fn open(dir: &Path, view: &LaneView) -> OfficeResult<Follower> {
-        let file = ReportFile::open(&dir.join(REPORTS_FILE), view.store, &view.store_name);
         Ok(Follower {
-            file: file?,
+            file: ReportFile::open(&dir.join(REPORTS_FILE), view.store, &view.store_name)?,
             walk: Mutex::default(),
             backlog: Mutex::new(Backlog::Empty),
         })
-    }
-
-    pub fn cursors(&self) -> OfficeResult<BTreeMap<LaneId, ReportCursor>> {
-        self.file.cursors().map_err(internal)
     }
 
     /// Returns the oldest sealed entry that the reports lack.
@@ -95,7 +90,7 @@ impl Follower {
         store: &StoreView<'_>,
         lanes: &[LaneRecord],
     ) -> OfficeResult<Option<(LaneId, Seq)>> {
-        let cursors = self.cursors()?;
+        let cursors = self.file.cursors()?;
         let mut behind = Vec::new();
         for LaneRecord { lane, .. } in lanes {
             let ReportCursor { head, at_ms } = cursors.get(lane).copied().unwrap_or_default();
@@ -109,7 +104,7 @@ impl Follower {
     /// Counts the committed entries that the reports lack. Empties the reports if they followed a branch of
     /// a journal that the store has rejected.
     fn lacking(&self, lanes: &[LaneRecord]) -> OfficeResult<u64> {
-        let mut cursors = self.cursors()?;
+        let mut cursors = self.file.cursors()?;
         let has_forked = |lane: &LaneRecord| {
             let head = cursors.get(&lane.lane).map(|cursor| cursor.head);
             head.is_some_and(|head| head.next_seq == lane.head.next_seq && head != lane.head)
@@ -130,16 +125,17 @@ impl LaneOffice {
     /// Keeps the reports up to date for as long as the process runs.
     pub(crate) fn follow(&self) {
         loop {
-            match self.advance() {
+            let pause = match self.advance() {
                 Backlog::Empty => {
                     self.refresh_stock();
-                    std::thread::sleep(POLL_INTERVAL);
+                    POLL_INTERVAL
                 }
                 // The pause lets a page that is waiting for the lock take its turn.
-                Backlog::Working { .. } => std::thread::sleep(Duration::from_millis(2)),
-                Backlog::Waiting { .. } => std::thread::sleep(SEGMENT_DELAY),
-                Backlog::Failed => std::thread::sleep(RETRY_DELAY),
-            }
+                Backlog::Working { .. } => Duration::from_millis(2),
+                Backlog::Waiting { .. } => SEGMENT_DELAY,
+                Backlog::Failed => RETRY_DELAY,
+            };
+            std::thread::sleep(pause);
         }
     }
 
@@ -213,7 +209,9 @@ impl LaneOffice {
             match self.follower.lacking(&lanes)? {
                 0 => {}
                 _ if position >= count && walk.length == walk.end => {
-                    return Err(internal("the reports did not accept all committed entries"));
+                    return Err(OfficeError::unavailable(
+                        "the reports did not accept all committed entries",
+                    ));
                 }
                 lacking => return Ok(working(lacking)),
             }
@@ -228,7 +226,7 @@ impl LaneOffice {
 
     fn apply_uncommitted(&self, lanes: &[LaneRecord]) -> OfficeResult<Backlog> {
         let heads: BTreeMap<LaneId, Head> = self.link.ask(&Message::Heads)?;
-        let cursors = self.follower.cursors()?;
+        let cursors = self.follower.file.cursors()?;
         let mut backlog = Backlog::Empty;
         for (lane, head) in heads {
             let known = cursors.get(&lane).copied().unwrap_or_default().head;
@@ -256,7 +254,7 @@ impl LaneOffice {
         if entries.len() < BATCH_ENTRIES {
             self.records.observe(entries);
         }
-        self.follower.file.apply(lanes, entries).map_err(internal)
+        Ok(self.follower.file.apply(lanes, entries)?)
     }
 }
 

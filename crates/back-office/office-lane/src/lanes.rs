@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use api::{LaneView, PrinterStatus, Query, QueryReply};
+use api::{LaneView, Query, QueryReply};
 use maud::{Markup, Render, html};
-use model::BusinessDay;
-use office::pages::lanes::{LaneAvailability, LaneOverview, LanesHost};
+use model::{BusinessDay, LaneContactState};
+use office::pages::lanes::{LaneOverview, LanesHost};
 use office::table::{DataCell, DataTable};
 use office::widgets::{Tint, facts};
 use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, form, t};
@@ -15,6 +15,7 @@ use crate::changes::author_name;
 use crate::{LaneOffice, lane_office};
 
 /// The latest join code. Only the session that asked for it sees it.
+#[derive(Clone)]
 pub(crate) struct IssuedCode {
     token: String,
     code: String,
@@ -33,18 +34,18 @@ pub(crate) fn routes() -> Vec<PageRoute> {
 /// Counts the lanes that are connected, and those that should be.
 pub(crate) fn count_connected(view: &LaneView) -> (usize, usize) {
     let lanes = || view.status.lanes.iter();
-    let connected = lanes().filter(|lane| availability(lane) == LaneAvailability::Running);
-    let expected = lanes().filter(|lane| availability(lane) != LaneAvailability::SwitchedOff);
+    let connected = lanes().filter(|lane| availability(lane) == LaneContactState::Running);
+    let expected = lanes().filter(|lane| availability(lane) != LaneContactState::SwitchedOff);
     (connected.count(), expected.count())
 }
 
-fn availability(lane: &api::PeerStatus) -> LaneAvailability {
+fn availability(lane: &api::PeerStatus) -> LaneContactState {
     if lane.this_lane || lane.reachable {
-        LaneAvailability::Running
+        LaneContactState::Running
     } else if lane.switched_off {
-        LaneAvailability::SwitchedOff
+        LaneContactState::SwitchedOff
     } else {
-        LaneAvailability::Unreachable
+        LaneContactState::Unreachable
     }
 }
 
@@ -89,7 +90,7 @@ impl LaneOffice {
         last: BusinessDay,
     ) -> OfficeResult<Vec<String>> {
         let view = self.view()?;
-        let cursors = self.follower.cursors()?;
+        let cursors = self.follower.file.cursors()?;
         let lanes = self.read(|store| store.lanes())?;
         let sentences = lanes.iter().filter_map(|lane| {
             let since_ms = cursors
@@ -110,7 +111,7 @@ impl LaneOffice {
                 .lanes
                 .iter()
                 .find(|peer| peer.lane == lane.lane)?;
-            (availability(peer) == LaneAvailability::Unreachable)
+            (availability(peer) == LaneContactState::Unreachable)
                 .then(|| t!(cx, "lanes-silent", number = number, since = since))
         });
         Ok(sentences.collect())
@@ -119,10 +120,10 @@ impl LaneOffice {
 
 fn chosen_lane(cx: &Cx) -> OfficeResult<ledger::LaneRecord> {
     let lanes = lane_office(cx).read(|store| store.lanes())?;
-    let found = lanes
+    lanes
         .into_iter()
-        .find(|lane| lane.number.to_string() == cx.param("number"));
-    found.ok_or(OfficeError::NotFound)
+        .find(|lane| lane.number.to_string() == cx.param("number"))
+        .ok_or(OfficeError::NotFound)
 }
 
 fn details(cx: &Cx) -> PageResult {
@@ -131,8 +132,7 @@ fn details(cx: &Cx) -> PageResult {
         .host
         .lanes(cx)?
         .into_iter()
-        .find(|lane| lane.lane == record.lane);
-    let lane = if record.is_member() { lane } else { None };
+        .find(|lane| lane.lane == record.lane && record.is_member());
     let retire = html! {
         p { (t!(cx, "lanes-retire-help")) }
         @if lane.as_ref().is_some_and(|lane| lane.is_serving) {
@@ -160,7 +160,7 @@ fn details(cx: &Cx) -> PageResult {
 fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Markup> {
     let office = lane_office(cx);
     let view = office.view()?;
-    let cursors = office.follower.cursors()?;
+    let cursors = office.follower.file.cursors()?;
     let state = |fault| match (lane.release.is_empty(), lane.faults.contains(&fault)) {
         (true, _) => String::new(),
         (false, true) => t!(cx, "nav-attention"),
@@ -168,23 +168,21 @@ fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Markup> {
     };
     let printer = match &view.status.printer {
         _ if !lane.is_serving => state(LaneFault::Printer),
-        Some(PrinterStatus {
-            error: Some(error), ..
-        }) => i18n::without_details(error),
-        Some(PrinterStatus {
-            name: Some(name), ..
-        }) => name.clone(),
+        Some(printer) if let Some(error) = &printer.error => i18n::without_details(error),
+        Some(printer) if let Some(name) = &printer.name => name.clone(),
         _ => t!(cx, "lanes-no-printer"),
     };
     let last = cursors.get(&lane.lane).map(|cursor| cx.when(cursor.at_ms));
     let rows = [
-        (t!(cx, "lanes-number"), lane.number.to_string()),
-        (t!(cx, "lanes-last-activity"), last.unwrap_or_default()),
-        (t!(cx, "lanes-version"), lane.release.clone()),
-        (t!(cx, "lanes-printer"), printer),
-        (t!(cx, "lanes-disk"), state(LaneFault::Disk)),
-        (t!(cx, "lanes-clock"), state(LaneFault::Clock)),
-    ];
+        ("lanes-number", lane.number.to_string()),
+        ("lanes-last-activity", last.unwrap_or_default()),
+        ("lanes-version", lane.release.clone()),
+        ("lanes-printer", printer),
+        ("lanes-disk", state(LaneFault::Disk)),
+        ("lanes-clock", state(LaneFault::Clock)),
+    ]
+    .map(|(label, value)| (t!(cx, label), value));
+
     Ok(html! {
         @if lane.is_serving {
             @for warning in &view.status.warnings {
@@ -195,7 +193,7 @@ fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Markup> {
     })
 }
 
-fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<Markup> {
+fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<impl Render> {
     let sets = lane_office(cx).read(|store| store.change_sets_of(lane))?;
     let records = cx.records()?;
     let mut table = DataTable::new(cx, "changes", "lanes-changes")
@@ -213,7 +211,7 @@ fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<Markup> {
             DataCell::time(cx, set.at_ms),
         ]);
     }
-    Ok(table.render())
+    Ok(table)
 }
 
 /// Makes a change to the store's membership, which needs a quorum.
@@ -246,21 +244,17 @@ fn retire(cx: &Cx) -> PageResult {
 }
 
 fn add_page(cx: &Cx) -> PageResult {
-    let issued = lane_office(cx)
-        .join_code
-        .lock()
-        .as_ref()
-        .and_then(|issued| {
-            let is_shown =
-                issued.token == cx.viewer.token && issued.expires_ms > cx.site.now.unix_ms;
-            (is_shown && cx.has("issued")).then(|| (issued.code.clone(), issued.expires_ms))
-        });
+    let latest = lane_office(cx).join_code.lock().clone();
+    let issued = latest.filter(|it| {
+        cx.has("issued") && it.token == cx.viewer.token && it.expires_ms > cx.site.now.unix_ms
+    });
+
     let body = html! {
         section.card.pad.stack {
             p { (t!(cx, "lanes-add-help")) }
-            @if let Some((code, expires_ms)) = issued {
-                p.big { (code) }
-                p.soft { (t!(cx, "lanes-code-valid", until = cx.when(expires_ms))) }
+            @if let Some(issued) = issued {
+                p.big { (issued.code) }
+                p.soft { (t!(cx, "lanes-code-valid", until = cx.when(issued.expires_ms))) }
             } @else {
                 (form::post("/lanes/add", form::buttons(cx, "lanes-get-code", "/lanes")))
             }

@@ -10,7 +10,6 @@ mod card_results;
 mod changes;
 mod customers;
 mod follower;
-mod items;
 mod lanes;
 mod link;
 mod receipts;
@@ -40,7 +39,7 @@ pub use link::serve_link;
 use link::{Link, Message, StateKind};
 
 /// The messages of the pages that only a lane has.
-pub static TEXTS: i18n::Texts = i18n::Texts::new([
+static TEXTS: i18n::Texts = i18n::Texts::new([
     include_str!("../texts/en.ftl"),
     include_str!("../texts/de.ftl"),
     include_str!("../texts/fr.ftl"),
@@ -73,14 +72,14 @@ pub async fn run(dir: &Path, key: LinkKey) -> io::Result<()> {
 
 /// Returns the pages that only a lane has.
 pub fn routes() -> Vec<PageRoute> {
-    let areas = [
+    [
         access::routes(),
         card_results::routes(),
         changes::routes(),
         lanes::routes(),
         staff::routes(),
-    ];
-    areas.concat()
+    ]
+    .concat()
 }
 
 /// Returns the host of one of this crate's own pages.
@@ -88,12 +87,8 @@ fn lane_office(cx: &Cx) -> &LaneOffice {
     cx.host_as()
 }
 
-fn internal(error: impl ToString) -> OfficeError {
-    OfficeError::Unavailable(error.to_string())
-}
-
 fn unexpected_reply() -> OfficeError {
-    internal("the lane answered a different query")
+    OfficeError::unavailable("the lane answered a different query")
 }
 
 fn from_problem(problem: LaneProblem) -> OfficeError {
@@ -106,7 +101,7 @@ fn from_problem(problem: LaneProblem) -> OfficeError {
             OfficeError::Invalid(format!("{message} {hint}").trim_end().to_owned())
         }
         other => match i18n::only_details(other.message()) {
-            Some(details) => internal(details),
+            Some(details) => OfficeError::unavailable(details),
             None => OfficeError::Invalid(i18n::without_details(other.message())),
         },
     }
@@ -121,8 +116,8 @@ impl LaneOffice {
             lane: view.lane,
             link,
             follower: follower::Follower::open(dir, &view)?,
-            records: records::RecordCache::default(),
-            stock: stock::StockCache::default(),
+            records: Default::default(),
+            stock: Default::default(),
             certificates: Mutex::default(),
             join_code: Mutex::default(),
         })
@@ -241,7 +236,7 @@ impl OfficeHost for LaneOffice {
 
     fn report(&self, query: &mut dyn FnMut(&dyn ReportDb)) -> OfficeResult<()> {
         self.refresh_reports();
-        self.follower.file.read(query).map_err(internal)
+        Ok(self.follower.file.read(query)?)
     }
 
     fn missing(&self, cx: &Cx, first: BusinessDay, last: BusinessDay) -> OfficeResult<Vec<String>> {

@@ -307,12 +307,11 @@ impl RemoteTables<'_> {
             action: "read",
             reason,
         };
-        let connection = self.connection.take();
-        let mut connection =
-            connection.ok_or_else(|| error("an earlier read failed".to_owned()))?;
-        let response = connection
-            .ask(read)
-            .map_err(|fault| error(fault.to_string()))?;
+        let mut connection = self
+            .connection
+            .take()
+            .ok_or_else(|| error("an earlier read failed".to_owned()))?;
+        let response = connection.ask(read).map_err(failed).map_err(error)?;
         self.connection.replace(Some(connection));
         Ok(response)
     }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use catalog::{BookVersion, Item, ItemId, Record, Reference};
 use ledger::{Entry, Fact, Revision, StoreView, TableError};
-use office::{OfficeResult, SiteRecords, UpcomingChange};
+use office::pages::items::ItemHost;
+use office::{Cx, OfficeResult, SiteRecords, UpcomingChange};
 use parking_lot::Mutex;
 
 use crate::LaneOffice;
@@ -73,15 +74,18 @@ impl RecordCache {
         };
         let version = store.version();
         let scheduled = store.scheduled_change_sets()?;
-        let departments = store.departments()?;
-        let taxes = store.taxes()?;
-        let employees = store.employees()?;
-        records.departments = departments
+        records.departments = store
+            .departments()?
             .into_iter()
             .map(|it| (it.id.clone(), it))
             .collect();
-        records.taxes = taxes.into_iter().map(|it| (it.id.clone(), it)).collect();
-        records.employees = employees
+        records.taxes = store
+            .taxes()?
+            .into_iter()
+            .map(|it| (it.id.clone(), it))
+            .collect();
+        records.employees = store
+            .employees()?
             .into_iter()
             .map(|it| (it.id.clone(), it))
             .collect();
@@ -203,5 +207,15 @@ impl LaneOffice {
         }
         let loaded = self.read(|store| self.records.load(store, cached.take()))?;
         Ok(cached.insert(loaded).records.clone())
+    }
+}
+
+impl ItemHost for LaneOffice {
+    fn photo(&self, _: &Cx, item: &ItemId) -> OfficeResult<Vec<u8>> {
+        Ok(self.read(|store| store.photo(item))?.jpeg)
+    }
+
+    fn remove_sample_data(&self, cx: &Cx) -> OfficeResult<()> {
+        self.call(cx, api::Query::RemoveSampleData).map(drop)
     }
 }

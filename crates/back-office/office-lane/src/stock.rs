@@ -164,7 +164,7 @@ impl LaneOffice {
         cached.set_promised(self.promised_stock()?);
         if !cached.has_increases {
             self.refresh_reports();
-            let cursors = self.follower.cursors()?;
+            let cursors = self.follower.file.cursors()?;
             let is_reported = |(lane, end): (&LaneId, &Seq)| {
                 cursors.get(lane).map_or(1, |it| it.head.next_seq) >= *end
             };

@@ -20,8 +20,8 @@ pub(crate) fn page(cx: &Cx) -> PageResult {
     ];
     let chosen = periods
         .iter()
-        .find(|(minutes, _)| cx.param("minutes") == minutes.to_string());
-    let chosen = chosen.map_or(LIVE_MINUTES, |(minutes, _)| *minutes);
+        .find(|(minutes, _)| cx.param("minutes") == minutes.to_string())
+        .map_or(LIVE_MINUTES, |(minutes, _)| *minutes);
     let period_ms = chosen * 60_000;
     let token = cx.viewer.token.clone();
     let bundle: Option<FlightBundle> = lane_office(cx)
@@ -66,13 +66,11 @@ fn summary(cx: &Cx, bundle: &FlightBundle, number: u32, window: &FlightPeriod) -
         let periods = lane.running(window, &|status| status.mode != ModeKind::Connected);
         let seconds = periods.iter().map(|it| it.end - it.start).sum::<u64>() / 1000;
         let time = format!("{} min {} s", cx.number(seconds / 60), seconds % 60);
-        let sales = cx.number(lane.sales(window).len());
-        let refusals = cx.number(lane.refusals(window));
         t!(
             cx,
             "timeline-summary",
-            sales = sales,
-            refusals = refusals,
+            sales = cx.number(lane.sales(window).len()),
+            refusals = cx.number(lane.refusals(window)),
             time = time
         )
     });

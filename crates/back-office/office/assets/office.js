@@ -112,6 +112,12 @@ document.addEventListener("click", (event) => {
 
 document.addEventListener("keydown", (event) => {
   if (event.key === "Escape") document.querySelector("[data-escape]")?.click();
+
+  // A scanner ends each code with Enter, which must not submit the form around a search field.
+  if (event.key === "Enter" && event.target.closest("[data-no-submit]")) {
+    event.preventDefault();
+    event.target.select();
+  }
 });
 
 // Typing replaces a number instead of adding digits to it.
@@ -223,11 +229,3 @@ for (const tab of document.querySelectorAll(".report-tabs [aria-current]")) {
     stops[stops.indexOf(event.target) + step]?.focus();
   });
 }
-
-// A scanner ends each code with Enter, which must not submit the form around a search field.
-document.addEventListener("keydown", (event) => {
-  if (event.key === "Enter" && event.target.closest("[data-no-submit]")) {
-    event.preventDefault();
-    event.target.select();
-  }
-});

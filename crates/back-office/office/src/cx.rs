@@ -203,9 +203,14 @@ impl Cx {
         self.url(path, &[])
     }
 
+    /// Builds a link with one parameter.
+    pub fn link_with(&self, path: &str, name: &str, value: &str) -> String {
+        self.url(path, &[(name, value)])
+    }
+
     /// Returns the URL of the page about one record.
     pub fn link_to(&self, path: &str, id: &str) -> String {
-        self.url(path, &[("id", id)])
+        self.link_with(path, "id", id)
     }
 
     pub fn own_url(&self) -> String {
@@ -254,7 +259,7 @@ impl Cx {
 
     /// Like [`Cx::done`], with an Undo button that posts a `back` field to `undo_url`.
     pub fn done_with_undo(&self, url: &str, message: impl Label, undo_url: &str) -> PageResult {
-        let message = String::from_iter(message.localize(self).chars().take(TOAST_CHARS_MAX));
+        let message = format!("{:.TOAST_CHARS_MAX$}", message.localize(self));
         let toast = hex::encode(format!("{undo_url} {message}"));
         let cookie = format!("{}.{toast}", self.sign(&toast));
         Ok(self.set_cookie(self.redirect(url)?, TOAST_COOKIE, &cookie, 60))
@@ -283,7 +288,7 @@ impl Cx {
 
     /// Returns the URL that reverts a change, or an empty string if nothing changed.
     pub fn undo_url(&self, saved: &SavedChange) -> String {
-        let url = |id| self.url("/undo", &[("change", id)]);
+        let url = |id| self.link_with("/undo", "change", id);
         saved.id.as_deref().map(url).unwrap_or_default()
     }
 

@@ -94,6 +94,17 @@ impl Cx {
         page(self)
     }
 
+    /// Like [`Cx::save_form`], for a change of one record.
+    pub fn save_record(
+        &self,
+        record: catalog::Record,
+        next: &str,
+        message: impl Label,
+        page: Page,
+    ) -> PageResult {
+        self.save_form(AdminCommand::SaveRecords(vec![record]), next, message, page)
+    }
+
     /// Turns values and message ids into the options of a field.
     pub fn options(&self, options: &[(&str, &str)]) -> Vec<(String, String)> {
         Vec::from_iter(
@@ -193,9 +204,14 @@ impl Cx {
 
 /// Renders the hidden field that makes each copy of a form unique. Every form that posts must contain it.
 pub fn nonce() -> Markup {
-    let mut bytes = [0; 16];
-    getrandom::fill(&mut bytes).expect("the operating system provides randomness");
+    let bytes = random_bytes::<16>().expect("the operating system provides randomness");
     hidden("_form", &hex::encode(bytes))
+}
+
+pub fn random_bytes<const N: usize>() -> OfficeResult<[u8; N]> {
+    let mut bytes = [0; N];
+    getrandom::fill(&mut bytes).map_err(OfficeError::unavailable)?;
+    Ok(bytes)
 }
 
 pub fn hidden(name: &str, value: &str) -> Markup {
@@ -218,10 +234,15 @@ impl Cx {
         html! {
             form.inline method="post" action=(url) {
                 (nonce())
-                @if !self.is_post { (hidden("back", &self.here(&[]))) }
+                @if !self.is_post { (hidden("back", &self.own_url())) }
                 button.btn.s { (label.localize(self)) }
             }
         }
+    }
+
+    /// Renders an [`Cx::action_button`] that reverts a change.
+    pub fn undo_button(&self, change: &str, label: impl Label) -> Markup {
+        self.action_button(&self.link_with("/undo", "change", change), label)
     }
 
     /// Renders a page that consists of one form, which posts to the same address.
@@ -315,9 +336,9 @@ pub fn field<'a>(cx: &'a Cx, name: &str, label: impl Label) -> FormField<'a> {
 
 impl FormField<'_> {
     /// Sets the initial value. A posted value takes precedence.
-    pub fn value(self, value: impl Display) -> Self {
-        let value = value.to_string();
-        Self { value, ..self }
+    pub fn value(mut self, value: impl Display) -> Self {
+        self.value = value.to_string();
+        self
     }
 
     /// Sets the element's id, which is needed if several fields on a page have the same name.
@@ -325,9 +346,9 @@ impl FormField<'_> {
         Self { id, ..self }
     }
 
-    pub fn hint(self, hint: impl Label) -> Self {
-        let hint = hint.localize(self.cx);
-        Self { hint, ..self }
+    pub fn hint(mut self, hint: impl Label) -> Self {
+        self.hint = hint.localize(self.cx);
+        self
     }
 
     pub fn autocomplete(mut self, purpose: &'static str) -> Self {
@@ -394,8 +415,7 @@ impl FormField<'_> {
 
 impl Render for FormField<'_> {
     fn render(&self) -> Markup {
-        let id = &self.id;
-        let name = &self.name;
+        let FormField { id, name, .. } = self;
         let value = self.current();
         let error = self.cx.error(name);
         let invalid = error.as_ref().map(|_| "true");

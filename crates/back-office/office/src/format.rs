@@ -4,7 +4,6 @@ use std::fmt::Display;
 
 use catalog::Record;
 use jiff::Timestamp;
-use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use model::{BusinessDay, LocalTime};
 use money::{Currency, Money, Quantity};
@@ -72,20 +71,20 @@ impl Cx {
 
     /// Formats a day as `Friday`.
     pub fn weekday(&self, day: BusinessDay) -> String {
-        let index = civil(day).weekday().to_monday_zero_offset();
+        let index = day.date().weekday().to_monday_zero_offset();
         nth_word(&t!(self, "calendar-weekdays"), index)
     }
 
     /// Formats a day's month as `October 2026`.
     pub fn month(&self, day: BusinessDay) -> String {
-        let name = nth_word(&t!(self, "calendar-months"), civil(day).month() - 1);
-        format!("{name} {}", civil(day).year())
+        let name = nth_word(&t!(self, "calendar-months"), day.date().month() - 1);
+        format!("{name} {}", day.date().year())
     }
 
     /// Formats a day as `Oct 16`.
     pub fn short_date(&self, day: BusinessDay) -> String {
-        let month = nth_word(&t!(self, "calendar-short-months"), civil(day).month() - 1);
-        t!(self, "calendar-day", day = civil(day).day(), month = month)
+        let month = nth_word(&t!(self, "calendar-short-months"), day.date().month() - 1);
+        t!(self, "calendar-day", day = day.date().day(), month = month)
     }
 
     /// Says what a change did, with the names of items and the labels of fields that the pages use.
@@ -124,12 +123,7 @@ impl Cx {
 
     /// Converts a Unix time to the site's time zone.
     pub fn local(&self, unix_ms: u64) -> LocalTime {
-        let zone = TimeZone::get(&self.site.settings.time_zone).unwrap_or(TimeZone::UTC);
-        let at = Timestamp::from_millisecond(unix_ms.cast_signed()).unwrap_or(Timestamp::MAX);
-        LocalTime {
-            unix_ms,
-            offset_minutes: zone.to_offset(at).seconds() / 60,
-        }
+        local_time(&self.site.settings.time_zone, unix_ms)
     }
 
     pub fn day_at(&self, unix_ms: u64) -> BusinessDay {
@@ -158,15 +152,21 @@ impl Cx {
     }
 }
 
+/// Converts a Unix time to a time zone, or to UTC if the zone is unknown.
+pub fn local_time(zone: &str, unix_ms: u64) -> LocalTime {
+    let zone = TimeZone::get(zone).unwrap_or(TimeZone::UTC);
+    let at = Timestamp::from_millisecond(unix_ms.cast_signed()).unwrap_or(Timestamp::MAX);
+    LocalTime {
+        unix_ms,
+        offset_minutes: zone.to_offset(at).seconds() / 60,
+    }
+}
+
 /// Returns `part / whole` in percent, with one decimal place.
 pub(crate) fn percentage(part: i64, whole: i64) -> Option<String> {
     // Adding zero turns a negative zero into a positive one.
     let tenths = (part as f64 * 1000.0 / whole as f64).round() + 0.0;
     (whole != 0).then(|| format!("{:.1}", tenths / 10.0))
-}
-
-pub(crate) fn civil(day: BusinessDay) -> Date {
-    day.to_string().parse().unwrap_or_default()
 }
 
 fn nth_word(list: &str, index: i8) -> String {

@@ -88,7 +88,7 @@ pub struct Viewer {
     /// The recorded author: an employee number, or `user:NAME` for an operator.
     pub id: String,
     pub name: String,
-    /// The id of the message that names the role, such as `role-manager`.
+    /// The role, such as `manager`, which is shown as the message `role-manager`.
     pub role: &'static str,
     pub permits: BTreeSet<Permit>,
     /// The region that the user is limited to.
@@ -151,7 +151,7 @@ pub struct UpcomingChange {
 }
 
 /// The result of a change.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct SavedChange {
     /// The argument for [`OfficeHost::undo`], or `None` if nothing changed.
     pub id: Option<String>,

@@ -257,7 +257,7 @@ fn site_badge(cx: &Cx) -> Markup {
     html! {
         @if cx.site.is_head_office {
             @let section = sections(cx).find(|it| it.contains(&cx.path)).map_or("/", |it| it.0);
-            a.shop.card href=(cx.url("/scope", &[("back", section)])) { (content) (icon(Icon::ChevronsUpDown)) }
+            a.shop.card href=(cx.link_with("/scope", "back", section)) { (content) (icon(Icon::ChevronsUpDown)) }
         } @else {
             .shop { (content) }
         }
@@ -269,7 +269,7 @@ fn user_badge(cx: &Cx) -> Markup {
     let initials = String::from_iter(words.filter_map(|word| word.chars().next()));
     html! {
         span.face aria-hidden="true" { (initials.to_uppercase()) }
-        span.grow { (cx.viewer.name) small { (t!(cx, format!("role-{}", cx.viewer.role.trim_start_matches("role-")))) } }
+        span.grow { (cx.viewer.name) small { (t!(cx, format!("role-{}", cx.viewer.role))) } }
     }
 }
 

@@ -20,6 +20,7 @@ pub mod widgets;
 
 pub use admin::Permit;
 pub use cx::{ClientInfo, Cx, UploadedFile};
+pub use format::local_time;
 pub use host::{OfficeHost, SavedChange, Site, SiteRecords, UpcomingChange, Viewer};
 pub use layout::KIOSK_COOKIE;
 pub use lucide_icons::Icon;

@@ -5,7 +5,6 @@
 //! - The content security policy allows no inline script, and nothing from another origin.
 //! - Only a user who may use a route can send it a large body.
 
-use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
@@ -44,13 +43,6 @@ const FIELDS_MAX: usize = 20_000;
 /// Chromium keeps a name's address for a minute whatever its lifetime, but separately for each port. Cookies
 /// and accepted certificates hold for all ports, so a page whose lane has stopped continues at the next one.
 pub const STORE_PORTS: [u16; 4] = [8643, 8644, 8645, 8646];
-
-const DEFAULT_HEADERS: [(&str, &str); 4] = [
-    ("x-content-type-options", "nosniff"),
-    ("referrer-policy", "same-origin"),
-    ("cross-origin-resource-policy", "same-origin"),
-    ("cache-control", "no-store"),
-];
 
 pub(crate) type Page = fn(&Cx) -> PageResult;
 
@@ -94,7 +86,8 @@ impl PageRoute {
 
 struct Server {
     host: Arc<dyn OfficeHost>,
-    routes: BTreeMap<(bool, &'static str), PageRoute>,
+    /// The last route that matches a request serves it.
+    routes: Vec<PageRoute>,
     renders: Arc<Semaphore>,
     anonymous_renders: Arc<Semaphore>,
 }
@@ -115,13 +108,9 @@ pub fn all_routes(own: Vec<PageRoute>) -> Vec<PageRoute> {
 
 /// Returns a router whose fallback serves all of a host's pages.
 pub fn router(host: Arc<dyn OfficeHost>) -> axum::Router {
-    let routes = all_routes(host.routes());
     let server = Server {
+        routes: all_routes(host.routes()),
         host,
-        routes: routes
-            .into_iter()
-            .map(|it| ((it.is_post, it.path), it))
-            .collect(),
         renders: Arc::new(Semaphore::new(RENDERS_MAX)),
         anonymous_renders: Arc::new(Semaphore::new(ANONYMOUS_RENDERS_MAX)),
     };
@@ -150,10 +139,15 @@ async fn handle(State(server): State<Arc<Server>>, request: Request) -> Response
             headers.append(name, value);
         }
     }
-    for (name, value) in DEFAULT_HEADERS
-        .into_iter()
-        .chain([("content-security-policy", &*policy)])
-    {
+
+    let defaults = [
+        ("x-content-type-options", "nosniff"),
+        ("referrer-policy", "same-origin"),
+        ("cross-origin-resource-policy", "same-origin"),
+        ("cache-control", "no-store"),
+        ("content-security-policy", policy.as_str()),
+    ];
+    for (name, value) in defaults {
         if let Ok(value) = HeaderValue::from_str(value) {
             headers.entry(name).or_insert(value);
         }
@@ -181,7 +175,11 @@ impl Server {
             Ok(cx) => cx,
             Err(reply) => return Ok(reply),
         };
-        let route = self.routes.get(&(cx.is_post, cx.path.as_str())).copied();
+        let route = self
+            .routes
+            .iter()
+            .copied()
+            .rfind(|it| it.is_post == cx.is_post && it.path == cx.path);
         if cx.is_post && route.is_some_and(|route| cx.may(route.permit)) {
             read_form(&mut cx, body).await?;
         }
@@ -242,10 +240,7 @@ fn refusal(parts: &Parts, has_name: &dyn Fn(&str) -> bool) -> Option<(u16, &'sta
     }
 
     let origin = header(&parts.headers, "origin").unwrap_or_default();
-    if store_origins(&parts.headers)
-        .iter()
-        .any(|own| own == origin)
-    {
+    if store_origins(&parts.headers).contains(&origin.to_owned()) {
         return None;
     }
 

@@ -5,6 +5,7 @@
 
 use std::fmt::Display;
 
+use itertools::chain;
 use maud::{Markup, Render, html};
 use model::BusinessDay;
 use money::{Money, Quantity};
@@ -12,7 +13,7 @@ use reports::accounting::escape_formula;
 
 use crate::format::percentage;
 use crate::widgets::{Tint, icon, tag};
-use crate::{Cx, Icon, Label, PageReply, t};
+use crate::{Cx, Icon, Label, OfficeError, PageReply, t};
 
 const PAGE_ROWS: usize = 50;
 /// The maximum number of rows in an export. A larger export is refused rather than cut short.
@@ -105,15 +106,15 @@ impl DataCell {
         DataCell::new(cx.when(unix_ms).render(), cx.local(unix_ms))
     }
 
-    pub fn link(self, url: &str) -> DataCell {
-        let shown = html! { a href=(url) { (self.shown) } };
-        DataCell { shown, ..self }
+    pub fn link(mut self, url: &str) -> DataCell {
+        self.shown = html! { a href=(url) { (self.shown) } };
+        self
     }
 
     /// Adds a second line, which is not exported.
-    pub fn note(self, note: &str) -> DataCell {
-        let shown = html! { (self.shown) small { (note) } };
-        DataCell { shown, ..self }
+    pub fn note(mut self, note: &str) -> DataCell {
+        self.shown = html! { (self.shown) small { (note) } };
+        self
     }
 }
 
@@ -185,22 +186,22 @@ impl<'a> DataTable<'a> {
     }
 
     /// Sets the text that replaces a table without rows.
-    pub fn when_empty(self, empty: impl Label) -> Self {
-        let empty = empty.localize(self.cx);
-        Self { empty, ..self }
+    pub fn when_empty(mut self, empty: impl Label) -> Self {
+        self.empty = empty.localize(self.cx);
+        self
     }
 
     pub fn row(&mut self, cells: impl IntoIterator<Item = DataCell>) {
         self.rows.push(Vec::from_iter(cells));
     }
 
-    /// Adds a row of totals, which is not exported.
-    pub fn total(&mut self, cells: Vec<DataCell>) {
-        self.totals.push(cells);
+    /// Adds a row of totals, which is not exported. The cells follow its label.
+    pub fn total(&mut self, label: impl Label, cells: impl IntoIterator<Item = DataCell>) {
+        let label = DataCell::label(self.cx, label);
+        self.totals.push(chain([label], cells).collect());
     }
 
     fn export(&self) -> crate::PageResult {
-        use crate::OfficeError;
         if self.rows.len() > EXPORT_ROWS_MAX {
             let reason = t!(self.cx, "table-too-large", count = EXPORT_ROWS_MAX);
             return Err(OfficeError::Invalid(reason));
@@ -271,16 +272,16 @@ impl Render for DataTable<'_> {
 /// Renders links to the previous and the next value of the parameter `page`, which starts at 1.
 pub fn pager(cx: &Cx, has_more: bool) -> Markup {
     let page = cx.page_number();
-    let link = |page: usize, symbol, label: String| {
+    let link = |page: usize, symbol, label: &str| {
         let url = cx.here(&[("page", &page.to_string())]);
-        html! { a.btn.s href=(url) aria-label=(label) { (icon(symbol)) } }
+        html! { a.btn.s href=(url) aria-label=(t!(cx, label)) { (icon(symbol)) } }
     };
     html! {
         @if page > 1 || has_more {
             .row {
                 span.soft { (t!(cx, "table-page", page = page)) }
-                @if page > 1 { (link(page - 1, Icon::ChevronLeft, t!(cx, "table-previous"))) }
-                @if has_more { (link(page + 1, Icon::ChevronRight, t!(cx, "table-next"))) }
+                @if page > 1 { (link(page - 1, Icon::ChevronLeft, "table-previous")) }
+                @if has_more { (link(page + 1, Icon::ChevronRight, "table-next")) }
             }
         }
     }

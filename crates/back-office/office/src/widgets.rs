@@ -6,7 +6,8 @@ use model::BusinessDay;
 use crate::{Cx, Icon, Label, OfficeResult, form, t};
 
 /// The color of a tag, a mark or a notice. The text always carries the meaning as well.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub enum Tint {
     Plain,
     Good,
@@ -15,30 +16,18 @@ pub enum Tint {
     Stop,
 }
 
-impl Tint {
-    pub fn class(self) -> &'static str {
-        match self {
-            Tint::Plain => "plain",
-            Tint::Good => "good",
-            Tint::Info => "info",
-            Tint::Warn => "warn",
-            Tint::Stop => "stop",
-        }
-    }
-}
-
 /// Renders a decorative icon, which screen readers skip.
 pub fn icon(symbol: Icon) -> Markup {
     html! { i aria-hidden="true" data-icon=(symbol.unicode()) {} }
 }
 
 pub fn tag(tint: Tint, text: &str) -> Markup {
-    html! { span.tag.(tint.class()) { (text) } }
+    html! { span.tag.(tint) { (text) } }
 }
 
 /// Renders an icon on a rounded square.
 pub fn mark(tint: Tint, symbol: Icon) -> Markup {
-    html! { span.mark.(tint.class()) { (icon(symbol)) } }
+    html! { span.mark.(tint) { (icon(symbol)) } }
 }
 
 impl Cx {
@@ -57,6 +46,11 @@ impl Cx {
         html! { a.btn.go href=(self.link(path)) { (icon(symbol)) (t!(self, label)) } }
     }
 
+    /// Renders a tag with a message.
+    pub fn tag(&self, tint: Tint, id: &str) -> Markup {
+        tag(tint, &t!(self, id))
+    }
+
     pub fn small_button(&self, url: &str, label: &str) -> Markup {
         html! { a.btn.s href=(url) { (t!(self, label)) } }
     }
@@ -72,7 +66,7 @@ impl Cx {
             Tint::Good => Icon::CircleCheck,
             Tint::Warn | Tint::Stop => Icon::TriangleAlert,
         };
-        html! { p.notice.(tint.class()) { (icon(symbol)) span { (text.localize(self)) } } }
+        html! { p.notice.(tint) { (icon(symbol)) span { (text.localize(self)) } } }
     }
 
     /// Renders a notice for each reason why a report on these days may be incomplete.
@@ -92,7 +86,7 @@ impl Cx {
     }
 
     /// Renders a labeled number for a `.figures` row. It is a link unless `url` is empty.
-    pub fn figure(&self, label: impl Label, value: &str, url: &str) -> Markup {
+    pub fn figure(&self, label: impl Label, value: impl Render, url: &str) -> Markup {
         let content = html! { small { (label.localize(self)) } b { (value) } };
         html! { @if url.is_empty() { div { (content) } } @else { a href=(url) { (content) } } }
     }
@@ -131,17 +125,15 @@ impl Cx {
 
 /// Renders a notice if a list of one item's sales from `first` onward lacks its oldest rows.
 pub(crate) fn pruned_lines(cx: &Cx, first: BusinessDay) -> OfficeResult<Markup> {
-    let kept = match cx.site.scope {
-        reports::ReportScope::Store(store) if !cx.site.is_head_office => {
-            cx.report(|db| reports::first_kept_day(db, store))?
-        }
-        _ => None,
-    };
-    Ok(
-        html! { @if let Some(day) = kept.filter(|day| *day > first) {
-            .pad { (cx.notice(Tint::Info, t!(cx, "receipts-pruned", day = cx.date(day)))) }
-        } },
-    )
+    if let reports::ReportScope::Store(store) = cx.site.scope
+        && !cx.site.is_head_office
+        && let Some(day) = cx.report(|db| reports::first_kept_day(db, store))?
+        && day > first
+    {
+        let text = t!(cx, "receipts-pruned", day = cx.date(day));
+        return Ok(html! { .pad { (cx.notice(Tint::Info, text)) } });
+    }
+    Ok(html! {})
 }
 
 pub fn list(rows: impl IntoIterator<Item = impl Render>) -> Markup {

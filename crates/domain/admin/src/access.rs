@@ -4,18 +4,28 @@
 //! module is the only place that maps them. The permissions for selling are checked by the `sale` crate.
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::str::FromStr;
 
 use catalog::{Employee, Permission, Role, Settings, TokenScope};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use strum::VariantArray;
 
 use crate::AdminRefusal;
 
 /// Something that a person or a program may see or do.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    VariantArray,
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum Permit {
@@ -64,29 +74,7 @@ pub enum Permit {
 }
 
 impl Permit {
-    pub const ALL: [Permit; 21] = [
-        Permit::Public,
-        Permit::View,
-        Permit::Stock,
-        Permit::Reports,
-        Permit::Costs,
-        Permit::Customers,
-        Permit::AddItems,
-        Permit::Catalog,
-        Permit::Promotions,
-        Permit::Settings,
-        Permit::Security,
-        Permit::Staff,
-        Permit::EditCustomers,
-        Permit::CustomerTerms,
-        Permit::MergeCustomers,
-        Permit::EraseCustomers,
-        Permit::Edit,
-        Permit::Invite,
-        Permit::Manage,
-        Permit::Metrics,
-        Permit::Admin,
-    ];
+    pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
     /// Returns the permit for changing a top-level setting.
     pub fn for_setting(name: &str) -> Permit {
@@ -181,9 +169,20 @@ impl Permit {
 
 /// A named set of permits at head office.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    strum::Display,
 )]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum AccessScope {
     /// Read stores, totals, health and publications.
     Read,
@@ -209,12 +208,6 @@ impl AccessScope {
         AccessScope::Metrics,
         AccessScope::Admin,
     ];
-}
-
-impl fmt::Display for AccessScope {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.serialize(f)
-    }
 }
 
 impl FromStr for AccessScope {

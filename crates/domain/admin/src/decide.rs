@@ -27,11 +27,7 @@ fn try_decide(
     let mut inherited_costs = Vec::new();
     let records = match request.command {
         AdminCommand::SaveItem { item, fields } => items::save(item, &fields, state)?,
-        AdminCommand::SaveProduct(fields) => {
-            let product = products::save(&fields, state)?;
-            inherited_costs = product.inherited_costs;
-            product.records
-        }
+        AdminCommand::SaveProduct(fields) => products::save(&fields, &mut inherited_costs, state)?,
         AdminCommand::SaveEmployee(edit) => vec![employees::save(edit, state)?],
         AdminCommand::SetTiles { page, codes } => vec![items::set_tiles(page, codes, state)?],
         AdminCommand::SaveRecords(records) => records,
@@ -108,41 +104,42 @@ fn command_permit(command: &AdminCommand) -> Option<Permit> {
 
 /// Checks that the actor may write these fields of a record.
 fn authorize(actor: &Actor, record: &Record, fields: &[RecordField]) -> Result<(), AdminRefusal> {
-    const CUSTOMERS: &[Permit] = &[Permit::EditCustomers, Permit::CustomerTerms];
-
-    let permits: &[Permit] = match record {
+    let permit = match record {
         Record::Item(_)
         | Record::Department(_)
         | Record::Tax(_)
         | Record::Recall(_)
         | Record::Photo(_)
-        | Record::Stock { .. } => &[Permit::Catalog],
-        Record::Employee(_) => &[Permit::Staff],
-        Record::Customer(_) => CUSTOMERS,
-        Record::Promotion(_) | Record::Promotions(_) => &[Permit::Promotions],
+        | Record::Stock { .. } => Permit::Catalog,
+        Record::Employee(_) => Permit::Staff,
+        Record::Customer(_) => Permit::CustomerTerms,
+        Record::Promotion(_) | Record::Promotions(_) => Permit::Promotions,
         Record::Settings(_) => {
             for name in fields {
                 actor.require(Permit::for_setting(name))?;
             }
-            &[Permit::Settings]
+            Permit::Settings
         }
-        Record::SettingsPatch(text) => {
-            let named: toml::Table = text.parse().unwrap_or_default();
-            for name in named.keys() {
-                actor.require(Permit::for_setting(name))?;
+        Record::SettingsPatch(_) => {
+            for name in record.stated_fields() {
+                actor.require(Permit::for_setting(&name))?;
             }
-            &[Permit::Settings]
+            Permit::Settings
         }
         Record::Row(row) => match row.kind {
             ImportKind::Items
             | ImportKind::Departments
             | ImportKind::Taxes
-            | ImportKind::Recalls => &[Permit::Catalog],
-            ImportKind::Employees => &[Permit::Staff],
-            ImportKind::Customers | ImportKind::GiftCards => CUSTOMERS,
+            | ImportKind::Recalls => Permit::Catalog,
+            ImportKind::Employees => Permit::Staff,
+            ImportKind::Customers | ImportKind::GiftCards => Permit::CustomerTerms,
         },
     };
-    permits.iter().try_for_each(|permit| actor.require(*permit))
+
+    if permit == Permit::CustomerTerms {
+        actor.require(Permit::EditCustomers)?;
+    }
+    actor.require(permit)
 }
 
 /// Returns the current version of a record. Kinds that are always written as they come have none.

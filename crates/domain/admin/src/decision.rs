@@ -1,7 +1,5 @@
 //! The outcomes of a request.
 
-use std::fmt;
-
 use catalog::{Language, Locale, Record, RecordField};
 use i18n::Note;
 use model::Refusal;
@@ -54,8 +52,9 @@ impl Question {
 }
 
 /// The reason why a request was refused. A refused request has no effect.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
 #[serde(rename_all = "kebab-case")]
+#[display("{}", self.localize(Language::English))]
 pub enum AdminRefusal {
     /// The actor lacks this permit.
     Forbidden(Permit),
@@ -101,11 +100,5 @@ impl AdminRefusal {
             AdminRefusal::Invalid { reason, .. } => reason.localize(locale),
             AdminRefusal::Unusable(reason) => reason.clone(),
         }
-    }
-}
-
-impl fmt::Display for AdminRefusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.localize(Language::English))
     }
 }

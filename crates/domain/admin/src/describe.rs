@@ -2,6 +2,7 @@
 
 use catalog::{ItemId, PromotionSection, Record};
 use i18n::{Locale, history};
+use itertools::Itertools;
 
 /// The number of changed fields that are named.
 const FIELDS_NAMED_MAX: usize = 3;
@@ -57,7 +58,7 @@ pub fn describe_with(
     };
 
     let name = &name_of(after);
-    let changed = |old: String, new: String| history::Changed { name, old, new }.localize(locale);
+    let changed = |[old, new]: [String; 2]| history::Changed { name, old, new }.localize(locale);
     let was_inactive =
         before.is_some_and(is_removed) && matches!(after, Record::Item(_) | Record::Employee(_));
     let before = before.filter(|it| !is_removed(it) || is_removed(after));
@@ -81,25 +82,13 @@ pub fn describe_with(
         (None, _) if was_inactive => history::Restored { name }.localize(locale),
         (None, _) => history::Added { name }.localize(locale),
         (Some(Record::Item(old)), Record::Item(new)) if old.exact_price() != new.exact_price() => {
-            changed(
-                locale.format_price(old.exact_price()),
-                locale.format_price(new.exact_price()),
-            )
+            changed([old, new].map(|item| locale.format_price(item.exact_price())))
         }
-        (Some(Record::Tax(old)), Record::Tax(new)) if old.rate != new.rate => changed(
-            locale.format_percent(old.rate),
-            locale.format_percent(new.rate),
-        ),
+        (Some(Record::Tax(old)), Record::Tax(new)) if old.rate != new.rate => {
+            changed([old, new].map(|tax| locale.format_percent(tax.rate)))
+        }
         (Some(Record::Employee(old)), Record::Employee(new)) if old.role != new.role => {
-            let [old, new] = [old.role, new.role].map(|role| match role {
-                catalog::Role::Cashier => i18n::role::CASHIER,
-                catalog::Role::Supervisor => i18n::role::SUPERVISOR,
-                catalog::Role::Manager => i18n::role::MANAGER,
-            });
-            changed(
-                old.localize(locale).to_owned(),
-                new.localize(locale).to_owned(),
-            )
+            changed([old, new].map(|employee| employee.role.localize(locale)))
         }
         (Some(Record::Employee(old)), Record::Employee(new)) if old.pin_hash != new.pin_hash => {
             history::NewPin { name }.localize(locale)
@@ -118,7 +107,7 @@ pub fn describe_with(
         (Some(old), _) => {
             let fields = old.compare_fields(after).into_iter().filter(|it| it.1);
             let fields = fields.filter_map(|(field, _)| names(Mention::Field(&field)));
-            let fields = Vec::from_iter(fields.take(FIELDS_NAMED_MAX)).join(", ");
+            let fields = fields.take(FIELDS_NAMED_MAX).join(", ");
 
             let edited = history::Edited { name }.localize(locale);
             if fields.is_empty() {

@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use catalog::{BookVersion, Item, ItemId, Language, ProductId, fold_text};
+use itertools::Itertools;
 
 use ranking::Subject;
 
@@ -103,7 +104,7 @@ impl ItemIndex {
 
         // Strip the two-character prefix that identifies the code type.
         let codes = item.codes.iter().map(|code| fold_text(&code.key()[2..]));
-        let codes = Vec::from_iter(codes.chain(item.brand.as_deref().map(fold_text))).join(" ");
+        let codes = codes.chain(item.brand.as_deref().map(fold_text)).join(" ");
         let name = fold_text(&item.description);
         let department = fold_text(&item.department.0);
         let text = format!("\n{name}\t{department}\t{codes}\t{}", item.id);
@@ -143,7 +144,7 @@ impl ItemIndex {
     /// Returns up to `limit` items that match all the words, best first. If a word is unknown or nothing
     /// matches, one typo is allowed per word. Archived items come last, if they are wanted at all.
     pub fn find(&self, words: &str, limit: usize, with_archived: bool) -> Vec<ItemId> {
-        let words: Vec<String> = words.split_whitespace().map(fold_text).collect();
+        let words = words.split_whitespace().map(fold_text).collect_vec();
         let search = |matches: Matcher| {
             let mut rows = self.candidate_rows(&words, matches);
             let archived = take_rows(&mut rows, &self.archived);
@@ -254,7 +255,7 @@ impl ItemIndex {
 
     fn rows_starting_with(&self, word: &str) -> RowSet {
         let first = words_of(word).next().unwrap_or_default();
-        let mut rows = vec![0; self.pages.len() * PAGE_GROUPS];
+        let mut rows = vec![0; self.archived.len()];
         let prefix = if is_word(first) { first } else { "" };
         self.first_words
             .add_matching_rows(&mut rows, prefix, |known| {
@@ -385,12 +386,12 @@ fn may_be_mistyped(word: &str) -> bool {
 
 impl Row<'_> {
     fn read(row: &str) -> Option<Row<'_>> {
-        let mut fields = row.split('\t');
+        let (name, department, codes, id) = row.split('\t').next_tuple()?;
         Some(Row {
-            name: fields.next()?,
-            department: fields.next()?,
-            codes: fields.next()?,
-            id: fields.next()?,
+            name,
+            department,
+            codes,
+            id,
         })
     }
 
@@ -466,7 +467,7 @@ mod tests {
 
     #[test]
     fn items_are_found_by_any_of_their_words() {
-        let mut index = ItemIndex::new(BookVersion(1), Language::English);
+        let mut index = ItemIndex::default();
         for (id, name, department) in [
             ("4011", "Bananas", "produce"),
             ("4012", "Chips, banana", "snacks"),
@@ -480,11 +481,11 @@ mod tests {
             index.push(&item(id, name, department));
         }
         let check = |words: &str, expected: &[&str]| {
-            let found: Vec<String> = index
+            let found = index
                 .find(words, 9, false)
                 .into_iter()
                 .map(|id| id.0)
-                .collect();
+                .collect_vec();
             assert_eq!(found, expected, "{words}");
         };
         check("ban", &["4011", "4012"]);
@@ -561,7 +562,7 @@ mod tests {
 
     #[test]
     fn archived_items_are_found_only_on_request_and_come_last() {
-        let mut index = ItemIndex::new(BookVersion(1), Language::English);
+        let mut index = ItemIndex::default();
         let mut archived = item("old", "Tea", "grocery");
         archived.archived = true;
         index.push(&archived);
@@ -572,13 +573,13 @@ mod tests {
 
     #[test]
     fn any_single_typo_finds_the_item_on_any_page() {
-        let mut index = ItemIndex::new(BookVersion(1), Language::English);
+        let mut index = ItemIndex::default();
         for n in 0..PAGE_ROWS {
             index.push(&item(&format!("n{n}"), "Tea", "grocery"));
         }
         index.push(&item("TS-RED", "Свежее молоко", "dairy"));
         let mut typed = vec!["ts-red".to_owned()];
-        let word: Vec<char> = "молоко".chars().collect();
+        let word = "молоко".chars().collect_vec();
         for at in 0..word.len() - 1 {
             let mut typos = [(); 4].map(|()| word.clone());
             typos[0][at] = 'x';
@@ -588,11 +589,7 @@ mod tests {
             typed.extend(typos.map(String::from_iter));
         }
         for words in typed {
-            assert_eq!(
-                index.find(&words, 9, false),
-                [ItemId::from("TS-RED")],
-                "{words}"
-            );
+            assert_eq!(index.find(&words, 9, false), ["TS-RED".into()], "{words}");
         }
         assert_eq!(index.find("tea", usize::MAX, false).len(), PAGE_ROWS);
     }

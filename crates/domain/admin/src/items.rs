@@ -7,6 +7,7 @@ use catalog::{
     Attributes, CodeRules, Department, DepartmentId, Item, ItemCode, ItemId, Record, Reference,
     ScannedCode, ScannedItem, SellingOptions, Settings, fold_text,
 };
+use itertools::Itertools;
 use model::{LocalTime, Pin, Reason, Refusal, truncate_text};
 use money::{Currency, Money, Quantity, Unit, UnitCost, UnitPrice};
 
@@ -117,14 +118,12 @@ pub(crate) fn save(
     }
     records.push(Record::Item(item.clone()));
 
-    if let Some(text) = fields.cost.as_deref().filter(|it| !it.is_empty()) {
+    if let Some(text) = &fields.cost
+        && !text.is_empty()
+    {
         let cost = UnitCost::parse(text, settings.currency)
             .ok_or_else(|| AdminRefusal::invalid("cost", i18n::admin::BAD_COST.note()))?;
-        records.push(Record::Stock {
-            item: item.id.clone(),
-            milli: None,
-            cost: Some(cost),
-        });
+        records.push(cost_record(&item.id, cost));
     }
 
     // In a department that nobody has arranged, the item gets a tile by default.
@@ -139,6 +138,14 @@ pub(crate) fn save(
         records.push(Record::Settings(settings));
     }
     Ok(records)
+}
+
+pub(crate) fn cost_record(item: &ItemId, cost: UnitCost) -> Record {
+    Record::Stock {
+        item: item.clone(),
+        milli: None,
+        cost: Some(cost),
+    }
 }
 
 fn new_id(fields: &ItemFields, state: &dyn AdminState) -> Result<ItemId, AdminRefusal> {
@@ -265,7 +272,7 @@ pub(crate) fn single_line(field: &str, text: &str) -> Result<Option<String>, Adm
         return Err(AdminRefusal::rule(field, Refusal::CardData));
     }
 
-    let words = Vec::from_iter(text.split_whitespace()).join(" ");
+    let words = text.split_whitespace().join(" ");
     let line = truncate_text(&words.replace(char::is_control, ""));
     Ok((!line.is_empty()).then_some(line))
 }
@@ -326,7 +333,7 @@ pub fn look_up(
     records: &dyn Reference,
     now: LocalTime,
 ) -> Option<(Item, Option<ScannedItem>)> {
-    let internal = || records.item_by_code(&ItemCode::Internal(text.to_owned()));
+    let internal = || records.item_by_code(&ItemCode::internal(text));
     if let Some(item) = records.item(&text.into()).or_else(internal) {
         return Some((item, None));
     }

@@ -1,6 +1,7 @@
 //! Creates a product's variants: one item for each combination of its options.
 
 use catalog::{Item, ItemId, ProductId, Record, Variant, fold_text};
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use crate::{AdminRefusal, AdminState, ItemFields, items};
@@ -20,17 +21,14 @@ pub struct ProductFields {
 
 type Combination = Vec<(String, String)>;
 
-pub(crate) struct ProductRecords {
-    pub records: Vec<Record>,
-    /// The costs that new variants take from an existing one, unless a cost was typed.
-    pub inherited_costs: Vec<Record>,
-}
-
 /// Returns the records of every combination. Existing variants keep their numbers, codes, prices and stock.
+///
+/// `inherited_costs` receives the costs that new variants take from an existing one, unless a cost was typed.
 pub(crate) fn save(
     fields: &ProductFields,
+    inherited_costs: &mut Vec<Record>,
     state: &dyn AdminState,
-) -> Result<ProductRecords, AdminRefusal> {
+) -> Result<Vec<Record>, AdminRefusal> {
     let combinations = combine(&fields.options).ok_or_else(|| {
         AdminRefusal::invalid(
             "values-1",
@@ -67,7 +65,6 @@ pub(crate) fn save(
 
     let mut sources = std::iter::once(&model).chain(&existing);
     let known_cost = sources.find_map(|item| state.cost(&item.id));
-    let mut inherited_costs = Vec::new();
 
     let mut ids = items::unused_ids(state);
     for (options, position) in combinations.into_iter().zip(0..) {
@@ -75,12 +72,8 @@ pub(crate) fn save(
             Some(place) => existing.remove(place),
             None => {
                 let id = ids.next().expect("item numbers never run out");
-                if cost.is_none() && known_cost.is_some() {
-                    inherited_costs.push(Record::Stock {
-                        item: id.clone(),
-                        milli: None,
-                        cost: known_cost,
-                    });
+                if cost.is_none() {
+                    inherited_costs.extend(known_cost.map(|cost| items::cost_record(&id, cost)));
                 }
                 Item {
                     id,
@@ -99,18 +92,11 @@ pub(crate) fn save(
         item.description = variant.description();
         item.selling.variant = Some(Box::new(variant));
 
-        let costed = cost.map(|_| Record::Stock {
-            item: item.id.clone(),
-            milli: None,
-            cost,
-        });
+        let costed = cost.map(|cost| items::cost_record(&item.id, cost));
         records.push(Record::Item(item));
         records.extend(costed);
     }
-    Ok(ProductRecords {
-        records,
-        inherited_costs,
-    })
+    Ok(records)
 }
 
 /// Returns every combination of values, or `None` if there are none or too many.
@@ -120,9 +106,12 @@ fn combine(options: &[(String, Vec<String>)]) -> Option<Vec<Combination>> {
 
     let mut combinations = vec![Combination::new()];
     for (name, values) in options {
-        let mut seen = std::collections::BTreeSet::new();
-        let mut values = Vec::from_iter(values.iter().map(|value| clean(value)));
-        values.retain(|value| !value.is_empty() && seen.insert(fold_text(value)));
+        let values = values
+            .iter()
+            .map(|value| clean(value))
+            .filter(|value| !value.is_empty())
+            .unique_by(|value| fold_text(value))
+            .collect_vec();
         if values.is_empty() {
             continue;
         }

@@ -64,12 +64,10 @@ fn review_records(
                     records.get(place + 1),
                     Some(Record::Stock { item: id, cost: Some(_), .. }) if *id == item.id
                 );
-                let is_repriced = || {
-                    state
-                        .item(&item.id)
-                        .is_some_and(|old| old.price != item.price)
-                };
-                if !has_new_cost && is_repriced() {
+                if !has_new_cost
+                    && let Some(old) = state.item(&item.id)
+                    && old.price != item.price
+                {
                     let cost = stored_cost(item, actor, state);
                     notes.extend(cost.and_then(|cost| Some(review_cost(item, cost)?.0)));
                 }
@@ -268,15 +266,17 @@ fn review_settings(settings: &Settings, state: &dyn AdminState) -> Vec<Note> {
             continue;
         }
 
-        let items = filter.items.iter().filter(|id| state.item(id).is_none());
-        unknown.extend(items.map(ToString::to_string));
+        for id in &filter.items {
+            if state.item(id).is_none() {
+                unknown.insert(id.to_string());
+            }
+        }
 
-        let departments = filter.departments.iter();
-        unknown.extend(
-            departments
-                .filter(|id| state.department(id).is_none())
-                .map(ToString::to_string),
-        );
+        for id in &filter.departments {
+            if state.department(id).is_none() {
+                unknown.insert(id.to_string());
+            }
+        }
 
         for (name, value) in &filter.attributes {
             if !state

@@ -25,9 +25,7 @@ pub(crate) fn check(
     if before == Some(record) {
         return Ok(());
     }
-    if let Some(reason) = card_data_error(record) {
-        return Err(AdminRefusal::Unusable(reason));
-    }
+    refuse_unusable(card_data_error(record))?;
 
     match record {
         // A lane journals only complete records.
@@ -86,17 +84,16 @@ pub(crate) fn check(
         }
         Record::SettingsPatch(text) => {
             let merged = patched_settings(text, state).map_err(AdminRefusal::Unusable)?;
-            if let Some(reason) = settings_error(&merged) {
-                return Err(AdminRefusal::Unusable(reason));
-            }
+            refuse_unusable(settings_error(&merged))?;
         }
         _ => {}
     }
 
-    match content_error(record, state.settings().currency) {
-        Some(reason) => Err(AdminRefusal::Unusable(reason)),
-        None => Ok(()),
-    }
+    refuse_unusable(content_error(record, state.settings().currency))
+}
+
+fn refuse_unusable(error: Option<String>) -> Result<(), AdminRefusal> {
+    error.map(AdminRefusal::Unusable).map_or(Ok(()), Err)
 }
 
 /// The coupon codes of the current promotions. They are read on first use, because a price change needs none.
@@ -126,7 +123,7 @@ fn coupon_codes(file: &PromotionFile) -> impl Iterator<Item = &str> {
 
 /// Returns a key that is equal for all spellings of a code. Registers ignore the case of a coupon code.
 fn code_key(text: &str) -> String {
-    let code = ItemCode::parse(text).unwrap_or_else(|_| ItemCode::Internal(text.to_owned()));
+    let code = ItemCode::parse(text).unwrap_or_else(|_| ItemCode::internal(text));
     code.key().to_ascii_uppercase()
 }
 
@@ -341,9 +338,8 @@ pub fn settings_error(settings: &Settings) -> Option<String> {
             Settings::TENDER_NAME_CHARS_MAX
         ));
     }
-    let rules = settings.tenders.iter();
-    let mut settings_error = rules.filter(|(kind, rule)| !rule.is_valid(kind));
-    if let Some((kind, _)) = settings_error.next() {
+    let mut rules = settings.tenders.iter();
+    if let Some((kind, _)) = rules.find(|(kind, rule)| !rule.is_valid(kind)) {
         return Some(format!(
             "the rule for the tender '{kind}' is invalid: it has a negative limit, sets \
              overpay_max_minor although it is not one of {}, or is not one of {}",

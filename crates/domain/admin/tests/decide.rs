@@ -59,10 +59,7 @@ impl AdminState for Store {
     }
 
     fn now(&self) -> model::LocalTime {
-        model::LocalTime {
-            unix_ms: 1_800_000_000_000,
-            offset_minutes: 0,
-        }
+        model::LocalTime::utc(1_800_000_000_000)
     }
 
     fn departments(&self) -> Vec<Department> {

@@ -5,7 +5,6 @@ use std::error::Error;
 use std::io::{BufRead, Write, stdin, stdout};
 
 use catalog::{CodeRules, ItemCode, ScannedCode};
-use money::Currency;
 use serde_json::{Value, json};
 
 /// The reference year for expanding two-digit years.
@@ -21,11 +20,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 }
 
 fn parse_to_json(code: &str) -> Value {
-    let rules = CodeRules {
-        layouts: &[],
-        currency: Currency::USD,
-        this_year: THIS_YEAR,
-    };
+    let rules = CodeRules::in_dollars(&[], THIS_YEAR);
     let item = match ScannedCode::parse(code, &rules) {
         Ok(ScannedCode::Item(item)) => item,
         Ok(ScannedCode::Coupon(coupon)) => {

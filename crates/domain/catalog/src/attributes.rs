@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -34,6 +35,13 @@ impl Attributes {
         Some(pairs.into())
     }
 
+    /// Returns the pairs in the form that [`Attributes::parse`] reads.
+    pub fn to_text(&self) -> String {
+        self.iter()
+            .map(|(name, value)| format!("{name}={value}"))
+            .join(" ")
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0.is_none()
     }
@@ -44,8 +52,7 @@ impl Attributes {
     }
 
     pub fn get(&self, name: &str) -> Option<&str> {
-        let known = self.0.as_ref()?;
-        known.get(name).map(String::as_str)
+        self.0.as_ref()?.get(name).map(String::as_str)
     }
 }
 
@@ -77,10 +84,7 @@ mod tests {
     #[test]
     fn parses_attributes() {
         let check = |text: &str, expected: Option<&str>| {
-            let read = Attributes::parse(text).map(|read| {
-                let words = read.iter().map(|(name, value)| format!("{name}={value}"));
-                words.collect::<Vec<_>>().join(" ")
-            });
+            let read = Attributes::parse(text).map(|read| read.to_text());
             assert_eq!(read.as_deref(), expected, "{text}");
         };
         check("", Some(""));

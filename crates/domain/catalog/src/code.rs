@@ -75,8 +75,8 @@ pub struct EmbeddedLayout {
 pub(crate) struct EmbeddedParts {
     pub item: u32,
     pub value: i64,
-    /// The value's check digit, as `(actual, expected)`.
-    pub check: Option<(u8, u8)>,
+    /// The value's check digit as `(actual, expected)`, if it is wrong.
+    pub misread: Option<(u8, u8)>,
 }
 
 /// The maximum length of an internal code or item id, in characters.
@@ -136,7 +136,7 @@ impl Gtin {
             weight = 4 - weight;
             rest /= 10;
         }
-        u8::try_from((10 - sum % 10) % 10).unwrap_or(0)
+        ((10 - sum % 10) % 10) as u8
     }
 
     /// Parses a GTIN-8, -12 (UPC-A), -13 or -14, or an 8-digit UPC-E, and verifies its check digit.
@@ -222,6 +222,10 @@ pub(crate) fn all_digits(text: &str) -> bool {
 }
 
 impl ItemCode {
+    pub fn internal(text: &str) -> ItemCode {
+        ItemCode::Internal(text.into())
+    }
+
     /// Returns a short string that uniquely identifies the code: `g:00012345678905`, `p:4011`, `e:12345`,
     /// `i:HAM-2`.
     pub fn key(&self) -> String {
@@ -279,7 +283,7 @@ impl ItemCode {
         } else if !text.chars().all(is_allowed) {
             Err(CodeError::NotACode(text.to_owned()))
         } else {
-            Ok(ItemCode::Internal(text.to_owned()))
+            Ok(ItemCode::internal(text))
         }
     }
 
@@ -320,7 +324,6 @@ impl EmbeddedLayout {
             ("21", EmbeddedValueKind::Price),
             ("23", EmbeddedValueKind::Weight),
         ]
-        .into_iter()
         .map(|(prefix, embeds)| EmbeddedLayout {
             prefix: prefix.to_owned(),
             item_digits: 5,
@@ -328,7 +331,7 @@ impl EmbeddedLayout {
             embeds,
             value_check: false,
         })
-        .collect()
+        .into()
     }
 
     /// Derives a layout from one label and the value printed on it, and returns it with the label's item number.
@@ -357,10 +360,7 @@ impl EmbeddedLayout {
                 value_check,
             };
             let parts = layout.split_code(&twelve)?;
-            let is_intact = parts
-                .check
-                .is_none_or(|(found, expected)| found == expected);
-            (is_intact && parts.value == value).then_some((layout, parts.item))
+            (parts.misread.is_none() && parts.value == value).then_some((layout, parts.item))
         });
         let mut readings = Vec::from_iter(readings);
         readings.sort_by_key(|(_, item)| !is_item(*item));
@@ -399,7 +399,7 @@ impl EmbeddedLayout {
         if !self.is_valid() {
             return None;
         }
-        let rest = twelve.strip_prefix(self.prefix.as_str())?;
+        let rest = twelve.strip_prefix(&self.prefix)?;
         let (item, rest) = rest.split_at_checked(usize::from(self.item_digits))?;
         let (check, value) = rest.split_at_checked(usize::from(self.value_check))?;
         let check = match check.bytes().next() {
@@ -409,7 +409,7 @@ impl EmbeddedLayout {
         Some(EmbeddedParts {
             item: item.parse().ok()?,
             value: value.parse().ok()?,
-            check,
+            misread: check.filter(|(found, expected)| found != expected),
         })
     }
 }
@@ -418,28 +418,26 @@ impl EmbeddedLayout {
 /// Source: GS1 General Specifications, sections 7.9.2 to 7.9.4.
 pub(crate) fn value_check_digit(value: &str) -> Option<u8> {
     /// Weighting factor 2-: double the digit, then subtract the product's tens digit.
-    const TWO_MINUS: [u32; 10] = [0, 2, 4, 6, 8, 9, 1, 3, 5, 7];
+    const TWO_MINUS: [u8; 10] = [0, 2, 4, 6, 8, 9, 1, 3, 5, 7];
     /// Weighting factor 3: the last digit of three times the digit.
-    const THREE: [u32; 10] = [0, 3, 6, 9, 2, 5, 8, 1, 4, 7];
+    const THREE: [u8; 10] = [0, 3, 6, 9, 2, 5, 8, 1, 4, 7];
     /// Weighting factor 5+: multiply by five, then add the product's tens digit.
-    const FIVE_PLUS: [u32; 10] = [0, 5, 1, 6, 2, 7, 3, 8, 4, 9];
+    const FIVE_PLUS: [u8; 10] = [0, 5, 1, 6, 2, 7, 3, 8, 4, 9];
     /// Weighting factor 5-: multiply by five, then subtract the product's tens digit.
-    const FIVE_MINUS: [u32; 10] = [0, 5, 9, 4, 8, 3, 7, 2, 6, 1];
-    let weighted = |weights: &[[u32; 10]]| -> u32 {
+    const FIVE_MINUS: [u8; 10] = [0, 5, 9, 4, 8, 3, 7, 2, 6, 1];
+    let weighted = |weights: &[[u8; 10]]| -> u8 {
         let digits = value.bytes().map(|b| usize::from(b - b'0'));
         weights.iter().zip(digits).map(|(w, d)| w[d]).sum()
     };
-    let digit = match value.len() {
-        4 => weighted(&[TWO_MINUS, TWO_MINUS, THREE, FIVE_MINUS]) * 3 % 10,
+
+    match value.len() {
+        4 => Some(weighted(&[TWO_MINUS, TWO_MINUS, THREE, FIVE_MINUS]) * 3 % 10),
         5 => {
             let sum = weighted(&[FIVE_PLUS, TWO_MINUS, FIVE_MINUS, FIVE_PLUS, TWO_MINUS]);
-            let missing = (10 - sum % 10) % 10;
-            let position = FIVE_MINUS.iter().position(|product| *product == missing)?;
-            u32::try_from(position).ok()?
+            (0..10).find(|&digit| (sum + FIVE_MINUS[usize::from(digit)]).is_multiple_of(10))
         }
-        _ => return None,
-    };
-    u8::try_from(digit).ok()
+        _ => None,
+    }
 }
 
 #[cfg(test)]
@@ -479,10 +477,8 @@ mod tests {
         let good = "4006381333931";
         for position in 0..good.len() {
             for digit in '0'..='9' {
-                let mut text: Vec<char> = good.chars().collect();
-                let was = std::mem::replace(&mut text[position], digit);
-                let text: String = text.into_iter().collect();
-                assert_eq!(Gtin::parse(&text).is_ok(), was == digit, "{text}");
+                let text = format!("{}{digit}{}", &good[..position], &good[position + 1..]);
+                assert_eq!(Gtin::parse(&text).is_ok(), text == good, "{text}");
             }
         }
     }

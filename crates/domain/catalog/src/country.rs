@@ -8,6 +8,7 @@
 //! without one.
 
 use i18n::Language;
+use itertools::Itertools;
 use money::{Currency, Rate, Unit};
 
 const COUNTRIES: &str = include_str!("countries.tsv");
@@ -115,7 +116,7 @@ impl Country {
                 code: cells.next()?,
                 currency: cells.next()?.parse().ok()?,
                 time_zones: cells.next()?,
-                names: [cells.next()?, cells.next()?, cells.next()?, cells.next()?],
+                names: cells.next_array()?,
             })
         })
     }
@@ -193,7 +194,7 @@ impl Country {
     }
 
     fn is_in(&self, codes: &str) -> bool {
-        codes.split(' ').any(|code| code == self.code)
+        codes.split(' ').contains(&self.code)
     }
 }
 

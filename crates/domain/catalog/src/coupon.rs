@@ -8,6 +8,7 @@
 //! Source: Joint Industry Coupon Committee, North American Coupon Application Guideline Using GS1 DataBar
 //! Expanded Symbols.
 
+use itertools::chain;
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -92,8 +93,8 @@ impl Purchases {
         let first = &self.first;
         let others = self.others.iter();
         match self.rule {
-            PurchaseRule::Any => [first].into_iter().chain(others).map(|p| vec![p]).collect(),
-            PurchaseRule::All => vec![[first].into_iter().chain(others).collect()],
+            PurchaseRule::Any => chain([first], others).map(|p| vec![p]).collect(),
+            PurchaseRule::All => vec![chain([first], others).collect()],
             PurchaseRule::FirstAndOther => others.map(|other| vec![first, other]).collect(),
             PurchaseRule::Other => others.map(|other| vec![other]).collect(),
         }
@@ -149,9 +150,10 @@ impl<'a> Fields<'a> {
             .map_err(|_| invalid(format!("the {field} is not a number")))
     }
 
-    fn requirement(&mut self) -> Result<(MinimumPurchase, String), CodeError> {
+    /// Reads a purchase of the items of `company`.
+    fn purchase(&mut self, company: &str) -> Result<Purchase, CodeError> {
         let number = self.number("purchase requirement")?;
-        let minimum_purchase = match self.digit("012349", "purchase requirement code")? {
+        let minimum = match self.digit("012349", "purchase requirement code")? {
             '0' => MinimumPurchase::Units(number),
             '1' => MinimumPurchase::Spend(number),
             '2' => MinimumPurchase::Sale(number),
@@ -159,24 +161,22 @@ impl<'a> Fields<'a> {
             '4' => MinimumPurchase::Grams(number * GRAMS_IN_HUNDREDTH_KILOGRAM),
             _ => MinimumPurchase::CashierCheck,
         };
-        Ok((minimum_purchase, self.digits(3, "family code")?.to_owned()))
+        Ok(Purchase {
+            minimum,
+            company: company.to_owned(),
+            family: self.digits(3, "family code")?.to_owned(),
+        })
     }
 
     /// Reads the second or third purchase. A purchase without a company prefix uses the prefix of the first
     /// purchase.
     fn additional_purchase(&mut self, company: &str) -> Result<Purchase, CodeError> {
-        let (minimum, family) = self.requirement()?;
-        let company = if let Some(rest) = self.0.strip_prefix('9') {
-            self.0 = rest;
-            company
-        } else {
-            self.company_prefix()?
-        };
-        Ok(Purchase {
-            minimum,
-            company: company.to_owned(),
-            family,
-        })
+        let mut purchase = self.purchase(company)?;
+        match self.0.strip_prefix('9') {
+            Some(rest) => self.0 = rest,
+            None => purchase.company = self.company_prefix()?.to_owned(),
+        }
+        Ok(purchase)
     }
 
     fn day(&mut self, field: &str, rules: &CodeRules<'_>) -> Result<String, CodeError> {
@@ -185,7 +185,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-fn invalid(reason: String) -> CodeError {
+fn invalid(reason: impl Into<String>) -> CodeError {
     crate::gs1::invalid("8110", reason)
 }
 
@@ -213,14 +213,9 @@ pub(crate) fn parse_coupon_8110(
     let funder = fields.company_prefix()?.to_owned();
     let offer = fields.digits(6, "offer code")?.to_owned();
     let saved = fields.number("save value")?;
-    let (minimum, family) = fields.requirement()?;
     let mut purchases = Purchases {
         rule: PurchaseRule::Any,
-        first: Purchase {
-            minimum,
-            company: funder.clone(),
-            family,
-        },
+        first: fields.purchase(&funder)?,
         others: Vec::new(),
     };
     let mut coupon = CouponCode {
@@ -230,6 +225,7 @@ pub(crate) fn parse_coupon_8110(
         value: Some(Money::from_minor(saved, rules.currency)),
         ..CouponCode::default()
     };
+
     let mut before = '0';
     while !fields.0.is_empty() {
         let field = fields.digit("1234569", "number of an optional field")?;
@@ -239,74 +235,62 @@ pub(crate) fn parse_coupon_8110(
             )));
         }
         before = field;
-        parse_optional_field(field, &mut fields, &mut coupon, &mut purchases, rules)?;
+
+        match field {
+            '1' => {
+                purchases.rule = match fields.digit("0123", "additional purchase rules code")? {
+                    '0' => PurchaseRule::Any,
+                    '1' => PurchaseRule::All,
+                    '2' => PurchaseRule::FirstAndOther,
+                    _ => PurchaseRule::Other,
+                };
+                purchases
+                    .others
+                    .push(fields.additional_purchase(&coupon.funder)?);
+            }
+            '2' if purchases.others.is_empty() => {
+                return Err(invalid("it has a third purchase and no second"));
+            }
+            '2' => purchases
+                .others
+                .push(fields.additional_purchase(&coupon.funder)?),
+            '3' => coupon.expires = Some(fields.day("expiration date", rules)?),
+            '4' => coupon.starts = Some(fields.day("start date", rules)?),
+            '5' => coupon.serial = Some(fields.serial_number()?),
+            '6' => {
+                fields.variable_length(6, "1234567", "retailer's number")?;
+            }
+            _ => {
+                // Only code 0 is an amount off the qualifying items. The other codes mean free items, a
+                // percentage, or an amount off the sale.
+                if fields.digit("01256", "save value code")? != '0' {
+                    coupon.value = None;
+                }
+                fields.digit("012", "number of the purchase that the value is for")?;
+                fields.digits(1, "store coupon flag")?;
+                fields.digit("01", "don't-multiply flag")?;
+            }
+        }
     }
+
     if let (Some(first), Some(last)) = (&coupon.starts, &coupon.expires)
         && first > last
     {
-        return Err(invalid("it expires before it starts".to_owned()));
+        return Err(invalid("it expires before it starts"));
     }
     coupon.requirements = Some(purchases);
     Ok(coupon)
 }
 
-fn parse_optional_field(
-    field: char,
-    fields: &mut Fields<'_>,
-    coupon: &mut CouponCode,
-    purchases: &mut Purchases,
-    rules: &CodeRules<'_>,
-) -> Result<(), CodeError> {
-    match field {
-        '1' => {
-            purchases.rule = match fields.digit("0123", "additional purchase rules code")? {
-                '0' => PurchaseRule::Any,
-                '1' => PurchaseRule::All,
-                '2' => PurchaseRule::FirstAndOther,
-                _ => PurchaseRule::Other,
-            };
-            purchases
-                .others
-                .push(fields.additional_purchase(&coupon.funder)?);
-        }
-        '2' if purchases.others.is_empty() => {
-            return Err(invalid("it has a third purchase and no second".to_owned()));
-        }
-        '2' => purchases
-            .others
-            .push(fields.additional_purchase(&coupon.funder)?),
-        '3' => coupon.expires = Some(fields.day("expiration date", rules)?),
-        '4' => coupon.starts = Some(fields.day("start date", rules)?),
-        '5' => coupon.serial = Some(fields.serial_number()?),
-        '6' => {
-            fields.variable_length(6, "1234567", "retailer's number")?;
-        }
-        _ => {
-            // Only code 0 is an amount off the qualifying items. The other codes mean free items, a
-            // percentage, or an amount off the sale.
-            if fields.digit("01256", "save value code")? != '0' {
-                coupon.value = None;
-            }
-            fields.digit("012", "number of the purchase that the value is for")?;
-            fields.digits(1, "store coupon flag")?;
-            fields.digit("01", "don't-multiply flag")?;
-        }
-    }
-    Ok(())
-}
-
 #[cfg(test)]
 mod tests {
+    use itertools::Itertools;
+
     use super::*;
     use money::Currency;
 
     fn read(text: &str) -> Result<CouponCode, CodeError> {
-        let rules = CodeRules {
-            layouts: &[],
-            currency: Currency::USD,
-            this_year: 2026,
-        };
-        parse_coupon_8110(text, &rules)
+        parse_coupon_8110(text, &CodeRules::in_dollars(&[], 2026))
     }
 
     /// The start of a coupon code for $1.00 off, with company prefix 0036000 and offer code 123456.
@@ -319,12 +303,9 @@ mod tests {
                 .unwrap()
                 .requirements
                 .unwrap();
-            let purchases = [&requirements.first]
-                .into_iter()
-                .chain(&requirements.others);
-            let purchases =
+            let purchases = chain([&requirements.first], &requirements.others);
+            let mut purchases =
                 purchases.map(|p| format!("{:?} {} {}", p.minimum, p.company, p.family));
-            let purchases: Vec<String> = purchases.collect();
             let got = format!("{:?}: {}", requirements.rule, purchases.join(", "));
             assert_eq!(got, expected, "{rest}");
         };

@@ -1,14 +1,16 @@
 //! Customer records. A customer's fields use the same text format in files, cashier input and the directory.
 
 use std::collections::BTreeSet;
+use std::num::NonZeroU64;
 
+use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use strum::VariantArray;
 
 use crate::dates::{is_date, parse_month_and_day};
 use crate::item::text_id;
-use crate::matching::{fold_text, name_matches, phone_matches};
+use crate::matching::{digits_of, fold_text, name_matches, phone_matches};
 
 text_id!(
     /// A customer's number, as printed on the loyalty card.
@@ -41,27 +43,25 @@ pub const WITHHELD: &str = "(withheld)";
 pub struct TierThresholds {
     /// The spend for silver, in minor units. Omit it to assign silver only manually.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub silver_minor: Option<std::num::NonZeroU64>,
+    pub silver_minor: Option<NonZeroU64>,
     /// The spend for gold, in minor units. Omit it to assign gold only manually.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub gold_minor: Option<std::num::NonZeroU64>,
+    pub gold_minor: Option<NonZeroU64>,
 }
 
 impl TierThresholds {
-    pub fn is_default(&self) -> bool {
-        *self == TierThresholds::default()
-    }
-
     /// Returns the highest tier that this spend earns.
     pub fn tier_for(&self, spent_minor: i64) -> Tier {
         let spent = u64::try_from(spent_minor).unwrap_or(0);
-        let earned = [
-            (self.gold_minor, Tier::Gold),
-            (self.silver_minor, Tier::Silver),
-        ]
-        .into_iter()
-        .find(|(threshold, _)| threshold.is_some_and(|threshold| spent >= threshold.get()));
-        earned.map_or(Tier::Basic, |(_, tier)| tier)
+        let reaches = |threshold: NonZeroU64| spent >= threshold.get();
+
+        if self.gold_minor.is_some_and(reaches) {
+            Tier::Gold
+        } else if self.silver_minor.is_some_and(reaches) {
+            Tier::Silver
+        } else {
+            Tier::Basic
+        }
     }
 }
 
@@ -127,8 +127,8 @@ impl CustomerDetail {
     pub fn exemption_valid_on(&self, day: &str) -> Option<&String> {
         let holds = self
             .exempt_until
-            .as_ref()
-            .is_none_or(|until| day <= until.as_str());
+            .as_deref()
+            .is_none_or(|until| day <= until);
         if holds { self.exemption.as_ref() } else { None }
     }
 }
@@ -293,7 +293,7 @@ impl Customer {
     /// Returns a field's value as text, or an empty string if it is not set.
     pub fn field_text(&self, field: CustomerField) -> String {
         let detail = &self.detail;
-        let words = |set: &BTreeSet<String>| set.iter().cloned().collect::<Vec<_>>().join(" ");
+        let words = |set: &BTreeSet<String>| set.iter().join(" ");
         let yes = |is: bool| if is { "yes" } else { "" }.to_owned();
         match field {
             CustomerField::Name => self.name.clone(),
@@ -337,12 +337,12 @@ impl Customer {
 
     /// Returns a key that all forms of the customer's phone number share, if the number is complete.
     pub fn phone_key(&self) -> Option<String> {
-        let digits = (self.phone.as_ref()?).replace(|c: char| !c.is_ascii_digit(), "");
+        let digits = digits_of(self.phone.as_ref()?);
         Some(digits[digits.len().checked_sub(PHONE_KEY_DIGITS)?..].to_owned())
     }
 
     pub fn email_key(&self) -> Option<String> {
-        self.detail.email.as_ref().map(|email| email.to_lowercase())
+        self.detail.email.as_deref().map(str::to_lowercase)
     }
 
     fn shares_contact_with(&self, other: &Customer) -> bool {
@@ -371,11 +371,9 @@ impl Customer {
     /// Replaces the words of `text` that give away this customer's name, phone number or email address.
     pub fn withhold_from(&self, text: &str) -> String {
         let name = name_words(&self.name);
-        let phone =
-            (self.phone.iter()).flat_map(|phone| phone.chars().filter(char::is_ascii_digit));
-        let phone = String::from_iter(phone);
-        let words = text.split(' ').map(|word| {
-            let digits = word.replace(|c: char| !c.is_ascii_digit(), "");
+        let phone = digits_of(self.phone.as_deref().unwrap_or_default());
+        let mut words = text.split(' ').map(|word| {
+            let digits = digits_of(word);
             let digits = digits.trim_start_matches('0');
             let is_phone = digits.len() > 2
                 && (phone.contains(digits)
@@ -383,7 +381,7 @@ impl Customer {
             let is_detail = word.contains('@') || is_phone || !name_words(word).is_disjoint(&name);
             if is_detail { WITHHELD } else { word }
         });
-        Vec::from_iter(words).join(" ")
+        words.join(" ")
     }
 }
 
@@ -405,8 +403,7 @@ fn is_phone(text: &str) -> bool {
 /// Returns whether `text` looks like an email address. Does not check that the address exists.
 pub fn is_email(text: &str) -> bool {
     let is_allowed = |c: char| !c.is_control() && !c.is_whitespace() && c != '@';
-    let parts = text.split_once('@');
-    let (name, host) = parts.unwrap_or_default();
+    let (name, host) = text.split_once('@').unwrap_or_default();
     [name, host]
         .iter()
         .all(|part| !part.is_empty() && part.chars().all(is_allowed))
@@ -473,13 +470,13 @@ mod tests {
         for field in CustomerField::ALL.into_iter().skip(1) {
             nobody.set_field(field, " ").unwrap();
         }
-        assert_eq!(nobody, customer(&[(CustomerField::Name, "Ada King")]));
+        assert_eq!(nobody, person("Ada King", ""));
     }
 
     #[test]
     fn invalid_values_are_rejected_and_change_nothing() {
         let check = |field, text: &str, hint_text: &str| {
-            let before = customer(&[(CustomerField::Name, "Ada")]);
+            let before = person("Ada", "");
             let mut after = before.clone();
             let error = after.set_field(field, text).unwrap_err();
             assert_eq!((error.field, error.hint), (field, hint_text));
@@ -513,8 +510,11 @@ mod tests {
             let hint_text = "write a day such as 2027-12-31";
             check(CustomerField::ExemptUntil, day, hint_text);
         }
-        let many: Vec<String> = (0..21).map(|n| n.to_string()).collect();
-        check(CustomerField::Groups, &many.join(" "), "write at most 20");
+        check(
+            CustomerField::Groups,
+            &(0..21).join(" "),
+            "write at most 20",
+        );
     }
 
     fn person(name: &str, phone: &str) -> Customer {

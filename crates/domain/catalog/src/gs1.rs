@@ -10,7 +10,9 @@
 //! random codes.
 
 use std::cmp::Reverse;
+use std::ops::RangeInclusive;
 
+use itertools::Itertools;
 use jiff::civil::{Date, Time};
 
 use crate::code::all_digits;
@@ -44,84 +46,72 @@ pub struct Element {
     pub value: String,
 }
 
-/// The character set of a value.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Characters {
-    Digits,
-    /// GS1 AI encodable character set 82.
-    Text,
-}
-
 /// The format of an identifier's value.
 struct Rule {
-    characters: Characters,
-    length_min: usize,
-    length_max: usize,
+    /// Tests whether a character is in the value's character set.
+    allows: fn(char) -> bool,
+    lengths: RangeInclusive<usize>,
     /// Whether the identifier implies the value's length. If so, no separator follows the value.
     fixed: bool,
 }
 
-const fn digits(length: usize, fixed: bool) -> Rule {
+fn digits(lengths: RangeInclusive<usize>) -> Rule {
     Rule {
-        characters: Characters::Digits,
-        length_min: length,
-        length_max: length,
-        fixed,
+        allows: |c| c.is_ascii_digit(),
+        lengths,
+        fixed: false,
     }
 }
 
-const fn up_to(characters: Characters, length_max: usize) -> Rule {
+fn fixed(length: usize) -> Rule {
     Rule {
-        characters,
-        length_min: 1,
-        length_max,
+        fixed: true,
+        ..digits(length..=length)
+    }
+}
+
+fn characters(lengths: RangeInclusive<usize>) -> Rule {
+    Rule {
+        allows: is_set_82,
+        lengths,
         fixed: false,
     }
 }
 
 /// Returns the length of an application identifier, given its first two digits. Source: GS1 General
 /// Specifications, figure 3.2-1.
-fn identifier_digits(first_two: &str) -> Option<usize> {
-    Some(match first_two {
-        "00" | "01" | "02" | "03" | "10" | "11" | "12" | "13" | "15" | "16" | "17" | "20"
-        | "21" | "22" | "30" | "37" | "90" | "91" | "92" | "93" | "94" | "95" | "96" | "97"
-        | "98" | "99" => 2,
-        "23" | "24" | "25" | "40" | "41" | "42" | "71" => 3,
-        "31" | "32" | "33" | "34" | "35" | "36" | "39" | "43" | "70" | "72" | "80" | "81"
-        | "82" => 4,
+fn identifier_digits(text: &str) -> Option<usize> {
+    let first_two = text.get(..2).filter(|it| all_digits(it))?;
+    Some(match first_two.parse::<u8>().ok()? {
+        0..=3 | 10..=13 | 15..=17 | 20..=22 | 30 | 37 | 90..=99 => 2,
+        23..=25 | 40..=42 | 71 => 3,
+        31..=36 | 39 | 43 | 70 | 72 | 80..=82 => 4,
         _ => return None,
     })
 }
 
 /// Returns the value format for an identifier that [`identifier_digits`] recognizes.
 fn rule(ai: &str) -> Rule {
-    use Characters::{Digits, Text};
     match ai {
-        "00" => digits(18, true),
-        "01" | "02" | "03" => digits(14, true),
-        "11" | "12" | "13" | "15" | "16" | "17" => digits(6, true),
-        "20" => digits(2, true),
-        "30" | "37" => up_to(Digits, 8),
-        "10" | "21" | "22" => up_to(Text, 20),
-        "255" => Rule {
-            length_min: 13,
-            ..up_to(Digits, 25)
-        },
-        "7003" => digits(10, false),
-        "8110" | "8112" => up_to(Digits, 70),
-        _ => match (&ai[..2], ai.len()) {
-            ("31" | "32" | "33" | "34" | "35" | "36", 4) => digits(6, true),
-            ("41", 3) => digits(13, true),
-            ("39", 4) => match &ai[..3] {
-                "390" | "392" => up_to(Digits, 15),
-                "391" | "393" => Rule {
-                    length_min: 4,
-                    ..up_to(Digits, 18)
-                },
-                "394" => digits(4, false),
-                _ => digits(6, false),
+        "00" => fixed(18),
+        "01" | "02" | "03" => fixed(14),
+        "11" | "12" | "13" | "15" | "16" | "17" => fixed(6),
+        "20" => fixed(2),
+        "30" | "37" => digits(1..=8),
+        "10" | "21" | "22" => characters(1..=20),
+        "255" => digits(13..=25),
+        "7003" => digits(10..=10),
+        "8110" | "8112" => digits(1..=70),
+        _ => match &ai[..2] {
+            "31" | "32" | "33" | "34" | "35" | "36" => fixed(6),
+            "41" => fixed(13),
+            "39" => match &ai[..3] {
+                "390" | "392" => digits(1..=15),
+                "391" | "393" => digits(4..=18),
+                "394" => digits(4..=4),
+                _ => digits(6..=6),
             },
-            _ => up_to(Text, 90),
+            _ => characters(1..=90),
         },
     }
 }
@@ -133,6 +123,13 @@ pub(crate) fn invalid(ai: &str, reason: impl Into<String>) -> CodeError {
     }
 }
 
+pub(crate) fn parse_number<T: std::str::FromStr>(ai: &str, digits: &str) -> Result<T, CodeError> {
+    digits
+        .parse()
+        .map_err(|_| invalid(ai, "it is not a number"))
+}
+
+/// Returns whether `c` is in GS1 AI encodable character set 82.
 fn is_set_82(c: char) -> bool {
     c.is_ascii_graphic()
         && !matches!(
@@ -145,14 +142,10 @@ fn is_set_82(c: char) -> bool {
 fn validate_element(ai: &str, value: &str) -> Result<Element, CodeError> {
     let rule = rule(ai);
     let length = value.chars().count();
-    if !(rule.length_min..=rule.length_max).contains(&length) {
+    if !rule.lengths.contains(&length) {
         return Err(invalid(ai, format!("it has {length} characters")));
     }
-    let is_valid = match rule.characters {
-        Characters::Digits => all_digits(value),
-        Characters::Text => value.chars().all(is_set_82),
-    };
-    if !is_valid {
+    if !value.chars().all(rule.allows) {
         return Err(invalid(
             ai,
             format!("'{value}' contains invalid characters"),
@@ -165,10 +158,7 @@ fn validate_element(ai: &str, value: &str) -> Result<Element, CodeError> {
     };
     if let Some(number) = checked_digits {
         let (body, last) = number.split_at(number.len() - 1);
-        let body: u64 = body
-            .parse()
-            .map_err(|_| invalid(ai, "it is not a number"))?;
-        let expected = Gtin::check_digit(body);
+        let expected = Gtin::check_digit(parse_number(ai, body)?);
         if last != expected.to_string() {
             return Err(CodeError::WrongCheckDigit {
                 text: value.to_owned(),
@@ -191,29 +181,18 @@ fn validate_element(ai: &str, value: &str) -> Result<Element, CodeError> {
 
 /// Splits `text` into the leading application identifier and the rest.
 fn split_identifier(text: &str) -> Result<(&str, &str), CodeError> {
-    let unknown = || {
-        invalid(
-            &text.chars().take(4).collect::<String>(),
-            "unknown identifier",
-        )
-    };
-    let digits = text
-        .get(..2)
-        .and_then(identifier_digits)
-        .ok_or_else(unknown)?;
-    let (ai, rest) = text.split_at_checked(digits).ok_or_else(unknown)?;
-    if all_digits(ai) {
-        Ok((ai, rest))
-    } else {
-        Err(unknown())
-    }
+    identifier_digits(text)
+        .and_then(|digits| text.split_at_checked(digits))
+        .filter(|(ai, _)| all_digits(ai))
+        .ok_or_else(|| invalid(&format!("{text:.4}"), "unknown identifier"))
 }
 
-/// Adds an element. A repeated identifier must have the same value each time.
-fn add(elements: &mut Vec<Element>, element: Element) -> Result<(), CodeError> {
-    match elements.iter().find(|known| known.ai == element.ai) {
-        Some(known) if known.value == element.value => Ok(()),
-        Some(_) => Err(invalid(&element.ai, "it appears twice")),
+/// Validates and adds an element. A repeated identifier must have the same value each time.
+fn add(elements: &mut Vec<Element>, ai: &str, value: &str) -> Result<(), CodeError> {
+    let element = validate_element(ai, value)?;
+    match elements.iter().find(|known| known.ai == ai) {
+        Some(known) if known.value == value => Ok(()),
+        Some(_) => Err(invalid(ai, "it appears twice")),
         None if elements.len() >= ELEMENTS_MAX => Err(CodeError::TooLong),
         None => {
             elements.push(element);
@@ -231,12 +210,12 @@ fn parse_transmitted(mut text: &str) -> Result<Vec<Element>, CodeError> {
         let (ai, rest) = split_identifier(text)?;
         let rule = rule(ai);
         let (value, after) = if rule.fixed {
-            rest.split_at_checked(rule.length_max)
+            rest.split_at_checked(*rule.lengths.end())
                 .ok_or_else(|| invalid(ai, "it is truncated"))?
         } else {
             rest.split_once(SEPARATOR).unwrap_or((rest, ""))
         };
-        add(&mut elements, validate_element(ai, value)?)?;
+        add(&mut elements, ai, value)?;
         text = after.trim_start_matches(SEPARATOR);
     }
     Ok(elements)
@@ -305,8 +284,7 @@ fn split(text: &str, before: &[Element], found: &mut Vec<Vec<Element>>, tries: &
     {
         return;
     }
-    let rule = rule(ai);
-    for length in rule.length_min..=rule.length_max {
+    for length in rule(ai).lengths {
         *tries += 1;
         if *tries >= TRIES_MAX {
             return;
@@ -354,10 +332,10 @@ fn parse_bracketed(text: &str) -> Result<Vec<Element>, CodeError> {
             .find(|at| split_bracketed_identifier(&after[*at..]).is_some())
             .unwrap_or(after.len());
         let (value, next) = after.split_at(end);
-        if identifier_digits(&ai[..2]) != Some(ai.len()) {
+        if identifier_digits(ai) != Some(ai.len()) {
             return Err(invalid(ai, "unknown identifier"));
         }
-        add(&mut elements, validate_element(ai, value)?)?;
+        add(&mut elements, ai, value)?;
         rest = next;
     }
     Ok(elements)
@@ -370,20 +348,23 @@ fn split_bracketed_identifier(text: &str) -> Option<(&str, &str)> {
     is_valid.then_some((ai, rest))
 }
 
-/// Parses the elements of a GS1 Digital Link. Returns `None` if the URL is not a Digital Link.
-fn parse_digital_link(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
-    let rest = strip_scheme(text)?;
+/// Parses the elements of a GS1 Digital Link. `scan` is quoted in the error if the URL is not a Digital Link.
+fn parse_digital_link(text: &str, scan: &str) -> Result<Vec<Element>, CodeError> {
+    let not_a_link = || CodeError::NotACode(scan.to_owned());
+    let rest = strip_scheme(text).ok_or_else(not_a_link)?;
     let (path, query) = rest.split_once('?').unwrap_or((rest, ""));
     let query = query.split('#').next().unwrap_or("");
     let path = path.split('#').next().unwrap_or("");
-    let segments: Vec<&str> = path.split('/').skip(1).collect();
-    let key = segments.windows(2).position(|pair| {
-        primary_key(pair[0]).is_some() && pair[1].bytes().all(|b| b.is_ascii_digit())
-    })?;
+    let segments = path.split('/').skip(1).collect_vec();
+    let key = segments
+        .array_windows()
+        .position(|[name, value]| {
+            primary_key(name).is_some() && value.bytes().all(|b| b.is_ascii_digit())
+        })
+        .ok_or_else(not_a_link)?;
+
     let mut elements = Vec::new();
-    let in_path = segments[key..]
-        .chunks_exact(2)
-        .map(|pair| (pair[0], pair[1]));
+    let in_path = segments[key..].iter().copied().tuples();
     let in_query = query.split('&').filter_map(|part| part.split_once('='));
     for (name, value) in in_path.chain(in_query) {
         // Version 1 links may use short names instead of numeric identifiers.
@@ -394,27 +375,21 @@ fn parse_digital_link(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
             _ => primary_key(name).unwrap_or(name),
         };
         // Ignore the parts of the URL that are not application identifiers.
-        let known =
-            ai.len() >= 2 && all_digits(ai) && identifier_digits(&ai[..2]) == Some(ai.len());
+        let known = all_digits(ai) && identifier_digits(ai) == Some(ai.len());
         if !known {
             continue;
         }
-        let element = percent_decoded(value)
-            .ok_or_else(|| invalid(ai, "invalid percent-encoding"))
-            .and_then(|value| validate_element(ai, &pad_gtin(ai, &value)))
-            .and_then(|element| add(&mut elements, element));
-        if let Err(error) = element {
-            return Some(Err(error));
-        }
+        let value =
+            percent_decoded(value).ok_or_else(|| invalid(ai, "invalid percent-encoding"))?;
+        add(&mut elements, ai, &pad_gtin(ai, &value))?;
     }
-    Some(Ok(elements))
+    Ok(elements)
 }
 
 fn strip_scheme(text: &str) -> Option<&str> {
-    let at = text.find("://")?;
-    let scheme = &text[..at];
+    let (scheme, rest) = text.split_once("://")?;
     let is_web = scheme.eq_ignore_ascii_case("http") || scheme.eq_ignore_ascii_case("https");
-    is_web.then(|| &text[at + 3..])
+    is_web.then_some(rest)
 }
 
 /// Recognizes the Digital Link primary keys that a lane supports.
@@ -462,7 +437,7 @@ pub fn elements(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
     }
     if let Some(rest) = GS1_SYMBOLOGIES.iter().find_map(|id| text.strip_prefix(id)) {
         return Some(if rest.starts_with("http") {
-            parse_digital_link(rest).unwrap_or_else(|| Err(CodeError::NotACode(text.to_owned())))
+            parse_digital_link(rest, text)
         } else {
             parse_with_repair(rest)
         });
@@ -472,9 +447,7 @@ pub fn elements(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
     }
     if text.contains("://") {
         let plain = strip_symbology(text);
-        return Some(
-            parse_digital_link(plain).unwrap_or_else(|| Err(CodeError::NotACode(plain.to_owned()))),
-        );
+        return Some(parse_digital_link(plain, plain));
     }
     let led = SEPARATOR_NAMES
         .iter()
@@ -628,11 +601,7 @@ mod tests {
     #[test]
     fn dates_use_the_nearest_century() {
         let check = |value: &str, this_year, expected: Option<&str>| {
-            assert_eq!(
-                date(value, this_year),
-                expected.map(str::to_owned),
-                "{value}"
-            );
+            assert_eq!(date(value, this_year).as_deref(), expected, "{value}");
         };
         check("261130", 2026, Some("2026-11-30"));
         check("260200", 2026, Some("2026-02-28"));

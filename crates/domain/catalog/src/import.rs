@@ -74,7 +74,17 @@ pub type PinHasher = Box<dyn FnMut(&str) -> String + Send>;
 
 /// The kind of records in a file.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::IntoStaticStr,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    strum::IntoStaticStr,
+    strum::Display,
 )]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
@@ -118,12 +128,6 @@ impl ImportKind {
     /// Returns the name used in messages and on the command line, such as `items`.
     pub fn name(self) -> &'static str {
         self.into()
-    }
-}
-
-impl fmt::Display for ImportKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
     }
 }
 
@@ -199,12 +203,7 @@ fn both<A, B>(
 ) -> Result<(A, B), Problems> {
     match (one, other) {
         (Ok(one), Ok(other)) => Ok((one, other)),
-        (Err(one), Err(other)) => {
-            let mut problems = one.into();
-            let more = other.into();
-            problems.0.extend(more.0);
-            Err(problems)
-        }
+        (Err(one), Err(other)) => Err(Problems([one.into().0, other.into().0].concat())),
         (Err(one), Ok(_)) => Err(one.into()),
         (Ok(_), Err(other)) => Err(other.into()),
     }
@@ -272,16 +271,16 @@ impl<R: Read> Import<R> {
         };
         let mut rows = ahead.into_iter().chain(rows).peekable();
         // Show example values only for item files, because a file of unknown kind may contain PINs.
-        let is_item_file =
-            kind == Some(ImportKind::Items) || header.column_index("price").is_some();
+        let is_item_file = kind == Some(ImportKind::Items) || header.has("price");
         let first = match rows.peek() {
             Some(Ok(row)) if is_item_file => Some(row),
             _ => None,
         };
         let example = |index: usize| {
-            first
-                .and_then(|row| row.cells.get(index))
-                .map(|cell| text::decode_cell(cell).chars().take(40).collect())
+            Some(format!(
+                "{:.40}",
+                text::decode_cell(first?.cells.get(index)?)
+            ))
         };
         let columns = header
             .names
@@ -343,7 +342,8 @@ impl<R: Read> Import<R> {
     pub fn next_start_time(&mut self) -> Option<String> {
         let start;
         (start, self.group) = self.dated.pop_first()?;
-        self.merger.start_next_group();
+        // Forget the ids and codes seen so far, because a record may have one row for each start time.
+        self.merger.seen = SeenKeys::default();
         Some(start)
     }
 
@@ -447,7 +447,7 @@ impl<R: Read> Import<R> {
                     if self.dated.len() >= START_TIMES_MAX && !self.dated.contains_key(&start) {
                         let hint =
                             format!("a file may have {START_TIMES_MAX} different dates: split it");
-                        return Some(Err(patch.field_problem(RowPatch::VALID_FROM, hint)));
+                        return Some(patch.refuse(RowPatch::VALID_FROM, hint));
                     }
                     self.dated.entry(start).or_default().push_back(patch);
                 }
@@ -477,10 +477,8 @@ impl<R: Read> Import<R> {
                 Ok(records) => self.pending.extend(records.into_iter().map(Ok)),
                 Err(problems) => {
                     for mut problem in problems {
-                        if let Some(index) = problem
-                            .column
-                            .as_deref()
-                            .and_then(|field| self.header.column_index(field))
+                        if let Some(field) = &problem.column
+                            && let Some(index) = self.header.column_index(field)
                         {
                             problem.column = Some(self.header.names[index].clone());
                         }
@@ -508,6 +506,11 @@ fn hash(key: &str) -> u64 {
 }
 
 impl SeenKeys {
+    fn has_item(&self, id: &str) -> bool {
+        self.rows
+            .contains_key(&hash(&crate::ItemCode::internal(id).key()))
+    }
+
     /// Records this row's ids and codes. If any of them appeared in an earlier row, fails and records
     /// nothing.
     fn insert_unique(
@@ -517,10 +520,10 @@ impl SeenKeys {
     ) -> Result<(), ImportProblem> {
         for (field, key) in keys {
             if let Some(earlier) = self.rows.get(&hash(key)) {
-                return Err(cells.field_problem(
+                return cells.refuse(
                     field,
                     format!("duplicate of line {earlier}: change one of the two"),
-                ));
+                );
             }
         }
         for (_, key) in keys {

@@ -12,18 +12,14 @@ macro_rules! text_id {
         #[derive(
             Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
         )]
+        #[derive(derive_more::From)]
+        #[from(&str)]
         #[serde(transparent)]
         pub struct $name(pub String);
 
         impl std::fmt::Display for $name {
             fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
                 f.write_str(&self.0)
-            }
-        }
-
-        impl From<&str> for $name {
-            fn from(text: &str) -> Self {
-                $name(text.to_owned())
             }
         }
     };
@@ -87,6 +83,17 @@ impl TaxCategory {
 impl TaxPart {
     /// The maximum number of holidays per authority.
     pub const HOLIDAYS_MAX: usize = 20;
+
+    /// Creates a part that applies to every price on every day.
+    pub fn new(name: String, rate: Rate) -> TaxPart {
+        TaxPart {
+            name,
+            rate,
+            compound: false,
+            threshold: None,
+            holidays: Vec::new(),
+        }
+    }
 
     /// Returns the tax of all `parts` as a rate of the price, rounded down, or `None` if it exceeds 100%.
     pub fn combined_rate(parts: &[TaxPart]) -> Option<Rate> {
@@ -304,10 +311,7 @@ impl Item {
     /// Returns the currency of the first of the item's amounts that is not in `currency`, if any.
     pub fn currency_other_than(&self, currency: money::Currency) -> Option<money::Currency> {
         let amounts = [Some(self.price), self.deposit, self.selling.floor];
-        let mut used = amounts
-            .into_iter()
-            .flatten()
-            .map(|amount| amount.currency());
+        let mut used = amounts.into_iter().flatten().map(Money::currency);
         used.find(|used| *used != currency)
     }
 }

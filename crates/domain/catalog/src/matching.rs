@@ -64,14 +64,15 @@ pub(crate) fn name_matches(name: &str, typed: &str) -> bool {
     has_words(name, typed) || (!is_ascii && has_words(&spell_out(name), &spell_out(typed)))
 }
 
+pub(crate) fn digits_of(text: &str) -> String {
+    text.replace(|c: char| !c.is_ascii_digit(), "")
+}
+
 /// Returns whether `typed` is the end of the `stored` phone number, or the same number in national or
 /// international form.
 pub(crate) fn phone_matches(stored: &str, typed: &str) -> bool {
     // In `+49 (0)30 123456`, the zero is dialed only within the country.
-    let digits = |text: &str| {
-        text.replace("(0)", "")
-            .replace(|c: char| !c.is_ascii_digit(), "")
-    };
+    let digits = |text: &str| digits_of(&text.replace("(0)", ""));
     let stored = digits(stored);
     let typed = digits(typed);
     let extends = |long: &str, short: &str| {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use i18n::role;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -14,13 +15,38 @@ text_id!(
 
 /// An employee's role. Each role has all the permissions of the roles listed before it.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    strum::Display,
+    strum::EnumString,
+    strum::IntoStaticStr,
 )]
 #[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
 pub enum Role {
     Cashier,
     Supervisor,
     Manager,
+}
+
+impl Role {
+    /// Returns the role's name as it reads inside a sentence.
+    pub fn localize(self, locale: i18n::Locale) -> String {
+        let name = match self {
+            Role::Cashier => role::CASHIER,
+            Role::Supervisor => role::SUPERVISOR,
+            Role::Manager => role::MANAGER,
+        };
+        name.localize(locale).to_owned()
+    }
 }
 
 /// The kind of data that an API token may change.
@@ -83,7 +109,7 @@ impl Employee {
 
     /// Returns whether a PIN has a valid length and consists only of digits.
     pub fn is_valid_pin(pin: &str) -> bool {
-        Employee::PIN_DIGITS.contains(&pin.len()) && pin.bytes().all(|b| b.is_ascii_digit())
+        Employee::PIN_DIGITS.contains(&pin.len()) && crate::code::all_digits(pin)
     }
 
     /// Returns whether a PIN is among the first that anyone would try: a repeated digit or pair of digits,
@@ -92,7 +118,7 @@ impl Employee {
         let digits = pin.as_bytes();
         let step = |pair: &[u8]| (i16::from(pair[1]) - i16::from(pair[0])).rem_euclid(10);
         let is_run = |by| digits.windows(2).all(|pair| step(pair) == by);
-        is_run(1) || is_run(9) || digits.windows(3).all(|three| three[0] == three[2])
+        is_run(1) || is_run(9) || digits.array_windows().all(|[a, _, c]| a == c)
     }
 }
 

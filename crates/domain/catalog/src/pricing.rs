@@ -2,8 +2,9 @@
 //! `model` does not depend on the engine.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
+use derive_more::Display;
+use itertools::Itertools;
 use money::{Money, Quantity, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -86,7 +87,9 @@ pub struct TrackedPromotions {
 }
 
 /// A promotion that the customer would get by buying a little more.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, Display)]
+// For example, `Add 1 more: 3 yogurts for 2.50`.
+#[display("{shortfall}: {name}")]
 pub struct Hint {
     pub promotion: PromotionId,
     pub name: String,
@@ -94,27 +97,23 @@ pub struct Hint {
 }
 
 /// The additional purchase needed to qualify for a promotion.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Serialize, Deserialize, JsonSchema, Display,
+)]
 #[serde(tag = "missing", rename_all = "kebab-case")]
 pub enum Shortfall {
+    #[display("Add {units} more")]
     Units { units: i64 },
+    #[display("Add {items} different")]
     Different { items: i64 },
+    #[display("Spend {amount} more")]
     Amount { amount: Money },
 }
 
-impl fmt::Display for Hint {
-    /// Formats the hint like `Add 1 more: 3 yogurts for 2.50`.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.shortfall {
-            Shortfall::Units { units } => write!(f, "Add {units} more: {}", self.name),
-            Shortfall::Different { items } => write!(f, "Add {items} different: {}", self.name),
-            Shortfall::Amount { amount } => write!(f, "Spend {amount} more: {}", self.name),
-        }
-    }
-}
-
 /// The outcome for one promotion.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, Display)]
+// For example, `Soup, 4 for 7.00 (soup-4-for-7): add 1 more to get it`.
+#[display("{name} ({promotion}): {why}")]
 pub struct PromotionVerdict {
     pub promotion: PromotionId,
     pub name: String,
@@ -122,7 +121,8 @@ pub struct PromotionVerdict {
 }
 
 /// The units of a line that a promotion discounted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, Display)]
+#[display("{units} of line {line}")]
 pub struct DiscountedLine {
     pub line: u32,
     /// The number of units. A weighed line counts as 1.
@@ -132,10 +132,11 @@ pub struct DiscountedLine {
 }
 
 /// The reason that a promotion was or was not applied.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, Display)]
 #[serde(tag = "verdict", rename_all = "kebab-case")]
 pub enum Explanation {
     /// The promotion discounted these units, awarded points or issued a coupon.
+    #[display("applied, {amount} off{}", applied_details(to, *points, *withheld))]
     Applied {
         amount: Money,
         points: i64,
@@ -145,114 +146,61 @@ pub enum Explanation {
     },
     /// The promotion is not active now. `until` is the store-local time at which it next starts, or `None` if
     /// it does not start within about two years.
-    Inactive {
-        until: Option<String>,
-    },
+    #[display("{}", until.as_ref().map_or("over".into(), |time| format!("not active until {time}")))]
+    Inactive { until: Option<String> },
+    #[display("not for this customer")]
     NotForThisCustomer,
+    #[display("not valid at this location")]
     WrongLocation,
     /// The required coupon was not presented.
-    NeedsCoupon {
-        coupon: String,
-    },
+    #[display("needs the coupon {coupon}")]
+    NeedsCoupon { coupon: String },
     /// The sale must be paid with this tender.
-    NeedsTender {
-        tender: String,
-    },
+    #[display("must be paid with {tender}")]
+    NeedsTender { tender: String },
     /// The promotion has reached its limit.
+    #[display("limit reached")]
     LimitReached,
     /// This many more units are needed.
-    ShortOfUnits {
-        units: i64,
-    },
+    #[display("add {units} more to get it")]
+    ShortOfUnits { units: i64 },
     /// This many more different items are needed.
-    ShortOfDistinctItems {
-        items: i64,
-    },
-    ShortOfGrams {
-        grams: i64,
-    },
-    ShortOfPounds {
-        thousandths: i64,
-    },
+    #[display("add {items} more different items to get it")]
+    ShortOfDistinctItems { items: i64 },
+    #[display("add {grams} g more to get it")]
+    ShortOfGrams { grams: i64 },
+    #[display("add {} more to get it", Quantity::from_milli(*thousandths, Unit::Pound))]
+    ShortOfPounds { thousandths: i64 },
     /// The customer must spend this much more.
-    ShortOfAmount {
-        amount: Money,
-    },
+    #[display("spend {amount} more to get it")]
+    ShortOfAmount { amount: Money },
     /// The promotion is blocked by an exclusive promotion, or by one that comes earlier in the same group.
-    Blocked {
-        by: PromotionId,
-    },
+    #[display("blocked by {by}")]
+    Blocked { by: PromotionId },
     /// Other promotions save `gain` more on the same units.
-    Beaten {
-        by: Vec<PromotionId>,
-        gain: Money,
-    },
+    #[display("{} is better by {gain}", by.iter().join(", "))]
+    Beaten { by: Vec<PromotionId>, gain: Money },
     /// The promotion would give no discount.
+    #[display("would give no discount")]
     NothingToGain,
     /// The promotion was not chosen. Its discount was not computed, because there were too many rejected
     /// promotions to reprice.
+    #[display("other promotions were chosen")]
     NotChosen,
 }
 
-impl fmt::Display for PromotionVerdict {
-    /// Formats the verdict like `Soup, 4 for 7.00 (soup-4-for-7): add 1 more to get it`.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ({}): {}", self.name, self.promotion, self.why)
-    }
-}
+fn applied_details(to: &[DiscountedLine], points: i64, withheld: Option<Money>) -> String {
+    let mut text = match to.len() {
+        0 => String::new(),
+        1..=LISTED_LINES_MAX => format!(" {}", to.iter().join(", ")),
+        lines => format!(" {lines} lines"),
+    };
 
-impl fmt::Display for Explanation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Explanation::Applied {
-                amount,
-                points,
-                to,
-                withheld,
-            } => {
-                write!(f, "applied, {amount} off")?;
-                match to.len() {
-                    0 => {}
-                    1..=LISTED_LINES_MAX => {
-                        let one = |to: &DiscountedLine| format!("{} of line {}", to.units, to.line);
-                        let all: Vec<String> = to.iter().map(one).collect();
-                        write!(f, " {}", all.join(", "))?;
-                    }
-                    lines => write!(f, " {lines} lines")?,
-                }
-
-                if *points > 0 {
-                    write!(f, ", {points} points")?;
-                }
-                match withheld {
-                    Some(more) => write!(f, ", {more} more withheld by a cap or a floor price"),
-                    None => Ok(()),
-                }
-            }
-            Explanation::Inactive { until: Some(until) } => write!(f, "not active until {until}"),
-            Explanation::Inactive { until: None } => f.write_str("over"),
-            Explanation::NotForThisCustomer => f.write_str("not for this customer"),
-            Explanation::WrongLocation => f.write_str("not valid at this location"),
-            Explanation::NeedsCoupon { coupon } => write!(f, "needs the coupon {coupon}"),
-            Explanation::NeedsTender { tender } => write!(f, "must be paid with {tender}"),
-            Explanation::LimitReached => f.write_str("limit reached"),
-            Explanation::ShortOfUnits { units } => write!(f, "add {units} more to get it"),
-            Explanation::ShortOfDistinctItems { items } => {
-                write!(f, "add {items} more different items to get it")
-            }
-            Explanation::ShortOfGrams { grams } => write!(f, "add {grams} g more to get it"),
-            Explanation::ShortOfPounds { thousandths } => {
-                let weight = Quantity::from_milli(*thousandths, Unit::Pound);
-                write!(f, "add {weight} more to get it")
-            }
-            Explanation::ShortOfAmount { amount } => write!(f, "spend {amount} more to get it"),
-            Explanation::Blocked { by } => write!(f, "blocked by {by}"),
-            Explanation::Beaten { by, gain } => {
-                let by: Vec<String> = by.iter().map(ToString::to_string).collect();
-                write!(f, "{} is better by {gain}", by.join(", "))
-            }
-            Explanation::NothingToGain => f.write_str("would give no discount"),
-            Explanation::NotChosen => f.write_str("other promotions were chosen"),
-        }
+    if points > 0 {
+        text += &format!(", {points} points");
     }
+    if let Some(more) = withheld {
+        text += &format!(", {more} more withheld by a cap or a floor price");
+    }
+    text
 }

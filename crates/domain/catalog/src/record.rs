@@ -1,6 +1,5 @@
 //! Changes to reference data, and the trait through which a lane looks up that data.
 
-use std::fmt;
 use std::sync::Arc;
 
 use schemars::JsonSchema;
@@ -27,15 +26,10 @@ use crate::{
     Serialize,
     Deserialize,
     JsonSchema,
+    derive_more::Display,
 )]
 #[serde(transparent)]
 pub struct BookVersion(pub u64);
-
-impl fmt::Display for BookVersion {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.0)
-    }
-}
 
 /// One new or replaced piece of reference data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

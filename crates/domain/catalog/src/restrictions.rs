@@ -82,7 +82,7 @@ impl SalesBan {
     /// Returns whether the ban selects some items and has valid days and times.
     pub fn is_valid(&self) -> bool {
         let is_time = |text: &String| {
-            text.len() == 5 && matches!(numbers(text, ':')[..], [0..24, 0..60] | [24, 0])
+            text.len() == 5 && matches!(numbers(text)[..], [0..24, 0..60] | [24, 0])
         };
         let is_day = |text: &String| {
             is_date(text)
@@ -95,9 +95,9 @@ impl SalesBan {
     }
 }
 
-/// Splits `text` into numbers, using -1 for any part that is not a number.
-fn numbers(text: &str, separator: char) -> Vec<i32> {
-    text.split(separator)
+/// Splits a time into numbers, using -1 for any part that is not a number.
+fn numbers(text: &str) -> Vec<i32> {
+    text.split(':')
         .map(|part| part.parse().unwrap_or(-1))
         .collect()
 }

@@ -4,14 +4,12 @@
 //! This module does no lookups. The result depends only on the text, the store's layouts and currency, and
 //! the current year.
 
-use std::borrow::Cow;
-
 use money::{Currency, Money, Quantity, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::coupon::{parse_coupon_8110, parse_coupon_8112};
-use crate::gs1::{Element, date_time, elements, invalid, is_too_long, strip_symbology};
+use crate::gs1::{Element, date_time, elements, invalid, parse_number, strip_symbology};
 use crate::{CodeError, EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode, Purchases};
 
 /// Data that a barcode carries about an individual unit. Dates are ISO 8601.
@@ -77,9 +75,11 @@ impl CouponCode {
 }
 
 /// A scanned or typed code after parsing.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, derive_more::From)]
 pub enum ScannedCode {
+    #[from(ScannedItem)]
     Item(Box<ScannedItem>),
+    #[from(CouponCode)]
     Coupon(Box<CouponCode>),
 }
 
@@ -92,6 +92,16 @@ pub struct CodeRules<'a> {
     pub this_year: i32,
 }
 
+impl CodeRules<'_> {
+    pub fn in_dollars(layouts: &[EmbeddedLayout], this_year: i32) -> CodeRules<'_> {
+        CodeRules {
+            layouts,
+            currency: Currency::USD,
+            this_year,
+        }
+    }
+}
+
 impl ScannedItem {
     fn plain(code: ItemCode) -> ScannedItem {
         ScannedItem {
@@ -101,12 +111,6 @@ impl ScannedItem {
             count: None,
             marks: UnitDetails::default(),
         }
-    }
-}
-
-impl From<ScannedItem> for ScannedCode {
-    fn from(item: ScannedItem) -> ScannedCode {
-        ScannedCode::Item(Box::new(item))
     }
 }
 
@@ -125,9 +129,7 @@ impl ScannedCode {
     /// If two layouts match, the first one wins.
     pub fn parse(text: &str, rules: &CodeRules<'_>) -> Result<ScannedCode, CodeError> {
         let text = text.trim();
-        if is_too_long(text) {
-            return Err(CodeError::TooLong);
-        }
+
         if let Some(elements) = elements(text) {
             return from_elements(&elements?, rules);
         }
@@ -164,13 +166,14 @@ fn parse_embedded(
         return Ok(None);
     };
     let twelve = &thirteen[..EmbeddedLayout::DIGIT_COUNT];
-    let Some((layout, parts)) = rules.layouts.iter().find_map(|layout| {
-        let parts = layout.split_code(twelve)?;
-        Some((layout, parts))
-    }) else {
+    let Some((layout, parts)) = rules
+        .layouts
+        .iter()
+        .find_map(|layout| Some((layout, layout.split_code(twelve)?)))
+    else {
         return Ok(None);
     };
-    if let Some((found, expected)) = parts.check.filter(|(found, expected)| found != expected) {
+    if let Some((found, expected)) = parts.misread {
         return Err(CodeError::WrongValueDigit {
             text: text.to_owned(),
             found,
@@ -210,11 +213,11 @@ fn parse_book_or_magazine(text: &str) -> Result<Option<ScannedItem>, CodeError> 
     let gtin = |gtin| Ok(Some(ScannedItem::plain(ItemCode::Gtin(gtin))));
     let hyphens = text.contains(['-', ' ']);
     let joined = if hyphens {
-        Cow::Owned(text.replace(['-', ' '], ""))
+        &text.replace(['-', ' '], "")
     } else {
-        Cow::Borrowed(text)
+        text
     };
-    if let Some(found) = parse_isbn_10(&joined) {
+    if let Some(found) = parse_isbn_10(joined) {
         return gtin(found);
     }
     if hyphens && let Some(found) = parse_issn(text) {
@@ -225,10 +228,10 @@ fn parse_book_or_magazine(text: &str) -> Result<Option<ScannedItem>, CodeError> 
     }
     let printed = ["977", "978", "979"].iter().any(|p| joined.starts_with(p));
     match joined.len() {
-        13 if hyphens && printed => gtin(Gtin::parse(&joined)?),
+        13 if hyphens && printed => gtin(Gtin::parse(joined)?),
         // Only books and magazines have add-ons, and no other all-digit code is this long.
-        15 | 18 if printed => with_add_on(&joined, 13),
-        17 => with_add_on(&joined, 12),
+        15 | 18 if printed => with_add_on(joined, 13),
+        17 => with_add_on(joined, 12),
         _ => Ok(None),
     }
 }
@@ -278,7 +281,7 @@ fn prefixed(prefix: &str, nine: &str) -> Option<Gtin> {
 
 fn value<'a>(elements: &'a [Element], ai: &str) -> Option<&'a str> {
     let found = elements.iter().find(|element| element.ai == ai)?;
-    Some(found.value.as_str())
+    Some(&found.value)
 }
 
 /// Finds an element that holds a measurement or an amount. Also returns the value's number of decimal places,
@@ -287,15 +290,13 @@ fn find_decimal_element<'a>(elements: &'a [Element], prefix: &str) -> Option<(&'
     let found = elements
         .iter()
         .find(|e| e.ai.len() == 4 && e.ai.starts_with(prefix))?;
-    let decimals = found.ai.bytes().next_back().map(|b| u32::from(b - b'0'))?;
+    let decimals = found.ai[3..].parse().ok()?;
     Some((found, decimals))
 }
 
 fn from_elements(elements: &[Element], rules: &CodeRules<'_>) -> Result<ScannedCode, CodeError> {
     if let Some(text) = value(elements, "8110") {
-        return Ok(ScannedCode::Coupon(Box::new(parse_coupon_8110(
-            text, rules,
-        )?)));
+        return Ok(parse_coupon_8110(text, rules)?.into());
     }
     for (ai, read) in [
         ("8112", parse_coupon_8112 as fn(&str) -> Option<CouponCode>),
@@ -303,18 +304,17 @@ fn from_elements(elements: &[Element], rules: &CodeRules<'_>) -> Result<ScannedC
     ] {
         if let Some(text) = value(elements, ai) {
             let coupon = read(text).ok_or_else(|| invalid(ai, "it is not a coupon"))?;
-            return Ok(ScannedCode::Coupon(Box::new(coupon)));
+            return Ok(coupon.into());
         }
     }
+
     let gtin =
         value(elements, "01").ok_or_else(|| invalid("01", "the code does not identify an item"))?;
     let mut item = ScannedItem::plain(ItemCode::Gtin(Gtin::parse(gtin)?));
     item.weight = weight(elements)?;
     item.price = amount_payable(elements, rules.currency)?;
     if let Some(count) = value(elements, "30") {
-        let count: i64 = count
-            .parse()
-            .map_err(|_| invalid("30", "it is not a number"))?;
+        let count = parse_number("30", count)?;
         if !(1..=99_999).contains(&count) {
             return Err(invalid("30", "the count must be from 1 to 99999"));
         }
@@ -350,8 +350,7 @@ fn weight(elements: &[Element]) -> Result<Option<Quantity>, CodeError> {
     let Some(((found, decimals), unit)) = found else {
         return Ok(None);
     };
-    let number = found.value.parse();
-    let number = number.map_err(|_| invalid(&found.ai, "it is not a number"))?;
+    let number = parse_number(&found.ai, &found.value)?;
     if decimals > 5 {
         return Err(invalid(&found.ai, "unknown identifier"));
     }
@@ -376,9 +375,7 @@ fn amount_payable(elements: &[Element], currency: Currency) -> Result<Option<Mon
         return Ok(None);
     };
     let ai = &element.ai;
-    let number: i64 = digits
-        .parse()
-        .map_err(|_| invalid(ai, "it is not a number"))?;
+    let number: i64 = parse_number(ai, digits)?;
     let minor_digits = currency.minor_digits();
     let minor = if decimals <= minor_digits {
         number.checked_mul(10_i64.pow(minor_digits - decimals))
@@ -387,9 +384,7 @@ fn amount_payable(elements: &[Element], currency: Currency) -> Result<Option<Mon
         (number % one == 0).then_some(number / one)
     };
     match minor {
-        Some(minor) if (1..=1_000_000_000_000).contains(&minor) => {
-            Ok(Some(Money::from_minor(minor, currency)))
-        }
+        Some(minor @ 1..=1_000_000_000_000) => Ok(Some(Money::from_minor(minor, currency))),
         _ => Err(invalid(ai, "it is not a payable amount")),
     }
 }
@@ -410,18 +405,12 @@ mod tests {
     use super::*;
 
     fn render(text: &str, layouts: &[EmbeddedLayout]) -> String {
-        let rules = CodeRules {
-            layouts,
-            currency: Currency::USD,
-            this_year: 2026,
-        };
+        let rules = CodeRules::in_dollars(layouts, 2026);
         match ScannedCode::parse(text, &rules) {
             Ok(ScannedCode::Item(item)) => {
                 let mut text = item.code.key();
                 let mut add = |label: &str, part: Option<String>| {
-                    if let Some(part) = part {
-                        text.push_str(&format!(" {label} {part}"));
-                    }
+                    text.extend(part.map(|part| format!(" {label} {part}")));
                 };
                 add("at", item.price.map(|p| p.to_string()));
                 add("of", item.weight.map(|w| w.to_string()));

@@ -4,6 +4,8 @@
 //! All results are guesses. A caller tries the original code first, and accepts a guess only if it matches
 //! exactly one item. The window also knows which keys were pressed, so it repairs other layouts as well.
 
+use itertools::Itertools;
+
 use crate::{CodeRules, Gtin, ItemCode, ScannedCode, gs1};
 
 /// One pair of strings per keyboard layout, for a scanner that is set to the US layout. The first string
@@ -51,17 +53,10 @@ fn in_each_layout(text: &str) -> impl Iterator<Item = String> {
 /// have intended. All of them are [unwrapped](unwrap_scan).
 pub fn scan_readings(text: &str) -> Vec<String> {
     let mut readings = vec![unwrap_scan(text).to_owned()];
-    if gs1::is_too_long(text) {
-        return readings;
+    if !gs1::is_too_long(text) {
+        readings.extend(in_each_layout(text).map(|retyped| unwrap_scan(&retyped).to_owned()));
     }
-
-    for retyped in in_each_layout(text) {
-        let reading = unwrap_scan(&retyped).to_owned();
-        if !readings.contains(&reading) {
-            readings.push(reading);
-        }
-    }
-    readings
+    readings.into_iter().unique().collect()
 }
 
 /// Removes what a reader adds to a code: the sentinels and further fields of a magnetic stripe (ISO/IEC 7813), or
@@ -89,11 +84,7 @@ pub fn unwrap_scan(text: &str) -> &str {
 /// PIN or a bearer code, so it is never kept or shown again.
 pub fn is_product_code(text: &str) -> bool {
     // The currency and the year only affect the data that follows the GTIN.
-    let rules = CodeRules {
-        layouts: &[],
-        currency: money::Currency::USD,
-        this_year: 2000,
-    };
+    let rules = CodeRules::in_dollars(&[], 2000);
     let scanned = ScannedCode::parse(text, &rules);
     matches!(scanned, Ok(ScannedCode::Item(item)) if matches!(item.code, ItemCode::Gtin(_)))
 }
@@ -101,7 +92,7 @@ pub fn is_product_code(text: &str) -> bool {
 /// Returns the possible original codes for a number that a scanner may have padded or truncated.
 pub fn truncation_candidates(text: &str) -> Vec<String> {
     let text = gs1::strip_symbology(text);
-    let is_number = (6..=20).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_digit());
+    let is_number = (6..=20).contains(&text.len()) && crate::code::all_digits(text);
     if !is_number {
         return Vec::new();
     }
@@ -128,7 +119,10 @@ pub fn truncation_candidates(text: &str) -> Vec<String> {
 /// layout.
 pub fn possible_lots(text: &str) -> Vec<String> {
     let mut lots = gs1::candidate_lots(text);
-    let retyped: Vec<String> = lots.iter().flat_map(|lot| in_each_layout(lot)).collect();
+    let retyped = lots
+        .iter()
+        .flat_map(|lot| in_each_layout(lot))
+        .collect_vec();
     lots.extend(retyped);
     lots
 }

@@ -177,7 +177,7 @@ pub struct Settings {
     #[serde(skip_serializing_if = "is_default")]
     pub points: PointsValue,
     /// The spend at which customers are upgraded to each loyalty tier.
-    #[serde(skip_serializing_if = "crate::TierThresholds::is_default")]
+    #[serde(skip_serializing_if = "is_default")]
     pub tiers: crate::TierThresholds,
     /// The maximum amount that a customer may owe on account, in minor units. Omit it for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -591,7 +591,7 @@ impl Settings {
     /// Returns how long the lane with this number may be idle before it locks, or `None` if there is no limit.
     pub fn idle_limit(&self, lane: u32) -> Option<std::time::Duration> {
         let locks = self.lock_after_minutes > 0 && !self.self_checkout_lanes.contains(&lane);
-        locks.then(|| std::time::Duration::from_secs(u64::from(self.lock_after_minutes) * 60))
+        locks.then(|| std::time::Duration::from_mins(self.lock_after_minutes.into()))
     }
 
     pub fn locale(&self) -> Locale {
@@ -647,9 +647,20 @@ impl Settings {
 
 /// An action that can be restricted to a role.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    strum::Display,
 )]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum Permission {
     /// Change the quantity of a line.
     ChangeQuantity,

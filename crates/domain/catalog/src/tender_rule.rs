@@ -1,7 +1,6 @@
 //! Restrictions on a kind of tender.
 
-use std::collections::BTreeSet;
-
+use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -95,11 +94,10 @@ impl Settings {
                 && !name.contains(char::is_control)
                 && !contains_card_data(name)
         };
-        let distinct = BTreeSet::from_iter(names.iter().map(|name| name.to_lowercase()));
         let mut disabled = self.disabled_tenders.iter();
         disabled.all(|kind| TenderRule::OPTIONAL_KINDS.contains(&kind.as_str()))
             && names.len() <= Self::CUSTOM_TENDERS_MAX
-            && distinct.len() == names.len()
+            && names.iter().map(|name| name.to_lowercase()).all_unique()
             && names.iter().all(is_name)
     }
 }

@@ -7,6 +7,7 @@
 use std::fmt::{self, Display};
 use std::str::FromStr;
 
+use itertools::Itertools;
 use money::{Currency, Money, UnitPrice};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -16,9 +17,10 @@ use crate::Language;
 const NO_BREAK_SPACE: char = '\u{a0}';
 
 /// An ISO 3166-1 alpha-2 country code, such as `US`.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema, derive_more::Display)]
 #[serde(try_from = "String", into = "String")]
 #[schemars(with = "String")]
+#[display("{}", self.as_str())]
 pub struct CountryCode([u8; 2]);
 
 impl CountryCode {
@@ -49,12 +51,6 @@ impl TryFrom<String> for CountryCode {
 impl From<CountryCode> for String {
     fn from(country: CountryCode) -> String {
         country.as_str().to_owned()
-    }
-}
-
-impl Display for CountryCode {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
     }
 }
 
@@ -99,8 +95,8 @@ impl Locale {
 
     /// Returns whether the country is one of `codes`, which are separated by spaces.
     fn is_in(self, codes: &str) -> bool {
-        let country = self.country;
-        country.is_some_and(|country| codes.split(' ').any(|code| code == country.as_str()))
+        self.country
+            .is_some_and(|country| codes.split(' ').any(|code| code == country.as_str()))
     }
 
     /// Returns whether messages use their British variant, such as "Cheque" for "Check".
@@ -282,9 +278,7 @@ impl Locale {
             DateOrder::Year => vec![&text[..4], &text[4..6], &text[6..]],
             DateOrder::Month | DateOrder::Day => vec![&text[..2], &text[2..4], &text[4..]],
         };
-        let [first, second, third] = fields[..] else {
-            return None;
-        };
+        let [first, second, third] = *fields.as_array()?;
         let (year, month, day) = match order {
             _ if first.len() == 4 => (first, second, third),
             DateOrder::Month => (third, first, second),
@@ -352,7 +346,7 @@ fn digit_fields<const N: usize>(
     separator: char,
     lengths: [usize; N],
 ) -> Option<[&str; N]> {
-    let fields: [&str; N] = Vec::from_iter(text.split(separator)).try_into().ok()?;
+    let fields: [&str; N] = text.split(separator).collect_array()?;
     (fields.map(str::len) == lengths && fields.into_iter().all(is_digits)).then_some(fields)
 }
 

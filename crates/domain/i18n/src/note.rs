@@ -1,16 +1,17 @@
 //! Messages that are stored in a language-neutral form and localized when they are read.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use crate::{Language, Locale, TEXTS, text};
 
 /// A human-readable message, stored as Fluent message ids and arguments. Each reader sees it in their own
 /// language, and stored data does not depend on the wording of any release.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
 #[serde(transparent)]
+#[display("{}", self.localize(Language::English))]
 pub struct Note(Vec<Sentence>);
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,18 +55,11 @@ impl Note {
 
     pub fn localize(&self, locale: impl Into<Locale>) -> String {
         let locale = locale.into();
-        let sentences = self.0.iter().map(|sentence| {
+        let mut sentences = self.0.iter().map(|sentence| {
             let with = sentence.with.iter();
             let with = with.map(|(name, value)| (name.as_str(), text(locale.format_value(value))));
             TEXTS.format(locale, &sentence.text, with)
         });
-        sentences.collect::<Vec<_>>().join(" ")
-    }
-}
-
-impl fmt::Display for Note {
-    /// Formats the note in English.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.localize(Language::English))
+        sentences.join(" ")
     }
 }

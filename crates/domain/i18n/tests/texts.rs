@@ -89,30 +89,29 @@ fn shape(message: &Message<&str>) -> Result<Shape, String> {
 }
 
 fn collect_arguments(pattern: &Pattern<&str>, found: &mut BTreeSet<String>) -> Result<(), String> {
-    let mut name = |expression: &InlineExpression<&str>| match expression {
-        InlineExpression::VariableReference { id } => {
-            found.insert(id.name.to_owned());
-            Ok(())
-        }
-        other => Err(format!(
-            " has a placeable that is not an argument: {other:?}"
-        )),
-    };
-    let mut all_variants = Vec::new();
     for element in &pattern.elements {
         let PatternElement::Placeable { expression } = element else {
             continue;
         };
-        match expression {
-            Expression::Inline(expression) => name(expression)?,
-            Expression::Select { selector, variants } => {
-                name(selector)?;
-                all_variants.extend(variants);
+
+        let (Expression::Inline(inline)
+        | Expression::Select {
+            selector: inline, ..
+        }) = expression;
+        let InlineExpression::VariableReference { id } = inline else {
+            return Err(format!(
+                " has a placeable that is not an argument: {inline:?}"
+            ));
+        };
+        found.insert(id.name.to_owned());
+
+        if let Expression::Select { variants, .. } = expression {
+            for variant in variants {
+                collect_arguments(&variant.value, found)?;
             }
         }
     }
-    let mut values = all_variants.into_iter().map(|variant| &variant.value);
-    values.try_for_each(|value| collect_arguments(value, found))
+    Ok(())
 }
 
 #[test]
@@ -145,10 +144,7 @@ fn every_message_is_used() {
         } else {
             vec![dir.join("src")]
         };
-        let mut sources = String::new();
-        for dir in source_dirs {
-            read_sources(&dir, &mut sources);
-        }
+        let sources: String = source_dirs.into_iter().map(read_sources).collect();
         let index = SourceIndex::from_source(&sources);
         for id in shapes(&dir, Language::English).into_keys() {
             // A message's only arguments may be in its details.
@@ -164,43 +160,61 @@ fn every_message_is_used() {
 #[test]
 fn back_office_messages_exist_and_get_their_arguments() {
     /// The calls that take a message id, with the position of that argument.
-    const LOOKUPS: &[(&str, usize)] = &[
-        ("t!(", 1),
-        ("column(", 0),
-        ("numeric(", 0),
-        ("when_empty(", 0),
-        ("hint(", 0),
-        ("DataTable::new(", 2),
-        ("field(", 2),
-        ("form::buttons(", 1),
-        ("form::search(", 1),
-        ("cx.read(", 1),
-        ("optional_column(", 0),
-        ("optional_numeric(", 0),
-        ("DataCell::label(", 1),
-        ("date_field(", 2),
-        ("cx.page(", 0),
-        ("page_with_actions(", 0),
-        ("page_with_header(", 0),
-        ("form_page(", 0),
-        ("cx.card(", 0),
-        ("card_with_aside(", 0),
-        ("cx.figure(", 0),
-        ("cx.invalid(", 0),
-        ("cx.notice(", 1),
-        ("cx.tab(", 1),
-        ("page_tab(", 1),
-        ("view_tab(", 1),
-        ("cx.button(", 2),
-        ("page_button(", 2),
-        ("main_button(", 2),
-        ("small_button(", 1),
-        ("action_button(", 1),
-        ("reject(", 1),
-        ("cx.done(", 1),
-        ("done_with_undo(", 1),
-        ("cx.saved(", 1),
-        ("save_form(", 2),
+    const LOOKUPS: &[(usize, &[&str])] = &[
+        (
+            0,
+            &[
+                "column(",
+                "numeric(",
+                "when_empty(",
+                "hint(",
+                "optional_column(",
+                "optional_numeric(",
+                "cx.page(",
+                "page_with_actions(",
+                "page_with_header(",
+                "form_page(",
+                "cx.card(",
+                "card_with_aside(",
+                "cx.figure(",
+                "table.total(",
+                "cx.invalid(",
+            ],
+        ),
+        (
+            1,
+            &[
+                "t!(",
+                "form::buttons(",
+                "form::search(",
+                "cx.read(",
+                "DataCell::label(",
+                "cx.notice(",
+                "cx.tab(",
+                "cx.tag(",
+                "page_tab(",
+                "view_tab(",
+                "small_button(",
+                "action_button(",
+                "reject(",
+                "cx.done(",
+                "done_with_undo(",
+                "cx.saved(",
+            ],
+        ),
+        (
+            2,
+            &[
+                "DataTable::new(",
+                "field(",
+                "date_field(",
+                "cx.button(",
+                "page_button(",
+                "main_button(",
+                "save_form(",
+                "save_record(",
+            ],
+        ),
     ];
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../back-office");
     let mut wrong = Vec::new();
@@ -212,8 +226,7 @@ fn back_office_messages_exist_and_get_their_arguments() {
                 wrong.push(format!("{name}: {id} is hidden by a shared message"));
             }
         }
-        let mut sources = String::new();
-        read_sources(&root.join(name).join("src"), &mut sources);
+        let sources = read_sources(root.join(name).join("src"));
 
         // Tables and variables hold ids too. Any literal that looks like a member of a known family must exist.
         let families = BTreeSet::from_iter(known.keys().filter_map(|id| id.split('-').next()));
@@ -228,9 +241,9 @@ fn back_office_messages_exist_and_get_their_arguments() {
             }
         }
 
-        let lookups = LOOKUPS.iter().flat_map(|&(opening, place)| {
-            let found = sources.match_indices(opening);
-            found.map(move |(at, _)| (at, opening, place))
+        let lookups = LOOKUPS.iter().flat_map(|&(place, openings)| {
+            let found = openings.iter().flat_map(|it| sources.match_indices(it));
+            found.map(move |(at, opening)| (at, opening, place))
         });
         for (at, opening, place) in lookups {
             if sources[..at].ends_with(|c: char| c.is_alphanumeric() || "`_".contains(c)) {
@@ -308,19 +321,23 @@ impl SourceIndex<'_> {
             || self.strings.contains(id)
             || self.strings.contains(format!("{family}-").as_str())
             || by_name.is_some_and(|string| string.starts_with(&start))
+// The back office's own test compares these with the permissions.
+|| id.starts_with("staff-can-")
     }
 }
 
-/// Appends all non-test Rust sources in a directory.
-fn read_sources(dir: &Path, sources: &mut String) {
+/// Concatenates all non-test Rust sources in a directory.
+fn read_sources(dir: PathBuf) -> String {
+    let mut sources = String::new();
     for entry in std::fs::read_dir(dir).into_iter().flatten().flatten() {
         let path = entry.path();
         if path.is_dir() && !path.ends_with("tests") {
-            read_sources(&path, sources);
+            sources += &read_sources(path);
         } else if path.extension().is_some_and(|extension| extension == "rs") {
-            sources.push_str(&std::fs::read_to_string(&path).expect("sources are text"));
+            sources += &std::fs::read_to_string(path).expect("sources are text");
         }
     }
+    sources
 }
 
 #[test]
@@ -348,7 +365,6 @@ fn selects_plural_forms_without_isolation_marks() {
                 "3 documentos se imprimirán en 2."
             ],
         ]
-        .map(|texts| texts.map(str::to_owned))
     );
 }
 

@@ -13,8 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
 use crate::{
-    ChangeSet, DepartureReason, Edit, Entry, ExceptionKind, Result, Revision, StoreView, Subject,
-    Table,
+    ChangeSet, DepartureReason, Edit, Entry, ExceptionKind, Result, Revision, StoreView, Table,
 };
 
 const CREDENTIALS_KEY: &[u8] = b"credentials";
@@ -223,7 +222,7 @@ impl Rules<'_> {
     }
 
     pub fn record_pin_recovery(&mut self, entry: &Entry, name: &str, at: LocalTime) -> Result<()> {
-        let lane = self.view().lane(entry.lane)?;
+        let lane = self.lane(entry.lane)?;
         let lane = lane.map_or_else(|| entry.lane.short(), |lane| lane.name);
         let day = at.business_day();
         let note = exception::PinRecovered { name, day, lane }.note();
@@ -241,7 +240,7 @@ impl Rules<'_> {
         } else {
             Some(employee.0.as_str())
         };
-        let key = format!("wrong-pins/{}", known.unwrap_or_default()).into_bytes();
+        let key = format!("wrong-pins/{}", known.unwrap_or_default());
         let day = &at.business_day();
         let count = match self.row::<(BusinessDay, u32)>(Table::Meta, &key)? {
             Some((on, count)) if on == *day => count.saturating_add(1),
@@ -253,7 +252,7 @@ impl Rules<'_> {
             return Ok(());
         }
 
-        let lane = self.view().lane(entry.lane)?;
+        let lane = self.lane(entry.lane)?;
         let lane = lane.map_or_else(|| entry.lane.short(), |lane| lane.name);
         let note = match known {
             Some(employee) => exception::WrongPins {
@@ -267,7 +266,7 @@ impl Rules<'_> {
         };
         self.raise_conflict(
             ExceptionKind::WrongPins,
-            Subject::of((known, day, count)),
+            (known, day, count),
             entry.id(),
             note,
         )

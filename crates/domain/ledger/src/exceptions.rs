@@ -1,7 +1,7 @@
 //! The exception inbox. Problems that no rule can resolve stay here until a manager settles them.
 
 use catalog::Reference;
-use i18n::{Note, Text, headline};
+use i18n::{Locale, Note, TEXTS};
 use model::{LaneId, LocalTime, SYSTEM_EMPLOYEE_ID};
 use money::Money;
 use schemars::JsonSchema;
@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::history::reviews::Culprit;
 use crate::log::apply::Rules;
-use crate::state::store::{EXCEPTION_COUNT_KEY, counter, encode};
-use crate::{Entry, ExceptionKind, ExceptionRecord, Result, Seq, StoreView, Table};
+use crate::state::store::{EXCEPTION_COUNT_KEY, encode};
+use crate::{Entry, ExceptionKind, ExceptionRecord, Result, Seq, StoreView, Table, short_digest};
 
 const SETTLED_KEY: &[u8] = b"exceptions-settled";
 
@@ -45,8 +45,7 @@ pub struct Subject(#[serde(with = "serde_bytes")] [u8; 8]);
 
 impl Subject {
     pub(crate) fn of(value: impl Serialize) -> Subject {
-        let hash = blake3::hash(&encode(&value));
-        Subject(std::array::from_fn(|at| hash.as_bytes()[at]))
+        Subject(short_digest(&encode(&value)).to_be_bytes())
     }
 }
 
@@ -70,60 +69,14 @@ impl ExceptionRecord {
 }
 
 impl ExceptionKind {
-    pub fn headline(self) -> Text {
-        match self {
-            Self::UnreadableFact => headline::UNREADABLE_FACT,
-            Self::Quarantined => headline::QUARANTINED,
-            Self::BrokenChain => headline::BROKEN_CHAIN,
-            Self::Forged => headline::FORGED,
-            Self::CodeMoved => headline::CODE_MOVED,
-            Self::NotCounted => headline::NOT_COUNTED,
-            Self::ResumedTwice => headline::RESUMED_TWICE,
-            Self::ReturnedTwice => headline::RETURNED_TWICE,
-            Self::RefundedTwice => headline::REFUNDED_TWICE,
-            Self::ReturnedOverLimit => headline::RETURNED_OVER_LIMIT,
-            Self::CreditOverspent => headline::CREDIT_OVERSPENT,
-            Self::CouponUsedTwice => headline::COUPON_USED_TWICE,
-            Self::VoucherUsedTwice => headline::VOUCHER_USED_TWICE,
-            Self::AccountErased => headline::ACCOUNT_ERASED,
-            Self::AccountOverLimit => headline::ACCOUNT_OVER_LIMIT,
-            Self::LaneMissing => headline::LANE_MISSING,
-            Self::LaneCloned => headline::LANE_COPIED,
-            Self::DuplicateNumber => headline::DUPLICATE_NUMBER,
-            Self::SoldOnClone => headline::SOLD_ON_COPY,
-            Self::RecordsRejected => headline::NOT_PUBLISHED,
-            Self::CardInDoubt => headline::CARD_IN_DOUBT,
-            Self::CardResolved => headline::CARD_FOUND,
-            Self::CardOverLimit => headline::CARD_OVER_LIMIT,
-            Self::CardDiffers => headline::CARD_DIFFERS,
-            Self::CardUnpaid => headline::CARD_UNPAID,
-            Self::CustomerConflict => headline::CUSTOMER_CONFLICT,
-            Self::PinRecovered => headline::PIN_RECOVERED,
-            Self::WrongPins => headline::WRONG_PINS,
-            Self::OfferOverLimit => headline::OFFER_OVER_LIMIT,
-            Self::SerialSoldTwice => headline::SERIAL_SOLD_TWICE,
-            Self::SaleStranded => headline::SALE_STRANDED,
-            Self::ReservationsStranded => headline::RESERVATIONS_STRANDED,
-            Self::FinishedTwice => headline::FINISHED_TWICE,
-            Self::PaymentsDiffer => headline::PAYMENTS_DIFFER,
-            Self::StrayCharge => headline::STRAY_CHARGE,
-            Self::StockBelowZero => headline::STOCK_BELOW_ZERO,
-            Self::DeliveryCost => headline::DELIVERY_COST,
-            Self::StockRecount => headline::STOCK_RECOUNT,
-            Self::TransferWaiting => headline::TRANSFER_WAITING,
-            Self::TransferDiffers => headline::TRANSFER_DIFFERS,
-            Self::RecordConflict => headline::RECORD_CONFLICT,
-            Self::LateReceipts => headline::DAY_CLOSED_WITHOUT,
-            Self::ClockWrong => headline::CLOCK_WRONG,
-            Self::UpdateFailed => headline::UPDATE_FAILED,
-            Self::Restored => headline::RESTORED,
-        }
+    pub fn headline(self, locale: Locale) -> String {
+        TEXTS.format(locale, &format!("headline-{self}"), [])
     }
 }
 
 impl StoreView<'_> {
     pub(crate) fn exception(&self, number: u64) -> Result<Option<ExceptionRecord>> {
-        self.row(Table::Exception, &number.to_be_bytes())
+        self.row(Table::Exception, number.to_be_bytes())
     }
 
     /// Returns all exceptions for display, with employees' names in place of their numbers.
@@ -152,7 +105,7 @@ impl StoreView<'_> {
     pub fn open_exception_count(&self) -> Result<u64> {
         Ok(self
             .exception_count()?
-            .saturating_sub(counter(self.tables, SETTLED_KEY)?))
+            .saturating_sub(self.counter(SETTLED_KEY)?))
     }
 }
 
@@ -174,20 +127,20 @@ impl Rules<'_> {
     }
 
     /// Raises an exception for entries that break a rule together. Another order would blame another one of them.
-    pub(crate) fn raise_conflict(
+    pub fn raise_conflict(
         &mut self,
         kind: ExceptionKind,
-        subject: Subject,
+        subject: impl Serialize,
         (lane, seq): Culprit,
         message: Note,
     ) -> Result<()> {
-        self.raise_about(kind, subject, Some(lane), Some(seq), message)
+        self.raise_about(kind, Subject::of(subject), Some(lane), Some(seq), message)
             .map(drop)
     }
 
     /// Raises an exception about an entry or a lane, and returns its number. Without either, the message blames
     /// nobody and names the subject itself.
-    pub(crate) fn raise_exception(
+    pub fn raise_exception(
         &mut self,
         kind: ExceptionKind,
         lane: Option<LaneId>,
@@ -202,7 +155,7 @@ impl Rules<'_> {
     }
 
     /// Records an exception and returns its number.
-    pub(crate) fn raise_about(
+    pub fn raise_about(
         &mut self,
         kind: ExceptionKind,
         subject: Subject,
@@ -228,29 +181,28 @@ impl Rules<'_> {
             message,
             settled: None,
         };
-        self.put_row(Table::Exception, &number.to_be_bytes(), &record)?;
+        self.put_row(Table::Exception, number.to_be_bytes(), &record)?;
         self.apply_early_settlements(&record)?;
         Ok(number)
     }
 
     /// Returns the position of the entry that is being applied, or that was applied last.
-    pub(crate) fn current_entry(&self) -> Result<Option<Culprit>> {
+    pub fn current_entry(&self) -> Result<Option<Culprit>> {
         let global = self.view().entry_count()?;
-        let current: Option<Entry> = self.row(Table::Entry, &global.to_be_bytes())?;
+        let current: Option<Entry> = self.row(Table::Entry, global.to_be_bytes())?;
         Ok(current.map(|entry| entry.id()))
     }
 
     /// Appends a follow-up note to an exception.
-    pub(crate) fn add_to_exception(&mut self, number: u64, more: Note) -> Result<()> {
-        let key = number.to_be_bytes();
-        let Some(mut record) = self.row::<ExceptionRecord>(Table::Exception, &key)? else {
+    pub fn add_to_exception(&mut self, number: u64, more: Note) -> Result<()> {
+        let Some(mut record) = self.view().exception(number)? else {
             return Ok(());
         };
         record.message = record.message.followed_by(more);
-        self.put_row(Table::Exception, &key, &record)
+        self.put_row(Table::Exception, number.to_be_bytes(), &record)
     }
 
-    pub(crate) fn exceptions_about(
+    pub fn exceptions_about(
         &self,
         kind: ExceptionKind,
         lane: LaneId,
@@ -261,7 +213,7 @@ impl Rules<'_> {
     }
 
     /// Reports a forged entry, unless its lane has more than `earlier` such reports.
-    pub(crate) fn raise_forgery(&mut self, lane: LaneId, earlier: usize) -> Result<()> {
+    pub fn raise_forgery(&mut self, lane: LaneId, earlier: usize) -> Result<()> {
         let kind = ExceptionKind::Forged;
         if self.exceptions_about(kind, lane)?.len() <= earlier {
             let message = i18n::exception::Forged {
@@ -273,12 +225,7 @@ impl Rules<'_> {
     }
 
     /// Reports an entry that breaks its hash chain. Returns `false` if it was reported before.
-    pub(crate) fn raise_broken_chain(
-        &mut self,
-        lane: LaneId,
-        seq: Seq,
-        reason: &str,
-    ) -> Result<bool> {
+    pub fn raise_broken_chain(&mut self, lane: LaneId, seq: Seq, reason: &str) -> Result<bool> {
         let kind = ExceptionKind::BrokenChain;
         let known = self.exceptions_about(kind, lane)?;
         if known.iter().any(|record| record.seq == Some(seq)) {
@@ -294,7 +241,7 @@ impl Rules<'_> {
     }
 
     /// Reports a wrong clock, unless the lane already has an open exception for it.
-    pub(crate) fn report_wrong_clock(
+    pub fn report_wrong_clock(
         &mut self,
         entry: &Entry,
         machine_ms: u64,
@@ -316,7 +263,7 @@ impl Rules<'_> {
     }
 
     /// Marks an exception as settled, unless it already is.
-    pub(crate) fn record_settlement(&mut self, number: u64, settlement: &Settlement) -> Result<()> {
+    pub fn record_settlement(&mut self, number: u64, settlement: &Settlement) -> Result<()> {
         let record = self.view().exception(number)?;
         let Some(mut record) = record.filter(|record| record.settled.is_none()) else {
             return Ok(());
@@ -324,12 +271,40 @@ impl Rules<'_> {
 
         record.settled = Some(settlement.clone());
         self.increment_counter(SETTLED_KEY)?;
-        self.put_row(Table::Exception, &number.to_be_bytes(), &record)
+        self.put_row(Table::Exception, number.to_be_bytes(), &record)
+    }
+
+    /// Settles every open exception that `matches`.
+    pub fn settle_matching(
+        &mut self,
+        settlement: &Settlement,
+        matches: impl Fn(&ExceptionRecord) -> bool,
+    ) -> Result<()> {
+        for raised in self.view().exception_list()?.into_iter().filter(matches) {
+            self.record_settlement(raised.number, settlement)?;
+        }
+        Ok(())
     }
 
     /// Returns the lane number printed on receipts, for use in messages.
     pub(crate) fn lane_number(&self, lane: LaneId) -> Result<String> {
-        let record = self.view().lane(lane)?;
+        let record = self.lane(lane)?;
         Ok(record.map_or_else(|| lane.short(), |record| record.number.to_string()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use itertools::Itertools;
+    use strum::VariantNames;
+
+    use super::*;
+
+    #[test]
+    fn kinds_and_headlines_match_one_to_one() {
+        let lines = TEXTS.fluent_source(i18n::Language::English).lines();
+        let names = lines.filter_map(|line| line.strip_prefix("headline-")?.split(' ').next());
+        let kinds = ExceptionKind::VARIANTS.iter().copied();
+        itertools::assert_equal(names.sorted(), kinds.sorted());
     }
 }

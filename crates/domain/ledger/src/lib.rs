@@ -56,7 +56,7 @@ pub use journal::lane_key::{
 pub use journal::salvage::SalvageProof;
 pub use log::apply::apply;
 pub use log::cluster_version::{CLUSTER_VERSION, Gate};
-pub use log::command::{COMMAND_FORMAT, CommandError, Outcome, Proposal};
+pub use log::command::{CommandError, Outcome, Proposal};
 pub use log::decisions::Decision;
 pub use log::proposer::{SignedProposal, apply_signed};
 pub use log::quarantine::{RULE_FAILED, contain_panic, is_panic_contained};
@@ -64,13 +64,10 @@ pub use log::settlements::ExceptionKey;
 pub use model::{CartId, LaneId, StoreId};
 pub use reference::book::{apply_edit, book_version, with_change_set};
 pub use reference::change_log::{AccessChange, AccessGrant, LoggedChangeSet};
-pub use reference::change_set::{
-    CHANGE_PART_BYTES, ChangeSet, ChangeSource, Edit, RecordChange, Revision, Revisions,
-};
+pub use reference::change_set::{ChangeSet, ChangeSource, Edit, RecordChange, Revision, Revisions};
 pub use reference::publish::{PUBLICATIONS_KEPT, PublishedFields, StagedPublication};
 pub use reference::slots::PRICES_KEPT;
 pub use reference::undo::{FormOrigin, ReplacedRecord, UndoableChange};
-pub use reference::unknown_codes::UnknownCodeRecord;
 pub use reservations::escrow::{EscrowRecord, Grant, Holder, ReservationTotals, ShareRequest};
 pub use reservations::limits::REDEMPTION_DAYS_KEPT;
 pub use reservations::wallet::{Wallet, lease_expiry_ms};
@@ -92,3 +89,8 @@ pub use transfers::{ChainBalance, Transfer, balance_changes, is_later_portion};
 pub use updates::UpdateProblem;
 
 type Result<T, E = TableError> = std::result::Result<T, E>;
+
+/// Adds to a sum, which saturates.
+fn accumulate(sum: &mut i64, more: i64) {
+    *sum = sum.saturating_add(more);
+}

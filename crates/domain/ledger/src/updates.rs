@@ -39,7 +39,7 @@ impl UpdateProblem {
 }
 
 impl Rules<'_> {
-    pub(crate) fn report_failed_update(&mut self, entry: &Entry, reason: Note) -> Result<()> {
+    pub fn report_failed_update(&mut self, entry: &Entry, reason: Note) -> Result<()> {
         let lane = self.lane_number(entry.lane)?;
         let message = exception::UpdateFailed { lane }.note().followed_by(reason);
         self.raise_for_entry(ExceptionKind::UpdateFailed, entry, message)

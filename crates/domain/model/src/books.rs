@@ -6,8 +6,8 @@ use catalog::{Accounting, PointsValue, Settings};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_default;
-use crate::{AccountClass, AccountUnit, PostingSums};
+use crate::accumulate::Accumulate;
+use crate::{AccountClass, AccountUnit, PostingSums, is_default};
 
 /// The net change of one account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -51,17 +51,15 @@ impl AccountChanges {
     }
 
     fn add<'a>(&mut self, more: impl IntoIterator<Item = (AccountClass, &'a str, i64)>) {
-        let mut sums: BTreeMap<(AccountClass, String), i64> = BTreeMap::new();
-        let own = self
-            .0
-            .drain(..)
-            .map(|one| (one.account, one.detail, one.debit));
-        let more = more.into_iter();
-        let more = more.map(|(account, detail, debit)| (account, detail.to_owned(), debit));
-        for (account, detail, debit) in own.chain(more) {
-            let sum = sums.entry((account, detail)).or_default();
-            *sum = sum.saturating_add(debit);
+        let mut sums: BTreeMap<_, i64> = BTreeMap::new();
+        let mut add = |key, debit| sums.entry(key).or_default().accumulate(&debit);
+        for one in self.0.drain(..) {
+            add((one.account, one.detail), one.debit);
         }
+        for (account, detail, debit) in more {
+            add((account, detail.to_owned()), debit);
+        }
+
         sums.retain(|_, debit| *debit != 0);
         let change = |((account, detail), debit)| AccountChange {
             account,

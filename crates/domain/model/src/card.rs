@@ -201,16 +201,14 @@ impl CardApproval {
     /// Removes anything that looks like a card number and truncates long text.
     pub fn sanitized(mut self) -> CardApproval {
         let clean = |text: &mut Option<String>| {
-            *text = text.take().filter(|t| !code_contains_card_data(t));
-            *text = text.take().map(|t| truncate_text(&t));
+            text.take_if(|text| code_contains_card_data(text));
+            *text = text.as_deref().map(truncate_text);
         };
         clean(&mut self.brand);
         clean(&mut self.token);
         clean(&mut self.approval_code);
-        let tip = self
-            .tip
-            .filter(|tip| !tip.is_negative() && *tip < self.amount);
-        self.tip = tip.filter(|tip| !tip.is_zero());
+        self.tip = self.tip.filter(|tip| tip.minor() > 0 && *tip < self.amount);
+
         // Never pay out cash that the card was not charged for.
         let charged = self
             .amount
@@ -219,9 +217,9 @@ impl CardApproval {
         self.cash_back = self
             .cash_back
             .filter(|cash| (1..=charged).contains(&cash.minor()));
-        self.last_four = self.last_four.filter(|digits| {
-            digits.chars().count() == 4 && digits.bytes().all(|b| b.is_ascii_digit())
-        });
+        self.last_four = self
+            .last_four
+            .filter(|digits| digits.len() == 4 && digits.bytes().all(|b| b.is_ascii_digit()));
         for slip in [&mut self.slip, &mut self.customer_slip] {
             slip.truncate(SLIP_LINES_MAX);
             slip.retain(|line| !code_contains_card_data(line));
@@ -245,16 +243,11 @@ const ID_SEPARATOR: char = '~';
 /// Converts a transaction id to its stored form. If the id happens to look like a card number, a separator is
 /// inserted into it.
 pub(crate) fn escape_transaction_id(id: &str) -> String {
-    let id = truncate_text(id);
+    let mut id = truncate_text(id);
     if code_contains_card_data(&id) && id.is_ascii() {
-        format!(
-            "{}{ID_SEPARATOR}{}",
-            &id[..id.len() / 2],
-            &id[id.len() / 2..]
-        )
-    } else {
-        id
+        id.insert(id.len() / 2, ID_SEPARATOR);
     }
+    id
 }
 
 impl CardTransaction {
@@ -341,9 +334,7 @@ impl CardState {
         let open = open.filter(|open| open.request.number == number);
         open.or_else(|| self.deferred.get(&number))
     }
-}
 
-impl CardState {
     pub fn defer_request(&mut self, open: PendingCardRequest) {
         self.deferred.insert(open.request.number, open);
         while self.deferred.len() > DEFERRED_CARDS_MAX {

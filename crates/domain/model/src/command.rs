@@ -464,15 +464,22 @@ impl Command {
     /// Returns whether the command is a tender, a refund, a takeover or an erasure. These may wait seconds for an
     /// answer from the store or head office, whereas a scan may not (guarantee P2).
     pub fn awaits_store(&self) -> bool {
+        matches!(
+            self.without_approvals(),
+            Command::Tender(_)
+                | Command::Return(_)
+                | Command::Customer(CustomerCommand::EraseCustomer { .. })
+                | Command::Cart(CartCommand::Resume { .. } | CartCommand::TakeOver { .. })
+        )
+    }
+
+    /// Returns the command inside any approvals and accepted risks.
+    pub fn without_approvals(&self) -> &Command {
         match self {
             Command::Session(
                 SessionCommand::Approved { command, .. } | SessionCommand::AtRisk { command, .. },
-            ) => command.awaits_store(),
-            Command::Tender(_)
-            | Command::Return(_)
-            | Command::Customer(CustomerCommand::EraseCustomer { .. })
-            | Command::Cart(CartCommand::Resume { .. } | CartCommand::TakeOver { .. }) => true,
-            _ => false,
+            ) => command.without_approvals(),
+            _ => self,
         }
     }
 

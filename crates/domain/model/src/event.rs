@@ -2,7 +2,7 @@
 //! meaning.
 
 use std::collections::BTreeMap;
-use std::ops::{Deref, DerefMut};
+use std::ops::DerefMut;
 use std::sync::Arc;
 
 use catalog::{
@@ -13,7 +13,6 @@ use money::{Currency, Money, Quantity, Rate, UnitCost, UnitPrice};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_default;
 use crate::topics::by_topic;
 use crate::{
     BearerCode, BusinessDay, CardOutcome, CardRequest, CardResponse, CardWriteOff, Cart,
@@ -21,7 +20,7 @@ use crate::{
     DrawerCount, KeptPrices, KitTax, LocalTime, LockReason, OfflineCardPayment, OpeningBalance,
     PostVoid, PresentedCoupon, Receipt, RefusedScan, Reservation, ReturnOrigin, Risk, SaleSite,
     Share, ShelfCount, StockBooking, StockOperation, StockTransfer, StockValue, TakeoverSource,
-    Tally, Tender,
+    Tally, Tender, is_default,
 };
 
 /// A line's tax category, as it was when the item was scanned.
@@ -57,8 +56,9 @@ pub struct OverrideReason {
 
 /// One line of a cart. A line is self-contained: it can be displayed, priced and printed without the catalog.
 // Lines are cloned from events into carts and receipts, so the data is copy-on-write.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, derive_more::Deref)]
 #[serde(transparent)]
+#[deref(forward)]
 pub struct Line(Arc<LineData>);
 
 /// The fields of a [`Line`].
@@ -89,14 +89,6 @@ pub struct LineData {
 impl From<LineData> for Line {
     fn from(text: LineData) -> Line {
         Line(Arc::new(text))
-    }
-}
-
-impl Deref for Line {
-    type Target = LineData;
-
-    fn deref(&self) -> &LineData {
-        &self.0
     }
 }
 
@@ -685,6 +677,22 @@ pub enum CashMovement {
 }
 
 impl Event {
+    /// Returns the receipt, if this event completes a sale outside training mode.
+    pub fn receipt(&self) -> Option<&Receipt> {
+        match self {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt),
+            _ => None,
+        }
+    }
+
+    /// Like [`Event::receipt`], but consumes the event.
+    pub fn into_receipt(self) -> Option<Box<Receipt>> {
+        match self {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt),
+            _ => None,
+        }
+    }
+
     /// Whether this event opens the cash drawer. The drawer never opens in training mode.
     pub fn opens_drawer(&self) -> bool {
         match self {

@@ -5,6 +5,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::accumulate::{Accumulate, accumulate_fields};
 use crate::{AccountClass, Posting};
 
 /// Sales figures, in minor units. Only `tax` and `total` include any tax.
@@ -42,8 +43,9 @@ pub struct Figures {
     pub prepaid: i64,
 }
 
-fn increase(sum: &mut i64, amount: i64) {
-    *sum = sum.saturating_add(amount);
+accumulate_fields! {
+    Figures::merge: receipts, gross, discounts, returns, voids, net, taxable, exempt, tax, deposits,
+    gift_cards, accounts_paid, total, tips, prepaid
 }
 
 impl Figures {
@@ -63,54 +65,36 @@ impl Figures {
 
         match (from, to) {
             (C::Sales, C::Discounts) => {
-                increase(&mut self.gross, amount);
-                increase(&mut self.discounts, amount);
+                self.gross.accumulate(&amount);
+                self.discounts.accumulate(&amount);
             }
-            (C::Sales, _) => increase(&mut self.gross, amount),
-            (C::Returns, C::Checkout) => increase(&mut self.returns, negated),
-            (C::Voids, C::Checkout) => increase(&mut self.voids, negated),
+            (C::Sales, _) => self.gross.accumulate(&amount),
+            (C::Returns, C::Checkout) => self.returns.accumulate(&negated),
+            (C::Voids, C::Checkout) => self.voids.accumulate(&negated),
             (_, C::TaxableSales) => {
-                increase(&mut self.taxable, amount);
-                increase(&mut self.exempt, negated);
+                self.taxable.accumulate(&amount);
+                self.exempt.accumulate(&negated);
             }
-            (C::Tax, _) => increase(&mut self.tax, amount),
-            (C::BottleDeposits, _) => increase(&mut self.deposits, amount),
-            (C::GiftCard, C::Checkout) => increase(&mut self.gift_cards, amount),
-            (C::Receivable, C::Checkout) => increase(&mut self.accounts_paid, amount),
-            (C::Tips, _) => increase(&mut self.tips, amount),
+            (C::Tax, _) => self.tax.accumulate(&amount),
+            (C::BottleDeposits, _) => self.deposits.accumulate(&amount),
+            (C::GiftCard, C::Checkout) => self.gift_cards.accumulate(&amount),
+            (C::Receivable, C::Checkout) => self.accounts_paid.accumulate(&amount),
+            (C::Tips, _) => self.tips.accumulate(&amount),
             _ => {}
         }
 
         if let (C::Sales | C::Returns | C::Voids, C::Checkout) = (from, to) {
-            increase(&mut self.net, amount);
-            increase(&mut self.exempt, amount);
+            self.net.accumulate(&amount);
+            self.exempt.accumulate(&amount);
         }
         if to == C::Checkout {
-            increase(&mut self.total, amount);
+            self.total.accumulate(&amount);
         }
         for (class, credit) in [(from, amount), (to, negated)] {
             if let C::Prepaid | C::TakenOver = class {
-                increase(&mut self.prepaid, credit);
+                self.prepaid.accumulate(&credit);
             }
         }
-    }
-
-    pub fn merge(&mut self, other: &Figures) {
-        self.receipts = self.receipts.saturating_add(other.receipts);
-        increase(&mut self.gross, other.gross);
-        increase(&mut self.discounts, other.discounts);
-        increase(&mut self.returns, other.returns);
-        increase(&mut self.voids, other.voids);
-        increase(&mut self.net, other.net);
-        increase(&mut self.taxable, other.taxable);
-        increase(&mut self.exempt, other.exempt);
-        increase(&mut self.tax, other.tax);
-        increase(&mut self.deposits, other.deposits);
-        increase(&mut self.gift_cards, other.gift_cards);
-        increase(&mut self.accounts_paid, other.accounts_paid);
-        increase(&mut self.total, other.total);
-        increase(&mut self.tips, other.tips);
-        increase(&mut self.prepaid, other.prepaid);
     }
 
     /// Returns the average sale: net sales per receipt, rounded half up.

@@ -12,9 +12,9 @@ use money::{Money, apportion};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_default;
 use crate::{
     CardTenderRef, CardTransaction, Line, LineTotal, Receipt, ReceiptId, RefundMethod, Tender,
+    is_default,
 };
 
 /// The origin of some value. It decides how the value is refunded and which items it may pay for.
@@ -138,9 +138,10 @@ impl Fund {
         if self.minor == 0 {
             return;
         }
-        let is_alike =
-            |known: &Fund| known.line == self.line && known.is_unverified == self.is_unverified;
-        for known in funds.iter_mut().filter(|known| is_alike(known)) {
+        let is_alike = |known: &&mut Fund| {
+            known.line == self.line && known.is_unverified == self.is_unverified
+        };
+        for known in funds.iter_mut().filter(is_alike) {
             match (&mut known.origin, &self.origin) {
                 (
                     FundOrigin::Points {

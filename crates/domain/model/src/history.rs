@@ -7,6 +7,7 @@ use catalog::pricing::MonthlyTotals;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::accumulate::Accumulate;
 use crate::{Line, Receipt, Returner};
 
 /// Enough months to cover this year and last year.
@@ -45,7 +46,7 @@ impl PurchaseHistory {
     }
 
     pub fn add_signed(&mut self, other: PurchaseHistory, sign: i64) {
-        let add = |sum: &mut i64, more: i64| *sum = sum.saturating_add(more.saturating_mul(sign));
+        let add = |sum: &mut i64, more: i64| sum.accumulate(&more.saturating_mul(sign));
         self.receipts = self
             .receipts
             .saturating_add_signed(other.receipts.cast_signed() * sign);
@@ -97,8 +98,9 @@ impl Receipt {
             .iter()
             .filter(|line| line.detail.account.is_none())
         {
-            let sum = sums.entry(&line.item).or_default();
-            *sum = sum.saturating_add(pieces(line));
+            sums.entry(&line.item)
+                .or_default()
+                .accumulate(&pieces(line));
         }
         sums.retain(|_, pieces| *pieces != 0);
         sums

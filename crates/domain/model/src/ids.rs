@@ -2,9 +2,9 @@
 
 use std::borrow::Borrow;
 use std::fmt;
-use std::ops::Deref;
 use std::str::FromStr;
 
+use derive_more::{Deref, Display, From};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
@@ -97,16 +97,13 @@ random_id!(
 );
 
 /// The id of a cart: the lane that opened it and a per-lane sequence number starting at 1.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema, Display,
+)]
+#[display("{}-{number}", lane.short())]
 pub struct CartId {
     pub lane: LaneId,
     pub number: u64,
-}
-
-impl fmt::Display for CartId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}", self.lane.short(), self.number)
-    }
 }
 
 impl fmt::Debug for CartId {
@@ -118,9 +115,23 @@ impl fmt::Debug for CartId {
 /// A receipt's number, such as `1-000042`. For another store's receipt, the number ends in four characters
 /// that identify that store: `1-000042-K7QF`.
 #[derive(
-    Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+    Clone,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    Deref,
+    Display,
+    From,
 )]
 #[serde(transparent)]
+#[deref(forward)]
+#[from(&str, String)]
 pub struct ReceiptId(String);
 
 impl ReceiptId {
@@ -129,29 +140,9 @@ impl ReceiptId {
     }
 }
 
-impl Deref for ReceiptId {
-    type Target = str;
-
-    fn deref(&self) -> &str {
-        &self.0
-    }
-}
-
 impl Borrow<str> for ReceiptId {
     fn borrow(&self) -> &str {
         &self.0
-    }
-}
-
-impl From<&str> for ReceiptId {
-    fn from(text: &str) -> ReceiptId {
-        ReceiptId(text.to_owned())
-    }
-}
-
-impl From<String> for ReceiptId {
-    fn from(text: String) -> ReceiptId {
-        ReceiptId(text)
     }
 }
 
@@ -170,12 +161,6 @@ impl PartialEq<&str> for ReceiptId {
 impl PartialEq<String> for ReceiptId {
     fn eq(&self, other: &String) -> bool {
         self.0 == *other
-    }
-}
-
-impl fmt::Display for ReceiptId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(&self.0, f)
     }
 }
 

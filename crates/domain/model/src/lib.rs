@@ -3,12 +3,14 @@
 //! Business rules are in the `sale` and `ledger` crates. The UI, the API and the device drivers depend on
 //! this crate rather than on those two, so they are not rebuilt when a rule changes.
 
+mod accumulate;
 mod approval;
 mod bearer_code;
 mod books;
 mod card;
 mod card_result;
 mod command;
+pub mod commands;
 mod customer;
 mod drawer;
 mod event;
@@ -56,28 +58,24 @@ pub use bearer_code::BearerCode;
 pub use books::{AccountChange, AccountChanges, BookSettings, ClosedBooks};
 pub use card::{
     CardApproval, CardOperation, CardPayment, CardRequest, CardResponse, CardState, CardTenderRef,
-    CardTransaction, DEFERRED_CARDS_MAX, OfflineCardPayment, PendingCardRequest,
+    CardTransaction, OfflineCardPayment, PendingCardRequest,
 };
 pub use card_result::{CardOutcome, CardResult, CardWriteOff, OfflineExposure};
 pub use catalog::pricing::{
     Explanation, Hint, PriorRedemptions, PromotionId, PromotionVerdict, Shortfall,
 };
 pub use command::{
-    CartCommand, CustomerCommand, DrawerCommand, ItemCommand, LineCommand, PricingCommand,
-    ReturnCommand, SessionCommand, StockCommand, TenderCommand,
+    CartCommand, Command, CountedCash, CustomerCommand, DrawerCommand, ItemCommand, LineCommand,
+    Pin, PricingCommand, ReturnCommand, ReturnedLine, SessionCommand, StockCommand, TenderCommand,
 };
-pub use command::{Command, CountedCash, Pin, ReturnedLine};
 pub use customer::{
     ACCOUNT_PAYMENT_ID, CustomerConcern, account_balance_key, parse_account_balance_key,
 };
 pub use drawer::{ClosingCount, Drawer, DrawerContents, DrawerCount};
 pub use event::{
-    CardEvent, CartEvent, CustomerEvent, DrawerEvent, SaleEvent, SessionEvent, StockEvent,
-    TrainingEvent,
-};
-pub use event::{
-    CashMovement, Event, LaneAtClose, LaneDayStatus, Line, LineData, LineDetail, LineTax,
-    OverrideReason,
+    CardEvent, CartEvent, CashMovement, CustomerEvent, DrawerEvent, Event, LaneAtClose,
+    LaneDayStatus, Line, LineData, LineDetail, LineTax, OverrideReason, SaleEvent, SessionEvent,
+    StockEvent, TrainingEvent,
 };
 pub use figures::Figures;
 pub use funding::{
@@ -88,7 +86,7 @@ pub use ids::{CartId, IdError, LaneId, ReceiptId, StoreId};
 pub use keys::{Keys, RefusedKey};
 pub use masking::{MaskCodes, MaskedCode};
 pub use opening_balance::OpeningBalance;
-pub use pin_attempts::{PinAttempts, WrongPins, placeholder_employee_id, recovery_attempt_id};
+pub use pin_attempts::{WrongPins, placeholder_employee_id, recovery_attempt_id};
 pub use points::{parse_points_key, points_key};
 pub use posting::{
     Account, AccountClass, AccountGroup, AccountKind, AccountUnit, DatedPostings, ItemLine,
@@ -115,12 +113,13 @@ pub use returns::{
     ReturnBasis, ReturnOrigin, Returner, SoldReceipt, UnreceiptedReturn, unreceipted_refund,
 };
 pub use rows::{Offer, Row, Rows, manual_discount_number, rows};
-pub use status_change::{LaneCondition, ModeKind, PeerLink, StatusChange};
+pub use status_change::{LaneCondition, LaneContactState, ModeKind, PeerLink, StatusChange};
 pub use stock::{
     COUNT_LANES_MAX, CUSTOM_AMOUNT_ID, ChainStore, DeliveryNoteScans, EnteredStockLine, KitTax,
     ReplayedStock, ShelfCount, StockBooking, StockDayTotals, StockInStore, StockMove,
     StockOperation, StockTransfer, StockTransferAction, StockTransferDifference, StockTransferLine,
-    StockTransferStage, StockTransferStep, StockValue, TransferMove, UndoneDelivery, format_milli,
+    StockTransferStage, StockTransferStep, StockValue, TransferMove, UndoneDelivery,
+    UnknownBarcode, format_milli,
 };
 pub use stock_task::{StockTask, StockTaskLine, WorksheetKind};
 pub use stored_value::{gift_card_key, parse_gift_card_key, parse_voucher_key, voucher_key};
@@ -136,7 +135,7 @@ pub use tender_kinds::{TenderLocation, TenderProperties};
 pub use terms::{
     COUPON_SERIAL_SEPARATOR, COUPONS_MAX, CartDiscount, CustomerSnapshot, DISCOUNTS_MAX,
     DiscountValue, KeptPrices, PresentedCoupon, PrintedCoupon, PromotionUses, SaleSite, Terms,
-    UnavailablePromotion, UnavailableReason,
+    UnavailablePromotion, UnavailableReason, is_default,
 };
 pub use text::truncate_text;
 pub use time::{BusinessDay, BusinessDayError, LocalTime};

@@ -179,22 +179,46 @@ impl AccountClass {
     pub fn kind(self) -> AccountKind {
         use AccountClass as C;
         match self {
-            C::Cash | C::ForeignCash | C::Checks | C::Vouchers => AccountKind::Asset,
-            C::CardClearing | C::StandaloneCard | C::Ebt | C::CustomTender => AccountKind::Asset,
-            C::ChangeFund | C::Safe | C::Undeposited | C::TakenOver => AccountKind::Asset,
-            C::Receivable | C::OtherStore | C::Inventory => AccountKind::Asset,
-            C::GiftCard | C::StoreCredit | C::Prepaid | C::Points => AccountKind::Liability,
-            C::Checkout | C::Tax | C::BottleDeposits | C::Tips => AccountKind::Liability,
-            C::AccruedPurchases => AccountKind::Liability,
+            C::Cash
+            | C::ForeignCash
+            | C::Checks
+            | C::Vouchers
+            | C::CardClearing
+            | C::StandaloneCard
+            | C::Ebt
+            | C::CustomTender
+            | C::ChangeFund
+            | C::Safe
+            | C::Undeposited
+            | C::TakenOver
+            | C::Receivable
+            | C::OtherStore
+            | C::Inventory => AccountKind::Asset,
+            C::GiftCard
+            | C::StoreCredit
+            | C::Prepaid
+            | C::Points
+            | C::Checkout
+            | C::Tax
+            | C::BottleDeposits
+            | C::Tips
+            | C::AccruedPurchases => AccountKind::Liability,
             C::OpeningBalances => AccountKind::Equity,
             C::Sales | C::Returns | C::Voids | C::Surcharges | C::PaidIn => AccountKind::Income,
-            C::Discounts | C::PointsRedeemed | C::Rounding => AccountKind::Expense,
-            C::OverShort | C::PaidOut | C::WriteOffs => AccountKind::Expense,
-            C::CostOfSales | C::Shrinkage => AccountKind::Expense,
-            C::TaxableSales | C::TaxableOffset => AccountKind::Memo,
-            C::PointsIssued | C::OtherStorePoints | C::DrawerItems | C::FaceValue => {
-                AccountKind::Memo
-            }
+            C::Discounts
+            | C::PointsRedeemed
+            | C::Rounding
+            | C::OverShort
+            | C::PaidOut
+            | C::WriteOffs
+            | C::CostOfSales
+            | C::Shrinkage => AccountKind::Expense,
+            C::TaxableSales
+            | C::TaxableOffset
+            | C::PointsIssued
+            | C::OtherStorePoints
+            | C::DrawerItems
+            | C::FaceValue => AccountKind::Memo,
         }
     }
 

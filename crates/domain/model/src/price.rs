@@ -8,8 +8,7 @@ use money::{Money, Quantity, Rate, Rounding};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_default;
-use crate::{Line, LineTax, StockInStore};
+use crate::{Line, LineTax, StockInStore, is_default};
 
 /// The amounts for one line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

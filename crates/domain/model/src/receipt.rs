@@ -6,10 +6,9 @@ use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_default;
 use crate::{
     BusinessDay, CartId, Fund, Line, LocalTime, OverrideReason, PostVoid, PresentedCoupon,
-    PrintedCoupon, ReceiptId, Tender, Terms, Totals,
+    PrintedCoupon, ReceiptId, Tender, Terms, Totals, is_default,
 };
 
 /// A self-contained receipt that can be printed without the catalog.
@@ -35,7 +34,7 @@ pub struct Receipt {
     pub totals: Totals,
     pub tenders: Vec<Tender>,
     pub change: Money,
-    #[serde(default, skip_serializing_if = "ReceiptDetail::is_default")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub detail: ReceiptDetail,
 }
 
@@ -101,10 +100,4 @@ pub struct ReceiptDetail {
     /// Whether this is a training receipt rather than a real one.
     #[serde(skip_serializing_if = "is_default")]
     pub training: bool,
-}
-
-impl ReceiptDetail {
-    pub fn is_default(&self) -> bool {
-        *self == ReceiptDetail::default()
-    }
 }

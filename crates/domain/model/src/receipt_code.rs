@@ -33,10 +33,11 @@ pub(crate) const SECRET_CHARS: usize = 8;
 impl StoreId {
     /// Returns the four-character mark that identifies this store on printed documents.
     pub fn mark(&self) -> String {
-        let first = u32::from_be_bytes([self.0[0], self.0[1], self.0[2], self.0[3]]);
-        let places = (0..MARK_CHARS).map(|place| (first >> (27 - 5 * place)) & 31);
-        let letters = places.filter_map(|place| BASE32_ALPHABET.get(usize::try_from(place).ok()?));
-        letters.map(|letter| char::from(*letter)).collect()
+        let bits = u128::from_be_bytes(self.0);
+        let digits = (1..=MARK_CHARS).map(|place| (bits >> (128 - 5 * place)) & 31);
+        digits
+            .map(|digit| char::from(BASE32_ALPHABET[digit as usize]))
+            .collect()
     }
 }
 
@@ -189,12 +190,7 @@ impl<'a> ReceiptCode<'a> {
     /// store mark. Text that is not a receipt code is returned unchanged and matches no receipt.
     pub fn to_local_id(text: &str, store: StoreId) -> String {
         match ReceiptCode::parse(text) {
-            Some(ReceiptCode { id, mark, .. }) => match mark {
-                Some(mark) if !mark.eq_ignore_ascii_case(&store.mark()) => {
-                    ReceiptCode::to_full_code(text, store)
-                }
-                _ => id,
-            },
+            Some(code) => code.other_store_code(store).unwrap_or(code.id),
             None => text.trim().to_owned(),
         }
     }
@@ -213,6 +209,9 @@ pub fn is_receipt_or_ticket(text: &str) -> bool {
 mod tests {
     use super::*;
 
+    /// A store with the mark `K7QF`.
+    const OWN: StoreId = StoreId((0x99_eef0_u128 << 104).to_be_bytes());
+
     #[test]
     fn derives_the_store_mark_from_its_id() {
         let check = |first: [u8; 4], expected: &str| {
@@ -227,29 +226,22 @@ mod tests {
 
     #[test]
     fn parses_the_number_and_store_mark() {
-        let check = |text: &str, expected: Option<(&str, Option<&str>)>| {
-            let code = ReceiptCode::parse(text);
-            assert_eq!(
-                code.as_ref().map(|code| (&*code.id, code.mark)),
-                expected,
-                "{text}"
-            );
+        let check = |text, id: &str, mark| {
+            let code = ReceiptCode::parse(text).expect(text);
+            assert_eq!((&*code.id, code.mark), (id, mark), "{text}");
         };
-        check("1R1AK7QF9XW2M4TB", Some(("1-000042", Some("K7QF"))));
-        check("12gygj0k7qf9xw2m4tb", Some(("12-1000000", Some("k7qf"))));
-        check(
-            "712345R1AK7QF9XW2M4TB",
-            Some(("712345-000042", Some("K7QF"))),
-        );
-        check("1-000042", Some(("1-000042", None)));
-        check("12-1000042-K7QF", Some(("12-1000042", Some("K7QF"))));
-        check("12-1000042-k7qf", Some(("12-1000042", Some("k7qf"))));
+        check("1R1AK7QF9XW2M4TB", "1-000042", Some("K7QF"));
+        check("12gygj0k7qf9xw2m4tb", "12-1000000", Some("k7qf"));
+        check("712345R1AK7QF9XW2M4TB", "712345-000042", Some("K7QF"));
+        check("1-000042", "1-000042", None);
+        check("12-1000042-K7QF", "12-1000042", Some("K7QF"));
+        check("12-1000042-k7qf", "12-1000042", Some("k7qf"));
         let link = "https://example.com/r/1-000042-K7QF";
-        check(link, Some(("1-000042", Some("K7QF"))));
-        check("https://example.com/r/1-000042", None);
+        check(link, "1-000042", Some("K7QF"));
+
         // Gift receipts.
-        check("G12-1000042-K7QF", Some(("12-1000042", Some("K7QF"))));
-        check("g1-000042", Some(("1-000042", None)));
+        check("G12-1000042-K7QF", "12-1000042", Some("K7QF"));
+        check("g1-000042", "1-000042", None);
         // None of these are receipt codes: a suspend ticket, a store credit, a training receipt, and several
         // malformed numbers and marks.
         for other in [
@@ -266,40 +258,34 @@ mod tests {
             "1-000042-K7QU",
             "1-000042-K7QF-1",
             "4006381333931",
+            "https://example.com/r/1-000042",
             "-",
             "",
         ] {
-            check(other, None);
+            assert_eq!(ReceiptCode::parse(other), None, "{other}");
         }
     }
 
     #[test]
     fn finds_the_receipt_that_issued_a_store_credit() {
-        let mut own = StoreId([0; 16]);
-        own.0[..3].copy_from_slice(&[0x99, 0xee, 0xf0]);
-        let check = |text: &str, expected: Option<(&str, Option<&str>)>| {
-            let made_by = ReceiptCode::from_store_credit(text);
-            let got = made_by.map(|code| (code.id.clone(), code.other_store_code(own)));
-            let got = got
-                .as_ref()
-                .map(|(id, code)| (id.as_str(), code.as_deref()));
-            assert_eq!(got, expected, "{text}");
+        let check = |text, id: &str, other: Option<&str>| {
+            let code = ReceiptCode::from_store_credit(text).expect(text);
+            assert_eq!(code.id, id);
+            assert_eq!(code.other_store_code(OWN).as_deref(), other, "{text}");
         };
-        check("C1-000042", Some(("1-000042", None)));
-        check("C1-000042-k7qf", Some(("1-000042", None)));
-        check("C1-000042-k7qg", Some(("1-000042", Some("1-000042-K7QG"))));
-        check("1-000042-K7QG", None);
-        check("G-1", None);
-        check("", None);
+        check("C1-000042", "1-000042", None);
+        check("C1-000042-k7qf", "1-000042", None);
+        check("C1-000042-k7qg", "1-000042", Some("1-000042-K7QG"));
+        for other in ["1-000042-K7QG", "G-1", ""] {
+            assert_eq!(ReceiptCode::from_store_credit(other), None, "{other}");
+        }
     }
 
     #[test]
     fn local_name_includes_the_mark_only_for_other_stores() {
-        let mut own = StoreId([0; 16]);
-        own.0[..3].copy_from_slice(&[0x99, 0xee, 0xf0]);
         let check = |text: &str, name: &str, full: &str| {
-            assert_eq!(ReceiptCode::to_local_id(text, own), name, "{text}");
-            assert_eq!(ReceiptCode::to_full_code(text, own), full, "{text}");
+            assert_eq!(ReceiptCode::to_local_id(text, OWN), name, "{text}");
+            assert_eq!(ReceiptCode::to_full_code(text, OWN), full, "{text}");
             let is_from_other_store = name.ends_with("K7QG");
             assert_eq!(
                 ReceiptCode::is_from_other_store(name),

@@ -8,11 +8,10 @@ use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_default;
 use crate::{
     BusinessDay, CardState, CartId, ClosingCount, DayRisk, Demand, Drawer, DrawerContents, Line,
     LocalTime, OverrideReason, PostVoid, Receipt, Refusal, RefusedScan, Reservation, SavedDocument,
-    Tally, Tender, Terms, WrongPins,
+    Tally, Tender, Terms, WrongPins, is_default,
 };
 
 pub const CART_LINES_MAX: usize = 999;

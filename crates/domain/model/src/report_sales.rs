@@ -1,16 +1,13 @@
 //! The amounts of X and Z reports, which are sums of postings. All amounts are in minor units.
 
+use crate::accumulate::Accumulate;
 use crate::totals::add_to;
 use crate::{Account, Posting, Sum, Sums, Tally};
-
-fn increase(total: &mut i64, amount: i64) {
-    *total = total.saturating_add(amount);
-}
 
 /// Adds to a named amount without counting a transaction.
 fn increase_named(sums: &mut Sums, name: &str, amount: i64) {
     match sums.get_mut(name) {
-        Some(sum) => increase(&mut sum.amount, amount),
+        Some(sum) => sum.amount.accumulate(&amount),
         None => drop(sums.insert(name.to_owned(), Sum { count: 0, amount })),
     }
 }
@@ -21,7 +18,8 @@ impl Tally {
     pub(crate) fn add_posting(&mut self, posting: &Posting, is_new: bool) {
         let Posting { from, to, amount } = posting;
         let amount = *amount;
-        let add = |sum: &mut Sum| sum.merge(&Sum::of(u64::from(is_new), amount));
+        let count = is_new.into();
+        let add = |sum: &mut Sum| sum.merge(&Sum { count, amount });
 
         self.sales.add(from.class(), to.class(), amount);
         self.receipts.amount = self.sales.total;
@@ -31,7 +29,7 @@ impl Tally {
             (Account::Sales(name) | Account::Returns(name) | Account::Voids(name), _) => {
                 self.add_item_posting(name, posting);
             }
-            (Account::Checkout | Account::Prepaid(_) | Account::TakenOver, _) => {
+            _ if from.class().holds_payments() => {
                 let name = to.name();
                 match to.class().tender_kind(&name) {
                     Some(kind) if is_new => add_to(&mut self.tenders, kind, amount),

@@ -257,12 +257,11 @@ impl Demand {
 impl Line {
     /// Returns the serial-numbered items that this line sells or returns. Only a kit can have several.
     pub fn serialized_items(&self) -> Vec<LimitedResource> {
-        let marks = &self.detail.marks;
         let kit = &self.detail.serial_items;
         if self.is_non_merchandise() {
             return Vec::new();
         }
-        let Some(serials) = marks.serial.as_ref() else {
+        let Some(serials) = &self.detail.marks.serial else {
             return Vec::new();
         };
         let items = if kit.is_empty() {

@@ -64,7 +64,7 @@ impl SoldReceipt {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ReturnOrigin {
     pub basis: ReturnBasis,
-    #[serde(default, skip_serializing_if = "crate::terms::is_default")]
+    #[serde(default, skip_serializing_if = "crate::is_default")]
     pub funding: ReturnFunding,
     /// The amounts to refund. These are the original amounts, negated.
     pub cost: LineTotal,

@@ -2,8 +2,20 @@
 
 use std::fmt;
 
+use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum LaneContactState {
+    Running,
+    SwitchedOff,
+    /// The store cannot reach the lane.
+    Unreachable,
+    /// There is no recent heartbeat that mentions the lane.
+    Unknown,
+}
 
 /// A lane's mode, without the details that change while the mode lasts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -61,8 +73,7 @@ impl fmt::Display for LaneCondition {
             LaneCondition::Leader { lane: Some(lane) } => write!(f, "lane {lane} is the leader"),
             LaneCondition::Leader { lane: None } => f.write_str("there is no leader"),
             LaneCondition::Voters { lanes } => {
-                let lanes = Vec::from_iter(lanes.iter().map(u32::to_string));
-                write!(f, "the voting lanes are [{}]", lanes.join(", "))
+                write!(f, "the voting lanes are [{}]", lanes.iter().join(", "))
             }
             LaneCondition::Peer { lane, link } => match link {
                 PeerLink::Reachable => write!(f, "lane {lane} is reachable"),

@@ -4,11 +4,12 @@ mod delivery_note;
 mod transfer;
 mod value;
 
-use catalog::{ItemId, Permission};
-use money::{InvalidData, Quantity, UnitCost};
+use catalog::{DepartmentId, ItemId, Permission, TaxId};
+use money::{InvalidData, Money, Quantity, UnitCost};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::accumulate::{Accumulate, accumulate_fields};
 use crate::{Event, LaneId, Line, LineTax, LocalTime, Receipt, SaleEvent, StockEvent};
 pub use delivery_note::DeliveryNoteScans;
 pub use transfer::{
@@ -113,18 +114,12 @@ pub struct StockDayTotals {
     pub uncosted_lines: u64,
 }
 
-impl StockDayTotals {
-    pub fn add(&mut self, more: &StockDayTotals) {
-        self.cost_of_sales = self.cost_of_sales.saturating_add(more.cost_of_sales);
-        self.shrinkage = self.shrinkage.saturating_add(more.shrinkage);
-        self.untracked = self.untracked.saturating_add(more.untracked);
-        self.received = self.received.saturating_add(more.received);
-        self.opening = self.opening.saturating_add(more.opening);
-        self.transferred_in = self.transferred_in.saturating_add(more.transferred_in);
-        self.transferred_out = self.transferred_out.saturating_add(more.transferred_out);
-        self.uncosted_lines = self.uncosted_lines.saturating_add(more.uncosted_lines);
-    }
+accumulate_fields! {
+    StockDayTotals::add: cost_of_sales, shrinkage, untracked, received, opening, transferred_in,
+    transferred_out, uncosted_lines
+}
 
+impl StockDayTotals {
     /// Returns how much the value of the stock grew.
     pub fn inventory_change(&self) -> i64 {
         let gains = [
@@ -156,6 +151,19 @@ pub struct StockMove<'a> {
     pub lot: Option<&'a str>,
     /// The change in thousandths of the item's unit. Negative if stock decreases.
     pub milli: i128,
+}
+
+/// A barcode that was sold as a custom amount. The details are those of its latest sale.
+/// The ledger stores this type, so its encoding is part of the state hash.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnknownBarcode {
+    pub code: String,
+    /// The number of receipt lines.
+    pub sales: u64,
+    pub at: LocalTime,
+    pub price: Money,
+    pub department: DepartmentId,
+    pub tax: TaxId,
 }
 
 /// Formats thousandths of a unit as a plain number, such as `12` or `-0.25`.

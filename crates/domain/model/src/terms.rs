@@ -6,10 +6,12 @@ use catalog::pricing::{PriorRedemptions, SaleLocation};
 use catalog::{
     EmployeeId, Item, ItemFilter, ItemId, PartialReturns, Purchases, Reference, Role, Settings,
 };
+use derive_more::Display;
 use money::{Money, Rate};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::accumulate::Accumulate;
 use crate::{BusinessDay, Line, LocalTime, PurchaseHistory, TaxRules};
 
 impl Line {
@@ -39,11 +41,11 @@ impl PromotionUses {
     /// Adds the redemptions from one receipt to the counts.
     pub fn add_redemptions(&mut self, times: u32, on_day: bool, to_customer: bool) {
         let counted = |counts: bool| if counts { u64::from(times) } else { 0 };
-        let before = &mut self.before;
-        before.store = before.store.saturating_add(u64::from(times));
-        before.day = before.day.saturating_add(counted(on_day));
-        let both = on_day && to_customer;
-        before.customer_day = before.customer_day.saturating_add(counted(both));
+        self.before.store.accumulate(&times.into());
+        self.before.day.accumulate(&counted(on_day));
+        self.before
+            .customer_day
+            .accumulate(&counted(on_day && to_customer));
         if to_customer {
             self.customer = self.customer.saturating_add(times);
         }
@@ -51,7 +53,9 @@ impl PromotionUses {
 }
 
 /// A promotion that would apply to the open sale if it were not for its limit.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, Display)]
+// Formats as, for example, `The first 50: limit reached`.
+#[display("{name}: {reason}")]
 pub struct UnavailablePromotion {
     pub promotion: String,
     pub name: String,
@@ -59,24 +63,15 @@ pub struct UnavailablePromotion {
 }
 
 /// The reason a limited promotion is not applied.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, Display)]
 #[serde(rename_all = "kebab-case")]
 pub enum UnavailableReason {
     /// The limit has been reached, as far as this lane knows.
+    #[display("limit reached")]
     LimitReached,
     /// This lane is offline, and other lanes may be using up the limit.
+    #[display("unavailable while this lane is offline")]
     Offline,
-}
-
-impl std::fmt::Display for UnavailablePromotion {
-    /// Formats as, for example, `The first 50: limit reached`.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let reason = match self.reason {
-            UnavailableReason::LimitReached => "limit reached",
-            UnavailableReason::Offline => "unavailable while this lane is offline",
-        };
-        write!(f, "{}: {reason}", self.name)
-    }
 }
 
 /// A coupon issued on a receipt.
@@ -163,7 +158,8 @@ impl KeptPrices {
     pub const PROMOTION_ID: &str = "earlier-price";
 }
 
-pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+/// Whether a field can be omitted when it is serialized.
+pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 

@@ -1,8 +1,8 @@
 //! Local times and business days.
 
-use std::fmt;
 use std::str::FromStr;
 
+use derive_more::Display;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::Offset;
@@ -15,8 +15,10 @@ const YEARS_MAX: u8 = 130;
 /// A point in time with the store's UTC offset, so that a receipt can be displayed and repriced without a
 /// time zone database.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema, Display,
 )]
+// Formats the time as `2026-11-27 09:47`.
+#[display("{}", self.to_civil().strftime("%Y-%m-%d %H:%M"))]
 pub struct LocalTime {
     /// Milliseconds since the Unix epoch.
     pub unix_ms: u64,
@@ -96,16 +98,9 @@ impl LocalTime {
     }
 }
 
-impl fmt::Display for LocalTime {
-    /// Formats the time as `2026-11-27 09:47`.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.to_civil().strftime("%Y-%m-%d %H:%M"))
-    }
-}
-
 impl From<LocalTime> for catalog::pricing::Instant {
-    fn from(time: LocalTime) -> catalog::pricing::Instant {
-        catalog::pricing::Instant {
+    fn from(time: LocalTime) -> Self {
+        Self {
             unix_ms: time.unix_ms,
             offset_minutes: time.offset_minutes,
         }
@@ -117,11 +112,16 @@ impl From<LocalTime> for catalog::pricing::Instant {
 pub struct BusinessDayError(String);
 
 /// A trading day of the store, as an ISO 8601 date.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema, Display)]
 #[schemars(with = "String")]
 pub struct BusinessDay(Date);
 
 impl BusinessDay {
+    /// Returns the calendar date.
+    pub fn date(self) -> Date {
+        self.0
+    }
+
     /// Returns the day before this one.
     pub fn previous(self) -> BusinessDay {
         BusinessDay(self.0.yesterday().unwrap_or(self.0))
@@ -159,12 +159,6 @@ impl FromStr for BusinessDay {
             Ok(date) if date.to_string() == text => Ok(BusinessDay(date)),
             _ => Err(BusinessDayError(text.to_owned())),
         }
-    }
-}
-
-impl fmt::Display for BusinessDay {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.0)
     }
 }
 

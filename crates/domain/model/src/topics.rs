@@ -18,7 +18,7 @@ macro_rules! by_topic {
         )*}
     ) => {
         $(#[doc = $doc])*
-        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, derive_more::From)]
         #[serde(untagged, from = "Flat")]
         pub enum $name {
             $($(#[doc = $topic_doc])* $topic($inner)),*

@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_default;
+use crate::accumulate::{Accumulate, accumulate_fields};
 use crate::{
     CartEvent, ClosingCount, DrawerEvent, Event, Figures, Receipt, SaleEvent, SessionEvent,
+    is_default,
 };
 
 /// A count and a total amount.
@@ -17,19 +18,13 @@ pub struct Sum {
     pub amount: i64,
 }
 
+accumulate_fields! {
+    Sum::merge: count, amount
+}
+
 impl Sum {
-    pub(crate) fn of(count: u64, amount: i64) -> Sum {
-        Sum { count, amount }
-    }
-
     pub fn add(&mut self, amount: i64) {
-        self.count = self.count.saturating_add(1);
-        self.amount = self.amount.saturating_add(amount);
-    }
-
-    pub fn merge(&mut self, other: &Sum) {
-        self.count = self.count.saturating_add(other.count);
-        self.amount = self.amount.saturating_add(other.amount);
+        self.merge(&Sum { count: 1, amount });
     }
 }
 
@@ -50,18 +45,14 @@ pub struct DrawerCountTotals {
     pub deposit: i64,
 }
 
+accumulate_fields! {
+    DrawerCountTotals::merge: counts, expected, counted, dropped, deposit
+}
+
 impl DrawerCountTotals {
     /// Returns the amount over (positive) or short (negative).
     pub fn over_short(&self) -> i64 {
         self.counted.saturating_sub(self.expected)
-    }
-
-    fn merge(&mut self, other: &DrawerCountTotals) {
-        self.counts = self.counts.saturating_add(other.counts);
-        self.expected = self.expected.saturating_add(other.expected);
-        self.counted = self.counted.saturating_add(other.counted);
-        self.dropped = self.dropped.saturating_add(other.dropped);
-        self.deposit = self.deposit.saturating_add(other.deposit);
     }
 }
 
@@ -72,12 +63,6 @@ pub(crate) fn add_to(sums: &mut Sums, name: &str, amount: i64) {
     match sums.get_mut(name) {
         Some(sum) => sum.add(amount),
         None => sums.entry(name.to_owned()).or_default().add(amount),
-    }
-}
-
-fn merge_all(sums: &mut Sums, more: &Sums) {
-    for (name, sum) in more {
-        sums.entry(name.clone()).or_default().merge(sum);
     }
 }
 
@@ -166,27 +151,28 @@ pub struct Tally {
     pub accounts_paid: Sum,
 }
 
+accumulate_fields! {
+    Tally::merge: receipts, sales, tenders, departments, taxes, taxable, exempt, tax_parts,
+    taxable_parts, promotions, hours, cashiers, voided_sales, voided_lines, price_overrides,
+    tax_overrides, suspended, resumed, approvals, no_sales, drawer_openings, canceled_payments,
+    refunded_prepayments, bottle_returns, floats, drops, paid_in, paid_out, prepaid, over_short,
+    counts, tips, surcharges, cash_back, unpaid_cards, returned_lines, voided_receipts, gift_cards,
+    accounts_paid
+}
+
 impl Tally {
     /// Whether an event affects a tally.
     pub fn counts(event: &Event) -> bool {
         matches!(
             event,
-            Event::Sale(
-                SaleEvent::Completed { .. }
-                    | SaleEvent::CartVoided { .. }
-                    | SaleEvent::Suspended { .. }
-                    | SaleEvent::Surrendered { .. }
-                    | SaleEvent::Resumed { .. }
-            ) | Event::Cart(
-                CartEvent::LineVoided { .. }
-                    | CartEvent::PriceOverridden { .. }
-                    | CartEvent::TaxOverridden { .. }
-            ) | Event::Session(SessionEvent::Approved { .. })
-                | Event::Drawer(
-                    DrawerEvent::PrepaymentRefunded { .. }
-                        | DrawerEvent::TenderDropped { .. }
-                        | DrawerEvent::DrawerCounted { .. }
+            Event::Sale(SaleEvent::CartVoided { .. })
+                | Event::Cart(
+                    CartEvent::LineVoided { .. }
+                        | CartEvent::PriceOverridden { .. }
+                        | CartEvent::TaxOverridden { .. }
                 )
+                | Event::Session(SessionEvent::Approved { .. })
+                | Event::Drawer(DrawerEvent::PrepaymentRefunded { .. })
         ) || event.opens_drawer()
             || event.posting_day().is_some()
     }
@@ -231,7 +217,7 @@ impl Tally {
             }
             DrawerEvent::TenderDropped { kind, amount, .. } => {
                 let sum = self.counts.entry(kind.clone()).or_default();
-                sum.dropped = sum.dropped.saturating_add(amount.minor());
+                sum.dropped.accumulate(&amount.minor());
             }
             DrawerEvent::DrawerCounted { replaces, .. } => {
                 if let Some(count) = event.closing_count() {
@@ -305,65 +291,6 @@ impl Tally {
             add_to(&mut self.taxable_parts, &label, row.taxable);
             add_to(&mut self.tax_parts, &label, row.tax);
         }
-    }
-
-    pub fn merge(&mut self, other: &Tally) {
-        let pairs = [
-            (&mut self.receipts, &other.receipts),
-            (&mut self.floats, &other.floats),
-            (&mut self.drops, &other.drops),
-            (&mut self.paid_in, &other.paid_in),
-            (&mut self.paid_out, &other.paid_out),
-            (&mut self.over_short, &other.over_short),
-            (&mut self.tips, &other.tips),
-            (&mut self.bottle_returns, &other.bottle_returns),
-            (&mut self.surcharges, &other.surcharges),
-            (&mut self.cash_back, &other.cash_back),
-            (&mut self.unpaid_cards, &other.unpaid_cards),
-            (&mut self.gift_cards, &other.gift_cards),
-            (&mut self.accounts_paid, &other.accounts_paid),
-        ];
-        for (sum, more) in pairs {
-            sum.merge(more);
-        }
-        let named = [
-            (&mut self.tenders, &other.tenders),
-            (&mut self.departments, &other.departments),
-            (&mut self.taxes, &other.taxes),
-            (&mut self.taxable, &other.taxable),
-            (&mut self.exempt, &other.exempt),
-            (&mut self.tax_parts, &other.tax_parts),
-            (&mut self.taxable_parts, &other.taxable_parts),
-            (&mut self.promotions, &other.promotions),
-            (&mut self.hours, &other.hours),
-            (&mut self.cashiers, &other.cashiers),
-            (&mut self.refunded_prepayments, &other.refunded_prepayments),
-        ];
-        for (sums, more) in named {
-            merge_all(sums, more);
-        }
-        self.sales.merge(&other.sales);
-        for (of, sum) in &other.counts {
-            self.counts.entry(of.clone()).or_default().merge(sum);
-        }
-        let counts = [
-            (&mut self.voided_sales, other.voided_sales),
-            (&mut self.returned_lines, other.returned_lines),
-            (&mut self.voided_receipts, other.voided_receipts),
-            (&mut self.voided_lines, other.voided_lines),
-            (&mut self.price_overrides, other.price_overrides),
-            (&mut self.tax_overrides, other.tax_overrides),
-            (&mut self.suspended, other.suspended),
-            (&mut self.resumed, other.resumed),
-            (&mut self.approvals, other.approvals),
-            (&mut self.no_sales, other.no_sales),
-            (&mut self.drawer_openings, other.drawer_openings),
-            (&mut self.canceled_payments, other.canceled_payments),
-        ];
-        for (count, more) in counts {
-            *count = count.saturating_add(more);
-        }
-        self.prepaid = self.prepaid.saturating_add(other.prepaid);
     }
 
     /// Returns the expected cash in the drawer: floats, cash tenders and pay-ins, minus drops, payouts and

@@ -144,8 +144,8 @@ fn check_line(line: &Line) -> Result<(), InvalidData> {
     let has_few_parts = kit_taxes.len() <= catalog::SellingOptions::PARTS_MAX
         && taxes.all(|tax| tax.parts.len() <= catalog::TaxCategory::PARTS_MAX);
     InvalidData::unless(has_few_parts, "a line has too many taxes")?;
-    let returned = line.detail.returned.as_ref();
-    returned.map_or(Ok(()), |origin| check_return(origin))
+    let returned = line.detail.returned.as_deref();
+    returned.map_or(Ok(()), check_return)
 }
 
 fn check_return(origin: &ReturnOrigin) -> Result<(), InvalidData> {

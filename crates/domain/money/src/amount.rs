@@ -79,6 +79,11 @@ impl Money {
         self.minor == 0
     }
 
+    /// Returns the amount without its sign.
+    pub fn abs(self) -> Money {
+        if self.is_negative() { -self } else { self }
+    }
+
     pub const fn is_negative(self) -> bool {
         self.minor < 0
     }
@@ -102,7 +107,9 @@ impl Money {
             });
         }
         match scaled.to_i64() {
-            Some(minor) if minor.abs() <= MINOR_INPUT_MAX => Ok(Money { minor, currency }),
+            Some(minor) if minor.saturating_abs() <= MINOR_INPUT_MAX => {
+                Ok(Money { minor, currency })
+            }
             _ => Err(MoneyError::OutOfRange(text.to_owned())),
         }
     }
@@ -157,7 +164,7 @@ impl Money {
 pub(crate) fn divide(product: i128, denominator: i128, rounding: Rounding) -> i64 {
     let quotient = product / denominator;
     let remainder = (product % denominator).abs();
-    let away = if product < 0 { -1 } else { 1 };
+
     let twice = remainder * 2;
     let step = match rounding {
         Rounding::Down => false,
@@ -165,7 +172,11 @@ pub(crate) fn divide(product: i128, denominator: i128, rounding: Rounding) -> i6
         Rounding::HalfUp => twice >= denominator,
         Rounding::HalfEven => twice > denominator || (twice == denominator && quotient % 2 != 0),
     };
-    let rounded = if step { quotient + away } else { quotient };
+    let rounded = if step {
+        quotient + product.signum()
+    } else {
+        quotient
+    };
     i64::try_from(rounded).expect("amounts are bounded on input")
 }
 
@@ -224,17 +235,8 @@ impl Sum for Money {
 impl fmt::Display for Money {
     /// Formats the number with the currency's decimal places and no symbol: `-0.50`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let digits = self.currency.minor_digits();
-        let sign = if self.minor < 0 { "-" } else { "" };
-        let absolute = self.minor.unsigned_abs();
-        let one = 10_u64.pow(digits);
-        let text = if digits == 0 {
-            format!("{sign}{absolute}")
-        } else {
-            let width = digits as usize;
-            format!("{sign}{}.{:0width$}", absolute / one, absolute % one)
-        };
-        f.pad(&text)
+        let number = Decimal::new(self.minor, self.currency.minor_digits());
+        f.pad(&number.to_string())
     }
 }
 
@@ -246,8 +248,21 @@ impl fmt::Debug for Money {
 
 /// A rate from 0% to 100%, stored in millionths: 8.25% is 82,500.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    derive_more::Display,
 )]
+// Formats the rate as a percentage without trailing zeros: `8.25%`.
+#[display("{}%", Decimal::new(self.0, 4).normalize())]
 pub struct Rate(i64);
 
 impl Rate {
@@ -286,14 +301,6 @@ impl Rate {
     }
 }
 
-impl fmt::Display for Rate {
-    /// Formats the rate as a percentage without trailing zeros: `8.25%`.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let percent = Decimal::new(self.0, 4).normalize();
-        write!(f, "{percent}%")
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -305,8 +312,7 @@ mod tests {
     #[test]
     fn parses_and_formats_amounts_exactly() {
         let check = |text: &str, code: &str, expected: Result<i64, &str>| {
-            let currency: Currency = code.parse().unwrap();
-            let got = Money::parse(text, currency);
+            let got = Money::parse(text, code.parse().unwrap());
             match expected {
                 Ok(minor) => assert_eq!(got.unwrap().minor(), minor, "{text}"),
                 Err(part) => {

@@ -1,5 +1,7 @@
 //! Splitting an amount so that the parts sum to the whole.
 
+use itertools::Itertools;
+
 use crate::Money;
 
 /// Splits `total` in proportion to `weights` by the largest remainder (Hamilton) method. The parts always sum
@@ -27,10 +29,10 @@ pub fn apportion(total: Money, weights: &[i64]) -> Vec<Money> {
     let mut parts: Vec<i128> = (0..weights.len())
         .map(|i| absolute * weight_of(i) / whole)
         .collect();
-    let mut by_remainder: Vec<usize> = (0..weights.len()).collect();
-    by_remainder.sort_by_key(|&i| (-(absolute * weight_of(i) % whole), i));
+    let by_remainder =
+        (0..weights.len()).sorted_by_key(|&i| (-(absolute * weight_of(i) % whole), i));
     let left: i128 = absolute - parts.iter().sum::<i128>();
-    for &i in by_remainder.iter().take(usize::try_from(left).unwrap_or(0)) {
+    for i in by_remainder.take(usize::try_from(left).unwrap_or(0)) {
         parts[i] += 1;
     }
     parts

@@ -1,17 +1,18 @@
 //! The cost of one unit of an item, with four decimal places.
 
-use std::fmt;
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::Currency;
 
-const DECIMALS: usize = 4;
 const SCALE: i64 = 10_000;
 
 /// The cost of one piece, kilogram or other unit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, derive_more::Display,
+)]
+// Formats the cost as `1.2500`.
+#[display("{}.{:04}", scaled / SCALE, (scaled % SCALE).abs())]
 pub struct UnitCost {
     /// Ten-thousandths of the currency's major unit, so 12500 is $1.25.
     pub scaled: i64,
@@ -78,15 +79,6 @@ impl UnitCost {
         let product = i128::from(self.scaled).saturating_mul(numerator);
         let scaled = divide(product, denominator.max(1));
         UnitCost { scaled, ..self }
-    }
-}
-
-impl fmt::Display for UnitCost {
-    /// Formats the cost as `1.2500`.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let whole = self.scaled / SCALE;
-        let decimals = (self.scaled % SCALE).abs();
-        write!(f, "{whole}.{decimals:0DECIMALS$}")
     }
 }
 

@@ -9,9 +9,22 @@ use serde::{Deserialize, Serialize};
 use crate::MoneyError;
 
 /// An ISO 4217 alphabetic code.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    derive_more::Display,
+)]
 #[serde(try_from = "String", into = "String")]
 #[schemars(extend("pattern" = "^[A-Z]{3}$"))]
+#[display("{}", self.code())]
 pub struct Currency([u8; 3]);
 
 /// Numeric currency codes, as used by barcodes and payment terminals. Source: ISO 4217, List One.
@@ -97,12 +110,6 @@ impl Currency {
     }
 }
 
-impl fmt::Display for Currency {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.code())
-    }
-}
-
 impl fmt::Debug for Currency {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.code())
@@ -113,10 +120,8 @@ impl FromStr for Currency {
     type Err = MoneyError;
 
     fn from_str(text: &str) -> Result<Self, MoneyError> {
-        match text.as_bytes() {
-            [a, b, c] if [a, b, c].iter().all(|x| x.is_ascii_uppercase()) => {
-                Ok(Currency([*a, *b, *c]))
-            }
+        match text.as_bytes().try_into() {
+            Ok(code) if text.bytes().all(|byte| byte.is_ascii_uppercase()) => Ok(Currency(code)),
             _ => Err(MoneyError::NotACurrency(text.to_owned())),
         }
     }

@@ -79,17 +79,11 @@ impl Quantity {
     pub const ONE: Quantity = Quantity::each(1);
 
     pub const fn each(count: i64) -> Quantity {
-        Quantity {
-            milli: count * 1000,
-            unit: Unit::Each,
-        }
+        Quantity::from_milli(count * 1000, Unit::Each)
     }
 
     pub const fn from_grams(grams: i64) -> Quantity {
-        Quantity {
-            milli: grams,
-            unit: Unit::Kilogram,
-        }
+        Quantity::from_milli(grams, Unit::Kilogram)
     }
 
     /// Creates a quantity from thousandths of a unit.
@@ -207,12 +201,13 @@ impl fmt::Debug for Quantity {
 
 #[cfg(test)]
 mod tests {
+    use super::Unit::{Each, Kilogram, Pound};
     use super::*;
 
     #[test]
     fn from_digits_rounds_to_the_nearest_thousandth() {
         let check = |number, decimals, milli: Option<i64>| {
-            let got = Quantity::from_digits(number, decimals, Unit::Pound);
+            let got = Quantity::from_digits(number, decimals, Pound);
             assert_eq!(got.map(Quantity::milli), milli, "{number} {decimals}");
         };
         check(1, 0, Some(1000));
@@ -230,15 +225,15 @@ mod tests {
             let got = from.convert_to(to).map(|quantity| quantity.to_string());
             assert_eq!(got.as_deref(), expected, "{from}");
         };
-        let pounds = |milli| Quantity::from_milli(milli, Unit::Pound);
-        check(pounds(1000), Unit::Kilogram, Some("0.454 kg"));
-        check(pounds(100_000), Unit::Kilogram, Some("45.359 kg"));
-        check(pounds(1230), Unit::Pound, Some("1.230 lb"));
-        check(Quantity::from_grams(1000), Unit::Pound, Some("2.205 lb"));
-        check(Quantity::from_grams(MILLI_MAX), Unit::Pound, None);
-        check(pounds(1), Unit::Kilogram, None);
-        check(Quantity::ONE, Unit::Pound, None);
-        check(pounds(1000), Unit::Each, None);
+        let pounds = |milli| Quantity::from_milli(milli, Pound);
+        check(pounds(1000), Kilogram, Some("0.454 kg"));
+        check(pounds(100_000), Kilogram, Some("45.359 kg"));
+        check(pounds(1230), Pound, Some("1.230 lb"));
+        check(Quantity::from_grams(1000), Pound, Some("2.205 lb"));
+        check(Quantity::from_grams(MILLI_MAX), Pound, None);
+        check(pounds(1), Kilogram, None);
+        check(Quantity::ONE, Pound, None);
+        check(pounds(1000), Each, None);
         assert_eq!(
             (pounds(1000).to_grams(), Quantity::ONE.to_grams()),
             (454, 0)
@@ -254,22 +249,22 @@ mod tests {
                 Err(part) => assert!(got.unwrap_err().to_string().contains(part), "{text}"),
             }
         };
-        check("3", Unit::Each, Ok(3000));
-        check("0.455", Unit::Kilogram, Ok(455));
-        check("12", Unit::Kilogram, Ok(12_000));
-        check("1.25", Unit::Pound, Ok(1250));
-        check("1.25 lb", Unit::Pound, Ok(1250));
-        check("1 lb", Unit::Kilogram, Ok(454));
-        check("0.5kg", Unit::Pound, Ok(1102));
-        check("1 lb", Unit::Each, Err("not a quantity"));
-        check("lb", Unit::Pound, Err("not a quantity"));
-        check("1 lb lb", Unit::Pound, Err("not a quantity"));
-        check("1.5", Unit::Each, Err("whole number"));
-        check("0.4555", Unit::Kilogram, Err("gram"));
-        check("0", Unit::Each, Err("out of range"));
-        check("-1", Unit::Each, Err("out of range"));
-        check("100001", Unit::Each, Err("out of range"));
-        check("two", Unit::Each, Err("not a quantity"));
+        check("3", Each, Ok(3000));
+        check("0.455", Kilogram, Ok(455));
+        check("12", Kilogram, Ok(12_000));
+        check("1.25", Pound, Ok(1250));
+        check("1.25 lb", Pound, Ok(1250));
+        check("1 lb", Kilogram, Ok(454));
+        check("0.5kg", Pound, Ok(1102));
+        check("1 lb", Each, Err("not a quantity"));
+        check("lb", Pound, Err("not a quantity"));
+        check("1 lb lb", Pound, Err("not a quantity"));
+        check("1.5", Each, Err("whole number"));
+        check("0.4555", Kilogram, Err("gram"));
+        check("0", Each, Err("out of range"));
+        check("-1", Each, Err("out of range"));
+        check("100001", Each, Err("out of range"));
+        check("two", Each, Err("not a quantity"));
         assert_eq!(Quantity::from_grams(455).to_string(), "0.455 kg");
         assert_eq!(Quantity::each(3).to_string(), "3");
     }

@@ -73,7 +73,7 @@ struct Walker<'a> {
     is_foreign: bool,
 }
 
-type Walked = Result<(), InvalidData>;
+type Walked<T = ()> = Result<T, InvalidData>;
 
 impl Walker<'_> {
     fn visit<T: Serialize + ?Sized>(&mut self, field: FieldName, value: &T) -> Walked {
@@ -86,7 +86,7 @@ impl Walker<'_> {
         })
     }
 
-    fn enter(self, name: &'static str) -> Result<Self, InvalidData> {
+    fn enter(self, name: &'static str) -> Walked<Self> {
         let field = (name, "");
         Ok(Walker { field, ..self })
     }
@@ -175,23 +175,23 @@ impl Serializer for Walker<'_> {
         value.serialize(self)
     }
 
-    fn serialize_seq(self, _: Option<usize>) -> Result<Self, InvalidData> {
+    fn serialize_seq(self, _: Option<usize>) -> Walked<Self> {
         Ok(self)
     }
 
-    fn serialize_tuple(self, _: usize) -> Result<Self, InvalidData> {
+    fn serialize_tuple(self, _: usize) -> Walked<Self> {
         Ok(self)
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Result<Self, InvalidData> {
+    fn serialize_map(self, _: Option<usize>) -> Walked<Self> {
         Ok(self)
     }
 
-    fn serialize_struct(self, name: &'static str, _: usize) -> Result<Self, InvalidData> {
+    fn serialize_struct(self, name: &'static str, _: usize) -> Walked<Self> {
         self.enter(name)
     }
 
-    fn serialize_tuple_struct(self, name: &'static str, _: usize) -> Result<Self, InvalidData> {
+    fn serialize_tuple_struct(self, name: &'static str, _: usize) -> Walked<Self> {
         self.enter(name)
     }
 
@@ -201,7 +201,7 @@ impl Serializer for Walker<'_> {
         _: u32,
         variant: &'static str,
         _: usize,
-    ) -> Result<Self, InvalidData> {
+    ) -> Walked<Self> {
         self.enter(variant)
     }
 
@@ -211,7 +211,7 @@ impl Serializer for Walker<'_> {
         _: u32,
         variant: &'static str,
         _: usize,
-    ) -> Result<Self, InvalidData> {
+    ) -> Walked<Self> {
         self.enter(variant)
     }
 

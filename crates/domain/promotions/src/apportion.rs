@@ -25,7 +25,7 @@ pub(crate) struct Share {
 pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Vec<Allocation> {
     debug_assert!(total >= 0, "a discount is never negative");
 
-    let mut parts: Vec<Allocation> = shares.iter().map(|_| Allocation::new()).collect();
+    let mut parts = vec![Allocation::new(); shares.len()];
     let mut open: Vec<usize> = (0..shares.len())
         .filter(|at| shares[*at].count > 0 && shares[*at].headroom > 0 && shares[*at].weight > 0)
         .collect();
@@ -35,11 +35,11 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Ve
     // amount is split among the other units.
     loop {
         let sum = total_weight(shares, &open);
-        let over = |at: &usize| {
+        let over = |at: &mut usize| {
             left * i128::from(shares[*at].weight)
                 >= (i128::from(shares[*at].headroom) + 1).saturating_mul(sum)
         };
-        let full = Vec::from_iter(open.extract_if(.., |at| over(at)));
+        let full = Vec::from_iter(open.extract_if(.., over));
         if full.is_empty() {
             break;
         }
@@ -191,6 +191,8 @@ fn pieces(pieces: [(i64, i64); 2]) -> Allocation {
 
 #[cfg(test)]
 mod tests {
+    use itertools::Itertools;
+
     use super::*;
 
     /// Parses shares written as `weight`, `weight<headroom`, `weight*count`, or `weight!` for a rewarded
@@ -217,11 +219,11 @@ mod tests {
             1 => part.0.to_string(),
             count => format!("{}*{count}", part.0),
         };
-        let shown: Vec<String> = parts
+        let shown = parts
             .iter()
-            .map(|parts| parts.iter().map(one).collect::<Vec<_>>().join("+"))
-            .collect();
-        assert_eq!(shown.join(" "), expected, "{total} over {units}");
+            .map(|parts| parts.iter().map(one).join("+"))
+            .join(" ");
+        assert_eq!(shown, expected, "{total} over {units}");
         let sum: i64 = parts.iter().flatten().map(|(off, count)| off * count).sum();
         let headroom: i64 = shares(units)
             .iter()

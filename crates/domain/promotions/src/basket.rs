@@ -113,6 +113,10 @@ pub struct Basket {
 }
 
 impl Basket {
+    pub(crate) fn money(&self, minor: i64) -> Money {
+        Money::from_minor(minor, self.currency)
+    }
+
     /// Creates a basket with the given lines and no coupons, tenders or manual discounts.
     pub fn new(currency: Currency, lines: Vec<BasketLine>) -> Basket {
         Basket {
@@ -251,8 +255,10 @@ impl Pricing {
 
     /// Returns the total price after all discounts, excluding added tax and deposits.
     pub fn total_paid(&self) -> Money {
-        let paid = self.units.iter();
-        let paid = paid.map(|units| units.paid.times(i64::from(units.count)));
+        let paid = self
+            .units
+            .iter()
+            .map(|units| units.paid.times(i64::from(units.count)));
         paid.fold(Money::zero(self.currency), |sum, paid| sum + paid)
     }
 

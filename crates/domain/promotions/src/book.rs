@@ -11,12 +11,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::ItemId;
 use money::Currency;
 
-use crate::solver::{Reward, SetOffer};
+use crate::solver::{Reward, SetOffer, ones};
 use crate::time::Schedule;
 use crate::{
     Audience, Exclusivity, GroupStacking, Instant, LocationFilter, Matching, Measure, Period,
-    PriceBasis, PricingPhase, PromotionId, PromotionLimits, RemainderRule, SelectionPolicy,
-    SpreadOver, TaxBasis, Validity,
+    PointsBasis, PriceBasis, PricingPhase, PromotionId, PromotionLimits, RemainderRule,
+    SelectionPolicy, SpreadOver, TaxBasis, Validity,
 };
 pub(crate) use compile::phase;
 pub(crate) use dominated::action_selectors;
@@ -39,7 +39,7 @@ pub struct CompiledBook {
     all: Index,
     undominated: Index,
     /// An index that maps items to the promotions that require those items to be in the basket.
-    by_requirement: Index,
+    pub(crate) by_requirement: Index,
     /// The stacking rule for each group whose discounts are applied on top of other promotions. Entry `i`
     /// describes layer `i + 1`.
     pub(crate) layers: Vec<GroupStacking>,
@@ -54,7 +54,7 @@ pub struct CompiledBook {
     depends_on_tenders: bool,
     has_cross_basket_limits: bool,
     /// The distinct values of `birthday_days`.
-    birthday_windows: std::collections::BTreeSet<u16>,
+    birthday_windows: BTreeSet<u16>,
     depends_on_months: bool,
     depends_on_history: bool,
     /// The codes of coupons that are valid only if a register printed them.
@@ -158,7 +158,7 @@ pub(crate) struct Action {
     pub matching: Matching,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, strum::EnumIs)]
 pub(crate) enum ActionKind {
     Unit {
         select: CompiledSelector,
@@ -182,12 +182,12 @@ pub(crate) enum ActionKind {
         tax: TaxBasis,
     },
     /// Maps each interned item id to its (minimum quantity, unit price) steps.
-    Prices(BTreeMap<u32, Vec<(u32, i64)>>),
+    Prices(BTreeMap<u32, Vec<(u32, Reward)>>),
     Points(i64),
     PointsPer {
         select: CompiledSelector,
         points: i64,
-        every: CompiledPointsBasis,
+        every: PointsBasis<i64>,
     },
     /// Multiplies the points earned on the selected items, or all points if there is no selector.
     PointsTimes {
@@ -200,14 +200,6 @@ pub(crate) enum ActionKind {
         per: Option<i64>,
         valid_days: Option<u32>,
     },
-}
-
-/// The amount that a customer must buy to earn points, either as a spend in minor units or as a number of
-/// units.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum CompiledPointsBasis {
-    Spend(i64),
-    Units(i64),
 }
 
 /// A compiled `Requirement`: items that must be in the basket.
@@ -267,13 +259,8 @@ impl PromotionSummary {
                         || rewards_cheapest_of_all(&action.kind)
                 }),
             has_one_action: promotion.actions.len() == 1,
-            is_simple: matches!(
-                promotion.actions[..],
-                [Action {
-                    kind: ActionKind::Unit { .. },
-                    ..
-                }]
-            ) && promotion.price_basis != Some(PriceBasis::List)
+            is_simple: matches!(&promotion.actions[..], [action] if action.kind.is_unit())
+                && promotion.price_basis != Some(PriceBasis::List)
                 && book.stacking_group(promotion).is_none(),
             dominated: false,
             layer: promotion.layer as u32,
@@ -305,8 +292,9 @@ impl CompiledPromotion {
             needs: &[CompiledRequirement],
             predicate: &impl Fn(&CompiledSelector) -> bool,
         ) -> bool {
-            let mut needs = needs.iter();
-            needs.any(|need| predicate(&need.select) || any_requirement(&need.or, predicate))
+            needs
+                .iter()
+                .any(|need| predicate(&need.select) || any_requirement(&need.or, predicate))
         }
 
         let mut actions = self.actions.iter();
@@ -314,7 +302,7 @@ impl CompiledPromotion {
             || actions.any(|action| {
                 // A price list has no selector, but it counts as a match because the index only returns it
                 // for items on the list.
-                matches!(action.kind, ActionKind::Prices(_))
+                action.kind.is_prices()
                     || action_selectors(&action.kind).any(&predicate)
                     || any_requirement(&action.needs, &predicate)
             })
@@ -368,7 +356,7 @@ impl CompiledBook {
 
     /// Whether presenting several copies of this coupon increases the discount.
     pub fn allows_multiple_coupons(&self, code: &str) -> bool {
-        self.coupons.get(code).is_some_and(|counted| *counted)
+        self.coupons.get(code) == Some(&true)
     }
 
     /// Whether this coupon is valid only with a serial number that a register printed.
@@ -380,12 +368,7 @@ impl CompiledBook {
     /// promotion uses up all of the coupons presented.
     pub fn coupons_needed(&self, promotion: &PromotionId, times: u32) -> Option<u32> {
         let promotion = self.find_promotion(promotion)?;
-        let counted = |action: &Action| {
-            matches!(
-                action.kind,
-                ActionKind::Unit { .. } | ActionKind::Set { .. }
-            )
-        };
+        let counted = |action: &Action| action.kind.is_unit() || action.kind.is_set();
 
         let each = promotion.limits.basket?;
         promotion
@@ -413,8 +396,10 @@ impl CompiledBook {
     /// Returns the smallest `birthday_days` of any promotion that a birthday (month and day) matches. This is
     /// all that pricing needs to know about the birthday.
     pub fn birthday_window(&self, birthday: (u8, u8), at: Instant) -> Option<u16> {
-        let mut windows = self.birthday_windows.iter().copied();
-        windows.find(|days| crate::conditions::is_within(birthday, *days, at))
+        self.birthday_windows
+            .iter()
+            .copied()
+            .find(|days| crate::conditions::is_within(birthday, *days, at))
     }
 
     /// Whether any promotion depends on [`crate::Shopper::months`].
@@ -489,17 +474,6 @@ impl CompiledBook {
         self.summaries[index]
     }
 
-    /// Returns the indexes of the promotions that may apply to a line, in ascending order.
-    pub(crate) fn candidates_for_line(&self, line: &LineKeys, scope: PromotionScope) -> Vec<u32> {
-        self.index(scope).candidates_for_line(line)
-    }
-
-    /// Returns the indexes of the promotions whose requirements this line may help to meet, in ascending
-    /// order.
-    pub(crate) fn candidates_by_requirement(&self, line: &LineKeys) -> Vec<u32> {
-        self.by_requirement.candidates_for_line(line)
-    }
-
     /// Merges the candidate promotions of the individual lines with the promotions that are candidates for
     /// every basket. The result is sorted and has no duplicates.
     pub(crate) fn merge_candidates<'m>(
@@ -508,23 +482,15 @@ impl CompiledBook {
         scope: PromotionScope,
     ) -> Vec<usize> {
         let mut met = vec![0_u64; self.promotions.len().div_ceil(64)];
-        let anywhere = self.index(scope).global_candidates();
+        let anywhere = &self.index(scope).anywhere;
         for &place in by_lines.chain(anywhere) {
             met[place as usize / 64] |= 1 << (place % 64);
         }
 
-        let mut places = Vec::new();
-        for (at, mut word) in met.into_iter().enumerate() {
-            while word != 0 {
-                places.push(at * 64 + word.trailing_zeros() as usize);
-                word &= word - 1;
-            }
-        }
-
-        places
+        ones(&met).collect()
     }
 
-    fn index(&self, scope: PromotionScope) -> &Index {
+    pub(crate) fn index(&self, scope: PromotionScope) -> &Index {
         match scope {
             PromotionScope::All => &self.all,
             PromotionScope::Undominated => &self.undominated,

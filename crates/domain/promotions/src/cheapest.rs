@@ -7,6 +7,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
+
 use crate::book::{ActionKind, rewards_cheapest_of_all};
 use crate::pool::Entrant;
 use crate::solver::Shape;
@@ -26,9 +28,9 @@ impl CheapestUnits {
         let of_all = of_all.filter(|(_, entrant)| {
             entrant.summary.depends_on_price && rewards_cheapest_of_all(&entrant.action.kind)
         });
-        let counts: Vec<(usize, Vec<i64>)> = of_all
+        let counts = of_all
             .map(|(at, entrant)| (at, rewarded_counts(state, entrant)))
-            .collect();
+            .collect_vec();
 
         let mut cheapest = CheapestUnits::default();
         if counts.is_empty() {
@@ -37,13 +39,13 @@ impl CheapestUnits {
 
         for (number, cell) in std::mem::take(&mut state.cells).into_iter().enumerate() {
             // Split the cell so that each offer rewards either all or none of the units in each piece.
-            let mut ends: Vec<i64> = counts.iter().map(|(_, counts)| counts[number]).collect();
-            ends.push(cell.count);
-            ends.sort_unstable();
-            ends.dedup();
+            let ends = counts
+                .iter()
+                .map(|(_, counts)| counts[number])
+                .chain([cell.count]);
 
             let mut begin = 0;
-            for end in ends.into_iter().filter(|end| *end > 0) {
+            for end in ends.sorted().dedup().filter(|end| *end > 0) {
                 state.cells.push(Cell {
                     count: end - begin,
                     discounts: cell.discounts.clone(),
@@ -86,8 +88,12 @@ fn rewarded_counts(state: &State<'_>, entrant: &Entrant<'_>) -> Vec<i64> {
         let open = !cell.closed && cell.max_discount() > 0;
         open && cell.is_piece && state.matches(&parts[0], cell)
     };
-    let cells = state.cells.iter().enumerate();
-    let mut taken: Vec<(usize, &Cell)> = cells.filter(|(_, cell)| takes(cell)).collect();
+    let mut taken = state
+        .cells
+        .iter()
+        .enumerate()
+        .filter(|(_, cell)| takes(cell))
+        .collect_vec();
     taken.sort_by_key(|(at, cell)| (cell.now, Reverse(*at)));
 
     let available: i64 = taken.iter().map(|(_, cell)| cell.count).sum();

@@ -8,8 +8,6 @@ mod mistakes;
 mod names;
 mod shadow;
 
-use std::fmt;
-
 use catalog::{Attributes, DepartmentId, Item, ItemId};
 use money::{Currency, Money, Rate};
 use serde::{Deserialize, Serialize};
@@ -18,7 +16,7 @@ use crate::solver::{Reward, percent_of};
 use crate::{
     Benefit, BenefitKind, FileAmount, Promotion, PromotionFile, PromotionId, RewardSpec, Selector,
 };
-pub use mistakes::likely_mistakes;
+use mistakes::likely_mistakes;
 pub use names::UnknownNames;
 use shadow::Rivals;
 
@@ -55,7 +53,8 @@ impl CheckItem {
 }
 
 /// A warning about a promotion that a merchandiser should review.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
+#[display("line {line}: {promotion}: {message}")]
 pub struct Finding {
     /// The line of the file on which the promotion begins.
     pub line: u32,
@@ -88,16 +87,6 @@ impl Finding {
     }
 }
 
-impl fmt::Display for Finding {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "line {}: {}: {}",
-            self.line, self.promotion, self.message
-        )
-    }
-}
-
 /// A discount of at least this percentage counts as giving items away.
 const GIVEAWAY_PERCENT: u32 = 90;
 
@@ -119,9 +108,7 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
                 check_against_catalog(&benefit.kind, currency, items, &mut found);
             }
 
-            let format_amounts = |paid: i64, bound: i64| {
-                [paid, bound].map(|minor| Money::from_minor(minor, currency).to_string())
-            };
+            let money = |minor| Money::from_minor(minor, currency);
             // An item never sells below its floor price, so raise the discounted price to the floor before
             // comparing it with the cost.
             let cost = |item: &CheckItem, paid: i64| {
@@ -129,13 +116,13 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
                 Some((paid, item.cost?.minor()))
             };
             if let Some((item, paid, cost)) = worst_loss(&benefit.kind, currency, items, &cost) {
-                let [paid, cost] = format_amounts(paid, cost);
+                let [paid, cost] = [paid, cost].map(money);
                 let message = format!("'{item}' would sell for {paid}, below its cost of {cost}");
                 found(FindingKind::LossMaking, message);
             }
 
             if let Some(set) = bundles::worst_set(&benefit.kind, currency, items) {
-                let [paid, cost] = format_amounts(set.paid, set.cost);
+                let [paid, cost] = [set.paid, set.cost].map(money);
                 let message =
                     format!("a set of {set} would sell for {paid}, below its cost of {cost}");
                 found(FindingKind::LossMaking, message);
@@ -151,7 +138,7 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
                 let left = |price: i64| price - share.discount_on(price);
                 let worst = worst_loss_among(share.selector, items, &cost, &left);
                 if let Some((item, paid, cost)) = worst {
-                    let [paid, cost] = format_amounts(paid, cost);
+                    let [paid, cost] = [paid, cost].map(money);
                     let message = format!(
                         "'{item}' would sell for {paid} after its share of the total \
                          discount, below its cost of {cost}"
@@ -162,7 +149,7 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
 
             let floor = |item: &CheckItem, paid: i64| Some((paid, item.floor?.minor()));
             if let Some((item, paid, floor)) = worst_loss(&benefit.kind, currency, items, &floor) {
-                let [paid, floor] = format_amounts(paid, floor);
+                let [paid, floor] = [paid, floor].map(money);
                 let message = format!(
                     "it would take '{item}' to {paid}, below its floor of {floor}, so the \
                      discount is reduced"
@@ -260,8 +247,8 @@ fn check_against_catalog(
             parts,
             reward: Some(RewardSpec::Price(price)),
         } => {
-            let regular_price = parts.iter();
-            let regular_price = regular_price
+            let regular_price = parts
+                .iter()
                 .map(|part| most_expensive(&part.selector).saturating_mul(i64::from(part.units)));
             price_for(
                 price,
@@ -329,7 +316,7 @@ fn prices(selector: &Selector, items: &[CheckItem]) -> Vec<i64> {
 fn matching_items<'i>(
     selector: &'i Selector,
     items: &'i [CheckItem],
-) -> impl Iterator<Item = &'i CheckItem> + use<'i> {
+) -> impl Iterator<Item = &'i CheckItem> {
     items.iter().filter(|item| matches_item(selector, item))
 }
 
@@ -387,8 +374,7 @@ fn matches_item(selector: &Selector, item: &CheckItem) -> bool {
         named.iter().any(|(_, has)| *has)
     };
 
-    let mut required = selector.attributes.iter();
-    let known = required.all(|(name, values)| {
+    let known = selector.attributes.iter().all(|(name, values)| {
         let value = item.attributes.get(name);
         value.is_some_and(|value| values.contains(value))
     });
@@ -402,6 +388,9 @@ fn matches_item(selector: &Selector, item: &CheckItem) -> bool {
 /// A function that takes an item and its discounted price, and returns (actual selling price, lowest
 /// acceptable price) in minor units. It returns `None` if the lowest acceptable price is unknown.
 type MinimumPrice<'b> = dyn Fn(&CheckItem, i64) -> Option<(i64, i64)> + 'b;
+
+/// An item, its selling price and the minimum that this price falls short of.
+type Loss = (ItemId, i64, i64);
 
 fn minor(amount: &FileAmount, currency: Currency) -> i64 {
     Money::parse(&amount.text, currency).map_or(0, Money::minor)
@@ -427,7 +416,7 @@ fn worst_loss(
     currency: Currency,
     items: &[CheckItem],
     bound: &MinimumPrice<'_>,
-) -> Option<(ItemId, i64, i64)> {
+) -> Option<Loss> {
     let after = |reward: &RewardSpec, price: i64| price - off(reward, price, currency);
     let worst = |selector: &Selector, paid: &dyn Fn(i64) -> i64| {
         worst_loss_among(selector, items, bound, paid)
@@ -455,7 +444,7 @@ fn worst_loss(
             reward,
             ..
         } => worst(selector, &|price| {
-            let off = (price - after(reward, price)) * i64::from(*units);
+            let off = off(reward, price, currency) * i64::from(*units);
             (price * i64::from(*of) - off) / i64::from(*of)
         }),
         BenefitKind::Different { selector, tiers } => {
@@ -473,9 +462,9 @@ fn worst_loss(
             parts,
             reward: Some(RewardSpec::Percent(rate)),
         } => {
-            let parts = parts.iter();
-            let worst =
-                parts.filter_map(|part| worst(&part.selector, &|p| p - percent_of(p, *rate)));
+            let worst = parts
+                .iter()
+                .filter_map(|part| worst(&part.selector, &|p| p - percent_of(p, *rate)));
             worst.max_by_key(|(_, paid, least)| least - paid)
         }
         BenefitKind::Prices(prices) => {
@@ -497,13 +486,13 @@ fn worst_loss_among(
     items: &[CheckItem],
     bound: &MinimumPrice<'_>,
     paid: &dyn Fn(i64) -> i64,
-) -> Option<(ItemId, i64, i64)> {
+) -> Option<Loss> {
     matching_items(selector, items)
         .filter_map(|item| loss(item, paid(item.price.minor()), bound))
         .max_by_key(|(item, paid, least)| (least - paid, std::cmp::Reverse(item.clone())))
 }
 
-fn loss(item: &CheckItem, paid: i64, bound: &MinimumPrice<'_>) -> Option<(ItemId, i64, i64)> {
+fn loss(item: &CheckItem, paid: i64, bound: &MinimumPrice<'_>) -> Option<Loss> {
     let (paid, least) = bound(item, paid)?;
     (paid < least).then(|| (item.item.clone(), paid, least))
 }
@@ -526,9 +515,10 @@ fn is_bounded(promotion: &Promotion, kind: &BenefitKind) -> bool {
 
     let is_sample = limit == Some(1) && selectors.iter().all(lists_items);
     let is_gift = limit.is_some() && has_needs && !selectors.iter().any(|it| it.everything);
-    let is_total = matches!(kind, BenefitKind::Total { .. });
 
-    is_rationed(promotion) || promotion.cap.is_some() || (!is_total && (is_sample || is_gift))
+    is_rationed(promotion)
+        || promotion.cap.is_some()
+        || (!kind.is_total() && (is_sample || is_gift))
 }
 
 /// Whether every sale, however small, gets a fixed amount off its total.
@@ -544,8 +534,7 @@ fn frees_small_sales(promotion: &Promotion, benefit: &Benefit, currency: Currenc
     };
 
     let has_no_minimum = steps.iter().any(|(from, reward)| {
-        matches!(reward, RewardSpec::Amount(_))
-            && from.as_ref().is_none_or(|from| minor(from, currency) == 0)
+        reward.is_amount() && from.as_ref().is_none_or(|from| minor(from, currency) == 0)
     });
     let is_unconditional = promotion.needs.is_empty() && benefit.needs.is_empty();
     has_no_minimum && is_unconditional && !selector.fees && !is_rationed(promotion)

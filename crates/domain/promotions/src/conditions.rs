@@ -83,11 +83,7 @@ pub(crate) fn max_applications(
         return None;
     }
 
-    let coupons = promotion
-        .coupon
-        .as_ref()
-        .filter(|code| basket.coupons.contains_key(*code))
-        .map(|code| basket.valid_coupon_count(code));
+    let coupons = promotion.presented_coupons(basket);
     // With several coupons, the per-basket limit applies to each coupon.
     let of_basket = limits
         .basket
@@ -107,6 +103,17 @@ pub(crate) fn max_applications(
         .into_iter()
         .flatten()
         .min()
+}
+
+impl CompiledPromotion {
+    /// Returns the number of valid coupons, or `None` if none was presented for this promotion.
+    pub fn presented_coupons(&self, basket: &Basket) -> Option<u32> {
+        let code = self.coupon.as_ref()?;
+        basket
+            .coupons
+            .contains_key(code)
+            .then(|| basket.valid_coupon_count(code))
+    }
 }
 
 fn matches_audience(audience: &Audience<i64>, customer: &Shopper, at: Instant) -> bool {

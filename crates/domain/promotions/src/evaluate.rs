@@ -11,12 +11,12 @@
 
 use std::collections::BTreeMap;
 
-use money::Money;
+use itertools::Itertools;
 
 use crate::book::{
     ActionKind, CompiledBook, CompiledPromotion, Phases, PromotionScope, action_selectors,
 };
-use crate::conditions::{first_deficit, max_applications, unmet_condition};
+use crate::conditions::{max_applications, unmet_condition};
 use crate::manual_discounts::{self, RefusedManualDiscount};
 use crate::mixed_groups::{self, GroupChoice};
 use crate::pool::{self, Entrant, Variant};
@@ -70,7 +70,13 @@ pub fn evaluate_with_work(
     customer: &Shopper,
     at: Instant,
 ) -> (Pricing, u64) {
-    run_evaluation(book, (basket, customer, at), SearchStrategy::Best)
+    Evaluation {
+        book,
+        basket,
+        customer,
+        at,
+    }
+    .run(SearchStrategy::Best)
 }
 
 /// A greedy baseline to compare `evaluate` with. Repeatedly applies the promotion that gives the largest
@@ -84,39 +90,61 @@ pub fn evaluate_greedily(
     customer: &Shopper,
     at: Instant,
 ) -> Pricing {
-    run_evaluation(book, (basket, customer, at), SearchStrategy::Greedy).0
+    Evaluation {
+        book,
+        basket,
+        customer,
+        at,
+    }
+    .run(SearchStrategy::Greedy)
+    .0
 }
 
-fn run_evaluation(
-    book: &CompiledBook,
-    (basket, customer, at): (&Basket, &Shopper, Instant),
-    search: SearchStrategy,
-) -> (Pricing, u64) {
-    if book.currency() != Some(basket.currency) {
-        return (Pricing::no_discounts(basket.currency), 0);
+/// The inputs that determine a basket's price.
+#[derive(Clone, Copy)]
+pub(crate) struct Evaluation<'b> {
+    pub book: &'b CompiledBook,
+    pub basket: &'b Basket,
+    pub customer: &'b Shopper,
+    pub at: Instant,
+}
+
+impl<'b> Evaluation<'b> {
+    fn run(self, search: SearchStrategy) -> (Pricing, u64) {
+        let Self { book, basket, .. } = self;
+        if book.currency() != Some(basket.currency) {
+            return (Pricing::no_discounts(basket.currency), 0);
+        }
+
+        let mut state = State::new(book, basket, PromotionScope::Undominated);
+        state.search = search;
+        let candidates = self.filter_by_conditions(state.merged_candidates(book));
+        let outcome = price_from_state(state, self, &candidates);
+        let work = outcome.state.work.spent();
+        (outcome.into_pricing(), work)
     }
 
-    let mut state = State::new(book, basket, PromotionScope::Undominated);
-    state.search = search;
-    let met = book.merge_candidates(state.candidates(), PromotionScope::Undominated);
-    let candidates = filter_by_conditions(book, met, (basket, customer, at));
+    /// Keeps only the candidates whose conditions are met.
+    pub fn filter_by_conditions(self, mut met: Vec<usize>) -> Vec<usize> {
+        let Self {
+            book,
+            basket,
+            customer,
+            at,
+        } = self;
+        met.retain(|&index| {
+            !book.summary(index).conditional
+                || unmet_condition(book.promotion(index), basket, customer, at).is_none()
+        });
+        met
+    }
 
-    let outcome = price_from_state(state, book, (basket, customer, at), &candidates);
-    let work = outcome.state.work.spent();
-    (outcome.into_pricing(), work)
-}
-
-/// Keeps only the candidates whose conditions are met.
-pub(crate) fn filter_by_conditions(
-    book: &CompiledBook,
-    mut met: Vec<usize>,
-    (basket, customer, at): (&Basket, &Shopper, Instant),
-) -> Vec<usize> {
-    met.retain(|index| {
-        !book.summary(*index).conditional
-            || unmet_condition(book.promotion(*index), basket, customer, at).is_none()
-    });
-    met
+    /// Prices a basket with the given promotions. Unlike `evaluate`, this does not skip promotions that an
+    /// earlier promotion always beats.
+    pub fn price_with_candidates(self, candidates: &[usize]) -> Outcome<'b> {
+        let start = State::new(self.book, self.basket, PromotionScope::All);
+        price_from_state(start, self, candidates)
+    }
 }
 
 /// Whether different promotions apply to the basket at `then` than at `now`.
@@ -129,8 +157,7 @@ pub fn changes_between(
         return false;
     }
 
-    let state = State::new(book, basket, PromotionScope::Undominated);
-    let met = book.merge_candidates(state.candidates(), PromotionScope::Undominated);
+    let met = State::new(book, basket, PromotionScope::Undominated).merged_candidates(book);
     let mut conditional = met.iter().filter(|met| book.summary(**met).conditional);
     conditional.any(|met| {
         let holds = |at| unmet_condition(book.promotion(*met), basket, customer, at).is_none();
@@ -151,33 +178,24 @@ pub(crate) struct Outcome<'b> {
     pub exclusive: Option<usize>,
 }
 
-/// Prices a basket with the given promotions. Unlike `evaluate`, this does not skip promotions that an
-/// earlier promotion always beats.
-pub(crate) fn price_with_candidates<'b>(
-    book: &'b CompiledBook,
-    (basket, customer, at): (&'b Basket, &Shopper, Instant),
-    candidates: &[usize],
-) -> Outcome<'b> {
-    price_from_state(
-        State::new(book, basket, PromotionScope::All),
-        book,
-        (basket, customer, at),
-        candidates,
-    )
-}
-
 fn price_from_state<'b>(
     start: State<'b>,
-    book: &'b CompiledBook,
-    (basket, customer, at): (&'b Basket, &Shopper, Instant),
+    input: Evaluation<'b>,
     candidates: &[usize],
 ) -> Outcome<'b> {
+    let Evaluation {
+        book,
+        basket,
+        customer,
+        ..
+    } = input;
+
     // The basket may be priced several times below, and all passes share one work budget.
     let mut work = start.work;
     let mut pass = |mut state: State<'b>, candidates: &[usize], choice: &GroupChoice| {
         state.work = work;
         for stage in STAGES {
-            run_stage(book, &mut state, (basket, customer, at), candidates, stage);
+            run_stage(input, &mut state, candidates, stage);
             if stage == [PricingPhase::Base] {
                 state.cells.iter_mut().for_each(|cell| cell.list = cell.now);
                 choice.apply(book, &mut state);
@@ -242,9 +260,13 @@ fn price_from_state<'b>(
 }
 
 fn run_stage(
-    book: &CompiledBook,
+    Evaluation {
+        book,
+        basket,
+        customer,
+        at,
+    }: Evaluation<'_>,
     state: &mut State<'_>,
-    (basket, customer, at): (&Basket, &Shopper, Instant),
     candidates: &[usize],
     stage: &[PricingPhase],
 ) {
@@ -306,8 +328,15 @@ fn run_stage(
                 .extract_if(.., |entrant| is_of_layer(entrant))
                 .collect()
         };
-        if !of_layer.is_empty() {
-            run_layer(book, state, of_layer, layer);
+        if of_layer.is_empty() {
+            continue;
+        }
+
+        // Promotions in layer 0 compete for units. Each later layer is a promotion group that is applied on top.
+        state.begin_round();
+        match layer {
+            0 => run_shared_pool(book, state, of_layer),
+            layer => run_group(book, state, of_layer, book.layers[layer - 1]),
         }
     }
 
@@ -322,11 +351,7 @@ fn times(
     basket: &Basket,
     customer: &Shopper,
 ) -> (Option<u32>, i64) {
-    let presented = compiled
-        .coupon
-        .as_ref()
-        .filter(|code| basket.coupons.contains_key(*code))
-        .map(|code| basket.valid_coupon_count(code));
+    let presented = compiled.presented_coupons(basket);
     let coupons = match (presented, compiled.limits.basket) {
         (Some(count), Some(_)) => i64::from(count),
         _ => 1,
@@ -345,30 +370,18 @@ fn times(
     )
 }
 
-/// Applies the per-unit promotions of one layer. Promotions in layer 0 compete for units. Each later layer is
-/// a promotion group that is applied on top.
-fn run_layer(book: &CompiledBook, state: &mut State<'_>, entrants: Vec<Entrant<'_>>, layer: usize) {
-    state.begin_round();
-    match layer {
-        0 => run_shared_pool(book, state, entrants),
-        layer => run_group(book, state, entrants, book.layers[layer - 1]),
-    }
-}
-
 /// Applies the promotions of the shared pool, either all at once or in order of priority.
-fn run_shared_pool(book: &CompiledBook, state: &mut State<'_>, entrants: Vec<Entrant<'_>>) {
+fn run_shared_pool(book: &CompiledBook, state: &mut State<'_>, mut entrants: Vec<Entrant<'_>>) {
     if let Some(group) = group_with_limited_member(book, &entrants) {
         return run_group_with_limited_member(book, state, entrants, group);
     }
     match book.choose {
         SelectionPolicy::Best => run_level(book, state, entrants),
         SelectionPolicy::Priority => {
-            let mut levels: BTreeMap<i32, Vec<Entrant<'_>>> = BTreeMap::new();
-            for entrant in entrants {
-                let level = levels.entry(-entrant.compiled.priority).or_default();
-                level.push(entrant);
+            entrants.sort_by_key(|entrant| -entrant.compiled.priority);
+            for level in entrants.chunk_by(|a, b| a.compiled.priority == b.compiled.priority) {
+                run_level(book, state, level.to_vec());
             }
-            (levels.into_values()).for_each(|level| run_level(book, state, level));
         }
     }
 }
@@ -383,8 +396,9 @@ fn run_group(
     match within {
         GroupStacking::Best => run_level(book, state, entrants),
         GroupStacking::Add => {
-            let limited = entrants.extract_if(.., |entrant| entrant.is_limited());
-            let mut limited: Vec<Entrant<'_>> = limited.collect();
+            let mut limited = entrants
+                .extract_if(.., |entrant| entrant.is_limited())
+                .collect_vec();
             retain_eligible(state, &mut limited);
             run_level(book, state, entrants);
 
@@ -398,13 +412,9 @@ fn run_group(
         }
         GroupStacking::Chain | GroupStacking::First => {
             // Apply the promotions one at a time, in order of priority.
-            let mut levels: BTreeMap<(i32, usize), Vec<Entrant<'_>>> = BTreeMap::new();
-            for entrant in entrants {
-                let key = (-entrant.compiled.priority, entrant.promotion);
-                levels.entry(key).or_default().push(entrant);
-            }
-            for level in levels.into_values() {
-                run_level(book, state, level);
+            entrants.sort_by_key(Entrant::priority_key);
+            for level in entrants.chunk_by(|a, b| a.promotion == b.promotion) {
+                run_level(book, state, level.to_vec());
                 if within == GroupStacking::Chain {
                     state.cells.iter_mut().for_each(|cell| cell.closed = false);
                 }
@@ -427,7 +437,7 @@ fn run_level(book: &CompiledBook, state: &mut State<'_>, mut entrants: Vec<Entra
         entrant.summary.depends_on_price
             && action_selectors(&entrant.action.kind).any(|select| select.full_price)
     };
-    let full_price: Vec<Entrant<'_>> = entrants.extract_if(.., waits).collect();
+    let full_price = entrants.extract_if(.., waits).collect_vec();
     pool::run(book, state, &entrants);
     if !full_price.is_empty() {
         pool::run(book, state, &full_price);
@@ -479,7 +489,7 @@ fn run_group_with_limited_member(
 ) {
     let all = entrants.clone();
     let of_group = |entrant: &mut Entrant<'_>| entrant.compiled.competing == Some(group);
-    let own: Vec<Entrant<'_>> = entrants.extract_if(.., of_group).collect();
+    let own = entrants.extract_if(.., of_group).collect_vec();
 
     let is_shared = |class: &LineClass| {
         let meets = |some: &[Entrant<'_>]| {
@@ -489,10 +499,10 @@ fn run_group_with_limited_member(
         meets(&own) && meets(&entrants)
     };
     let shared = state.classes.iter().any(is_shared);
-    let mut competing = shared.then(|| state.clone());
+    let competing = shared.then(|| state.clone());
 
     run_group(book, state, own, book.competing[group]);
-    let Some(competing) = &mut competing else {
+    let Some(mut competing) = competing else {
         return run_shared_pool(book, state, entrants);
     };
 
@@ -501,10 +511,10 @@ fn run_group_with_limited_member(
     run_level(book, state, entrants);
 
     competing.work = state.work;
-    run_level(book, competing, all);
+    run_level(book, &mut competing, all);
     let work = competing.work;
     if competing.total_discount() > state.total_discount() {
-        std::mem::swap(state, competing);
+        *state = competing;
     }
 
     state.work = work;
@@ -514,10 +524,7 @@ fn run_group_with_limited_member(
 /// Removes the promotions whose requirements are unmet or whose discount cap is used up.
 fn retain_eligible(state: &State<'_>, entrants: &mut Vec<Entrant<'_>>) {
     entrants.retain(|entrant| {
-        let met = !entrant.summary.has_requirements
-            || first_deficit(&entrant.compiled.needs, state)
-                .or(first_deficit(&entrant.action.needs, state))
-                .is_none();
+        let met = !entrant.summary.has_requirements || entrant.has_met_requirements(state);
         met && entrant.cap_left(state) != Some(0)
     });
 }
@@ -539,7 +546,7 @@ impl Outcome<'_> {
 
     /// Returns every (promotion index, line number, discount), in ascending order.
     fn line_discounts(&self) -> Vec<(usize, u32, i64)> {
-        let mut offs: Vec<(usize, u32, i64)> = Vec::with_capacity(2 * self.state.cells.len());
+        let mut offs = Vec::with_capacity(2 * self.state.cells.len());
         for cell in &self.state.cells {
             debug_assert_eq!(
                 cell.discounts.iter().map(|(_, off)| off).sum::<i64>(),
@@ -571,8 +578,7 @@ impl Outcome<'_> {
     pub fn discounted_lines(&self, promotion: usize) -> Vec<DiscountedLine> {
         let mut lines: BTreeMap<u32, (i64, i64)> = BTreeMap::new();
         for cell in &self.state.cells {
-            let off = cell.discounts.iter().find(|(known, _)| *known == promotion);
-            if let Some((_, off)) = off {
+            if let Some(off) = cell.discount_by(promotion) {
                 let sums = lines.entry(self.state.line(cell).line).or_default();
                 sums.0 += cell.count;
                 sums.1 += off * cell.count;
@@ -584,7 +590,7 @@ impl Outcome<'_> {
             .map(|(line, (units, off))| DiscountedLine {
                 line,
                 units,
-                off: Money::from_minor(off, self.basket.currency),
+                off: self.basket.money(off),
             });
         given.collect()
     }
@@ -619,7 +625,6 @@ impl Outcome<'_> {
         );
 
         let index = lines[0].0;
-        let money = |minor: i64| Money::from_minor(minor, self.basket.currency);
         let usage = self.state.usage.get(&index).copied().unwrap_or_default();
 
         let (promotion, name, phase) = match index.checked_sub(self.book.len()) {
@@ -643,10 +648,10 @@ impl Outcome<'_> {
             promotion,
             name,
             phase,
-            amount: money(lines.iter().map(|(_, _, off)| off).sum()),
+            amount: self.basket.money(lines.iter().map(|(_, _, off)| off).sum()),
             per_line: lines
                 .iter()
-                .map(|(_, line, off)| (*line, money(*off)))
+                .map(|(_, line, off)| (*line, self.basket.money(*off)))
                 .collect(),
             times: usage.times,
             capped: usage.capped,
@@ -669,13 +674,16 @@ impl Outcome<'_> {
     }
 
     fn units(&self) -> Vec<PricedUnits> {
-        let money = |minor: i64| Money::from_minor(minor, self.basket.currency);
         let key = |cell: &Cell| {
             let offers = self.limited_offers(cell);
             (cell.at, std::cmp::Reverse(cell.now), cell.original, offers)
         };
-        let cells = self.state.cells.iter();
-        let mut merged: Vec<_> = cells.map(|cell| (key(cell), cell.count)).collect();
+        let mut merged = self
+            .state
+            .cells
+            .iter()
+            .map(|cell| (key(cell), cell.count))
+            .collect_vec();
         merged.sort_unstable();
         merged.dedup_by(|later, earlier| {
             let same = later.0 == earlier.0;
@@ -690,8 +698,8 @@ impl Outcome<'_> {
             .map(|((at, now, listed, offers), count)| PricedUnits {
                 line: self.state.lines[at].line,
                 count: u32::try_from(count).unwrap_or(u32::MAX),
-                list: money(listed),
-                paid: money(now.0),
+                list: self.basket.money(listed),
+                paid: self.basket.money(now.0),
                 offers,
             });
         units.collect()

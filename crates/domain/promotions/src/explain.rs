@@ -6,12 +6,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
 use money::Money;
 use serde::{Deserialize, Serialize};
 
 use crate::book::{ActionKind, CompiledBook, CompiledSelector, PromotionScope};
 use crate::conditions::{Deficit, UnmetCondition, first_deficit, unmet_condition};
-use crate::evaluate::{Outcome, filter_by_conditions, price_with_candidates};
+use crate::evaluate::{Evaluation, Outcome};
 use crate::manual_discounts::RefusedManualDiscount;
 use crate::solver::{SetOffer, Shape};
 use crate::state::State;
@@ -43,17 +44,24 @@ pub fn hints(
 
     let state = State::new(book, basket, PromotionScope::All);
     let whole: i64 = state.cells.iter().map(|cell| cell.now * cell.count).sum();
-    let mut near: Vec<((i64, i64), Hint)> = Vec::new();
+    let mut near = Vec::new();
 
     // Also consider a promotion if the basket has the items that it requires but not the items that it
     // discounts.
-    let needing = state.classes.iter();
-    let needing: Vec<u32> = needing
-        .flat_map(|class| book.candidates_by_requirement(&class.keys))
-        .collect();
+    let needing = state
+        .classes
+        .iter()
+        .flat_map(|class| book.by_requirement.candidates_for_line(&class.keys))
+        .collect_vec();
     let met = book.merge_candidates(state.candidates().chain(&needing), PromotionScope::All);
 
-    for index in filter_by_conditions(book, met, (basket, customer, at)) {
+    let input = Evaluation {
+        book,
+        basket,
+        customer,
+        at,
+    };
+    for index in input.filter_by_conditions(met) {
         let compiled = book.promotion(index);
         let missing = deficit(book, index, &state, customer);
         if missing.is_none() || is_applied(&compiled.id) {
@@ -69,7 +77,7 @@ pub fn hints(
             }
             // Never suggest spending more than the basket is already worth.
             Some(Deficit::Spend(minor)) if minor <= whole => {
-                let amount = Money::from_minor(minor, basket.currency);
+                let amount = basket.money(minor);
                 ((HINT_UNITS_MAX + 1, minor), Shortfall::Amount { amount })
             }
             _ => continue,
@@ -88,7 +96,8 @@ pub fn hints(
         near.push((rank, hint));
     }
 
-    near.sort_by(|(a, one), (b, other)| (a, &one.promotion).cmp(&(b, &other.promotion)));
+    // The sort is stable, so promotions of the same rank stay in order of id.
+    near.sort_by_key(|(rank, _)| *rank);
     near.truncate(HINTS_MAX);
     near.into_iter().map(|(_, hint)| hint).collect()
 }
@@ -118,43 +127,33 @@ pub fn explain(
     }
 
     let state = State::new(book, basket, PromotionScope::All);
-    let met = book.merge_candidates(state.candidates(), PromotionScope::All);
-    let unmet_conditions: BTreeMap<usize, Option<UnmetCondition>> = met
-        .iter()
-        .map(|index| {
-            (
-                *index,
-                unmet_condition(book.promotion(*index), basket, customer, at),
-            )
-        })
-        .collect();
-
-    let candidates: Vec<usize> = unmet_conditions
-        .iter()
-        .filter(|(index, unmet)| unmet.is_none() && !book.summary(**index).dominated)
-        .map(|(index, _)| *index)
-        .collect();
-    let outcome = price_with_candidates(book, (basket, customer, at), &candidates);
-
-    let explainer = Explainer {
+    let met = state.merged_candidates(book);
+    let input = Evaluation {
         book,
         basket,
         customer,
         at,
+    };
+    let unmet = |index| unmet_condition(book.promotion(index), basket, customer, at);
+    let mut candidates = met.clone();
+    candidates.retain(|&index| !book.summary(index).dominated && unmet(index).is_none());
+
+    let outcome = input.price_with_candidates(&candidates);
+    let explainer = Explainer {
+        input,
         state: &state,
         candidates: &candidates,
         by_promotion: outcome.discounts_by_promotion(),
-        exclusive: outcome.exclusive,
     };
 
     let mut tries = 0;
     let mut verdicts = Vec::with_capacity(met.len());
-    for (index, unmet) in &unmet_conditions {
-        let explanation = match unmet {
-            Some(unmet) => explainer.explain_unmet_condition(*index, unmet),
-            None => explainer.explain_candidate(*index, &outcome, &mut tries),
+    for index in met {
+        let explanation = match unmet(index) {
+            Some(unmet) => explainer.explain_unmet_condition(index, &unmet),
+            None => explainer.explain_candidate(index, &outcome, &mut tries),
         };
-        let compiled = book.promotion(*index);
+        let compiled = book.promotion(index);
         verdicts.push(PromotionVerdict {
             promotion: compiled.id.clone(),
             name: compiled.name.clone(),
@@ -184,32 +183,29 @@ pub fn refused_manual_discounts(
             .collect();
     }
 
-    let met = book.merge_candidates(
-        State::new(book, basket, PromotionScope::Undominated).candidates(),
-        PromotionScope::Undominated,
-    );
-    let candidates = filter_by_conditions(book, met, (basket, customer, at));
-    price_with_candidates(book, (basket, customer, at), &candidates).refused
+    let input = Evaluation {
+        book,
+        basket,
+        customer,
+        at,
+    };
+    let met = State::new(book, basket, PromotionScope::Undominated).merged_candidates(book);
+    let candidates = input.filter_by_conditions(met);
+    input.price_with_candidates(&candidates).refused
 }
 
+#[derive(derive_more::Deref)]
 struct Explainer<'a> {
-    book: &'a CompiledBook,
-    basket: &'a Basket,
-    customer: &'a Shopper,
-    at: Instant,
+    #[deref]
+    input: Evaluation<'a>,
     /// The basket before any discount.
     state: &'a State<'a>,
     /// The promotions that pricing considered.
     candidates: &'a [usize],
     by_promotion: BTreeMap<usize, BTreeMap<u32, i64>>,
-    exclusive: Option<usize>,
 }
 
 impl Explainer<'_> {
-    fn money(&self, minor: i64) -> Money {
-        Money::from_minor(minor, self.basket.currency)
-    }
-
     fn explain_unmet_condition(&self, index: usize, unmet: &UnmetCondition) -> Explanation {
         let compiled = self.book.promotion(index);
         match unmet {
@@ -244,14 +240,14 @@ impl Explainer<'_> {
             let usage = outcome.state.usage.get(&index);
             let withheld = usage.map(|usage| usage.withheld).filter(|minor| *minor > 0);
             return Explanation::Applied {
-                amount: self.money(amount),
+                amount: self.basket.money(amount),
                 points: points.unwrap_or(0),
                 to: outcome.discounted_lines(index),
-                withheld: withheld.map(|minor| self.money(minor)),
+                withheld: withheld.map(|minor| self.basket.money(minor)),
             };
         }
 
-        if let Some(by) = self.exclusive.filter(|by| *by != index) {
+        if let Some(by) = outcome.exclusive.filter(|by| *by != index) {
             let by = self.book.promotion(by).id.clone();
             return Explanation::Blocked { by };
         }
@@ -275,7 +271,7 @@ impl Explainer<'_> {
             Deficit::Grams(grams) => Explanation::ShortOfGrams { grams },
             Deficit::Pounds(thousandths) => Explanation::ShortOfPounds { thousandths },
             Deficit::Spend(minor) => Explanation::ShortOfAmount {
-                amount: self.money(minor),
+                amount: self.basket.money(minor),
             },
         }
     }
@@ -283,8 +279,7 @@ impl Explainer<'_> {
     /// Explains why a promotion was not chosen. Compares the discount that it would give on its own with the
     /// discounts that the same lines actually got.
     fn explain_loss(&self, index: usize) -> Explanation {
-        let alone =
-            price_with_candidates(self.book, (self.basket, self.customer, self.at), &[index]);
+        let alone = self.price_with_candidates(&[index]);
         let lines = alone
             .discounts_by_promotion()
             .remove(&index)
@@ -316,7 +311,7 @@ impl Explainer<'_> {
             by: named
                 .map(|other| self.book.promotion(other).id.clone())
                 .collect(),
-            gain: self.money((got - worth).max(0)),
+            gain: self.basket.money((got - worth).max(0)),
         }
     }
 
@@ -334,18 +329,20 @@ impl Explainer<'_> {
         let is_other =
             |other: usize| other != index && self.book.promotion(other).mixed == Some(group);
 
-        let given = self.by_promotion.iter();
-        let given = given.filter(|(other, _)| **other < self.book.len());
+        let given = self.by_promotion.range(..self.book.len());
         let by = given.filter(|(other, off)| {
             is_other(**other) && off.keys().any(|line| lines.contains_key(line))
         });
-        let by: Vec<PromotionId> = by
+        let by = by
             .map(|(other, _)| self.book.promotion(*other).id.clone())
-            .collect();
+            .collect_vec();
         let first = by.first()?.clone();
 
-        let cells = self.state.cells.iter();
-        let cells = cells.filter(|cell| lines.contains_key(&self.state.line(cell).line));
+        let cells = self
+            .state
+            .cells
+            .iter()
+            .filter(|cell| lines.contains_key(&self.state.line(cell).line));
         let met: BTreeSet<usize> = cells
             .flat_map(|cell| &self.state.classes[self.state.class_of(cell)].candidates)
             .map(|met| *met as usize)
@@ -355,8 +352,7 @@ impl Explainer<'_> {
         if let Err(place) = instead.binary_search(&index) {
             instead.insert(place, index);
         }
-        let instead =
-            price_with_candidates(self.book, (self.basket, self.customer, self.at), &instead);
+        let instead = self.price_with_candidates(&instead);
 
         let off = |lines: &BTreeMap<usize, BTreeMap<u32, i64>>| -> i64 {
             let of_book = lines.range(..self.book.len());
@@ -369,7 +365,7 @@ impl Explainer<'_> {
         } else {
             Explanation::Beaten {
                 by,
-                gain: self.money(gain),
+                gain: self.basket.money(gain),
             }
         })
     }
@@ -390,11 +386,9 @@ fn deficit(
         })
     };
 
-    let stamps = compiled
-        .stamp_progress(state, customer)
-        .filter(|(stamps, full)| stamps < full);
+    let stamps = compiled.stamp_progress(state, customer);
     of_needs
-        .or(stamps.map(|(stamps, full)| Deficit::Units(full - stamps)))
+        .or(stamps.and_then(|(stamps, full)| missing_units(full - stamps)))
         .or_else(of_acts)
 }
 
@@ -402,8 +396,7 @@ fn action_deficit(kind: &ActionKind, state: &State<'_>) -> Option<Deficit> {
     match kind {
         ActionKind::Unit { select, steps } => {
             let first = steps.first().map_or(1, |(units, _)| *units);
-            let deficit = i64::from(first) - state.unit_count(select);
-            (deficit > 0).then_some(Deficit::Units(deficit))
+            missing_units(i64::from(first) - state.unit_count(select))
         }
         ActionKind::Set { offer, parts, .. } => set_deficit(offer, parts, state),
         ActionKind::Total {
@@ -421,6 +414,11 @@ fn action_deficit(kind: &ActionKind, state: &State<'_>) -> Option<Deficit> {
     }
 }
 
+/// Returns the number of units that are missing, if any.
+fn missing_units(units: i64) -> Option<Deficit> {
+    (units > 0).then_some(Deficit::Units(units))
+}
+
 fn set_deficit(offer: &SetOffer, parts: &[CompiledSelector], state: &State<'_>) -> Option<Deficit> {
     match &*offer.shape {
         Shape::Parts { parts: sizes, .. } => {
@@ -435,15 +433,12 @@ fn set_deficit(offer: &SetOffer, parts: &[CompiledSelector], state: &State<'_>) 
                 }
             }
 
-            let needed = needed.into_iter();
-            let deficit = needed.map(|(select, units)| (units - state.unit_count(select)).max(0));
-            let deficit: i64 = deficit.sum();
-            (deficit > 0).then_some(Deficit::Units(deficit))
+            let deficit = needed
+                .into_iter()
+                .map(|(select, units)| (units - state.unit_count(select)).max(0));
+            missing_units(deficit.sum())
         }
-        Shape::Cheapest { of, .. } => {
-            let deficit = i64::from(*of) - state.unit_count(&parts[0]);
-            (deficit > 0).then_some(Deficit::Units(deficit))
-        }
+        Shape::Cheapest { of, .. } => missing_units(i64::from(*of) - state.unit_count(&parts[0])),
         Shape::Different { tiers } => {
             let first = tiers.first().map_or(0, |(titles, _)| i64::from(*titles));
             let deficit = first - state.distinct_item_count(&parts[0]);

@@ -14,8 +14,6 @@ mod reader;
 mod schema;
 mod selectors;
 
-use std::fmt;
-
 use serde::{Deserialize, Serialize};
 
 use crate::PromotionFile;
@@ -29,18 +27,13 @@ const SCHEMA: &str = "1";
 const PROMOTIONS_MAX: usize = 20_000;
 
 /// An error in a promotion file, with a hint for fixing it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
+#[display("line {line}: {message}: {hint}")]
 pub struct PromotionFileProblem {
     /// The 1-based line number.
     pub line: u32,
     pub message: String,
     pub hint: String,
-}
-
-impl fmt::Display for PromotionFileProblem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}: {}: {}", self.line, self.message, self.hint)
-    }
 }
 
 impl std::error::Error for PromotionFileProblem {}

@@ -43,7 +43,7 @@ pub use catalog::pricing::{
     DiscountedLine, Explanation, Hint, Instant, MANUFACTURER, MonthlyTotals, PricedUnits,
     PriorRedemptions, PromotionId, PromotionVerdict, SaleLocation, Shortfall, TrackedPromotions,
 };
-pub use check::{CheckItem, Finding, FindingKind, UnknownNames, check, likely_mistakes};
+pub use check::{CheckItem, Finding, FindingKind, UnknownNames, check};
 pub use evaluate::{
     EVALUATION_WORK_MAX, changes_between, evaluate, evaluate_greedily, evaluate_with_work,
 };

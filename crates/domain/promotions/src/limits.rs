@@ -66,7 +66,7 @@ fn candidates<'b>(book: &'b CompiledBook, basket: &Basket) -> Vec<&'b CompiledPr
     }
 
     let state = State::new(book, basket, PromotionScope::Undominated);
-    let candidates = book.merge_candidates(state.candidates(), PromotionScope::Undominated);
+    let candidates = state.merged_candidates(book);
     candidates
         .into_iter()
         .map(|index| book.promotion(index))
@@ -82,12 +82,7 @@ pub fn exhausted_promotions<'b>(
     at: Instant,
 ) -> Vec<(&'b PromotionId, &'b str)> {
     let met = candidates(book, basket).into_iter();
-    let reached = |p: &&_| {
-        matches!(
-            unmet_condition(p, basket, customer, at),
-            Some(UnmetCondition::LimitReached)
-        )
-    };
-    let exhausted = met.filter(reached);
+    let exhausted = met
+        .filter(|p| unmet_condition(p, basket, customer, at) == Some(UnmetCondition::LimitReached));
     exhausted.map(|p| (&p.id, p.name.as_str())).collect()
 }

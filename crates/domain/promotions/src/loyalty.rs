@@ -46,7 +46,7 @@ pub fn tracked_promotions(
     }
 
     let state = State::new(book, basket, PromotionScope::Undominated);
-    for index in book.merge_candidates(state.candidates(), PromotionScope::Undominated) {
+    for index in state.merged_candidates(book) {
         let promotion = book.promotion(index);
         let applies = || {
             matches!(

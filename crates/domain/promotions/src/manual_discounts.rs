@@ -3,9 +3,11 @@
 //! The limit is checked for each line, and for the total of the lines that a discount covers. Earlier manual
 //! discounts on the same items count toward the limit.
 
-use money::{Money, Rate, Rounding};
+use itertools::Itertools;
+use money::{Money, Rate};
 use serde::{Deserialize, Serialize};
 
+use crate::solver::percent_of;
 use crate::state::State;
 use crate::{Basket, CompiledBook, ManualDiscountValue, RemainderRule, totals};
 
@@ -57,17 +59,17 @@ pub(crate) fn apply(
 
     let mut refused = Vec::new();
     for (number, manual) in basket.manual.iter().enumerate() {
-        let is_selected = state.lines.iter().map(|line| match manual.line {
-            Some(wanted) => line.line == wanted,
-            None => !line.fee,
-        });
-        let is_selected: Vec<bool> = is_selected.collect();
+        let is_selected = state
+            .lines
+            .iter()
+            .map(|line| match manual.line {
+                Some(wanted) => line.line == wanted,
+                None => !line.fee,
+            })
+            .collect_vec();
         let now = cost(state, &is_selected);
 
-        let share = |rate| {
-            let now = Money::from_minor(now, basket.currency);
-            now.share(rate, Rounding::HalfUp).minor()
-        };
+        let share = |rate| percent_of(now, rate);
         let off = match manual.off {
             ManualDiscountValue::Percent(rate) => share(rate),
             ManualDiscountValue::PercentUpTo(rate, max) => share(rate).min(max.minor()),
@@ -75,25 +77,22 @@ pub(crate) fn apply(
         };
 
         let rate = manual.limit;
-        let chosen = lines
-            .iter()
-            .zip(&is_selected)
-            .filter(|(_, is_selected)| **is_selected);
-        let chosen: Vec<Line> = chosen.map(|(line, _)| *line).collect();
+        let selected_lines = || is_selected.iter().positions(|it| *it);
+        let chosen = selected_lines().map(|at| lines[at]).collect_vec();
         if off < 0 || off > left(&chosen, rate, ROUNDING_TOLERANCE_MILLI) {
             refused.push(RefusedManualDiscount {
                 discount: number,
-                left: Money::from_minor(left(&chosen, rate, 0), basket.currency),
+                left: basket.money(left(&chosen, rate, 0)),
             });
             continue;
         }
 
         let promotion = book.len() + number;
-        let selected: Vec<bool> = state
+        let selected = state
             .cells
             .iter()
             .map(|cell| is_selected[cell.at])
-            .collect();
+            .collect_vec();
         let rule = RemainderRule::LargestRemainder;
         totals::apportion_over(state, &selected, promotion, off, rule);
         state.record_applied(promotion, 1);
@@ -106,11 +105,8 @@ pub(crate) fn apply(
         );
 
         let whole: i128 = chosen.iter().map(Line::now).sum();
-        for (line, _) in lines
-            .iter_mut()
-            .zip(&is_selected)
-            .filter(|(_, is_selected)| **is_selected)
-        {
+        for at in selected_lines() {
+            let line = &mut lines[at];
             line.discounted += taken.saturating_mul(line.now()) / whole.max(1);
         }
     }

@@ -7,15 +7,15 @@
 //! gives any discount.
 
 use crate::GroupStacking;
-use crate::book::{Action, ActionKind, CompiledBook, CompiledPromotion};
+use crate::book::{ActionKind, CompiledBook, CompiledPromotion};
 use crate::evaluate::is_discount;
-use crate::state::{Cell, State};
+use crate::state::State;
 
 /// The maximum number of options to price. If there are more, the result is not proven optimal.
 const TRIES_MAX: usize = 64;
 
 /// The discounts on totals that were chosen from the mixed groups. At most one is chosen from each group.
-#[derive(Debug, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct GroupChoice {
     /// The chosen total discounts.
     picked: Vec<usize>,
@@ -28,10 +28,6 @@ pub(crate) struct MixedGroup {
     within: GroupStacking,
     /// The group's total discounts, in priority order.
     totals: Vec<usize>,
-}
-
-fn is_total_discount(action: &Action) -> bool {
-    matches!(action.kind, ActionKind::Total { .. })
 }
 
 /// Returns the sort key that orders a group's promotions by priority.
@@ -50,20 +46,16 @@ fn is_displaced(book: &CompiledBook, picked: usize, other: usize) -> bool {
 /// Returns the groups for which `candidates` includes both a per-unit discount and a discount on a total.
 pub(crate) fn find(book: &CompiledBook, candidates: &[usize]) -> Vec<MixedGroup> {
     let of_group = |(group, within): (usize, &GroupStacking)| {
-        let members = candidates.iter().copied();
-        let members: Vec<usize> = members
-            .filter(|at| book.promotion(*at).mixed == Some(group))
-            .collect();
+        let mut members = candidates.to_vec();
+        members.retain(|at| book.promotion(*at).mixed == Some(group));
 
-        let gives = |at: &usize, is: fn(&Action) -> bool| {
+        let gives = |at: &usize, on_total: bool| {
             let mut acts = book.promotion(*at).actions.iter();
-            acts.any(|action| is_discount(action.phase) && is(action))
+            acts.any(|action| is_discount(action.phase) && action.kind.is_total() == on_total)
         };
-        let off_units = members
-            .iter()
-            .any(|at| gives(at, |action| !is_total_discount(action)));
+        let off_units = members.iter().any(|at| gives(at, false));
         let mut totals = members.clone();
-        totals.retain(|at| gives(at, is_total_discount));
+        totals.retain(|at| gives(at, true));
         totals.sort_by_key(|at| priority_key(book, *at));
 
         (members.len() > 1 && off_units && !totals.is_empty()).then_some(MixedGroup {
@@ -89,7 +81,7 @@ pub(crate) fn choose_best<'b>(
         left: TRIES_MAX,
         proven: true,
     };
-    let mut state = tries.decide(groups, &mut GroupChoice::default());
+    let mut state = tries.decide(groups, &GroupChoice::default());
     state.proven = tries.proven;
     state
 }
@@ -103,7 +95,7 @@ struct OptionSearch<'t, 'b> {
 }
 
 impl<'b> OptionSearch<'_, 'b> {
-    fn decide(&mut self, groups: &[MixedGroup], choice: &mut GroupChoice) -> State<'b> {
+    fn decide(&mut self, groups: &[MixedGroup], choice: &GroupChoice) -> State<'b> {
         let Some((group, others)) = groups.split_first() else {
             self.left = self.left.saturating_sub(1);
             let state = (self.price)(choice);
@@ -143,17 +135,13 @@ impl<'b> OptionSearch<'_, 'b> {
         group: &MixedGroup,
         total: Option<usize>,
         others: &[MixedGroup],
-        choice: &mut GroupChoice,
+        choice: &GroupChoice,
     ) -> State<'b> {
-        let picked_before = choice.picked.len();
-        let excluded_before = choice.excluded.len();
+        let mut choice = choice.clone();
         choice.picked.extend(total);
         let excluded = group.totals.iter().filter(|other| Some(**other) != total);
         choice.excluded.extend(excluded);
-        let state = self.decide(others, choice);
-        choice.picked.truncate(picked_before);
-        choice.excluded.truncate(excluded_before);
-        state
+        self.decide(others, &choice)
     }
 }
 
@@ -199,18 +187,13 @@ fn was_applied(book: &CompiledBook, state: &State<'_>, picked: usize) -> bool {
 
 /// Returns, for each line, whether the promotion's total discounts cover any of its units.
 fn covered_lines(state: &State<'_>, compiled: &CompiledPromotion) -> Vec<bool> {
-    let totals = compiled
-        .actions
-        .iter()
-        .filter_map(|action| match &action.kind {
-            ActionKind::Total { select, .. } => Some(select),
-            _ => None,
-        });
-    let totals: Vec<_> = totals.collect();
-
     let mut covered_lines = vec![false; state.lines.len()];
-    let is_for = |cell: &&Cell| totals.iter().any(|select| state.matches(select, cell));
-    let cells = state.cells.iter().filter(is_for);
-    cells.for_each(|cell| covered_lines[cell.at] = true);
+    for action in &compiled.actions {
+        if let ActionKind::Total { select, .. } = &action.kind {
+            for cell in state.matching_cells(select) {
+                covered_lines[cell.at] = true;
+            }
+        }
+    }
     covered_lines
 }

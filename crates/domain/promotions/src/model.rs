@@ -109,12 +109,7 @@ impl Group {
             }
             GroupStacking::Best => false,
         };
-        let is_plain = |it: &Benefit| {
-            matches!(
-                it.kind,
-                BenefitKind::Unit { .. } | BenefitKind::Total { .. }
-            )
-        };
+        let is_plain = |it: &Benefit| it.kind.is_unit() || it.kind.is_total();
         !is_combined || promotion.benefits.iter().all(is_plain)
     }
 }
@@ -288,7 +283,7 @@ impl Selector {
 }
 
 /// The discount on a unit, a set or a basket.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, strum::EnumIs)]
 pub enum RewardSpec {
     Percent(Rate),
     /// An amount off each piece or kilogram.
@@ -316,7 +311,7 @@ pub enum Matching {
 }
 
 /// The kinds of discount and reward that a promotion can give.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, strum::EnumIs)]
 pub enum BenefitKind {
     /// A discount on each unit. `steps` lists (minimum quantity, reward) pairs, and the highest step that the
     /// basket reaches applies.
@@ -382,6 +377,11 @@ pub enum BenefitKind {
 }
 
 impl BenefitKind {
+    /// Whether the benefit discounts sets of units.
+    pub(crate) fn is_multi_buy(&self) -> bool {
+        self.is_n_for() || self.is_of_every() || self.is_set() || self.is_different()
+    }
+
     /// Returns the items that the benefit applies to, if it has a single selection.
     pub fn selector(&self) -> Option<&Selector> {
         match self {
@@ -412,8 +412,8 @@ pub enum RewardedUnits {
 
 /// The spend or number of units that earns points.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum PointsBasis {
-    Spend(FileAmount),
+pub enum PointsBasis<Amount = FileAmount> {
+    Spend(Amount),
     /// A number of pieces. A weighed line counts as one.
     Units(u32),
 }

@@ -18,6 +18,7 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use itertools::Itertools;
 use money::{Money, Rate, Rounding};
 use smallvec::smallvec;
 
@@ -26,12 +27,13 @@ use crate::book::{
     Action, ActionKind, CompiledBook, CompiledPromotion, Interner, PromotionSummary,
 };
 use crate::cheapest::CheapestUnits;
+use crate::conditions::first_deficit;
 use crate::solver::{
     self, ChosenSet, Discount, Placement, Placements, Reward, SetOffer, Shape, UnitKind, WorkBudget,
 };
 use crate::state::{Cell, State};
 use crate::{GroupStacking, PriceBasis, SpreadOver};
-use plan::Plan;
+use plan::{Plan, PlannedSet};
 pub(crate) use variants::Variant;
 use volume::Pool;
 
@@ -52,6 +54,16 @@ pub(crate) struct Entrant<'k> {
 }
 
 impl Entrant<'_> {
+    /// Returns the key that sorts the highest priority first, and equal priorities by id.
+    pub fn priority_key(&self) -> (i32, usize) {
+        (-self.compiled.priority, self.promotion)
+    }
+
+    pub fn has_met_requirements(&self, state: &State<'_>) -> bool {
+        first_deficit(&self.compiled.needs, state).is_none()
+            && first_deficit(&self.action.needs, state).is_none()
+    }
+
     /// Returns how much more discount the promotion's cap allows, in minor units, or `None` if it has no cap.
     pub fn cap_left(&self, state: &State<'_>) -> Option<i64> {
         if !self.summary.capped {
@@ -78,7 +90,7 @@ impl Entrant<'_> {
     /// the discount.
     pub fn is_limited(&self) -> bool {
         let limited = self.times_max.is_some() || self.summary.capped;
-        limited && matches!(self.action.kind, ActionKind::Unit { .. })
+        limited && self.action.kind.is_unit()
     }
 }
 
@@ -113,20 +125,16 @@ impl StandaloneDiscount {
 /// Applies the best combination of the competing promotions to the units that are still available in this
 /// round.
 pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entrant<'_>]) {
-    let split: Vec<Entrant<'_>>;
+    let is_mispriced = |entrant: &Entrant<'_>| entrant.is_mispriced_by_solver(state);
+    let split: Vec<_>;
     let mut entrants = entrants;
-    if entrants
-        .iter()
-        .any(|entrant| entrant.is_mispriced_by_solver(state))
-    {
+    if entrants.iter().any(is_mispriced) {
         split = entrants
             .iter()
             .flat_map(|entrant| entrant.split_by_amount(state))
             .collect();
         entrants = &split;
-        state.proven &= !entrants
-            .iter()
-            .any(|entrant| entrant.is_mispriced_by_solver(state));
+        state.proven &= !entrants.iter().any(is_mispriced);
     }
 
     let cheapest = CheapestUnits::identify(state, entrants);
@@ -142,16 +150,13 @@ pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entran
     state.work = work;
     state.proven &= plan.proven;
 
-    let mut taken: Vec<Vec<(usize, i64)>> = vec![Vec::new(); state.cells.len()];
-    let mut in_sets = vec![0_i64; state.cells.len()];
-    let mut caps: BTreeMap<usize, i64> = BTreeMap::new();
+    let mut taken = vec![Vec::new(); state.cells.len()];
+    let mut caps = BTreeMap::new();
     for set in &plan.sets {
-        let giver = (&entrants[set.entrant], input.rewards[set.entrant]);
-        apply_set(state, giver, &set.units, &mut caps, &mut taken);
-        set.units.iter().for_each(|(cell, _)| in_sets[*cell] += 1);
+        apply_set(state, &input, set, &mut caps, &mut taken);
     }
 
-    apply_to_cells(state, &plan.standalone, &in_sets, taken);
+    apply_to_cells(state, &plan.standalone, taken);
 }
 
 fn best_plan(
@@ -161,7 +166,7 @@ fn best_plan(
     work: &mut WorkBudget,
 ) -> Plan {
     let (mut offers, owners) = set_offers(state, input);
-    let choices = Choices::for_all_cells(state, input, (&offers, &owners));
+    let choices = Choices::for_all_cells(state, input, &offers, &owners);
     let pool = Pool {
         book,
         state,
@@ -183,15 +188,14 @@ fn best_plan(
     };
     let before = work.spent();
     if !offers.is_empty() {
-        let (mut kinds, mut members) = kinds(state, &choices, &plan.standalone, &offers);
-        add_tokens(input, &owners, &mut kinds, &mut members);
+        let (kinds, members) = kinds(state, input, &choices, &plan.standalone, &offers, &owners);
         let chosen = solver::choose(kinds, &offers, state.search, 0, work);
         plan.proven = chosen.proven;
         plan.add_sets(input, &chosen.sets, &owners, members);
     }
 
     let spent = work.spent() - before;
-    pool.enforce_min_quantities(input, &mut plan, volumes, (work, spent));
+    pool.enforce_min_quantities(input, &mut plan, volumes, work, spent);
     plan.enforce_shared_limits(state, input);
     plan
 }
@@ -250,7 +254,8 @@ impl Choices {
     fn for_all_cells(
         state: &State<'_>,
         input: &PoolInput<'_>,
-        (offers, owners): (&[SetOffer], &[usize]),
+        offers: &[SetOffer],
+        owners: &[usize],
     ) -> Choices {
         let finder = EntrantFinder::new(input, owners);
         let by_price = |entrant: &Entrant<'_>| {
@@ -357,7 +362,7 @@ impl<'a> EntrantFinder<'a> {
                 && entrant.variant == Variant::Whole
                 && !class.keys.fee
             {
-                if cell.is_piece || !matches!(entrant.action.kind, ActionKind::Set { .. }) {
+                if cell.is_piece || !entrant.action.kind.is_set() {
                     add(at, 0);
                 }
                 continue;
@@ -365,9 +370,8 @@ impl<'a> EntrantFinder<'a> {
 
             let of_promotion = entrants[at..].iter().zip(at..);
             for (entrant, at) in of_promotion.take_while(|(e, _)| e.promotion == promotion) {
-                let allows = |part| self.input.cheapest.allows(at, part, number);
                 for_each_matching_part(state, cell, entrant, |part| {
-                    if allows(part) {
+                    if self.input.cheapest.allows(at, part, number) {
                         add(at, part);
                     }
                 });
@@ -427,7 +431,7 @@ fn for_each_matching_part(
     mut visit: impl FnMut(usize),
 ) {
     match &entrant.action.kind {
-        ActionKind::Unit { select, .. } if entrant.matches(state, (select, 0), cell) => visit(0),
+        ActionKind::Unit { select, .. } if entrant.matches(state, select, 0, cell) => visit(0),
         ActionKind::Prices(prices) => {
             let item = state.line_keys(cell).item;
             if item.is_some_and(|item| prices.contains_key(&item)) {
@@ -435,10 +439,11 @@ fn for_each_matching_part(
             }
         }
         ActionKind::Set { parts, .. } if cell.is_piece => {
-            let takes =
-                |&(part, select): &(usize, &_)| entrant.matches(state, (select, part), cell);
-            let parts = parts.iter().enumerate().filter(takes);
-            parts.for_each(|(part, _)| visit(part));
+            for (part, select) in parts.iter().enumerate() {
+                if entrant.matches(state, select, part, cell) {
+                    visit(part);
+                }
+            }
         }
         _ => {}
     }
@@ -449,19 +454,21 @@ fn for_each_matching_part(
 #[inline]
 fn unit_discount(
     state: &State<'_>,
-    (entrant, reward): (&Entrant<'_>, Reward),
+    entrant: &Entrant<'_>,
+    reward: Reward,
     cell: &Cell,
     price: i64,
 ) -> i64 {
     if entrant.summary.is_simple && cell.is_piece {
         return reward.discount_on(price).min(price - cell.floor).max(0);
     }
-    unit_discount_slow(state, (entrant, reward), cell, price)
+    unit_discount_slow(state, entrant, reward, cell, price)
 }
 
 fn unit_discount_slow(
     state: &State<'_>,
-    (entrant, reward): (&Entrant<'_>, Reward),
+    entrant: &Entrant<'_>,
+    reward: Reward,
     cell: &Cell,
     price: i64,
 ) -> i64 {
@@ -481,12 +488,7 @@ fn unit_discount_slow(
                 .filter(same)
                 .map(|cell| state.pieces(cell))
                 .sum();
-            let breaks = breaks.map_or(&[][..], Vec::as_slice);
-            let price = breaks
-                .iter()
-                .rev()
-                .find(|(from, _)| i64::from(*from) <= units);
-            price.map_or(Reward::Nothing, |(_, price)| Reward::Price(*price))
+            breaks.map_or(Reward::Nothing, |breaks| reached_step(breaks, units))
         }
         _ => Reward::Nothing,
     };
@@ -517,10 +519,7 @@ fn unit_discount_slow(
 
 /// Returns the reward of the highest step reached.
 fn reached_step(steps: &[(u32, Reward)], units: i64) -> Reward {
-    let step = steps
-        .iter()
-        .rev()
-        .find(|(from, _)| i64::from(*from) <= units);
+    let step = steps.iter().rfind(|(from, _)| i64::from(*from) <= units);
     step.map_or(Reward::Nothing, |(_, reward)| *reward)
 }
 
@@ -536,9 +535,9 @@ fn best_standalone(
     let cell = &state.cells[number];
 
     // Track the best single promotion, preferring the first on a tie. Entrants are sorted by promotion.
-    let mut single: (usize, i64) = (0, 0);
-    let mut now: (usize, i64) = (0, 0);
-    let mut grouped: Vec<(usize, usize)> = Vec::new();
+    let mut single = (0, 0);
+    let mut now = (0, 0);
+    let mut grouped = Vec::new();
     for &at in giving {
         let entrant = &input.entrants[at];
         let reward = input.rewards[at];
@@ -555,7 +554,7 @@ fn best_standalone(
         if now.0 != entrant.promotion {
             now = (entrant.promotion, 0);
         }
-        now.1 += unit_discount(state, (entrant, reward), cell, cell.now);
+        now.1 += unit_discount(state, entrant, reward, cell, cell.now);
         if now.1.min(cell.max_discount()) > single.1 {
             single = (now.0, now.1.min(cell.max_discount()));
         }
@@ -594,7 +593,7 @@ fn combined(
     within: GroupStacking,
 ) -> StandaloneDiscount {
     let entrants = input.entrants;
-    members.sort_by_key(|at| (-entrants[*at].compiled.priority, entrants[*at].promotion));
+    members.sort_by_key(|at| entrants[*at].priority_key());
 
     let mut standalone = Vec::new();
     let mut left = cell.now;
@@ -603,7 +602,7 @@ fn combined(
             GroupStacking::Add => cell.now,
             _ => left,
         };
-        let off = unit_discount(state, (&entrants[at], input.rewards[at]), cell, price);
+        let off = unit_discount(state, &entrants[at], input.rewards[at], cell, price);
         let off = off.min((left - cell.floor).max(0));
         if off > 0 {
             standalone.push((entrants[at].promotion, off));
@@ -652,13 +651,13 @@ fn set_offers(state: &State<'_>, input: &PoolInput<'_>) -> (Vec<SetOffer>, Vec<u
 /// mapping back to `state.cells`.
 fn kinds(
     state: &State<'_>,
+    input: &PoolInput<'_>,
     choices: &Choices,
     standalone: &[StandaloneDiscount],
     offers: &[SetOffer],
+    owners: &[usize],
 ) -> (Vec<UnitKind>, KindCells) {
-    let has_titles = offers
-        .iter()
-        .any(|offer| matches!(*offer.shape, Shape::Different { .. }));
+    let has_titles = offers.iter().any(|offer| offer.shape.is_different());
 
     let mut titles: Interner<&catalog::ItemId> = Interner::default();
     let mut sorted = Vec::with_capacity(state.cells.len());
@@ -679,7 +678,7 @@ fn kinds(
     sorted.sort_unstable();
 
     let places = |choice: u32| &choices.distinct[choice as usize].places;
-    let mut kinds: Vec<UnitKind> = Vec::with_capacity(sorted.len() + 1);
+    let mut kinds = Vec::with_capacity(sorted.len() + 1);
     let mut members = KindCells {
         cells: sorted.iter().map(|(.., cell)| *cell as usize).collect(),
         of_kind: Vec::with_capacity(sorted.len() + 1),
@@ -704,6 +703,7 @@ fn kinds(
         members.of_kind.push(from..from + alike.len());
     }
 
+    add_tokens(input, owners, &mut kinds, &mut members);
     (kinds, members)
 }
 
@@ -773,25 +773,25 @@ impl KindCells {
 /// Records a set's discount on each of its units.
 fn apply_set(
     state: &mut State<'_>,
-    (entrant, reward): (&Entrant<'_>, Reward),
-    units: &[(usize, usize)],
+    input: &PoolInput<'_>,
+    set: &PlannedSet,
     caps: &mut BTreeMap<usize, i64>,
     taken: &mut [Vec<(usize, i64)>],
 ) {
-    let priced: Vec<(i64, usize)> = units
+    let entrant = &input.entrants[set.entrant];
+    let units = &set.units;
+    let priced = units
         .iter()
         .map(|&(cell, part)| (state.cells[cell].now, part))
-        .collect();
+        .collect_vec();
 
     // Whether the solver took the cap into account.
     let mut counted = entrant.summary.has_one_action && entrant.variant == Variant::Whole;
     let discount = if let ActionKind::Set { offer, .. } = &entrant.action.kind {
-        counted &= !matches!(*offer.shape, Shape::Different { .. });
+        counted &= !offer.shape.is_different();
         offer.discount(&priced)
     } else {
-        let cell = &state.cells[units[0].0];
-        let off = unit_discount(state, (entrant, reward), cell, cell.now);
-        Discount::PerUnit(vec![off])
+        Discount::PerUnit(vec![set.discount(state, input)])
     };
 
     let whole = discount.total();
@@ -867,10 +867,10 @@ fn set_shares(
 pub(crate) fn apply_on_top(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool {
     let reward = reward(state, entrant);
     let mut all = true;
-    let mut discounts: Vec<(Reverse<i64>, usize)> = Vec::new();
+    let mut discounts = Vec::new();
     for (at, cell) in state.cells.iter().enumerate() {
         for_each_matching_part(state, cell, entrant, |_| {
-            let wanted = unit_discount(state, (entrant, reward), cell, cell.start);
+            let wanted = unit_discount(state, entrant, reward, cell, cell.start);
             all &= wanted <= cell.max_discount();
             discounts.push((Reverse(wanted.min(cell.max_discount())), at));
         });
@@ -886,7 +886,7 @@ pub(crate) fn apply_on_top(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool
         }
 
         let whole = count.min(cap / off);
-        discount_units(state, at, (entrant.promotion, off), whole);
+        discount_units(state, at, entrant.promotion, off, whole);
         left -= whole;
         cap -= off * whole;
         debug_assert!(
@@ -897,7 +897,7 @@ pub(crate) fn apply_on_top(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool
         if whole < count {
             // The last unit gets the remainder of the cap.
             if cap > 0 {
-                discount_units(state, at, (entrant.promotion, cap), 1);
+                discount_units(state, at, entrant.promotion, cap, 1);
                 state.record_capped(entrant.promotion, off - cap);
             }
             break;
@@ -910,7 +910,7 @@ pub(crate) fn apply_on_top(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool
 
 /// Discounts `count` units in `state.cells[at]`. If the cell has more units than that, the discounted ones
 /// are moved to a new `Cell` at the end of the list.
-fn discount_units(state: &mut State<'_>, at: usize, (promotion, off): (usize, i64), count: i64) {
+fn discount_units(state: &mut State<'_>, at: usize, promotion: usize, off: i64, count: i64) {
     if count == 0 {
         return;
     }
@@ -932,13 +932,9 @@ fn discount_units(state: &mut State<'_>, at: usize, (promotion, off): (usize, i6
 fn apply_to_cells(
     state: &mut State<'_>,
     standalone: &[StandaloneDiscount],
-    in_sets: &[i64],
     taken: Vec<Vec<(usize, i64)>>,
 ) {
-    let gets = |(standalone, in_sets): (&StandaloneDiscount, &i64)| {
-        *in_sets > 0 || !standalone.discounts().is_empty()
-    };
-    if !standalone.iter().zip(in_sets).any(gets) {
+    if taken.iter().all(Vec::is_empty) && standalone.iter().all(|it| it.discounts().is_empty()) {
         return;
     }
 
@@ -953,7 +949,7 @@ fn apply_to_cells(
             state.cells.push(part);
         }
 
-        let left = cell.count - in_sets[number];
+        let left = cell.count - taken.len() as i64;
         debug_assert!(left >= 0, "every unit is in at most one set");
         if left == 0 {
             continue;

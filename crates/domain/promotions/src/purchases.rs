@@ -4,6 +4,8 @@
 //! not know which items a family code refers to, so all of the company's items count. An item never counts
 //! toward two requirements, or toward two coupons with the same code.
 
+use std::mem::discriminant;
+
 use catalog::{MinimumPurchase, Purchase, Purchases};
 
 use crate::conditions::Deficit;
@@ -58,40 +60,30 @@ fn purchase_deficit(
     all: &[&Purchase],
     times: i64,
 ) -> Option<Deficit> {
-    let of_company = || {
-        let items = basket.lines.iter().filter(|line| !line.fee);
-        items.filter(|line| line.gtin.is_some_and(|gtin| purchase.matches_company(gtin)))
-    };
-    let sum = |amount: fn(MinimumPurchase) -> i64| -> i64 {
-        let same = all.iter().filter(|other| other.company == purchase.company);
-        same.map(|other| amount(other.minimum)).sum::<i64>() * times
-    };
+    let items = basket.lines.iter().filter(|line| !line.fee);
+    let of_company = items
+        .clone()
+        .filter(|line| line.gtin.is_some_and(|gtin| purchase.matches_company(gtin)));
 
-    let (actual, wanted, short): (i64, i64, fn(i64) -> Deficit) = match purchase.minimum {
-        MinimumPurchase::Units(_) => {
-            let wanted = sum(|least| match least {
-                MinimumPurchase::Units(units) => units,
-                _ => 0,
-            });
-            (sum_by(of_company(), pieces), wanted, Deficit::Units)
-        }
-        MinimumPurchase::Spend(_) => {
-            let wanted = sum(|least| match least {
-                MinimumPurchase::Spend(minor) => minor,
-                _ => 0,
-            });
-            (sum_by(of_company(), minor), wanted, Deficit::Spend)
-        }
-        MinimumPurchase::Grams(_) => {
-            let wanted = sum(|least| match least {
-                MinimumPurchase::Grams(grams) => grams,
-                _ => 0,
-            });
-            (sum_by(of_company(), grams), wanted, Deficit::Grams)
-        }
-        MinimumPurchase::Sale(wanted) => {
-            let items = basket.lines.iter().filter(|line| !line.fee);
-            (sum_by(items, minor), wanted * times, Deficit::Spend)
+    let same_kind = all.iter().filter(|other| {
+        other.company == purchase.company
+            && discriminant(&other.minimum) == discriminant(&purchase.minimum)
+    });
+    let amounts = same_kind.map(|other| match other.minimum {
+        MinimumPurchase::Units(amount)
+        | MinimumPurchase::Spend(amount)
+        | MinimumPurchase::Grams(amount) => amount,
+        _ => 0,
+    });
+    let mut wanted = amounts.sum::<i64>() * times;
+
+    let (actual, short): (i64, fn(i64) -> Deficit) = match purchase.minimum {
+        MinimumPurchase::Units(_) => (sum_by(of_company, pieces), Deficit::Units),
+        MinimumPurchase::Spend(_) => (sum_by(of_company, minor), Deficit::Spend),
+        MinimumPurchase::Grams(_) => (sum_by(of_company, grams), Deficit::Grams),
+        MinimumPurchase::Sale(amount) => {
+            wanted = amount * times;
+            (sum_by(items, minor), Deficit::Spend)
         }
         MinimumPurchase::CashierCheck => return None,
     };

@@ -5,7 +5,7 @@
 
 mod redemptions;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use money::Money;
 
@@ -74,7 +74,7 @@ impl<'b> BasketReplay<'b> {
         self.redemptions
             .record_pricing(&pricing, at, household.as_ref());
         if let Some(id) = household {
-            add_to_history(&mut customer, &basket, &pricing, (self.book, at));
+            add_to_history(&mut customer, &basket, &pricing, self.book, at);
             self.households.insert(id, customer);
         }
 
@@ -99,9 +99,7 @@ impl<'b> BasketReplay<'b> {
             }
         }
 
-        let mut applied_promotions: BTreeSet<&PromotionId> = BTreeSet::new();
         for applied in &pricing.applied {
-            applied_promotions.insert(&applied.promotion);
             let stats = self.stats.entry(applied.promotion.clone()).or_default();
             stats.times += u64::from(applied.times);
             stats.cost_minor += applied.amount.minor();
@@ -113,19 +111,18 @@ impl<'b> BasketReplay<'b> {
         }
 
         for points in &pricing.points {
-            applied_promotions.insert(&points.promotion);
             let stats = self.stats.entry(points.promotion.clone()).or_default();
             stats.points = stats.points.saturating_add(points.points);
         }
 
         for coupon in &pricing.next_coupons {
-            applied_promotions.insert(&coupon.promotion);
             let stats = self.stats.entry(coupon.promotion.clone()).or_default();
             stats.coupons += u64::from(coupon.count);
         }
 
+        let applied_promotions = pricing.redemption_counts();
         totals.promoted += u64::from(!applied_promotions.is_empty());
-        for promotion in applied_promotions {
+        for promotion in applied_promotions.into_keys() {
             self.stats.entry(promotion.clone()).or_default().baskets += 1;
         }
     }
@@ -145,7 +142,8 @@ fn add_to_history(
     customer: &mut Shopper,
     basket: &Basket,
     pricing: &Pricing,
-    (book, at): (&CompiledBook, Instant),
+    book: &CompiledBook,
+    at: Instant,
 ) {
     for (card, numbers) in crate::tracked_promotions(book, basket, customer, at).stamps {
         let lines = basket

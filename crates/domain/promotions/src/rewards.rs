@@ -1,17 +1,19 @@
 //! Awards loyalty points and coupons for future purchases, based on the amount paid.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+
+use itertools::Itertools;
 
 use crate::book::{
-    Action, ActionKind, CompiledPointsBasis, CompiledPromotion, CompiledRequirement,
-    CompiledSelector, Phases,
+    Action, ActionKind, CompiledPromotion, CompiledRequirement, CompiledSelector, Phases,
 };
 use crate::conditions::{
     first_deficit, max_applications, measure_requirement, requirement_deficit,
 };
 use crate::state::State;
 use crate::{
-    Basket, CompiledBook, NextCoupon, Points, PriceBasis, PricingPhase, Shopper, TaxBasis,
+    Basket, CompiledBook, NextCoupon, Points, PointsBasis, PriceBasis, PricingPhase, Shopper,
+    TaxBasis,
 };
 
 /// The maximum number of coupons that one promotion prints on a receipt.
@@ -29,7 +31,7 @@ pub(crate) fn rewards(
 ) -> (Vec<Points>, Vec<NextCoupon>) {
     let phases = Phases::from_phases([PricingPhase::Points].into_iter());
     let giving = |index: &&usize| book.summary(**index).has_action_in(phases);
-    let mut earned: Vec<Earned<'_>> = Vec::new();
+    let mut earned = Vec::new();
     for &index in candidates.iter().filter(giving) {
         let compiled = book.promotion(index);
         if first_deficit(&compiled.needs, state).is_none() {
@@ -90,7 +92,7 @@ fn earning_lines(
     state: &State<'_>,
     earned: &[Earned<'_>],
 ) -> Vec<u32> {
-    let mut selects: Vec<&CompiledSelector> = Vec::new();
+    let mut selects = Vec::new();
     for (action, ..) in earned.iter().filter(|one| one.1 == index) {
         match &action.kind {
             ActionKind::PointsPer { select, .. }
@@ -113,12 +115,7 @@ fn earning_lines(
         }
     }
 
-    let cells = selects
-        .iter()
-        .flat_map(|select| state.matching_cells(select));
-    let mut lines = Vec::from_iter(cells.map(|cell| state.line(cell).line));
-    lines.sort_unstable();
-    lines.dedup();
+    let mut lines = matching_lines(state, selects);
 
     if lines.len() == state.lines.len() {
         lines.clear();
@@ -144,14 +141,14 @@ fn points(
                 .matching_cells(select)
                 .filter(|cell| only.is_none_or(|only| state.matches(only, cell)));
             let times = match every {
-                CompiledPointsBasis::Spend(spend) => {
+                PointsBasis::Spend(spend) => {
                     cells
                         .map(|cell| cell.now * cell.count)
                         .fold(0, i64::saturating_add)
                         / spend
                 }
-                CompiledPointsBasis::Units(units) => {
-                    cells.map(|cell| cell.count).sum::<i64>() / units
+                PointsBasis::Units(units) => {
+                    cells.map(|cell| cell.count).sum::<i64>() / i64::from(*units)
                 }
             };
             let times = times.min(*most);
@@ -159,6 +156,21 @@ fn points(
         }
         _ => (0, 1),
     }
+}
+
+/// Returns the numbers of the lines that any of the selectors matches, in ascending order.
+fn matching_lines<'s>(
+    state: &State<'_>,
+    selects: impl IntoIterator<Item = &'s CompiledSelector>,
+) -> Vec<u32> {
+    let cells = selects
+        .into_iter()
+        .flat_map(|select| state.matching_cells(select));
+    cells
+        .map(|cell| state.line(cell).line)
+        .sorted()
+        .dedup()
+        .collect()
 }
 
 fn coupon(
@@ -184,9 +196,9 @@ fn coupon(
         .min(COUPONS_MAX);
 
     let needs = promotion.needs.iter().chain(&action.needs);
-    let needs: Vec<&CompiledRequirement> = needs
+    let needs = needs
         .filter_map(|need| first_met_alternative(state, need))
-        .collect();
+        .collect_vec();
     let margin = needs
         .iter()
         .map(|need| margin(state, need))
@@ -195,15 +207,13 @@ fn coupon(
 
     let own = (per.is_some() || needs.is_empty()).then_some(select);
     let selects = needs.iter().map(|need| &need.select).chain(own);
-    let cells = selects.flat_map(|select| state.matching_cells(select));
-    let lines: BTreeSet<u32> = cells.map(|cell| state.line(cell).line).collect();
 
     (count > 0).then(|| NextCoupon {
         promotion: promotion.id.clone(),
         code: code.clone(),
         count: count as u32,
         valid_days: *valid_days,
-        lines: lines.into_iter().collect(),
+        lines: matching_lines(state, selects),
         margins_minor: (1..=count)
             .map(|nth| (paid - nth * per.unwrap_or(1)).min(margin).max(0))
             .collect(),

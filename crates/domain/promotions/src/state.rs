@@ -39,6 +39,15 @@ impl Cell {
         (self.now - self.floor).max(0)
     }
 
+    /// Returns the discount that a promotion gave on one unit.
+    pub fn discount_by(&self, promotion: usize) -> Option<i64> {
+        let (_, off) = self
+            .discounts
+            .iter()
+            .find(|(known, _)| *known == promotion)?;
+        Some(*off)
+    }
+
     /// Returns a copy with `count` units and one more discount.
     pub fn with_discount(&self, promotion: usize, off: i64, count: i64) -> Cell {
         let mut cell = Cell {
@@ -121,6 +130,7 @@ pub(crate) struct State<'b> {
     pub classes: Rc<[LineClass]>,
     /// For each line, the index of its class.
     class_of: Rc<[u32]>,
+    scope: PromotionScope,
     pub search: SearchStrategy,
     /// The work left for the search, in this phase and the following ones.
     pub work: WorkBudget,
@@ -160,13 +170,14 @@ impl<'b> State<'b> {
         });
         let class_of = class_of.collect();
         let classes = classes.into_keys().map(|(keys, _)| LineClass {
-            candidates: book.candidates_for_line(&keys, scope),
+            candidates: book.index(scope).candidates_for_line(&keys),
             keys,
         });
 
         State {
             classes: classes.collect(),
             class_of,
+            scope,
             search: SearchStrategy::Best,
             work: WorkBudget::new(WORK_MAX),
             lines: lines.into(),
@@ -198,16 +209,16 @@ impl<'b> State<'b> {
                     .collect(),
             }
         };
-        let classes: Vec<LineClass> = self.class_of.iter().enumerate().map(of_line).collect();
-        self.class_of = (0..classes.len() as u32).collect();
-        self.classes = classes.into();
+        self.classes = self.class_of.iter().enumerate().map(of_line).collect();
+        self.class_of = (0..self.classes.len() as u32).collect();
     }
 
     /// Returns a promotion's total discount so far, in minor units.
     pub fn discount_by(&self, promotion: usize) -> i64 {
         let of_cell = |cell: &Cell| {
-            let off = cell.discounts.iter().find(|(known, _)| *known == promotion);
-            off.map_or(0, |(_, off)| off.saturating_mul(cell.count))
+            cell.discount_by(promotion)
+                .unwrap_or(0)
+                .saturating_mul(cell.count)
         };
         self.cells.iter().map(of_cell).fold(0, i64::saturating_add)
     }
@@ -228,6 +239,11 @@ impl<'b> State<'b> {
     /// Returns the candidate promotions of all lines, possibly with duplicates.
     pub fn candidates(&self) -> impl Iterator<Item = &u32> {
         self.classes.iter().flat_map(|class| &class.candidates)
+    }
+
+    /// Returns the promotions that may apply to the basket, in ascending order.
+    pub fn merged_candidates(&self, book: &CompiledBook) -> Vec<usize> {
+        book.merge_candidates(self.candidates(), self.scope)
     }
 
     #[inline(always)]

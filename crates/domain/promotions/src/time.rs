@@ -204,10 +204,7 @@ pub(crate) struct Schedule {
 impl Schedule {
     /// Returns `None` if the time zone is unknown.
     pub fn new(when: &Validity) -> Option<Schedule> {
-        let zone = match &when.zone {
-            None => None,
-            Some(name) => Some(TimeZone::get(name).ok()?),
-        };
+        let zone = when.zone.as_deref().map(TimeZone::get).transpose().ok()?;
         let when = when.clone();
         Some(Schedule { when, zone })
     }
@@ -378,10 +375,9 @@ mod tests {
             let schedule = Schedule::new(when).unwrap();
             assert_eq!(schedule.is_active(at), expected, "{when:?} {day} {time}");
         };
-        let day = |text| Day::parse(text);
         let dates = Validity {
-            from: day("2026-05-01"),
-            until: day("2026-05-02"),
+            from: Day::parse("2026-05-01"),
+            until: Day::parse("2026-05-02"),
             ..Validity::default()
         };
         check(&Validity::default(), 0, "12:00", true);

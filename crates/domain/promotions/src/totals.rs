@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use crate::apportion::{Share, apportion};
 use crate::book::{ActionKind, CompiledBook};
-use crate::conditions::first_deficit;
 use crate::pool::Entrant;
 use crate::solver::Reward;
 use crate::state::{Cell, State};
@@ -23,7 +22,7 @@ pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entran
 
     let mut competing: Vec<(GroupStacking, Vec<Entrant<'_>>)> = Vec::new();
     for ((layer, group), mut members) in layers {
-        members.sort_by_key(|entrant| (-entrant.compiled.priority, entrant.promotion));
+        members.sort_by_key(Entrant::priority_key);
         let within = match (layer, group) {
             // Total discounts outside any group are chained.
             (0, None) => GroupStacking::Chain,
@@ -41,17 +40,13 @@ pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entran
         return;
     }
 
-    let mut best: Option<State<'_>> = None;
-    for (within, members) in &competing {
+    let options = competing.iter().map(|(within, members)| {
         let mut tried = state.clone();
         apply_group(&mut tried, *within, members);
-        if best
-            .as_ref()
-            .is_none_or(|best| tried.total_discount() > best.total_discount())
-        {
-            best = Some(tried);
-        }
-    }
+        tried
+    });
+    // The first group wins a tie.
+    let best = options.min_by_key(|tried| -tried.total_discount());
 
     if let Some(best) = best {
         *state = best;
@@ -74,17 +69,17 @@ fn apply_group(state: &mut State<'_>, within: GroupStacking, members: &[Entrant<
         GroupStacking::First => {
             let first = members
                 .iter()
-                .find(|entrant| capped_discount(state, entrant, None) > 0);
+                .find(|entrant| capped_discount(state, entrant) > 0);
             if let Some(entrant) = first {
                 apply_discount(state, entrant, None);
             }
         }
         GroupStacking::Best => {
-            let offs = members
+            let best = members
                 .iter()
-                .map(|entrant| capped_discount(state, entrant, None));
-            let best = members.iter().zip(offs).rev().max_by_key(|(_, off)| *off);
-            if let Some((entrant, _)) = best {
+                .rev()
+                .max_by_key(|entrant| capped_discount(state, entrant));
+            if let Some(entrant) = best {
                 apply_discount(state, entrant, None);
             }
         }
@@ -92,20 +87,16 @@ fn apply_group(state: &mut State<'_>, within: GroupStacking, members: &[Entrant<
 }
 
 /// Returns a promotion's discount on the total of its items, after caps and floor prices.
-///
-/// If the promotion's group adds up its discounts, each one is computed from `before`, the state before the
-/// group was applied.
-pub(crate) fn capped_discount(
-    state: &State<'_>,
-    entrant: &Entrant<'_>,
-    before: Option<&State<'_>>,
-) -> i64 {
-    let (off, headroom) = uncapped_discount(state, entrant, before);
+fn capped_discount(state: &State<'_>, entrant: &Entrant<'_>) -> i64 {
+    let (off, headroom) = uncapped_discount(state, entrant, None);
     off.min(entrant.cap_left(state).unwrap_or(off))
         .min(headroom)
 }
 
 /// Returns the discount before any cap or floor, and the largest discount that floor prices allow.
+///
+/// If the promotion's group adds up its discounts, each one is computed from `before`, the state before the
+/// group was applied.
 fn uncapped_discount(
     state: &State<'_>,
     entrant: &Entrant<'_>,
@@ -122,10 +113,7 @@ fn uncapped_discount(
         return (0, 0);
     };
 
-    if first_deficit(&entrant.compiled.needs, basis)
-        .or(first_deficit(&entrant.action.needs, basis))
-        .is_some()
-    {
+    if !entrant.has_met_requirements(basis) {
         return (0, 0);
     }
 
@@ -135,7 +123,7 @@ fn uncapped_discount(
         TaxBasis::AsPriced => sums.total_spend(of),
         tax => basis.total_spend(select, of, *tax),
     };
-    let Some((_, reward)) = steps.iter().rev().find(|(from, _)| *from <= to_reach) else {
+    let Some((_, reward)) = steps.iter().rfind(|(from, _)| *from <= to_reach) else {
         return (0, 0);
     };
 

@@ -2,19 +2,17 @@
 //!
 //! Numbers keep their source text, so they are never rounded by floating point.
 
-use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 /// A value and the byte offset at which it starts.
-#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Node {
     pub at: usize,
     pub value: Value,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Value {
     Text(String),
     /// A number, as written in the source.
@@ -23,15 +21,8 @@ pub(crate) enum Value {
     /// A TOML date, as written.
     Date(String),
     List(Vec<Node>),
-    Table(Vec<Entry>),
-}
-
-/// An entry of a table. Keys are unique within a table.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Entry {
-    pub key: String,
-    pub at: usize,
-    pub node: Node,
+    /// For each key, its byte offset and its value.
+    Table(BTreeMap<String, (usize, Node)>),
 }
 
 /// A syntax error: its byte offset and message.
@@ -53,12 +44,10 @@ pub(crate) fn parse_toml(text: &str) -> Result<Node, Vec<Problem>> {
 }
 
 fn table(table: &DeTable<'_>) -> Value {
-    let entry = |(key, value): (&Spanned<Cow<'_, str>>, &Spanned<DeValue<'_>>)| Entry {
-        key: key.get_ref().to_string(),
-        at: key.span().start,
-        node: node(value),
-    };
-    Value::Table(table.iter().map(entry).collect())
+    let entries = table
+        .iter()
+        .map(|(key, value)| (key.get_ref().to_string(), (key.span().start, node(value))));
+    Value::Table(entries.collect())
 }
 
 fn node(spanned: &Spanned<DeValue<'_>>) -> Node {
@@ -84,6 +73,8 @@ fn node(spanned: &Spanned<DeValue<'_>>) -> Node {
 
 #[cfg(test)]
 mod tests {
+    use itertools::Itertools;
+
     use super::*;
 
     #[test]
@@ -94,15 +85,12 @@ mod tests {
                 Value::Number(text) | Value::Date(text) => text.clone(),
                 Value::Bool(yes) => yes.to_string(),
                 Value::List(list) => {
-                    let list: Vec<String> = list.iter().map(plain).collect();
-                    format!("[{}]", list.join(" "))
+                    format!("[{}]", list.iter().map(plain).join(" "))
                 }
                 Value::Table(table) => {
-                    let mut table: Vec<String> = table
+                    let mut table = table
                         .iter()
-                        .map(|entry| format!("{}={}", entry.key, plain(&entry.node)))
-                        .collect();
-                    table.sort();
+                        .map(|(key, (_, node))| format!("{key}={}", plain(node)));
                     format!("{{{}}}", table.join(" "))
                 }
             }

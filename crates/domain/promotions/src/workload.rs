@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
+use itertools::Itertools;
 use money::{Currency, Money, Quantity};
 
 use crate::{Basket, BasketLine, Instant};
@@ -103,21 +104,16 @@ pub fn basket_of(lines: impl IntoIterator<Item = BasketLine>) -> Basket {
 /// Builds up to `most` baskets of `size` lines each by concatenating consecutive real baskets. Returns fewer
 /// if the lines run out.
 pub fn baskets_of_size(baskets: &[Vec<BasketLine>], size: usize, most: usize) -> Vec<Basket> {
-    let mut all = baskets.iter().flatten();
-    let mut made = Vec::new();
-    while made.len() < most {
-        let lines: Vec<BasketLine> = all.by_ref().take(size).cloned().collect();
-        if lines.len() < size {
-            break;
-        }
-        made.push(basket_of(lines));
-    }
-    made
+    let mut all = baskets.iter().flatten().cloned();
+    (0..most)
+        .map(|_| basket_of(all.by_ref().take(size)))
+        .take_while(|basket| basket.lines.len() == size)
+        .collect()
 }
 
 /// Generates promotions of every kind, spread over all products.
 pub fn sparse_book(products: &[Product], count: usize) -> String {
-    let all: Vec<&Product> = products.iter().collect();
+    let all = products.iter().collect_vec();
     random_book(&all, &[], count, 7)
 }
 
@@ -137,18 +133,18 @@ pub fn dense_book(
     basket: &Basket,
     (count, seed): (usize, u64),
 ) -> String {
-    let bought: Vec<&Product> = basket
+    let bought = basket
         .lines
         .iter()
         .filter_map(|line| by_id.get(line.item.0.as_str()).copied())
-        .collect();
+        .collect_vec();
     let categories: BTreeSet<&str> = bought.iter().map(|item| item.category.as_str()).collect();
-    let near: Vec<&Product> = categories
+    let near = categories
         .iter()
         .filter_map(|category| by_category.get(category))
         .flatten()
         .copied()
-        .collect();
+        .collect_vec();
 
     random_book(&near, &bought, count, seed + 100)
 }
@@ -200,11 +196,11 @@ fn promotion(products: &[&Product], bought: &[&Product], rng: &mut SplitMix) -> 
     let item = pick(rng);
     let other = pick(rng);
     let category = item.select_category();
-    let alike: Vec<String> = (0..3 + rng.next_below(6))
+    let alike = (0..3 + rng.next_below(6))
         .map(|_| pick(rng).quoted_id())
         .chain([item.quoted_id()])
-        .collect();
-    let alike = format!("items = [{}]", alike.join(", "));
+        .join(", ");
+    let alike = format!("items = [{alike}]");
     let rate = 5 + rng.next_below(30);
     let units = 2 + rng.next_below(3) as i64;
 
@@ -240,16 +236,16 @@ fn promotion(products: &[&Product], bought: &[&Product], rng: &mut SplitMix) -> 
 /// overlapping bundles of the same products. Each basket has one to three units of each product.
 pub fn pathological(baskets: usize) -> (String, Vec<Basket>) {
     let mut rng = SplitMix(1);
-    let all: Vec<String> = (0..20).map(|item| format!("\"i{item}\"")).collect();
+    let all = (0..20).map(|item| format!("\"i{item}\"")).collect_vec();
     let mut text = format!(
         "schema = 1\n[[promotion]]\nid = \"six\"\nname = \"six\"\nn_for = {{ units = 6, price = \"15.00\" }}\nitems = [{}]\n",
         all.join(", ")
     );
 
     for number in 0..100 {
-        let parts: Vec<String> = (0..2 + rng.next_below(3))
+        let parts = (0..2 + rng.next_below(3))
             .map(|_| format!("{{ items = [{}] }}", all[rng.next_below(20)]))
-            .collect();
+            .collect_vec();
         let cost = price(250 * parts.len() as i64 + rng.next_below(120) as i64);
         let _ = write!(
             text,
@@ -269,24 +265,23 @@ pub fn pathological(baskets: usize) -> (String, Vec<Basket>) {
             };
             line_of(&product, pieces)
         });
-        basket_of(lines.collect::<Vec<_>>())
+        basket_of(lines)
     });
-    let baskets = baskets.collect();
-    (text, baskets)
+    (text, baskets.collect())
 }
 
 /// Generates a synthetic store for use when no real data is available. It has 20,000 items in 300 categories,
 /// and 8,000 baskets of one to twelve lines.
 pub fn synthetic_store() -> (Vec<Product>, Vec<Vec<BasketLine>>) {
     let mut rng = SplitMix(3);
-    let products: Vec<Product> = (0..20_000)
+    let products = (0..20_000)
         .map(|id| Product {
             id: id.to_string(),
             category: format!("c{}", id % 300),
             brand: format!("b{}", id % 7),
             price_minor: 80 + rng.next_below(900) as i64,
         })
-        .collect();
+        .collect_vec();
 
     let baskets = (0..8_000).map(|_| {
         let lines = (0..1 + rng.next_below(12)).map(|_| {

@@ -21,7 +21,7 @@ use model::{
 use money::{Currency, Money, Quantity};
 use promotions::CompiledBook;
 
-use crate::{BalanceElsewhere, StoreQueries, price_cart};
+use crate::{BalanceElsewhere, LiveQueries, StoreQueries, price_cart};
 
 /// Everything needed to decide a command, other than the register and the command itself.
 pub struct Context<'a> {
@@ -40,6 +40,7 @@ pub struct Context<'a> {
     pub lane_number: u32,
     pub lane_name: &'a str,
     pub queries: &'a dyn StoreQueries,
+    pub live: &'a dyn LiveQueries,
     /// The data fetched for this command. `None` if fetching is not possible, in which case the decision uses
     /// local data only.
     pub lookups: Option<&'a Lookups>,
@@ -52,7 +53,9 @@ pub struct Context<'a> {
     pub pin_matches: &'a dyn Fn(&Employee, &Pin) -> bool,
 }
 
-pub(crate) type Decision = Result<Vec<Event>, Refusal>;
+pub(crate) type Result<T = (), E = Refusal> = std::result::Result<T, E>;
+
+pub(crate) type Decision = Result<Vec<Event>>;
 
 /// The limited resources that a lane may spend while it decides a command.
 #[derive(Clone, Copy, Debug)]
@@ -110,17 +113,12 @@ pub enum Need {
 }
 
 /// The reason a command did not produce events.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, derive_more::From)]
 pub enum DecideError {
+    #[from]
     Refused(Refusal),
     /// Data is missing. Fetch it, call [`Lookups::record_fetched`], and decide the command again.
     Needs(Vec<Need>),
-}
-
-impl From<Refusal> for DecideError {
-    fn from(refusal: Refusal) -> DecideError {
-        DecideError::Refused(refusal)
-    }
 }
 
 /// The data fetched so far for one command, and the data it still needs.
@@ -136,7 +134,7 @@ pub struct Lookups {
 
 impl Lookups {
     /// Records that these needs were looked up, and stores the weight if the scale reported one. Head
-    /// office's responses are read through [`crate::StoreQueries`].
+    /// office's responses are read through [`LiveQueries`].
     pub fn record_fetched(&mut self, needs: Vec<Need>, weight: Option<Quantity>) {
         self.done.extend(needs);
         self.rounds += 1;
@@ -159,18 +157,45 @@ impl Lookups {
 
 /// Returns the final result of a decision. If data is still missing, returns [`DecideError::Needs`] instead
 /// of the events or the refusal, because the missing data may change the outcome.
-pub fn finish_decision(
-    decision: Result<Vec<Event>, Refusal>,
-    ctx: &Context<'_>,
-) -> Result<Vec<Event>, DecideError> {
-    let needs = ctx.lookups.map(|lookups| lookups.missing.take());
-    match needs.filter(|needs| !needs.is_empty()) {
-        Some(needs) => Err(DecideError::Needs(needs)),
-        None => Ok(decision?),
+pub fn finish_decision(decision: Decision, ctx: &Context<'_>) -> Result<Vec<Event>, DecideError> {
+    match ctx.lookups.map(|lookups| lookups.missing.take()) {
+        Some(needs) if !needs.is_empty() => Err(DecideError::Needs(needs)),
+        _ => Ok(decision?),
     }
 }
 
-impl Context<'_> {
+impl<'a> Context<'a> {
+    /// Returns a context for an unnamed lane with no terminal, lookups or contention. It accepts no PIN and has
+    /// no hash key, so a lane that decides commands must set `pin_matches` and `keyed_hash`.
+    pub fn new(
+        reference: &'a dyn Reference,
+        live: &'a dyn LiveQueries,
+        book: &'a CompiledBook,
+        now: LocalTime,
+        store: StoreId,
+        lane: LaneId,
+        lane_number: u32,
+    ) -> Self {
+        Context {
+            reference,
+            queries: live.recorded(),
+            live,
+            book,
+            latest_book: book,
+            now,
+            store,
+            lane,
+            lane_number,
+            in_training: false,
+            lane_name: "",
+            lookups: None,
+            reservations: Reservations::UNCONTENDED,
+            terminal: None,
+            keyed_hash: &|_| 0,
+            pin_matches: &|_, _| false,
+        }
+    }
+
     pub(crate) fn settings(&self) -> Arc<Settings> {
         self.reference.settings()
     }
@@ -222,10 +247,10 @@ impl Context<'_> {
 
     /// Requests a chain-wide resource from head office. Returns whether another store may hold it.
     pub(crate) fn request_from_chain(&self, resource: LimitedResource, is_awaited: bool) -> bool {
-        if self.in_training || !self.queries.is_chain_wide(&resource) {
+        if self.in_training || !self.live.is_chain_wide(&resource) {
             return false;
         }
-        let is_elsewhere = self.queries.is_held_by_other_store(&resource);
+        let is_elsewhere = self.live.is_held_by_other_store(&resource);
         if let Some(lookups) = self.lookups {
             lookups.request(Need::ChainResource {
                 resource,
@@ -237,7 +262,7 @@ impl Context<'_> {
 
     /// Asks head office how much of a balance the other stores hold. This changes nothing.
     pub(crate) fn look_up_balance(&self, resource: &LimitedResource) -> BalanceElsewhere {
-        if self.in_training || !self.queries.is_chain_wide(resource) {
+        if self.in_training || !self.live.is_chain_wide(resource) {
             return BalanceElsewhere::Nothing;
         }
 
@@ -248,7 +273,7 @@ impl Context<'_> {
             lookups.request(need);
             return BalanceElsewhere::Unanswered;
         }
-        self.queries.balance_elsewhere(resource)
+        self.live.balance_elsewhere(resource)
     }
 
     /// Requests a lane's latest entries. Returns whether they have been fetched.
@@ -271,8 +296,10 @@ impl Context<'_> {
 
         let id = ReceiptCode::to_local_id(text, self.store);
         if ReceiptCode::is_from_other_store(&id)
-            || self.queries.receipt(&id).is_none()
-            || (self.queries).is_unconfirmed(&LimitedResource::Refund(id.into()))
+            || self.live.receipt(&id).is_none()
+            || self
+                .live
+                .is_unconfirmed(&LimitedResource::Refund(id.into()))
         {
             lookups.request(Need::Receipt(ReceiptCode::to_full_code(text, self.store)));
         }
@@ -283,7 +310,7 @@ impl Context<'_> {
         let id = ReceiptCode::to_local_id(text, self.store);
         let is_foreign = ReceiptCode::is_from_other_store(&id);
         let resource = LimitedResource::Refund(id.into());
-        if is_foreign && self.queries.is_unconfirmed(&resource) {
+        if is_foreign && self.live.is_unconfirmed(&resource) {
             self.request_from_chain(resource, true);
         }
     }
@@ -303,10 +330,13 @@ impl Context<'_> {
         for name in returned_quantities(cart).into_keys() {
             self.request_remote_receipt(name);
             if cart.phase == CartPhase::Selling
-                && let Some(sold) = self.queries.receipt(name)
+                && let Some(sold) = self.live.receipt(name)
             {
                 // A refund at a risk must account for the latest returns that head office knows about.
-                if (self.queries).is_unconfirmed(&LimitedResource::Refund(name.into())) {
+                if self
+                    .live
+                    .is_unconfirmed(&LimitedResource::Refund(name.into()))
+                {
                     self.request_receipt(name);
                 }
                 self.request_points(&sold.receipt);
@@ -316,7 +346,7 @@ impl Context<'_> {
 
     /// Requests a receipt if it is from another store and is not known yet.
     pub(crate) fn request_remote_receipt(&self, receipt: &str) {
-        if ReceiptCode::is_from_other_store(receipt) && self.queries.receipt(receipt).is_none() {
+        if ReceiptCode::is_from_other_store(receipt) && self.live.receipt(receipt).is_none() {
             self.request_receipt(receipt);
         }
     }

@@ -14,13 +14,12 @@ use model::{
 };
 
 use crate::cart::open::editable_cart;
-use crate::operations::drawer;
 use crate::payment::tender::PaymentState;
 use crate::payment::{accounts, card, ebt, methods, points};
 use crate::returns::refunds::refund_options;
 use crate::session::employees::Operator;
 use crate::session::training::has_external_effects;
-use crate::{Context, decide};
+use crate::{Context, Decider, Result};
 
 /// Returns the keys of a register. `totals` are those of its open cart.
 pub fn keys(register: &Register, totals: Option<&Totals>, ctx: &Context<'_>) -> Keys {
@@ -64,16 +63,16 @@ struct Trial<'a> {
 }
 
 impl Trial<'_> {
-    fn check_mode(&self, command: &Command) -> Result<(), Refusal> {
+    fn check_mode(&self, command: &Command) -> Result {
         if self.ctx.in_training && has_external_effects(command) {
             return Err(Refusal::InTraining);
         }
-        card::refuse_while_in_flight(self.register, command).map_or(Ok(()), Err)
+        card::refuse_while_in_flight(self.register, command)
     }
 
-    fn decide(&self, command: &Command) -> Result<(), Refusal> {
+    fn decide(&self, command: &Command) -> Result {
         self.check_mode(command)?;
-        let decision = decide::dispatch(self.register, &self.operator, command, self.ctx);
+        let decision = Decider::new(self.register, &self.operator, self.ctx).dispatch(command);
 
         // Until something is paid, a tender with its own price is a question. Find out what follows it.
         match (decision, &self.register.cart) {
@@ -87,13 +86,15 @@ impl Trial<'_> {
                     cart: Some(cart),
                     ..self.register.clone()
                 };
-                decide::dispatch(&quoted, &self.operator, command, self.ctx).map(drop)
+                Decider::new(&quoted, &self.operator, self.ctx)
+                    .dispatch(command)
+                    .map(drop)
             }
             (decision, _) => decision.map(drop),
         }
     }
 
-    fn record(&mut self, key: &str, line: Option<u32>, outcome: Result<(), Refusal>) {
+    fn record(&mut self, key: &str, line: Option<u32>, outcome: Result) {
         if let Err(refusal) = outcome
             && !leads_on(&refusal, self.register)
         {
@@ -280,11 +281,7 @@ impl Trial<'_> {
     }
 
     /// Runs the checks of a payment that do not depend on what the cashier enters. `None` is cash.
-    fn check_payment(
-        &self,
-        paying: &PaymentState<'_>,
-        with: Option<&PaymentMethod>,
-    ) -> Result<(), Refusal> {
+    fn check_payment(&self, paying: &PaymentState<'_>, with: Option<&PaymentMethod>) -> Result {
         let ctx = self.ctx;
         let kind = with.map_or("cash", PaymentMethod::rule_kind);
         if let Some(with) = with {
@@ -294,7 +291,7 @@ impl Trial<'_> {
         let due = paying.payable_amount(kind)?;
         match with {
             None | Some(PaymentMethod::ForeignCash { .. }) => {
-                drawer::check_assigned(self.register, &self.operator, &paying.settings)?
+                Decider::new(self.register, &self.operator, ctx).check_drawer_assigned()?
             }
             Some(PaymentMethod::Card { .. }) if !paying.settings.standalone_terminal => {
                 ctx.terminal.ok_or(Refusal::NoTerminal)?;

@@ -20,6 +20,9 @@ mod returns;
 mod session;
 mod store_queries;
 
+use context::{Decision, Result};
+use decide::Decider;
+
 pub use cart::custom_amounts::{
     default_tax, is_reserved_code, look_up_item, untaxed, usual_age_min,
 };
@@ -29,9 +32,7 @@ pub use decide::{decide, decide_without_fetching, refusal_events, wrong_pin_even
 pub use keys::keys;
 pub use operations::clerk::OfficeClerk;
 pub use operations::customers::{changed_customer_fields, new_customer_fields, set_customer_field};
-pub use operations::day::day_to_close;
-pub use operations::day::write_off_card;
-pub use operations::stock::StockQueries;
+pub use operations::day::{day_to_close, write_off_card};
 pub use payment::card::handle_card_response;
 pub use pricing::limits::unavailable_promotions;
 pub use pricing::price::{
@@ -46,4 +47,4 @@ pub use returns::refunds::refund_options;
 pub use session::approvals::{OpenApprovalRequest, approve_remotely, decline_request};
 pub use session::employees::verify_role;
 pub use session::lock::{lock_register, recover_pin};
-pub use store_queries::{BalanceElsewhere, NoOtherLanes, StoreQueries};
+pub use store_queries::{BalanceElsewhere, LiveQueries, NoOtherLanes, StoreQueries};

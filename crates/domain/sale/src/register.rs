@@ -28,10 +28,8 @@ pub fn evolve(register: &mut Register, event: &Event) {
         Event::Session(event) => evolve_session(register, event),
         Event::Sale(event) => evolve_sale(register, event),
         Event::Cart(event) => {
-            if let Some(open) = register
-                .cart
-                .as_mut()
-                .filter(|open| open.id == event.cart_id())
+            if let Some(open) = &mut register.cart
+                && open.id == event.cart_id()
             {
                 open.version += u32::from(changes_version(open, event));
                 evolve_cart(open, event);
@@ -255,7 +253,7 @@ fn update_totals(register: &mut Register, event: &Event) {
         is_changed = true;
     }
 
-    if is_changed || matches!(event, Event::Sale(SaleEvent::Completed { .. })) {
+    if is_changed || event.receipt().is_some() {
         contents.since.get_or_insert(dated.day);
         // Even a card sale starts a new drawer. Otherwise, its count would reverse the previous deposit.
         register.may_recount = false;
@@ -440,11 +438,11 @@ fn remove_numbered<T>(list: &mut Vec<T>, number: u32) {
 }
 
 /// Returns the sequence number within a ticket number.
-pub(crate) fn sequence_number(ticket: &str) -> Option<u64> {
+fn sequence_number(ticket: &str) -> Option<u64> {
     ticket.rsplit_once('-')?.1.parse().ok()
 }
 
-pub(crate) fn evolve_cards(register: &mut Register, event: &CardEvent) {
+fn evolve_cards(register: &mut Register, event: &CardEvent) {
     let cards = &mut register.cards;
     match event {
         CardEvent::CardRequested { request } => {
@@ -464,8 +462,9 @@ pub(crate) fn evolve_cards(register: &mut Register, event: &CardEvent) {
             }
         }
         CardEvent::CardCanceled { number, .. } => {
-            let open = cards.in_flight.as_deref_mut();
-            if let Some(open) = open.filter(|open| open.request.number == *number) {
+            if let Some(open) = &mut cards.in_flight
+                && open.request.number == *number
+            {
                 open.canceled = true;
             }
         }
@@ -515,7 +514,7 @@ pub(crate) fn total_value(demands: &[Demand]) -> i64 {
 }
 
 /// Updates a register's daily risk total for an event.
-pub(crate) fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
+fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
     if let Event::Cart(CartEvent::ReservationsHeld {
         risk: Some(risk), ..
     }) = event
@@ -564,5 +563,17 @@ pub(crate) fn held_units(reservations: &[Reservation], resource: &LimitedResourc
 pub(crate) fn register_after(register: &Register, events: &[Event]) -> Register {
     let mut after = register.clone();
     events.iter().for_each(|event| evolve(&mut after, event));
+    after
+}
+
+/// Like [`register_after`], but copies only the cart.
+pub(crate) fn cart_after(register: &Register, events: &[Event]) -> Register {
+    let mut after = Register {
+        cart: register.cart.clone(),
+        ..Register::default()
+    };
+    for event in events {
+        evolve(&mut after, event);
+    }
     after
 }

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Customer, CustomerId, ItemId, Reference};
 use model::{
-    BusinessDay, CardRequest, Cart, ClosedBooks, LaneAtClose, LaneId, LimitedResource,
-    OfflineExposure, OpenSale, PromotionUses, PurchaseHistory, SoldReceipt,
+    BusinessDay, CardRequest, Cart, ChainStore, ClosedBooks, LaneAtClose, LaneId, LimitedResource,
+    OfflineExposure, OpenSale, PromotionUses, PurchaseHistory, ReplayedStock, SoldReceipt,
+    StockTransfer, StockValue,
 };
 
 /// The part of a gift card, points or account balance that is not in this store, according to head office.
@@ -32,9 +33,6 @@ impl BalanceElsewhere {
 /// Store-wide state as far as this lane knows it. It is based on all committed journal entries, plus any
 /// uncommitted entries that this lane has written or received from peers.
 ///
-/// No method has a default, so an implementation that forgets a query fails to compile instead of silently
-/// allowing a double spend.
-///
 /// The default answers describe a store with one lane and no history.
 pub trait StoreQueries {
     /// Looks up a customer by number, following merges.
@@ -47,11 +45,6 @@ pub trait StoreQueries {
         false
     }
 
-    /// Whether this lane's clock may be wrong and cannot be corrected automatically.
-    fn is_date_uncertain(&self) -> bool {
-        false
-    }
-
     /// Returns the units of a limited resource that no receipt has spent.
     fn unspent_units(&self, _resource: &LimitedResource) -> i64 {
         1
@@ -60,27 +53,6 @@ pub trait StoreQueries {
     /// Whether a serialized item has been returned since it was sold. If `receipt` is given, only the sale on
     /// that receipt is considered.
     fn is_serial_returned(&self, _unit: &LimitedResource, _receipt: Option<&str>) -> bool {
-        false
-    }
-
-    /// Whether other stores also accept this resource.
-    fn is_chain_wide(&self, _resource: &LimitedResource) -> bool {
-        false
-    }
-
-    /// Whether another store is using this coupon, voucher or receipt, or may still hold part of this balance.
-    fn is_held_by_other_store(&self, _resource: &LimitedResource) -> bool {
-        false
-    }
-
-    /// Returns head office's latest answer to [`crate::Need::ChainBalance`].
-    fn balance_elsewhere(&self, _resource: &LimitedResource) -> BalanceElsewhere {
-        BalanceElsewhere::Nothing
-    }
-
-    /// Whether another store could spend this coupon, voucher or receipt, because it has not been transferred
-    /// to this store.
-    fn is_unconfirmed(&self, _resource: &LimitedResource) -> bool {
         false
     }
 
@@ -98,16 +70,6 @@ pub trait StoreQueries {
     /// Whether a sale that was lost before the store was restored may have spent this resource.
     fn may_be_spent(&self, _resource: &LimitedResource) -> bool {
         false
-    }
-
-    /// Returns the next sequence number of each journal that this lane holds.
-    fn journal_ends(&self) -> Vec<(LaneId, u64)> {
-        Vec::new()
-    }
-
-    /// Returns the open sale of the lane with this number, unless it was taken over.
-    fn open_sale(&self, _lane: u32) -> Option<OpenSale> {
-        None
     }
 
     /// Returns the number of the lane that took over this sale, once the takeover is committed.
@@ -130,11 +92,6 @@ pub trait StoreQueries {
         None
     }
 
-    /// Returns how many of this lane's receipts the store has not applied yet.
-    fn unreplicated_receipts(&self) -> u64 {
-        0
-    }
-
     /// Returns the business days that have postings and that the store has not closed, in order, each with its number
     /// of receipts.
     fn unclosed_days(&self) -> Vec<(BusinessDay, u64)> {
@@ -146,25 +103,9 @@ pub trait StoreQueries {
         false
     }
 
-    /// Returns the status of every lane for a business day, ordered by lane number.
-    fn lane_day_statuses(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
-        Vec::new()
-    }
-
     /// Returns the current books of a business day, or `None` if they cannot be read.
     fn books_at_close(&self, _day: &BusinessDay) -> Option<ClosedBooks> {
         None
-    }
-
-    /// Looks up a receipt by its local id ([`model::ReceiptCode::to_local_id`]), together with the returns
-    /// made against it. Finds receipts from any lane, and from other stores if head office has sent them.
-    fn receipt(&self, _name: &str) -> Option<SoldReceipt> {
-        None
-    }
-
-    /// Whether a request to head office for this receipt went unanswered.
-    fn is_unanswered(&self, _receipt: &str) -> bool {
-        false
     }
 
     /// Returns a stored balance, or `None` if it has never existed. `number` is a store credit number, a
@@ -220,16 +161,111 @@ pub trait StoreQueries {
         None
     }
 
-    /// Returns the queries about costs, counts and transfers.
-    fn stock(&self) -> &dyn crate::StockQueries;
+    /// Returns an item's stock. An item that is not tracked has at most a cost.
+    fn stock_value(&self, _item: &ItemId) -> StockValue {
+        StockValue::default()
+    }
+
+    /// Replays an item's movements without the deliveries in these entries. The opening stock in the result is the
+    /// change that leaving out the last of them makes. Returns `None` if the movements are no longer known.
+    fn stock_without(&self, _item: &ItemId, _entries: &[(LaneId, u64)]) -> Option<ReplayedStock> {
+        None
+    }
+
+    /// Returns whether a sale at this time was made between a delivery of the item and its undo.
+    fn was_cost_undone(&self, _item: &ItemId, _sold_ms: u64) -> bool {
+        false
+    }
+
+    /// Returns the rank of the latest count of an item or lot, or 0. See [`model::ShelfCount::replaces_ms`].
+    fn latest_count_rank_ms(&self, _item: &ItemId, _lot: Option<&str>) -> u64 {
+        0
+    }
+
+    /// Returns the chain's other stores.
+    fn chain_stores(&self) -> Vec<ChainStore> {
+        Vec::new()
+    }
+
+    fn transfer_by_number(&self, _number: &str) -> Option<StockTransfer> {
+        None
+    }
 }
 
-/// A [`StoreQueries`] implementation with no store-wide data.
+/// The queries that the store's tables cannot answer alone. They also depend on this lane's clock, journals and
+/// connections, or on head office's responses.
+///
+/// The default answers describe a store with one lane, no history and no head office.
+pub trait LiveQueries {
+    /// Returns the recorded state that these answers build on.
+    fn recorded(&self) -> &dyn StoreQueries;
+
+    /// Whether this lane's clock may be wrong and cannot be corrected automatically.
+    fn is_date_uncertain(&self) -> bool {
+        false
+    }
+
+    /// Whether other stores also accept this resource.
+    fn is_chain_wide(&self, _resource: &LimitedResource) -> bool {
+        false
+    }
+
+    /// Whether another store is using this coupon, voucher or receipt, or may still hold part of this balance.
+    fn is_held_by_other_store(&self, _resource: &LimitedResource) -> bool {
+        false
+    }
+
+    /// Returns head office's latest answer to [`crate::Need::ChainBalance`].
+    fn balance_elsewhere(&self, _resource: &LimitedResource) -> BalanceElsewhere {
+        BalanceElsewhere::Nothing
+    }
+
+    /// Whether another store could spend this coupon, voucher or receipt, because it has not been transferred
+    /// to this store.
+    fn is_unconfirmed(&self, _resource: &LimitedResource) -> bool {
+        false
+    }
+
+    /// Returns the next sequence number of each journal that this lane holds.
+    fn journal_ends(&self) -> Vec<(LaneId, u64)> {
+        Vec::new()
+    }
+
+    /// Returns the open sale of the lane with this number, unless it was taken over.
+    fn open_sale(&self, _lane: u32) -> Option<OpenSale> {
+        None
+    }
+
+    /// Returns how many of this lane's receipts the store has not applied yet.
+    fn unreplicated_receipts(&self) -> u64 {
+        0
+    }
+
+    /// Returns the status of every lane for a business day, ordered by lane number.
+    fn lane_day_statuses(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
+        Vec::new()
+    }
+
+    /// Looks up a receipt by its local id ([`model::ReceiptCode::to_local_id`]), together with the returns
+    /// made against it. Finds receipts from any lane, and from other stores if head office has sent them.
+    fn receipt(&self, _name: &str) -> Option<SoldReceipt> {
+        None
+    }
+
+    /// Whether a request to head office for this receipt went unanswered.
+    fn is_unanswered(&self, _receipt: &str) -> bool {
+        false
+    }
+}
+
+/// Answers all queries with no store-wide data.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NoOtherLanes;
 
-impl StoreQueries for NoOtherLanes {
-    fn stock(&self) -> &dyn crate::StockQueries {
+impl StoreQueries for NoOtherLanes {}
+
+impl LiveQueries for NoOtherLanes {
+    fn recorded(&self) -> &dyn StoreQueries {
         self
     }
 }

@@ -48,8 +48,8 @@ impl HqAddress {
         let invalid = |reason: &str| HqAddressError::new(text, reason);
         let mut url = Url::parse(text.trim()).map_err(|error| invalid(&error.to_string()))?;
         let own = url.fragment().map(|digits| {
-            let own = CertificateFingerprint::from_hex(digits);
-            own.ok_or_else(|| invalid("a fingerprint of 64 hexadecimal digits must follow the #"))
+            let own = hex::FromHex::from_hex(digits).map(CertificateFingerprint);
+            own.map_err(|_| invalid("a fingerprint of 64 hexadecimal digits must follow the #"))
         });
         let fingerprint = own.transpose()?.or(fingerprint);
         let fingerprint = match url.scheme() {
@@ -90,8 +90,9 @@ impl HqAddress {
 
     /// Returns the URL of a relative path, such as `v1/stores`.
     pub fn join(&self, path: &str) -> Result<Url, HqAddressError> {
-        let joined = self.url.join(path);
-        joined.map_err(|error| HqAddressError::new(self.url(), error))
+        self.url
+            .join(path)
+            .map_err(|error| HqAddressError::new(self.url(), error))
     }
 
     /// Returns the part of `url`'s path that head office sees after a proxy has removed its prefix.
@@ -104,8 +105,8 @@ impl HqAddress {
     pub fn client(&self) -> Result<ClientBuilder, HqAddressError> {
         let mut client = client_builder(&self.url).connect_timeout(CONNECT_TIMEOUT);
         if let Some(fingerprint) = self.fingerprint {
-            let config = tls::pinned_client(fingerprint);
-            let config = config.map_err(|error| HqAddressError::new(self.url(), error))?;
+            let config = tls::pinned_client(fingerprint)
+                .map_err(|error| HqAddressError::new(self.url(), error))?;
             client = client.tls_backend_preconfigured(config);
         }
         Ok(client)

@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use aws_lc_rs::hmac;
+use axum::BoxError;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use catalog::{MailSecurity, MailServer};
@@ -63,10 +64,10 @@ fn parse_address(text: &str) -> Result<Address, String> {
 }
 
 fn parse_url(text: &str) -> Result<Url, String> {
-    let url = Url::parse(text).ok();
-    let url =
-        url.filter(|url| url.scheme() == "https" || (url.scheme() == "http" && is_loopback(url)));
-    url.filter(|url| url.username().is_empty() && url.password().is_none())
+    Url::parse(text)
+        .ok()
+        .filter(|url| url.scheme() == "https" || (url.scheme() == "http" && is_loopback(url)))
+        .filter(|url| url.username().is_empty() && url.password().is_none())
         .ok_or_else(|| "a webhook needs an https:// URL without a user name or password".to_owned())
 }
 
@@ -75,7 +76,9 @@ pub async fn send_alert(delivery: &AlertDelivery, now_ms: u64) -> Result<(), Str
     let attempt = async {
         match &delivery.channel {
             AlertChannel::Webhook { url, .. } => post(url, delivery, now_ms).await,
-            AlertChannel::Email { server, to } => mail(server, to, delivery).await,
+            AlertChannel::Email { server, to } => mail(server, to, delivery)
+                .await
+                .map_err(|error| error.to_string()),
         }
     };
     let outcome = tokio::time::timeout(ATTEMPT_TIMEOUT, attempt).await;
@@ -83,9 +86,10 @@ pub async fn send_alert(delivery: &AlertDelivery, now_ms: u64) -> Result<(), Str
 }
 
 fn signature(secret: &str, id: &str, timestamp: u64, body: &str) -> Result<String, String> {
-    let key = secret.strip_prefix(SECRET_PREFIX);
-    let key = key.and_then(|key| BASE64.decode(key).ok());
-    let key = key.ok_or("the signing secret is damaged: save the destination again")?;
+    let key = secret
+        .strip_prefix(SECRET_PREFIX)
+        .and_then(|key| BASE64.decode(key).ok())
+        .ok_or("the signing secret is damaged: save the destination again")?;
     let content = format!("{id}.{timestamp}.{body}");
     let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), content.as_bytes());
     Ok(format!("v1,{}", BASE64.encode(tag)))
@@ -146,7 +150,11 @@ fn compose(body: &NoticeBody) -> (String, String) {
     }
 }
 
-async fn mail(server: &MailServer, to: &[String], delivery: &AlertDelivery) -> Result<(), String> {
+async fn mail(
+    server: &MailServer,
+    to: &[String],
+    delivery: &AlertDelivery,
+) -> Result<(), BoxError> {
     let from = parse_address(&server.from)?;
     let (subject, text) = compose(&delivery.notice.body);
     let mut message = Message::builder()
@@ -157,13 +165,13 @@ async fn mail(server: &MailServer, to: &[String], delivery: &AlertDelivery) -> R
     for address in to {
         message = message.to(Mailbox::new(None, parse_address(address)?));
     }
-    let message = message.body(text).map_err(|error| error.to_string())?;
-    let builder = match server.security {
-        MailSecurity::Starttls => SmtpTransport::starttls_relay(&server.server),
-        MailSecurity::Tls => SmtpTransport::relay(&server.server),
-        MailSecurity::None => Ok(SmtpTransport::builder_dangerous(&server.server)),
+    let message = message.body(text)?;
+    let mut builder = match server.security {
+        MailSecurity::Starttls => SmtpTransport::starttls_relay(&server.server)?,
+        MailSecurity::Tls => SmtpTransport::relay(&server.server)?,
+        MailSecurity::None => SmtpTransport::builder_dangerous(&server.server),
     };
-    let mut builder = builder.map_err(|error| error.to_string())?;
+
     if server.port != 0 {
         builder = builder.port(server.port);
     }
@@ -176,9 +184,7 @@ async fn mail(server: &MailServer, to: &[String], delivery: &AlertDelivery) -> R
     let transport = builder.timeout(Some(STEP_TIMEOUT)).build();
     let (done, sent) = oneshot::channel();
     // Use a plain thread instead of `spawn_blocking`, so that a hung server cannot delay a shutdown.
-    let thread =
-        std::thread::Builder::new().spawn(move || drop(done.send(transport.send(&message))));
-    thread.map_err(|error| error.to_string())?;
-    let sent = sent.await.map_err(|error| error.to_string())?;
-    sent.map(drop).map_err(|error| error.to_string())
+    std::thread::Builder::new().spawn(move || drop(done.send(transport.send(&message))))?;
+    sent.await??;
+    Ok(())
 }

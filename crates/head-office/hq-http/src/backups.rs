@@ -85,7 +85,7 @@ impl HqBlobs {
             .recv()
             .map_err(BackupError::failed)?
             .map_err(BackupError::failed)?;
-        match StatusCode::from_u16(status).map_err(BackupError::failed)? {
+        match status {
             StatusCode::OK => Ok(Some(body)),
             StatusCode::NOT_FOUND => Ok(None),
             StatusCode::CONFLICT => Err(BackupError::Full),

@@ -12,14 +12,14 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use crate::{CertificateFingerprint, HqAddress};
 
 const PREFIX: &str = "hq1-";
-pub(crate) const SECRET_BYTES: usize = 16;
+const SECRET_BYTES: usize = 16;
 const CHECKSUM_BYTES: usize = 4;
 
 /// Head office's address and a secret that enrolls one store. `Debug` omits the secret.
 #[derive(Clone, PartialEq, Eq)]
 pub struct EnrollmentCode {
     address: HqAddress,
-    secret: [u8; SECRET_BYTES],
+    pub(crate) secret: [u8; SECRET_BYTES],
 }
 
 /// A text that is not an enrollment code. The message does not repeat the text, which may contain a secret.
@@ -42,10 +42,6 @@ impl EnrollmentCode {
         &self.address
     }
 
-    pub(crate) fn secret(&self) -> &[u8] {
-        &self.secret
-    }
-
     fn decode(text: &str) -> Option<EnrollmentCode> {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
         let (content, sum) = bytes.split_last_chunk::<CHECKSUM_BYTES>()?;
@@ -61,7 +57,7 @@ impl EnrollmentCode {
             }
             _ => return None,
         };
-        let address = HqAddress::new(std::str::from_utf8(url).ok()?, fingerprint).ok()?;
+        let address = HqAddress::new(str::from_utf8(url).ok()?, fingerprint).ok()?;
         Some(EnrollmentCode::new(address, *secret))
     }
 }
@@ -72,8 +68,9 @@ impl FromStr for EnrollmentCode {
     /// Ignores white space, which e-mail programs add when they wrap a long line.
     fn from_str(text: &str) -> Result<EnrollmentCode, EnrollmentCodeError> {
         let text: String = text.split_whitespace().collect();
-        let encoded = text.strip_prefix(PREFIX);
-        let encoded = encoded.ok_or(EnrollmentCodeError::NotACode)?;
+        let encoded = text
+            .strip_prefix(PREFIX)
+            .ok_or(EnrollmentCodeError::NotACode)?;
         EnrollmentCode::decode(encoded).ok_or(EnrollmentCodeError::Damaged)
     }
 }

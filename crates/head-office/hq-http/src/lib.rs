@@ -25,7 +25,7 @@ pub use operator::{OperatorClient, OperatorError};
 pub use server::{
     AddedUser, EnrollmentCodeRequest, HqConfig, HqPages, HqPeer, HqServices, IssuedEnrollmentCode,
     PublicationUpload, PublishResponse, RegionRequest, RegionResponse, RevocationRequest,
-    RunningHq, ServeError, serve,
+    RunningHq, ServeError, now_ms, serve,
 };
 pub use signature::{RequestLine, RequestSigner};
 pub use tls::{CertificateFingerprint, TlsError, TlsMode};

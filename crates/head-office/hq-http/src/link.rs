@@ -7,6 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::BoxFuture;
+use itertools::Itertools;
 use ledger::{Certificate, Entry, LaneId, Seq, StoreId};
 use reqwest::{Client, Method, Response, StatusCode};
 use serde::Serialize;
@@ -17,11 +18,11 @@ use wire::{
     MESSAGE_BYTES_MAX, PackedEntries,
 };
 
-use sync::{HqLink, HqLinkError};
+use sync::{HqLink, HqLinkError, LinkResult, SyncLink};
 
 use crate::server::ProblemBody;
 use crate::signature::{RequestLine, RequestSigner, SKEW_MS_MAX};
-use crate::{EnrollmentCode, HqAddress, HqAddressError};
+use crate::{EnrollmentCode, HqAddress};
 
 /// How long head office may take to start its response. Callers set their own timeouts for batches, polls and
 /// the witness.
@@ -31,8 +32,6 @@ const READ_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The maximum number of characters to show when an error response is not in head office's JSON format.
 const SHOWN_CHARS_MAX: usize = 200;
-
-type LinkResult<T> = Result<T, HqLinkError>;
 
 /// An [`HqLink`] that talks to head office over HTTP.
 pub struct HttpHqLink {
@@ -46,7 +45,7 @@ pub struct HttpHqLink {
 impl HttpHqLink {
     /// Creates a client that signs with a lane's Ed25519 secret key. This does not open a connection.
     pub fn new(address: &HqAddress, secret_key: &[u8]) -> LinkResult<HttpHqLink> {
-        let client = address.client().map_err(unusable_address)?;
+        let client = address.client().map_err(refused)?;
         // Every request has a timeout, so keepalive probes would only add to an idle store's traffic.
         HttpHqLink::with_client(client.tcp_keepalive(None), address, secret_key)
     }
@@ -58,7 +57,7 @@ impl HttpHqLink {
     ) -> LinkResult<HttpHqLink> {
         let client = client.build();
         Ok(HttpHqLink {
-            client: client.map_err(|error| HqLinkError::Refused(error_chain(&error)))?,
+            client: client.map_err(|error| refused(error_chain(&error)))?,
             address: address.clone(),
             signer: RequestSigner::new(secret_key)?,
             clock_offset_ms: AtomicI64::new(0),
@@ -76,10 +75,10 @@ impl HttpHqLink {
         code: &EnrollmentCode,
         profile: HqStoreProfile,
     ) -> BoxFuture<'_, LinkResult<HqEnrolled>> {
-        let hash = hex::encode(hq::hash_enrollment_secret(code.secret()));
+        let hash = hex::encode(hq::hash_enrollment_secret(&code.secret));
         let path = format!("v1/stores/{}/enrollment?code={hash}", profile.store);
         let request = HqEnrollRequest {
-            secret: code.secret().to_vec(),
+            secret: code.secret.to_vec(),
             profile,
         };
         Box::pin(async move { self.post(&path, &request).await })
@@ -91,16 +90,16 @@ impl HttpHqLink {
         method: Method,
         path: &str,
         body: Vec<u8>,
-    ) -> LinkResult<(u16, Vec<u8>)> {
+    ) -> LinkResult<(StatusCode, Vec<u8>)> {
         let response = self.send(method, path, body.into()).await?;
-        Ok((response.status().as_u16(), read_bounded(response).await?))
+        Ok((response.status(), read_bounded(response).await?))
     }
 
-    pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> LinkResult<T> {
+    async fn get<T: DeserializeOwned>(&self, path: &str) -> LinkResult<T> {
         self.call(Method::GET, path, Bytes::new()).await
     }
 
-    pub(crate) async fn post<T: DeserializeOwned>(
+    async fn post<T: DeserializeOwned>(
         &self,
         path: &str,
         message: &impl Serialize,
@@ -143,7 +142,7 @@ impl HttpHqLink {
         body: &Bytes,
         offset_ms: i64,
     ) -> LinkResult<Response> {
-        let url = self.address.join(path).map_err(unusable_address)?;
+        let url = self.address.join(path).map_err(refused)?;
         let line = RequestLine {
             method,
             path: self.address.own_path(&url),
@@ -180,11 +179,10 @@ impl HttpHqLink {
 }
 
 fn encode(message: &impl Serialize) -> LinkResult<Bytes> {
-    let bytes = wire::encode(message).map_err(|error| HqLinkError::Refused(error.to_string()))?;
-    Ok(bytes.into())
+    wire::encode(message).map(Bytes::from).map_err(refused)
 }
 
-fn unusable_address(error: HqAddressError) -> HqLinkError {
+fn refused(error: impl ToString) -> HqLinkError {
     HqLinkError::Refused(error.to_string())
 }
 
@@ -200,13 +198,7 @@ fn date_ms(response: &Response) -> Option<i64> {
 }
 
 #[async_trait]
-impl HqLink for HttpHqLink {
-    async fn fetch_time_ms(&self) -> Option<u64> {
-        let request = self.client.head(self.address.join("v1/openapi.json").ok()?);
-        let response = within(RESPONSE_TIMEOUT, request.send()).await.ok()?;
-        u64::try_from(date_ms(&response)?).ok()
-    }
-
+impl SyncLink for HttpHqLink {
     async fn deliver(&self, batch: HqBatch) -> LinkResult<HqAck> {
         let path = format!("v1/stores/{}/batches", batch.store);
         let response = self.send(Method::POST, &path, encode(&batch)?).await?;
@@ -217,6 +209,24 @@ impl HqLink for HttpHqLink {
         let path = format!("v1/stores/{store}/poll");
         let response = self.send(Method::POST, &path, encode(&poll)?).await?;
         self.read(response).await
+    }
+
+    async fn next_publication(&self, store: StoreId, after: u64) -> LinkResult<Option<HqManifest>> {
+        self.get(&format!("v1/stores/{store}/publications?after={after}"))
+            .await
+    }
+
+    async fn fetch_chunk(&self, store: StoreId, hash: ChunkHash) -> LinkResult<HqChunk> {
+        self.get(&format!("v1/stores/{store}/chunks/{hash}")).await
+    }
+}
+
+#[async_trait]
+impl HqLink for HttpHqLink {
+    async fn fetch_time_ms(&self) -> Option<u64> {
+        let request = self.client.head(self.address.join("v1/openapi.json").ok()?);
+        let response = within(RESPONSE_TIMEOUT, request.send()).await.ok()?;
+        u64::try_from(date_ms(&response)?).ok()
     }
 
     async fn present_certificate(&self, certificate: &Certificate) -> LinkResult<()> {
@@ -238,15 +248,6 @@ impl HqLink for HttpHqLink {
         let page: PackedEntries = self.get(&path).await?;
         page.unpack(store)
             .map_err(|error| self.invalid_response(&error))
-    }
-
-    async fn next_publication(&self, store: StoreId, after: u64) -> LinkResult<Option<HqManifest>> {
-        self.get(&format!("v1/stores/{store}/publications?after={after}"))
-            .await
-    }
-
-    async fn fetch_chunk(&self, store: StoreId, hash: ChunkHash) -> LinkResult<HqChunk> {
-        self.get(&format!("v1/stores/{store}/chunks/{hash}")).await
     }
 
     async fn fetch_receipt(&self, store: StoreId, code: &str) -> LinkResult<Option<HqReceipt>> {
@@ -325,20 +326,18 @@ async fn read_bounded(mut response: Response) -> LinkResult<Vec<u8>> {
 }
 
 pub(crate) fn problem(status: StatusCode, body: &[u8]) -> String {
-    match serde_json::from_slice::<ProblemBody>(body) {
-        Ok(problem) => problem.error,
-        Err(_) => {
-            let text = String::from_utf8_lossy(body);
-            let shown: String = text.trim().chars().take(SHOWN_CHARS_MAX).collect();
-            format!("it responded with {status} {shown}")
-                .trim_end()
-                .to_owned()
-        }
+    if let Ok(ProblemBody { error }) = serde_json::from_slice(body) {
+        return error;
     }
+
+    let text = String::from_utf8_lossy(body);
+    let shown: String = text.trim().chars().take(SHOWN_CHARS_MAX).collect();
+    format!("it responded with {status} {shown}")
+        .trim_end()
+        .to_owned()
 }
 
 /// Formats an error with its chain of causes, which reqwest's own message omits.
 pub(crate) fn error_chain(error: &reqwest::Error) -> String {
-    let causes = std::iter::successors(Some(error as &dyn std::error::Error), |it| it.source());
-    Vec::from_iter(causes.map(ToString::to_string)).join(": ")
+    std::iter::successors(Some(error as &dyn std::error::Error), |it| it.source()).join(": ")
 }

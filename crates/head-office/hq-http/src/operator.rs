@@ -23,8 +23,10 @@ pub struct OperatorError {
 
 impl OperatorError {
     fn new(message: String) -> OperatorError {
-        let status = None;
-        OperatorError { status, message }
+        OperatorError {
+            status: None,
+            message,
+        }
     }
 }
 

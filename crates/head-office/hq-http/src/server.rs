@@ -168,8 +168,7 @@ fn decode_cbor<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
 }
 
 fn parse_id<T: std::str::FromStr<Err = model::IdError>>(text: &str) -> Result<T, Problem> {
-    text.parse()
-        .map_err(|error: model::IdError| Problem::bad_request(error.to_string()))
+    text.parse().map_err(Problem::bad_request)
 }
 
 fn random_bytes<const N: usize>() -> Result<[u8; N], Problem> {
@@ -179,7 +178,7 @@ fn random_bytes<const N: usize>() -> Result<[u8; N], Problem> {
 }
 
 /// Returns head office's wall-clock time in Unix milliseconds.
-pub(crate) fn now_ms() -> u64 {
+pub fn now_ms() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
     since.map_or(0, |since| {
         u64::try_from(since.as_millis()).unwrap_or(u64::MAX)

@@ -102,6 +102,7 @@ pub(crate) struct VerifiedSignature {
     pub request_id: [u8; 16],
     /// The time after which the signature is no longer accepted.
     pub expires_ms: u64,
+    created_ms: u64,
     digest: String,
 }
 
@@ -114,8 +115,8 @@ impl VerifiedSignature {
         if !headers.contains_key(SIGNATURE) {
             return Err(SignatureError::Missing);
         }
-        let (verified, created_ms) = verify(line, headers).ok_or(SignatureError::Invalid)?;
-        if created_ms.abs_diff(now_ms) > SKEW_MS_MAX {
+        let verified = verify(line, headers).ok_or(SignatureError::Invalid)?;
+        if verified.created_ms.abs_diff(now_ms) > SKEW_MS_MAX {
             return Err(SignatureError::Stale);
         }
         Ok(verified)
@@ -129,8 +130,8 @@ impl VerifiedSignature {
     }
 }
 
-/// Returns the signature and its creation time, if the headers follow the profile and the signature is valid.
-fn verify(line: RequestLine<'_>, headers: &HeaderMap) -> Option<(VerifiedSignature, u64)> {
+/// Returns the signature if it is valid and the headers follow the profile. This does not check its age.
+fn verify(line: RequestLine<'_>, headers: &HeaderMap) -> Option<VerifiedSignature> {
     let header = |name: &str| headers.get(name)?.to_str().ok();
     let digest = header(CONTENT_DIGEST)?;
     let parameters = header(SIGNATURE_INPUT)?.strip_prefix("s=")?;
@@ -143,13 +144,13 @@ fn verify(line: RequestLine<'_>, headers: &HeaderMap) -> Option<(VerifiedSignatu
     let base = line.base(digest, parameters);
     let key = ledger::public_key_of(peer)?;
     key.verify_strict(base.as_bytes(), &signature).ok()?;
-    let verified = VerifiedSignature {
+    Some(VerifiedSignature {
         peer: peer.to_owned(),
         request_id: *blake3::hash(base.as_bytes()).as_bytes().first_chunk()?,
         expires_ms: created_ms.checked_add(SKEW_MS_MAX)?,
+        created_ms,
         digest: digest.to_owned(),
-    };
-    Some((verified, created_ms))
+    })
 }
 
 fn content_digest(body: &[u8]) -> String {

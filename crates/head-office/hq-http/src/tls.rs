@@ -4,7 +4,6 @@
 //! the same one and it survives a restore. Clients identify it by its fingerprint alone, so neither its names
 //! nor a lane's clock matter.
 
-use std::fmt;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -19,24 +18,13 @@ use sha2::{Digest, Sha256};
 use tokio_rustls::TlsAcceptor;
 
 /// The SHA-256 hash of a certificate in DER form.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{}", hex::encode(_0))]
 pub struct CertificateFingerprint(pub [u8; 32]);
 
 impl CertificateFingerprint {
     fn of(certificate: &CertificateDer<'_>) -> CertificateFingerprint {
         CertificateFingerprint(Sha256::digest(certificate).into())
-    }
-
-    pub(crate) fn from_hex(digits: &str) -> Option<CertificateFingerprint> {
-        let mut bytes = [0; 32];
-        hex::decode_to_slice(digits, &mut bytes).ok()?;
-        Some(CertificateFingerprint(bytes))
-    }
-}
-
-impl fmt::Display for CertificateFingerprint {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&hex::encode(self.0))
     }
 }
 
@@ -71,7 +59,6 @@ pub enum TlsError {
     Database(#[from] HqError),
 }
 
-#[derive(Clone)]
 pub(crate) struct ServerTls {
     pub acceptor: TlsAcceptor,
     /// The fingerprint that clients pin, or `None` for a supplied certificate.
@@ -118,7 +105,7 @@ impl ServerTls {
     }
 }
 
-fn unusable(error: impl fmt::Display) -> TlsError {
+fn unusable(error: impl ToString) -> TlsError {
     TlsError::Unusable(error.to_string())
 }
 

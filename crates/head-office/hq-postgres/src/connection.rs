@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use futures::future::try_join_all;
 use futures::{SinkExt, TryStreamExt};
-use hq::HqError;
-use hq::sql::{SqlConnection, SqlRow, SqlValue, TxMode};
+use hq::sql::{Params, SqlConnection, SqlRow, TxMode};
+use hq::{HqError, Result};
 use tokio::runtime::{Builder, Runtime};
 use tokio_postgres::error::{Severity, SqlState};
 use tokio_postgres::types::{FromSql, Type};
@@ -23,7 +23,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The time allowed for a response. It exceeds `statement_timeout`, so it expires only if the server is gone.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(40);
 /// The time allowed for a migration, which may have to index a large table.
-const SCRIPT_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
+const SCRIPT_TIMEOUT: Duration = Duration::from_hours(24);
 /// The number of SQL texts whose prepared statements are cached.
 const CACHED_STATEMENTS_MAX: usize = 1_024;
 
@@ -157,7 +157,7 @@ fn run_within<T>(
 }
 
 impl PostgresConnection {
-    pub fn open(address: &PostgresAddress) -> Result<PostgresConnection, HqError> {
+    pub fn open(address: &PostgresAddress) -> Result<PostgresConnection> {
         let session = Session::open(address).map_err(|reason| {
             HqError::Unavailable(format!(
                 "cannot connect to PostgreSQL ({reason}): check the database URL, and that the \
@@ -177,7 +177,7 @@ impl PostgresConnection {
         &self,
         timeout: Duration,
         call: impl AsyncFnOnce(&Client) -> Result<T, Error>,
-    ) -> Result<T, HqError> {
+    ) -> Result<T> {
         let mut session = self.session.borrow_mut();
         let Some(Session {
             client,
@@ -196,12 +196,12 @@ impl PostgresConnection {
         })
     }
 
-    fn run(&self, timeout: Duration, sql: &str) -> Result<(), HqError> {
+    fn run(&self, timeout: Duration, sql: &str) -> Result<()> {
         self.call(timeout, async |client| client.batch_execute(sql).await)
     }
 
     /// Starts a transaction, on a new connection if the old one turns out to be broken.
-    fn begin(&self, mode: TxMode) -> Result<(), HqError> {
+    fn begin(&self, mode: TxMode) -> Result<()> {
         let begin = match mode {
             TxMode::Read => "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY",
             TxMode::Write => "BEGIN ISOLATION LEVEL READ COMMITTED",
@@ -225,7 +225,7 @@ impl PostgresConnection {
         self.run(CONNECT_TIMEOUT, begin)
     }
 
-    fn prepare(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Statement, HqError> {
+    fn prepare(&self, sql: &str, params: &[Params]) -> Result<Statement> {
         let types = parameter_types(params);
         if let Some(session) = self.session.borrow().as_ref()
             && let Some(variants) = session.statements.get(sql)
@@ -253,11 +253,7 @@ impl PostgresConnection {
 }
 
 impl SqlConnection for PostgresConnection {
-    fn transact(
-        &self,
-        mode: TxMode,
-        body: &mut dyn FnMut() -> Result<(), HqError>,
-    ) -> Result<(), HqError> {
+    fn transact(&self, mode: TxMode, body: &mut dyn FnMut() -> Result<()>) -> Result<()> {
         self.begin(mode)?;
         let outcome = body().and_then(|()| self.failure.take().map_or(Ok(()), Err));
         if outcome.is_ok() {
@@ -269,7 +265,7 @@ impl SqlConnection for PostgresConnection {
         outcome
     }
 
-    fn execute_script(&self, sql: &str) -> Result<(), HqError> {
+    fn execute_script(&self, sql: &str) -> Result<()> {
         // Text columns sort by bytes, as in SQLite, whatever the database's locale is.
         let sql = sql
             .replace(" TEXT", " TEXT COLLATE \"C\"")
@@ -280,7 +276,7 @@ impl SqlConnection for PostgresConnection {
         )
     }
 
-    fn execute_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<u64, HqError> {
+    fn execute_each(&self, sql: &str, params: &[Params]) -> Result<u64> {
         let statement = self.prepare(sql, params)?;
         self.call(RESPONSE_TIMEOUT, async |client| {
             // Each request is sent when its future is first polled, which pipelines them in order.
@@ -291,7 +287,7 @@ impl SqlConnection for PostgresConnection {
         })
     }
 
-    fn query_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>, HqError> {
+    fn query_each(&self, sql: &str, params: &[Params]) -> Result<Vec<SqlRow>> {
         let statement = &self.prepare(sql, params)?;
         self.call(RESPONSE_TIMEOUT, async |client| {
             let requests = params.iter().map(|list| async move {
@@ -301,18 +297,13 @@ impl SqlConnection for PostgresConnection {
             let rows = try_join_all(requests).await?.into_iter().flatten();
             rows.map(|row| {
                 let values = (0..row.len()).map(|index| Ok(row.try_get::<_, Column>(index)?.0));
-                values.collect::<Result<_, Error>>().map(SqlRow)
+                values.collect::<Result<SqlRow, Error>>()
             })
             .collect()
         })
     }
 
-    fn insert_rows(
-        &self,
-        table: &str,
-        columns: &[&str],
-        rows: &[Vec<SqlValue>],
-    ) -> Result<(), HqError> {
+    fn insert_rows(&self, table: &str, columns: &[&str], rows: &[Params]) -> Result<()> {
         let columns = columns.join(", ");
         let copy = format!("COPY {table} ({columns}) FROM STDIN (FORMAT binary)");
         let statement = self.prepare(&copy, &[])?;

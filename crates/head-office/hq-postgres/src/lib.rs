@@ -10,7 +10,7 @@ mod connection;
 mod values;
 
 use hq::sql::SqlConnection;
-use hq::{HqConnections, HqError};
+use hq::{HqConnections, Result};
 
 pub use address::PostgresAddress;
 pub use connection::PostgresConnection;
@@ -21,9 +21,9 @@ const WRITERS: usize = 2;
 const UPLOADERS: usize = 2;
 
 /// Opens the connections of one head office process. It blocks, so it must not run on an async runtime.
-pub fn connect(url: &str) -> Result<HqConnections, HqError> {
+pub fn connect(url: &str) -> Result<HqConnections> {
     let address = PostgresAddress::parse(url)?;
-    let open = |count: usize| -> Result<Vec<Box<dyn SqlConnection>>, HqError> {
+    let open = |count: usize| -> Result<Vec<Box<dyn SqlConnection>>> {
         let open_one = |_| Ok(Box::new(PostgresConnection::open(&address)?) as _);
         (0..count).map(open_one).collect()
     };

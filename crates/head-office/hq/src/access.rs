@@ -10,14 +10,15 @@
 use std::collections::BTreeSet;
 
 use admin::{AccessScope, Actor, Permit};
+use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::sql::{Cbor, SqlRow, Tx, params};
+use crate::health::DAY_MS;
+use crate::sql::{Cbor, Tx, params, sql_row};
 use crate::stock::region_of;
-use crate::{HeadOffice, HqError, Paged, PublishScope, Result, bail};
+use crate::{HeadOffice, Paged, PublishScope, Result, bail};
 
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const TOKEN_DAYS_MAX: u32 = 366;
 const NAME_CHARS_MAX: usize = 64;
 
@@ -27,10 +28,10 @@ pub fn require_permit(actor: &Actor, permit: Permit) -> Result<()> {
         return Ok(());
     }
 
-    let all_of = |scopes: &&[AccessScope]| {
-        Vec::from_iter(scopes.iter().map(ToString::to_string)).join(" and the ")
-    };
-    let scopes = Vec::from_iter(permit.access_scopes().iter().map(all_of)).join(" or the ");
+    let alternatives = permit.access_scopes().iter();
+    let scopes = alternatives
+        .map(|all| all.iter().join(" and the "))
+        .join(" or the ");
     bail!(
         Forbidden,
         "This request needs the {scopes} scope: ask an admin for access."
@@ -83,7 +84,7 @@ pub(crate) fn end_credentials(tx: &Tx<'_>, account: &str) -> Result<()> {
     let sql = "DELETE FROM api_token WHERE created_by = $1
                RETURNING id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
                          revoked_ms";
-    for token in tx.query(sql, params![user], read_token)? {
+    for token in tx.fetch::<HqToken>(sql, params![user])? {
         cancel_codes(tx, &token.actor().name)?;
     }
     cancel_codes(tx, &user)
@@ -117,6 +118,18 @@ pub struct HqToken {
     pub expires_ms: u64,
     pub revoked_ms: Option<u64>,
 }
+
+sql_row!(HqToken {
+    id,
+    name,
+    is_session,
+    scopes: Cbor::into_inner,
+    region: optional_region,
+    created_by,
+    created_ms,
+    expires_ms,
+    revoked_ms: |ms: u64| (ms != 0).then_some(ms)
+});
 
 impl HqToken {
     /// Returns the token's permits, and the name under which its changes are audited.
@@ -203,12 +216,11 @@ impl HeadOffice {
     pub async fn find_token(&self, secret: &str, now_ms: u64) -> Result<Option<HqToken>> {
         let secret = Secret::new(secret.to_owned());
         self.read(move |tx| {
-            tx.query_opt(
+            tx.fetch_opt(
                 "SELECT id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
                         revoked_ms
                  FROM api_token WHERE id = $1 AND hash = $2 AND revoked_ms = 0 AND expires_ms > $3",
-                params![secret.id, *secret.hash.as_bytes(), now_ms],
-                read_token,
+                params![secret.id, secret.hash.as_bytes(), now_ms],
             )
         })
         .await
@@ -217,12 +229,11 @@ impl HeadOffice {
     /// Lists tokens and sessions in the order of their ids.
     pub async fn tokens(&self, after: String, limit: usize) -> Result<Paged<HqToken>> {
         let rows = self.read(move |tx| {
-            tx.query(
+            tx.fetch::<HqToken>(
                 "SELECT id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
                         revoked_ms
                  FROM api_token WHERE id > $1 ORDER BY id LIMIT $2",
                 params![after, limit + 1],
-                read_token,
             )
         });
         Ok(Paged::from_rows(rows.await?, limit, |last| last.id.clone()))
@@ -236,12 +247,12 @@ impl HeadOffice {
                 "SELECT id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
                               revoked_ms
                        FROM api_token WHERE id = $1 FOR UPDATE";
-            let found = tx.query_opt(sql, params![id], read_token)?;
-            let token = found.ok_or_else(|| {
-                HqError::NotFound(format!(
+            let Some(token) = tx.fetch_opt::<HqToken>(sql, params![id])? else {
+                bail!(
+                    NotFound,
                     "there is no token {id}: see `lanemesh hq token list`"
-                ))
-            })?;
+                );
+            };
             let holder = token.actor().name;
             if holder != actor.name {
                 require_for_chain(&actor, Permit::Admin)?;
@@ -274,7 +285,7 @@ impl HeadOffice {
 
     /// Checks that the database answers queries.
     pub async fn check_database(&self) -> Result<()> {
-        self.read(|tx| tx.query("SELECT id FROM audit_head", params![], |_| Ok(())))
+        self.read(|tx| tx.exists("SELECT id FROM audit_head", params![]))
             .await
             .map(drop)
     }
@@ -293,7 +304,7 @@ pub(crate) fn issue(
          VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, 0)",
         params![
             token.id,
-            *secret.hash.as_bytes(),
+            secret.hash.as_bytes(),
             token.name,
             token.is_session,
             Cbor(&token.scopes),
@@ -303,34 +314,17 @@ pub(crate) fn issue(
             token.expires_ms
         ],
     )?;
-    let scopes: Vec<String> = token.scopes.iter().map(ToString::to_string).collect();
     let detail = format!(
         "{} ({}) with {} for {}",
         token.name,
         token.id,
-        scopes.join(", "),
+        token.scopes.iter().join(", "),
         token.region.as_deref().unwrap_or("the chain")
     );
     tx.audit(&token.created_by, action, &detail, token.created_ms)?;
     Ok(IssuedHqToken {
         secret: secret.text.clone(),
         token,
-    })
-}
-
-fn read_token(row: &SqlRow) -> Result<HqToken> {
-    let scopes = row.cbor(3)?;
-    let revoked_ms: u64 = row.get(8)?;
-    Ok(HqToken {
-        id: row.get(0)?,
-        name: row.get(1)?,
-        is_session: row.get(2)?,
-        scopes,
-        region: optional_region(row.get(4)?),
-        created_by: row.get(5)?,
-        created_ms: row.get(6)?,
-        expires_ms: row.get(7)?,
-        revoked_ms: (revoked_ms != 0).then_some(revoked_ms),
     })
 }
 

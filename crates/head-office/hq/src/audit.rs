@@ -6,7 +6,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::sql::{Tx, from_columns, params};
+use crate::sql::{Tx, params, sql_row};
 use crate::{HeadOffice, Paged, Result};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -20,15 +20,22 @@ pub struct AuditRecord {
     pub detail: String,
 }
 
+sql_row!(AuditRecord {
+    number,
+    at_ms,
+    actor,
+    action,
+    detail
+});
+
 impl Tx<'_> {
     /// Appends a record. `detail` must not contain secrets.
     pub fn audit(&self, actor: &str, action: &str, detail: &str, now_ms: u64) -> Result<()> {
-        self.execute(
+        let number: u64 = self.fetch_one(
             "INSERT INTO audit_head (id, number) VALUES (1, 1)
-         ON CONFLICT (id) DO UPDATE SET number = audit_head.number + 1",
+         ON CONFLICT (id) DO UPDATE SET number = audit_head.number + 1 RETURNING number",
             params![],
         )?;
-        let number: u64 = self.fetch_one("SELECT number FROM audit_head", params![])?;
         self.run(
             "INSERT INTO audit (number, at_ms, actor, action, detail) VALUES ($1, $2, $3, $4, $5)",
             params![number, now_ms, actor, action, detail],
@@ -46,20 +53,12 @@ impl HeadOffice {
     /// Returns up to `limit` records that follow the record numbered `after`, oldest first.
     pub async fn audit_log(&self, after: u64, limit: usize) -> Result<Paged<AuditRecord>> {
         let rows = self.read(move |tx| {
-            tx.query(
+            tx.fetch::<AuditRecord>(
                 "SELECT number, at_ms, actor, action, detail FROM audit
                  WHERE number > $1 ORDER BY number LIMIT $2",
                 params![after, limit + 1],
-                from_columns!(AuditRecord {
-                    number,
-                    at_ms,
-                    actor,
-                    action,
-                    detail
-                }),
             )
         });
-        let cursor = |last: &AuditRecord| last.number.to_string();
-        Ok(Paged::from_rows(rows.await?, limit, cursor))
+        Ok(Paged::from_rows(rows.await?, limit, |last| last.number))
     }
 }

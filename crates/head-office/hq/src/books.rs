@@ -2,10 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ledger::{DayBooks, DayTotal, Fact, Liabilities, StoreBooks, StoreId, StoreLiabilities};
-use model::{
-    AccountClass, BookSettings, BusinessDay, ClosedBooks, DrawerEvent, Event, StockDayTotals,
-};
+use ledger::{DayBooks, DayTotal, Liabilities, StoreBooks, StoreId, StoreLiabilities};
+use model::{AccountClass, BusinessDay, ClosedBooks, DrawerEvent, Event, StockDayTotals};
 use money::Currency;
 
 use crate::ingest::NewEntry;
@@ -19,16 +17,12 @@ const BOOK_DAYS_MAX: usize = 92;
 /// Records the books of the days that `entries` close.
 pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<()> {
     for entry in entries {
-        if let Fact::Register {
-            event:
-                Event::Drawer(DrawerEvent::StoreClosed {
-                    day,
-                    books: Some(books),
-                    at,
-                    ..
-                }),
+        if let Some(Event::Drawer(DrawerEvent::StoreClosed {
+            day,
+            books: Some(books),
+            at,
             ..
-        } = &entry.body.fact
+        })) = entry.event()
         {
             let stock = crate::stock::day_totals(tx, store, day)?.unwrap_or_default();
             let sql = "INSERT INTO closed_books (store, day, lane, closed_ms, books, earlier_stock)
@@ -80,13 +74,6 @@ fn stock_in(closed: &ClosedBooks) -> StockDayTotals {
     totals
 }
 
-/// Returns the settings with which a store last closed a day.
-fn last_settings(tx: &Tx<'_>, store: StoreId) -> Result<BookSettings> {
-    let sql = "SELECT books FROM closed_books WHERE store = $1 ORDER BY day DESC LIMIT 1";
-    let last = tx.decode_opt::<ClosedBooks>(sql, params![store])?;
-    Ok(last.map(|last| last.settings).unwrap_or_default())
-}
-
 fn books(
     tx: &Tx<'_>,
     store: StoreId,
@@ -111,23 +98,21 @@ fn books(
     let range = || params![store, from, to];
     let mut days = BTreeMap::new();
     let sql = "SELECT day, total FROM total WHERE store = $1 AND day >= $2 AND day <= $3";
-    tx.query(sql, range(), |row| {
-        let total: DayTotal = row.cbor(1)?;
+    for (day, Cbor::<DayTotal>(total)) in tx.fetch(sql, range())? {
         currency = total.currency;
-        of(&mut days, row.get(0)?).add_total(&total);
-        Ok(())
-    })?;
-    for (day, sums) in transfer_postings(tx, store, (&from, &to))? {
+        of(&mut days, day).add_total(&total);
+    }
+    for (day, sums) in transfer_postings(tx, store, &from, &to)? {
         of(&mut days, day).changes.add_postings(&sums);
     }
     let sql = "SELECT day, totals FROM stock_day WHERE store = $1 AND day >= $2 AND day <= $3";
-    let stock = tx.query(sql, range(), |row| Ok((row.get(0)?, row.cbor(1)?)))?;
+    let stock = tx.query(sql, range(), |(day, Cbor(totals))| (day, totals))?;
     let mut stock: BTreeMap<BusinessDay, StockDayTotals> = stock.into_iter().collect();
     // The last row of a day counts: the close that the store kept, and until it has said so the earliest.
     let sql = "SELECT day, books, earlier_stock FROM closed_books
                WHERE store = $1 AND day >= $2 AND day <= $3 ORDER BY is_kept, closed_ms DESC, lane";
-    let closes = tx.query(sql, range(), |row| {
-        Ok((row.get(0)?, (row.cbor(1)?, row.cbor(2)?)))
+    let closes = tx.query(sql, range(), |(day, Cbor(closed), Cbor(stock))| {
+        (day, (closed, stock))
     })?;
     let closes: BTreeMap<BusinessDay, (ClosedBooks, StockDayTotals)> = closes.into_iter().collect();
     for (day, (closed, earlier_stock)) in closes {
@@ -141,11 +126,15 @@ fn books(
     for (day, totals) in &stock {
         of(&mut days, *day).add_stock(totals);
     }
+
+    // The settings are those with which the store last closed a day.
+    let sql = "SELECT books FROM closed_books WHERE store = $1 ORDER BY day DESC LIMIT 1";
+    let last = tx.decode_opt::<ClosedBooks>(sql, params![store])?;
     Ok(StoreBooks {
         store,
         name,
         currency,
-        settings: last_settings(tx, store)?,
+        settings: last.map(|last| last.settings).unwrap_or_default(),
         days: days.into_values().collect(),
         next,
     })

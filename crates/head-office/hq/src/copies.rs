@@ -12,7 +12,7 @@ use providers::SharedDisk;
 use storage::ReadOnlyDatabase;
 
 use crate::migrations::check_version;
-use crate::sql::{SqlConnection, SqlRow, SqlValue, Tx, TxMode, params};
+use crate::sql::{SqlConnection, SqlValue, Tx, TxMode, params};
 use crate::sqlite::{self, HQ_DATABASE, Sqlite};
 use crate::workers::write_alone;
 use crate::{HqError, MIGRATIONS, Result, SchemaTable, bail, migrate, schema_tables};
@@ -49,16 +49,19 @@ fn state(tx: &Tx<'_>) -> Result<Option<String>> {
 }
 
 fn check_state(tx: &Tx<'_>, may_have_moved: bool) -> Result<()> {
-    let problem = match state(tx)?.as_deref() {
-        None => return Ok(()),
-        Some(MOVED) if may_have_moved => return Ok(()),
-        Some(MOVED) => "this head office has moved to PostgreSQL: pass --database with its URL",
-        Some(_) => {
+    match state(tx)?.as_deref() {
+        None => Ok(()),
+        Some(MOVED) if may_have_moved => Ok(()),
+        Some(MOVED) => bail!(
+            Conflict,
+            "this head office has moved to PostgreSQL: pass --database with its URL"
+        ),
+        Some(_) => bail!(
+            Conflict,
             "this database is an unfinished copy: repeat the `lanemesh hq move`, `backup` or \
              `restore` command that was interrupted"
-        }
-    };
-    Err(HqError::Conflict(problem.to_owned()))
+        ),
+    }
 }
 
 fn set_state(tx: &Tx<'_>, state: &str, attempt: u64) -> Result<()> {
@@ -224,6 +227,5 @@ fn read_rows(
     let filter = filter(table, after);
     let last = after.len() + 1;
     let select = format!("SELECT {columns} FROM {name} {filter} ORDER BY {key} LIMIT ${last}");
-    let rows = connection.query_each(&select, &[[after, &params![limit]].concat()])?;
-    Ok(rows.into_iter().map(|SqlRow(values)| values).collect())
+    connection.query_each(&select, &[[after, &params![limit]].concat()])
 }

@@ -20,7 +20,7 @@ use wire::{
 };
 
 use crate::health::HOUR_MS;
-use crate::sql::{Cbor, Tx, from_columns, params};
+use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, Result, bail};
 pub use changes::CUSTOMER_CHANGES_MAX;
 use changes::Sender;
@@ -40,23 +40,23 @@ struct Stored {
     published: i64,
 }
 
-fn decode(bytes: &[u8]) -> Result<CustomerRecord> {
-    CustomerRecord::from_bytes(bytes)
+fn decode(bytes: Vec<u8>) -> Result<CustomerRecord> {
+    CustomerRecord::from_bytes(&bytes)
         .map_err(|error| HqError::Database(format!("a customer is damaged: {}", error.reason)))
 }
 
 fn load(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>> {
     let sql = "SELECT v.record, c.version, c.published FROM customer c
                JOIN customer_version v ON v.version = c.version WHERE c.customer = $1";
-    tx.query_opt(sql, params![id.0], |row| {
-        let bytes: Vec<u8> = row.get(0)?;
-        Ok(Stored {
-            record: decode(&bytes)?,
-            version: row.get(1)?,
-            bytes: bytes.len(),
-            published: row.get(2)?,
-        })
-    })
+    let Some((bytes, version, published)) = tx.fetch_opt(sql, params![id.0])? else {
+        return Ok(None);
+    };
+    Ok(Some(Stored {
+        bytes: Vec::len(&bytes),
+        record: decode(bytes)?,
+        version,
+        published,
+    }))
 }
 
 fn wipe_version(tx: &Tx<'_>, version: u64, bytes: usize) -> Result<()> {
@@ -66,11 +66,8 @@ fn wipe_version(tx: &Tx<'_>, version: u64, bytes: usize) -> Result<()> {
 
 fn position(tx: &Tx<'_>) -> Result<Option<CustomerCursor>> {
     let sql = "SELECT generation, issued FROM customer_counter";
-    tx.query_opt(
-        sql,
-        params![],
-        from_columns!(CustomerCursor { generation, change }),
-    )
+    let found = tx.fetch_opt(sql, params![])?;
+    Ok(found.map(|(generation, change)| CustomerCursor { generation, change }))
 }
 
 /// Returns whether a store's cursor shows that the database was rolled back, for example with PostgreSQL's own
@@ -211,8 +208,14 @@ impl<'a> Directory<'a> {
                        DO UPDATE SET applied_index = $3, currency = $4, history = $5
                        WHERE customer_total.applied_index <= $3 AND customer_total.history <> $5";
             let index = request.applied_index;
-            let currency = request.currency.code();
-            let params = params![id.0, store, index, currency, Cbor(bounded(history.clone()))];
+
+            let params = params![
+                id.0,
+                store,
+                index,
+                request.currency,
+                Cbor(bounded(history.clone()))
+            ];
             if is_wanted && self.tx.execute(sql, params)? > 0 {
                 self.announce(id)?;
             }
@@ -251,18 +254,19 @@ fn read_page(
     let sql = "SELECT c.last_change, v.record FROM customer c
                JOIN customer_version v ON v.version = c.version
                WHERE c.last_change > $1 ORDER BY c.last_change LIMIT $2";
-    let rows = tx.query(sql, params![change, CUSTOMERS_PER_MESSAGE_MAX], |row| {
-        Ok((row.get::<u64>(0)?, decode(&row.get::<Vec<u8>>(1)?)?))
-    })?;
+    let mut rows = Vec::new();
+    for (change, bytes) in tx.fetch(sql, params![change, CUSTOMERS_PER_MESSAGE_MAX])? {
+        rows.push((change, decode(bytes)?));
+    }
+
     let sql = "SELECT customer, history FROM customer_total
                WHERE customer = $1 AND store <> $2 AND currency = $3 ORDER BY store";
     let keys = rows.iter().map(|(_, it)| params![it.id.0, store, currency]);
     let mut elsewhere: BTreeMap<String, PurchaseHistory> = BTreeMap::new();
-    tx.query_each(sql, keys, |row| {
-        let history = row.cbor(1)?;
-        elsewhere.entry(row.get(0)?).or_default().merge(history);
-        Ok(())
-    })?;
+    for (customer, Cbor(history)) in tx.fetch_each(sql, keys)? {
+        elsewhere.entry(customer).or_default().merge(history);
+    }
+
     let mut page = HqCustomerPage {
         cursor: CustomerCursor { generation, change },
         has_more: rows.len() == CUSTOMERS_PER_MESSAGE_MAX,
@@ -294,8 +298,8 @@ pub(crate) fn resume_after_restore(tx: &Tx<'_>, now_ms: u64) -> Result<()> {
 
 fn not_found(id: &CustomerId) -> HqError {
     HqError::NotFound(format!(
-        "the chain has no customer {id:.60}: check the number",
-        id = id.0
+        "the chain has no customer {:.60}: check the number",
+        id.0
     ))
 }
 

@@ -12,7 +12,7 @@ use wire::{HqEnrollRequest, HqEnrolled, HqLaneKeys, HqStoreProfile, HqTopic};
 
 use crate::access::authorize;
 use crate::keyring::{KEYS_MAX, KeyStanding, Keyring};
-use crate::sql::{Tx, from_columns, params};
+use crate::sql::{Tx, params, sql_row};
 use crate::{HeadOffice, HqError, PublishScope, Result, bail};
 
 /// How long an enrollment code is valid.
@@ -52,6 +52,11 @@ pub struct OwnCertificate {
     pub certificate_pem: String,
     pub key_pem: String,
 }
+
+sql_row!(OwnCertificate {
+    certificate_pem,
+    key_pem
+});
 
 struct StoredCode {
     offer: EnrollmentOffer,
@@ -120,8 +125,38 @@ impl HeadOffice {
     ) -> Result<HqEnrolled> {
         let peer = peer.to_owned();
         let hash = hash_enrollment_secret(&request.secret);
-        self.write(move |tx| redeem(tx, hash, &peer, &request.profile, now_ms))
-            .await
+        self.write(move |tx| {
+            let store = request.profile.store;
+            // The update locks the row, so only one of several concurrent requests claims the code. Any error below
+            // rolls the claim back.
+            let claimed = tx.execute(
+                "UPDATE enrollment_code SET used_store = $1, used_peer = $2
+                 WHERE secret_hash = $3 AND used_store IS NULL",
+                params![store, peer, hash],
+            )?;
+
+            let code = find_code(tx, hash)?;
+            if code.used_by != Some((store, peer.clone())) {
+                return Err(refuse_code("has already been used"));
+            }
+            if claimed == 0 {
+                authenticate(tx, store, &peer)?;
+                return enrollment(tx, store);
+            }
+            if now_ms >= code.expires_ms {
+                return Err(refuse_code("has expired"));
+            }
+            if code.offer.store.is_some_and(|only| only != store) {
+                return Err(refuse_code("was issued for another store"));
+            }
+
+            admit(tx, &code.offer, &request.profile, now_ms)?;
+            let actor = format!("lane {}", authenticate(tx, store, &peer)?);
+            let detail = format!("{}, store {store}", code.offer.name);
+            tx.audit(&actor, "enroll-store", &detail, now_ms)?;
+            enrollment(tx, store)
+        })
+        .await
     }
 
     /// Enrolls a new store without a code. This is for tests, simulations and benchmarks, and has no route.
@@ -317,14 +352,7 @@ impl HeadOffice {
                 params![candidate.certificate_pem, candidate.key_pem],
             )?;
             let select = "SELECT certificate_pem, key_pem FROM own_certificate WHERE id = 1";
-            tx.query_one(
-                select,
-                params![],
-                from_columns!(OwnCertificate {
-                    certificate_pem,
-                    key_pem
-                }),
-            )
+            tx.fetch_one(select, params![])
         })
         .await
     }
@@ -342,59 +370,23 @@ fn refuse_code(reason: &str) -> HqError {
 }
 
 fn find_code(tx: &Tx<'_>, hash: [u8; 32]) -> Result<StoredCode> {
-    let code = tx.query_opt(
+    let code = tx.fetch_opt(
         "SELECT name, region, for_store, expires_ms, used_store, used_peer FROM enrollment_code
          WHERE secret_hash = $1",
         params![hash],
-        |row| {
-            Ok(StoredCode {
-                offer: EnrollmentOffer {
-                    name: row.get(0)?,
-                    region: row.get(1)?,
-                    store: row.get(2)?,
-                },
-                expires_ms: row.get(3)?,
-                used_by: Option::zip(row.get(4)?, row.get::<Option<String>>(5)?),
-            })
-        },
     )?;
-    code.ok_or_else(|| refuse_code("is unknown or has expired"))
-}
+    let (name, region, store, expires_ms, used_store, used_peer) =
+        code.ok_or_else(|| refuse_code("is unknown or has expired"))?;
 
-fn redeem(
-    tx: &Tx<'_>,
-    hash: [u8; 32],
-    peer: &str,
-    profile: &HqStoreProfile,
-    now_ms: u64,
-) -> Result<HqEnrolled> {
-    let store = profile.store;
-    // The update locks the row, so only one of several concurrent requests claims the code. Any error below
-    // rolls the claim back.
-    let claimed = tx.execute(
-        "UPDATE enrollment_code SET used_store = $1, used_peer = $2
-         WHERE secret_hash = $3 AND used_store IS NULL",
-        params![store, peer, hash],
-    )?;
-    let code = find_code(tx, hash)?;
-    if code.used_by != Some((store, peer.to_owned())) {
-        return Err(refuse_code("has already been used"));
-    }
-    if claimed == 0 {
-        authenticate(tx, store, peer)?;
-        return enrollment(tx, store);
-    }
-    if now_ms >= code.expires_ms {
-        return Err(refuse_code("has expired"));
-    }
-    if code.offer.store.is_some_and(|only| only != store) {
-        return Err(refuse_code("was issued for another store"));
-    }
-    admit(tx, &code.offer, profile, now_ms)?;
-    let actor = format!("lane {}", authenticate(tx, store, peer)?);
-    let detail = format!("{}, store {store}", code.offer.name);
-    tx.audit(&actor, "enroll-store", &detail, now_ms)?;
-    enrollment(tx, store)
+    Ok(StoredCode {
+        offer: EnrollmentOffer {
+            name,
+            region,
+            store,
+        },
+        expires_ms,
+        used_by: Option::zip(used_store, used_peer),
+    })
 }
 
 fn admit(
@@ -456,12 +448,9 @@ fn close_store(tx: &Tx<'_>, store: StoreId, now_ms: u64) -> Result<()> {
 
 fn enrollment(tx: &Tx<'_>, store: StoreId) -> Result<HqEnrolled> {
     let select = "SELECT name, region FROM store WHERE store = $1";
-    let found = tx.query_opt(
-        select,
-        params![store],
-        from_columns!(HqEnrolled { name, region }),
-    )?;
-    found.ok_or(HqError::UnknownStore(store))
+    let found = tx.fetch_opt(select, params![store])?;
+    let (name, region) = found.ok_or(HqError::UnknownStore(store))?;
+    Ok(HqEnrolled { name, region })
 }
 
 fn authenticate(tx: &Tx<'_>, store: StoreId, peer: &str) -> Result<LaneId> {

@@ -1,5 +1,6 @@
 //! Head office errors, with messages that say what to do.
 
+use itertools::Itertools;
 use ledger::{LaneId, StoreId};
 use storage::StorageError;
 
@@ -12,12 +13,10 @@ macro_rules! bail {
 pub(crate) use bail;
 
 fn in_english(questions: &[admin::Question]) -> String {
-    Vec::from_iter(
-        questions
-            .iter()
-            .map(|it| it.localize(catalog::Language::English)),
-    )
-    .join(" ")
+    questions
+        .iter()
+        .map(|it| it.localize(catalog::Language::English))
+        .join(" ")
 }
 
 #[derive(Clone, Debug, thiserror::Error)]

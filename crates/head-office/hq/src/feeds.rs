@@ -9,13 +9,12 @@
 mod lines;
 
 use std::collections::BTreeMap;
-use std::fmt;
-use std::str::FromStr;
 
+use itertools::Itertools;
 use ledger::{LaneId, Seq, StoreId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use strum::{EnumString, IntoStaticStr, VariantNames};
 
 use crate::ingest::NewEntry;
 use crate::sql::{Cbor, Tx, params};
@@ -30,9 +29,22 @@ const ASSIGNED_ROWS_MAX: usize = 64;
 const PAGE_CHUNKS_MAX: usize = 256;
 
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    EnumString,
+    IntoStaticStr,
+    VariantNames,
 )]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case", parse_err_ty = HqError, parse_err_fn = unknown_feed)]
 pub enum Feed {
     Receipts,
     Stock,
@@ -41,38 +53,20 @@ pub enum Feed {
 }
 
 impl Feed {
-    pub const ALL: [Feed; 4] = [
-        Feed::Receipts,
-        Feed::Stock,
-        Feed::Customers,
-        Feed::Exceptions,
-    ];
-
     /// Returns the feed's name in URLs.
     pub fn name(self) -> &'static str {
-        match self {
-            Feed::Receipts => "receipts",
-            Feed::Stock => "stock",
-            Feed::Customers => "customers",
-            Feed::Exceptions => "exceptions",
-        }
+        self.into()
     }
 }
 
-impl FromStr for Feed {
-    type Err = HqError;
-
-    fn from_str(name: &str) -> Result<Feed> {
-        let feed = Feed::ALL.into_iter().find(|feed| feed.name() == name);
-        feed.ok_or_else(|| {
-            let names = Feed::ALL.map(Feed::name).join(", ");
-            HqError::NotFound(format!("there is no such feed: choose one of {names}"))
-        })
-    }
+fn unknown_feed(_: &str) -> HqError {
+    let names = Feed::VARIANTS.join(", ");
+    HqError::NotFound(format!("there is no such feed: choose one of {names}"))
 }
 
 /// The last position that a reader has seen in each shard of one feed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{}.{}", feed.name(), positions.iter().join("."))]
 pub struct FeedCursor {
     feed: Feed,
     positions: [u64; SHARDS],
@@ -89,19 +83,13 @@ impl FeedCursor {
             let numbers: Option<Vec<u64>> = numbers.map(|number| number.parse().ok()).collect();
             numbers?.try_into().ok()
         };
-        let positions = text.map_or(Some([0; SHARDS]), parse).ok_or_else(|| {
-            let reason =
-                "the cursor does not belong to this feed: send the one from the last response";
-            HqError::Invalid(reason.to_owned())
-        })?;
+        let Some(positions) = text.map_or(Some([0; SHARDS]), parse) else {
+            bail!(
+                Invalid,
+                "the cursor does not belong to this feed: send the one from the last response"
+            );
+        };
         Ok(FeedCursor { feed, positions })
-    }
-}
-
-impl fmt::Display for FeedCursor {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.feed.name())?;
-        (self.positions.iter()).try_for_each(|position| write!(f, ".{position}"))
     }
 }
 
@@ -138,18 +126,6 @@ pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
     enqueue(tx, store, &items)
 }
 
-/// Adds a newly quarantined entry to the exceptions feed. The store must be locked.
-pub(crate) fn record_exception(
-    tx: &Tx<'_>,
-    store: StoreId,
-    lane: LaneId,
-    seq: Seq,
-    reason: &str,
-) -> Result<()> {
-    let line = json!({ "store": store, "lane": lane, "seq": seq, "quarantined": reason });
-    record_line(tx, store, &line)
-}
-
 /// Adds a line to the exceptions feed. The store must be locked.
 pub(crate) fn record_line(tx: &Tx<'_>, store: StoreId, line: &serde_json::Value) -> Result<()> {
     let item = Item::Line(line.to_string());
@@ -167,11 +143,6 @@ fn enqueue(tx: &Tx<'_>, store: StoreId, items: &Items) -> Result<()> {
     tx.defer(sql, vec![params![store, shard, Cbor(items)]])
 }
 
-fn has_pending(tx: &Tx<'_>) -> Result<bool> {
-    let sql = "SELECT shard FROM feed_pending LIMIT 1";
-    tx.exists(sql, params![])
-}
-
 /// Moves queued items to their positions. Returns whether a shard had more rows than one call handles.
 fn assign_positions(tx: &Tx<'_>) -> Result<bool> {
     // Every transaction locks all shards in the same order, so two of them cannot deadlock.
@@ -180,9 +151,9 @@ fn assign_positions(tx: &Tx<'_>) -> Result<bool> {
     tx.execute_each(create, shards)?;
     let lock = "SELECT heads FROM feed_shard WHERE shard = $1 FOR UPDATE";
     let shards = (0..SHARDS).map(|shard| params![shard]);
-    let heads: Vec<Cbor<Positions>> = tx.query_each(lock, shards, |row| row.get(0))?;
+    let heads: Vec<Positions> = tx.decode_each(lock, shards)?;
     let mut has_more = false;
-    for (shard, Cbor(mut heads)) in heads.into_iter().enumerate() {
+    for (shard, mut heads) in heads.into_iter().enumerate() {
         let sql = "SELECT store, number, items FROM feed_pending WHERE shard = $1
                    ORDER BY number, store LIMIT $2";
         let pending: Vec<(StoreId, u64, Cbor<Items>)> =
@@ -203,7 +174,9 @@ fn assign_positions(tx: &Tx<'_>) -> Result<bool> {
         }
         let columns = ["shard", "feed", "place", "store", "items"];
         tx.insert_rows("feed_chunk", &columns, chunks)?;
-        let done = (pending.iter()).map(|(store, number, _)| params![store, number]);
+        let done = pending
+            .iter()
+            .map(|(store, number, _)| params![store, number]);
         let sql = "DELETE FROM feed_pending WHERE store = $1 AND number = $2";
         tx.execute_each(sql, done)?;
         let sql = "UPDATE feed_shard SET heads = $2 WHERE shard = $1";
@@ -214,13 +187,12 @@ fn assign_positions(tx: &Tx<'_>) -> Result<bool> {
 
 fn heads(tx: &Tx<'_>, feed: Feed) -> Result<[u64; SHARDS]> {
     let mut heads = [0; SHARDS];
-    tx.query("SELECT shard, heads FROM feed_shard", params![], |row| {
-        let positions: Positions = row.cbor(1)?;
-        if let Some(head) = heads.get_mut(row.get::<usize>(0)?) {
+    let sql = "SELECT shard, heads FROM feed_shard";
+    for (shard, Cbor(positions)) in tx.fetch::<(usize, Cbor<Positions>)>(sql, params![])? {
+        if let Some(head) = heads.get_mut(shard) {
             *head = positions.get(&feed).copied().unwrap_or(0);
         }
-        Ok(())
-    })?;
+    }
     Ok(heads)
 }
 
@@ -237,7 +209,7 @@ fn read_page(
     limit: usize,
 ) -> Result<FeedPage> {
     let feed = cursor.feed;
-    let heads = heads(tx, cursor.feed)?;
+    let heads = heads(tx, feed)?;
     if cursor
         .positions
         .iter()
@@ -251,8 +223,9 @@ fn read_page(
         );
     }
     // The shard that is furthest behind goes first, so that a busy shard cannot starve the others.
-    let mut shards = Vec::from_iter((0..SHARDS).filter(|at| cursor.positions[*at] < heads[*at]));
-    shards.sort_by_key(|at| std::cmp::Reverse(heads[*at] - cursor.positions[*at]));
+    let shards = (0..SHARDS)
+        .filter(|at| cursor.positions[*at] < heads[*at])
+        .sorted_by_key(|at| std::cmp::Reverse(heads[*at] - cursor.positions[*at]));
     let mut lines = Vec::new();
     for shard in shards {
         if lines.len() >= limit {
@@ -282,7 +255,9 @@ fn read_page(
 impl HeadOffice {
     /// Assigns positions to queued items. Returns whether some are left.
     pub(crate) async fn advance_feeds(&self) -> Result<bool> {
-        Ok(self.read(has_pending).await? && self.write(assign_positions).await?)
+        let has_pending =
+            self.read(|tx| tx.exists("SELECT shard FROM feed_pending LIMIT 1", params![]));
+        Ok(has_pending.await? && self.write(assign_positions).await?)
     }
 
     /// Returns the lines after `cursor`, for the stores in `region` or else for all stores. A page ends at

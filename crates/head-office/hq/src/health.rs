@@ -10,7 +10,6 @@ mod facts;
 mod outbox;
 mod problems;
 mod record;
-mod standing;
 mod status;
 
 pub use alerts::{ALERT_CHECK_INTERVAL, AlertCause, ChainAlert};
@@ -18,14 +17,13 @@ pub use days::{Completeness, DayFinding, DayFindingKind, DayVerdict, DaysQuery};
 pub use outbox::{
     AlertChannel, AlertDelivery, AlertDestination, AlertNotice, DestinationSummary, NoticeBody,
 };
-pub(crate) use problems::HOUR_MS;
 pub use problems::LaneIncident;
 pub(crate) use record::{contact, heartbeat, record, recount};
-pub use standing::StoreStanding;
-pub use status::{LaneContactState, LaneHealth, StoreCondition, StoreHealthSummary, StoreOutage};
+pub use status::{LaneHealth, StoreCondition, StoreHealthSummary, StoreOutage, StoreStanding};
 
 const MINUTE_MS: u64 = 60_000;
-const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
+pub(crate) const HOUR_MS: u64 = 60 * MINUTE_MS;
+pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 /// A store is out of contact once it has missed three heartbeats.
 const CONTACT_TIMEOUT_MS: u64 = 90_000;
 
@@ -36,7 +34,7 @@ pub(crate) fn printable(text: &str, chars_max: usize) -> String {
 }
 
 /// Parses the cursor of a list.
-fn parse_cursor<T: std::str::FromStr>(after: Option<&str>) -> Result<Option<T>, crate::HqError> {
+fn parse_cursor<T: std::str::FromStr>(after: Option<&str>) -> crate::Result<Option<T>> {
     after.map(str::parse).transpose().map_err(|_| {
         crate::HqError::Invalid("`after` is not valid: pass `next` from the previous page".into())
     })

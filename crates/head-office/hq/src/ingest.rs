@@ -12,11 +12,11 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::{DayTotal, Entry, Head, LaneId, StoreId};
-use model::{BusinessDay, Event, SaleEvent};
+use model::BusinessDay;
 use wire::{Heads, HqAck, HqBatch, HqJournal, HqJournals, journals_digest};
 
 use crate::segments::{self, Branch, Segment};
-use crate::sql::{Cbor, SqlValue, Tx, params};
+use crate::sql::{Cbor, Params, Tx, params};
 use crate::{HeadOffice, HqError, Result, bail, feeds, health, sharing};
 
 pub(crate) use forks::StoredFork;
@@ -80,17 +80,23 @@ pub(crate) fn ingest_group(tx: &Tx<'_>, uploads: &[&Upload]) -> Result<Vec<Resul
     let mut ingestion = Ingestion::lock(tx, uploads.iter().map(|upload| upload.store()).collect())?;
     let mut responses = vec![Ok(HqAck::default()); uploads.len()];
     let mut admitted = Vec::new();
+    let mut contacts = Vec::new();
     for (index, upload) in sorted {
         match ingestion.admit(&upload.batch) {
             Ok(()) => {
-                ingestion.record_contact(upload)?;
+                contacts.push(ingestion.record_contact(upload)?);
                 let placed = ingestion.place(upload.store(), &upload.batch.entries, upload.now_ms);
                 admitted.push((index, upload, placed?));
             }
             Err(error) => responses[index] = Err(error),
         }
     }
-    ingestion.save_contacts()?;
+    tx.run_each(
+        "UPDATE store SET last_seen_ms = $2, name = CASE WHEN name = '' THEN $3 ELSE name END
+         WHERE store = $1",
+        contacts,
+    )?;
+
     // The hooks read journals, so they must see every entry of the group.
     ingestion.save_journals()?;
     let batches = admitted.iter();
@@ -158,9 +164,8 @@ struct Ingestion<'a> {
     stores: BTreeMap<StoreId, LockedStore>,
     /// The stores that may have salvaged receipts.
     salvaging: BTreeSet<StoreId>,
-    unsaved_contacts: Vec<Vec<SqlValue>>,
     journals: BTreeMap<(StoreId, LaneId), Journal>,
-    unsaved_segments: Vec<Vec<SqlValue>>,
+    unsaved_segments: Vec<Params>,
     /// The totals loaded so far. `None` means that the day has no postings.
     totals: BTreeMap<TotalKey, Option<DayTotal>>,
     changed_totals: BTreeSet<TotalKey>,
@@ -174,50 +179,49 @@ impl<'a> Ingestion<'a> {
     /// Locks the stores and loads their journals.
     fn lock(tx: &'a Tx<'a>, stores: BTreeSet<StoreId>) -> Result<Ingestion<'a>> {
         let keys = Vec::from_iter(stores.iter().map(|store| params![store]));
-        let stores = tx.query_each(
+        let rows = tx.fetch_each(
             "SELECT store, revoked_ms, last_seen_ms FROM store WHERE store = $1 FOR UPDATE",
             keys.clone(),
-            |row| {
-                let store = LockedStore {
-                    is_revoked: row.get(1)?,
-                    last_seen_ms: row.get(2)?,
-                };
-                Ok((row.get::<StoreId>(0)?, store))
-            },
         )?;
+        let mut stores = BTreeMap::new();
+        for (store, is_revoked, last_seen_ms) in rows {
+            let locked = LockedStore {
+                is_revoked,
+                last_seen_ms,
+            };
+            stores.insert(store, locked);
+        }
+
         let salvaging = tx.fetch_each(
             "SELECT store FROM salvaged_receipt WHERE store = $1 LIMIT 1",
             keys.clone(),
         )?;
-        let journals = tx.query_each(
+
+        let rows = tx.fetch_each(
             "SELECT store, lane, number, name, next_seq, hash, forks, quarantined, forked_ms
              FROM lane WHERE store = $1",
             keys,
-            |row| {
-                let store = row.get(0)?;
-                let lane = row.get(1)?;
-                let next_seq = row.get(4)?;
-                let hash = row.get(5)?;
-                let forks: Option<Cbor<_>> = row.get(6)?;
-                let journal = Journal {
-                    main: Branch::main(store, lane),
-                    number: row.get(2)?,
-                    name: row.get(3)?,
-                    head: Head { next_seq, hash },
-                    forks: forks.map_or_else(Vec::new, |forks| forks.0),
-                    quarantined: row.get(7)?,
-                    forked_ms: row.get(8)?,
-                    is_changed: false,
-                };
-                Ok(((store, lane), journal))
-            },
         )?;
+        let mut journals = BTreeMap::new();
+        for (store, lane, number, name, next_seq, hash, forks, quarantined, forked_ms) in rows {
+            let journal = Journal {
+                main: Branch::main(store, lane),
+                number,
+                name,
+                head: Head { next_seq, hash },
+                forks: Option::map_or(forks, Vec::new(), Cbor::into_inner),
+                quarantined,
+                forked_ms,
+                is_changed: false,
+            };
+            journals.insert((store, lane), journal);
+        }
+
         Ok(Ingestion {
             tx,
-            stores: BTreeMap::from_iter(stores),
+            stores,
             salvaging: BTreeSet::from_iter(salvaging),
-            unsaved_contacts: Vec::new(),
-            journals: BTreeMap::from_iter(journals),
+            journals,
             unsaved_segments: Vec::new(),
             totals: BTreeMap::new(),
             changed_totals: BTreeSet::new(),
@@ -271,8 +275,9 @@ impl<'a> Ingestion<'a> {
         Ok(())
     }
 
-    /// Records that a store has uploaded. It names itself only if it was enrolled without a name.
-    fn record_contact(&mut self, upload: &Upload) -> Result<()> {
+    /// Records that a store has uploaded, and returns the new values for its row. A store names itself only if it
+    /// was enrolled without a name.
+    fn record_contact(&mut self, upload: &Upload) -> Result<Params> {
         let store = upload.store();
         let now_ms = upload.now_ms;
         let locked = self.stores.get_mut(&store);
@@ -280,16 +285,8 @@ impl<'a> Ingestion<'a> {
         let previous_ms = std::mem::replace(&mut locked.last_seen_ms, now_ms);
         let roster = upload.batch.header.roster.as_ref();
         let name = roster.map_or_else(String::new, |roster| shorten(&roster.store_name));
-        self.unsaved_contacts.push(params![store, now_ms, name]);
-        health::contact(self.tx, store, previous_ms, now_ms)
-    }
-
-    fn save_contacts(&mut self) -> Result<()> {
-        self.tx.run_each(
-            "UPDATE store SET last_seen_ms = $2, name = CASE WHEN name = '' THEN $3 ELSE name END
-             WHERE store = $1",
-            std::mem::take(&mut self.unsaved_contacts),
-        )
+        health::contact(self.tx, store, previous_ms, now_ms)?;
+        Ok(params![store, now_ms, name])
     }
 
     /// Adds each run to the branch that it continues.
@@ -314,7 +311,11 @@ impl<'a> Ingestion<'a> {
         journal.head = run.heads[run.heads.len() - 1];
         journal.is_changed = true;
         let row = segment.row(journal.main);
-        if !(run.entries.iter()).any(|_| failpoints::every(60, "hq-forgets-an-entry")) {
+        if !run
+            .entries
+            .iter()
+            .any(|_| failpoints::every(60, "hq-forgets-an-entry"))
+        {
             self.unsaved_segments.push(row);
         }
     }
@@ -432,7 +433,7 @@ impl<'a> Ingestion<'a> {
         } else {
             &counted
         };
-        self.load_totals([(store, posted)].into_iter())?;
+        self.load_totals([(store, posted)])?;
         for entry in posted {
             if let Some((event, day)) = posted_event(&entry.body)
                 && let Some(dated) = event.postings()
@@ -440,11 +441,9 @@ impl<'a> Ingestion<'a> {
                 let key = (store, day, entry.body.lane);
                 let total = self.totals.entry(key).or_default();
                 if let Err(error) = DayTotal::add_to(total, event, &dated) {
-                    let subject = match event {
-                        Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                            format!("receipt {}", receipt.id)
-                        }
-                        _ => "the entry".to_owned(),
+                    let subject = match event.receipt() {
+                        Some(receipt) => format!("receipt {}", receipt.id),
+                        None => "the entry".to_owned(),
                     };
                     let reason = format!("{subject} is not in the totals: {error}");
                     report((entry.lane, entry.seq), reason);
@@ -464,7 +463,7 @@ impl<'a> Ingestion<'a> {
     /// Loads the totals that the postings in `batches` belong to, unless they are loaded already.
     fn load_totals<'e>(
         &mut self,
-        batches: impl Iterator<Item = (StoreId, &'e [NewEntry])>,
+        batches: impl IntoIterator<Item = (StoreId, &'e [NewEntry])>,
     ) -> Result<()> {
         let mut missing = Vec::new();
         for (store, entries) in batches {
@@ -478,14 +477,13 @@ impl<'a> Ingestion<'a> {
                 }
             }
         }
-        self.totals.extend(self.tx.query_each(
+        let rows = self.tx.fetch_each(
             "SELECT store, day, lane, total FROM total WHERE store = $1 AND day = $2 AND lane = $3",
             missing,
-            |row| {
-                let key: TotalKey = (row.get(0)?, row.get(1)?, row.get(2)?);
-                Ok((key, Some(row.cbor::<DayTotal>(3)?)))
-            },
-        )?);
+        )?;
+        for (store, day, lane, Cbor(total)) in rows {
+            self.totals.insert((store, day, lane), Some(total));
+        }
         Ok(())
     }
 
@@ -518,7 +516,9 @@ impl<'a> Ingestion<'a> {
         let journal = self.journal(store, entry.lane);
         journal.quarantined += 1;
         journal.is_changed = true;
-        feeds::record_exception(self.tx, store, entry.lane, entry.seq, reason)
+
+        let line = serde_json::json!({ "store": store, "lane": entry.lane, "seq": entry.seq, "quarantined": reason });
+        feeds::record_line(self.tx, store, &line)
     }
 
     fn save_journals(&mut self) -> Result<()> {

@@ -13,7 +13,7 @@ use wire::PackedEntries;
 
 use crate::ingest::StoredFork;
 use crate::segments::Branch;
-use crate::sql::{Cbor, SqlRow, Tx, params};
+use crate::sql::{Cbor, Tx, params, sql_row};
 use crate::{HeadOffice, HqError, Paged, Result, bail, page_limit};
 
 /// The maximum number of entries in one page of a lane's journal.
@@ -134,6 +134,15 @@ pub struct QuarantinedEntry {
     pub stored: bool,
 }
 
+sql_row!(QuarantinedEntry {
+    store,
+    lane,
+    seq,
+    hash,
+    reason,
+    stored
+});
+
 /// Selects a page of a list that is ordered by store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StoreListing {
@@ -155,19 +164,16 @@ impl StoreListing {
 
     /// Returns a field of the cursor, or `None` on the first page.
     fn cursor<T: FromStr>(&self, field: usize) -> Result<Option<T>> {
-        let parse = |after: &String| {
-            let value = after
-                .split('.')
-                .nth(field)
-                .and_then(|text| text.parse().ok());
-            value.ok_or_else(|| {
-                HqError::Invalid(
-                    "the cursor is not valid: pass the `next` value of the previous page"
-                        .to_owned(),
-                )
-            })
+        let Some(after) = &self.after else {
+            return Ok(None);
         };
-        self.after.as_ref().map(parse).transpose()
+        match after.split('.').nth(field).map(str::parse) {
+            Some(Ok(value)) => Ok(Some(value)),
+            _ => bail!(
+                Invalid,
+                "the cursor is not valid: pass the `next` value of the previous page"
+            ),
+        }
     }
 
     /// Collects up to `limit` rows from the selected stores. `read` is given a store, whether the cursor is in
@@ -181,7 +187,7 @@ impl StoreListing {
         let cursor: Option<StoreId> = self.cursor(0)?;
         let first = cursor.max(self.store).unwrap_or(StoreId([0; 16]));
         let last = self.store.unwrap_or(StoreId([u8::MAX; 16]));
-        let stores: Vec<StoreId> = tx.fetch(
+        let stores = tx.fetch(
             "SELECT store FROM store
              WHERE store >= $1 AND store <= $2 AND (CAST($3 AS TEXT) IS NULL OR region = $3)
              ORDER BY store",
@@ -209,7 +215,7 @@ impl HeadOffice {
     pub async fn stores_page(&self, listing: StoreListing) -> Result<Paged<StoreSummary>> {
         let limit = page_limit(listing.limit);
         let rows = self.read(move |tx| stores(tx, &listing, limit + 1)).await?;
-        Ok(Paged::from_rows(rows, limit, |last| last.store.to_string()))
+        Ok(Paged::from_rows(rows, limit, |last| last.store))
     }
 
     /// Returns totals ordered by store, day and lane id.
@@ -325,19 +331,15 @@ pub(crate) fn entry_page(
     limit: usize,
 ) -> Result<EntryPage> {
     let Branch { store, lane, id } = branch;
-    let select = "SELECT enrolled_ms FROM store WHERE store = $1";
-    tx.query_opt(select, params![store], |_| Ok(()))?
-        .ok_or(HqError::UnknownStore(store))?;
+    crate::stock::region_of(tx, store)?.ok_or(HqError::UnknownStore(store))?;
     let select = "SELECT lane, number, name, next_seq, hash, forks FROM lane
                   WHERE store = $1 AND lane = $2";
-    let summary = tx.query_opt(select, params![store, lane], lane_summary)?;
-    let summary = summary.ok_or(HqError::UnknownLane { store, lane })?;
+    let summary = tx.fetch_opt(select, params![store, lane])?;
+    let summary: LaneSummary = summary.ok_or(HqError::UnknownLane { store, lane })?;
     let next_seq = match summary.forks.iter().find(|fork| fork.id == id) {
         Some(fork) => fork.from + fork.entries,
         None if id == 0 => summary.entries + 1,
-        None => {
-            bail!(NotFound, "lane {lane} has no fork {id}: check the id");
-        }
+        None => bail!(NotFound, "lane {lane} has no fork {id}: check the id"),
     };
     let entries = branch.read(tx, from, limit.clamp(1, PAGE_ENTRIES_MAX), PAGE_BYTES_MAX)?;
     let next = entries.last().map(|last| last.seq + 1);
@@ -353,20 +355,18 @@ pub(crate) fn entry_page(
     })
 }
 
-fn lane_summary(row: &SqlRow) -> Result<LaneSummary> {
-    let forks: Option<Cbor<Vec<StoredFork>>> = row.get(5)?;
-    Ok(LaneSummary {
-        lane: row.get(0)?,
-        number: row.get(1)?,
-        name: row.get(2)?,
-        entries: row.get::<Seq>(3)?.saturating_sub(1),
-        hash: row.get(4)?,
-        forks: forks
-            .iter()
-            .flat_map(|forks| &forks.0)
-            .map(StoredFork::summary)
-            .collect(),
-    })
+sql_row!(LaneSummary {
+    lane,
+    number,
+    name,
+    entries: |next_seq: Seq| next_seq.saturating_sub(1),
+    hash,
+    forks: fork_summaries
+});
+
+fn fork_summaries(stored: Option<Cbor<Vec<StoredFork>>>) -> Vec<ForkSummary> {
+    let forks = stored.iter().flat_map(|forks| &forks.0);
+    forks.map(StoredFork::summary).collect()
 }
 
 pub(crate) fn stores(
@@ -378,29 +378,28 @@ pub(crate) fn stores(
         if is_at_cursor {
             return Ok(Vec::new());
         }
-        let mut quarantined = 0;
-        let lanes = tx.query(
-            "SELECT lane, number, name, next_seq, hash, forks, quarantined FROM lane
+        let lanes: Vec<LaneSummary> = tx.fetch(
+            "SELECT lane, number, name, next_seq, hash, forks FROM lane
              WHERE store = $1 ORDER BY number, lane",
             params![store],
-            |row| {
-                quarantined += row.get::<u64>(6)?;
-                lane_summary(row)
-            },
         )?;
-        let select = "SELECT name, region, revoked_ms, last_seen_ms FROM store WHERE store = $1";
-        tx.query_one(select, params![store], |row| {
-            Ok(vec![StoreSummary {
-                store,
-                name: row.get(0)?,
-                region: row.get(1)?,
-                is_revoked: row.get(2)?,
-                entries: lanes.iter().map(|lane| lane.entries).sum(),
-                quarantined,
-                last_seen_ms: row.get(3)?,
-                lanes,
-            }])
-        })
+        let select = "SELECT name, region, revoked_ms, last_seen_ms,
+                          (SELECT CAST(coalesce(sum(quarantined), 0) AS BIGINT)
+                           FROM lane WHERE store = $1)
+                      FROM store WHERE store = $1";
+        let (name, region, is_revoked, last_seen_ms, quarantined) =
+            tx.fetch_one(select, params![store])?;
+
+        Ok(vec![StoreSummary {
+            store,
+            name,
+            region,
+            is_revoked,
+            entries: lanes.iter().map(|lane| lane.entries).sum(),
+            quarantined,
+            last_seen_ms,
+            lanes,
+        }])
     })
 }
 
@@ -411,7 +410,9 @@ pub(crate) fn totals(
     to: Option<BusinessDay>,
     limit: usize,
 ) -> Result<Vec<TotalRow>> {
-    if let Some((from, to)) = from.zip(to).filter(|(from, to)| from > to) {
+    if let Some((from, to)) = from.zip(to)
+        && from > to
+    {
         bail!(
             Invalid,
             "the date range ends on {to}, before it starts on {from}: swap the dates"
@@ -435,14 +436,12 @@ pub(crate) fn totals(
                  AND (total.day > $2 OR total.lane > $3)
              ORDER BY total.day, total.lane LIMIT $5",
             params![store, day, lane, to, limit],
-            |row| {
-                Ok(TotalRow {
-                    store,
-                    day: row.get(0)?,
-                    lane: row.get(1)?,
-                    lane_number: row.get(2)?,
-                    total: row.cbor::<DayTotal>(3)?.figures(),
-                })
+            |(day, lane, lane_number, Cbor::<DayTotal>(total))| TotalRow {
+                store,
+                day,
+                lane,
+                lane_number,
+                total: total.figures(),
             },
         )
     })
@@ -464,21 +463,12 @@ pub(crate) fn quarantined(
             Some(lane) if is_at_cursor => lane.0.to_vec(),
             _ => Vec::new(),
         };
-        tx.query(
-            "SELECT lane, seq, hash, reason, CAST(CASE WHEN bytes IS NULL THEN 1 ELSE 0 END AS BIGINT)
+        tx.fetch(
+            "SELECT store, lane, seq, hash, reason,
+                    CAST(CASE WHEN bytes IS NULL THEN 1 ELSE 0 END AS BIGINT)
              FROM quarantine WHERE store = $1 AND (lane, seq, hash) > ($2, $3, $4)
              ORDER BY lane, seq, hash LIMIT $5",
             params![store, lane, seq, hash, limit],
-            |row| {
-                Ok(QuarantinedEntry {
-                    store,
-                    lane: row.get(0)?,
-                    seq: row.get(1)?,
-                    hash: row.get(2)?,
-                    reason: row.get(3)?,
-                    stored: row.get(4)?,
-                })
-            },
         )
     })
 }

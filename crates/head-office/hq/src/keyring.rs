@@ -10,9 +10,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use derive_more::{Deref, DerefMut};
 use ledger::{Certificate, LaneId, LaneKeys, LaneVerifier, StoreId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use strum::{Display, EnumIs, EnumString};
 use wire::{HqLaneKey, HqLaneKeys};
 
 use crate::Result;
@@ -22,8 +24,21 @@ use crate::sql::{FromSqlValue, SqlValue, ToSqlValue, Tx, params};
 pub(crate) const KEYS_MAX: usize = 2_000;
 
 /// Whether head office accepts a key, and if not, what would change that.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    Display,
+    EnumIs,
+    EnumString,
+)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum KeyStanding {
     /// The key speaks for its store.
     Active,
@@ -35,29 +50,15 @@ pub enum KeyStanding {
     Revoked,
 }
 
-impl KeyStanding {
-    const ALL: [KeyStanding; 4] = [Self::Active, Self::Suspended, Self::Retired, Self::Revoked];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Active => "active",
-            Self::Suspended => "suspended",
-            Self::Retired => "retired",
-            Self::Revoked => "revoked",
-        }
-    }
-}
-
 impl ToSqlValue for KeyStanding {
     fn to_sql_value(&self) -> SqlValue {
-        self.name().to_sql_value()
+        self.to_string().to_sql_value()
     }
 }
 
 impl FromSqlValue for KeyStanding {
     fn from_sql_value(value: &SqlValue) -> Option<Self> {
-        let name = String::from_sql_value(value)?;
-        Self::ALL.into_iter().find(|known| known.name() == name)
+        String::from_sql_value(value)?.parse().ok()
     }
 }
 
@@ -79,31 +80,32 @@ impl Key {
     /// A thief could use either to pose as another lane, or to make an operator revoke the wrong key.
     fn conflicts_with(&self, listed: &HqLaneKey, standing: KeyStanding) -> bool {
         match (self.lane == listed.lane, self.peer == listed.peer) {
-            (true, false) => self.standing != KeyStanding::Suspended,
-            (false, true) => self.standing == KeyStanding::Active && standing == self.standing,
+            (true, false) => !self.standing.is_suspended(),
+            (false, true) => self.standing.is_active() && standing == self.standing,
             _ => false,
         }
     }
 }
 
 /// A store's keys by number.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Deref, DerefMut)]
 pub(crate) struct Keyring(pub BTreeMap<u64, Key>);
 
 impl Keyring {
     pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<Keyring> {
         let keys = tx.query(
-            "SELECT number, lane, peer, standing, endorsed_by, is_expelled FROM lane_key WHERE store = $1",
+            "SELECT number, lane, peer, standing, endorsed_by, is_expelled
+             FROM lane_key WHERE store = $1",
             params![store],
-            |row| {
+            |(number, lane, peer, standing, endorsed_by, is_expelled)| {
                 let key = Key {
-                    lane: row.get(1)?,
-                    peer: row.get(2)?,
-                    standing: row.get(3)?,
-                    endorsed_by: row.get(4)?,
- is_expelled: row.get(5)?,
+                    lane,
+                    peer,
+                    standing,
+                    endorsed_by,
+                    is_expelled,
                 };
-                Ok((row.get(0)?, key))
+                (number, key)
             },
         )?;
         Ok(Keyring(keys.into_iter().collect()))
@@ -111,31 +113,25 @@ impl Keyring {
 
     /// Stores the differences from `before`, and returns a description of them. The store must be locked.
     pub fn save(&self, tx: &Tx<'_>, store: StoreId, before: &Keyring) -> Result<String> {
-        let removed = before.0.keys().filter(|n| !self.0.contains_key(n));
+        let removed = before.keys().filter(|n| !self.contains_key(n));
         tx.execute_each(
             "DELETE FROM lane_key WHERE store = $1 AND number = $2",
             removed.map(|number| params![store, number]),
         )?;
         let mut rows = Vec::new();
-        let mut changes = Vec::new();
+        let mut changes = vec![format!("store {store}")];
         for (number, key) in &self.0 {
-            if before.0.get(number) != Some(key) {
-                let Key {
-                    lane,
-                    peer,
-                    standing,
-                    ..
-                } = key;
+            if before.get(number) != Some(key) {
                 rows.push(params![
                     store,
                     number,
-                    lane,
-                    peer,
-                    standing,
+                    key.lane,
+                    key.peer,
+                    key.standing,
                     key.endorsed_by,
                     key.is_expelled
                 ]);
-                changes.push(format!("lane {lane} is {}", standing.name()));
+                changes.push(format!("lane {} is {}", key.lane, key.standing));
             }
         }
         tx.execute_each(
@@ -146,14 +142,13 @@ impl Keyring {
                  is_expelled = excluded.is_expelled",
             rows,
         )?;
-        changes.insert(0, format!("store {store}"));
         Ok(changes.join(", "))
     }
 
     /// Replaces all keys except the revoked ones with the lanes that were presented with an enrollment code.
     pub fn reset(&mut self, lanes: &HqLaneKeys) {
-        self.0.retain(|_, key| key.standing == KeyStanding::Revoked);
-        for key in self.0.values_mut() {
+        self.retain(|_, key| key.standing.is_revoked());
+        for key in self.values_mut() {
             key.endorsed_by = None;
         }
         self.add_all(lanes, None);
@@ -161,8 +156,8 @@ impl Keyring {
 
     /// Applies a report that was signed with the key `peer`. Changes nothing unless that key is active.
     pub fn apply_report(&mut self, peer: &str, lanes: &HqLaneKeys) {
-        let own = |key: &Key| key.peer == peer && key.standing == KeyStanding::Active;
-        let Some((&signer, _)) = self.0.iter().find(|(_, key)| own(key)) else {
+        let own = |key: &Key| key.peer == peer && key.standing.is_active();
+        let Some((&signer, _)) = self.iter().find(|(_, key)| own(key)) else {
             return;
         };
         let active = self.numbers(&lanes.active);
@@ -180,10 +175,7 @@ impl Keyring {
         certificate: &Certificate,
         verifier: &dyn LaneVerifier,
     ) {
-        let active = self
-            .0
-            .values()
-            .filter(|key| key.standing == KeyStanding::Active);
+        let active = self.values().filter(|key| key.standing.is_active());
         let peers = active.map(|key| (key.lane, key.peer.clone())).collect();
         let mut proven = LaneKeys { store, peers };
         let mut trusted = proven.peers.clone();
@@ -213,7 +205,7 @@ impl Keyring {
     /// once a lane has endorsed them.
     pub fn add_unendorsed(&mut self, lanes: &[HqLaneKey]) {
         for listed in lanes {
-            if self.0.values().all(|key| key.lane != listed.lane) {
+            if self.values().all(|key| key.lane != listed.lane) {
                 self.add(listed, KeyStanding::Suspended, None);
             }
         }
@@ -221,11 +213,11 @@ impl Keyring {
 
     /// Revokes the keys of one lane, or of all lanes. Returns `false` if there are none.
     pub fn revoke(&mut self, lane: Option<LaneId>) -> bool {
-        let mut chosen = Vec::from_iter(self.0.values());
+        let mut chosen = Vec::from_iter(self.values());
         if let Some(lane) = lane {
             chosen.retain(|key| key.lane == lane);
             // A suspended key may be a thief's claim to another lane's id, so it is only the last resort.
-            chosen.sort_by_key(|key| key.standing == KeyStanding::Suspended);
+            chosen.sort_by_key(|key| key.standing.is_suspended());
             chosen.truncate(1);
         }
         let peers: BTreeSet<String> = chosen.iter().map(|key| key.peer.clone()).collect();
@@ -244,10 +236,9 @@ impl Keyring {
     /// Returns the store's active lanes that it must retire.
     pub fn expelled(&self, active: &[HqLaneKey]) -> Vec<LaneId> {
         let is_expelled = |listed: &&HqLaneKey| match self.find(listed) {
-            Some(number) => self.0[&number].is_expelled,
+            Some(number) => self[&number].is_expelled,
             // The machine may have rejoined under a new id, which is never recorded for a revoked key.
             None => self
-                .0
                 .values()
                 .any(|key| key.is_expelled && key.peer == listed.peer),
         };
@@ -259,7 +250,7 @@ impl Keyring {
     }
 
     fn find(&self, listed: &HqLaneKey) -> Option<u64> {
-        let mut keys = self.0.iter();
+        let mut keys = self.iter();
         let found = keys.find(|(_, key)| key.lane == listed.lane && key.peer == listed.peer);
         found.map(|(number, _)| *number)
     }
@@ -269,8 +260,8 @@ impl Keyring {
     }
 
     fn add_all(&mut self, lanes: &HqLaneKeys, endorser: Option<u64>) {
-        let keys = self.0.values();
-        let revoked = keys.filter(|key| key.standing == KeyStanding::Revoked);
+        let keys = self.values();
+        let revoked = keys.filter(|key| key.standing.is_revoked());
         let revoked: BTreeSet<String> = revoked.map(|key| key.peer.clone()).collect();
         let active = lanes.active.iter().map(|key| (key, KeyStanding::Active));
         // Unknown retired lanes are stored too, so that a lane that is behind cannot endorse them later.
@@ -283,26 +274,21 @@ impl Keyring {
     }
 
     fn add(&mut self, listed: &HqLaneKey, standing: KeyStanding, endorsed_by: Option<u64>) {
-        let is_retiring = standing == KeyStanding::Retired;
         let is_disputed = self
-            .0
             .values()
             .any(|key| key.conflicts_with(listed, standing));
-        let kept = self
-            .0
-            .values()
-            .filter(|key| key.standing != KeyStanding::Revoked);
+        let kept = self.values().filter(|key| !key.standing.is_revoked());
         let has_room = kept.count() < KEYS_MAX;
-        let known = self.find(listed).and_then(|number| self.0.get_mut(&number));
+        let known = self.find(listed).and_then(|number| self.get_mut(&number));
         if let Some(key) = known {
-            if is_retiring {
+            if standing.is_retired() {
                 key.standing = standing;
-            } else if key.standing == KeyStanding::Suspended && !is_disputed {
+            } else if key.standing.is_suspended() && !is_disputed {
                 key.standing = standing;
                 key.endorsed_by = endorsed_by;
             }
         } else if has_room && !is_disputed {
-            let number = self.0.last_key_value().map_or(1, |(last, _)| last + 1);
+            let number = self.last_key_value().map_or(1, |(last, _)| last + 1);
             let key = Key {
                 lane: listed.lane,
                 peer: listed.peer.clone(),
@@ -310,7 +296,7 @@ impl Keyring {
                 endorsed_by,
                 is_expelled: false,
             };
-            self.0.insert(number, key);
+            self.insert(number, key);
         }
     }
 
@@ -320,10 +306,10 @@ impl Keyring {
             return;
         }
         let is_doubtful = |number: &u64| {
-            let chain = std::iter::successors(Some(*number), |n| self.0.get(n)?.endorsed_by);
+            let chain = std::iter::successors(Some(*number), |n| self.get(n)?.endorsed_by);
             for (steps, link) in chain.enumerate() {
                 // Keys that endorse each other in a circle have no claim to be trusted.
-                if distrusted.contains(&link) || steps > self.0.len() {
+                if distrusted.contains(&link) || steps > self.len() {
                     return true;
                 }
                 if confirmed.contains(&link) {
@@ -332,9 +318,9 @@ impl Keyring {
             }
             false
         };
-        let doubtful: BTreeSet<u64> = self.0.keys().copied().filter(is_doubtful).collect();
+        let doubtful: BTreeSet<u64> = self.keys().copied().filter(is_doubtful).collect();
         for (number, key) in &mut self.0 {
-            if key.standing == KeyStanding::Active && doubtful.contains(number) {
+            if key.standing.is_active() && doubtful.contains(number) {
                 key.standing = KeyStanding::Suspended;
             }
         }

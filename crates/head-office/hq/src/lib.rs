@@ -14,7 +14,7 @@
 //! [`HeadOffice`] implements all of this once, in SQL that runs on both SQLite and PostgreSQL (see [`sql`]).
 
 mod access;
-pub mod audit;
+mod audit;
 mod backups;
 mod books;
 mod copies;
@@ -56,8 +56,8 @@ pub use feeds::{Feed, FeedCursor, FeedPage};
 pub use health::{
     ALERT_CHECK_INTERVAL, AlertCause, AlertChannel, AlertDelivery, AlertDestination, AlertNotice,
     ChainAlert, Completeness, DayFinding, DayFindingKind, DayVerdict, DaysQuery,
-    DestinationSummary, LaneContactState, LaneHealth, LaneIncident, NoticeBody, StoreCondition,
-    StoreHealthSummary, StoreOutage, StoreStanding,
+    DestinationSummary, LaneHealth, LaneIncident, NoticeBody, StoreCondition, StoreHealthSummary,
+    StoreOutage, StoreStanding,
 };
 pub use ingest::PreparedBatch;
 pub use journal_keys::JournalKeys;
@@ -68,7 +68,7 @@ pub use journals::{
 pub use keyring::KeyStanding;
 pub use ledger::StoreLiabilities;
 pub use migrations::{MIGRATIONS, migrate};
-pub use office::{HeadOffice, HqConnections, HqWorker, HqWorkerHandles, OpenedHq};
+pub use office::{HeadOffice, HqConnections, HqWorkerHandles, OpenedHq};
 pub use offline::OfflineHq;
 pub use operators::{
     ADMIN_SESSION_NAME, OperatorAccount, OperatorCredentials, OperatorPassword, OperatorRole,
@@ -88,4 +88,4 @@ pub use signals::{RaisedSignals, SeenSignals, hold_poll};
 pub use stock::{AllocationRequest, SummedStock};
 pub use tables::{SchemaTable, citus_statements, schema_tables};
 
-type Result<T, E = HqError> = std::result::Result<T, E>;
+pub type Result<T, E = HqError> = std::result::Result<T, E>;

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use futures::future::BoxFuture;
 use ledger::{Ed25519Verifier, LaneVerifier};
 use providers::{SharedDisk, WorkerHandle};
 use storage::QuarantinedFile;
@@ -31,9 +30,6 @@ pub struct HqConnections {
     /// the writers commit uploads and other writes together.
     pub uploaders: Vec<Box<dyn SqlConnection>>,
 }
-
-/// A database worker. It blocks, so it needs a thread of its own.
-pub type HqWorker = BoxFuture<'static, ()>;
 
 /// The result of [`HeadOffice::open`].
 pub struct OpenedHq {
@@ -65,28 +61,23 @@ impl HeadOffice {
         })
     }
 
-    /// Like [`HeadOffice::start`], but lets `disk` spawn the workers.
+    /// Migrates the database, which blocks, and lets `disk` spawn the workers.
     pub fn open_with(disk: &SharedDisk, connections: HqConnections) -> Result<OpenedHq> {
-        let (hq, workers) = HeadOffice::start(connections)?;
-        let spawn = |worker| disk.spawn_worker("hq database", worker);
-        Ok(OpenedHq {
-            hq,
-            quarantined: None,
-            closed: HqWorkerHandles(workers.into_iter().map(spawn).collect()),
-        })
-    }
-
-    /// Migrates the database, which blocks, and returns the workers for the caller to run.
-    pub fn start(connections: HqConnections) -> Result<(HeadOffice, Vec<HqWorker>)> {
         let writer = connections.writers.first().ok_or(HqError::Closed)?;
         migrate(writer.as_ref())?;
         crate::copies::check_in_service(writer.as_ref())?;
+
         let (queues, workers) = workers::start(connections);
         let hq = HeadOffice {
             queues,
             verifier: Arc::new(Ed25519Verifier),
             key_cache: Arc::default(),
         };
-        Ok((hq, workers))
+        let spawn = |worker| disk.spawn_worker("hq database", worker);
+        Ok(OpenedHq {
+            hq,
+            quarantined: None,
+            closed: HqWorkerHandles(workers.into_iter().map(spawn).collect()),
+        })
     }
 }

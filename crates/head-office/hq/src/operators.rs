@@ -5,7 +5,6 @@
 //! [`OperatorPassword`]'s methods between transactions, on a thread that may block.
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::str::FromStr;
 
 use admin::{Actor, Permit};
@@ -17,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::access::{
     Secret, check_name, check_region, end_credentials, issue, optional_region, require_for_chain,
 };
-use crate::sql::{Cbor, SqlRow, params};
+use crate::sql::{Cbor, params, sql_row};
 use crate::{AccessScope, HeadOffice, HqError, HqToken, IssuedHqToken, Paged, Result, bail};
 
 /// The name of a session that was started with the admin token. No account can have it.
@@ -32,8 +31,9 @@ const ATTEMPTS_WITHOUT_DELAY: u32 = 5;
 const FIRST_DELAY_MS: u64 = 30_000;
 const DELAY_MS_MAX: u64 = 15 * 60 * 1000;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::Display)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum OperatorRole {
     /// Has the `read` scope.
     Viewer,
@@ -57,12 +57,6 @@ impl OperatorRole {
     }
 }
 
-impl fmt::Display for OperatorRole {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.serialize(f)
-    }
-}
-
 impl FromStr for OperatorRole {
     type Err = serde::de::value::Error;
 
@@ -80,6 +74,12 @@ pub struct OperatorAccount {
     #[serde(default)]
     pub region: Option<String>,
 }
+
+sql_row!(OperatorAccount {
+    name,
+    role: Cbor::into_inner,
+    region: optional_region
+});
 
 /// An Argon2id password hash in PHC format.
 #[derive(Clone)]
@@ -152,8 +152,8 @@ impl HeadOffice {
                                       attempts, retry_ms, created_ms)
                  VALUES ($1, $2, $3, $4, $5, 0, 0, 0, $6) ON CONFLICT (name) DO NOTHING",
                 params![
-                    account.name,
-                    Cbor(account.role),
+                    name,
+                    Cbor(role),
                     region.clone().unwrap_or_default(),
                     credentials.password.0,
                     credentials.totp_secret,
@@ -194,10 +194,9 @@ impl HeadOffice {
 
     pub async fn operators(&self, after: String, limit: usize) -> Result<Paged<OperatorAccount>> {
         let rows = self.read(move |tx| {
-            tx.query(
+            tx.fetch::<OperatorAccount>(
                 "SELECT name, role, region FROM account WHERE name > $1 ORDER BY name LIMIT $2",
                 params![after, limit + 1],
-                read_account,
             )
         });
         Ok(Paged::from_rows(rows.await?, limit, |last| {
@@ -241,19 +240,12 @@ impl HeadOffice {
             return Ok(None);
         }
         self.write(move |tx| {
-            let found: Option<(u32, OperatorCredentials)> = tx.query_opt(
+            let found: Option<(u32, _, _)> = tx.fetch_opt(
                 "SELECT attempts, password_hash, totp_secret FROM account
                  WHERE name = $1 AND retry_ms <= $2 FOR UPDATE",
                 params![name, now_ms],
-                |row| {
-                    let credentials = OperatorCredentials {
-                        password: OperatorPassword(row.get(1)?),
-                        totp_secret: row.get(2)?,
-                    };
-                    Ok((row.get(0)?, credentials))
-                },
             )?;
-            let Some((attempts, credentials)) = found else {
+            let Some((attempts, hash, totp_secret)) = found else {
                 return Ok(None);
             };
             let attempts = attempts.saturating_add(1);
@@ -264,7 +256,10 @@ impl HeadOffice {
             )?;
             let detail = format!("{name}, attempt {attempts}");
             tx.audit("anonymous", "user.sign-in-attempt", &detail, now_ms)?;
-            Ok(Some(credentials))
+            Ok(Some(OperatorCredentials {
+                password: OperatorPassword(hash),
+                totp_secret,
+            }))
         })
         .await
     }
@@ -292,7 +287,7 @@ impl HeadOffice {
             let sql = "DELETE FROM api_token WHERE is_session = 1 AND expires_ms <= $1";
             tx.execute(sql, params![now_ms])?;
             let sql = "SELECT name, role, region FROM account WHERE name = $1";
-            let account = tx.query_one(sql, params![name], read_account)?;
+            let account: OperatorAccount = tx.fetch_one(sql, params![name])?;
             let token = HqToken {
                 id: secret.id.clone(),
                 name: account.name,
@@ -315,13 +310,4 @@ fn delay_ms(attempts: u32) -> Option<u64> {
     let doublings = attempts.checked_sub(ATTEMPTS_WITHOUT_DELAY)?;
     let factor = 2_u64.saturating_pow(doublings);
     Some(FIRST_DELAY_MS.saturating_mul(factor).min(DELAY_MS_MAX))
-}
-
-fn read_account(row: &SqlRow) -> Result<OperatorAccount> {
-    let role = row.cbor(1)?;
-    Ok(OperatorAccount {
-        name: row.get(0)?,
-        role,
-        region: optional_region(row.get(2)?),
-    })
 }

@@ -18,15 +18,15 @@ pub struct Paged<T> {
 impl<T> Paged<T> {
     /// Builds a page from the result of a query for `limit + 1` rows. The extra row shows that there is a next
     /// page, and `cursor` returns the position of the last row that is kept.
-    pub fn from_rows(
+    pub fn from_rows<C: ToString>(
         mut rows: Vec<T>,
         limit: usize,
-        cursor: impl FnOnce(&T) -> String,
+        cursor: impl FnOnce(&T) -> C,
     ) -> Paged<T> {
         let has_more = rows.len() > limit;
         rows.truncate(limit);
         let next = if has_more {
-            rows.last().map(cursor)
+            rows.last().map(|last| cursor(last).to_string())
         } else {
             None
         };

@@ -23,6 +23,7 @@ use std::collections::BTreeSet;
 
 use admin::{Actor, AdminCommand, AdminRequest, Permit};
 use catalog::{ImportKind, LayerWrite, Record};
+use itertools::Itertools;
 use ledger::StoreId;
 use money::Currency;
 use schemars::JsonSchema;
@@ -230,16 +231,15 @@ impl PublishRequest {
         )?;
         let sql =
             "SELECT digest, outcome FROM publish_request WHERE actor = $1 AND request_key = $2";
-        tx.query_opt(sql, params![self.actor.name, key], |row| {
-            if row.get::<[u8; 32]>(0)? == *digest {
-                return unpack(row.get(1)?);
-            }
-            bail!(
+        match tx.fetch_opt::<([u8; 32], _)>(sql, params![self.actor.name, key])? {
+            None => Ok(None),
+            Some((earlier, outcome)) if earlier == *digest => unpack(outcome).map(Some),
+            Some(_) => bail!(
                 Conflict,
                 "this idempotency key was used for a different request, so nothing was \
                           published: use a new key"
-            )
-        })
+            ),
+        }
     }
 
     /// Publishes a plan, unless it changes nothing.
@@ -432,11 +432,8 @@ impl HeadOffice {
     pub async fn currency_of(&self, scopes: Vec<PublishScope>) -> Result<Option<Currency>> {
         let stores = self.read(move |tx| ScopeStore::within(tx, &scopes)).await?;
         let codes = stores.iter().map(|store| store.currency.as_str());
-        let codes = BTreeSet::from_iter(codes.filter(|code| !code.is_empty()));
-        if codes.len() != 1 {
-            return Ok(None);
-        }
-        Ok(codes.first().and_then(|code| code.parse().ok()))
+        let code = codes.filter(|code| !code.is_empty()).all_equal_value();
+        Ok(code.ok().and_then(|code| code.parse().ok()))
     }
 
     pub async fn publication(&self, number: u64) -> Result<PublicationSummary> {
@@ -457,7 +454,7 @@ impl HeadOffice {
                 "SELECT summary FROM publication WHERE number > $1 ORDER BY number LIMIT $2",
                 params![after, limit + 1],
             )?;
-            let mut page = Paged::from_rows(rows, limit, |last| last.number.to_string());
+            let mut page = Paged::from_rows(rows, limit, |last| last.number);
             if let Some(region) = &region {
                 let stores = ScopeStore::all(tx)?;
                 let own = stores.iter().filter(|store| store.region == *region);

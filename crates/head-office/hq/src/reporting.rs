@@ -12,7 +12,7 @@ use ledger::{Head, LaneId, StoreId};
 use reports::{ReportBatch, ReportDb, ReportError, ReportScope};
 
 use crate::segments::Branch;
-use crate::sql::{SqlValue, Tx, params};
+use crate::sql::{Params, Tx, params};
 use crate::{HeadOffice, HqError, JournalKeys, Result, bail};
 
 /// The limits of one transaction. They are small, because on SQLite it shares the only writer with uploads.
@@ -21,7 +21,7 @@ const STEP_BYTES_MAX: usize = 2 << 20;
 /// The number of stores that one process works on at once.
 const CONCURRENT_STORES: usize = 2;
 
-type Rows = Vec<Vec<SqlValue>>;
+type Rows = Vec<Params>;
 
 /// Runs statements with a function, and keeps the error so that the caller can still tell its kind.
 struct Adapter<F> {
@@ -40,11 +40,6 @@ impl<F: Fn(&str, Rows) -> Result<Rows>> ReportDb for Adapter<F> {
     }
 }
 
-fn run(tx: &Tx<'_>, sql: &str, params: &Rows) -> Result<Rows> {
-    let rows = tx.connection().query_each(sql, params)?;
-    Ok(rows.into_iter().map(|row| row.0).collect())
-}
-
 impl Tx<'_> {
     /// Runs functions of the `reports` crate in this transaction.
     pub fn reports<T>(
@@ -52,7 +47,7 @@ impl Tx<'_> {
         body: impl FnOnce(&dyn ReportDb) -> Result<T, ReportError>,
     ) -> Result<T> {
         let db = Adapter {
-            run: |sql: &str, params: Rows| run(self, sql, &params),
+            run: |sql: &str, params: Rows| self.connection().query_each(sql, &params),
             failure: RefCell::default(),
         };
         body(&db).map_err(|error| db.failure.take().unwrap_or(HqError::Database(error.0)))
@@ -72,14 +67,14 @@ fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step> {
     let store = keys.lanes.store;
     let cursors = tx.reports(|db| reports::cursors(db, store))?;
     let select = "SELECT lane, next_seq, hash FROM lane WHERE store = $1";
-    let mut lanes = tx.query(select, params![store], |row| {
-        let lane: LaneId = row.get(0)?;
-        let head = Head {
-            next_seq: row.get(1)?,
-            hash: row.get(2)?,
-        };
-        Ok((lane, head, cursors.get(&lane).copied().unwrap_or_default()))
-    })?;
+    let mut lanes = tx.query(
+        select,
+        params![store],
+        |(lane, next_seq, hash): (LaneId, _, _)| {
+            let cursor = cursors.get(&lane).copied().unwrap_or_default();
+            (lane, Head { next_seq, hash }, cursor)
+        },
+    )?;
     lanes.retain(|(_, head, cursor)| *head != cursor.head);
     // Costs are cheapest to derive in timestamp order.
     lanes.sort_by_key(|(lane, _, cursor)| (cursor.at_ms, *lane));
@@ -161,15 +156,8 @@ impl HeadOffice {
              FROM lane l LEFT JOIN report_journal j ON j.store = l.store AND j.lane = l.lane
              WHERE (j.hash <> l.hash OR j.hash IS NULL AND l.next_seq > 1) {condition} GROUP BY l.store"
         );
-        let read = self.read(move |tx| {
-            let rows = tx
-                .connection()
-                .query_each(&select, std::slice::from_ref(&params))?;
-            rows.iter()
-                .map(|row| Ok((row.get(0)?, row.get(1)?)))
-                .collect()
-        });
-        read.await
+        let rows = self.read(move |tx| tx.fetch_built(&select, &params));
+        Ok(rows.await?.into_iter().collect())
     }
 
     /// Deletes reports, so that the follower derives them again.
@@ -190,7 +178,7 @@ impl HeadOffice {
         let serve = move |tx: &Tx<'_>| {
             for (sql, params) in &requests {
                 respond
-                    .send(run(tx, &sql, &params))
+                    .send(tx.connection().query_each(&sql, &params))
                     .map_err(|_| HqError::Closed)?;
             }
             Ok(())

@@ -4,9 +4,9 @@
 //! later, away from the upload path.
 
 use ledger::{Entry, Head, LaneId, Seq, StoreId};
-use wire::{PackedEntries, WireError};
+use wire::PackedEntries;
 
-use crate::sql::{Cbor, SqlValue, Tx, params};
+use crate::sql::{Cbor, Params, Tx, params};
 use crate::{HeadOffice, HqError, Result};
 
 /// The maximum number of entries in a segment.
@@ -49,6 +49,7 @@ impl Branch {
         limit: usize,
         bytes_max: usize,
     ) -> Result<Vec<Entry>> {
+        let Branch { store, lane, id } = self;
         let mut entries = Vec::new();
         let mut bytes = 0;
         let mut fetched = 1;
@@ -57,11 +58,14 @@ impl Branch {
                 "SELECT next_seq, packed FROM segment
                  WHERE store = $1 AND lane = $2 AND branch = $3 AND next_seq > $4
                  ORDER BY next_seq LIMIT $5",
-                params![self.store, self.lane, self.id, from, fetched],
+                params![store, lane, id, from, fetched],
             )?;
             for (next_seq, Cbor(packed)) in &segments {
-                let unpacked = packed.unpack(self.store);
-                let unpacked = unpacked.map_err(|error| self.damaged(*next_seq, &error))?;
+                let unpacked = packed.unpack(store).map_err(|error| {
+                    HqError::Database(format!(
+                        "the segment before entry {next_seq} of lane {lane} in store {store} is damaged ({error})"
+                    ))
+                })?;
                 for entry in unpacked.into_iter().filter(|entry| entry.seq >= from) {
                     bytes += entry.bytes.len();
                     entries.push(entry);
@@ -76,13 +80,6 @@ impl Branch {
             }
             fetched = FETCHED_SEGMENTS_MAX.min(fetched * 4);
         }
-    }
-
-    fn damaged(self, next_seq: Seq, error: &WireError) -> HqError {
-        let Branch { store, lane, .. } = self;
-        HqError::Database(format!(
-            "the segment before entry {next_seq} of lane {lane} in store {store} is damaged ({error})"
-        ))
     }
 
     /// Visits the entries from `from` up to but not including `to`, a page at a time.
@@ -127,9 +124,11 @@ impl Branch {
              ORDER BY next_seq LIMIT 1",
             key.clone(),
         )?;
-        let kept = match first.filter(|first| *first < from) {
-            Some(first) => self.read(tx, first, (from - first) as usize, usize::MAX)?,
-            None => Vec::new(),
+        let kept = match first {
+            Some(first) if first < from => {
+                self.read(tx, first, (from - first) as usize, usize::MAX)?
+            }
+            _ => Vec::new(),
         };
         tx.execute(
             "DELETE FROM segment WHERE store = $1 AND lane = $2 AND branch = $3 AND next_seq > $4",
@@ -169,7 +168,7 @@ impl Segment {
     }
 
     /// Returns the row for [`insert`].
-    pub fn row(&self, branch: Branch) -> Vec<SqlValue> {
+    pub fn row(&self, branch: Branch) -> Params {
         params![
             branch.store,
             branch.lane,
@@ -182,7 +181,7 @@ impl Segment {
     }
 }
 
-pub(crate) fn insert(tx: &Tx<'_>, rows: Vec<Vec<SqlValue>>) -> Result<()> {
+pub(crate) fn insert(tx: &Tx<'_>, rows: Vec<Params>) -> Result<()> {
     let columns = [
         "store",
         "lane",
@@ -294,7 +293,7 @@ impl HeadOffice {
                 "SELECT store, lane FROM lane WHERE next_seq - compacted_seq >= $1
                  ORDER BY store, lane",
                 params![COMPACTED_ENTRIES_MIN],
-                |row| Ok(Branch::main(row.get(0)?, row.get(1)?)),
+                |(store, lane)| Branch::main(store, lane),
             )
         });
         let mut total = Ok(0);

@@ -15,11 +15,10 @@ pub(crate) mod settlement;
 mod single_use;
 mod witness;
 
-use std::collections::BTreeSet;
-
 use admin::{Actor, Permit};
+use itertools::Itertools;
 use ledger::{Decision, Fact, LaneId, Seq, StoreId};
-use model::{Event, Receipt};
+use model::Receipt;
 use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
 use crate::access::authorize;
@@ -97,8 +96,7 @@ fn lock_names(tx: &Tx<'_>, names: impl IntoIterator<Item = impl AsRef<str>>) -> 
         let [high, low, ..] = *blake3::hash(name.as_ref().as_bytes()).as_bytes();
         u16::from_be_bytes([high, low]) % LOCK_BUCKETS
     });
-    let buckets = BTreeSet::from_iter(buckets).into_iter();
-    let buckets = buckets.map(|bucket| params![bucket]);
+    let buckets = buckets.sorted().dedup().map(|bucket| params![bucket]);
     // The update never applies, but it locks an existing row.
     let lock = "INSERT INTO name_lock (bucket) VALUES ($1)
                 ON CONFLICT (bucket) DO UPDATE SET unused = 0 WHERE 1 = 0";
@@ -109,18 +107,12 @@ fn is_storable(name: &str) -> bool {
     name.len() <= NAME_BYTES_MAX && !name.contains('\0')
 }
 
-fn completed_receipt(entry: &NewEntry) -> Option<&Receipt> {
-    entry
-        .body
-        .receipt()
-        .filter(|receipt| is_storable(receipt.id.as_str()))
-}
-
-fn event(entry: &NewEntry) -> Option<&Event> {
-    match &entry.body.fact {
-        Fact::Register { event, .. } => Some(event),
-        _ => None,
-    }
+/// Returns the entries that complete a receipt, each with that receipt.
+fn sales(entries: &[NewEntry]) -> impl Iterator<Item = (&NewEntry, &Receipt)> {
+    entries
+        .iter()
+        .filter_map(|entry| Some((entry, entry.body.receipt()?)))
+        .filter(|(_, receipt)| is_storable(receipt.id.as_str()))
 }
 
 /// Records what newly stored entries mean for other stores. Returns the entries to quarantine, with reasons.
@@ -135,14 +127,9 @@ pub(crate) fn record(
     changed.retain(|balance| holdings::can_be_overdrawn(balance));
     crate::books::record(tx, store, entries)?;
     receipts::index(tx, store, entries)?;
-    let sales = (entries.iter()).filter_map(|entry| Some((entry, completed_receipt(entry)?)));
-    let counted = (counted.iter()).filter_map(|entry| Some((entry, completed_receipt(entry)?)));
-    let returned = sales
-        .clone()
-        .flat_map(|(_, receipt)| receipts::returns(store, receipt).into_keys());
-    let used = counted
-        .clone()
-        .flat_map(|(_, receipt)| single_use::used(receipt));
+    let returned =
+        sales(entries).flat_map(|(_, receipt)| receipts::returns(store, receipt).into_keys());
+    let used = sales(counted).flat_map(|(_, receipt)| single_use::used(receipt));
     // The rows of a transfer are shared with the other store, and its requests lock their balances.
     let transferred = entries.iter().filter_map(|entry| match &entry.body.fact {
         Fact::Decided(Decision::Transferred { sent, received, .. }) => {
@@ -158,11 +145,11 @@ pub(crate) fn record(
         holdings::cover_overdrafts(tx, balance, 1)?;
     }
     let mut findings = Vec::new();
-    for (entry, receipt) in sales {
+    for (entry, receipt) in sales(entries) {
         let reason = receipts::record_returns(tx, store, entry, receipt)?;
         findings.extend(reason.map(|reason| (entry.lane, entry.seq, reason)));
     }
-    for (entry, receipt) in counted {
+    for (entry, receipt) in sales(counted) {
         let reason = single_use::record(tx, store, entry, receipt)?;
         findings.extend(reason.map(|reason| (entry.lane, entry.seq, reason)));
     }
@@ -278,8 +265,9 @@ impl HeadOffice {
             authorize(tx, &actor, Permit::Manage, &PublishScope::Store(store))?;
             tx.lock_store(store)?;
             let known = "SELECT number FROM lane WHERE store = $1 AND lane = $2";
-            tx.query_opt(known, params![store, lane], |_| Ok(()))?
-                .ok_or(HqError::UnknownLane { store, lane })?;
+            if !tx.exists(known, params![store, lane])? {
+                return Err(HqError::UnknownLane { store, lane });
+            }
             forget(tx, store, lane, from)?;
             for sql in [
                 "DELETE FROM returned WHERE store = $1 AND lane = $2 AND seq >= $3",

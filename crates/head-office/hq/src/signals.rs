@@ -152,8 +152,7 @@ impl HeadOffice {
                 return Ok(None);
             }
             let sql = "SELECT store, raised FROM signal";
-            let rows: Vec<(Vec<u8>, i64)> = tx.fetch(sql, params![])?;
-            Ok(Some(BTreeMap::from_iter(rows)))
+            Ok(Some(BTreeMap::from_iter(tx.fetch(sql, params![])?)))
         };
         let Some(counters) = self.read(read).await? else {
             return Ok(RaisedSignals::Stores(Vec::new()));

@@ -50,16 +50,26 @@ pub trait SqlConnection: Send {
     fn insert_rows(&self, table: &str, columns: &[&str], rows: &[Params]) -> Result<()>;
 }
 
-/// Returns a closure that reads a row's columns, in order, into the named fields of a struct.
-macro_rules! from_columns {
-    ($name:ident { $($field:ident),* }) => {
-        |row| {
-            let mut column = 0;
-            Ok($name { $($field: { column += 1; row.get(column - 1)? }),* })
+/// Implements [`FromSqlRow`] for a struct. The fields are listed in the order of the columns, and
+/// `field: function` converts the stored value.
+macro_rules! sql_row {
+    ($name:ident { $($field:ident $(: $convert:expr)?),* }) => {
+        impl $crate::sql::FromSqlRow for $name {
+            fn from_sql_row(row: &[$crate::sql::SqlValue]) -> Option<Self> {
+                let mut values = row.iter();
+                $(
+                    let $field = $crate::sql::FromSqlValue::from_sql_value(values.next()?)?;
+                    $(let $field = $convert($field);)?
+                )*
+                Some($name { $($field),* })
+            }
         }
     };
 }
-pub(crate) use from_columns;
+pub(crate) use sql_row;
+
+/// A row of a query's result.
+pub type SqlRow = Vec<SqlValue>;
 
 /// The parameters of one execution of a statement.
 pub type Params = Vec<SqlValue>;
@@ -169,76 +179,61 @@ impl<'a> Tx<'a> {
         Ok(())
     }
 
-    pub fn query<T>(
-        &self,
-        sql: &'static str,
-        params: Params,
-        map: impl FnMut(&SqlRow) -> Result<T>,
-    ) -> Result<Vec<T>> {
-        self.query_each(sql, [params], map)
+    /// Returns all rows, each as a single column, a tuple of columns or a struct.
+    pub fn fetch<T: FromSqlRow>(&self, sql: &'static str, params: Params) -> Result<Vec<T>> {
+        self.fetch_each(sql, [params])
     }
 
     /// Runs a query once for each list of parameters, in one round trip, and returns all rows.
-    pub fn query_each<T>(
-        &self,
-        sql: &'static str,
-        params: impl IntoIterator<Item = Params>,
-        map: impl FnMut(&SqlRow) -> Result<T>,
-    ) -> Result<Vec<T>> {
-        self.rows(sql, &Vec::from_iter(params))?
-            .iter()
-            .map(map)
-            .collect()
-    }
-
-    /// Returns the first row, if there is one.
-    pub fn query_opt<T>(
-        &self,
-        sql: &'static str,
-        params: Params,
-        map: impl FnOnce(&SqlRow) -> Result<T>,
-    ) -> Result<Option<T>> {
-        self.rows(sql, &[params])?.first().map(map).transpose()
-    }
-
-    /// Returns the first row. Fails if there is none.
-    pub fn query_one<T>(
-        &self,
-        sql: &'static str,
-        params: Params,
-        map: impl FnOnce(&SqlRow) -> Result<T>,
-    ) -> Result<T> {
-        self.query_opt(sql, params, map)?
-            .ok_or_else(|| HqError::Database(format!("no row was found by {sql}")))
-    }
-
-    /// Like [`Tx::query`], for a single column or a tuple of columns.
-    pub fn fetch<T: FromSqlRow>(&self, sql: &'static str, params: Params) -> Result<Vec<T>> {
-        self.query(sql, params, SqlRow::columns)
-    }
-
-    /// Like [`Tx::query_each`], for a single column or a tuple of columns.
     pub fn fetch_each<T: FromSqlRow>(
         &self,
         sql: &'static str,
         params: impl IntoIterator<Item = Params>,
     ) -> Result<Vec<T>> {
-        self.query_each(sql, params, SqlRow::columns)
+        let rows = self.rows(sql, &Vec::from_iter(params))?;
+        rows.into_iter().map(read_row).collect()
     }
 
-    /// Like [`Tx::query_opt`], for a single column or a tuple of columns.
+    /// Like [`Tx::fetch`], for a statement that is built at run time.
+    pub fn fetch_built<T: FromSqlRow>(&self, sql: &str, params: &[SqlValue]) -> Result<Vec<T>> {
+        let rows = self.connection().query_each(sql, &[params.to_vec()])?;
+        rows.into_iter().map(read_row).collect()
+    }
+
+    /// Returns the first row, if there is one.
     pub fn fetch_opt<T: FromSqlRow>(&self, sql: &'static str, params: Params) -> Result<Option<T>> {
-        self.query_opt(sql, params, SqlRow::columns)
+        let rows = self.rows(sql, &[params])?;
+        rows.into_iter().next().map(read_row).transpose()
     }
 
-    /// Like [`Tx::query_one`], for a single column or a tuple of columns.
+    /// Returns the first row. Fails if there is none.
     pub fn fetch_one<T: FromSqlRow>(&self, sql: &'static str, params: Params) -> Result<T> {
-        self.query_one(sql, params, SqlRow::columns)
+        self.fetch_opt(sql, params)?
+            .ok_or_else(|| HqError::Database(format!("no row was found by {sql}")))
+    }
+
+    /// Like [`Tx::fetch`], and converts each row.
+    pub fn query<R: FromSqlRow, T>(
+        &self,
+        sql: &'static str,
+        params: Params,
+        convert: impl FnMut(R) -> T,
+    ) -> Result<Vec<T>> {
+        Ok(self.fetch(sql, params)?.into_iter().map(convert).collect())
     }
 
     /// Decodes the CBOR in the first column of each row.
     pub fn decode<T: DeserializeOwned>(&self, sql: &'static str, params: Params) -> Result<Vec<T>> {
-        self.query(sql, params, |row| row.cbor(0))
+        self.decode_each(sql, [params])
+    }
+
+    pub fn decode_each<T: DeserializeOwned>(
+        &self,
+        sql: &'static str,
+        params: impl IntoIterator<Item = Params>,
+    ) -> Result<Vec<T>> {
+        let rows = self.fetch_each(sql, params)?;
+        Ok(rows.into_iter().map(Cbor::into_inner).collect())
     }
 
     pub fn decode_opt<T: DeserializeOwned>(
@@ -246,7 +241,7 @@ impl<'a> Tx<'a> {
         sql: &'static str,
         params: Params,
     ) -> Result<Option<T>> {
-        self.query_opt(sql, params, |row| row.cbor(0))
+        Ok(self.fetch_opt(sql, params)?.map(Cbor::into_inner))
     }
 
     pub fn exists(&self, sql: &'static str, params: Params) -> Result<bool> {
@@ -283,34 +278,15 @@ impl<'a> Tx<'a> {
     /// never enrolled.
     pub fn lock_store(&self, store: StoreId) -> Result<()> {
         let lock = "SELECT enrolled_ms FROM store WHERE store = $1 FOR UPDATE";
-        self.query_opt(lock, params![store], |_| Ok(()))?
+        self.exists(lock, params![store])?
+            .then_some(())
             .ok_or(HqError::UnknownStore(store))
     }
 }
 
-/// A row of a query's result.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SqlRow(pub Vec<SqlValue>);
-
-impl SqlRow {
-    fn columns<T: FromSqlRow>(&self) -> Result<T> {
-        T::from_sql_row(&self.0).ok_or_else(|| {
-            let expected = std::any::type_name::<T>();
-            HqError::Database(format!("a row does not hold a valid {expected}"))
-        })
-    }
-
-    /// Decodes a column that holds [`Cbor`].
-    pub fn cbor<T: DeserializeOwned>(&self, column: usize) -> Result<T> {
-        Ok(self.get::<Cbor<T>>(column)?.0)
-    }
-
-    /// Returns a column. Columns are numbered from 0.
-    pub fn get<T: FromSqlValue>(&self, column: usize) -> Result<T> {
-        let value = self.0.get(column).and_then(T::from_sql_value);
-        value.ok_or_else(|| {
-            let expected = std::any::type_name::<T>();
-            HqError::Database(format!("column {column} does not hold a valid {expected}"))
-        })
-    }
+fn read_row<T: FromSqlRow>(row: SqlRow) -> Result<T> {
+    T::from_sql_row(&row).ok_or_else(|| {
+        let expected = std::any::type_name::<T>();
+        HqError::Database(format!("a row does not hold a valid {expected}"))
+    })
 }

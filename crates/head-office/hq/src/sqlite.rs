@@ -6,12 +6,12 @@ use providers::SharedDisk;
 use reports::sqlite::{query_each, translate};
 use rusqlite::{Connection, params_from_iter};
 use storage::{
-    Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability, QuarantinedFile,
-    ReadOnlyDatabase, open_database, skip_verification, transact,
+    Database, DatabaseConnection, DatabaseKind, Durability, QuarantinedFile, ReadOnlyDatabase,
+    open_database, skip_verification, transact,
 };
 
 use crate::migrations::MIGRATION_TABLE;
-use crate::sql::{SqlConnection, SqlRow, SqlValue, TxMode};
+use crate::sql::{Params, SqlConnection, SqlRow, TxMode};
 use crate::{HqConnections, Result};
 
 /// The number of read connections. With more than one, a slow report does not delay authentication.
@@ -33,8 +33,7 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
 };
 
 pub(crate) fn open(disk: &SharedDisk) -> Result<(HqConnections, Option<QuarantinedFile>)> {
-    let (database, writer, quarantined) =
-        open_database(disk, &HQ_DATABASE, DatabaseLimits::default())?;
+    let (database, writer, quarantined) = open_database(disk, &HQ_DATABASE, None)?;
     // This costs no extra writes. Without it, a table's first page keeps a copy of its rows when it splits.
     let zeroed = writer.pragma_update(None, "secure_delete", "FAST");
     zeroed.map_err(|error| database.classify_error("open", &error))?;
@@ -85,9 +84,7 @@ impl Sqlite {
 impl SqlConnection for Sqlite {
     fn transact(&self, mode: TxMode, body: &mut dyn FnMut() -> Result<()>) -> Result<()> {
         match (self, mode) {
-            (Sqlite::Live(database, connection), TxMode::Write) => {
-                transact(database, connection, |_| body())
-            }
+            (Sqlite::Live(_, connection), TxMode::Write) => transact(connection, body),
             (Sqlite::Live(_, connection), TxMode::Read) => {
                 self.run_cached("BEGIN")?;
                 let outcome = body();
@@ -111,7 +108,7 @@ impl SqlConnection for Sqlite {
         self.run(|connection| connection.execute_batch(&translate(sql)))
     }
 
-    fn execute_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<u64> {
+    fn execute_each(&self, sql: &str, params: &[Params]) -> Result<u64> {
         self.run(|connection| {
             let mut statement = connection.prepare_cached(&translate(sql))?;
             let execute = |params| Ok(statement.execute(params_from_iter(params))? as u64);
@@ -119,15 +116,14 @@ impl SqlConnection for Sqlite {
         })
     }
 
-    fn query_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>> {
-        let rows = self.run(|connection| query_each(connection, sql, params))?;
-        Ok(rows.into_iter().map(SqlRow).collect())
+    fn query_each(&self, sql: &str, params: &[Params]) -> Result<Vec<SqlRow>> {
+        self.run(|connection| query_each(connection, sql, params))
     }
 
-    fn insert_rows(&self, table: &str, columns: &[&str], rows: &[Vec<SqlValue>]) -> Result<()> {
+    fn insert_rows(&self, table: &str, columns: &[&str], rows: &[Params]) -> Result<()> {
         let names = columns.join(", ");
         let values = vec!["?"; columns.len()].join(", ");
         let insert = format!("INSERT INTO {table} ({names}) VALUES ({values})");
-        self.execute_each(&insert, rows).map(|_| ())
+        self.execute_each(&insert, rows).map(drop)
     }
 }

@@ -13,7 +13,7 @@ use wire::{
     HqTopic,
 };
 
-use crate::sql::{Cbor, SqlRow, Tx, params};
+use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, Paged, Result, bail};
 pub use allocation::AllocationRequest;
 pub use summary::SummedStock;
@@ -46,23 +46,19 @@ fn other_stores(tx: &Tx<'_>, store: StoreId) -> Result<Vec<ChainStore>> {
     let sql = "SELECT store, name FROM store WHERE store <> $1 AND revoked_ms = 0
                ORDER BY CASE WHEN region = $2 THEN 0 ELSE 1 END, name, store LIMIT $3";
     let region = region_of(tx, store)?.unwrap_or_default();
-    tx.query(sql, params![store, region, STORES_MAX], chain_store)
-}
-
-fn chain_store(row: &SqlRow) -> Result<ChainStore> {
-    let store = row.get(0)?;
-    let name = row.get(1)?;
-    Ok(ChainStore { store, name })
-}
-
-fn stock_in_store(row: &SqlRow, now_ms: u64) -> Result<StockInStore> {
-    let known_ms = row.get::<u64>(3)?.max(row.get(4)?);
-    Ok(StockInStore {
-        store: row.get(0)?,
-        name: row.get(1)?,
-        milli: row.get(2)?,
-        age_s: now_ms.saturating_sub(known_ms) / 1000,
+    tx.query(sql, params![store, region, STORES_MAX], |(store, name)| {
+        ChainStore { store, name }
     })
+}
+
+fn stock_in_store(row: (StoreId, String, i64, u64, u64), now_ms: u64) -> StockInStore {
+    let (store, name, milli, reported_ms, confirmed_ms) = row;
+    StockInStore {
+        store,
+        name,
+        milli,
+        age_s: now_ms.saturating_sub(reported_ms.max(confirmed_ms)) / 1000,
+    }
 }
 
 /// Returns an item's stock in other stores: first those that have any, and among them those in the same region.
@@ -80,10 +76,6 @@ fn look_up(tx: &Tx<'_>, store: StoreId, item: &str, now_ms: u64) -> Result<Vec<S
     )
 }
 
-fn document(row: &SqlRow) -> Result<StockTransfer> {
-    row.cbor(0)
-}
-
 /// Returns the response to a report, and when the store last confirmed its levels.
 fn report_status(tx: &Tx<'_>, store: StoreId) -> Result<(HqStockResponse, u64)> {
     let sql = "SELECT token, confirmed_ms FROM stock_report WHERE store = $1";
@@ -93,7 +85,7 @@ fn report_status(tx: &Tx<'_>, store: StoreId) -> Result<(HqStockResponse, u64)> 
                ORDER BY number LIMIT $2";
     let response = HqStockResponse {
         previous_token,
-        transfers: tx.query(sql, params![store, HQ_STOCK_TRANSFERS_MAX], document)?,
+        transfers: tx.decode(sql, params![store, HQ_STOCK_TRANSFERS_MAX])?,
         ..HqStockResponse::default()
     };
     Ok((response, confirmed_ms))
@@ -146,7 +138,7 @@ fn save_report(
             && let Some(partner) = copy.partner_of(store)
             && region_of(tx, partner.store)?.is_some()
         {
-            pass_on(tx, (store, partner.store), copy)?;
+            pass_on(tx, store, partner.store, copy)?;
         }
     }
     let (response, confirmed_ms) = report_status(tx, store)?;
@@ -173,19 +165,20 @@ fn create_transfer(tx: &Tx<'_>, transfer: &StockTransfer, is_news: bool) -> Resu
 }
 
 /// Merges a store's copy of a transfer, and marks it as news for each store that lacks a step.
-fn pass_on(tx: &Tx<'_>, (store, partner): (StoreId, StoreId), copy: &StockTransfer) -> Result<()> {
+fn pass_on(tx: &Tx<'_>, store: StoreId, partner: StoreId, copy: &StockTransfer) -> Result<()> {
     // A store must not overwrite a transfer between other stores by reusing its number.
     let is_same = |known: &StockTransfer| {
         (known.from.store, known.to.store) == (copy.from.store, copy.to.store)
     };
     let rows = [store, partner].map(|store| params![store, copy.number]);
     let sql = "SELECT document FROM stock_transfer WHERE store = $1 AND number = $2";
-    if !tx.query_each(sql, rows, document)?.iter().all(is_same) {
+    if !tx.decode_each(sql, rows)?.iter().all(is_same) {
         return Ok(());
     }
     create_transfer(tx, &copy.without_steps(), false)?;
     let lock = "SELECT document FROM stock_transfer WHERE store = $1 AND number = $2 FOR UPDATE";
-    let mut merged = tx.query_one(lock, params![copy.from.store, copy.number], document)?;
+    let Cbor::<StockTransfer>(mut merged) =
+        tx.fetch_one(lock, params![copy.from.store, copy.number])?;
     let mut news = vec![(store, copy.clone().merge(&merged, partner))];
     if merged.merge(copy, store) {
         news.push((partner, true));
@@ -279,9 +272,7 @@ impl HeadOffice {
                 stock_in_store(row, now_ms)
             })
         });
-        Ok(Paged::from_rows(rows.await?, limit, |last| {
-            last.store.to_string()
-        }))
+        Ok(Paged::from_rows(rows.await?, limit, |last| last.store))
     }
 
     /// Returns a page of the open transfers, or of all transfers, ordered by number.
@@ -293,8 +284,9 @@ impl HeadOffice {
     ) -> Result<Paged<StockTransfer>> {
         let sql = "SELECT document FROM stock_transfer WHERE is_sender = 1 AND is_open >= $1
                    AND number > $2 ORDER BY number LIMIT $3";
-        let rows =
-            self.read(move |tx| tx.query(sql, params![!with_closed, after, limit + 1], document));
+        let rows = self.read(move |tx| {
+            tx.decode::<StockTransfer>(sql, params![!with_closed, after, limit + 1])
+        });
         Ok(Paged::from_rows(rows.await?, limit, |last| {
             last.number.clone()
         }))

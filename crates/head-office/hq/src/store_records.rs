@@ -12,7 +12,7 @@ use crate::{RecordSection, Result};
 /// The maximum size of a change set that is read. It is several times that of a large catalog.
 const CHANGE_SET_BYTES_MAX: usize = 256 * 1024 * 1024;
 
-fn digest(value: &impl serde::Serialize) -> i64 {
+pub(crate) fn digest(value: &impl serde::Serialize) -> i64 {
     short_digest(&wire::encode(value).unwrap_or_default()).cast_signed()
 }
 
@@ -84,11 +84,9 @@ fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Res
             continue;
         }
         if let Record::Item(item) = &change.record {
-            codes.extend(
-                item.codes
-                    .iter()
-                    .map(|code| params![store, indexable(&code.key()), id]),
-            );
+            for code in &item.codes {
+                codes.push(params![store, indexable(&code.key()), id]);
+            }
         }
 
         let revisions = &change.revisions;

@@ -13,7 +13,7 @@ use wire::HqAck;
 
 use crate::ingest::{self, Upload};
 use crate::sql::{SqlConnection, Tx, TxMode};
-use crate::{HeadOffice, HqConnections, HqError, HqWorker, Result};
+use crate::{HeadOffice, HqConnections, HqError, Result};
 
 /// The capacity of each queue. When it is full, callers wait.
 const QUEUE_CAPACITY: usize = 256;
@@ -24,6 +24,8 @@ const ATTEMPTS_MAX: usize = 5;
 /// The number of readers that reports may occupy. The others stay free to authenticate uploads.
 const LENT_READERS_MAX: usize = 2;
 
+/// A database worker. It blocks, so it needs a thread of its own.
+type HqWorker = futures::future::BoxFuture<'static, ()>;
 type Reply<T> = oneshot::Sender<Result<T>>;
 
 /// A closure whose result is held back until its transaction has ended.
@@ -48,7 +50,7 @@ impl<F: Fn(&Tx<'_>) -> Result<T> + Send, T: Send> Call for PendingCall<F, T> {
 
     fn run(&mut self, tx: &Tx<'_>) -> Result<()> {
         self.result = (self.body)(tx);
-        self.result.as_ref().map(|_| ()).map_err(HqError::clone)
+        self.result.as_ref().map(drop).map_err(HqError::clone)
     }
 
     fn finish(self: Box<Self>, outcome: Result<()>) {
@@ -208,14 +210,14 @@ async fn run_reader(connection: Box<dyn SqlConnection>, inbox: Inbox<Box<dyn Cal
         {
             let outcome = connection.transact(TxMode::Read, &mut || {
                 // Each call keeps its own error.
-                calls
-                    .iter_mut()
-                    .for_each(|call| _ = call.run(&Tx::new(connection)));
+                for call in &mut calls {
+                    _ = call.run(&Tx::new(connection));
+                }
                 Ok(())
             });
-            calls
-                .into_iter()
-                .for_each(|call| call.finish(outcome.clone()));
+            for call in calls {
+                call.finish(outcome.clone());
+            }
         }
     }
 }

@@ -4,6 +4,7 @@
 //! A wrong image is worse than none, so only whole words count, and only the word that says what the item is.
 
 use catalog::{Language, fold_text};
+use itertools::Itertools;
 use twemoji_assets::png::PngTwemojiAsset;
 use twemoji_assets::png::codes::*;
 
@@ -23,102 +24,102 @@ const fn from_emoji(asset: &PngTwemojiAsset) -> ItemImage {
 
 /// Pairs each image with the nouns that select it, in all four languages. A hyphen joins two words.
 #[rustfmt::skip]
-static PRODUCTS: &[(ItemImage, &str)] = &[
-    (from_emoji(&U_1F4B3), "gift-card geschenkkarte carte-cadeau tarjeta-regalo"),
-    (from_emoji(&U_1F35E), "bread loaf brot toastbrot vollkornbrot roggenbrot mischbrot pain pan"),
-    (from_emoji(&U_1F950), "croissant buttercroissant cruasan"),
-    (from_emoji(&U_1F956), "baguette"),
-    (from_emoji(&U_1F968), "pretzel brezel laugenbrezel bretzel"),
-    (from_emoji(&U_1F96F), "bagel"),
-    (from_emoji(&U_1F369), "doughnut donut"),
-    (from_emoji(&U_1F9C1), "cupcake muffin"),
-    (from_emoji(&U_1F967), "pie"),
-    (from_emoji(&U_1F370), "cake cheesecake torte gateau tarta"),
-    (from_emoji(&U_1F36A), "cookie keks galleta"),
-    (from_emoji(&U_1F36B), "chocolate chocolate-bar schokolade chocolat"),
-    (from_emoji(&U_1F36C), "candy bonbon"),
-    (from_emoji(&U_1F36F), "honey honig miel"),
-    (from_emoji(&U_1F368), "ice-cream gelato sorbet eiscreme speiseeis glace helado"),
-    (from_emoji(&U_1F35F), "fries frites"),
-    (from_emoji(&U_1F37F), "popcorn"),
-    (from_emoji(&U_1F95C), "peanut erdnusse cacahuete"),
-    (from_emoji(&U_1F9C3), "juice saft apfelsaft orangensaft jus zumo jugo"),
-    (from_emoji(&U_1F964), "cola soda root-beer ginger-ale ginger-beer"),
-    (from_emoji(&U_1F4A7), "water wasser mineralwasser eau agua"),
-    (from_emoji(&U_2615), "coffee coffee-beans espresso kaffee cafe"),
-    (from_emoji(&U_1FAD6), "tea tee the te"),
-    (from_emoji(&U_1F37A), "beer ale lager stout pilsner ipa bier pils biere cerveza"),
-    (from_emoji(&U_1F37E), "champagne prosecco sekt cava sparkling-wine"),
-    (from_emoji(&U_1F377), "red-wine merlot cabernet rotwein vin-rouge vino-tinto"),
-    (from_emoji(&U_1F943), "whiskey whisky bourbon"),
-    (from_emoji(&U_1F95B), "milk milch vollmilch lait leche"),
-    (from_emoji(&U_1F9C8), "butter beurre mantequilla"),
-    (from_emoji(&U_1F9C0), "cheese cheddar gouda emmental kase fromage queso"),
-    (from_emoji(&U_1F95A), "egg eier oeuf huevo"),
-    (from_emoji(&U_1F355), "pizza"),
-    (from_emoji(&U_1F354), "burger hamburger"),
-    (from_emoji(&U_1F96A), "sandwich"),
-    (from_emoji(&U_1F32F), "burrito"),
-    (from_emoji(&U_1F95F), "dumpling"),
-    (from_emoji(&U_1F35D), "spaghetti espagueti"),
-    (from_emoji(&U_1F35A), "rice reis riz arroz"),
-    (from_emoji(&U_1F372), "soup suppe soupe sopa"),
-    (from_emoji(&U_1F963), "cereal oatmeal granola muesli musli"),
-    (from_emoji(&U_1F957), "salad"),
-    (from_emoji(&U_1F953), "bacon"),
-    (from_emoji(&U_1F357), "chicken drumstick hahnchen poulet pollo"),
-    (from_emoji(&U_1F969), "steak ribeye sirloin"),
-    (from_emoji(&U_1F364), "shrimp garnele crevette gamba"),
-    (from_emoji(&U_1F41F), "salmon trout tilapia haddock cod lachs saumon"),
-    (from_emoji(&U_1FAD2), "olive aceituna"),
-    (from_emoji(&U_1F9C2), "salt salz sel sal"),
-    (from_emoji(&U_1F490), "flower bouquet blumenstrauss"),
-    (from_emoji(&U_1F9FB), "toilet-paper bath-tissue toilettenpapier"),
-    (from_emoji(&U_1FAA5), "toothbrush zahnburste"),
-    (from_emoji(&U_1F9FC), "soap seife savon jabon"),
-    (from_emoji(&U_1F9FD), "sponge schwamm eponge esponja"),
-    (from_emoji(&U_1F9F4), "shampoo lotion sunscreen shampooing champu"),
-    (from_emoji(&U_1FA92), "razor"),
-    (from_emoji(&U_1F4A1), "light-bulb"),
-    (from_emoji(&U_1F50B), "battery batteries batterien"),
-    (from_emoji(&U_1F56F), "candle kerze bougie vela"),
-    (from_emoji(&U_1F4F0), "newspaper zeitung"),
-    (from_emoji(&U_1F6CD), "shopping-bag tote-bag paper-bag tragetasche"),
+static PRODUCTS: &[(PngTwemojiAsset, &str)] = &[
+    (U_1F4B3, "gift-card geschenkkarte carte-cadeau tarjeta-regalo"),
+    (U_1F35E, "bread loaf brot toastbrot vollkornbrot roggenbrot mischbrot pain pan"),
+    (U_1F950, "croissant buttercroissant cruasan"),
+    (U_1F956, "baguette"),
+    (U_1F968, "pretzel brezel laugenbrezel bretzel"),
+    (U_1F96F, "bagel"),
+    (U_1F369, "doughnut donut"),
+    (U_1F9C1, "cupcake muffin"),
+    (U_1F967, "pie"),
+    (U_1F370, "cake cheesecake torte gateau tarta"),
+    (U_1F36A, "cookie keks galleta"),
+    (U_1F36B, "chocolate chocolate-bar schokolade chocolat"),
+    (U_1F36C, "candy bonbon"),
+    (U_1F36F, "honey honig miel"),
+    (U_1F368, "ice-cream gelato sorbet eiscreme speiseeis glace helado"),
+    (U_1F35F, "fries frites"),
+    (U_1F37F, "popcorn"),
+    (U_1F95C, "peanut erdnusse cacahuete"),
+    (U_1F9C3, "juice saft apfelsaft orangensaft jus zumo jugo"),
+    (U_1F964, "cola soda root-beer ginger-ale ginger-beer"),
+    (U_1F4A7, "water wasser mineralwasser eau agua"),
+    (U_2615, "coffee coffee-beans espresso kaffee cafe"),
+    (U_1FAD6, "tea tee the te"),
+    (U_1F37A, "beer ale lager stout pilsner ipa bier pils biere cerveza"),
+    (U_1F37E, "champagne prosecco sekt cava sparkling-wine"),
+    (U_1F377, "red-wine merlot cabernet rotwein vin-rouge vino-tinto"),
+    (U_1F943, "whiskey whisky bourbon"),
+    (U_1F95B, "milk milch vollmilch lait leche"),
+    (U_1F9C8, "butter beurre mantequilla"),
+    (U_1F9C0, "cheese cheddar gouda emmental kase fromage queso"),
+    (U_1F95A, "egg eier oeuf huevo"),
+    (U_1F355, "pizza"),
+    (U_1F354, "burger hamburger"),
+    (U_1F96A, "sandwich"),
+    (U_1F32F, "burrito"),
+    (U_1F95F, "dumpling"),
+    (U_1F35D, "spaghetti espagueti"),
+    (U_1F35A, "rice reis riz arroz"),
+    (U_1F372, "soup suppe soupe sopa"),
+    (U_1F963, "cereal oatmeal granola muesli musli"),
+    (U_1F957, "salad"),
+    (U_1F953, "bacon"),
+    (U_1F357, "chicken drumstick hahnchen poulet pollo"),
+    (U_1F969, "steak ribeye sirloin"),
+    (U_1F364, "shrimp garnele crevette gamba"),
+    (U_1F41F, "salmon trout tilapia haddock cod lachs saumon"),
+    (U_1FAD2, "olive aceituna"),
+    (U_1F9C2, "salt salz sel sal"),
+    (U_1F490, "flower bouquet blumenstrauss"),
+    (U_1F9FB, "toilet-paper bath-tissue toilettenpapier"),
+    (U_1FAA5, "toothbrush zahnburste"),
+    (U_1F9FC, "soap seife savon jabon"),
+    (U_1F9FD, "sponge schwamm eponge esponja"),
+    (U_1F9F4, "shampoo lotion sunscreen shampooing champu"),
+    (U_1FA92, "razor"),
+    (U_1F4A1, "light-bulb"),
+    (U_1F50B, "battery batteries batterien"),
+    (U_1F56F, "candle kerze bougie vela"),
+    (U_1F4F0, "newspaper zeitung"),
+    (U_1F6CD, "shopping-bag tote-bag paper-bag tragetasche"),
 ];
 
 /// The same for produce. These words are also flavors and scents, so they count only on their own.
 #[rustfmt::skip]
-static PRODUCE: &[(ItemImage, &str)] = &[
-    (from_emoji(&U_1F349), "watermelon wassermelone pasteque sandia"),
-    (from_emoji(&U_1F348), "melon cantaloupe honeydew"),
-    (from_emoji(&U_1F34C), "banana banane platano"),
-    (from_emoji(&U_1F34E), "apple apfel pomme manzana"),
-    (from_emoji(&U_1F350), "pear birne poire pera"),
-    (from_emoji(&U_1F34A), "orange clementine tangerine mandarin mandarine naranja"),
-    (from_emoji(&U_1F34B), "lemon zitrone citron limon"),
-    (from_emoji(&U_1F34B_200D_1F7E9), "lime limette lima"),
-    (from_emoji(&U_1F34D), "pineapple ananas pina"),
-    (from_emoji(&U_1F96D), "mango mangue"),
-    (from_emoji(&U_1F351), "peach pfirsich peche melocoton"),
-    (from_emoji(&U_1F352), "cherry cherries kirsche cerise cereza"),
-    (from_emoji(&U_1F353), "strawberry strawberries erdbeere fraise fresa"),
-    (from_emoji(&U_1FAD0), "blueberry blueberries heidelbeere myrtille"),
-    (from_emoji(&U_1F347), "grape traube uva"),
-    (from_emoji(&U_1F95D), "kiwi kiwifruit"),
-    (from_emoji(&U_1F345), "tomato tomate"),
-    (from_emoji(&U_1F965), "coconut kokosnuss"),
-    (from_emoji(&U_1F951), "avocado avocat aguacate"),
-    (from_emoji(&U_1F346), "eggplant aubergine berenjena"),
-    (from_emoji(&U_1F954), "potato kartoffel patata"),
-    (from_emoji(&U_1F955), "carrot karotte mohre carotte zanahoria"),
-    (from_emoji(&U_1F33D), "corn"),
-    (from_emoji(&U_1FAD1), "poivron pimiento"),
-    (from_emoji(&U_1F952), "cucumber gurke salatgurke concombre pepino"),
-    (from_emoji(&U_1F966), "broccoli brokkoli brocoli"),
-    (from_emoji(&U_1F96C), "lettuce kopfsalat laitue lechuga"),
-    (from_emoji(&U_1F9C4), "garlic knoblauch ail ajo"),
-    (from_emoji(&U_1F9C5), "onion zwiebel oignon cebolla"),
-    (from_emoji(&U_1F344_200D_1F7EB), "mushroom champignon"),
+static PRODUCE: &[(PngTwemojiAsset, &str)] = &[
+    (U_1F349, "watermelon wassermelone pasteque sandia"),
+    (U_1F348, "melon cantaloupe honeydew"),
+    (U_1F34C, "banana banane platano"),
+    (U_1F34E, "apple apfel pomme manzana"),
+    (U_1F350, "pear birne poire pera"),
+    (U_1F34A, "orange clementine tangerine mandarin mandarine naranja"),
+    (U_1F34B, "lemon zitrone citron limon"),
+    (U_1F34B_200D_1F7E9, "lime limette lima"),
+    (U_1F34D, "pineapple ananas pina"),
+    (U_1F96D, "mango mangue"),
+    (U_1F351, "peach pfirsich peche melocoton"),
+    (U_1F352, "cherry cherries kirsche cerise cereza"),
+    (U_1F353, "strawberry strawberries erdbeere fraise fresa"),
+    (U_1FAD0, "blueberry blueberries heidelbeere myrtille"),
+    (U_1F347, "grape traube uva"),
+    (U_1F95D, "kiwi kiwifruit"),
+    (U_1F345, "tomato tomate"),
+    (U_1F965, "coconut kokosnuss"),
+    (U_1F951, "avocado avocat aguacate"),
+    (U_1F346, "eggplant aubergine berenjena"),
+    (U_1F954, "potato kartoffel patata"),
+    (U_1F955, "carrot karotte mohre carotte zanahoria"),
+    (U_1F33D, "corn"),
+    (U_1FAD1, "poivron pimiento"),
+    (U_1F952, "cucumber gurke salatgurke concombre pepino"),
+    (U_1F966, "broccoli brokkoli brocoli"),
+    (U_1F96C, "lettuce kopfsalat laitue lechuga"),
+    (U_1F9C4, "garlic knoblauch ail ajo"),
+    (U_1F9C5, "onion zwiebel oignon cebolla"),
+    (U_1F344_200D_1F7EB, "mushroom champignon"),
 ];
 
 /// Words that do not change what kind of produce an item is.
@@ -143,9 +144,9 @@ fn is_listed(list: &str, word: &str) -> bool {
     })
 }
 
-fn find(table: &[(ItemImage, &str)], word: &str) -> Option<ItemImage> {
+fn find(table: &[(PngTwemojiAsset, &str)], word: &str) -> Option<ItemImage> {
     let found = table.iter().find(|(_, nouns)| is_listed(nouns, word));
-    found.map(|(image, _)| *image)
+    found.map(|(asset, _)| from_emoji(asset))
 }
 
 /// Returns the image for an item name in the store's language, or `None` if no image is certain to be right.
@@ -156,8 +157,8 @@ pub fn image_for_item(name: &str, language: Language) -> Option<ItemImage> {
     let is_size =
         |word: &&str| word.starts_with(|c: char| c.is_ascii_digit()) && !word.ends_with('%');
     let words = Vec::from_iter(phrase.split_whitespace().take_while(|word| !is_size(word)));
-    let mut nouns = words.iter().filter(|word| !is_listed(VARIETIES, word));
-    if let (Some(only), None) = (nouns.next(), nouns.next())
+    let nouns = words.iter().filter(|word| !is_listed(VARIETIES, word));
+    if let Ok(only) = nouns.exactly_one()
         && let Some(image) = find(PRODUCE, only)
     {
         return Some(image);
@@ -186,7 +187,10 @@ pub fn image_for_item(name: &str, language: Language) -> Option<ItemImage> {
 
 /// Returns the image with this [`ItemImage::name`].
 pub fn image_named(name: &str) -> Option<ItemImage> {
-    let mut images = PRODUCTS.iter().chain(PRODUCE).map(|(image, _)| *image);
+    let mut images = PRODUCTS
+        .iter()
+        .chain(PRODUCE)
+        .map(|(asset, _)| from_emoji(asset));
     images.find(|image| image.name == name)
 }
 

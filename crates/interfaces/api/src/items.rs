@@ -1,8 +1,7 @@
 //! The requests and responses for editing items and tiles at a register.
 
 use catalog::{DepartmentId, Item, TaxId};
-use model::LocalTime;
-use money::{Money, Quantity};
+use money::Quantity;
 use serde::{Deserialize, Serialize};
 
 use crate::ItemMatch;
@@ -38,17 +37,6 @@ pub struct ItemDetails {
     pub quantity: Option<Quantity>,
     /// The lot, if the item is tracked by lot.
     pub lot: Option<String>,
-}
-
-/// A barcode that was sold as a custom amount and has no item yet. The details are those of its latest sale.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UnknownBarcode {
-    pub code: String,
-    pub sales: u64,
-    pub at: LocalTime,
-    pub price: Money,
-    pub department: DepartmentId,
-    pub tax: TaxId,
 }
 
 /// The store's departments and their tiles.

@@ -39,9 +39,7 @@ pub use devices::{
     DeviceSecret, DeviceSetup, DiscoveredDevices, PrinterKind, PrinterSetup, ScaleSetup,
     TerminalSetup,
 };
-pub use items::{
-    AdminReply, DepartmentTiles, ItemDetails, SavedRecords, StoreGoods, TileCatalog, UnknownBarcode,
-};
+pub use items::{AdminReply, DepartmentTiles, ItemDetails, SavedRecords, StoreGoods, TileCatalog};
 pub use json::JsonMessage;
 pub use lane::{
     CommandOutput, CommandRequest, CommandResult, DemoStep, LanePort, LaneProblem, RequestId,

@@ -346,7 +346,7 @@ pub enum QueryReply {
     CardResults(u64),
     Item(Box<crate::ItemDetails>),
     Tiles(crate::TileCatalog),
-    UnknownCodes(Vec<crate::UnknownBarcode>),
+    UnknownCodes(Vec<model::UnknownBarcode>),
     StockList(crate::StockList),
     Customers(Vec<CustomerMatch>),
     Customer(Box<CustomerProfile>),

@@ -1,6 +1,7 @@
 //! Searching the store's receipts.
 
 use catalog::{Locale, fold_text};
+use itertools::Itertools;
 use model::{BusinessDay, LocalTime, Receipt, Tender};
 use money::Money;
 use serde::{Deserialize, Serialize};
@@ -43,10 +44,9 @@ impl ReceiptSearch {
     /// to leave it out of the search.
     pub fn matches(&self, receipt: &Receipt, customer: &str, locale: Locale) -> bool {
         let items = receipt.lines.iter().map(|line| line.description.as_str());
-        let names: Vec<&str> = items
-            .chain([receipt.cashier_name.as_str(), customer])
-            .collect();
+        let mut names = items.chain([&receipt.cashier_name, customer]);
         let names = fold_text(&names.join(" "));
+
         self.text.split_whitespace().all(|word| {
             let is_code = |code: &str| code.trim_start_matches('0') == word.trim_start_matches('0');
             names.contains(&fold_text(word))
@@ -70,13 +70,9 @@ fn has_amount(receipt: &Receipt, word: &str, locale: Locale) -> bool {
 
 impl ListedReceipt {
     pub fn new(receipt: &Receipt, is_voided: bool) -> ListedReceipt {
-        let mut items: Vec<String> = receipt
-            .lines
-            .iter()
-            .map(|l| l.description.clone())
-            .collect();
-        items.dedup();
-        items.truncate(ITEM_NAMES_MAX);
+        let names = receipt.lines.iter().map(|line| &line.description);
+        let items = names.dedup().take(ITEM_NAMES_MAX).cloned().collect();
+
         ListedReceipt {
             receipt: receipt.id.to_string(),
             day: receipt.day,

@@ -40,7 +40,15 @@ impl NewStore {
     pub fn validate(&self) -> Result<Country, SetupFault> {
         let country = Country::find(&self.country).ok_or(SetupFault::Country)?;
         require(!self.tax_rates.is_empty(), SetupFault::TaxRates)?;
-        validate_header(&self.name, &self.address, &self.tax_number)?;
+
+        require(is_name(&self.name), SetupFault::StoreName)?;
+        let is_address = self.address.len() <= ADDRESS_LINES_MAX
+            && self.address.iter().all(|line| is_text(line));
+        require(is_address, SetupFault::Address)?;
+        // A tax number is not checked for card data, because some, such as a French SIRET, pass the Luhn check.
+        let is_tax_number = self.tax_number.chars().count() <= LINE_CHARS_MAX;
+        require(is_tax_number, SetupFault::TaxNumber)?;
+
         require(is_name(&self.owner_name), SetupFault::OwnerName)?;
         require(self.pin.check_new().is_ok(), SetupFault::Pin)?;
         Ok(country)
@@ -77,21 +85,11 @@ fn require(is_valid: bool, fault: SetupFault) -> Result<(), SetupFault> {
     if is_valid { Ok(()) } else { Err(fault) }
 }
 
-fn is_text(text: &str, chars_max: usize) -> bool {
-    text.chars().count() <= chars_max && !contains_card_data(text)
+fn is_text(text: &str) -> bool {
+    text.chars().count() <= LINE_CHARS_MAX && !contains_card_data(text)
 }
 
 /// Returns whether `text` can be the name of a store, a register or a person.
 pub fn is_name(text: &str) -> bool {
-    !text.trim().is_empty() && is_text(text, LINE_CHARS_MAX)
-}
-
-fn validate_header(name: &str, address: &[String], tax_number: &str) -> Result<(), SetupFault> {
-    require(is_name(name), SetupFault::StoreName)?;
-    let is_address = address.len() <= ADDRESS_LINES_MAX
-        && address.iter().all(|line| is_text(line, LINE_CHARS_MAX));
-    require(is_address, SetupFault::Address)?;
-    // A tax number is not checked for card data, because some, such as a French SIRET, pass the Luhn check.
-    let is_tax_number = tax_number.chars().count() <= LINE_CHARS_MAX;
-    require(is_tax_number, SetupFault::TaxNumber)
+    !text.trim().is_empty() && is_text(text)
 }

@@ -1,58 +1,39 @@
 //! A lane's status, including its connections to peers and head office.
 
-use std::fmt;
-
 use model::{LaneId, LocalTime};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The lane's connectivity, as shown in the status bar. A lane can sell in every mode except `Stopped`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, derive_more::Display)]
 #[serde(tag = "mode", rename_all = "kebab-case")]
+// `Display` formats the mode as one line for command-line output.
 pub enum Mode {
     /// The lane is part of a quorum, so its sales are being committed.
+    #[display("connected")]
     Connected,
     /// The lane's sales are not being committed, although some peers are reachable. Either there are too few
     /// for a quorum, or this lane has lagged behind the quorum for several seconds. The counts include this
     /// lane.
+    #[display("partial: {reachable} of {lanes} lanes")]
     Partial {
         reachable: u32,
         #[serde(rename = "of_lanes")]
         lanes: u32,
     },
     /// No peer is reachable and the lane has no quorum. `unreplicated` is the number of sales that exist only on this lane.
+    #[display("offline: selling, {unreplicated} sales not yet replicated{}", since_suffix(*since))]
     Offline {
         unreplicated: u64,
         since: Option<LocalTime>,
     },
     /// The journal cannot be made durable. This lane must not sell.
+    #[display("STOP: {reason}")]
     Stopped { reason: String },
 }
 
-/// Formats the mode as one line for command-line output.
-impl fmt::Display for Mode {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Mode::Connected => f.write_str("connected"),
-            Mode::Partial { reachable, lanes } => {
-                write!(f, "partial: {reachable} of {lanes} lanes")
-            }
-            Mode::Offline {
-                unreplicated,
-                since,
-            } => {
-                write!(
-                    f,
-                    "offline: selling, {unreplicated} sales not yet replicated"
-                )?;
-                match since {
-                    Some(since) => write!(f, ", since {}", since.format_time()),
-                    None => Ok(()),
-                }
-            }
-            Mode::Stopped { reason } => write!(f, "STOP: {reason}"),
-        }
-    }
+fn since_suffix(since: Option<LocalTime>) -> String {
+    since.map_or_else(String::new, |at| format!(", since {}", at.format_time()))
 }
 
 /// The status of one of the store's lanes, as seen from this lane.

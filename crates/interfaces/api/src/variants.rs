@@ -1,6 +1,7 @@
 //! Presents a product with variants as one entry, and then its options one at a time, such as color and size.
 
 use catalog::{Item, ItemId, ProductId, Variant, fold_text};
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use crate::ItemMatch;
@@ -71,10 +72,7 @@ impl VariantChoice {
 
         let value_at = |variant: &Variant, at: usize| values(variant).get(at).cloned();
         let depth = left.iter().map(|(_, it)| it.options.len()).max();
-        let differs = |at: &usize| {
-            let first = value_at(left[0].1, *at);
-            left.iter().any(|(_, it)| value_at(it, *at) != first)
-        };
+        let differs = |at: &usize| !left.iter().map(|(_, it)| value_at(it, *at)).all_equal();
         let option = (0..depth.unwrap_or(0)).find(differs);
 
         // A variant that no option tells apart gets an entry of its own.
@@ -118,18 +116,12 @@ fn values(variant: &Variant) -> Vec<String> {
 }
 
 /// Sorts sizes from small to large. Values that cannot be compared, such as colors, keep their order.
-fn sort_naturally<T>(list: &mut Vec<T>, value: impl Fn(&T) -> &str) {
-    let mut scales = Vec::new();
-    let mut keyed = Vec::from_iter(list.drain(..).map(|entry| {
-        let (scale, size) = parse_size(value(&entry));
-        let known = scales.iter().position(|known| *known == scale);
-        let place = known.unwrap_or(scales.len());
-        scales.push(scale);
-        ((place, size), entry)
-    }));
-
-    keyed.sort_by(|one, other| one.0.cmp(&other.0));
-    list.extend(keyed.into_iter().map(|(_, entry)| entry));
+fn sort_naturally<T>(list: &mut [T], value: impl Fn(&T) -> &str) {
+    let scales = Vec::from_iter(list.iter().map(|entry| parse_size(value(entry)).0));
+    list.sort_by_cached_key(|entry| {
+        let (scale, size) = parse_size(value(entry));
+        (scales.iter().position(|known| *known == scale), size)
+    });
 }
 
 /// Splits a value into its scale and its place on that scale. The scale of `EU 38` is `eu`, and that of sizes

@@ -1,6 +1,6 @@
 //! The state that the checkout window displays.
 
-use catalog::Language;
+use catalog::{Language, Locale, Permission, Role};
 use money::{Currency, Money};
 
 use model::{
@@ -76,7 +76,7 @@ pub struct LaneView {
     pub saved_discounts: Vec<catalog::SavedDiscount>,
     /// The minimum roles that the store has changed from their defaults.
     #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
-    pub permissions: std::collections::BTreeMap<catalog::Permission, catalog::Role>,
+    pub permissions: std::collections::BTreeMap<Permission, Role>,
     /// The names of the tax categories.
     pub taxes: std::collections::BTreeMap<catalog::TaxId, String>,
     pub status: LaneStatus,
@@ -84,17 +84,15 @@ pub struct LaneView {
 
 impl LaneView {
     /// Returns the minimum role for an action in this store.
-    pub fn required_role(&self, action: catalog::Permission) -> catalog::Role {
+    pub fn required_role(&self, action: Permission) -> Role {
         let changed = self.permissions.get(&action).copied();
         changed.unwrap_or_else(|| action.default_role())
     }
 
-    pub fn locale(&self) -> catalog::Locale {
-        catalog::Locale::new(self.language, self.country)
+    pub fn locale(&self) -> Locale {
+        Locale::new(self.language, self.country)
     }
-}
 
-impl LaneView {
     pub fn has_printer(&self) -> bool {
         let printer = self.status.printer.as_ref();
         printer.is_some_and(|printer| printer.name.is_some())

@@ -1,6 +1,5 @@
 //! Wall-clock time, monotonic time and timers.
 
-use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -15,14 +15,8 @@ const JOIN_FRAME_BYTES_MAX: usize = 128 * 1024;
 
 /// A lane's identity in text form, derived from its public key. The network authenticates it before returning
 /// a stream.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, derive_more::Display)]
 pub struct PeerId(pub String);
-
-impl fmt::Display for PeerId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
 
 impl fmt::Debug for PeerId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -7,8 +7,6 @@
 //! In production this costs one thread-local lookup per spawned task.
 
 use std::cell::RefCell;
-use std::fmt;
-use std::future::Future;
 use std::panic::Location;
 use std::pin::Pin;
 use std::rc::Rc;
@@ -75,9 +73,9 @@ where
             let (sender, outcome) = oneshot::channel();
             let report = ResultSender(Some(sender));
             let task = Box::pin(async move {
-                let report = report;
+                let mut report = report;
                 let value = task.await;
-                report.send(value);
+                report.send(Ok(value));
             });
             Handle::Other {
                 outcome,
@@ -91,10 +89,10 @@ where
 struct ResultSender<T>(Option<oneshot::Sender<Result<T, TaskError>>>);
 
 impl<T> ResultSender<T> {
-    fn send(mut self, value: T) {
+    fn send(&mut self, result: Result<T, TaskError>) {
         if let Some(sender) = self.0.take() {
             // The join handle may have been dropped.
-            let _ = sender.send(Ok(value));
+            let _ = sender.send(result);
         }
     }
 }
@@ -106,9 +104,7 @@ impl<T> Drop for ResultSender<T> {
         } else {
             TaskError::Aborted
         };
-        if let Some(sender) = self.0.take() {
-            let _ = sender.send(Err(error));
-        }
+        self.send(Err(error));
     }
 }
 
@@ -125,8 +121,8 @@ enum Handle<T> {
 impl<T> JoinHandle<T> {
     pub fn abort_handle(&self) -> AbortHandle {
         AbortHandle(match &self.0 {
-            Handle::Tokio(handle) => AbortTarget::Tokio(handle.abort_handle()),
-            Handle::Other { task, .. } => AbortTarget::Other(task.clone()),
+            Handle::Tokio(handle) => Arc::new(handle.abort_handle()),
+            Handle::Other { task, .. } => task.clone(),
         })
     }
 }
@@ -160,26 +156,18 @@ pub enum TaskError {
 }
 
 #[derive(Clone)]
-pub struct AbortHandle(AbortTarget);
+pub struct AbortHandle(Arc<dyn Abort>);
 
-#[derive(Clone)]
-enum AbortTarget {
-    Tokio(tokio::task::AbortHandle),
-    Other(Arc<dyn Abort>),
+impl Abort for tokio::task::AbortHandle {
+    fn abort(&self) {
+        // This calls the inherent method.
+        self.abort();
+    }
 }
 
 impl AbortHandle {
     /// Cancels the task at its next await point. Calling this again has no effect.
     pub fn abort(&self) {
-        match &self.0 {
-            AbortTarget::Tokio(handle) => handle.abort(),
-            AbortTarget::Other(task) => task.abort(),
-        }
-    }
-}
-
-impl fmt::Debug for AbortHandle {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("AbortHandle")
+        self.0.abort();
     }
 }

@@ -10,7 +10,7 @@ mod spans;
 mod tests;
 
 use catalog::{OfflinePolicy, ResourceKind};
-use model::ModeKind;
+use model::{ModeKind, is_default};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -23,10 +23,6 @@ pub use spans::{FlightPeriod, FlightState, FlightVisit, NOTICE_MS, NOTICE_MS_MAX
 
 /// The version of the bundle's format.
 pub const BUNDLE_FORMAT: u32 = 1;
-
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
-    *value == T::default()
-}
 
 /// The flight recordings of a store's lanes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

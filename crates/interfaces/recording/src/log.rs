@@ -12,7 +12,7 @@ use std::io;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::{FlightEvent, FlightRecord, LaneRecording};
 
@@ -41,23 +41,17 @@ pub trait FlightFiles: Send + Sync {
 
 /// Files in memory, for simulated lanes.
 #[derive(Default)]
-pub struct MemoryFlightFiles(Mutex<BTreeMap<String, Vec<u8>>>);
-
-impl MemoryFlightFiles {
-    pub(crate) fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Vec<u8>>> {
-        self.0.lock()
-    }
-}
+pub struct MemoryFlightFiles(pub(crate) Mutex<BTreeMap<String, Vec<u8>>>);
 
 impl FlightFiles for MemoryFlightFiles {
     fn read(&self, file: &str, bytes_max: u64) -> Vec<u8> {
-        let mut bytes = self.lock().get(file).cloned().unwrap_or_default();
+        let mut bytes = self.0.lock().get(file).cloned().unwrap_or_default();
         bytes.truncate(bytes_max as usize);
         bytes
     }
 
     fn write_from(&self, file: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        let mut files = self.lock();
+        let mut files = self.0.lock();
         let content = files.entry(file.to_owned()).or_default();
         content.resize(offset as usize, 0);
         content.extend(bytes);

@@ -14,6 +14,11 @@ const REFUSAL: FlightEvent = FlightEvent::Request(FlightRequest {
     retry: false,
 });
 
+fn new_log() -> (Arc<MemoryFlightFiles>, FlightLog) {
+    let files = Arc::new(MemoryFlightFiles::default());
+    (files.clone(), FlightLog::open(files))
+}
+
 fn status(mode: ModeKind) -> FlightEvent {
     FlightEvent::Status(FlightStatus {
         mode,
@@ -37,8 +42,7 @@ fn read(files: &dyn FlightFiles) -> Vec<(u64, u32, FlightEvent)> {
 
 #[test]
 fn a_month_of_flapping_fits_in_ten_megabytes_and_keeps_every_hour() {
-    let files = Arc::new(MemoryFlightFiles::default());
-    let mut log = FlightLog::open(files.clone());
+    let (files, mut log) = new_log();
     let end_ms = START_MS + 35 * DAY_MS;
     for (step, at_ms) in (START_MS..end_ms).step_by(20_000).enumerate() {
         if step % 3_000 == 0 {
@@ -53,7 +57,7 @@ fn a_month_of_flapping_fits_in_ten_megabytes_and_keeps_every_hour() {
             log.record(at_ms, REFUSAL);
         }
     }
-    let bytes: usize = files.lock().values().map(Vec::len).sum();
+    let bytes: usize = files.0.lock().values().map(Vec::len).sum();
     assert!((9_000_000..10_000_000).contains(&bytes), "{bytes}");
     let lane = read_stopped(files.as_ref(), 1, end_ms, u64::MAX);
     let window = end_ms - 30 * DAY_MS..end_ms;
@@ -75,8 +79,8 @@ fn a_month_of_flapping_fits_in_ten_megabytes_and_keeps_every_hour() {
 
 #[test]
 fn a_death_is_dated_by_the_last_pulse_and_recorded_once() {
-    let files = Arc::new(MemoryFlightFiles::default());
-    FlightLog::open(files.clone()).pulse(START_MS + 7_000);
+    let (files, mut log) = new_log();
+    log.pulse(START_MS + 7_000);
     assert_eq!(read(files.as_ref()), [(7_250, 0, FlightEvent::Died)]);
     let mut log = FlightLog::open(files.clone());
     log.pulse(START_MS + 9_000);
@@ -115,8 +119,7 @@ fn peers_date_the_death_of_an_idle_lane() {
 
 #[test]
 fn a_quiet_day_can_be_read_on_its_own() {
-    let files = Arc::new(MemoryFlightFiles::default());
-    let mut log = FlightLog::open(files.clone());
+    let (files, mut log) = new_log();
     log.record(START_MS - 5, status(ModeKind::Offline));
     log.pulse(START_MS);
     let lane = read_stopped(files.as_ref(), 1, START_MS + 10, 10);
@@ -125,10 +128,9 @@ fn a_quiet_day_can_be_read_on_its_own() {
 
 #[test]
 fn any_flipped_bit_costs_exactly_one_record() {
-    let files = Arc::new(MemoryFlightFiles::default());
-    let mut log = FlightLog::open(files.clone());
+    let (files, mut log) = new_log();
     (0..3).for_each(|ms| log.record(START_MS + ms, REFUSAL));
-    let (name, intact) = files.lock().pop_first().unwrap();
+    let (name, intact) = files.0.lock().pop_first().unwrap();
     for bit in 0..intact.len() * 8 {
         let mut bytes = intact.clone();
         bytes[bit / 8] ^= 1 << (bit % 8);

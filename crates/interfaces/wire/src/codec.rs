@@ -27,25 +27,30 @@ pub enum WireError {
     Unreadable(String),
 }
 
+pub(crate) fn unreadable(reason: impl ToString) -> WireError {
+    WireError::Unreadable(reason.to_string())
+}
+
+fn check_size(bytes: usize) -> Result<(), WireError> {
+    if bytes > MESSAGE_BYTES_MAX {
+        return Err(WireError::TooLarge { bytes });
+    }
+    Ok(())
+}
+
 /// Encodes a message. Fails if it exceeds the size limit, which callers must avoid by bounding their batches.
 pub fn encode<T: Serialize>(message: &T) -> Result<Vec<u8>, WireError> {
-    let bytes = cbor4ii::serde::to_vec(vec![WIRE_FORMAT], message)
-        .map_err(|error| WireError::Unreadable(error.to_string()))?;
-    if bytes.len() > MESSAGE_BYTES_MAX {
-        return Err(WireError::TooLarge { bytes: bytes.len() });
-    }
+    let bytes = cbor4ii::serde::to_vec(vec![WIRE_FORMAT], message).map_err(unreadable)?;
+    check_size(bytes.len())?;
     Ok(bytes)
 }
 
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, WireError> {
-    if bytes.len() > MESSAGE_BYTES_MAX {
-        return Err(WireError::TooLarge { bytes: bytes.len() });
-    }
+    check_size(bytes.len())?;
     match bytes.split_first() {
-        Some((&WIRE_FORMAT, body)) => cbor4ii::serde::from_slice(body)
-            .map_err(|error| WireError::Unreadable(error.to_string())),
+        Some((&WIRE_FORMAT, body)) => cbor4ii::serde::from_slice(body).map_err(unreadable),
         Some((&found, _)) => Err(WireError::UnknownFormat { found }),
-        None => Err(WireError::Unreadable("it is empty".to_owned())),
+        None => Err(unreadable("it is empty")),
     }
 }
 
@@ -70,8 +75,8 @@ pub fn decode_compressed<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, WireErr
 }
 
 pub(crate) fn compress(plain: &[u8], dictionary: &[u8]) -> Result<Vec<u8>, WireError> {
-    let mut compressor = Compressor::with_dictionary(COMPRESSION_LEVEL, dictionary)
-        .map_err(|error| WireError::Unreadable(error.to_string()))?;
+    let mut compressor =
+        Compressor::with_dictionary(COMPRESSION_LEVEL, dictionary).map_err(unreadable)?;
     compress_with(&mut compressor, plain)
 }
 
@@ -79,12 +84,8 @@ pub(crate) fn compress_with(
     compressor: &mut Compressor<'_>,
     plain: &[u8],
 ) -> Result<Vec<u8>, WireError> {
-    if plain.len() > MESSAGE_BYTES_MAX {
-        return Err(WireError::TooLarge { bytes: plain.len() });
-    }
-    compressor
-        .compress(plain)
-        .map_err(|error| WireError::Unreadable(error.to_string()))
+    check_size(plain.len())?;
+    compressor.compress(plain).map_err(unreadable)
 }
 
 /// Decompresses a zstd frame. It never allocates more than [`MESSAGE_BYTES_MAX`] for the output.
@@ -93,13 +94,9 @@ pub(crate) fn decompress(
     frame: &[u8],
 ) -> Result<Vec<u8>, WireError> {
     let Ok(Some(size)) = zstd::zstd_safe::get_frame_content_size(frame) else {
-        return Err(WireError::Unreadable("it is not a zstd frame".to_owned()));
+        return Err(unreadable("it is not a zstd frame"));
     };
     let bytes = usize::try_from(size).unwrap_or(usize::MAX);
-    if bytes > MESSAGE_BYTES_MAX {
-        return Err(WireError::TooLarge { bytes });
-    }
-    decompressor
-        .decompress(frame, bytes)
-        .map_err(|error| WireError::Unreadable(error.to_string()))
+    check_size(bytes)?;
+    decompressor.decompress(frame, bytes).map_err(unreadable)
 }

@@ -3,6 +3,7 @@
 //! A store sends thousands of these a day, possibly over a metered line, so the field names are abbreviated
 //! and default values are omitted.
 
+use model::is_default;
 use serde::{Deserialize, Serialize};
 
 /// A store's health, as far as the syncing lane knows it.
@@ -100,8 +101,4 @@ pub enum LaneFault {
     /// The machine's clock is wrong, or the lane cannot tell whether it is right.
     Clock,
     Printer,
-}
-
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
-    *value == T::default()
 }

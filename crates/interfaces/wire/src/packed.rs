@@ -13,7 +13,7 @@ use ledger::{Entry, EntryHash, LaneId, LaneSignature, Seq, StoreId};
 use serde::{Deserialize, Serialize};
 use zstd::bulk::{Compressor, Decompressor};
 
-use crate::codec::{compress, compress_with, decompress};
+use crate::codec::{compress, compress_with, decompress, unreadable};
 use crate::{HQ_BATCH_ENTRIES_MAX, MESSAGE_BYTES_MAX, WireError};
 
 const DICTIONARY: &[u8] = include_bytes!("../dictionary/entries.dict");
@@ -187,7 +187,7 @@ fn read_run(
     let count = reader.number()?;
     if count > (HQ_BATCH_ENTRIES_MAX - out.len()) as u64 {
         let reason = format!("it has more than {HQ_BATCH_ENTRIES_MAX} entries");
-        return Err(WireError::Unreadable(reason));
+        return Err(unreadable(reason));
     }
     let mut sizes = Vec::new();
     let mut wall_ms = 0_u64;
@@ -228,7 +228,7 @@ fn read_run(
     }
     if prev[..CHECK_BYTES] != check {
         let reason = format!("the entries of lane {lane} do not match their hash");
-        return Err(WireError::Unreadable(reason));
+        return Err(unreadable(reason));
     }
     Ok(())
 }
@@ -245,15 +245,13 @@ fn write_number(out: &mut Vec<u8>, mut number: u64) {
 struct Reader<'a>(&'a [u8]);
 
 fn truncated() -> WireError {
-    WireError::Unreadable("its entries are truncated".to_owned())
+    unreadable("its entries are truncated")
 }
 
 impl<'a> Reader<'a> {
     fn bytes(&mut self, length: u64) -> Result<&'a [u8], WireError> {
         let length = usize::try_from(length).map_err(|_| truncated())?;
-        let (bytes, rest) = self.0.split_at_checked(length).ok_or_else(truncated)?;
-        self.0 = rest;
-        Ok(bytes)
+        self.0.split_off(..length).ok_or_else(truncated)
     }
 
     fn array<const N: usize>(&mut self) -> Result<[u8; N], WireError> {

@@ -4,38 +4,29 @@
 //! publication only when it has all of them.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use catalog::{ImportKind, LayerWrite, Record, RowPatch};
 use money::Currency;
 use serde::{Deserialize, Serialize};
 
+use crate::codec::unreadable;
 use crate::{WireError, decode, decode_compressed, encode, encode_compressed};
 
 /// The maximum number of records in one chunk.
 pub const HQ_CHUNK_RECORDS_MAX: usize = 8192;
 
-/// A separately encoded record, so that a record from a later release can be skipped without losing the
-/// others.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
-struct HqRecord(#[serde(with = "serde_bytes")] Vec<u8>);
-
 /// The BLAKE3 hash of an [`HqChunk`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, derive_more::Display,
+)]
 #[serde(transparent)]
+#[display("{}", blake3::Hash::from(self.0))]
 pub struct ChunkHash(#[serde(with = "serde_bytes")] pub [u8; 32]);
 
 impl ChunkHash {
-    /// Parses the hexadecimal form that [`fmt::Display`] produces.
+    /// Parses the hexadecimal form that `Display` produces.
     pub fn parse(text: &str) -> Option<ChunkHash> {
         Some(ChunkHash(blake3::Hash::from_hex(text).ok()?.into()))
-    }
-}
-
-impl fmt::Display for ChunkHash {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        blake3::Hash::from(self.0).fmt(f)
     }
 }
 
@@ -49,7 +40,9 @@ pub struct HqChunk(#[serde(with = "serde_bytes")] pub Vec<u8>);
 enum ChunkSection {
     /// Applies to the records that follow it in the chunk.
     Write(LayerWrite),
-    Record(HqRecord),
+    /// A separately encoded record, so that a record from a later release can be skipped without losing the
+    /// others.
+    Record(serde_bytes::ByteBuf),
     /// Rows of one kind. They are stored by column, which compresses much better.
     Rows {
         format: (ImportKind, Currency, bool),
@@ -69,7 +62,7 @@ impl HqChunk {
             }
 
             let Record::Row(row) = record else {
-                sections.push(ChunkSection::Record(HqRecord(encode(record)?)));
+                sections.push(ChunkSection::Record(encode(record)?.into()));
                 continue;
             };
             let own = (row.kind, row.currency, row.is_foreign);
@@ -104,7 +97,7 @@ impl HqChunk {
         records: &mut Vec<Result<(LayerWrite, Record), WireError>>,
     ) -> Result<(), WireError> {
         let end = records.len() + HQ_CHUNK_RECORDS_MAX;
-        let too_many = || WireError::Unreadable("a chunk has too many records".to_owned());
+        let too_many = || unreadable("a chunk has too many records");
         let mut write = LayerWrite::default();
         for section in decode_compressed::<Vec<ChunkSection>>(&self.0)? {
             let start = records.len();
@@ -116,14 +109,14 @@ impl HqChunk {
                         .as_ref()
                         .is_some_and(|it| it.len() > START_BYTES_MAX)
                     {
-                        return Err(WireError::Unreadable("a start time is too long".to_owned()));
+                        return Err(unreadable("a start time is too long"));
                     }
                     write = next;
                 }
                 ChunkSection::Record(_) if room == 0 => return Err(too_many()),
                 ChunkSection::Rows { count, .. } if count > room => return Err(too_many()),
                 ChunkSection::Record(record) => {
-                    records.push(decode(&record.0).map(|record| (write.clone(), record)))
+                    records.push(decode(&record).map(|record| (write.clone(), record)))
                 }
                 ChunkSection::Rows {
                     format: (kind, currency, is_foreign),
@@ -139,8 +132,7 @@ impl HqChunk {
                     }));
                     for (name, column) in columns {
                         if name.len() > COLUMN_NAME_BYTES_MAX {
-                            let reason = "a column's name is too long".to_owned();
-                            return Err(WireError::Unreadable(reason));
+                            return Err(unreadable("a column's name is too long"));
                         }
                         for (row, text) in rows.iter_mut().zip(column) {
                             row.cells

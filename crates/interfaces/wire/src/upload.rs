@@ -77,12 +77,8 @@ pub struct HqJournal {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub forks: Vec<HqFork>,
     /// The number of entries that head office has quarantined for review.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "model::is_default")]
     pub quarantined: u64,
-}
-
-fn is_zero(count: &u64) -> bool {
-    *count == 0
 }
 
 /// Another branch of a journal, which head office keeps as evidence. Journals fork when two machines run

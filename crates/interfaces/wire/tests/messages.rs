@@ -128,7 +128,7 @@ fn requests() -> Vec<LaneRequest> {
         LaneRequest::Segment {
             lane: LANE,
             first_seq: 1,
-            end: ledger::Head::default(),
+            end: Head::default(),
         },
         LaneRequest::OfficeAccess(vec![1, 2].into()),
         LaneRequest::Backups(vec![1, 2].into()),
@@ -257,7 +257,7 @@ fn responses() -> Vec<LaneResponse> {
         LaneResponse::Entries(vec![entry()]),
         LaneResponse::HqSyncNoted(Some(vitals())),
         LaneResponse::Agreed(true),
-        LaneResponse::Segment(wire::PackedEntries::from_bytes(vec![1, 2])),
+        LaneResponse::Segment(PackedEntries::from_bytes(vec![1, 2])),
         LaneResponse::OfficeAccess(vec![1, 2].into()),
         LaneResponse::Backups(vec![1, 2].into()),
         LaneResponse::Recording(vec![1, 2].into()),
@@ -356,7 +356,7 @@ fn manifest() -> HqManifest {
     }
 }
 
-fn returns() -> BTreeMap<ledger::StoreId, model::Portion> {
+fn returns() -> BTreeMap<StoreId, model::Portion> {
     let line = model::LinePortion {
         line: 1,
         milli: 2000,
@@ -390,7 +390,7 @@ fn hq_lines() -> [String; 4] {
     ]
 }
 
-fn reservation_lines() -> Vec<String> {
+fn reservation_lines() -> String {
     use wire::{HqReservationRequest, HqReservationResponse};
     let balance = || "USD/gift:G-1".to_owned();
     let transfers = || {
@@ -413,7 +413,7 @@ fn reservation_lines() -> Vec<String> {
             received: transfers(),
         },
     ];
-    assert_all_variants(&requests);
+
     let response = HqReservationResponse {
         card_results: vec![model::CardResult {
             reference: "S1-R7".to_owned(),
@@ -428,16 +428,10 @@ fn reservation_lines() -> Vec<String> {
         outgoing: transfers(),
         incoming: transfers(),
     };
-    let lines = requests.iter().map(|request| {
-        golden_line(
-            &format!("HqRightsRequest.{}", variant_name(request)),
-            request,
-        )
-    });
-    lines.chain([golden_line("HqRights", &response)]).collect()
+    variant_lines("HqRightsRequest", &requests) + &golden_line("HqRights", &response)
 }
 
-fn witness_lines() -> Vec<String> {
+fn witness_lines() -> String {
     use ledger::{ClosingRecord, WitnessRecord, WitnessRequest};
     let index = 90_000;
     let record = ClosingRecord {
@@ -462,14 +456,18 @@ fn witness_lines() -> Vec<String> {
             epoch: epoch(),
         },
     ];
-    assert_all_variants(&requests);
-    let name = |request| format!("WitnessRequest.{}", variant_name(request));
-    let lines = requests
-        .iter()
-        .map(|request| golden_line(&name(request), request));
-    lines
-        .chain([golden_line("WitnessRecord", &response)])
-        .collect()
+
+    variant_lines("WitnessRequest", &requests) + &golden_line("WitnessRecord", &response)
+}
+
+/// Returns a golden line for each variant of an enum, and checks that none is missing.
+fn variant_lines<T: Serialize + DeserializeOwned + PartialEq + Debug>(
+    name: &str,
+    all: &[T],
+) -> String {
+    assert_all_variants(all);
+    let line = |one| golden_line(&format!("{name}.{}", variant_name(one)), one);
+    all.iter().map(line).collect()
 }
 
 fn golden_line<T: Serialize + DeserializeOwned + PartialEq + Debug>(
@@ -487,8 +485,11 @@ fn messages() {
     assert_all_variants(&verdicts());
     let frames = frames();
     let lines = frames.iter().map(|(name, frame)| golden_line(name, frame));
-    let lines = lines.chain(witness_lines());
-    let text: String = lines.chain(hq_lines()).chain(reservation_lines()).collect();
+    let lines = lines.chain([witness_lines()]);
+    let text: String = lines
+        .chain(hq_lines())
+        .chain([reservation_lines()])
+        .collect();
     expect_file!["golden/messages.txt"].assert_eq(&text);
 }
 

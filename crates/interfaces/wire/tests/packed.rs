@@ -1,6 +1,6 @@
 //! Tests the compressed forms of entries and messages.
 
-use ledger::{Entry, EntryBody, Fact, Head, Hlc, LaneId, StoreId};
+use ledger::{Entry, Fact, Head, Hlc, LaneId, StoreId};
 use proptest::prelude::*;
 use wire::{HQ_BATCH_ENTRIES_MAX, MESSAGE_BYTES_MAX, PackedEntries, WireError};
 
@@ -8,24 +8,11 @@ const STORE: StoreId = StoreId([0x5a; 16]);
 
 fn journal(lane: u8, count: u64) -> Vec<Entry> {
     let mut head = Head::default();
-    let write = |seq| {
-        let entry = Entry::from_body(&EntryBody {
-            v: 1,
-            store: STORE,
-            lane: LaneId([lane; 16]),
-            seq,
-            prev: head.hash,
-            hlc: Hlc::default().tick(1_795_773_600_000 + seq % 7),
-            fact: Fact::LaneClosed,
-        });
-        head = entry.check_follows(STORE, &head).unwrap();
-        entry
+    let write = |seq: u64| {
+        let hlc = Hlc::default().tick(1_795_773_600_000 + seq % 7);
+        head.append(1, STORE, LaneId([lane; 16]), hlc, Fact::LaneClosed)
     };
     (1..=count).map(write).collect()
-}
-
-fn from_frame(frame: &[u8]) -> PackedEntries {
-    wire::decode(&wire::encode(&serde_bytes::Bytes::new(frame)).unwrap()).unwrap()
 }
 
 #[test]
@@ -43,7 +30,7 @@ fn decompression_is_bounded() {
     let bytes = MESSAGE_BYTES_MAX + 1;
     let bomb = zstd::bulk::compress(&vec![0; bytes], 1).unwrap();
     assert_eq!(
-        from_frame(&bomb).unpack(STORE),
+        PackedEntries::from_bytes(bomb.clone()).unpack(STORE),
         Err(WireError::TooLarge { bytes })
     );
     let message = [&[0x81], &bomb[..]].concat();
@@ -80,6 +67,6 @@ proptest! {
     #[test]
     fn arbitrary_content_is_rejected(plain in prop::collection::vec(0..4_u8, 1..200), tail in any::<[u8; 32]>()) {
         let frame = zstd::bulk::compress(&[&tail[..], &tail[..], &plain[..]].concat(), 1).unwrap();
-        prop_assert!(from_frame(&frame).unpack(STORE).is_err());
+        prop_assert!(PackedEntries::from_bytes(frame).unpack(STORE).is_err());
     }
 }

@@ -70,16 +70,13 @@ impl LaneClient {
     pub fn with_token(folder: &Path, token: Option<String>) -> Result<LaneClient, ClientError> {
         let read = |file: &str| {
             let path = folder.join(file);
-            match std::fs::read_to_string(&path) {
-                Ok(text) => Ok(text),
-                Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-                    Err(ClientError::NotRunning(folder.to_owned()))
-                }
-                Err(error) => Err(ClientError::Folder {
+            std::fs::read_to_string(&path).map_err(|error| match error.kind() {
+                std::io::ErrorKind::NotFound => ClientError::NotRunning(folder.to_owned()),
+                _ => ClientError::Folder {
                     path,
                     reason: error.to_string(),
-                }),
-            }
+                },
+            })
         };
         let address: ApiAddress = serde_json::from_str(&read(API_ADDRESS_FILE)?)
             .map_err(|_| ClientError::NotRunning(folder.to_owned()))?;
@@ -332,15 +329,9 @@ impl LaneClient {
         bytes: Vec<u8>,
         progress: &'a mut (dyn FnMut(u64) + Send),
     ) -> BoxFuture<'a, Result<Value, ClientError>> {
-        self.import_with_options(
-            &Vec::from_iter(
-                kind.map(|kind| ("kind", kind))
-                    .into_iter()
-                    .chain([("confirm", "true")]),
-            ),
-            bytes,
-            progress,
-        )
+        let mut options = Vec::from_iter(kind.map(|kind| ("kind", kind)));
+        options.push(("confirm", "true"));
+        self.import_with_options(&options, bytes, progress)
     }
 
     /// Like [`LaneClient::import`], but takes the options `kind`, `confirm`, `map`, `dry_run` and `starts_at`.
@@ -357,15 +348,13 @@ impl LaneClient {
         let path = format!("/v1/import?{}", url.query().unwrap_or_default());
         let request = self.request(Method::POST, &path).body(bytes);
         Box::pin(async move {
-            let response = send(request).await?;
-            let mut stream = response.bytes_stream();
+            let mut stream = send(request).await?.bytes_stream();
             let mut rest = Vec::new();
             while let Some(chunk) = stream.next().await {
                 rest.extend(chunk.map_err(|_| ClientError::Unreachable(INTERRUPTED.to_owned()))?);
                 while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
                     let line: Vec<u8> = rest.drain(..=end).collect();
-                    let line: ImportLine<Value> = serde_json::from_slice(&line)?;
-                    match line {
+                    match serde_json::from_slice(&line)? {
                         ImportLine::Progress(done) => progress(done),
                         ImportLine::Report(report) => return Ok(report),
                         ImportLine::Error(message) => return Err(ClientError::Import(message)),
@@ -411,10 +400,7 @@ async fn send(request: RequestBuilder) -> Result<Response, ClientError> {
 }
 
 fn fetch<T: DeserializeOwned + 'static>(request: RequestBuilder) -> Pending<T> {
-    Box::pin(async move {
-        let response = send(request).await?;
-        body(response).await
-    })
+    Box::pin(async move { body(send(request).await?).await })
 }
 
 /// Sends a request, and returns the lane's problem if the response has one of the statuses in `refusals`.

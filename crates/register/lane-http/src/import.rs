@@ -6,7 +6,7 @@
 //! column, and the other rows take effect.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{Cursor, Read};
+use std::io::{self, Cursor, Read};
 
 use admin::{Actor, AdminCommand, AdminRefusal, AdminRequest, Decision, Permit};
 use api::{AdminReply, LaneProblem};
@@ -62,7 +62,7 @@ pub enum ImportError {
     #[error("the settings file cannot be used: {0}")]
     Settings(String),
     #[error("the file cannot be read: {0}")]
-    Unreadable(#[from] std::io::Error),
+    Unreadable(#[from] io::Error),
     #[error(transparent)]
     Lane(#[from] LaneError),
     #[error("{0}")]
@@ -77,6 +77,8 @@ pub enum ImportError {
     Unconfirmed(Vec<String>),
 }
 
+type Result<T> = std::result::Result<T, ImportError>;
+
 impl From<LaneProblem> for ImportError {
     fn from(problem: LaneProblem) -> ImportError {
         ImportError::Unavailable(problem.message().to_owned())
@@ -89,7 +91,7 @@ pub fn import<'a>(
     actor: &'a Actor,
     source: ImportSource,
     progress: &'a mut (dyn FnMut(u64) + Send),
-) -> BoxFuture<'a, Result<ImportReport, ImportError>> {
+) -> BoxFuture<'a, Result<ImportReport>> {
     Box::pin(async move {
         let is_report = match &source.kind {
             Some(kind) => kind == CARD_RESULTS,
@@ -114,7 +116,7 @@ pub fn import<'a>(
         while let Some(count) = counts.recv().await {
             progress(count);
         }
-        let (import, mut plan) = reading.await.map_err(std::io::Error::other)??;
+        let (import, mut plan) = reading.await.map_err(io::Error::other)??;
 
         if !import.source.dry_run && !import.source.is_confirmed && !plan.report.warnings.is_empty()
         {
@@ -129,7 +131,7 @@ async fn import_card_results(
     lane: &Lane,
     actor: &Actor,
     source: ImportSource,
-) -> Result<ImportReport, ImportError> {
+) -> Result<ImportReport> {
     actor.require(Permit::Edit).map_err(ImportError::Refused)?;
     if source.starts_at.is_some() {
         let reason = "card results cannot be scheduled: import the file without a start time";
@@ -137,7 +139,7 @@ async fn import_card_results(
     }
 
     let reading = tokio::task::spawn_blocking(move || adyen::read_report(&mut open(&source.bytes)));
-    let results = reading.await.map_err(std::io::Error::other)??;
+    let results = reading.await.map_err(io::Error::other)??;
 
     let mut report = ImportReport::new(CARD_RESULTS);
     report.imported = lane
@@ -154,11 +156,11 @@ struct FileImport {
 
 impl FileImport {
     /// Even a preview reveals the store's records, so this is checked before a file is merged with them.
-    fn require(&self, permit: Permit) -> Result<(), ImportError> {
+    fn require(&self, permit: Permit) -> Result<()> {
         self.actor.require(permit).map_err(ImportError::Refused)
     }
 
-    fn read(&self, progress: &dyn Fn(u64)) -> Result<ImportPlan, ImportError> {
+    fn read(&self, progress: &dyn Fn(u64)) -> Result<ImportPlan> {
         let settings = self.lane.settings()?;
         match self.source.kind.as_deref() {
             Some("promotions") => {
@@ -189,7 +191,7 @@ impl FileImport {
         kind: Option<ImportKind>,
         currency: Currency,
         progress: &dyn Fn(u64),
-    ) -> Result<ImportPlan, ImportError> {
+    ) -> Result<ImportPlan> {
         let random = self.lane.providers().random.clone();
         let (sender, hashed) = std::sync::mpsc::channel();
         let hash_pin = Box::new(move |pin: &str| {
@@ -247,7 +249,7 @@ impl FileImport {
     }
 
     /// Decides on the whole file before any of it is saved, and lists the questions in the report.
-    fn review(&self, plan: &mut ImportPlan) -> Result<(), ImportError> {
+    fn review(&self, plan: &mut ImportPlan) -> Result<()> {
         let locale = self.lane.locale();
         for records in plan.records.values() {
             match self
@@ -266,7 +268,7 @@ impl FileImport {
         Ok(())
     }
 
-    async fn open_balances(&self, plan: &mut ImportPlan) -> Result<(), ImportError> {
+    async fn open_balances(&self, plan: &mut ImportPlan) -> Result<()> {
         if plan.balances.is_empty() {
             return Ok(());
         }
@@ -294,7 +296,7 @@ impl FileImport {
     }
 
     /// Saves the records of each start time as one change.
-    async fn commit(&self, plan: ImportPlan) -> Result<ImportReport, ImportError> {
+    async fn commit(&self, plan: ImportPlan) -> Result<ImportReport> {
         let zone = self.lane.settings()?.time_zone.clone();
         let now_ms = self.lane.providers().clock.wall_ms();
         let first_ms = self
@@ -358,12 +360,12 @@ fn request(records: Vec<Record>, stated: &BTreeSet<String>) -> AdminRequest {
 
 /// A reader that fails when it reaches its size limit. A plain `Take` would silently stop in the middle of a
 /// row.
-struct Bounded<R>(std::io::Take<R>);
+struct Bounded<R>(io::Take<R>);
 
 impl<R: Read> Read for Bounded<R> {
-    fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         match self.0.limit() {
-            0 => Err(std::io::Error::other("it is too large once it is unpacked")),
+            0 => Err(io::Error::other("it is too large once it is unpacked")),
             _ => self.0.read(buffer),
         }
     }
@@ -384,11 +386,11 @@ fn open(bytes: &Bytes) -> Box<dyn Read + Send> {
     }
 }
 
-fn read_text(source: &ImportSource) -> Result<String, ImportError> {
+fn read_text(source: &ImportSource) -> Result<String> {
     let mut text = String::new();
     Bounded(open(&source.bytes).take(TEXT_BYTES_MAX)).read_to_string(&mut text)?;
     if text.trim().is_empty() {
-        Err(std::io::Error::other("it is empty, so nothing was changed").into())
+        Err(io::Error::other("it is empty, so nothing was changed").into())
     } else {
         Ok(text)
     }
@@ -419,7 +421,7 @@ fn read_promotions(text: &str, currency: Currency) -> ImportPlan {
     plan
 }
 
-fn read_settings(old: &Settings, text: &str) -> Result<ImportPlan, ImportError> {
+fn read_settings(old: &Settings, text: &str) -> Result<ImportPlan> {
     let (settings, summary) =
         validation::merged_settings(old, text).map_err(ImportError::Settings)?;
     if let Some(wrong) = validation::settings_error(&settings) {
@@ -443,7 +445,7 @@ pub fn read_records(
     source: &ImportSource,
     currency: Currency,
     random: SharedRandom,
-) -> Result<(Vec<Record>, ImportReport), ImportError> {
+) -> Result<(Vec<Record>, ImportReport)> {
     let mut plan = ImportPlan::default();
     match source.kind.as_deref() {
         Some("promotions") => plan = read_promotions(&read_text(source)?, currency),
@@ -468,7 +470,7 @@ pub fn read_records(
     Ok((plan.records.into_values().flatten().collect(), plan.report))
 }
 
-fn parse_kind(name: &str) -> Result<ImportKind, ImportError> {
+fn parse_kind(name: &str) -> Result<ImportKind> {
     let mut kinds = ImportKind::ALL.into_iter();
     let kind = kinds.find(|kind| kind.name() == name);
     kind.ok_or_else(|| ImportError::UnknownKind(name.to_owned()))

@@ -3,9 +3,9 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use axum::Router;
+use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
-use axum::routing::get;
+use axum::response::IntoResponse;
 use lane::Lane;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -19,10 +19,8 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// The least time between two connections.
 const ACCEPT_INTERVAL: Duration = Duration::from_millis(50);
 
-pub(crate) fn router<S: Clone + Send + Sync + 'static>(lane: Lane) -> Router<S> {
-    let respond =
-        move || async move { ([(CONTENT_TYPE, OPEN_METRICS)], lane.metrics_text().await) };
-    Router::new().route("/metrics", get(respond))
+pub(crate) async fn scrape(lane: State<Lane>) -> impl IntoResponse {
+    ([(CONTENT_TYPE, OPEN_METRICS)], lane.metrics_text().await)
 }
 
 /// Serves only `/metrics` at `address`, until the future is dropped.

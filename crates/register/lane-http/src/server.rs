@@ -8,8 +8,8 @@
 
 /// Sends a query to the lane, and takes a value out of the reply that belongs to it.
 macro_rules! ask {
-    ($local:expr, $caller:expr, $query:expr, $reply:pat => $value:expr) => {
-        match $local.lane.answer($caller, $query).await? {
+    ($lane:expr, $caller:expr, $query:expr, $reply:pat => $value:expr) => {
+        match $lane.answer($caller, $query).await? {
             $reply => $value,
             _ => {
                 return Err($crate::server::unavailable(
@@ -37,8 +37,8 @@ mod store_day;
 mod tickets;
 
 use std::convert::Infallible;
-use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::{Arc, LazyLock};
+use std::net::Ipv4Addr;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use admin::Permit;
@@ -46,6 +46,7 @@ use api::{
     CommandOutput, CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneStatus, LaneView,
     QueryReply,
 };
+use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::extract::rejection::JsonRejection;
 use axum::extract::{DefaultBodyLimit, FromRequest, Path, Query, Request, State};
@@ -55,13 +56,13 @@ use axum::middleware::{self, Next};
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{self, MethodRouter};
-use catalog::{ImportKind, Item, Locale, Permission};
+use catalog::{ImportKind, Item, Permission};
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use i18n::{Text, missing};
 use lane::QueryCaller::{Register, Verified};
 use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, QueryCaller, QueryError};
-use ledger::{DayFigures, ExceptionKind, ExceptionRecord, LaneId, Seq};
+use ledger::{DayFigures, ExceptionKind, LaneId, Seq};
 use model::{BusinessDay, MaskCodes, Pin};
 use openapi::{DescribeHandler, DescribeResponse, Operation};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -88,25 +89,13 @@ const PROGRESS_MAX: usize = 64;
 const DESCRIPTION_PATH: &str = "/v1/openapi.json";
 static DESCRIPTION: LazyLock<Value> = LazyLock::new(|| description::describe(&routes()));
 
-struct ServerState {
-    lane: Lane,
-    token: String,
+/// Verifies the number and PIN that a manager has sent in a request's body.
+async fn verify_manager(lane: &Lane, number: &str, pin: Pin) -> Result<QueryCaller, LaneProblem> {
+    let credentials = Authorization::Manager(number.into(), pin);
+    lane.authorize(&credentials).await.map(Verified)
 }
 
-impl ServerState {
-    /// Verifies the number and PIN that a manager has sent in a request's body.
-    async fn manager(&self, number: &str, pin: Pin) -> Result<QueryCaller, LaneProblem> {
-        let credentials = Authorization::Manager(number.into(), pin);
-        self.lane.authorize(&credentials).await.map(Verified)
-    }
-
-    /// Returns the store's locale, which is used for messages.
-    fn locale(&self) -> Locale {
-        self.lane.locale()
-    }
-}
-
-type Shared = State<Arc<ServerState>>;
+type Shared = State<Lane>;
 type JsonResult<T> = Result<Json<T>, ApiError>;
 
 /// A JSON body. Unlike axum's, it is written with the codec that [`api::JsonMessage`] has already compiled.
@@ -158,7 +147,7 @@ impl From<QueryError> for ApiError {
 impl From<LaneProblem> for ApiError {
     fn from(problem: LaneProblem) -> ApiError {
         match problem {
-            LaneProblem::Refused { .. } => ApiError(StatusCode::CONFLICT, problem),
+            LaneProblem::Refused { .. } => conflict(problem),
             _ => ApiError(StatusCode::SERVICE_UNAVAILABLE, problem),
         }
     }
@@ -172,8 +161,7 @@ impl From<lane::LaneError> for ApiError {
 
 impl ApiError {
     fn new(status: StatusCode, message: impl ToString) -> ApiError {
-        let message = message.to_string();
-        ApiError(status, LaneProblem::Unavailable { message })
+        ApiError(status, LaneProblem::unavailable(message.to_string()))
     }
 }
 
@@ -181,13 +169,17 @@ fn unavailable(error: impl ToString) -> ApiError {
     ApiError::new(StatusCode::SERVICE_UNAVAILABLE, error)
 }
 
-fn not_found(local: &ServerState, missing: Text) -> ApiError {
-    ApiError::new(StatusCode::NOT_FOUND, missing.localize(local.locale()))
+fn conflict(problem: impl Into<LaneProblem>) -> ApiError {
+    ApiError(StatusCode::CONFLICT, problem.into())
+}
+
+fn not_found(lane: &Lane, missing: Text) -> ApiError {
+    ApiError::new(StatusCode::NOT_FOUND, missing.localize(lane.locale()))
 }
 
 /// Binds the API to loopback. Port 0 picks any free port.
 pub async fn bind(port: u16) -> std::io::Result<TcpListener> {
-    TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await
+    TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await
 }
 
 /// An API endpoint.
@@ -197,7 +189,7 @@ struct Route {
     path: &'static str,
     /// The summary for the OpenAPI description.
     summary: &'static str,
-    handler: MethodRouter<Arc<ServerState>>,
+    handler: MethodRouter<Lane>,
     body_bytes_max: usize,
     describe: fn(&mut Operation<'_>),
 }
@@ -205,7 +197,7 @@ struct Route {
 impl Route {
     fn get<H, T, P>(path: &'static str, summary: &'static str, handler: H) -> Route
     where
-        H: Handler<T, Arc<ServerState>> + DescribeHandler<P>,
+        H: Handler<T, Lane> + DescribeHandler<P>,
         T: 'static,
     {
         Route {
@@ -214,13 +206,13 @@ impl Route {
             summary,
             handler: routing::get(handler),
             body_bytes_max: COMMAND_BYTES_MAX,
-            describe: <H as DescribeHandler<P>>::describe,
+            describe: H::describe,
         }
     }
 
     fn post<H, T, P>(path: &'static str, summary: &'static str, handler: H) -> Route
     where
-        H: Handler<T, Arc<ServerState>> + DescribeHandler<P>,
+        H: Handler<T, Lane> + DescribeHandler<P>,
         T: 'static,
     {
         Route {
@@ -233,7 +225,7 @@ impl Route {
 
 /// Returns all routes that require the token.
 fn routes() -> Vec<Route> {
-    let parts = [
+    itertools::concat([
         register_routes(),
         store_routes(),
         access::routes(),
@@ -248,8 +240,7 @@ fn routes() -> Vec<Route> {
         receipts::routes(),
         tickets::routes(),
         stock::routes(),
-    ];
-    parts.into_iter().flatten().collect()
+    ])
 }
 
 fn register_routes() -> Vec<Route> {
@@ -352,21 +343,22 @@ pub fn serve(
     lane: Lane,
     token: String,
 ) -> BoxFuture<'static, std::io::Result<()>> {
-    let local = Arc::new(ServerState { lane, token });
-    let routes = routes()
-        .into_iter()
-        .fold(
-            crate::metrics::router(local.lane.clone()),
-            |router, route| {
-                tracing::debug!(route.method, route.path, "registered a local API route");
-                let limit = DefaultBodyLimit::max(route.body_bytes_max);
-                router.route(route.path, route.handler.layer(limit))
-            },
-        )
-        .layer(middleware::from_fn_with_state(local.clone(), authorize))
+    let mut router = Router::new().route("/metrics", routing::get(crate::metrics::scrape));
+    for route in routes() {
+        tracing::debug!(route.method, route.path, "registered a local API route");
+        let limit = DefaultBodyLimit::max(route.body_bytes_max);
+        router = router.route(route.path, route.handler.layer(limit));
+    }
+
+    let token_hash = blake3::hash(token.as_bytes());
+    let routes = router
+        .layer(middleware::from_fn_with_state(
+            (lane.clone(), token_hash),
+            authorize,
+        ))
         .route(DESCRIPTION_PATH, routing::get(openapi))
         .layer(middleware::map_response(convert_rejection))
-        .with_state(local);
+        .with_state(lane);
     let listener = axum::serve::ListenerExt::tap_io(listener, |stream| {
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(%error, "failed to set TCP_NODELAY; responses may be delayed");
@@ -398,24 +390,26 @@ fn token_permit(path: &str) -> Permit {
     }
 }
 
-async fn authorize(State(local): Shared, mut request: Request, next: Next) -> Response {
+async fn authorize(
+    State((lane, expected)): State<(Lane, blake3::Hash)>,
+    mut request: Request,
+    next: Next,
+) -> Response {
     let credentials = request
         .headers()
         .get(header::AUTHORIZATION)
-        .and_then(|value| value.to_str().ok())
-        .and_then(|value| value.strip_prefix("Bearer "));
-    let expected = blake3::hash(local.token.as_bytes());
+        .and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
+
     // Compare hashes instead of the tokens, because `blake3::Hash` compares in constant time.
     if credentials.is_some_and(|credentials| blake3::hash(credentials.as_bytes()) == expected) {
         return next.run(request).await;
     }
 
     if let Some(token) = credentials
-        && let Ok(Some(program)) = local.lane.program(token)
+        && let Ok(Some(program)) = lane.program(token)
     {
         if let Err(refusal) = program.require(token_permit(request.uri().path())) {
-            return ApiError(StatusCode::FORBIDDEN, local.lane.admin_problem(refusal))
-                .into_response();
+            return ApiError(StatusCode::FORBIDDEN, lane.admin_problem(refusal)).into_response();
         }
         request.extensions_mut().insert(program);
         return next.run(request).await;
@@ -431,8 +425,8 @@ async fn openapi() -> Json<&'static Value> {
     Json(&DESCRIPTION)
 }
 
-async fn view(State(local): Shared) -> Json<LaneView> {
-    let view = local.lane.fresh_view().await;
+async fn view(lane: Shared) -> Json<LaneView> {
+    let view = lane.fresh_view().await;
     Json(masked_view(&view))
 }
 
@@ -442,15 +436,12 @@ fn masked_view(view: &LaneView) -> LaneView {
     view
 }
 
-async fn status(State(local): Shared) -> Json<LaneStatus> {
-    Json(local.lane.fresh_view().await.status.clone())
+async fn status(lane: Shared) -> Json<LaneStatus> {
+    Json(lane.fresh_view().await.status.clone())
 }
 
-async fn command(
-    State(local): Shared,
-    Json(request): Json<CommandRequest>,
-) -> JsonResult<CommandOutput> {
-    to_response(local.lane.execute(request).await)
+async fn command(lane: Shared, Json(request): Json<CommandRequest>) -> JsonResult<CommandOutput> {
+    to_response(lane.execute(request).await)
 }
 
 /// Converts the result of a command into an HTTP response.
@@ -463,8 +454,8 @@ fn to_response(answer: CommandResult) -> JsonResult<CommandOutput> {
     Ok(Json(output))
 }
 
-async fn events(State(local): Shared) -> EventStream {
-    let facts = BroadcastStream::new(local.lane.subscribe_events()).map(|event| match event {
+async fn events(lane: Shared) -> EventStream {
+    let facts = BroadcastStream::new(lane.subscribe_events()).map(|event| match event {
         Ok(recorded) => {
             let seq = recorded.seq;
             let event = recorded.event.clone().masked();
@@ -473,7 +464,7 @@ async fn events(State(local): Shared) -> EventStream {
         // The subscriber was too slow and must fetch the view again.
         Err(_) => Event::default().event("missed").data("{}"),
     });
-    let views = WatchStream::new(local.lane.view()).map(|view| sse("view", &masked_view(&view)));
+    let views = WatchStream::new(lane.view()).map(|view| sse("view", &masked_view(&view)));
     let all = futures::stream::select(facts, views).map(Ok::<_, Infallible>);
     EventStream(
         Sse::new(all)
@@ -499,7 +490,7 @@ impl DescribeResponse for EventStream {
     }
 }
 
-fn sse<T: Serialize>(kind: &str, value: &T) -> Event {
+fn sse(kind: &str, value: &impl Serialize) -> Event {
     let event = Event::default().event(kind);
     serde_json::to_string(value)
         .map(|json| event.data(json))
@@ -519,12 +510,8 @@ struct Applied {
     applied_seq: u64,
 }
 
-async fn committed(
-    State(local): Shared,
-    Query(query): Query<CommittedQuery>,
-) -> JsonResult<Applied> {
-    let applied_seq = local
-        .lane
+async fn committed(lane: Shared, Query(query): Query<CommittedQuery>) -> JsonResult<Applied> {
+    let applied_seq = lane
         .wait_until_committed(query.seq, COMMIT_WAIT_TIMEOUT)
         .await?;
     Ok(Json(Applied { applied_seq }))
@@ -536,30 +523,24 @@ struct ItemQuery {
     search: String,
 }
 
-async fn search(
-    State(local): Shared,
-    Query(query): Query<ItemQuery>,
-) -> JsonResult<Vec<ItemMatch>> {
+async fn search(lane: Shared, Query(query): Query<ItemQuery>) -> JsonResult<Vec<ItemMatch>> {
     let query = api::Query::Items { text: query.search };
-    ask!(local, Register, query, QueryReply::Items(found) => Ok(Json(found)))
+    ask!(lane, Register, query, QueryReply::Items(found) => Ok(Json(found)))
 }
 
-async fn item(State(local): Shared, Path(code): Path<String>) -> JsonResult<Item> {
-    match find_item(&local, &code)? {
-        Some(item) => Ok(Json(item)),
-        None => Err(not_found(&local, missing::ITEM)),
-    }
+async fn item(lane: Shared, Path(code): Path<String>) -> JsonResult<Item> {
+    find_item(&lane, &code).map(Json)
 }
 
 /// Looks up the item for a code.
-fn find_item(local: &ServerState, code: &str) -> Result<Option<Item>, ApiError> {
-    let now = local.lane.view().borrow().now;
-    let found = local.lane.view_tentative(|store| {
+fn find_item(lane: &Lane, code: &str) -> Result<Item, ApiError> {
+    let now = lane.view().borrow().now;
+    let found = lane.view_tentative(|store| {
         let found = admin::look_up(code, store, now).map(|(item, _)| item);
         store.check_read_errors()?;
         Ok(found)
     });
-    found.map_err(unavailable)
+    found?.ok_or_else(|| not_found(lane, missing::ITEM))
 }
 
 /// One lane's totals for one business day.
@@ -574,12 +555,11 @@ struct TotalRow {
 
 /// Returns the totals per lane and day. Totals by tender reveal how much cash should be in a drawer, so
 /// including them requires permission to read reports.
-async fn totals(State(local): Shared) -> JsonResult<Vec<TotalRow>> {
-    let may_see_tenders = local.lane.require_permission(Permission::ReportX).is_ok();
-    let (totals, lanes) = local
-        .lane
-        .view_committed(|store| Ok((store.daily_totals()?, store.lanes()?)))?;
-    let rows: Vec<_> = totals
+async fn totals(lane: Shared) -> JsonResult<Vec<TotalRow>> {
+    let may_see_tenders = lane.require_permission(Permission::ReportX).is_ok();
+    let (totals, lanes) =
+        lane.view_committed(|store| Ok((store.daily_totals()?, store.lanes()?)))?;
+    let rows = totals
         .into_iter()
         .map(|(day, lane, total)| {
             let mut total = total.figures();
@@ -618,26 +598,20 @@ struct Exception {
     message: String,
 }
 
-impl Exception {
-    fn localize(record: ExceptionRecord, locale: Locale) -> Exception {
-        Exception {
-            number: record.number,
-            settled: record.settled,
-            kind: record.kind,
-            index: record.index,
-            lane: record.lane,
-            seq: record.seq,
-            headline: record.kind.headline().localize(locale).to_owned(),
-            message: record.message.localize(locale),
-        }
-    }
-}
+async fn exceptions(lane: Shared) -> JsonResult<Vec<Exception>> {
+    let list = lane.view_committed(|store| store.exception_list())?;
+    let locale = lane.locale();
 
-async fn exceptions(State(local): Shared) -> JsonResult<Vec<Exception>> {
-    let list = local.lane.view_committed(|store| store.exception_list())?;
-    let localized = list
-        .into_iter()
-        .map(|record| Exception::localize(record, local.locale()));
+    let localized = list.into_iter().map(|record| Exception {
+        number: record.number,
+        settled: record.settled,
+        kind: record.kind,
+        index: record.index,
+        lane: record.lane,
+        seq: record.seq,
+        headline: record.kind.headline(locale),
+        message: record.message.localize(locale),
+    });
     Ok(Json(localized.collect()))
 }
 
@@ -662,18 +636,18 @@ struct SettledException {
 }
 
 async fn settle(
-    State(local): Shared,
+    lane: Shared,
     Path(number): Path<u64>,
     Json(request): Json<SettleRequest>,
 ) -> JsonResult<SettledException> {
-    let manager = local.manager(&request.manager, request.pin).await?;
+    let manager = verify_manager(&lane, &request.manager, request.pin).await?;
     let query = api::Query::Settle {
         number,
         decision: request.decision,
         accept_published: request.accept_published,
     };
-    let settled = local.lane.answer(manager, query).await;
-    settled.map_err(|error| ApiError(StatusCode::CONFLICT, error.into()))?;
+    let settled = lane.answer(manager, query).await;
+    settled.map_err(conflict)?;
     Ok(Json(SettledException { number }))
 }
 
@@ -695,25 +669,21 @@ struct RetiredLane {
 }
 
 async fn retire(
-    State(local): Shared,
-    Path(lane): Path<LaneId>,
+    lane: Shared,
+    Path(id): Path<LaneId>,
     Json(request): Json<ManagerConfirmation>,
 ) -> JsonResult<RetiredLane> {
-    let manager = local.manager(&request.manager, request.pin).await?;
-    if let Err(error) = local
-        .lane
-        .answer(manager, api::Query::Retire { lane })
-        .await
-    {
+    let manager = verify_manager(&lane, &request.manager, request.pin).await?;
+    if let Err(error) = lane.answer(manager, api::Query::Retire { lane: id }).await {
         let problem = LaneProblem::from(error);
         if i18n::has_details(problem.message()) {
             return Err(problem.into());
         }
-        return Err(ApiError(StatusCode::CONFLICT, problem));
+        return Err(conflict(problem));
     }
 
-    let changes = local.lane.change_sets_of(lane)?;
-    Ok(Json(RetiredLane { lane, changes }))
+    let changes = lane.change_sets_of(id)?;
+    Ok(Json(RetiredLane { lane: id, changes }))
 }
 
 /// The lanes that the store continued without.
@@ -724,24 +694,24 @@ struct AbsentLanes {
 }
 
 async fn continue_without_lanes(
-    State(local): Shared,
+    lane: Shared,
     Json(request): Json<ManagerConfirmation>,
 ) -> JsonResult<AbsentLanes> {
     // Use a separate task, so that a client that disconnects does not interrupt the start of the epoch.
     let continued = tokio::spawn(async move {
         let manager = request.manager.as_str().into();
-        local.lane.continue_as(&manager, &request.pin).await
+        lane.continue_as(&manager, &request.pin).await
     });
     let continued = continued.await.map_err(unavailable)?;
-    let without = continued.map_err(|problem| ApiError(StatusCode::CONFLICT, problem))?;
+    let without = continued.map_err(conflict)?;
     Ok(Json(AbsentLanes { without }))
 }
 
-async fn invite(State(local): Shared, Author(author): Author) -> JsonResult<Invitation> {
+async fn invite(lane: Shared, Author(author): Author) -> JsonResult<Invitation> {
     let code =
-        ask!(local, Verified(author), api::Query::Invite, QueryReply::Invited { code, .. } => code);
-    let network = &local.lane.providers().network;
-    let addresses: Vec<String> = network
+        ask!(lane, Verified(author), api::Query::Invite, QueryReply::Invited { code, .. } => code);
+    let network = &lane.providers().network;
+    let addresses = network
         .local_addresses()
         .into_iter()
         .map(|address| format!("{address}/p2p/{}", network.local_peer()))
@@ -778,7 +748,7 @@ struct ImportQuery {
 fn import_kinds(_: &mut SchemaGenerator) -> Schema {
     let rows = ImportKind::ALL.into_iter().map(ImportKind::name);
     let names: Vec<&str> = rows
-        .chain([crate::import::CARD_RESULTS, "promotions", "settings"])
+        .chain([import::CARD_RESULTS, "promotions", "settings"])
         .collect();
     json_schema!({ "type": "string", "enum": names })
 }
@@ -801,10 +771,10 @@ impl DescribeResponse for ImportLines {
 }
 
 async fn import(
-    State(local): Shared,
+    lane: Shared,
     Author(author): Author,
     Query(query): Query<ImportQuery>,
-    body: Bytes,
+    bytes: Bytes,
 ) -> Result<ImportLines, ApiError> {
     let map = serde_json::from_str(query.map.as_deref().unwrap_or("{}")).map_err(|error| {
         let message = format!("The map is not a JSON object of columns and fields: {error}.");
@@ -816,10 +786,10 @@ async fn import(
         starts_at: query.starts_at,
         kind: query.kind,
         is_confirmed: query.confirm,
-        bytes: body,
+        bytes,
     };
-    let (lines, receiver) = tokio::sync::mpsc::channel::<String>(PROGRESS_MAX);
-    let lane = local.lane.clone();
+    let (lines, receiver) = tokio::sync::mpsc::channel(PROGRESS_MAX);
+
     // The status precedes the body, so progress is reported only if there can be no question.
     let may_ask = !source.is_confirmed && !source.dry_run;
     let task = tokio::spawn(async move {
@@ -839,10 +809,7 @@ async fn import(
         None
     });
     if may_ask && let Ok(Some(question)) = task.await {
-        return Err(ApiError(
-            StatusCode::CONFLICT,
-            LaneProblem::unavailable(question),
-        ));
+        return Err(ApiError::new(StatusCode::CONFLICT, question));
     }
     Ok(ImportLines(ReceiverStream::new(receiver)))
 }

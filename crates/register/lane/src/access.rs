@@ -69,7 +69,7 @@ impl Lane {
 
     pub(crate) fn tokens(&self) -> Result<Vec<IssuedToken>, LaneProblem> {
         let mut tokens = Vec::new();
-        for (holder, credential) in self.view_tentative(|store| store.credentials())? {
+        for (holder, credential) in self.credentials()? {
             if let CredentialHolder::Program(name) = holder {
                 tokens.push(IssuedToken {
                     name,
@@ -88,21 +88,17 @@ impl Lane {
     /// latest journal entry. Without a quorum it cannot catch up, so its first entry is enough: the store
     /// applied that one after everything that happened before the lane joined.
     async fn has_managers(&self) -> Result<bool, LaneProblem> {
-        let seq = self.shared.register.state.borrow().seq;
-        let clock = self.clock();
+        let seq = self.register.state.borrow().seq;
+        let clock = &self.core.clock;
         let deadline = clock.monotonic_time() + MANAGER_TIMEOUT;
         while clock.monotonic_time() < deadline {
             let own = self.view_committed(|store| store.lane(self.identity().lane))?;
             let has_managers = self.view_tentative(any_manager)?;
-            let needed = if self.raft_status().has_quorum {
-                seq
-            } else {
-                1
-            };
+            let needed = if self.core.has_quorum() { seq } else { 1 };
             if has_managers || own.is_some_and(|own| own.head.next_seq > needed) {
                 return Ok(has_managers);
             }
-            self.shared.flush_signal.flush(seq);
+            self.register.flush_signal.flush(seq);
             clock.sleep(CATCH_UP_POLL_INTERVAL).await;
         }
         Err(unavailable(ProposeFailure::NoQuorum))
@@ -114,9 +110,8 @@ impl Lane {
         holder: CredentialHolder,
         credential: Option<Credential>,
     ) -> Result<(), LaneProblem> {
-        let credentials = vec![(holder, credential)];
         let edit = Edit {
-            credentials,
+            credentials: vec![(holder, credential)],
             ..Edit::new(manager.0, Vec::new())
         };
         self.edit(edit).await.map(drop).map_err(unavailable)
@@ -124,18 +119,21 @@ impl Lane {
 
     /// Appends an entry to the audit trail.
     pub(crate) async fn audit(&self, by: &str, action: AuditAction) -> Result<(), LaneProblem> {
-        let written = self.shared.register.append_audit(by, action).await;
+        let written = self.register.append_audit(by, action).await;
         written.map(drop).map_err(unavailable)
     }
 
     pub(crate) async fn journal_change(
         &self,
         by: &str,
-        what: String,
+        what: &str,
         after: &str,
     ) -> Result<(), LaneProblem> {
-        let action =
-            AuditAction::Changed(vec![audit_trail::audited_change(what, None, Some(after))]);
+        let action = AuditAction::Changed(vec![audit_trail::audited_change(
+            what.to_owned(),
+            None,
+            Some(after),
+        )]);
         self.audit(by, action).await
     }
 
@@ -173,7 +171,7 @@ impl Lane {
         }
         Ok((
             holder.name,
-            Pin::new_badge(self.providers().random.next_u64()),
+            Pin::new_badge(self.providers.random.next_u64()),
         ))
     }
 
@@ -202,8 +200,7 @@ impl Lane {
         author: &str,
         holder: CredentialHolder,
     ) -> QueryResult {
-        let all = self.view_tentative(|store| store.credentials())?;
-        if !all.contains_key(&holder) {
+        if !self.credentials()?.contains_key(&holder) {
             return Err(QueryError::NotFound(unavailable(
                 "There is no such badge or token. Check the number or name.",
             )));

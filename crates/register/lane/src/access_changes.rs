@@ -1,12 +1,12 @@
 //! Shows managers the new managers, tokens and lanes of the store.
 
-use api::{AccessNotice, LaneProblem, QueryReply};
+use api::{AccessNotice, QueryReply};
 use catalog::{Locale, Reference as _, Role};
 use i18n::register;
 use ledger::{AccessChange, AccessGrant, AuditAction, LaneId, LoggedChangeSet};
 use model::Register;
 
-use crate::{Lane, LaneError};
+use crate::{Lane, LaneError, QueryResult};
 
 /// Counts the changes that the manager at this register has not read.
 pub(crate) fn count_unread(changes: &[AccessChange], register: &Register, here: LaneId) -> u64 {
@@ -39,26 +39,27 @@ impl Lane {
         &self,
         manager: catalog::EmployeeId,
         mut read: Vec<u64>,
-    ) -> Result<QueryReply, LaneProblem> {
+    ) -> QueryResult {
         let mut notices: Vec<AccessNotice> = self.view_tentative(|store| {
             let settings = store.settings();
+            let locale = settings.locale();
             let mut changes = store.access_changes()?;
             changes.retain(|change| change.is_new_to(&manager, self.identity().lane));
             let notices = changes.iter().rev().map(|change| {
                 let at =
                     replica::StoreTime::default().local_time(change.at_ms, &settings.time_zone);
-                let time = settings.locale().format_date_time(at);
+                let time = locale.format_date_time(at);
                 let lane = store.lane(change.lane)?;
                 let lane = lane.map_or_else(|| change.lane.short(), |lane| lane.name);
                 let employee = store.employee(&change.author.as_str().into());
                 let author = employee.map_or_else(|| change.author.clone(), |one| one.name);
                 Ok(AccessNotice {
                     id: change.at_ms,
-                    summary: describe(&change.grant, settings.locale()),
+                    summary: describe(&change.grant, locale),
                     origin: if author.is_empty() {
                         time
                     } else {
-                        register::AccessOrigin { time, lane, author }.localize(settings.locale())
+                        register::AccessOrigin { time, lane, author }.localize(locale)
                     },
                 })
             });

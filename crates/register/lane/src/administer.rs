@@ -35,7 +35,7 @@ impl Lane {
             }
             _ => None,
         };
-        let now = self.shared.view.borrow().now;
+        let now = self.view.borrow().now;
 
         Ok(self.view_tentative(|store| {
             let state = LaneState {
@@ -69,7 +69,7 @@ impl Lane {
         let unusable = |reason| AdminReply::Refusal(AdminRefusal::Unusable(reason));
 
         // Two requests must not be given the same unused id.
-        let _turn = self.shared.items.editing.lock().await;
+        let _turn = self.items.editing.lock().await;
         let mut edit = Edit::new(&actor.name, Vec::new());
         edit.only_stated = matches!(request.command, AdminCommand::SaveItem { .. });
         if let AdminCommand::ImportRecords { stated, .. } = &request.command {
@@ -79,7 +79,7 @@ impl Lane {
         let lane = self.clone();
         let author = actor.clone();
         let work = async move { lane.decide_change(&author, request) };
-        let decision = run_on_worker(&self.shared.core.disk, "edit", work).await;
+        let decision = run_on_worker(&self.core.disk, "edit", work).await;
         let change = match decision.map_err(unavailable)?? {
             Decision::Change(change) => change,
             Decision::Question(questions) => return Ok(AdminReply::Question(questions)),
@@ -91,7 +91,7 @@ impl Lane {
             .map_err(unavailable)?;
         if let Some(starts) = &change.starts {
             match validation::parse_start_time(starts, &settings.time_zone, 0) {
-                Ok(ms) if ms > self.clock().wall_ms() => edit.starts_ms = Some(ms),
+                Ok(ms) if ms > self.core.clock.wall_ms() => edit.starts_ms = Some(ms),
                 Ok(_) => {}
                 Err(reason) => return Ok(unusable(reason)),
             }

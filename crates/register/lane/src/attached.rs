@@ -10,7 +10,7 @@ use model::Register;
 use tokio::sync::watch;
 
 use crate::register::inputs::Input;
-use crate::{CardTerminal, Lane, LaneDeps, PrintRequestError, ReceiptPrinter, Scale};
+use crate::{CardTerminal, Lane, PrintRequestError, ReceiptPrinter, Scale};
 
 /// The job number of a test page. The print queue counts from 1.
 const TEST_PAGE_JOB: u64 = 0;
@@ -23,14 +23,6 @@ pub struct AttachedDevices {
 }
 
 impl AttachedDevices {
-    pub fn new(deps: &LaneDeps) -> AttachedDevices {
-        AttachedDevices {
-            printer: watch::Sender::new(deps.printer.clone()),
-            terminal: watch::Sender::new(deps.terminal.clone()),
-            scale: watch::Sender::new(deps.scale.clone()),
-        }
-    }
-
     /// Replaces the card terminal, unless a payment still needs the current one.
     pub fn replace_terminal(
         &self,
@@ -62,7 +54,7 @@ impl Lane {
         terminal: Option<Arc<dyn CardTerminal>>,
     ) -> Result<(), LaneProblem> {
         let input = Input::AttachTerminal(terminal);
-        self.shared.register.submit(input).await.map(drop)
+        self.register.submit(input).await.map(drop)
     }
 
     pub fn attach_scale(&self, scale: Option<Arc<dyn Scale>>) {
@@ -72,7 +64,7 @@ impl Lane {
     /// Records in the audit trail that `author` changed a device.
     pub async fn audit_device_change(&self, author: &str, change: AuditedChange) {
         let action = AuditAction::Changed(vec![change]);
-        if let Err(error) = self.shared.register.append_audit(author, action).await {
+        if let Err(error) = self.register.append_audit(author, action).await {
             tracing::warn!(error, "failed to journal a device change");
         }
     }
@@ -88,7 +80,7 @@ impl Lane {
     pub(crate) async fn print_secret(&self, page: devices::Document) -> Result<(), LaneProblem> {
         // The job number is unique, so that no later job resumes a partly printed secret.
         let mut random = [0; 8];
-        self.providers().random.fill(&mut random);
+        self.providers.random.fill(&mut random);
         let number = u64::from_be_bytes(random) | (1 << 63);
         self.print_now(number, page).await
     }
@@ -113,6 +105,6 @@ impl Lane {
     }
 
     fn devices(&self) -> &AttachedDevices {
-        &self.shared.register.sources.devices
+        &self.register.sources.devices
     }
 }

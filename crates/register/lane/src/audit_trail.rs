@@ -27,12 +27,7 @@ const CUSTOMER_TERMS: [&str; 6] = [
 ];
 
 pub fn audited_change(what: String, before: Option<&str>, after: Option<&str>) -> AuditedChange {
-    let truncate = |text: &str| {
-        let kept = text
-            .char_indices()
-            .take_while(|(at, _)| *at < VALUE_BYTES_MAX);
-        kept.map(|(_, c)| c).collect::<String>()
-    };
+    let truncate = |text: &str| text[..text.ceil_char_boundary(VALUE_BYTES_MAX)].to_owned();
     AuditedChange {
         what: truncate(&what),
         before: before.map(truncate),
@@ -91,27 +86,22 @@ pub(crate) fn record_changes(
                 None => new_items.push((&new.id.0, new)),
             },
             Record::Customer(new) => match store.customer(&new.id) {
-                Some(old) => diff.compare_record("customer", &new.id.0, Some(&old), new),
+                Some(old) => diff.compare_record("customer", &new.id.0, Some(old), new),
                 None => new_customers.push((&new.id.0, new)),
             },
-            Record::Department(new) => diff.compare_record(
-                "department",
-                &new.id.0,
-                store.department(&new.id).as_ref(),
-                new,
-            ),
-            Record::Tax(new) => {
-                diff.compare_record("tax", &new.id.0, store.tax(&new.id).as_ref(), new)
+            Record::Department(new) => {
+                diff.compare_record("department", &new.id.0, store.department(&new.id), new)
             }
+            Record::Tax(new) => diff.compare_record("tax", &new.id.0, store.tax(&new.id), new),
             Record::Employee(new) => {
-                diff.compare_record("employee", &new.id.0, store.employee(&new.id).as_ref(), new)
+                diff.compare_record("employee", &new.id.0, store.employee(&new.id), new)
             }
             Record::Recall(new) => {
-                diff.compare_record("recall", &new.item.0, store.recall(&new.item).as_ref(), new)
+                diff.compare_record("recall", &new.item.0, store.recall(&new.item), new)
             }
             Record::Stock { item, milli, .. } => {
                 if let Some((old, milli)) = store.tracked_stock_milli(item)?.zip(*milli) {
-                    diff.compare_record("stock in thousandths of", &item.0, Some(&old), &milli);
+                    diff.compare_record("stock in thousandths of", &item.0, Some(old), &milli);
                 }
             }
             Record::Photo(new) => {
@@ -152,14 +142,6 @@ fn promotion_value(record: &catalog::PromotionRecord) -> Value {
     }
 }
 
-fn value_to_text(value: &Value) -> Option<String> {
-    match value {
-        Value::Null => None,
-        Value::String(text) => Some(text.clone()),
-        other => Some(other.to_string()),
-    }
-}
-
 #[derive(Default)]
 struct Diff(Vec<AuditedChange>);
 
@@ -176,7 +158,7 @@ impl Diff {
             ));
         }
         old.set_price(new.exact_price());
-        self.compare_record("item", &new.id.0, Some(&old), new);
+        self.compare_record("item", &new.id.0, Some(old), new);
     }
 
     fn list_new_records<T: Serialize + PartialEq>(&mut self, kind: &str, new: &[(&String, &T)]) {
@@ -200,10 +182,10 @@ impl Diff {
         &mut self,
         kind: &str,
         id: &str,
-        old: Option<&T>,
+        old: Option<T>,
         new: &T,
     ) {
-        if old != Some(new) {
+        if old.as_ref() != Some(new) {
             self.compare_values(&format!("{kind} {id}"), &json!(old), &json!(new));
         }
     }
@@ -221,25 +203,18 @@ impl Diff {
             .filter_map(Value::as_object)
             .collect();
         if objects.len() == 2 || (is_person && !objects.is_empty()) {
-            for field in objects
-                .into_iter()
-                .flat_map(Map::keys)
-                .collect::<BTreeSet<_>>()
-            {
+            for field in BTreeSet::from_iter(objects.into_iter().flat_map(Map::keys)) {
                 self.compare_values(&format!("{what} {field}"), &old[field], &new[field]);
             }
             return;
         }
         let field = what.rsplit(' ').next().unwrap_or_default();
         let is_withheld = field == "pin_hash" || (is_customer && !CUSTOMER_TERMS.contains(&field));
-        let [before, after] = [old, new].map(|value| {
-            value_to_text(value).map(|text| {
-                if is_withheld {
-                    WITHHELD.to_owned()
-                } else {
-                    text
-                }
-            })
+        let [before, after] = [old, new].map(|value| match value {
+            Value::Null => None,
+            _ if is_withheld => Some(WITHHELD.to_owned()),
+            Value::String(text) => Some(text.clone()),
+            other => Some(other.to_string()),
         });
         self.0.push(audited_change(
             what.to_owned(),

@@ -137,7 +137,7 @@ pub(crate) fn warning(core: &Core) -> Option<String> {
 
 impl Lane {
     pub fn backup_status(&self) -> Result<BackupStatus, LaneProblem> {
-        let core = &self.shared.core;
+        let core = &self.core;
         let drives = core
             .backups
             .media
@@ -152,19 +152,18 @@ impl Lane {
 
     /// Backs up to each of this lane's destinations, and waits for the result.
     pub async fn back_up(&self) -> Result<BackupStatus, LaneProblem> {
-        self.shared.core.backups.request();
-        self.shared.core.backups.idle().await;
+        self.core.backups.request();
+        self.core.backups.idle().await;
         self.backup_status()
     }
 
     /// Returns the recovery key for an authorized manager, and records that they know it.
     pub async fn reveal_recovery_key(&self, author: &str) -> Result<RecoveryKeyText, LaneProblem> {
-        let core = &self.shared.core;
+        let core = &self.core;
         let key = core.backups.records().key().cloned();
         let key = key.ok_or_else(|| self.localized_problem(i18n::backup::NO_KEY))?;
 
-        self.journal_change(author, "recovery key".to_owned(), "shown")
-            .await?;
+        self.journal_change(author, "recovery key", "shown").await?;
         update(core, |records| records.note_shown(&key, author.into()))
             .await
             .map_err(unavailable)?;
@@ -178,10 +177,10 @@ impl Lane {
         author: &str,
         request: BackupRequest,
     ) -> Result<BackupReply, LaneProblem> {
-        let core = &self.shared.core;
+        let core = &self.core;
         let failed =
             |error| LaneProblem::unavailable(records::Trouble::from(error).localize(self.locale()));
-        let audit = |what: &str, action| self.journal_change(author, what.to_owned(), action);
+        let audit = |what, action| self.journal_change(author, what, action);
         match &request {
             BackupRequest::Status | BackupRequest::ShowKey => {}
             BackupRequest::Start => core.backups.request(),
@@ -203,7 +202,7 @@ impl Lane {
             }
             BackupRequest::ReplaceKey => {
                 audit("recovery key", "replaced").await?;
-                let random = self.shared.providers.random.as_ref();
+                let random = self.providers.random.as_ref();
                 let now_ms = core.clock.wall_ms();
                 update(core, |records| records.replace_key(random, now_ms))
                     .await
@@ -221,7 +220,7 @@ impl Lane {
         &self,
         destination: &BackupDestination,
     ) -> Result<(), BackupError> {
-        let core = &self.shared.core;
+        let core = &self.core;
         let media = core
             .backups
             .media

@@ -19,9 +19,6 @@ use crate::{Core, EditError, Lane};
 
 const REVIEW_INTERVAL: Duration = Duration::from_secs(3);
 const DAY_MS: u64 = 24 * 3_600_000;
-/// How long the leader watches a day-old payment before it reports it. A store that was closed needs this time
-/// to switch on its terminals and to fetch the results that arrived in the meantime.
-const OVERDUE_GRACE: Duration = Duration::from_mins(5);
 /// How long the store keeps asking about a declined or refunded payment. Adyen retries one for up to 48 days.
 const RETRIES_END_MS: u64 = 50 * DAY_MS;
 
@@ -152,7 +149,7 @@ pub async fn review(register: RegisterHandle) {
         page.retain(|record| age_ms(&core, record) >= DAY_MS);
         page.retain(|record| {
             let reference = record.payment.card.reference.clone();
-            now >= *noticed_at.entry(reference).or_insert(now) + OVERDUE_GRACE
+            now >= *noticed_at.entry(reference).or_insert(now) + core.timeouts.overdue_grace
         });
         let overdue = page.into_iter().map(|record| CardResult {
             reference: record.payment.card.reference,

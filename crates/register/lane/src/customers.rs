@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ledger::{CustomerRecord, Epoch, Head, StoreView};
-use providers::{PeerId, SharedDisk, run_on_worker, timeout};
+use providers::{PeerId, SharedDisk, run_on_worker};
 use replica::Tasks;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -58,7 +58,7 @@ impl Directory {
             offerers: Default::default(),
             restarted: Default::default(),
             matched: Default::default(),
-            shared: watch::Sender::new(None),
+            shared: Default::default(),
         })
     }
 
@@ -127,7 +127,7 @@ impl Core {
         let directory = &self.customers;
         let mut shared = directory.shared.subscribe();
         let is_current = shared.wait_for(|summary| *summary == Some(directory.db.summary()));
-        drop(timeout(self.clock.as_ref(), limit, is_current).await);
+        drop(self.timeout(limit, is_current).await);
     }
 }
 

@@ -9,7 +9,6 @@ use ledger::{
     Proposal, Settlement, StoreView, TableError,
 };
 use model::Refusal;
-use providers::timeout;
 
 use crate::replies::unavailable;
 use crate::{Lane, LaneError, MANAGER_TIMEOUT, ProposeFailure, audit_trail};
@@ -40,8 +39,8 @@ impl Lane {
         &self,
         manager: &str,
     ) -> Result<Vec<u32>, LaneProblem> {
-        let core = &self.shared.core;
-        if let Some(fault) = &*self.shared.fault.borrow() {
+        let core = &self.core;
+        if let Some(fault) = &*core.fault.borrow() {
             return Err(LaneProblem::unavailable(fault.localize(self.locale())));
         }
         let numbers = core.replica.watch_custody().borrow().waiting_for.clone();
@@ -56,7 +55,7 @@ impl Lane {
         }
         let mut view = self.view();
         let works = view.wait_for(|view| view.status.mode == api::Mode::Connected);
-        match timeout(core.clock.as_ref(), MANAGER_TIMEOUT, works).await {
+        match core.timeout(MANAGER_TIMEOUT, works).await {
             Some(Ok(_)) => Ok(numbers),
             _ => Err(self.localized_problem(i18n::membership::CATCHING_UP)),
         }
@@ -65,7 +64,7 @@ impl Lane {
     /// Permanently removes a lane from the store on behalf of an authorized manager. Fails as soon as the
     /// store is known to be waiting for absent lanes.
     pub async fn retire_lane(&self, lane: LaneId, manager: &str) -> Result<Outcome, DecisionError> {
-        let mut custody = self.shared.core.replica.watch_custody();
+        let mut custody = self.core.replica.watch_custody();
         let is_waiting = async {
             let waiting = custody.wait_for(|status| !status.waiting_for.is_empty());
             drop(waiting.await);
@@ -82,7 +81,7 @@ impl Lane {
             members: members.iter().map(|record| record.lane).collect(),
             reason: DepartureReason::Retired,
             by: manager.to_owned(),
-            at_ms: self.clock().wall_ms(),
+            at_ms: self.core.clock.wall_ms(),
         };
         let outcome = self
             .commit_decision(Decision::Departed { lane, departure })
@@ -91,7 +90,7 @@ impl Lane {
         // A failure to write the audit trail is only logged, because the decision also names the manager.
         if !matches!(outcome, Outcome::Refused { .. })
             && let Err(problem) = self
-                .journal_change(manager, format!("lane {lane}"), "retired")
+                .journal_change(manager, &format!("lane {lane}"), "retired")
                 .await
         {
             tracing::warn!(?problem, "failed to audit the retirement");
@@ -123,7 +122,7 @@ impl Lane {
         // The audit trail also shows an attempt that fails.
         let change =
             audit_trail::audited_change(format!("exception {number}"), None, Some(&decision));
-        let register = &self.shared.register;
+        let register = &self.register;
         let journaled = register.append_audit(&manager, AuditAction::Changed(vec![change]));
         let seq = journaled.await.map_err(unavailable)?;
 
@@ -201,8 +200,8 @@ impl Lane {
     /// Waits until the store has committed a proposal, and this lane has applied its own journal.
     async fn prepare_to_decide(&self) -> Result<(), DecisionError> {
         let me = self.identity().lane;
-        let end = self.journal().head(me).next_seq;
-        self.shared.flush_signal.flush(end - 1);
+        let end = self.core.own_head().next_seq;
+        self.register.flush_signal.flush(end - 1);
 
         let entries = Vec::new();
         self.propose(&Proposal::Ingest { entries }).await?;
@@ -222,7 +221,7 @@ impl Lane {
         }
 
         let facts = vec![Fact::Decided(decision.clone())];
-        let written = self.shared.register.append_facts(facts).await;
+        let written = self.register.append_facts(facts).await;
         let seq = written.map_err(DecisionError::Journal)?;
 
         // The store stops replicating to a lane that retires itself, so that lane may never apply its decision.
@@ -241,8 +240,7 @@ impl Lane {
         &self,
         find: impl Fn(&StoreView<'_>) -> Result<Option<T>, TableError>,
     ) -> Result<Option<T>, LaneError> {
-        let core = &self.shared.core;
-        let mut applied = core.replica.watch_applied_index();
+        let mut applied = self.core.replica.watch_applied_index();
         let search = async {
             loop {
                 applied.mark_unchanged();
@@ -252,7 +250,7 @@ impl Lane {
                 }
             }
         };
-        let found = timeout(core.clock.as_ref(), MANAGER_TIMEOUT, search).await;
+        let found = self.core.timeout(MANAGER_TIMEOUT, search).await;
         found.unwrap_or(Ok(None))
     }
 }

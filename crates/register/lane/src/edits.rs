@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use catalog::{BookVersion, Reference};
 use ledger::{AuditAction, ChangeSet, ChangeSource, Edit, Fact, Seq, StoreView};
-use providers::{run_on_worker, timeout};
+use providers::run_on_worker;
 
 use crate::register::RegisterHandle;
 use crate::register::handle::audit_facts;
@@ -53,7 +53,7 @@ async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersi
             core.clock.sleep(ADMISSION_POLL_INTERVAL).await;
         }
     };
-    timeout(core.clock.as_ref(), MANAGER_TIMEOUT, admitted)
+    core.timeout(MANAGER_TIMEOUT, admitted)
         .await
         .ok_or_else(|| failed("this lane has not received the store's data yet"))?;
     if let Some((set, audit, customers)) = prepare(core, edit)
@@ -75,9 +75,7 @@ async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersi
         }
         core.tentative.refresh_changes().map_err(failed)?;
     }
-    let version = core
-        .tentative
-        .read(|tables| StoreView::new(tables).version());
+    let version = core.tentative.view(|store| Ok(store.version()));
     version.map_err(failed)
 }
 
@@ -117,8 +115,8 @@ fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
             let wall_ms = core.clock.wall_ms();
             let is_ahead = !is_scheduled && import.at.unix_ms > wall_ms + ledger::Hlc::AHEAD_MS_MAX;
             let unix_ms = if is_ahead { wall_ms } else { import.at.unix_ms };
-            let mut time = replica::StoreTime::default();
-            import.at = time.local_time(unix_ms, &store.settings().time_zone);
+            import.at =
+                replica::StoreTime::default().local_time(unix_ms, &store.settings().time_zone);
         }
         let changes = audit_trail::change_set_changes(&set, &customers, &store)?;
         let audit = audit_facts(&set.author, AuditAction::Changed(changes));
@@ -172,7 +170,7 @@ pub(crate) async fn wait_until_applied(core: &Core, seq: Seq) -> bool {
         }
         false
     };
-    timeout(core.clock.as_ref(), APPLY_TIMEOUT, applied).await == Some(true)
+    core.timeout(APPLY_TIMEOUT, applied).await == Some(true)
 }
 
 /// Journals that a scheduled change set is due once its start time has come. Every lane does this for itself,
@@ -180,13 +178,12 @@ pub(crate) async fn wait_until_applied(core: &Core, seq: Seq) -> bool {
 pub async fn start_scheduled(register: RegisterHandle) {
     let core = &register.sources.core;
     let mut changes = core.tentative.watch_changes();
-    let raft = core.replica.watch_status();
     let mut wakeups = core.replica.wakeups();
     let mut next = None;
     let mut read_at = None;
     let mut reported = None;
     loop {
-        let applied = Some(raft.borrow().applied);
+        let applied = Some(core.raft.borrow().applied);
         if applied != read_at || changes.has_changed().unwrap_or(false) {
             changes.mark_unchanged();
             let read = core.tentative.view(|store| store.scheduled_change_sets());

@@ -8,9 +8,9 @@ use catalog::{Employee, EmployeeId, Record};
 use ledger::Edit;
 use model::{Pin, Refusal};
 
-use crate::Lane;
 use crate::register::inputs::Input;
 use crate::replies::unavailable;
+use crate::{Lane, QueryResult};
 
 impl Lane {
     fn employees(&self) -> Result<Vec<Employee>, LaneProblem> {
@@ -25,7 +25,7 @@ impl Lane {
     }
 
     /// Lists the employees by name. Only a manager sees those who have left.
-    pub(crate) fn list_employees(&self) -> Result<QueryReply, LaneProblem> {
+    pub(crate) fn list_employees(&self) -> QueryResult {
         let is_manager = self.require_permit(admin::Permit::Staff).is_ok();
         let mut all = self.employees()?;
         all.retain(|one| is_manager || !one.left);
@@ -36,10 +36,7 @@ impl Lane {
 
     pub(crate) fn hash_new_pin(&self, pin: &Pin) -> Result<String, LaneProblem> {
         pin.check_new().map_err(|why| self.refusal_problem(why))?;
-        Ok((self.shared.pin_hasher)(
-            pin,
-            self.providers().random.as_ref(),
-        ))
+        Ok((self.pin_hasher)(pin, self.providers.random.as_ref()))
     }
 
     /// Sets a manager's PIN with the recovery key.
@@ -48,16 +45,16 @@ impl Lane {
         key: &RecoveryKeyText,
         employee: EmployeeId,
         pin: &Pin,
-    ) -> Result<QueryReply, LaneProblem> {
+    ) -> QueryResult {
         let pin_hash = self.hash_new_pin(pin)?;
-        let records = self.shared.core.backups.records();
+        let records = self.core.backups.records();
 
         // Journal the use of the key first, so that a crash cannot hide it.
         let attempt = Input::RecoverPin {
             employee: employee.clone(),
             is_code_correct: records.resets_pins(&key.0, &self.employees()?),
         };
-        self.shared.register.submit(attempt).await?;
+        self.register.submit(attempt).await?;
 
         let changed = Employee {
             pin_hash,
@@ -68,7 +65,7 @@ impl Lane {
         Ok(QueryReply::Acknowledged)
     }
 
-    pub(crate) async fn print_recovery_key(&self, author: &str) -> Result<QueryReply, LaneProblem> {
+    pub(crate) async fn print_recovery_key(&self, author: &str) -> QueryResult {
         let key = self.reveal_recovery_key(author).await?;
         let view = self.current_view();
         let document = devices::recovery_key_document(&key.0, &view.store_name, view.language);

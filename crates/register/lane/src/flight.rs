@@ -7,7 +7,7 @@
 //! that carry outages to the reports, which outlive the recording and are also read at head office.
 
 mod changes;
-mod observer;
+pub mod observer;
 mod requests;
 
 use std::sync::Arc;
@@ -27,7 +27,7 @@ use serde_bytes::ByteBuf;
 use tokio::sync::{mpsc, oneshot};
 use wire::{LaneRequest, LaneResponse};
 
-use crate::{Core, Lane, LaneDeps, Shared};
+use crate::{Core, Lane, LaneDeps};
 use changes::PendingChanges;
 pub use requests::{log_refusal, outage_reason};
 
@@ -56,10 +56,9 @@ pub struct FlightRecorder {
 
 impl FlightRecorder {
     pub fn open(parts: &LaneDeps) -> Arc<FlightRecorder> {
-        let files = parts.recording.clone();
         let (jobs, queue) = mpsc::channel(QUEUE_MAX);
         let dropped = Arc::<AtomicU32>::default();
-        let worker = Box::pin(work(files, queue, dropped.clone()));
+        let worker = Box::pin(work(parts.recording.clone(), queue, dropped.clone()));
         parts.providers.disk.spawn_worker("recorder", worker);
         Arc::new(FlightRecorder {
             clock: parts.providers.clock.clone(),
@@ -101,16 +100,6 @@ impl FlightRecorder {
         let changes = self.unjournaled.lock().take()?;
         Some(Fact::StatusChanged { changes })
     }
-}
-
-/// Starts recording the status of a lane that has finished starting.
-pub fn start(shared: &Shared) {
-    let task = observer::run(
-        shared.core.clone(),
-        shared.register.clone(),
-        shared.view.clone(),
-    );
-    shared.tasks.clone().spawn(task);
 }
 
 async fn work(
@@ -185,7 +174,7 @@ impl Lane {
     /// Decoding takes a while, so this must run on a thread of its own.
     pub fn outage_history(&self, days: u32) -> BoxFuture<'_, Option<OutageHistory>> {
         Box::pin(async move {
-            let core = &self.shared.core;
+            let core = &self.core;
             let now_ms = core.clock.wall_ms();
             let since_ms = now_ms.saturating_sub(u64::from(days) * DAY_MS);
 
@@ -224,7 +213,7 @@ impl Lane {
     /// a while, so this must run on a thread of its own.
     pub fn flight_bundle(&self, period_ms: u64) -> BoxFuture<'_, FlightBundle> {
         Box::pin(async move {
-            let core = &self.shared.core;
+            let core = &self.core;
             let members = self.view_committed(|store| store.lanes());
             let members = members.into_iter().flatten().filter(|it| it.is_member());
             let mut lanes = Vec::from_iter(members.map(|it| (it.number, PeerId(it.peer))));

@@ -28,7 +28,7 @@ impl LaneQueries<'_> {
 
     fn read_freshness(&self) -> Result<Freshness, TableError> {
         let core = &self.sources.core;
-        let raft = core.replica.watch_status().borrow().clone();
+        let raft = core.raft.borrow().clone();
         let store = StoreView::new(self.tables.committed());
         let lanes = store.lanes()?;
         let is_peer = |lane: &LaneRecord| lane.is_member() && lane.lane != core.identity.lane;
@@ -66,7 +66,7 @@ impl LaneQueries<'_> {
     /// Returns the answer to give instead of `refusal`, if that denies a record that this lane may merely lack.
     pub(crate) fn doubt(&self, refusal: &Refusal) -> Option<Refusal> {
         if let Refusal::UnknownCustomer { customer } = refusal {
-            let is_erased = self.is_customer_erased(&customer.as_str().into());
+            let is_erased = self.store.is_customer_erased(&customer.as_str().into());
             let is_synced = self.sources.core.has_synced_customers(&self.store)
                 && self.freshness() == Freshness::Current;
             return (!is_erased && !is_synced).then_some(Refusal::CustomersNotSynced);
@@ -122,10 +122,10 @@ impl Lane {
         };
 
         crate::flight::log_refusal(&refusal);
-        let recorder = &self.shared.core.flight;
+        let recorder = &self.core.flight;
         recorder.record_refused_lookup(self.working_register().cart.as_ref());
         let problem = self.refusal_problem(refusal);
-        self.shared.metrics.record(&Err(problem.clone()), None);
+        self.metrics.record(&Err(problem.clone()), None);
         Err(problem)
     }
 }

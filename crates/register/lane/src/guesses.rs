@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use model::{Command, ItemCommand, Refusal, SessionCommand, TenderCommand};
+use model::{Command, ItemCommand, Refusal, TenderCommand};
 use parking_lot::Mutex;
 
 /// The maximum number of wrong codes allowed in any [`WINDOW`]. A correct code does not reset the count.
@@ -33,15 +33,13 @@ impl GuessLimit {
 
 /// Whether a command contains a code that could be guessed, and is therefore subject to [`GuessLimit`].
 pub fn has_guessable_code(command: &Command) -> bool {
-    match command {
+    match command.without_approvals() {
         Command::Item(ItemCommand::Scan { code, .. }) => {
             let readings = catalog::scan_readings(code);
             readings
                 .iter()
                 .any(|code| model::is_receipt_or_ticket(code))
         }
-        Command::Session(SessionCommand::Approved { command, .. })
-        | Command::Session(SessionCommand::AtRisk { command, .. }) => has_guessable_code(command),
         Command::Tender(TenderCommand::Tender { with, .. }) => with.stored_value().is_some(),
         _ => false,
     }
@@ -49,19 +47,16 @@ pub fn has_guessable_code(command: &Command) -> bool {
 
 /// Whether a refusal means that a guessable code was wrong.
 pub fn is_miss(refusal: &Refusal, is_tender: bool) -> bool {
-    // Pulling the cable must not lift the limit. The number of a receipt or ticket is no secret.
-    if matches!(refusal, Refusal::CannotCheck { .. }) {
-        return is_tender;
-    }
-
-    matches!(
-        refusal,
+    match refusal {
+        // Pulling the cable must not lift the limit. The number of a receipt or ticket is no secret.
+        Refusal::CannotCheck { .. } => is_tender,
         Refusal::UnknownGiftCard { .. }
-            | Refusal::BalanceAtOtherStore { .. }
-            | Refusal::UnknownCredit { .. }
-            | Refusal::ReceiptFromCopy { .. }
-            | Refusal::InvalidBarcode
-    )
+        | Refusal::BalanceAtOtherStore { .. }
+        | Refusal::UnknownCredit { .. }
+        | Refusal::ReceiptFromCopy { .. }
+        | Refusal::InvalidBarcode => true,
+        _ => false,
+    }
 }
 
 #[cfg(test)]

@@ -26,7 +26,6 @@ use crate::register::RegisterHandle;
 /// address changes. The returned channel holds `None` until then.
 pub fn start(
     core: &Core,
-    random: &Arc<dyn providers::Random>,
     register: &RegisterHandle,
     tasks: &mut Tasks,
 ) -> watch::Receiver<Option<HqSync>> {
@@ -35,7 +34,6 @@ pub fn start(
     let clock = core.clock.clone();
     let core = core.clone();
     let register = register.clone();
-    let random = random.clone();
     let mut session = tasks.subgroup();
     let mut follow = move || {
         let running = current.borrow().as_ref().map(|hq| hq.enrollment.clone());
@@ -43,7 +41,7 @@ pub fn start(
         if let Some(target) = target.filter(|new| Some(&new.enrollment) != running.as_ref()) {
             session.abort_all();
             core.replica.remember_enrollment(&target.enrollment);
-            let started = start_tasks(&core, &random, &register, target, &mut session);
+            let started = start_tasks(&core, &register, target, &mut session);
             current.send_replace(Some(started));
         }
     };
@@ -60,7 +58,6 @@ pub fn start(
 /// Starts the tasks that talk to the head office at one address.
 fn start_tasks(
     core: &Core,
-    random: &Arc<dyn providers::Random>,
     register: &RegisterHandle,
     HqTarget { enrollment, link }: HqTarget,
     tasks: &mut Tasks,
@@ -68,14 +65,11 @@ fn start_tasks(
     let (uploader, handle) = Uploader::new(UploaderDeps {
         store: core.identity.store,
         lane: core.identity.lane,
-        source: Arc::new(upload::LocalJournals {
-            core: core.clone(),
-            fault: core.replica.watch_fault(),
-        }),
+        source: Arc::new(core.clone()),
         saved: upload::saved_heads(core),
         link: link.clone(),
         clock: core.clock.clone(),
-        random: random.clone(),
+        random: core.random.clone(),
         commits: core.journal.subscribe(),
         peers: core.hq_reports.subscribe(),
     });
@@ -104,10 +98,10 @@ fn start_tasks(
     tasks.spawn(chain.clone().run_exchange(news.clone()));
     tasks.spawn(chain.clone().run_send_back(news.clone()));
     let downloader = Downloader::new(DownloaderDeps {
-        sink: Arc::new(publications::PublicationJournal(register.clone())),
+        sink: Arc::new(register.clone()),
         link,
         clock: core.clock.clone(),
-        random: random.clone(),
+        random: core.random.clone(),
         news: news.clone(),
     });
     tasks.spawn(downloader.run());

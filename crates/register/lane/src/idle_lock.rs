@@ -152,7 +152,7 @@ mod tests {
 
     #[test]
     fn time_spent_switched_off_counts_toward_the_limit() {
-        let minutes = |count: u64| Duration::from_secs(60 * count);
+        let minutes = Duration::from_mins;
         let mut settings = catalog::Settings::default();
         let idle = IdleTime {
             since: minutes(1),

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use api::{ItemDetails, LaneProblem, QueryReply, UnknownBarcode};
+use api::{ItemDetails, LaneProblem, QueryReply};
 use model::Refusal;
 use sale::Context;
 
@@ -45,16 +45,7 @@ impl Lane {
             let unknown = sold
                 .into_iter()
                 .filter(|record| sale::look_up_item(&record.code, ctx).is_err());
-            let rows = unknown
-                .take(UNKNOWN_CODES_MAX)
-                .map(|record| UnknownBarcode {
-                    code: record.code,
-                    sales: record.sales,
-                    at: record.at,
-                    price: record.price,
-                    department: record.department,
-                    tax: record.tax,
-                });
+            let rows = unknown.take(UNKNOWN_CODES_MAX);
             Ok(QueryReply::UnknownCodes(rows.collect()))
         })
     }

@@ -49,13 +49,13 @@ use api::{CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneView};
 use catalog::{BookVersion, Locale};
 use consensus::RaftStatus;
 use futures::future::BoxFuture;
-use ledger::{Edit, Incarnation, Outcome, Proposal, Seq, StoreView, TableError, Tables};
-use model::{Event, Refusal, SessionEvent};
+use ledger::{Edit, Outcome, Proposal, Seq, StoreView, TableError, Tables};
+use model::{Command, Event, ItemCommand, Refusal, SessionEvent};
 use peripherals::Peripherals;
-use providers::{Providers, SharedClock, SharedDisk, SharedNetwork, timeout};
+use providers::{Providers, SharedClock, SharedDisk, SharedNetwork};
 use replica::{
-    FlushSignal, HqSlot, HqSync, HybridClock, LaneClock, MANAGER_TIMEOUT, Replica, RpcClient,
-    Tasks, TentativeReader,
+    HqSlot, HqSync, HybridClock, LaneClock, MANAGER_TIMEOUT, Replica, RpcClient, Tasks,
+    TentativeReader,
 };
 use sale::BalanceElsewhere;
 use storage::{Journal, StateReader};
@@ -74,7 +74,7 @@ pub use head_office::publications::publication_edits;
 pub use head_office::validation;
 pub use opening_balances::OpenedBalances;
 pub use peripherals::{
-    CardTerminal, DeliveryState, Email, LaneDayData, MailError, Mailer, PrintFailure, PrintHandle,
+    CardTerminal, DeliveryState, Email, MailError, Mailer, PrintFailure, PrintHandle,
     PrintProgress, PrintRequestError, ReceiptPrinter, RedirectError, RedirectedJobs, StoreDay,
     receipt_document,
 };
@@ -100,7 +100,7 @@ use register::{RegisterHandle, prices, search};
 const VIEW_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A running lane. Cloning returns another handle to the same lane.
-#[derive(Clone)]
+#[derive(Clone, derive_more::Deref)]
 pub struct Lane {
     shared: Arc<Shared>,
 }
@@ -109,6 +109,11 @@ pub struct Lane {
 #[derive(Clone)]
 struct Core {
     replica: Replica,
+    /// The Raft status, which shows whether the store has a quorum and whether this lane is keeping up.
+    raft: watch::Receiver<RaftStatus>,
+    /// This lane's membership fault, if any.
+    fault: watch::Receiver<Option<MembershipFault>>,
+    random: Arc<dyn providers::Random>,
     identity: Arc<Identity>,
     clock: SharedClock,
     /// The same clock as `clock`, with methods to correct it and to check whether it can be trusted.
@@ -146,6 +151,29 @@ impl Core {
         self.journal.head(self.identity.lane)
     }
 
+    /// Runs `work` for at most `limit`. Returns `None` if it times out.
+    fn timeout<T>(
+        &self,
+        limit: Duration,
+        work: impl Future<Output = T>,
+    ) -> impl Future<Output = Option<T>> {
+        providers::timeout(self.clock.as_ref(), limit, work)
+    }
+
+    fn has_quorum(&self) -> bool {
+        self.raft.borrow().has_quorum
+    }
+
+    /// Whether this lane is the leader and has a quorum.
+    fn is_leading(&self) -> bool {
+        let raft = self.raft.borrow();
+        raft.is_leader && raft.has_quorum
+    }
+
+    fn is_offline(&self) -> bool {
+        self.replica.is_offline(&self.raft.borrow())
+    }
+
     fn connected_members(&self) -> BTreeSet<providers::PeerId> {
         &self.network.connected_peers() & &self.replica.members()
     }
@@ -155,7 +183,8 @@ impl Core {
     }
 }
 
-struct Shared {
+/// The parts of a [`Lane`] that its handles share. All fields are private to this crate.
+pub struct Shared {
     core: Core,
     providers: Providers,
     register: RegisterHandle,
@@ -170,56 +199,44 @@ struct Shared {
     peripherals: Peripherals,
     view: watch::Receiver<Arc<LaneView>>,
     guesses: guesses::GuessLimit,
-    flush_signal: FlushSignal,
     committed_seq: watch::Receiver<Seq>,
     /// Holds `None` until the store is enrolled.
     hq_sync: watch::Receiver<Option<HqSync>>,
     closing: watch::Sender<bool>,
-    fault: watch::Receiver<Option<MembershipFault>>,
     tasks: Tasks,
 }
 
 impl Lane {
     pub fn identity(&self) -> &Identity {
-        &self.shared.core.identity
-    }
-
-    /// Returns the id by which peers know this process. A process started from a clone of the disk has a
-    /// different id.
-    pub fn incarnation(&self) -> Incarnation {
-        self.shared.core.replica.incarnation()
+        &self.core.identity
     }
 
     pub fn providers(&self) -> &Providers {
-        &self.shared.providers
-    }
-
-    fn clock(&self) -> &dyn providers::Clock {
-        self.shared.core.clock.as_ref()
+        &self.providers
     }
 
     /// Returns the print queue of this lane's printer.
     pub fn print_queue(&self) -> &PrintHandle {
-        &self.shared.peripherals.print
+        &self.peripherals.print
     }
 
     /// Returns the result of the command with this id without executing it. If the lane never executed the
     /// command, the result is [`Refusal::NotExecuted`].
     pub async fn look_up_command(&self, id: String) -> CommandResult {
         let input = register::inputs::Input::Lookup { id };
-        self.shared.register.submit(input).await
+        self.register.submit(input).await
     }
 
     /// Executes a register command. Returns once the command is durable or has been refused.
     pub async fn execute(&self, request: CommandRequest) -> CommandResult {
-        use model::{Command::Item, ItemCommand::Scan};
-        let now = || self.clock().monotonic_time();
-        let scanned_at = matches!(request.command, Item(Scan { .. })).then(now);
-        let is_session = matches!(request.command, model::Command::Session(_));
-        let _entry = is_session.then(|| self.shared.idle_lock.begin_pin_entry());
+        let now = || self.core.clock.monotonic_time();
+        let scanned_at =
+            matches!(request.command, Command::Item(ItemCommand::Scan { .. })).then(now);
+        let is_session = matches!(request.command, Command::Session(_));
+        let _entry = is_session.then(|| self.idle_lock.begin_pin_entry());
         let result = self.screen_and_execute(request).await;
         let scan_time = scanned_at.map(|at| now().saturating_sub(at));
-        self.shared.metrics.record(&result, scan_time);
+        self.metrics.record(&result, scan_time);
 
         for event in result.iter().flat_map(|output| &output.events) {
             if let Event::Session(
@@ -235,11 +252,11 @@ impl Lane {
     }
 
     async fn screen_and_execute(&self, mut request: CommandRequest) -> CommandResult {
-        self.shared.idle_lock.record_activity();
+        self.idle_lock.record_activity();
         if failpoints::is("sale-waits-for-quorum") {
             let mut view = self.view();
             let together = view.wait_for(|view| view.status.mode == api::Mode::Connected);
-            drop(providers::timeout(self.clock(), MANAGER_TIMEOUT, together).await);
+            drop(self.core.timeout(MANAGER_TIMEOUT, together).await);
         }
         // The request id is journaled, so it must not look like a card number. Such an id is hashed rather
         // than refused, because a random id can look like a card number by accident.
@@ -253,8 +270,8 @@ impl Lane {
         if !guesses::has_guessable_code(&request.command) {
             return self.execute_in_turn(request).await;
         }
-        let guesses = &self.shared.guesses;
-        let now = self.clock().monotonic_time();
+        let guesses = &self.guesses;
+        let now = self.core.clock.monotonic_time();
         guesses
             .check_allowed(now)
             .map_err(|refusal| self.refusal_problem(refusal))?;
@@ -270,7 +287,7 @@ impl Lane {
 
     /// Asks head office about the other stores' part of a balance, on behalf of a person who is waiting.
     pub(crate) async fn look_up_in_chain(&self, resource: &model::LimitedResource) {
-        let chain = &self.shared.register.sources.chain;
+        let chain = &self.register.sources.chain;
         chain
             .look_up(resource, register::needs::TENDER_WAIT_MAX)
             .await;
@@ -280,8 +297,8 @@ impl Lane {
     /// card numbers.
     pub async fn gift_card_balance(&self, entered: &str) -> Result<money::Money, QueryError> {
         let number = &model::BearerCode::from(entered);
-        let guesses = &self.shared.guesses;
-        let now = self.clock().monotonic_time();
+        let guesses = &self.guesses;
+        let now = self.core.clock.monotonic_time();
         guesses
             .check_allowed(now)
             .map_err(|refusal| self.refusal_problem(refusal))?;
@@ -290,7 +307,7 @@ impl Lane {
         self.look_up_in_chain(&card).await;
         let (here, elsewhere) = self.query(|queries| {
             let here = queries.store.credit_minor(&model::gift_card_key(number))?;
-            Ok((here, sale::StoreQueries::balance_elsewhere(queries, &card)))
+            Ok((here, sale::LiveQueries::balance_elsewhere(queries, &card)))
         })?;
 
         let is_known = here.is_some() || matches!(elsewhere, BalanceElsewhere::Units(_));
@@ -305,7 +322,7 @@ impl Lane {
             return self.refuse(refusal);
         }
         if is_known {
-            let currency = self.shared.view.borrow().currency;
+            let currency = self.view.borrow().currency;
             return Ok(money::Money::from_minor(minor, currency));
         }
 
@@ -317,28 +334,27 @@ impl Lane {
 
     /// Subscribes to the view that the window displays.
     pub fn view(&self) -> watch::Receiver<Arc<LaneView>> {
-        self.shared.view.clone()
+        self.view.clone()
     }
 
     /// Returns the latest view without waiting.
     pub fn current_view(&self) -> Arc<LaneView> {
-        self.shared.view.borrow().clone()
+        self.view.borrow().clone()
     }
 
     /// Returns the view once it includes every entry that was durable at the time of the call
     /// (read-your-writes). If that takes longer than `VIEW_TIMEOUT`, returns the current view instead.
     pub async fn fresh_view(&self) -> Arc<LaneView> {
-        let seq = self.shared.register.state.borrow().seq;
+        let seq = self.register.state.borrow().seq;
         let mut view = self.view();
         let shown = view.wait_for(|view| view.status.journal_seq >= seq);
-        let clock = self.clock();
-        drop(providers::timeout(clock, VIEW_TIMEOUT, shown).await);
+        drop(self.core.timeout(VIEW_TIMEOUT, shown).await);
         view.borrow().clone()
     }
 
     /// Subscribes to events as they become durable on this lane.
     pub fn subscribe_events(&self) -> broadcast::Receiver<Arc<LaneEvent>> {
-        self.shared.register.events()
+        self.register.events.subscribe()
     }
 
     /// Reads the committed state, as far as this lane has applied it.
@@ -346,7 +362,7 @@ impl Lane {
         &self,
         read: impl FnOnce(&dyn Tables) -> Result<T, TableError>,
     ) -> Result<T, LaneError> {
-        Ok(self.shared.core.state.read(read)??)
+        Ok(self.core.state.read(read)??)
     }
 
     /// Reads the tentative state. Use this for reference data, so that edits take effect without a quorum.
@@ -354,7 +370,7 @@ impl Lane {
         &self,
         read: impl FnOnce(&dyn Tables) -> Result<T, TableError>,
     ) -> Result<T, LaneError> {
-        Ok(self.shared.core.tentative.read(|tables| read(tables))??)
+        Ok(self.core.tentative.read(|tables| read(tables))??)
     }
 
     /// Like [`Lane::read_committed`], for typed queries.
@@ -362,7 +378,7 @@ impl Lane {
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
     ) -> Result<T, LaneError> {
-        Ok(self.shared.core.state.view(read)?)
+        Ok(self.core.state.view(read)?)
     }
 
     /// Like [`Lane::read_tentative`], for typed queries.
@@ -370,12 +386,12 @@ impl Lane {
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
     ) -> Result<T, LaneError> {
-        Ok(self.shared.core.tentative.view(read)?)
+        Ok(self.core.tentative.view(read)?)
     }
 
     /// Returns the store's tentative settings.
     pub fn settings(&self) -> Result<Arc<catalog::Settings>, LaneError> {
-        Ok(self.shared.core.tentative.settings()?)
+        Ok(self.core.tentative.settings()?)
     }
 
     /// Queries the tentative state: the committed state plus the local journal entries that are not yet
@@ -384,9 +400,8 @@ impl Lane {
         &self,
         query: impl FnOnce(&LaneQueries<'_>) -> Result<T, TableError>,
     ) -> Result<T, LaneError> {
-        let Shared { core, register, .. } = &*self.shared;
-        let answer = core.tentative.read(|tables| {
-            let queries = LaneQueries::new(tables, &register.sources);
+        let answer = self.core.tentative.read(|tables| {
+            let queries = LaneQueries::new(tables, &self.register.sources);
             let answer = query(&queries)?;
             queries.store.check_read_errors()?;
             Ok::<_, TableError>(answer)
@@ -397,16 +412,13 @@ impl Lane {
     /// Returns the current durable state of the register, or of the training register in training mode. This
     /// state may be slightly newer than the view.
     pub fn working_register(&self) -> model::Register {
-        let state = self.shared.register.state.borrow();
+        let state = self.register.state.borrow();
         state.register.active_register().clone()
     }
 
     /// Searches for items by name, department or partial code.
     pub async fn search_items(&self, words: &str) -> Result<Vec<ItemMatch>, LaneError> {
-        self.shared
-            .items
-            .find(&self.shared.core.tentative, words, false)
-            .await
+        self.find_items(words, false).await
     }
 
     /// Keeps the search index up to date, so that a cashier's first keystroke never waits for indexing. Runs
@@ -414,14 +426,13 @@ impl Lane {
     pub async fn maintain_search_index(&self) {
         /// The delay before indexing, which lets startup or an import in progress finish first.
         const SETTLE_DELAY: Duration = Duration::from_secs(1);
-        let state = &self.shared.core.tentative;
-        let clock = self.clock();
+
         let mut view = self.view();
         loop {
             let version = view.borrow().status.book_version;
-            clock.sleep(SETTLE_DELAY).await;
+            self.core.clock.sleep(SETTLE_DELAY).await;
             let has_settled = view.borrow().status.book_version == version;
-            if has_settled && let Err(error) = self.shared.items.refresh_index(state).await {
+            if has_settled && let Err(error) = self.refresh_index().await {
                 tracing::warn!(%error, "failed to index the items");
             }
             let changed = view.wait_for(|view| view.status.book_version != version);
@@ -439,10 +450,10 @@ impl Lane {
                 return Err(EditError::Refused(reason));
             }
 
-            let version = edits::submit(&self.shared.register, edit).await?;
+            let version = edits::submit(&self.register, edit).await?;
             let mut view = self.view();
             let shown = view.wait_for(|view| view.status.book_version >= version.0);
-            drop(timeout(self.clock(), VIEW_TIMEOUT, shown).await);
+            drop(self.core.timeout(VIEW_TIMEOUT, shown).await);
             Ok(version)
         })
     }
@@ -450,44 +461,38 @@ impl Lane {
     /// Journals facts without validating them, as a lane with a bug would. Only the simulator calls this.
     #[doc(hidden)]
     pub async fn append_unchecked(&self, facts: Vec<ledger::Fact>) -> Result<Seq, String> {
-        self.shared.register.append_and_flush(facts).await
+        self.register.append_and_flush(facts).await
     }
 
     /// Commits a command through Raft.
     pub async fn propose(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
-        self.shared
-            .core
-            .replica
-            .propose(command, MANAGER_TIMEOUT)
-            .await
+        self.core.replica.propose(command, MANAGER_TIMEOUT).await
     }
 
     /// Opens an invitation that lets one new lane join the store.
     pub async fn invite(&self, issuer: Option<&str>) -> Result<InvitationCode, ProposeFailure> {
-        let random = self.shared.providers.random.as_ref();
-        self.shared.core.replica.invite(random, issuer).await
+        let random = self.providers.random.as_ref();
+        self.core.replica.invite(random, issuer).await
     }
 
     /// Returns this lane's current Raft status.
     pub fn raft_status(&self) -> RaftStatus {
-        self.shared.core.replica.watch_status().borrow().clone()
+        self.core.raft.borrow().clone()
     }
 
     /// Returns this lane's journal, for use in reports.
     pub fn journal(&self) -> &Journal {
-        &self.shared.core.journal
+        &self.core.journal
     }
 
     /// Waits up to `limit` for this lane's journal to be committed through `seq`, and returns the last
     /// committed sequence number. This lane may apply those entries slightly later.
     pub async fn wait_until_committed(&self, seq: Seq, limit: Duration) -> Result<Seq, LaneError> {
-        let shared = &self.shared;
-        let lane = shared.core.identity.lane;
-        shared
-            .flush_signal
-            .flush(seq.min(shared.core.journal.head(lane).next_seq - 1));
-        let mut agreed = shared.committed_seq.clone();
-        let mut applied = shared.core.replica.watch_applied_index();
+        let last = self.core.own_head().next_seq - 1;
+        self.register.flush_signal.flush(seq.min(last));
+
+        let mut agreed = self.committed_seq.clone();
+        let mut applied = self.core.replica.watch_applied_index();
         let reached = async {
             loop {
                 let reported = *agreed.borrow_and_update();
@@ -509,7 +514,7 @@ impl Lane {
                 }
             }
         };
-        match timeout(shared.providers.clock.as_ref(), limit, reached).await {
+        match self.core.timeout(limit, reached).await {
             Some(committed) => committed,
             None => self.committed_seq(),
         }
@@ -518,8 +523,8 @@ impl Lane {
     /// Returns the last committed sequence number in this lane's journal. It uses the leader's report or the
     /// locally applied state, whichever is further ahead.
     fn committed_seq(&self) -> Result<Seq, LaneError> {
-        let lane = self.shared.core.identity.lane;
-        let agreed = *self.shared.committed_seq.borrow();
+        let lane = self.core.identity.lane;
+        let agreed = *self.committed_seq.borrow();
         let applied = self.view_committed(|store| store.lane(lane))?;
         Ok(agreed.max(applied.map_or(0, |record| record.head.next_seq - 1)))
     }

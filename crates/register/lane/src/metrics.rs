@@ -75,7 +75,7 @@ fn gauges<const N: usize>(
 
 fn add_status(registry: &mut Registry, view: &LaneView) {
     let status = &view.status;
-    let hq = &view.status.hq;
+    let hq = &status.hq;
     let modes = [
         ("connected", matches!(status.mode, Mode::Connected)),
         ("partial", matches!(status.mode, Mode::Partial { .. })),
@@ -127,14 +127,14 @@ impl Lane {
         ];
         let mut registry = Registry::with_prefix_and_labels("lanemesh", labels.into_iter());
         add_status(&mut registry, &view);
-        let CommandMetrics { outcomes, scans } = &self.shared.metrics;
+        let CommandMetrics { outcomes, scans } = &self.metrics;
         registry.register("commands", "Commands executed", outcomes.clone());
         registry.register(
             "scan_duration_seconds",
             "Time to a durable scan",
             scans.clone(),
         );
-        let present = health::vitals(&self.shared.core).unwrap_or_default().faults;
+        let present = health::vitals(&self.core).unwrap_or_default().faults;
         let faults = FAULTS.map(|(name, fault)| (name, present.contains(&fault).into()));
         registry.register("fault", "1 while a part fails", gauges("part", faults));
         if let Ok(backups) = self.backup_status() {

@@ -134,19 +134,19 @@ impl Lane {
         caller: &OfficeCaller,
         action: impl Future<Output = Result<T, QueryError>>,
     ) -> Result<Option<T>, QueryError> {
-        let _turn = self.shared.form_turn.lock().await;
+        let _turn = self.form_turn.lock().await;
         let is_submitted = || self.view_tentative(|store| store.is_form_submitted(&caller.form));
         if is_submitted()? {
             return Ok(None);
         }
         let result = action.await?;
         if !is_submitted()? {
-            let written = self.shared.register.append_facts(vec![caller.form_fact()]);
+            let written = self.register.append_facts(vec![caller.form_fact()]);
             written.await.map_err(QueryError::technical)?;
         }
-        let seq = self.shared.core.own_head().next_seq - 1;
-        self.shared.flush_signal.flush(seq);
-        crate::edits::wait_until_applied(&self.shared.core, seq).await;
+        let seq = self.core.own_head().next_seq - 1;
+        self.register.flush_signal.flush(seq);
+        crate::edits::wait_until_applied(&self.core, seq).await;
         Ok(Some(result))
     }
 }

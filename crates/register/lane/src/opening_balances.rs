@@ -1,14 +1,13 @@
 //! Journals imported opening balances. See `ledger`'s module of the same name for why only one lane may.
 
 use catalog::{ImportProblem, ImportedBalance, Reference};
-use ledger::{AuditAction, Fact, StoreView, TableError};
+use ledger::{AuditAction, StoreView, TableError};
 use model::{Account, DrawerEvent, Event, OpeningBalance};
 use money::Money;
 
 use crate::audit_trail::audited_change;
-use crate::edits::failed;
-use crate::edits::wait_until_applied;
-use crate::register::handle::audit_facts;
+use crate::edits::{failed, wait_until_applied};
+use crate::register::handle::{audit_facts, event_fact};
 use crate::{EditError, Lane};
 
 /// The result of importing opening balances.
@@ -103,14 +102,14 @@ impl Lane {
         if actor.require(admin::Permit::Manage).is_err() {
             return refused("Only a manager may import balances. No token is sufficient.");
         }
-        let _turn = self.shared.register.edit_turn.lock().await;
+        let _turn = self.register.edit_turn.lock().await;
         let read = || {
-            let planned = self.view_tentative(|store| plan(imported, store));
-            planned.map_err(failed)
+            self.view_tentative(|store| plan(imported, store))
+                .map_err(failed)
         };
         let (new, outcome) = read()?;
         let refusal = self.view_tentative(chain_refusal);
-        let is_in_chain = self.shared.core.replica.refresh_head_office().is_some();
+        let is_in_chain = self.core.replica.refresh_head_office().is_some();
         if let Some(reason) = refusal.map_err(failed)?
             && is_in_chain
             && !new.is_empty()
@@ -131,10 +130,10 @@ impl Lane {
 
     async fn become_importer(&self, author: &str) -> Result<(), EditError> {
         let importer = || {
-            let lane = self.view_committed(|store| store.balance_importer());
-            lane.map_err(failed)
+            self.view_committed(|store| store.balance_importer())
+                .map_err(failed)
         };
-        if importer()?.is_none() && self.raft_status().has_quorum {
+        if importer()?.is_none() && self.core.has_quorum() {
             self.journal_balances(author, &[]).await?;
         }
         match importer()? {
@@ -191,13 +190,13 @@ impl Lane {
             by: author.into(),
             at,
         });
-        facts.push(Fact::Register {
-            event,
-            request: None,
-        });
-        let register = &self.shared.register;
-        let seq = register.append_and_flush(facts).await.map_err(failed)?;
-        wait_until_applied(&self.shared.core, seq).await;
+        facts.push(event_fact(event));
+        let seq = self
+            .register
+            .append_and_flush(facts)
+            .await
+            .map_err(failed)?;
+        wait_until_applied(&self.core, seq).await;
         Ok(())
     }
 }

@@ -2,18 +2,13 @@
 //! tentative state, the set of reachable lanes, and head office's data about other stores.
 
 use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use catalog::{Customer, CustomerId, ItemId, Reference};
 use ledger::{LaneId, LaneRecord, StoreView, TableError};
-use model::{
-    BusinessDay, Cart, LaneAtClose, LimitedResource, OpenSale, PromotionUses, PurchaseHistory,
-    SoldReceipt,
-};
+use model::{BusinessDay, LaneAtClose, LimitedResource, OpenSale, SoldReceipt};
 use providers::PeerId;
 use replica::LaneTables;
-use sale::{BalanceElsewhere, StoreQueries};
+use sale::{BalanceElsewhere, LiveQueries};
 
 use crate::head_office::chain_reservations::is_single_use;
 use crate::register::needs::NeedSources;
@@ -71,17 +66,9 @@ impl<'a> LaneQueries<'a> {
 
 // A real lane must never fall back to a default answer.
 #[deny(clippy::missing_trait_methods)]
-impl StoreQueries for LaneQueries<'_> {
-    fn offline_exposure(&self) -> model::OfflineExposure {
-        self.store.offline_exposure()
-    }
-
-    fn unspent_units(&self, resource: &LimitedResource) -> i64 {
-        StoreQueries::unspent_units(&self.store, resource)
-    }
-
-    fn is_serial_returned(&self, piece: &LimitedResource, receipt: Option<&str>) -> bool {
-        self.store.is_serial_returned(piece, receipt)
+impl LiveQueries for LaneQueries<'_> {
+    fn recorded(&self) -> &dyn sale::StoreQueries {
+        &self.store
     }
 
     fn is_chain_wide(&self, resource: &LimitedResource) -> bool {
@@ -110,18 +97,6 @@ impl StoreQueries for LaneQueries<'_> {
             && self.store.defer_error(self.store.has_custody(resource)) != Some(true)
     }
 
-    fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)> {
-        self.store.reserved_by_orders(item)
-    }
-
-    fn is_issued_by_clone(&self, receipt: &str) -> bool {
-        self.store.is_issued_by_clone(receipt)
-    }
-
-    fn may_be_spent(&self, resource: &LimitedResource) -> bool {
-        self.store.may_be_spent(resource)
-    }
-
     fn journal_ends(&self) -> Vec<(LaneId, u64)> {
         self.sources
             .core
@@ -136,14 +111,6 @@ impl StoreQueries for LaneQueries<'_> {
         self.store
             .open_sale(lane)
             .filter(|open| open.from.lane != self.sources.core.identity.lane)
-    }
-
-    fn taken_over_by(&self, cart: &Cart) -> Option<u32> {
-        self.store.taken_over_by(cart)
-    }
-
-    fn is_card_shared(&self, request: &model::CardRequest) -> bool {
-        StoreQueries::is_card_shared(&self.store, request)
     }
 
     fn is_date_uncertain(&self) -> bool {
@@ -183,74 +150,5 @@ impl StoreQueries for LaneQueries<'_> {
 
     fn is_unanswered(&self, receipt: &str) -> bool {
         self.sources.hq_receipts.is_unanswered(receipt)
-    }
-
-    fn suspended_sale(&self, ticket: &str) -> Option<Cart> {
-        StoreQueries::suspended_sale(&self.store, ticket)
-    }
-
-    fn books_at_close(&self, day: &BusinessDay) -> Option<model::ClosedBooks> {
-        self.store.books_at_close(day)
-    }
-
-    fn unclosed_days(&self) -> Vec<(BusinessDay, u64)> {
-        self.store.unclosed_days()
-    }
-
-    fn is_store_closed(&self, day: &BusinessDay) -> bool {
-        self.store.is_store_closed(day)
-    }
-
-    fn credit_minor(&self, number: &str) -> Option<i64> {
-        StoreQueries::credit_minor(&self.store, number)
-    }
-
-    fn coupon_redeemed_on(&self, single: &str) -> Option<String> {
-        StoreQueries::coupon_redeemed_on(&self.store, single)
-    }
-
-    fn units_bought(
-        &self,
-        customer: &CustomerId,
-        items: &BTreeSet<ItemId>,
-    ) -> BTreeMap<ItemId, u32> {
-        StoreQueries::units_bought(&self.store, customer, items)
-    }
-
-    fn promotion_uses(
-        &self,
-        promotions: &[&str],
-        day: &BusinessDay,
-        customer: Option<&CustomerId>,
-    ) -> Vec<PromotionUses> {
-        StoreQueries::promotion_uses(&self.store, promotions, day, customer)
-    }
-
-    fn purchase_history(&self, customer: &CustomerId) -> PurchaseHistory {
-        StoreQueries::purchase_history(&self.store, customer)
-    }
-
-    fn daily_total_minor(&self, day: &BusinessDay, key: &str) -> i64 {
-        StoreQueries::daily_total_minor(&self.store, day, key)
-    }
-
-    fn stock_milli(&self, item: &ItemId) -> Option<i64> {
-        StoreQueries::stock_milli(&self.store, item)
-    }
-
-    fn stock(&self) -> &dyn sale::StockQueries {
-        &self.store
-    }
-
-    fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {
-        StoreQueries::lot_milli(&self.store, item, lot)
-    }
-
-    fn is_customer_erased(&self, id: &CustomerId) -> bool {
-        self.store.is_customer_erased(id)
-    }
-
-    fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
-        reference.customer(id)
     }
 }

@@ -11,7 +11,7 @@ use model::{MaskCodes, Receipt, ReceiptCode, SoldReceipt};
 use peripherals::{
     Email, PrintRequestError, RedirectError, RedirectedJobs, attachment_document, receipt_document,
 };
-use sale::StoreQueries as _;
+use sale::LiveQueries as _;
 
 use crate::Lane;
 
@@ -22,7 +22,7 @@ impl Lane {
         &self,
         to: Option<u32>,
     ) -> Result<RedirectedJobs, RedirectError> {
-        self.shared.peripherals.redirector.redirect_jobs(to).await
+        self.peripherals.redirector.redirect_jobs(to).await
     }
 
     /// Queues a receipt for printing and returns the job number. The receipt may come from any lane.
@@ -32,7 +32,7 @@ impl Lane {
     pub async fn print_receipt(&self, id: &str) -> Result<u64, PrintRequestError> {
         let (SoldReceipt { receipt, .. }, settings) = self.find_receipt(id).await?;
         let last = self.working_register().last_receipt.map(|last| last.id);
-        let reprint_log = &self.shared.peripherals.reprint_log;
+        let reprint_log = &self.peripherals.reprint_log;
         let is_reprint = reprint_log.record_receipt(&receipt.id, last.as_deref());
         let kind = if is_reprint {
             PrintKind::Reprint
@@ -42,7 +42,7 @@ impl Lane {
         let title = DocumentTitle::Receipt(&receipt.id).localize(settings.locale());
         let receipt = self.for_customer(receipt);
         let document = receipt_document(&receipt, settings, kind);
-        let queued = self.shared.peripherals.print.print(title, document).await;
+        let queued = self.peripherals.print.print(title, document).await;
         if queued.is_err() && !is_reprint {
             reprint_log.forget_receipt(&receipt.id);
         }
@@ -58,7 +58,7 @@ impl Lane {
     ) -> Result<u64, PrintRequestError> {
         let (title, document) =
             self.attachment_document(kind, id, |receipt| self.for_customer(receipt))?;
-        self.shared.peripherals.print.print(title, document).await
+        self.peripherals.print.print(title, document).await
     }
 
     /// Prepares a receipt for a copy that is printed or emailed. Only this lane's latest receipt still comes
@@ -109,13 +109,13 @@ impl Lane {
         &self,
         text: &str,
     ) -> Result<(SoldReceipt, Settings), PrintRequestError> {
-        let sealed = &self.shared.register.sources.sealed_receipts;
-        self.shared.core.replica.cache_receipt(sealed, text).await?;
+        let sealed = &self.register.sources.sealed_receipts;
+        self.core.replica.cache_receipt(sealed, text).await?;
         self.find_receipt_now(text)
     }
 
     fn find_receipt_now(&self, text: &str) -> Result<(SoldReceipt, Settings), PrintRequestError> {
-        let id = ReceiptCode::to_local_id(text, self.shared.core.identity.store);
+        let id = ReceiptCode::to_local_id(text, self.core.identity.store);
         if ReceiptCode::is_from_other_store(&id) {
             return Err(PrintRequestError::OtherStore(id));
         }
@@ -139,7 +139,7 @@ impl Lane {
         let (sold, settings) = self.find_receipt(id).await?;
         let title = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
         let document = receipt_document(&sold.receipt.masked(), settings, PrintKind::Reprint);
-        self.shared.peripherals.print.print(title, document).await
+        self.peripherals.print.print(title, document).await
     }
 
     /// Queues an email of a receipt to `to`, or to the receipt's customer if `to` is empty. Returns the recipient
@@ -158,7 +158,7 @@ impl Lane {
             .find_receipt(receipt)
             .await
             .map_err(|error| self.problem_from_print_error(&error))?;
-        let queue = match &self.shared.peripherals.mail {
+        let queue = match &self.peripherals.mail {
             Some(queue) if !settings.mail.server.is_empty() => queue,
             _ => return Err(self.localized_problem(i18n::mail::NO_SERVER)),
         };
@@ -182,16 +182,16 @@ impl Lane {
         let sender_name = settings.store_name.clone();
         let receipt = match kind {
             PrintKind::Original => self.for_customer(sold.receipt),
-            PrintKind::Reprint => model::MaskCodes::masked(sold.receipt),
+            PrintKind::Reprint => sold.receipt.masked(),
         };
         let document = receipt_document(&receipt, settings, kind);
         let [text, html] = [DocumentFormat::Text, DocumentFormat::Html].map(|format| {
             String::from_utf8_lossy(&format.render(&document, &subject)).into_owned()
         });
-        let made_at_ms = self.clock().wall_ms();
+        let made_at_ms = self.core.clock.wall_ms();
         let id = format!(
             "{made_at_ms:x}-{:x}",
-            u128::from_be_bytes(self.providers().random.next_id())
+            u128::from_be_bytes(self.providers.random.next_id())
         );
         let email = Email {
             id,

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use api::{LaneProblem, ListedReceipt, QueryReply, ReceiptList, ReceiptSearch};
+use api::{ListedReceipt, QueryReply, ReceiptList, ReceiptSearch};
 use catalog::{CustomerField, CustomerId, Locale, Reference};
 use ledger::{StoreView, TableError};
 use model::Receipt;
 
-use crate::Lane;
+use crate::{Lane, QueryResult};
 
 /// The maximum number of receipts in one reply.
 const MATCHES_MAX: usize = 30;
@@ -17,14 +17,11 @@ const MATCHES_MAX: usize = 30;
 const EXAMINED_MAX: usize = 200;
 
 impl Lane {
-    pub(crate) async fn search_receipts(
-        &self,
-        search: &ReceiptSearch,
-    ) -> Result<QueryReply, LaneProblem> {
+    pub(crate) async fn search_receipts(&self, search: &ReceiptSearch) -> QueryResult {
         let locale = self.locale();
-        let core = &self.shared.core;
+        let replica = &self.core.replica;
         let after = match &search.after {
-            Some(id) => core.replica.any_receipt(id).await?,
+            Some(id) => replica.any_receipt(id).await?,
             None => None,
         };
         let limit = if search.text.trim().is_empty() {
@@ -32,12 +29,11 @@ impl Lane {
         } else {
             EXAMINED_MAX
         };
-        let receipts = core
-            .replica
+        let receipts = replica
             .list_receipts(search.day, after.as_ref(), limit)
             .await?;
         let (list, customers) =
-            self.query(|queries| find(&queries.store, search, (&receipts, limit), locale))?;
+            self.query(|queries| find(&queries.store, search, &receipts, limit, locale))?;
         // Finding receipts by a customer's name reveals what that customer bought.
         self.audit_customer_access(Vec::from_iter(customers))
             .await?;
@@ -49,7 +45,8 @@ impl Lane {
 fn find(
     store: &StoreView<'_>,
     search: &ReceiptSearch,
-    (receipts, limit): (&[Receipt], usize),
+    receipts: &[Receipt],
+    limit: usize,
     locale: Locale,
 ) -> Result<(ReceiptList, BTreeSet<CustomerId>), TableError> {
     let mut list = ReceiptList::default();

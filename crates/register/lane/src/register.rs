@@ -25,7 +25,6 @@ use std::time::Duration;
 
 use api::{CommandOutput, CommandResult, LaneProblem};
 use catalog::Employee;
-use consensus::RaftStatus;
 use ledger::{CLUSTER_VERSION, Entry, EntryBody, Fact, Head, Seq, StoreId, StoreView};
 use model::{
     CardEvent, CardResponse, CartEvent, Event, Pin, Register, SaleEvent, SessionEvent, Totals,
@@ -33,7 +32,7 @@ use model::{
 };
 use money::Money;
 use promotions::Hint;
-use replica::{FlushSignal, MembershipFault, ReplicaWatch, StoreTime, is_deferrable};
+use replica::{ReplicaWatch, StoreTime, is_deferrable};
 use sale::evolve;
 use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
@@ -42,7 +41,7 @@ use crate::register::books::BookCache;
 use crate::register::needs::NeedSources;
 use crate::{Core, LaneError};
 use decide::{DecideOutcome, StoreSnapshot, unreadable_problem};
-use handle::{FactWrite, RegisterRequest, Reply, Request};
+use handle::{FactWrite, RegisterRequest, Reply, Request, event_fact};
 pub use handle::{ReceiptMark, RegisterHandle};
 use outbox::RegisterOutbox;
 pub use peripherals::{LaneEvent, RegisterState};
@@ -63,8 +62,6 @@ pub type PinCheck = Arc<dyn Fn(&Employee, &Pin) -> bool + Send + Sync>;
 /// Hashes a new PIN for [`PinCheck`], with a salt from the given source.
 pub type PinHash = Arc<dyn Fn(&Pin, &dyn providers::Random) -> String + Send + Sync>;
 
-type StateSender = watch::Sender<Arc<RegisterState>>;
-
 /// The open cart's pricing, for display.
 struct CartPricing {
     totals: Totals,
@@ -75,19 +72,13 @@ struct CartPricing {
 
 /// The register's dependencies.
 pub struct RegisterDeps {
-    pub core: Core,
     pub pin_check: PinCheck,
     /// A random key that is never stored. See [`sale::Context::keyed_hash`].
     pub hash_key: [u8; 32],
     /// Becomes true when the lane closes. Commands that are already queued still get a response.
     pub closing: watch::Receiver<bool>,
-    /// Signaled for every receipt, because receipts must be replicated immediately.
-    pub flush_signal: FlushSignal,
-    /// This lane's membership fault, if any.
-    pub fault: watch::Receiver<Option<MembershipFault>>,
+    /// Its flush signal is raised for every receipt, because receipts must be replicated immediately.
     pub replicas: ReplicaWatch,
-    /// The Raft status, which shows whether the store has a quorum and whether this lane is keeping up.
-    pub raft: watch::Receiver<RaftStatus>,
     pub sources: Arc<NeedSources>,
 }
 
@@ -111,40 +102,40 @@ pub async fn start(
     release: &str,
     supports: u16,
 ) -> Result<StartedRegister, LaneError> {
-    let lane = parts.core.identity.lane;
-    let applied = parts.core.state.view(|store| store.lane(lane))?;
+    let core = parts.sources.core.clone();
+    let applied = core.state.view(|store| store.lane(core.identity.lane))?;
     let applied_next = applied.map_or(1, |record| record.head.next_seq);
     let (receipts_out, receipts) = mpsc::unbounded_channel();
     let (mut task, last_event_ms) = RegisterTask::rebuild(parts, receipts_out).await?;
     let unapplied = task.receipts_from(applied_next).await?;
     if failpoints::is("start-stalls") {
-        task.parts.core.clock.sleep(Duration::from_secs(6)).await;
+        core.clock.sleep(Duration::from_secs(6)).await;
     }
     if let jitter_ms @ 1.. = failpoints::noise("jitter-not-seeded") {
         let jitter = Duration::from_millis(jitter_ms);
-        task.parts.core.clock.sleep(jitter).await;
+        core.clock.sleep(jitter).await;
     }
     let started = Fact::LaneStarted {
-        name: task.parts.core.identity.lane_name.clone(),
+        name: core.identity.lane_name.clone(),
         release: release.to_owned(),
         supports,
-        incarnation: task.parts.core.replica.incarnation(),
-        node: task.parts.core.replica.node_id(),
+        incarnation: core.replica.incarnation(),
+        node: core.replica.node_id(),
     };
     let (head_out, head) = watch::channel(None);
     task.unwritten_start = Some((started, head_out));
     let (requests, queue) = mpsc::channel(QUEUE_MAX);
     let (fact_writes, fact_queue) = mpsc::channel(1);
-    let (state_out, state) = watch::channel(Arc::new(task.snapshot()));
-    task.write_start(&state_out).await;
-    let (events, _) = broadcast::channel(EVENT_BUFFER_SIZE);
-    task.events = events.clone();
+    task.publish_state();
+    let state = task.state.subscribe();
+    task.write_start().await;
+    let events = task.events.clone();
     // Use a dedicated thread, so that a scan is processed, written to disk and answered without a thread
     // switch.
-    let disk = task.parts.core.disk.clone();
     let sources = task.parts.sources.clone();
-    let flush_signal = task.parts.flush_signal.clone();
-    disk.spawn_worker("register", Box::pin(task.run(queue, fact_queue, state_out)));
+    let flush_signal = task.parts.replicas.flush_signal.clone();
+    core.disk
+        .spawn_worker("register", Box::pin(task.run(queue, fact_queue)));
     Ok(StartedRegister {
         handle: RegisterHandle {
             requests,
@@ -163,13 +154,15 @@ pub async fn start(
 }
 
 /// The state that a group commit may change, kept together so that a failed commit can be rolled back.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 struct WorkingState {
     register: Register,
     head: Head,
 }
 
 struct RegisterTask {
+    state: watch::Sender<Arc<RegisterState>>,
+    core: Core,
     parts: RegisterDeps,
     current: WorkingState,
     time: StoreTime,
@@ -220,25 +213,17 @@ fn answer(reply: oneshot::Sender<Reply>, answer: CommandResult) {
     let _ = reply.send(Reply::Decided(answer));
 }
 
-fn refuse_all(group: &mut Vec<Request>, reason: &str) {
-    for (_, reply) in group.drain(..) {
-        let message = reason.to_owned();
-        answer(reply, Err(LaneProblem::Stopped { message }));
-    }
-}
-
 impl RegisterTask {
     /// Runs the register's loop, which waits for commands and passes them to [`RegisterTask::commit_group`].
     async fn run(
         mut self,
         mut queue: mpsc::Receiver<Request>,
         mut fact_writes: mpsc::Receiver<FactWrite>,
-        state: StateSender,
     ) {
         let mut group = Vec::with_capacity(GROUP_SIZE_MAX);
         let mut closing = self.parts.closing.clone();
-        let mut fault = self.parts.fault.clone();
-        let clock = self.parts.core.clock.clone();
+        let mut fault = self.core.fault.clone();
+        let clock = self.core.clock.clone();
         loop {
             let is_stopped = self.stopped.is_some();
             let is_fenced = self.fence_reason().is_some();
@@ -266,14 +251,18 @@ impl RegisterTask {
                 }
                 None => {}
             }
-            self.write_start(&state).await;
-            self.drain_outbox(&state).await;
+            self.write_start().await;
+            self.drain_outbox().await;
             match self.fence_reason().or_else(|| self.backlog_reason()) {
-                Some(reason) => {
-                    refuse_all(&mut group, &reason);
-                    state.send_replace(Arc::new(self.snapshot()));
+                Some(message) => {
+                    let problem = LaneProblem::Stopped { message };
+                    for (_, reply) in group.drain(..) {
+                        answer(reply, Err(problem.clone()));
+                    }
+
+                    self.publish_state();
                 }
-                None => self.commit_group(&mut group, &state).await,
+                None => self.commit_group(&mut group).await,
             }
             self.checkpoint_if_due();
         }
@@ -286,7 +275,7 @@ impl RegisterTask {
         let last = [
             self.lock_for_shutdown(),
             returned,
-            self.parts.core.flight.take_unjournaled(),
+            self.core.flight.take_unjournaled(),
             Some(Fact::LaneClosed),
         ];
         if let Err(error) = self.write(last.into_iter().flatten().collect()).await {
@@ -297,27 +286,24 @@ impl RegisterTask {
     /// Returns the fact that locks the register, unless it is already locked, nobody is signed in, or
     /// customers operate it.
     fn lock_for_shutdown(&mut self) -> Option<Fact> {
-        let core = &self.parts.core;
+        let core = &self.core;
         if core.stays_unlocked.get().is_some() {
             return None;
         }
 
         let register = &self.current.register;
-        let settings = core.tentative.settings();
-        let settings = settings.unwrap_or_default();
+        let settings = core.tentative.settings().unwrap_or_default();
         let is_attended = !settings.self_checkout_lanes.contains(&core.identity.number);
         let at = self
             .time
             .local_time(core.clock.wall_ms(), &settings.time_zone);
         let reason = model::LockReason::Shutdown;
-        (is_attended && register.cashier.is_some() && !register.locked).then_some(Fact::Register {
-            event: Event::Session(SessionEvent::Locked { reason, at }),
-            request: None,
-        })
+        let locked = event_fact(Event::Session(SessionEvent::Locked { reason, at }));
+        (is_attended && register.cashier.is_some() && !register.locked).then_some(locked)
     }
 
     /// Journals this process's startup, unless that is already done. If the write fails, the lane stops.
-    async fn write_start(&mut self, state: &StateSender) {
+    async fn write_start(&mut self) {
         let Some((fact, head)) = self.unwritten_start.take() else {
             return;
         };
@@ -329,7 +315,7 @@ impl RegisterTask {
                 network,
                 key,
                 ..
-            } = &self.parts.core;
+            } = &self.core;
             let certificate = identity.journal_certificate(network.local_peer(), key.as_ref());
             facts.extend(certificate.map(Box::new).map(Fact::Admitted));
         }
@@ -337,12 +323,12 @@ impl RegisterTask {
 
         match self.write(facts).await {
             Ok(_) => {
-                state.send_replace(Arc::new(self.snapshot()));
+                self.publish_state();
                 head.send_replace(Some(self.current.head));
             }
             Err(error) => {
                 self.unwritten_start = Some((fact, head));
-                self.stop(self.current.clone(), Vec::new(), &error, state);
+                self.stop(Vec::new(), &error);
             }
         }
     }
@@ -356,33 +342,32 @@ impl RegisterTask {
         self.stopped.as_ref().map(|failure| failure.reason.clone())
     }
 
-    fn snapshot(&self) -> RegisterState {
-        RegisterState {
+    fn last_seq(&self) -> Seq {
+        self.current.head.next_seq - 1
+    }
+
+    fn publish_state(&self) {
+        let priced = self.priced.as_ref();
+        self.state.send_replace(Arc::new(RegisterState {
             register: self.current.register.clone(),
-            totals: self.priced.as_ref().map(|priced| priced.totals.clone()),
-            hints: self
-                .priced
-                .as_ref()
-                .map_or(Vec::new(), |priced| priced.hints.clone()),
-            used_up: self
-                .priced
-                .as_ref()
-                .map_or(Vec::new(), |priced| priced.used_up.clone()),
-            newest_total: self.priced.as_ref().and_then(|priced| priced.newest_total),
+            totals: priced.map(|priced| priced.totals.clone()),
+            hints: priced.map_or(Vec::new(), |priced| priced.hints.clone()),
+            used_up: priced.map_or(Vec::new(), |priced| priced.used_up.clone()),
+            newest_total: priced.and_then(|priced| priced.newest_total),
             keys: self.keys.clone(),
-            seq: self.current.head.next_seq - 1,
+            seq: self.last_seq(),
             stopped: self
                 .fence_reason()
                 .or(self.stopped.as_ref().map(|s| s.reason.clone())),
-        }
+        }));
     }
 
     /// Returns a message if this process is fenced, meaning that another process now writes this lane's
     /// journal.
     fn fence_reason(&self) -> Option<String> {
-        let fault = self.parts.fault.borrow();
+        let fault = self.core.fault.borrow();
         let fencing = fault.as_ref().filter(|t| t.stops_selling());
-        fencing.map(|fault| fault.localize(self.parts.core.locale()))
+        fencing.map(|fault| fault.localize(self.core.locale()))
     }
 
     /// Journals the outbox, followed by `facts`.
@@ -390,7 +375,7 @@ impl RegisterTask {
         let before = self.current.clone();
         let facts = self.outbox.facts.clone().into_iter().chain(facts);
         let entries = facts.map(|fact| self.seal_fact(fact)).collect();
-        if let Err(error) = self.parts.core.journal.append(entries).await {
+        if let Err(error) = self.core.journal.append(entries).await {
             self.current = before;
             return Err(error);
         }
@@ -402,11 +387,11 @@ impl RegisterTask {
                 }
             }
         }
-        Ok(self.current.head.next_seq - 1)
+        Ok(self.last_seq())
     }
 
     async fn change_customers(&mut self, facts: Vec<Fact>) -> Result<Seq, LaneError> {
-        let core = &self.parts.core;
+        let core = &self.core;
         let outbox = &mut self.outbox;
         core.tentative
             .read(|tables| outbox.save(core, &StoreView::new(tables), facts))??;
@@ -414,23 +399,23 @@ impl RegisterTask {
     }
 
     /// Journals the facts that a failed write has left in the outbox. If that fails too, the lane stops.
-    async fn drain_outbox(&mut self, state: &StateSender) {
+    async fn drain_outbox(&mut self) {
         if !self.outbox.facts.is_empty()
             && self.fence_reason().is_none()
             && let Err(error) = self.write(Vec::new()).await
         {
-            self.stop(self.current.clone(), Vec::new(), &error, state);
+            self.stop(Vec::new(), &error);
         }
     }
 
-    async fn commit_group(&mut self, group: &mut Vec<Request>, state: &StateSender) {
+    async fn commit_group(&mut self, group: &mut Vec<Request>) {
         let before = self.current.clone();
         let mut work = GroupCommit::default();
         if let Some(JournalFailure { reason, since_ms }) = self.stopped.clone() {
             work.entries
                 .push(self.seal_fact(Fact::SellingResumed { reason, since_ms }));
         }
-        let store = self.parts.core.tentative.clone();
+        let store = self.core.tentative.clone();
         let read = store.read(|tables| {
             let snapshot = self.store_snapshot(tables);
             for request in group.drain(..) {
@@ -442,7 +427,7 @@ impl RegisterTask {
             Ok(display) => display,
             Err(error) => {
                 self.current = before;
-                let problem = unreadable_problem(&error);
+                let problem = unreadable_problem(error);
                 let replies = group.drain(..).map(|(_, reply)| reply);
                 for reply in replies.chain(work.decided.into_iter().map(|d| d.reply)) {
                     answer(reply, Err(problem.clone()));
@@ -454,11 +439,12 @@ impl RegisterTask {
         if entries.is_empty() {
             // The settings or the devices may have changed.
             self.keys = display.keys;
-            self.publish(decided, state);
+            self.publish(decided);
             return;
         }
-        if let Err(error) = self.parts.core.journal.append(entries).await {
-            self.stop(before, decided, &error, state);
+        if let Err(error) = self.core.journal.append(entries).await {
+            self.current = before;
+            self.stop(decided, &error);
             return;
         }
         self.outbox.facts.clear();
@@ -477,13 +463,10 @@ impl RegisterTask {
         if events.any(is_approval) {
             // Do not report a card charge until it is replicated. Otherwise, losing this lane would lose the
             // only record of the charge.
-            self.parts
-                .replicas
-                .wait_for_replica(self.current.head.next_seq - 1)
-                .await;
+            self.parts.replicas.wait_for_replica(self.last_seq()).await;
         }
         self.set_display(display);
-        self.publish(decided, state);
+        self.publish(decided);
     }
 
     fn execute(
@@ -529,7 +512,7 @@ impl RegisterTask {
                 } else {
                     None
                 };
-                let done = self.seal_events(&events, &id, &mut work.entries);
+                let done = self.seal_events(events, &id, &mut work.entries);
                 work.decided.push(PendingReply {
                     reply,
                     id,
@@ -543,12 +526,12 @@ impl RegisterTask {
 
     /// Publishes the new durable state and then responds. This order ensures that a caller who has a response
     /// also sees the command's effect.
-    fn publish(&mut self, decided: Vec<PendingReply>, state: &StateSender) {
+    fn publish(&mut self, decided: Vec<PendingReply>) {
         // The status counts receipts by their marks, so the marks must arrive before the state.
         for pending in decided.iter().filter(|pending| !pending.repeated) {
             self.mark_receipts(&pending.done);
         }
-        state.send_replace(Arc::new(self.snapshot()));
+        self.publish_state();
         for PendingReply {
             reply,
             id,
@@ -570,7 +553,7 @@ impl RegisterTask {
     fn mark_receipts(&self, done: &CommandOutput) {
         let first = done.seq + 1 - done.events.len() as Seq;
         for (seq, event) in (first..).zip(&done.events) {
-            if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
+            if let Some(receipt) = event.receipt() {
                 let at = receipt.priced_at;
                 let _ = self.receipts.send(ReceiptMark { seq, at });
             }
@@ -591,40 +574,31 @@ impl RegisterTask {
                         | SaleEvent::CartVoided { .. }
                 )
             ) {
-                self.parts.flush_signal.flush(seq);
+                self.parts.replicas.flush_signal.flush(seq);
             }
             if let Event::Session(SessionEvent::DateConfirmed { at, .. }) = event {
-                self.parts.core.time.confirm_time(at.unix_ms);
+                self.core.time.confirm_time(at.unix_ms);
             }
             let event = event.clone();
             let _ = self.events.send(Arc::new(LaneEvent { seq, event }));
         }
     }
 
-    /// Stops selling after a failed journal write. Rolls back the register, publishes the failure, and then
-    /// fails the pending commands.
-    fn stop(
-        &mut self,
-        before: WorkingState,
-        decided: Vec<PendingReply>,
-        error: &StorageError,
-        state: &StateSender,
-    ) {
-        self.current = before;
+    /// Stops selling after a failed journal write. Publishes the failure, and then fails the pending commands.
+    fn stop(&mut self, decided: Vec<PendingReply>, error: &StorageError) {
         let events = decided.iter().flat_map(|pending| &pending.done.events);
         self.outbox.keep_wrong_pins(events);
-        let message =
-            i18n::register::CannotSave { reason: &error }.localize(self.parts.core.locale());
+        let message = i18n::register::CannotSave { reason: &error }.localize(self.core.locale());
         let already = self.stopped.take();
         if already.as_ref().is_none_or(|s| s.reason != message) {
             tracing::error!(%error, "the journal could not be made durable");
         }
-        let now_ms = self.parts.core.clock.wall_ms();
+        let now_ms = self.core.clock.wall_ms();
         self.stopped = Some(JournalFailure {
             reason: message.clone(),
             since_ms: already.map_or(now_ms, |s| s.since_ms),
         });
-        state.send_replace(Arc::new(self.snapshot()));
+        self.publish_state();
         for PendingReply { reply, .. } in decided {
             let message = message.clone();
             answer(reply, Err(LaneProblem::Stopped { message }));
@@ -633,11 +607,11 @@ impl RegisterTask {
 
     fn seal_events(
         &mut self,
-        events: &[Event],
+        mut events: Vec<Event>,
         request: &Option<String>,
         entries: &mut Vec<Entry>,
     ) -> CommandOutput {
-        for event in events {
+        for event in &events {
             evolve(&mut self.current.register, event);
             if matches!(event, Event::Cart(CartEvent::LineVoided { .. }))
                 && failpoints::is("void-not-journaled")
@@ -655,12 +629,12 @@ impl RegisterTask {
                 request: request.clone(),
             }));
         }
-        let mut events = events.to_vec();
+
         if failpoints::is("response-lacks-receipt") {
-            events.retain(|event| !matches!(event, Event::Sale(SaleEvent::Completed { .. })));
+            events.retain(|event| event.receipt().is_none());
         }
         CommandOutput {
-            seq: self.current.head.next_seq - 1,
+            seq: self.last_seq(),
             events,
         }
     }
@@ -668,11 +642,11 @@ impl RegisterTask {
     fn seal_fact(&mut self, fact: Fact) -> Entry {
         let now = &mut self.current;
         if !is_deferrable(&fact) {
-            self.parts.flush_signal.mark_due(now.head.next_seq);
+            self.parts.replicas.flush_signal.mark_due(now.head.next_seq);
         }
-        let mut hlc = self.parts.core.hybrid_clock.next_timestamp();
+        let mut hlc = self.core.hybrid_clock.next_timestamp();
         if failpoints::is("timestamp-follows-the-clock") {
-            hlc.wall_ms = self.parts.core.time.machine().wall_ms();
+            hlc.wall_ms = self.core.time.machine().wall_ms();
         }
         let entry = Entry::from_body(&EntryBody {
             v: if failpoints::is("cluster-version-ignored") {
@@ -683,9 +657,9 @@ impl RegisterTask {
             store: if failpoints::every(9, "entry-of-another-store") {
                 StoreId([9; 16])
             } else {
-                self.parts.core.identity.store
+                self.core.identity.store
             },
-            lane: self.parts.core.identity.lane,
+            lane: self.core.identity.lane,
             seq: now.head.next_seq,
             prev: failpoints::instead("entries-not-linked", Head::default().hash, now.head.hash),
             hlc,

@@ -37,10 +37,11 @@ pub enum QueryCaller {
 }
 
 /// The reason that a query has no reply.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, derive_more::From)]
 pub enum QueryError {
     /// The requested record does not exist.
     NotFound(LaneProblem),
+    #[from(LaneProblem, LaneError)]
     Failed(LaneProblem),
     /// Nobody has approved a browser's request at a register.
     Unapproved(ApprovalStop),
@@ -49,18 +50,6 @@ pub enum QueryError {
 impl QueryError {
     pub(crate) fn technical(error: impl ToString) -> QueryError {
         QueryError::Failed(unavailable(error))
-    }
-}
-
-impl From<LaneProblem> for QueryError {
-    fn from(problem: LaneProblem) -> QueryError {
-        QueryError::Failed(problem)
-    }
-}
-
-impl From<LaneError> for QueryError {
-    fn from(error: LaneError) -> QueryError {
-        QueryError::Failed(error.into())
     }
 }
 
@@ -99,7 +88,7 @@ impl Lane {
 
                     let actor = self.require_permit(permit)?;
                     let is_change = matches!(query, Query::Admin(_));
-                    let _entry = is_change.then(|| self.shared.idle_lock.begin_pin_entry());
+                    let _entry = is_change.then(|| self.idle_lock.begin_pin_entry());
                     let reply = Box::pin(self.dispatch(&actor, query)).await;
                     // Whoever changes their own PIN here stays signed in.
                     if is_change {
@@ -124,16 +113,12 @@ impl Lane {
     /// Carries out a query whose permit has been checked.
     pub(crate) async fn dispatch(&self, actor: &Actor, query: Query) -> QueryResult {
         let author = actor.name.as_str();
-        let items = &self.shared.items;
-        let state = &self.shared.core.tentative;
 
         Ok(match query {
             Query::Items { text } => QueryReply::Items(self.search_items(&text).await?),
-            Query::Products { text } => QueryReply::Items(items.find_products(state, &text).await?),
-            Query::Variants(choice) => QueryReply::Items(items.variants(state, &choice).await?),
-            Query::CatalogItems { text } => {
-                QueryReply::Items(items.find(state, &text, true).await?)
-            }
+            Query::Products { text } => QueryReply::Items(self.find_products(&text).await?),
+            Query::Variants(choice) => QueryReply::Items(self.variants(&choice).await?),
+            Query::CatalogItems { text } => QueryReply::Items(self.find_items(&text, true).await?),
             Query::Item { code } => self.item_details(&code)?,
             Query::Tiles => self.tiles().await?,
             Query::Customers { text } => self.customers_reply(&text).await?,
@@ -151,7 +136,12 @@ impl Lane {
                 all.sort_by_key(|purchase| std::cmp::Reverse(purchase.at.unix_ms));
                 QueryReply::Purchases(all)
             }
-            Query::Receipt { receipt } => self.receipt_reply(&receipt).await?,
+            Query::Receipt { receipt } => {
+                let found = self.look_up_receipt(&receipt).await;
+                QueryReply::Receipt(Box::new(
+                    found.map_err(|error| self.problem_from_print_error(&error))?,
+                ))
+            }
             Query::Receipts(search) => self.search_receipts(&search).await?,
             Query::SuspendedSales => QueryReply::SuspendedSales(self.resumable_sales()?),
             Query::OpenSales => QueryReply::SuspendedSales(self.open_sales()?),
@@ -166,11 +156,25 @@ impl Lane {
             Query::StoreSales { day } => QueryReply::StoreSales(self.store_sales(day)?.into()),
             Query::EndOfDay => QueryReply::EndOfDay(Box::new(self.end_of_day()?)),
             Query::PrintReport { report } => self.print_report(report).await?,
-            Query::Print { receipt, variant } => self.print_document(&receipt, variant).await?,
+            Query::Print { receipt, variant } => {
+                let queued = match variant {
+                    ReceiptVariant::Receipt => self.print_receipt(&receipt).await,
+                    ReceiptVariant::GiftReceipt => {
+                        self.print_attachment(ReceiptAttachment::GiftReceipt, &receipt)
+                            .await
+                    }
+                };
+                self.printing_reply(queued)?
+            }
             Query::Email { receipt, to } => {
                 QueryReply::Emailing(self.queue_email(&receipt, &to, PrintKind::Original).await?)
             }
-            Query::RedirectPrintJobs => self.redirect_all_print_jobs().await?,
+            Query::RedirectPrintJobs => {
+                let sent = self.redirect_print_jobs(None).await;
+                let sent =
+                    sent.map_err(|error| LaneProblem::unavailable(error.localize(self.locale())))?;
+                QueryReply::Redirected(sent.localize(self.locale().language))
+            }
             Query::AskApproval { command, reason } => {
                 QueryReply::ApprovalRequested(Box::new(self.request_approval(&command, &reason)?))
             }
@@ -187,7 +191,7 @@ impl Lane {
                 .await
                 .map(|()| QueryReply::Acknowledged)?,
             Query::Activity => {
-                self.shared.idle_lock.record_activity();
+                self.idle_lock.record_activity();
                 QueryReply::Acknowledged
             }
             Query::Employees => self.list_employees()?,
@@ -219,8 +223,7 @@ impl Lane {
                     .await
                     .map_err(unavailable)?
                     .to_text();
-                self.journal_change(author, "invitation".to_owned(), "opened")
-                    .await?;
+                self.journal_change(author, "invitation", "opened").await?;
                 QueryReply::Invited {
                     code,
                     valid_minutes: INVITATION_MINUTES,
@@ -281,9 +284,7 @@ impl Lane {
                 email: Some(to),
             } => QueryReply::Emailing(self.queue_email(&receipt, &to, PrintKind::Reprint).await?),
             Query::CopyReceipt { receipt, .. } => {
-                let queued = self.print_masked_copy(&receipt).await;
-                queued.map_err(|error| self.problem_from_print_error(&error))?;
-                QueryReply::Printing
+                self.printing_reply(self.print_masked_copy(&receipt).await)?
             }
             Query::ContinueWithoutLanes { employee, pin } => {
                 self.continue_as(&employee, &pin).await?;
@@ -300,35 +301,9 @@ impl Lane {
         })
     }
 
-    async fn redirect_all_print_jobs(&self) -> Result<QueryReply, LaneProblem> {
-        match self.redirect_print_jobs(None).await {
-            Ok(sent) => Ok(QueryReply::Redirected(
-                sent.localize(self.locale().language),
-            )),
-            Err(error) => Err(LaneProblem::unavailable(error.localize(self.locale()))),
-        }
-    }
-
-    async fn receipt_reply(&self, receipt: &str) -> Result<QueryReply, LaneProblem> {
-        let found = self.look_up_receipt(receipt).await;
-        let found = found.map_err(|error| self.problem_from_print_error(&error))?;
-        Ok(QueryReply::Receipt(Box::new(found)))
-    }
-
-    async fn print_document(
-        &self,
-        receipt: &str,
-        variant: ReceiptVariant,
-    ) -> Result<QueryReply, LaneProblem> {
-        let queued = match variant {
-            ReceiptVariant::Receipt => self.print_receipt(receipt).await,
-            ReceiptVariant::GiftReceipt => {
-                self.print_attachment(ReceiptAttachment::GiftReceipt, receipt)
-                    .await
-            }
-        };
-        let queued = queued.map_err(|error| self.problem_from_print_error(&error));
-        queued.map(|_| QueryReply::Printing)
+    pub(crate) fn printing_reply(&self, queued: Result<u64, PrintRequestError>) -> QueryResult {
+        queued.map_err(|error| self.problem_from_print_error(&error))?;
+        Ok(QueryReply::Printing)
     }
 
     /// Looks up a receipt from any lane or store by its number or barcode.
@@ -356,7 +331,7 @@ impl Lane {
 
     fn summarize_cart(&self, ticket: String, cart: &model::Cart) -> SuspendedSaleSummary {
         let customer = cart.customer.as_ref();
-        let tentative = &self.shared.core.tentative;
+        let tentative = &self.core.tentative;
         SuspendedSaleSummary {
             customer_name: customer.and_then(|(id, _)| tentative.customer_name(id)),
             ..SuspendedSaleSummary::from_cart(ticket, cart)
@@ -373,7 +348,7 @@ impl Lane {
 
     /// Returns the sales that are open on other lanes. Sales on unreachable lanes come first.
     pub fn open_sales(&self) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
-        let core = &self.shared.core;
+        let core = &self.core;
         let open = self.query(|queries| {
             let mut found = Vec::new();
             for lane in queries.store.lanes()? {
@@ -423,7 +398,7 @@ impl Lane {
         let page = page.ok_or_else(|| self.missing_customer(customer))?;
         let mut purchases = Vec::new();
         for id in page {
-            let receipt = self.shared.core.replica.any_receipt(&id).await;
+            let receipt = self.core.replica.any_receipt(&id).await;
             purchases.extend(receipt?.map(PurchaseSummary::from));
         }
         Ok(purchases)
@@ -436,7 +411,7 @@ impl Lane {
         number: &CustomerId,
     ) -> Result<Vec<PurchaseSummary>, QueryError> {
         let customer = self.customer_profile(number).await?.found.customer;
-        let fetched = self.shared.core.purchases_elsewhere(&customer).await;
+        let fetched = self.core.purchases_elsewhere(&customer).await;
         Ok(fetched.map_err(unavailable)?)
     }
 
@@ -458,8 +433,7 @@ impl Lane {
 
     pub(crate) fn remember_pin(&self, id: &catalog::EmployeeId) {
         if let Ok(Some(employee)) = self.view_tentative(|store| Ok(store.employee(id))) {
-            self.shared
-                .idle_lock
+            self.idle_lock
                 .entered_pins
                 .lock()
                 .insert(employee.id, employee.pin_hash);
@@ -472,7 +446,6 @@ impl Lane {
         let present = self.require_role(Role::Cashier)?;
         let current = self.view_tentative(|store| Ok(store.employee(&present.employee)))?;
         let entered = self
-            .shared
             .idle_lock
             .entered_pins
             .lock()
@@ -503,7 +476,7 @@ impl Lane {
     /// Returns the employee at this register if they have at least the given role. During manager access
     /// that is the manager, and otherwise the signed-in cashier. Fails if the register is locked.
     pub fn require_role(&self, role: Role) -> Result<Cashier, LaneProblem> {
-        let state = self.shared.register.state.borrow().clone();
+        let state = self.register.state.borrow().clone();
         let register = &state.register;
         if register.locked {
             return self.refuse(Refusal::Locked);
@@ -532,7 +505,7 @@ impl Lane {
     }
 
     pub fn locale(&self) -> catalog::Locale {
-        self.shared.view.borrow().locale()
+        self.view.borrow().locale()
     }
 
     pub(crate) fn refusal_problem(&self, refusal: Refusal) -> LaneProblem {
@@ -582,7 +555,7 @@ impl Lane {
             return Ok(None);
         };
         self.query(|queries| {
-            let elsewhere = |of| sale::StoreQueries::balance_elsewhere(queries, of).units();
+            let elsewhere = |of| sale::LiveQueries::balance_elsewhere(queries, of).units();
             let owed = profile.owed.minor().saturating_add(elsewhere(&account));
             profile.owed = Money::from_minor(owed, profile.owed.currency());
             profile.points = profile.points.saturating_add(elsewhere(&points));
@@ -599,8 +572,8 @@ impl Lane {
     }
 
     /// Searches for customers, unless this lane has none because it has not received them yet.
-    async fn customers_reply(&self, words: &str) -> Result<QueryReply, LaneProblem> {
-        let core = &self.shared.core;
+    async fn customers_reply(&self, words: &str) -> QueryResult {
+        let core = &self.core;
         let is_synced = || self.query(|queries| Ok(core.has_synced_customers(&queries.store)));
         if core.customers.db.summary() == 0 && !is_synced()? {
             return self.refuse(Refusal::CustomersNotSynced);
@@ -610,7 +583,7 @@ impl Lane {
 
     /// Searches for customers on behalf of the signed-in employee.
     pub async fn find_customers(&self, words: &str) -> Result<Vec<CustomerMatch>, LaneProblem> {
-        let found = find_customers(&self.shared.core.tentative, words).await?;
+        let found = find_customers(&self.core.tentative, words).await?;
         self.audit_customer_access(found.iter().map(|one| one.id.clone()).collect())
             .await?;
         self.with_context(|register, context| {
@@ -628,7 +601,7 @@ impl Lane {
         &self,
         number: &CustomerId,
     ) -> Result<Option<CustomerProfile>, LaneError> {
-        let currency = self.shared.view.borrow().currency;
+        let currency = self.view.borrow().currency;
         self.query(|queries| {
             let store = &queries.store;
             let Some(customer) = store.resolve_customer(number)? else {

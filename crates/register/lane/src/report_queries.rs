@@ -3,15 +3,14 @@
 //! Reports read totals that the ledger keeps up to date, never receipts, so their cost does not grow with the
 //! number of sales.
 
-use api::{EndOfDayStatus, LaneProblem, LaneSales, PrintableReport, QueryReply, StoreSales};
-use catalog::{Permission, Settings};
+use api::{EndOfDayStatus, LaneProblem, LaneSales, PrintableReport, StoreSales};
+use catalog::Permission;
 use devices::DocumentTitle;
-use model::{BusinessDay, LaneDayStatus, Register, Sum, Tally};
+use model::{BusinessDay, LaneDayStatus, Sum, Tally};
 use peripherals::LaneDayData;
-use sale::StoreQueries as _;
+use sale::{LiveQueries, StoreQueries};
 
-use crate::replies::unavailable;
-use crate::{Lane, LaneError};
+use crate::{Lane, QueryResult};
 
 /// The maximum number of suspended sales listed at the end of day.
 const SUSPENDED_MAX: usize = 100;
@@ -62,17 +61,16 @@ impl Lane {
         if register.is_training {
             return self.refuse(model::Refusal::InTraining);
         }
-        self.read_end_of_day(&register, &settings)
-            .map_err(unavailable)
-    }
 
-    fn read_end_of_day(
-        &self,
-        register: &Register,
-        settings: &Settings,
-    ) -> Result<EndOfDayStatus, LaneError> {
-        let now = self.shared.view.borrow().now;
-        let day = self.query(|queries| Ok(sale::day_to_close(register, now, settings, queries)))?;
+        let now = self.view.borrow().now;
+        let day = self.query(|queries| {
+            Ok(sale::day_to_close(
+                &register,
+                now,
+                &settings,
+                &queries.store,
+            ))
+        })?;
         let period = &register.period;
         let has_money = register.drawer.is_some() || !register.contents.is_empty();
         let was_counted = !period.counts.is_empty();
@@ -81,7 +79,7 @@ impl Lane {
         let (closed, unreplicated_receipts) = self.query(|queries| {
             // An end of day that was interrupted before midnight can be finished the day after.
             let is_current = |closed: &BusinessDay| {
-                *closed == day || (closed.next() == day && !queries.is_store_closed(closed))
+                *closed == day || (closed.next() == day && !queries.store.is_store_closed(closed))
             };
             let closed = queries.store.lane_day(self.identity().lane)?.closed;
             let closed = closed.filter(|closed| is_idle && is_current(closed));
@@ -103,10 +101,7 @@ impl Lane {
     }
 
     /// Queues a report for printing.
-    pub(crate) async fn print_report(
-        &self,
-        report: PrintableReport,
-    ) -> Result<QueryReply, LaneProblem> {
+    pub(crate) async fn print_report(&self, report: PrintableReport) -> QueryResult {
         let locale = self.locale();
         let (title, document) = match report {
             PrintableReport::X => {
@@ -114,7 +109,8 @@ impl Lane {
                 (report.title(), report.lay_out_for_print())
             }
             PrintableReport::Z(number) => {
-                let document = self.z_report_document(&self.z_report(number)?);
+                let document =
+                    self.z_report_document(&self.z_report(number).map_err(LaneProblem::from)?);
                 (DocumentTitle::ReportZ(number).localize(locale), document)
             }
             PrintableReport::Store(day) => {
@@ -122,8 +118,6 @@ impl Lane {
                 (report.title(locale), self.store_day_document(&report))
             }
         };
-        let queued = self.shared.peripherals.print.print(title, document).await;
-        queued.map_err(|error| self.problem_from_print_error(&error))?;
-        Ok(QueryReply::Printing)
+        self.printing_reply(self.print_queue().print(title, document).await)
     }
 }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use api::LaneProblem;
 use catalog::{Permission, Settings};
 use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
-use ledger::{Entry, JournalMark};
+use ledger::JournalMark;
 use model::{BusinessDay, DrawerEvent, Event, LocalTime, Tally};
 use peripherals::{report_names, z_report_document};
-use sale::StoreQueries as _;
+use sale::LiveQueries as _;
 
 use crate::{Lane, LaneError, QueryError, StoreDay};
 
@@ -33,9 +33,9 @@ impl XReport<'_> {
     /// Lays out the report for printing. It is marked as a reprint if the totals have not changed since it
     /// was last printed.
     pub fn lay_out_for_print(&self) -> Document {
-        let log = &self.lane.shared.peripherals.reprint_log;
+        let log = &self.lane.peripherals.reprint_log;
         let reprint = !self.is_training && log.record_x(self.reports_z, &self.totals);
-        let view = self.lane.shared.view.borrow().clone();
+        let view = self.lane.current_view();
         let head = ReportHeader {
             store_name: view.store_name.clone(),
             kind: if self.is_training {
@@ -87,11 +87,7 @@ impl Lane {
     /// Lays out a Z report. Every document after the first is marked as a reprint.
     pub fn z_report_document(&self, z: &ZReport) -> Document {
         let settings = self.settings().unwrap_or_default();
-        let reprint = self
-            .shared
-            .peripherals
-            .reprint_log
-            .record_z_report(z.number);
+        let reprint = self.peripherals.reprint_log.record_z_report(z.number);
         let lane_name = &self.identity().lane_name;
         let names = self.report_names(&z.totals);
 
@@ -110,34 +106,31 @@ impl Lane {
 
     /// Finds one of this lane's Z reports by searching the journal backward.
     pub fn find_z_report(&self, number: u64) -> Result<Option<ZReport>, LaneError> {
-        let core = &self.shared.core;
-        let journal = &core.journal;
-        let lane = core.identity.lane;
-        let mut before = journal.head(lane).next_seq;
+        let core = &self.core;
+        let mut before = core.own_head().next_seq;
         let oldest = before.saturating_sub(ENTRIES_MAX).max(1);
         while before > oldest {
             let from = before.saturating_sub(PAGE_ENTRIES).max(oldest);
             let count = usize::try_from(before - from).expect("a page at most");
-            let page = journal.read(lane, from, count, usize::MAX)?;
-            let found = page
-                .iter()
-                .rev()
-                .find_map(|entry: &Entry| match entry.event()? {
-                    Event::Drawer(DrawerEvent::ReportedZ {
-                        number: n,
-                        report,
-                        by,
-                        at,
-                        ..
-                    }) if n == number => Some(ZReport {
-                        number,
-                        totals: report,
-                        by,
-                        at,
-                        head: JournalMark::new(core.identity.number, entry),
-                    }),
-                    _ => None,
-                });
+            let page = core
+                .journal
+                .read(core.identity.lane, from, count, usize::MAX)?;
+            let found = page.iter().rev().find_map(|entry| match entry.event()? {
+                Event::Drawer(DrawerEvent::ReportedZ {
+                    number: n,
+                    report,
+                    by,
+                    at,
+                    ..
+                }) if n == number => Some(ZReport {
+                    number,
+                    totals: report,
+                    by,
+                    at,
+                    head: JournalMark::new(core.identity.number, entry),
+                }),
+                _ => None,
+            });
             if found.is_some() {
                 return Ok(found);
             }
@@ -170,13 +163,13 @@ impl Lane {
     pub fn store_day_document(&self, report: &StoreDay) -> Document {
         let settings = self.settings();
         let names = self.report_names(&report.sum);
-        let now = self.shared.view.borrow().now;
-        let reprint_log = &self.shared.peripherals.reprint_log;
+        let now = self.view.borrow().now;
+        let reprint_log = &self.peripherals.reprint_log;
         report.lay_out(&settings.unwrap_or_default(), &names, now, reprint_log)
     }
 
     pub(crate) fn current_business_day(&self, settings: &Settings) -> BusinessDay {
-        let now = self.shared.view.borrow().now;
+        let now = self.view.borrow().now;
         let by_clock = now.business_day_starting_at(settings.day_starts_at_hour);
         // Reports default to the latest day that has sales, so they stay on a closed day until the next sale.
         let register = self.working_register();

@@ -8,14 +8,15 @@ mod generate;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{LaneProblem, QueryReply};
-use catalog::{CustomerId, Department, Item, ItemId, Language, Record, Reference};
-use ledger::{Edit, Fact, StoreView, TableError};
+use api::QueryReply;
+use catalog::{CustomerId, Department, Item, Language, Record, Reference};
+use ledger::{Edit, StoreView, TableError};
 use model::{CustomerEvent, Event};
 
-use crate::Lane;
+use crate::register::handle::event_fact;
 use crate::register::search::PAGE_SIZE;
 use crate::replies::unavailable;
+use crate::{Lane, QueryResult};
 
 pub(crate) use generate::records;
 
@@ -68,7 +69,7 @@ fn sample_customers(store: &StoreView<'_>) -> Vec<CustomerId> {
 /// no other items. Items are archived instead of deleted, because receipts may refer to them.
 fn removal_records(store: &StoreView<'_>) -> Result<Vec<Record>, TableError> {
     let mut used = BTreeSet::new();
-    let mut after: Option<ItemId> = None;
+    let mut after = None;
     loop {
         let page = store.items_after(after.as_ref(), PAGE_SIZE)?;
         let Some(last) = page.last() else { break };
@@ -103,15 +104,12 @@ fn is_sample_offer(offer: &catalog::PromotionRecord) -> bool {
 impl Lane {
     /// Removes all sample data that the store has not made its own, in a manager's name.
     /// If it is interrupted, it can be repeated.
-    pub(crate) async fn remove_sample_data(
-        &self,
-        manager: catalog::EmployeeId,
-    ) -> Result<QueryReply, LaneProblem> {
+    pub(crate) async fn remove_sample_data(&self, manager: catalog::EmployeeId) -> QueryResult {
         let (records, customers) = self.view_tentative(|store| {
             let found = (removal_records(store)?, sample_customers(store));
             store.check_read_errors().map(|()| found)
         })?;
-        let at = self.shared.view.borrow().now;
+        let at = self.view.borrow().now;
         let erasures = customers.into_iter().map(|customer| {
             Event::Customer(CustomerEvent::CustomerErased {
                 customer,
@@ -120,13 +118,9 @@ impl Lane {
                 at,
             })
         });
-        let fact = |event| Fact::Register {
-            event,
-            request: None,
-        };
-        let erasures = Vec::from_iter(erasures.map(fact));
+        let erasures = Vec::from_iter(erasures.map(event_fact));
         if !erasures.is_empty() {
-            let written = self.shared.register.change_customers(erasures).await;
+            let written = self.register.change_customers(erasures).await;
             written.map_err(unavailable)?;
         }
         let edited = self.edit(Edit::new(manager.0, records)).await;

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use providers::timeout;
 
 use crate::Lane;
 
@@ -14,17 +13,16 @@ impl Lane {
     /// Shuts down cleanly. This takes a fraction of a second if the store and head office are reachable.
     pub fn close(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            let shared = &self.shared;
-            let core = &self.shared.core;
-            shared.closing.send_replace(true);
+            let core = &self.core;
+            self.closing.send_replace(true);
             core.flight.record(recording::FlightEvent::Closed);
 
-            core.replica.leave(&shared.register, &shared.hq_sync).await;
+            core.replica.leave(&self.register, &self.hq_sync).await;
             crate::backups::finish(core).await;
             core.flight.finish().await;
 
-            shared.tasks.abort_all();
-            let has_register_finished = shared.register.state.has_changed().is_err();
+            self.tasks.abort_all();
+            let has_register_finished = self.register.state.has_changed().is_err();
             core.replica.close(has_register_finished);
         })
     }
@@ -32,15 +30,15 @@ impl Lane {
     /// Completes with the reason once the lane has to be closed and started again.
     pub fn restart_needed(&self) -> BoxFuture<'_, String> {
         Box::pin(async move {
-            let core = &self.shared.core;
+            let core = &self.core;
             let reason = core.replica.restart_needed().await;
-            if crate::is_identity_doubted(&self.providers().disk) {
+            if crate::is_identity_doubted(&self.providers.disk) {
                 return reason;
             }
 
-            let mut register = self.shared.register.state.clone();
+            let mut register = self.register.state.clone();
             let is_idle = register.wait_for(|state| !state.register.has_sale());
-            drop(timeout(core.clock.as_ref(), SALE_TIMEOUT, is_idle).await);
+            drop(core.timeout(SALE_TIMEOUT, is_idle).await);
             reason
         })
     }

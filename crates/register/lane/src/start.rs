@@ -2,31 +2,26 @@
 
 use std::sync::Arc;
 
-use api::LaneView;
 use consensus::LogLimits;
 use futures::future::BoxFuture;
 use peripherals::{CardTerminal, Peripherals, ReceiptPrinter};
 use providers::{Discovery, Providers};
-use replica::{Host, HqSync, OpenedReplica, Replica, ReplicaDeps, Tasks};
+use replica::{Host, OpenedReplica, Replica, ReplicaDeps, Tasks};
 use tokio::sync::watch;
 
 use crate::attached::AttachedDevices;
 use crate::backups::{BackupService, peers::BackedUpSegments};
 use crate::head_office::{
     self, chain_reservations::ChainReservations, hq_receipts::HqReceiptCache,
-    status::HqStatusBuilder,
 };
 use crate::idle_lock::IdleLock;
 use crate::peer_requests::PeerRequests;
 use crate::register::approvals::Approvals;
 use crate::register::needs::{NeedSources, Scale};
-use crate::register::prices::PriceQueries;
 use crate::register::reservations::ReservationClient;
-use crate::register::search::ItemSearch;
 use crate::register::{self, PinCheck, RegisterDeps};
-use crate::status::{self, StatusDeps};
-use crate::warnings;
-use crate::{Core, Lane, LaneError, LaneTimeouts, Shared};
+use crate::warnings::WarningSources;
+use crate::{Core, Lane, LaneError, LaneTimeouts, Shared, status};
 
 /// The dependencies needed to start a lane.
 #[derive(Clone)]
@@ -75,17 +70,11 @@ impl Lane {
             .view(|store| store.employees())
             .unwrap_or_default();
 
-        let flush_signal = core.replica.replica_watch().flush_signal;
         let closing = watch::Sender::new(false);
-        let fault = core.replica.watch_fault();
         let register_parts = RegisterDeps {
-            raft: core.replica.watch_status(),
-            core: core.clone(),
             pin_check: parts.pin_check.clone(),
             hash_key: blake3::hash(&parts.providers.random.next_id()).into(),
             closing: closing.subscribe(),
-            flush_signal: flush_signal.clone(),
-            fault: fault.clone(),
             replicas: core.replica.replica_watch(),
             sources: sources(&core, &parts),
         };
@@ -94,7 +83,7 @@ impl Lane {
         let mut tasks = Tasks::default();
         let approvals = start_register_tasks(&core, &register, &mut tasks);
         let peripherals = start_peripherals(&core, &parts, &register, &mut tasks);
-        let hq_sync = head_office::start(&core, &parts.providers.random, &register, &mut tasks);
+        let hq_sync = head_office::start(&core, &register, &mut tasks);
 
         let host = Host {
             journal: Arc::new(register.clone()),
@@ -108,8 +97,15 @@ impl Lane {
         };
         let committed_seq = opened.start(host, &mut tasks);
 
-        crate::backups::start(&core, &fault, &mut tasks);
-        let warnings = warnings::start(&core, &parts, &peripherals, &mut tasks);
+        crate::backups::start(&core, &mut tasks);
+        let (warn, warnings) = watch::channel(Vec::new());
+        let warning_sources = WarningSources {
+            core: core.clone(),
+            mail: peripherals.mail.clone(),
+            discovery: parts.discovery.clone(),
+        };
+        tasks.spawn(warning_sources.watch(warn));
+
         core.replica.wait_for_witnesses().await;
         let idle_lock = IdleLock::start(
             register.clone(),
@@ -118,7 +114,7 @@ impl Lane {
             &mut tasks,
         )
         .await;
-        let view = start_view(
+        let view = status::start(
             &core,
             started,
             &approvals,
@@ -130,28 +126,31 @@ impl Lane {
             core,
             providers: parts.providers,
             register,
-            prices: PriceQueries::default(),
-            items: ItemSearch::default(),
+            prices: Default::default(),
+            items: Default::default(),
             idle_lock,
             pin_hasher: parts.pin_hash,
             metrics: crate::metrics::CommandMetrics::new(),
-            form_turn: tokio::sync::Mutex::default(),
+            form_turn: Default::default(),
 
             approvals,
             peripherals,
             view,
             guesses: Default::default(),
-            flush_signal,
             committed_seq,
             hq_sync,
             closing,
-            fault,
             tasks,
         });
 
         head_office::health::connect(&shared, parts.release);
         head_office::enrollment::retire_revoked_lanes(&shared);
-        crate::flight::start(&shared);
+        let observer = crate::flight::observer::run(
+            shared.core.clone(),
+            shared.register.clone(),
+            shared.view.clone(),
+        );
+        shared.tasks.clone().spawn(observer);
         Ok(Lane { shared })
     }
 }
@@ -177,6 +176,9 @@ fn new_core(parts: &LaneDeps, opened: &OpenedReplica, backups: Arc<BackupService
     let disk = &parts.providers.disk;
     Core {
         replica: opened.replica.clone(),
+        raft: opened.replica.watch_status(),
+        fault: opened.replica.watch_fault(),
+        random: parts.providers.random.clone(),
         identity: opened.identity.clone(),
         time: opened.time.clone(),
         journal: opened.journal.clone(),
@@ -192,7 +194,7 @@ fn new_core(parts: &LaneDeps, opened: &OpenedReplica, backups: Arc<BackupService
         customers: crate::customers::Directory::new(disk, opened),
         hq_connector: parts.hq.clone(),
         timeouts: Arc::new(parts.timeouts.clone()),
-        stock_lookups: crate::stock::StockLookups::default(),
+        stock_lookups: Default::default(),
         hq_reports: watch::Sender::default(),
         revoked_lanes: watch::Sender::default(),
         health: Arc::default(),
@@ -245,47 +247,18 @@ fn start_register_tasks(
     approvals
 }
 
-/// Starts the task that builds this lane's view.
-fn start_view(
-    core: &Core,
-    started_register: register::StartedRegister,
-    approvals: &Approvals,
-    peripherals: &Peripherals,
-    hq_sync: watch::Receiver<Option<HqSync>>,
-    warnings: watch::Receiver<Vec<String>>,
-) -> watch::Receiver<Arc<LaneView>> {
-    status::start(StatusDeps {
-        identity: core.identity.clone(),
-        replica: core.replica.clone(),
-        custody: core.replica.watch_custody(),
-        tentative: core.tentative.clone(),
-        changes: core.tentative.watch_changes(),
-        network: core.network.clone(),
-        clock: core.clock.clone(),
-        register: started_register.handle.state,
-        raft: core.replica.watch_status(),
-        mirror_progress: core.replica.replica_watch().progress,
-        due: started_register.handle.flush_signal.watch_due(),
-        hq: HqStatusBuilder::new(hq_sync, core.journal.clone()),
-        receipts: started_register.receipts,
-        unapplied: started_register.unapplied,
-        warnings,
-        printer: peripherals.print.status.clone(),
-        terminal: started_register.handle.sources.devices.terminal.subscribe(),
-        approvals: approvals.open_requests(),
-        fault: core.replica.watch_fault(),
-    })
-}
-
 fn sources(core: &Core, parts: &LaneDeps) -> Arc<NeedSources> {
-    let store = core.identity.store;
     let reservations = ReservationClient::new(core.clone());
     Arc::new(NeedSources {
         core: core.clone(),
         chain: ChainReservations::new(core.clone(), reservations.clone()),
         reservations,
         sealed_receipts: Arc::default(),
-        hq_receipts: HqReceiptCache::new(store, core.hq.clone(), core.clock.clone()),
-        devices: AttachedDevices::new(parts),
+        hq_receipts: HqReceiptCache::new(core.identity.store, core.hq.clone(), core.clock.clone()),
+        devices: AttachedDevices {
+            printer: watch::Sender::new(parts.printer.clone()),
+            terminal: watch::Sender::new(parts.terminal.clone()),
+            scale: watch::Sender::new(parts.scale.clone()),
+        },
     })
 }

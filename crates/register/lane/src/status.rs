@@ -9,44 +9,20 @@ use catalog::{Reference, Settings};
 use consensus::{Member, RaftStatus};
 use ledger::{LaneId, LaneRecord, Seq, StoreView, stored_hash};
 use model::LocalTime;
-use providers::{PeerId, SharedClock, SharedNetwork};
-use replica::{
-    MembershipFault, PendingChanges, StoreTime, TentativeReader, has_majority_of_copies,
-};
+use peripherals::Peripherals;
+use providers::PeerId;
+use replica::{HqSync, MembershipFault, PendingChanges, StoreTime, has_majority_of_copies};
 use tokio::sync::{mpsc, watch};
 
-use crate::Identity;
+use crate::Core;
 use crate::head_office::status::HqStatusBuilder;
-use crate::register::{ReceiptMark, RegisterState};
+use crate::register::approvals::{ApprovalState, Approvals};
+use crate::register::{ReceiptMark, RegisterState, StartedRegister};
 
 /// The minimum interval between status updates, so that the status bar adds little load to a busy lane.
 const THROTTLE_INTERVAL: Duration = Duration::from_millis(100);
 
 const MINUTE_MS: u64 = 60_000;
-
-pub struct StatusDeps {
-    pub identity: Arc<Identity>,
-    pub replica: replica::Replica,
-    pub custody: watch::Receiver<replica::CustodyStatus>,
-    pub tentative: TentativeReader,
-    pub changes: watch::Receiver<Arc<PendingChanges>>,
-    pub network: SharedNetwork,
-    pub clock: SharedClock,
-    pub register: watch::Receiver<Arc<RegisterState>>,
-    pub raft: watch::Receiver<RaftStatus>,
-    pub mirror_progress: watch::Receiver<BTreeMap<LaneId, Seq>>,
-    /// The newest entry that is not deferred.
-    pub due: watch::Receiver<Seq>,
-    pub hq: HqStatusBuilder,
-    pub receipts: mpsc::UnboundedReceiver<ReceiptMark>,
-    pub unapplied: Vec<ReceiptMark>,
-    pub warnings: watch::Receiver<Vec<String>>,
-    pub printer: watch::Receiver<Option<PrinterStatus>>,
-    pub terminal: watch::Receiver<Option<Arc<dyn crate::CardTerminal>>>,
-    /// The open approval requests from this lane and its peers.
-    pub approvals: watch::Receiver<crate::register::approvals::ApprovalState>,
-    pub fault: watch::Receiver<Option<MembershipFault>>,
-}
 
 /// The values needed from the committed state and the tentative reference data, read in one transaction.
 #[derive(Default)]
@@ -65,7 +41,7 @@ struct AppliedState {
     offline_cards_minor: i64,
     access_changes: Vec<ledger::AccessChange>,
     published: u64,
-    taxes: std::collections::BTreeMap<catalog::TaxId, String>,
+    taxes: BTreeMap<catalog::TaxId, String>,
     settings: Arc<Settings>,
 }
 
@@ -99,7 +75,22 @@ impl UnreplicatedReceipts {
 
 struct ViewBuilder {
     wakeups: replica::Wakeups,
-    parts: StatusDeps,
+    core: Core,
+    custody: watch::Receiver<replica::CustodyStatus>,
+    changes: watch::Receiver<Arc<PendingChanges>>,
+    register: watch::Receiver<Arc<RegisterState>>,
+    raft: watch::Receiver<RaftStatus>,
+    mirror_progress: watch::Receiver<BTreeMap<LaneId, Seq>>,
+    /// The newest entry that is not deferred.
+    due: watch::Receiver<Seq>,
+    hq: HqStatusBuilder,
+    receipts: mpsc::UnboundedReceiver<ReceiptMark>,
+    warnings: watch::Receiver<Vec<String>>,
+    printer: watch::Receiver<Option<PrinterStatus>>,
+    terminal: watch::Receiver<Option<Arc<dyn crate::CardTerminal>>>,
+    /// The open approval requests from this lane and its peers.
+    approvals: watch::Receiver<ApprovalState>,
+    fault: watch::Receiver<Option<MembershipFault>>,
     unreplicated: UnreplicatedReceipts,
     offline_since: Option<LocalTime>,
     time: StoreTime,
@@ -113,11 +104,32 @@ struct ViewBuilder {
 
 /// Starts building the view. Register changes appear immediately, and all other changes within
 /// [`THROTTLE_INTERVAL`] of being noticed.
-pub fn start(parts: StatusDeps) -> watch::Receiver<Arc<LaneView>> {
+pub fn start(
+    core: &Core,
+    started: StartedRegister,
+    approvals: &Approvals,
+    peripherals: &Peripherals,
+    hq_sync: watch::Receiver<Option<HqSync>>,
+    warnings: watch::Receiver<Vec<String>>,
+) -> watch::Receiver<Arc<LaneView>> {
     let mut builder = ViewBuilder {
-        wakeups: parts.replica.wakeups(),
+        wakeups: core.replica.wakeups(),
+        core: core.clone(),
+        custody: core.replica.watch_custody(),
+        changes: core.tentative.watch_changes(),
+        register: started.handle.state,
+        raft: core.replica.watch_status(),
+        mirror_progress: core.replica.replica_watch().progress,
+        due: started.handle.flush_signal.watch_due(),
+        hq: HqStatusBuilder::new(hq_sync, core.journal.clone()),
+        receipts: started.receipts,
+        warnings,
+        printer: peripherals.print.status.clone(),
+        terminal: started.handle.sources.devices.terminal.subscribe(),
+        approvals: approvals.open_requests.subscribe(),
+        fault: core.replica.watch_fault(),
         unreplicated: UnreplicatedReceipts {
-            unapplied: parts.unapplied.iter().copied().collect(),
+            unapplied: started.unapplied.into(),
             copied_next: 1,
         },
         offline_since: None,
@@ -125,7 +137,6 @@ pub fn start(parts: StatusDeps) -> watch::Receiver<Arc<LaneView>> {
         applied: None,
         connected: BTreeSet::new(),
         minute: 0,
-        parts,
     };
     let (sender, view) = watch::channel(Arc::new(builder.view()));
     providers::spawn(async move {
@@ -148,37 +159,26 @@ pub fn start(parts: StatusDeps) -> watch::Receiver<Arc<LaneView>> {
     view
 }
 
-fn minute_of(unix_ms: u64) -> u64 {
-    unix_ms / MINUTE_MS
-}
-
 impl ViewBuilder {
     /// Waits for an input. Returns whether anything has changed, or `None` once the lane has closed.
     async fn select(&mut self) -> Option<bool> {
-        let clock = self.parts.clock.clone();
-        let is_card_in_flight = self
-            .parts
-            .register
-            .borrow()
-            .register
-            .cards
-            .in_flight
-            .is_some();
+        let clock = self.core.clock.clone();
+        let is_card_in_flight = self.register.borrow().register.cards.in_flight.is_some();
         tokio::select! {
             biased;
-            changed = self.parts.register.changed() => return changed.is_ok().then_some(true),
+            changed = self.register.changed() => return changed.is_ok().then_some(true),
             // Keep publishing the status even after this lane's Raft node has stopped.
-            Ok(()) = self.parts.raft.changed() => {}
-            _ = self.parts.mirror_progress.changed() => {}
-            _ = self.parts.approvals.changed() => {}
+            Ok(()) = self.raft.changed() => {}
+            _ = self.mirror_progress.changed() => {}
+            _ = self.approvals.changed() => {}
             // `applied` marks the change as seen.
-            Ok(()) = self.parts.changes.changed() => self.parts.changes.mark_changed(),
-            Ok(()) = self.parts.due.changed() => {}
-            Ok(()) = self.parts.warnings.changed() => {}
-            Ok(()) = self.parts.printer.changed() => {}
-            Ok(()) = self.parts.terminal.changed() => {}
-            Ok(()) = self.parts.fault.changed() => {}
-            Ok(()) = self.parts.custody.changed() => {}
+            Ok(()) = self.changes.changed() => self.changes.mark_changed(),
+            Ok(()) = self.due.changed() => {}
+            Ok(()) = self.warnings.changed() => {}
+            Ok(()) = self.printer.changed() => {}
+            Ok(()) = self.terminal.changed() => {}
+            Ok(()) = self.fault.changed() => {}
+            Ok(()) = self.custody.changed() => {}
             // The terminal's prompt has no channel.
             () = clock.sleep(THROTTLE_INTERVAL), if is_card_in_flight => {}
             () = self.wakeups.changed() => if !self.is_outdated() { return Some(false) },
@@ -186,35 +186,34 @@ impl ViewBuilder {
         // Throttle other updates, but never delay a register change.
         tokio::select! {
             biased;
-            changed = self.parts.register.changed() => changed.is_ok().then_some(true),
+            changed = self.register.changed() => changed.is_ok().then_some(true),
             () = clock.sleep(THROTTLE_INTERVAL) => Some(true),
         }
     }
 
     /// Returns whether an input that has no channel of its own has changed.
     fn is_outdated(&self) -> bool {
-        let parts = &self.parts;
         self.applied.is_none()
-            || parts.hq.has_changed()
-            || self.minute != minute_of(parts.clock.wall_ms())
+            || self.hq.has_changed()
+            || self.minute != self.core.clock.wall_ms() / MINUTE_MS
             || self.connected != self.reachable_peers()
     }
 
     fn view(&mut self) -> LaneView {
-        let register = self.parts.register.borrow_and_update().clone();
+        let register = self.register.borrow_and_update().clone();
         let applied = self.applied();
         let settings = &applied.settings;
-        let wall_ms = self.parts.clock.wall_ms();
+        let wall_ms = self.core.clock.wall_ms();
         let now = self.time.local_time(wall_ms, &settings.time_zone);
-        self.minute = minute_of(now.unix_ms);
+        self.minute = now.unix_ms / MINUTE_MS;
         let status = self.status(&register, &applied, now);
-        let terminal = self.parts.terminal.borrow_and_update().clone();
-        let approvals = self.parts.approvals.borrow_and_update().clone();
-        let identity = &self.parts.identity;
+        let terminal = self.terminal.borrow_and_update().clone();
+        let approvals = self.approvals.borrow_and_update().clone();
+        let identity = &self.core.identity;
         let cart = register.register.active_register().cart.as_ref();
         let customer = cart.and_then(|cart| cart.customer.as_ref());
         LaneView {
-            customer_name: customer.and_then(|(id, _)| self.parts.tentative.customer_name(id)),
+            customer_name: customer.and_then(|(id, _)| self.core.tentative.customer_name(id)),
             store: identity.store,
             store_name: settings.store_name.clone(),
             address: settings.receipt_header(),
@@ -256,18 +255,17 @@ impl ViewBuilder {
 
     fn applied(&mut self) -> Arc<AppliedState> {
         // Read the index before the state, so that entries applied in between trigger another read next time.
-        let index = self.parts.raft.borrow().applied;
-        let has_changes = self.parts.changes.borrow_and_update().has_changed();
-        if let Some(applied) = self
-            .applied
-            .as_ref()
-            .filter(|a| a.index == index && !has_changes)
+        let index = self.raft.borrow().applied;
+        let has_changes = self.changes.borrow_and_update().has_changed();
+        if let Some(applied) = &self.applied
+            && applied.index == index
+            && !has_changes
         {
             return applied.clone();
         }
         self.applied = self.read_state(index).map(Arc::new);
         let settings = || Settings {
-            store_name: self.parts.identity.store_name.clone(),
+            store_name: self.core.identity.store_name.clone(),
             receipt_footer: String::new(),
             receipt_qr: String::new(),
             ..Settings::default()
@@ -283,7 +281,7 @@ impl ViewBuilder {
 
     fn read_state(&self, index: u64) -> Option<AppliedState> {
         let before = self.applied.as_ref();
-        let read = self.parts.tentative.read(|tentative| {
+        let read = self.core.tentative.read(|tentative| {
             let tables = tentative.committed();
             let store = StoreView::new(tables);
             let book = StoreView::new(tentative);
@@ -334,28 +332,28 @@ impl ViewBuilder {
         applied: &AppliedState,
         now: LocalTime,
     ) -> LaneStatus {
-        let raft = self.parts.raft.borrow_and_update().clone();
-        let me = self.parts.identity.lane;
+        let raft = self.raft.borrow_and_update().clone();
+        let me = self.core.identity.lane;
         let leader = current_leader(&raft);
         let own = applied.lanes.iter().find(|lane| lane.lane == me);
         let applied_next = own.map_or(1, |lane| lane.head.next_seq);
         self.update_unreplicated(applied_next);
         self.connected = self.reachable_peers();
-        let custody = self.parts.custody.borrow_and_update().clone();
+        let custody = self.custody.borrow_and_update().clone();
         let lanes = self.peer_statuses(&raft, applied, &custody.waiting_for);
         let mode = self.mode(register, is_connected(&raft, applied), &lanes, now);
 
         let locale = applied.settings.locale();
-        let fault = self.parts.fault.borrow_and_update().clone();
+        let fault = self.fault.borrow_and_update().clone();
         let mut warnings = Vec::from_iter(fault.as_ref().map(|fault| fault.localize(locale)));
-        warnings.extend(absence_warnings(&custody, applied, &lanes, &mode));
+        warnings.extend(absence_warning(&custody, applied, &lanes, &mode));
         if raft.is_behind {
             warnings.push(i18n::register::LAGGING.localize(locale).to_owned());
         }
-        warnings.extend(self.parts.warnings.borrow_and_update().iter().cloned());
+        warnings.extend(self.warnings.borrow_and_update().iter().cloned());
 
         let hq = self.hq_status(applied);
-        let printer = self.parts.printer.borrow_and_update().clone();
+        let printer = self.printer.borrow_and_update().clone();
         LaneStatus {
             mode,
             term: failpoints::instead("status-keeps-first-term", 1, raft.term),
@@ -389,13 +387,9 @@ impl ViewBuilder {
 
     /// Counts the `unapplied` entries, unless all of them are deferred and safely replicated.
     fn count_unreplicated(&mut self, unapplied: std::ops::Range<Seq>, raft: &RaftStatus) -> u64 {
-        let is_safe = *self.parts.due.borrow_and_update() < unapplied.start
+        let is_safe = *self.due.borrow_and_update() < unapplied.start
             && raft.has_quorum
-            && has_majority_of_copies(
-                &self.parts.mirror_progress,
-                raft.voters.len(),
-                unapplied.end,
-            );
+            && has_majority_of_copies(&self.mirror_progress, raft.voters.len(), unapplied.end);
         if is_safe {
             0
         } else {
@@ -407,8 +401,8 @@ impl ViewBuilder {
     fn reachable_peers(&self) -> BTreeSet<PeerId> {
         let lanes = self.applied.iter().flat_map(|applied| &applied.lanes);
         let peers = lanes.map(|lane| PeerId(lane.peer.clone()));
-        let mut reachable = self.parts.network.connected_peers();
-        reachable.extend(peers.filter(|peer| self.parts.replica.is_relayed(peer)));
+        let mut reachable = self.core.network.connected_peers();
+        reachable.extend(peers.filter(|peer| self.core.replica.is_relayed(peer)));
         reachable
     }
 
@@ -418,7 +412,7 @@ impl ViewBuilder {
         applied: &AppliedState,
         waiting_for: &[u32],
     ) -> Vec<PeerStatus> {
-        let me = self.parts.identity.lane;
+        let me = self.core.identity.lane;
         let leader = current_leader(raft);
         let lanes = applied.lanes.iter();
         lanes
@@ -443,8 +437,7 @@ impl ViewBuilder {
     fn hq_status(&mut self, applied: &AppliedState) -> HqStatus {
         let settings = &applied.settings;
         let local_time = |unix_ms| self.time.local_time(unix_ms, &settings.time_zone);
-        let hq = &mut self.parts.hq;
-        let status = hq.build(&applied.lanes, settings.language, local_time);
+        let status = self.hq.build(&applied.lanes, settings.language, local_time);
         HqStatus {
             published: applied.published,
             ..status
@@ -452,12 +445,12 @@ impl ViewBuilder {
     }
 
     fn update_unreplicated(&mut self, applied_next: Seq) {
-        while let Ok(mark) = self.parts.receipts.try_recv() {
+        while let Ok(mark) = self.receipts.try_recv() {
             self.unreplicated.unapplied.push_back(mark);
-            self.parts.hq.record_receipt(mark);
+            self.hq.record_receipt(mark);
         }
 
-        let replicas = self.parts.mirror_progress.borrow_and_update();
+        let replicas = self.mirror_progress.borrow_and_update();
         self.unreplicated.update(applied_next, &replicas);
     }
 
@@ -471,11 +464,11 @@ impl ViewBuilder {
         let reachable = lanes.iter().filter(|lane| lane.reachable).count();
         let open = lanes.iter().filter(|lane| !lane.switched_off).count();
         let alone = !is_connected && open > 1 && reachable <= 1;
-        if alone {
-            self.offline_since = self.offline_since.or(Some(now))
+        self.offline_since = if alone {
+            self.offline_since.or(Some(now))
         } else {
-            self.offline_since = None
-        }
+            None
+        };
         if let Some(reason) = &register.stopped {
             return Mode::Stopped {
                 reason: reason.clone(),
@@ -530,12 +523,12 @@ fn is_connected(raft: &RaftStatus, applied: &AppliedState) -> bool {
 }
 
 /// Says which registers the store is missing, and what that means for the cashier.
-fn absence_warnings(
+fn absence_warning(
     custody: &replica::CustodyStatus,
     applied: &AppliedState,
     lanes: &[PeerStatus],
     mode: &Mode,
-) -> Vec<String> {
+) -> Option<String> {
     use i18n::membership;
     let language = applied.settings.language;
     let names = |is_listed: &dyn Fn(&PeerStatus) -> bool| {
@@ -544,7 +537,7 @@ fn absence_warnings(
         (!names.is_empty()).then(|| names.join(", "))
     };
     let waiting_for = &custody.waiting_for;
-    let warning = if *mode == Mode::Connected {
+    if *mode == Mode::Connected {
         let is_alone = names(&|lane| lane.reachable && !lane.this_lane).is_none();
         let missing = names(&|lane| applied.missing.contains(&lane.lane));
         let unreachable = names(&|lane| is_alone && !lane.reachable && !lane.switched_off);
@@ -561,8 +554,7 @@ fn absence_warnings(
         } else {
             names.map(|names| membership::SwitchOn { names }.localize(language))
         }
-    };
-    warning.into_iter().collect()
+    }
 }
 
 #[cfg(test)]
@@ -579,10 +571,7 @@ mod tests {
 
     #[test]
     fn a_sale_is_unreplicated_again_once_its_only_replica_is_gone() {
-        let at = LocalTime {
-            unix_ms: 0,
-            offset_minutes: 0,
-        };
+        let at = LocalTime::utc(0);
         let mut receipts = UnreplicatedReceipts {
             unapplied: [3, 6].map(|seq| ReceiptMark { seq, at }).into(),
             copied_next: 1,
@@ -607,8 +596,8 @@ mod tests {
                 waiting_for: waiting_for.to_vec(),
                 ..Default::default()
             };
-            let warnings = absence_warnings(&custody, &AppliedState::default(), &[], mode);
-            assert!(warnings[0].contains(expected), "{warnings:?}");
+            let warning = absence_warning(&custody, &AppliedState::default(), &[], mode).unwrap();
+            assert!(warning.contains(expected), "{warning}");
         };
 
         let alone = Mode::Offline {

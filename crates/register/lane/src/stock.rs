@@ -10,7 +10,6 @@ use devices::Document;
 use ledger::{StoreView, TableError};
 use model::{PriceCheck, Refusal, StockInStore};
 use parking_lot::Mutex;
-use providers::timeout;
 use tokio::sync::Semaphore;
 use wire::HqStockRequest;
 
@@ -98,8 +97,8 @@ impl Lane {
     /// quickly, its last answer is used.
     pub async fn check_price_in_chain(&self, code: &str) -> Result<PriceCheck, LaneProblem> {
         let mut check = self.check_price(code)?;
-        let core = &self.shared.core;
-        let lookups = &self.shared.core.stock_lookups;
+        let core = &self.core;
+        let lookups = &core.stock_lookups;
         if let Some(link) = core.hq.link()
             && let Ok(permit) = lookups.in_flight.clone().try_acquire_owned()
         {
@@ -112,7 +111,7 @@ impl Lane {
                     (own.stock_lookups).record(item, own.clock.monotonic_time(), response.levels);
                 }
             });
-            timeout(core.clock.as_ref(), LOOKUP_TIMEOUT, lookup).await;
+            core.timeout(LOOKUP_TIMEOUT, lookup).await;
         }
         check.other_stores = lookups.get(&check.item, core.clock.monotonic_time());
         Ok(check)
@@ -120,13 +119,13 @@ impl Lane {
 
     /// Returns the first 500 rows of a list. Transfers have no costs unless the employee may see them.
     pub async fn stock_list(&self, kind: StockListKind) -> Result<StockList, LaneProblem> {
-        let core = &self.shared.core;
+        let core = &self.core;
         let mut list = StockList::default();
         match kind {
             StockListKind::Transfers => {
                 if let Some(link) = core.hq.link() {
-                    let refresh = refresh_stores(&self.shared.register, link.as_ref());
-                    timeout(core.clock.as_ref(), STORES_TIMEOUT, refresh).await;
+                    let refresh = refresh_stores(&self.register, link.as_ref());
+                    core.timeout(STORES_TIMEOUT, refresh).await;
                 }
                 let (stores, mut open) = self.read_stock(|store| {
                     Ok((store.other_stores()?, store.open_stock_transfers(ROWS_MAX)?))
@@ -187,7 +186,7 @@ impl Lane {
                 return Ok(low);
             }
             // Let scans run between the pages of a large catalog.
-            self.clock().sleep(Duration::from_millis(1)).await;
+            self.core.clock.sleep(Duration::from_millis(1)).await;
         }
     }
 

@@ -1,7 +1,7 @@
 //! Sets up a new store.
 
 use api::{NewStore, QueryReply, SetupFault};
-use catalog::{Employee, Locale, Record, Reference, Role, Settings, TaxCategory, TaxId};
+use catalog::{Employee, Locale, Record, Role, Settings, TaxCategory, TaxId};
 use ledger::Edit;
 use money::Rate;
 
@@ -47,9 +47,7 @@ impl Lane {
         // employees until it catches up. Authorizing without credentials succeeds only if there really are none.
         let authorized = self.authorize(&Authorization::None).await;
         authorized.map_err(|_| SetupFault::AlreadySetUp)?;
-        let current = self
-            .view_tentative(|store| Ok(store.settings()))
-            .map_err(not_saved)?;
+        let current = self.settings().map_err(not_saved)?;
         let settings = new_settings(&new, country, &current);
         let taxes = new_taxes(&new.tax_rates, new.tax_included, settings.locale());
         let mut records = vec![Record::Settings(settings)];
@@ -107,19 +105,17 @@ fn gift_card(currency: money::Currency, language: catalog::Language) -> [Record;
     [Record::Department(department), Record::Item(item)]
 }
 
-/// Returns a tax category that is named after its rate.
-fn new_tax(id: TaxId, rate: Rate, included: bool, locale: Locale) -> TaxCategory {
-    TaxCategory {
+/// Returns a new store's tax categories: one for each distinct rate, and one for untaxed items.
+pub(crate) fn new_taxes(rates: &[Rate], included: bool, locale: Locale) -> Vec<TaxCategory> {
+    // Each category is named after its rate.
+    let new_tax = |id, rate| TaxCategory {
         id,
         name: locale.format_percent(rate),
         rate,
         included,
         parts: Vec::new(),
-    }
-}
+    };
 
-/// Returns a new store's tax categories: one for each distinct rate, and one for untaxed items.
-pub(crate) fn new_taxes(rates: &[Rate], included: bool, locale: Locale) -> Vec<TaxCategory> {
     let mut taxes: Vec<TaxCategory> = Vec::new();
     for rate in rates {
         let is_new = *rate != Rate::ZERO && taxes.iter().all(|tax| tax.rate != *rate);
@@ -129,9 +125,9 @@ pub(crate) fn new_taxes(rates: &[Rate], included: bool, locale: Locale) -> Vec<T
                 1 => "reduced".into(),
                 index => TaxId(format!("reduced-{index}")),
             };
-            taxes.push(new_tax(id, *rate, included, locale));
+            taxes.push(new_tax(id, *rate));
         }
     }
-    taxes.push(new_tax(NO_TAX.into(), Rate::ZERO, included, locale));
+    taxes.push(new_tax(NO_TAX.into(), Rate::ZERO));
     taxes
 }

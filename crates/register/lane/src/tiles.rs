@@ -5,13 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use api::{DepartmentTiles, ItemMatch, LaneProblem, QueryReply, StoreGoods, TileCatalog};
+use api::{DepartmentTiles, ItemMatch, QueryReply, StoreGoods, TileCatalog};
 use catalog::{DepartmentId, Item, ItemId, Reference, TaxId};
 use ledger::StoreView;
 
 use crate::register::search::{PAGE_SIZE, to_item_match};
-use crate::replies::unavailable;
-use crate::{Lane, LaneError};
+use crate::{Lane, LaneError, QueryResult};
 
 /// The maximum number of catalog pages to read for default tiles, taxes and age limits.
 const CATALOG_PAGES_MAX: usize = 20;
@@ -35,15 +34,6 @@ impl Survey {
             self.without_barcode.push(item);
         }
     }
-
-    fn default_tiles(&self) -> Vec<ItemId> {
-        TileCatalog::default_tiles(self.without_barcode.iter())
-    }
-}
-
-fn most_common<T>(counts: BTreeMap<T, usize>) -> Option<T> {
-    let most = counts.into_iter().max_by_key(|(_, count)| *count);
-    most.map(|(value, _)| value)
 }
 
 fn to_tiles(ids: &[ItemId], store: &StoreView<'_>) -> Vec<ItemMatch> {
@@ -54,18 +44,20 @@ fn to_tiles(ids: &[ItemId], store: &StoreView<'_>) -> Vec<ItemMatch> {
 }
 
 impl Lane {
-    pub(crate) async fn tiles(&self) -> Result<QueryReply, LaneProblem> {
+    pub(crate) async fn tiles(&self) -> QueryResult {
         let mut goods = StoreGoods::default();
-        let surveys = self.survey_departments(&mut goods).await;
-        let mut surveys = surveys.map_err(unavailable)?;
+        let mut surveys = self.survey_departments(&mut goods).await?;
         let catalog = self.view_tentative(|store| {
             let settings = store.settings();
             let departments = store.departments()?.into_iter().map(|department| {
                 let survey = surveys.remove(&department.id).unwrap_or_default();
                 let arranged = settings.tiles.get(&department.id).cloned();
+                let ids = arranged
+                    .unwrap_or_else(|| TileCatalog::default_tiles(survey.without_barcode.iter()));
+                let most_common = survey.taxes.into_iter().max_by_key(|(_, count)| *count);
                 DepartmentTiles {
-                    tiles: to_tiles(&arranged.unwrap_or_else(|| survey.default_tiles()), store),
-                    tax: most_common(survey.taxes),
+                    tiles: to_tiles(&ids, store),
+                    tax: most_common.map(|(tax, _)| tax),
                     age_min: sale::usual_age_min(survey.ages),
                     id: department.id,
                     name: department.name,
@@ -81,7 +73,7 @@ impl Lane {
                 goods,
             })
         });
-        catalog.map(QueryReply::Tiles).map_err(unavailable)
+        Ok(QueryReply::Tiles(catalog?))
     }
 
     async fn survey_departments(
@@ -89,7 +81,7 @@ impl Lane {
         goods: &mut StoreGoods,
     ) -> Result<BTreeMap<DepartmentId, Survey>, LaneError> {
         let mut surveys: BTreeMap<DepartmentId, Survey> = BTreeMap::new();
-        let mut after: Option<ItemId> = None;
+        let mut after = None;
         for _ in 0..CATALOG_PAGES_MAX {
             let page = self.view_tentative(|store| store.items_after(after.as_ref(), PAGE_SIZE))?;
             let Some(last) = page.last() else {

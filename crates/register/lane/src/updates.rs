@@ -9,17 +9,17 @@ use crate::Lane;
 impl Lane {
     /// Returns the time since anyone last used the register.
     pub fn idle_time(&self) -> Duration {
-        self.shared.idle_lock.idle_time()
+        self.idle_lock.idle_time()
     }
 
     /// Keeps the cashier signed in through [`Lane::close`], so that scans made during a restart are sold.
     pub fn stay_unlocked_at_close(&self) {
-        self.shared.core.stays_unlocked.get_or_init(|| ());
+        self.core.stays_unlocked.get_or_init(|| ());
     }
 
     /// Sets the status that the back office and head office show for this lane's release.
     pub fn set_release_status(&self, status: wire::ReleaseStatus) {
-        *self.shared.core.health.release_status.lock() = status;
+        *self.core.health.release_status.lock() = status;
     }
 
     /// Raises an exception. Fails if the journal cannot be written.
@@ -29,8 +29,6 @@ impl Lane {
         problem: UpdateProblem,
     ) -> Result<(), String> {
         let facts = vec![Fact::UpdateFailed { release, problem }];
-        let seq = self.shared.register.append_facts(facts).await?;
-        self.shared.register.flush_signal.flush(seq);
-        Ok(())
+        self.register.append_and_flush(facts).await.map(drop)
     }
 }

@@ -4,18 +4,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use i18n::register;
-use peripherals::{MailQueue, Peripherals};
+use peripherals::MailQueue;
 use providers::Discovery;
-use replica::Tasks;
 use tokio::sync::watch;
 
 use crate::Core;
-use crate::start::LaneDeps;
 
-struct WarningSources {
-    discovery: Arc<dyn Discovery>,
-    core: Core,
-    mail: Option<Arc<MailQueue>>,
+pub struct WarningSources {
+    pub discovery: Arc<dyn Discovery>,
+    pub core: Core,
+    pub mail: Option<Arc<MailQueue>>,
 }
 
 impl WarningSources {
@@ -35,12 +33,7 @@ impl WarningSources {
         };
 
         let warnings = [
-            damage.map(|error| {
-                register::DiskProblem {
-                    reason: error.to_string(),
-                }
-                .localize(locale)
-            }),
+            damage.map(|reason| register::DiskProblem { reason }.localize(locale)),
             replica
                 .fatal_error()
                 .map(|reason| register::Stuck { reason }.localize(locale)),
@@ -67,7 +60,7 @@ impl WarningSources {
     }
 
     /// Keeps the list of warnings up to date.
-    async fn watch(self, warnings: watch::Sender<Vec<String>>) {
+    pub async fn watch(self, warnings: watch::Sender<Vec<String>>) {
         const POLL_INTERVAL: Duration = Duration::from_secs(5);
         loop {
             let now = self.collect();
@@ -82,22 +75,4 @@ impl WarningSources {
             self.core.clock.sleep(POLL_INTERVAL).await;
         }
     }
-}
-
-/// Starts maintaining the list of warnings.
-pub fn start(
-    core: &Core,
-    parts: &LaneDeps,
-
-    peripherals: &Peripherals,
-    tasks: &mut Tasks,
-) -> watch::Receiver<Vec<String>> {
-    let (warn, warnings) = watch::channel(Vec::new());
-    let sources = WarningSources {
-        core: core.clone(),
-        mail: peripherals.mail.clone(),
-        discovery: parts.discovery.clone(),
-    };
-    tasks.spawn(sources.watch(warn));
-    warnings
 }

@@ -17,13 +17,10 @@ use futures::future::BoxFuture;
 use ledger::StoreView;
 use model::{
     CardRequest, CardResponse, CardState, Cart, InheritedCardRequest, PendingCardRequest, Refusal,
-    Register,
 };
-use providers::{SharedClock, await_optional};
-use replica::{ReplicaWatch, TentativeReader};
+use providers::await_optional;
 
-use crate::Services;
-use crate::register::RegisterLink;
+use crate::{RegisterLink, RegisterState, Services};
 use display::CustomerDisplay;
 
 /// How often to ask the terminal for the status of the open sale's card request.
@@ -99,14 +96,12 @@ pub fn run(services: Services, register: RegisterLink) -> impl Future<Output = (
 struct CardTerminalActor {
     terminal: Arc<dyn CardTerminal>,
     register: RegisterLink,
-    clock: SharedClock,
+    services: Services,
     /// The requests that the terminal may have received, each with the time of its next status query.
     sent: BTreeMap<u64, Duration>,
     /// The number of the last request that the terminal was told to abort.
     last_aborted: u64,
-    state: TentativeReader,
     display: CustomerDisplay,
-    replicas: ReplicaWatch,
     /// Whether the lane was down or stalled while the open request was in flight.
     was_stalled: bool,
 }
@@ -154,14 +149,8 @@ impl CardTerminalActor {
             .chain(cards.deferred.values());
         let sent = pending.map(|open| (open.request.number, Duration::ZERO));
         CardTerminalActor {
-            display: CustomerDisplay::new(
-                terminal.clone(),
-                services.tentative.clone(),
-                services.clock.clone(),
-            ),
-            state: services.tentative.clone(),
-            clock: services.clock.clone(),
-            replicas: services.replicas.clone(),
+            display: CustomerDisplay::default(),
+            services,
             terminal,
             sent: sent.collect(),
             last_aborted: 0,
@@ -181,13 +170,16 @@ impl CardTerminalActor {
             let cards = &now.register.cards;
             // The terminal handles one operation at a time.
             let is_busy = in_flight.is_some() || showing.is_some();
-            if let Some(operation) = self.start_next(&now.register, now.seq, is_busy) {
+            if let Some(operation) = self.start_next(&now, is_busy) {
                 in_flight = Some(operation);
             } else if !is_busy && cards.in_flight.is_none() {
-                showing = self.display.update(&now);
+                showing = self
+                    .display
+                    .update(&now, &self.services)
+                    .map(|rows| self.terminal.show_text(rows));
             }
             let is_waiting = cards.in_flight.is_some() || !cards.deferred.is_empty();
-            let polled_at = self.clock.monotonic_time();
+            let polled_at = self.services.clock.monotonic_time();
             let mut answered = None;
             tokio::select! {
                 biased;
@@ -198,13 +190,16 @@ impl CardTerminalActor {
                 }
                 was_shown = await_optional(&mut showing) => {
                     showing = None;
-                    self.display.on_shown(was_shown);
+                    if !was_shown {
+                        self.display.on_failure(self.services.clock.monotonic_time());
+                    }
                 }
                 answer = await_optional(&mut in_flight) => answered = Some(answer),
-                () = self.clock.sleep(POLL_INTERVAL), if is_waiting => {}
+                () = self.services.clock.sleep(POLL_INTERVAL), if is_waiting => {}
             }
             self.was_stalled = cards.in_flight.is_some()
-                && (self.was_stalled || self.clock.monotonic_time() - polled_at > STALL_THRESHOLD);
+                && (self.was_stalled
+                    || self.services.clock.monotonic_time() - polled_at > STALL_THRESHOLD);
             if let Some((number, answer)) = answered {
                 in_flight = None;
                 if std::mem::take(&mut self.was_stalled) {
@@ -216,12 +211,8 @@ impl CardTerminalActor {
     }
 
     /// Starts the next terminal operation, unless the terminal is busy.
-    fn start_next(
-        &mut self,
-        register: &Register,
-        seq: ledger::Seq,
-        is_busy: bool,
-    ) -> Option<InFlight> {
+    fn start_next(&mut self, now: &RegisterState, is_busy: bool) -> Option<InFlight> {
+        let register = &now.register;
         let request = self.next_request(&register.cards, is_busy)?;
         let delivery = if self.sent.contains_key(&request.number) || request.inherited.is_some() {
             DeliveryState::MaybeSent
@@ -239,7 +230,7 @@ impl CardTerminalActor {
         };
         let terminal = self.terminal.clone();
         let style = self.preferences();
-        let taken_over_by = self.wait_until_sendable(seq, cart.map(Cart::takeover_id));
+        let taken_over_by = self.wait_until_sendable(now.seq, cart.map(Cart::takeover_id));
         Some(Box::pin(async move {
             let answer = match taken_over_by.await {
                 Some(lane) => {
@@ -265,9 +256,12 @@ impl CardTerminalActor {
         seq: ledger::Seq,
         takeover_id: Option<String>,
     ) -> BoxFuture<'static, Option<u32>> {
-        let mut replicas = self.replicas.clone();
-        let state = self.state.clone();
-        let clock = self.clock.clone();
+        let Services {
+            mut replicas,
+            tentative,
+            clock,
+            ..
+        } = self.services.clone();
         let payments = self.register.payments.clone();
         let began = clock.monotonic_time();
         Box::pin(async move {
@@ -280,7 +274,7 @@ impl CardTerminalActor {
             }
             // If this read misses a takeover, the card is charged for a sale that this lane no longer owns.
             // That charge is reversed later.
-            state
+            tentative
                 .read(|tables| StoreView::new(tables.committed()).takeover_lane(&takeover_id))
                 .ok()?
                 .ok()?
@@ -289,7 +283,7 @@ impl CardTerminalActor {
 
     /// Returns the terminal options from the store's settings.
     fn preferences(&self) -> TerminalPreferences {
-        let settings = self.state.settings();
+        let settings = self.services.tentative.settings();
         settings.map_or_else(
             |error| {
                 tracing::warn!(%error, "failed to read the settings; using the default terminal options");
@@ -307,8 +301,9 @@ impl CardTerminalActor {
         self.sent
             .retain(|number, _| cards.pending_request(*number).is_some());
         let open = cards.in_flight.as_deref();
-        if let Some(open) =
-            open.filter(|open| open.canceled && open.request.number != self.last_aborted)
+        if let Some(open) = open
+            && open.canceled
+            && open.request.number != self.last_aborted
         {
             self.last_aborted = open.request.number;
             self.terminal.abort_request(open.request.number);
@@ -316,7 +311,7 @@ impl CardTerminalActor {
         if is_busy {
             return None;
         }
-        let now = self.clock.monotonic_time();
+        let now = self.services.clock.monotonic_time();
         let is_due = |open: &&PendingCardRequest| {
             let again = self.sent.get(&open.request.number);
             again.is_none_or(|again| *again <= now)
@@ -337,7 +332,7 @@ impl CardTerminalActor {
             UNRESOLVED_RETRY_DELAY
         };
         self.sent
-            .insert(number, self.clock.monotonic_time() + pause);
+            .insert(number, self.services.clock.monotonic_time() + pause);
 
         // If the response cannot be made durable, the terminal is queried again later.
         let payments = &self.register.payments;

@@ -27,7 +27,7 @@ pub use register::{CardPayments, LaneEvent, RegisterLink, RegisterState};
 pub use reprint_log::ReprintLog;
 pub use store_day::{LaneDayData, StoreDay};
 
-use print::{PrintSpooler, SpoolerDeps};
+use print::PrintSpooler;
 
 /// The lane's services that the peripherals use. Clones refer to the same services.
 #[derive(Clone)]
@@ -67,11 +67,7 @@ pub fn start(
             last.map(|last| last.id.to_string()),
         )
     });
-    let (actor, print) = PrintSpooler::new(SpoolerDeps {
-        services: services.clone(),
-        register: register.clone(),
-        reprint_log: reprint_log.clone(),
-    });
+    let (actor, print) = PrintSpooler::new(services, register, reprint_log.clone());
     tasks.spawn(actor.run());
     let redirector = PrintRedirector {
         services: services.clone(),

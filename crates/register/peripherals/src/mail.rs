@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use catalog::{Locale, MailServer};
+use itertools::Itertools;
 use parking_lot::Mutex;
 use providers::{DiskError, timeout};
 use serde::{Deserialize, Serialize};
@@ -55,7 +56,6 @@ pub enum MailError {
 
 impl MailError {
     pub fn localize(&self, locale: impl Into<Locale>) -> String {
-        let locale = locale.into();
         let text = match self {
             MailError::Unreachable => i18n::mail::UNREACHABLE,
             MailError::Insecure => i18n::mail::INSECURE,
@@ -103,9 +103,9 @@ impl MailQueue {
         }))
     }
 
-    fn write(&self, file: &str, value: &impl Serialize) -> Result<(), DiskError> {
+    fn write(&self, file: &str, value: &impl Serialize) -> Result<(), MailError> {
         let bytes = serde_json::to_vec(value).expect("plain data always encodes");
-        storage::write_checked(self.services.disk.as_ref(), file, &bytes)
+        storage::write_checked(self.services.disk.as_ref(), file, &bytes).map_err(temporary_error)
     }
 
     pub fn is_full(&self) -> bool {
@@ -114,10 +114,6 @@ impl MailQueue {
 
     /// Queues an email durably.
     pub fn add(&self, email: Email) -> Result<(), MailError> {
-        self.store(email).map_err(temporary_error)
-    }
-
-    fn store(&self, email: Email) -> Result<(), DiskError> {
         self.write(&file_name(&email.id), &email)?;
         let mut waiting = self.waiting.lock();
         self.write(
@@ -129,10 +125,11 @@ impl MailQueue {
         Ok(())
     }
 
-    fn remove(&self, id: &str) -> Result<(), DiskError> {
+    fn remove(&self, id: &str) -> Result<(), MailError> {
         let mut waiting = self.waiting.lock();
         waiting.remove(id);
-        storage::remove_checked(self.services.disk.as_ref(), &file_name(id))?;
+        storage::remove_checked(self.services.disk.as_ref(), &file_name(id))
+            .map_err(temporary_error)?;
         self.write(INDEX_FILE, &Vec::from_iter(waiting.keys()))
     }
 
@@ -140,23 +137,26 @@ impl MailQueue {
     pub fn warning(&self) -> Option<String> {
         let why = self.waiting.lock().values().flatten().next()?.clone();
         let count = self.waiting.lock().len();
-        let settings = self.services.tentative.settings().ok()?;
-        let why = why.localize(settings.locale());
-        Some(i18n::mail::Waiting { count, why }.localize(settings.locale()))
+        let locale = self.services.tentative.settings().ok()?.locale();
+        let why = why.localize(locale);
+        Some(i18n::mail::Waiting { count, why }.localize(locale))
     }
 
     pub(crate) async fn run(self: Arc<Self>, mailer: Arc<dyn Mailer>) {
         let mut pause = RETRY_DELAY_MIN;
         loop {
-            let ids: Vec<String> = self.waiting.lock().keys().cloned().collect();
+            let ids = self.waiting.lock().keys().cloned().collect_vec();
             for id in ids {
-                match self.send(&id, mailer.as_ref()).await {
-                    Ok(()) => {}
-                    Err(why @ MailError::Rejected(_)) => self.record_failure(&id, why),
-                    Err(why) => {
-                        self.record_failure(&id, why);
-                        break;
-                    }
+                let Err(why) = self.send(&id, mailer.as_ref()).await else {
+                    continue;
+                };
+
+                let stops_all = !matches!(why, MailError::Rejected(_));
+                if let Some(failure) = self.waiting.lock().get_mut(&id) {
+                    *failure = Some(why);
+                }
+                if stops_all {
+                    break;
                 }
             }
             let added = timeout(self.services.clock.as_ref(), pause, self.added.notified());
@@ -172,7 +172,7 @@ impl MailQueue {
         let customers = &self.services.customers;
         let mut changes = customers.watch_buckets();
         loop {
-            let ids: Vec<String> = self.waiting.lock().keys().cloned().collect();
+            let ids = self.waiting.lock().keys().cloned().collect_vec();
             for id in ids {
                 let bytes = storage::read_checked(self.services.disk.as_ref(), &file_name(&id))
                     .ok()
@@ -180,7 +180,7 @@ impl MailQueue {
                 let email = bytes.and_then(|bytes| serde_json::from_slice::<Email>(&bytes).ok());
                 let record = email.and_then(|email| customers.get(&email.customer?.0).ok()?);
                 if record.is_some_and(|record| record.is_erased()) {
-                    drop(self.remove(&id).map_err(temporary_error));
+                    drop(self.remove(&id));
                 }
                 tokio::task::yield_now().await;
             }
@@ -188,12 +188,6 @@ impl MailQueue {
             if changes.changed().await.is_err() {
                 return;
             }
-        }
-    }
-
-    fn record_failure(&self, id: &str, why: MailError) {
-        if let Some(failure) = self.waiting.lock().get_mut(id) {
-            *failure = Some(why);
         }
     }
 
@@ -219,7 +213,7 @@ impl MailQueue {
                 sent => sent?,
             }
         }
-        self.remove(id).map_err(temporary_error)
+        self.remove(id)
     }
 }
 

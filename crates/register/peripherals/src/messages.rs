@@ -2,8 +2,6 @@
 //!
 //! `sale` localizes command refusals, and `devices` localizes printed text.
 
-use std::fmt;
-
 use catalog::Locale;
 use i18n::{unprinted, unsent};
 
@@ -34,12 +32,6 @@ impl PrintRequestError {
     }
 }
 
-impl fmt::Display for PrintRequestError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.localize(Locale::default()))
-    }
-}
-
 impl RedirectError {
     /// Returns the localized message. Errors that only a technician can fix are always in English.
     pub fn localize(&self, locale: Locale) -> String {
@@ -53,11 +45,5 @@ impl RedirectError {
             }
         };
         text.localize(locale).to_owned()
-    }
-}
-
-impl fmt::Display for RedirectError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.localize(Locale::default()))
     }
 }

@@ -12,22 +12,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::PrinterStatus;
-use catalog::Language;
+use catalog::{Language, Locale};
+use derive_more::{Display, From};
 use devices::Document;
 use futures::future::BoxFuture;
 use i18n::{printer, unsent};
-use ledger::{Fact, LaneId, Seq};
-use model::{Event, SaleEvent};
-use providers::{SharedClock, await_optional};
-use replica::{LaneError, ReplicaWatch};
-use storage::Journal;
+use ledger::{Fact, Seq};
+use model::Event;
+use providers::await_optional;
+use replica::LaneError;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use wire::ForwardedPrintJob;
 
-use crate::Services;
-use crate::register::{LaneEvent, RegisterLink, RegisterState};
-use crate::reprint_log::ReprintLog;
+use crate::{LaneEvent, RegisterLink, RegisterState, ReprintLog, Services};
 use documents::Layout;
 pub use documents::{attachment_document, receipt_document, report_names, z_report_document};
 pub use queue::PrintJobInfo;
@@ -78,7 +76,8 @@ pub trait ReceiptPrinter: Send + Sync {
 }
 
 /// The reason a document could not be produced or queued for printing.
-#[derive(Debug)]
+#[derive(Debug, Display, From)]
+#[display("{}", self.localize(Locale::default()))]
 pub enum PrintRequestError {
     UnknownReceipt,
     /// The receipt with this number was not found, but this lane may be behind.
@@ -90,13 +89,8 @@ pub enum PrintRequestError {
     NoPrinter,
     QueueFull,
     Closing,
+    #[from]
     Unreadable(LaneError),
-}
-
-impl From<LaneError> for PrintRequestError {
-    fn from(error: LaneError) -> PrintRequestError {
-        PrintRequestError::Unreadable(error)
-    }
 }
 
 /// A request to the spooler.
@@ -108,9 +102,7 @@ enum SpoolerRequest {
     },
     /// Takes all jobs so that they can be redirected to another lane. Printing on this lane pauses until the
     /// batch's `outcomes` channel is closed.
-    HandOver {
-        batch_sender: oneshot::Sender<RedirectBatch>,
-    },
+    HandOver(oneshot::Sender<RedirectBatch>),
     /// Queues a job from another lane. The error is a localized message.
     Receive {
         paper: ForwardedPrintJob,
@@ -126,8 +118,9 @@ enum SpoolerRequest {
 /// Print jobs that are being redirected to another lane.
 struct RedirectBatch {
     jobs: Vec<(PrintJobInfo, Document)>,
-    /// Receives the outcome of each job, by job number. If a job is not listed, its outcome is unknown.
-    outcomes: oneshot::Sender<Vec<(u64, RedirectOutcome)>>,
+    /// Receives the outcome of each job, by job number. A job that is not listed was not sent. If the channel is
+    /// dropped, every outcome is unknown.
+    outcomes: oneshot::Sender<BTreeMap<u64, RedirectOutcome>>,
 }
 
 /// The outcome of redirecting a print job.
@@ -136,6 +129,7 @@ enum RedirectOutcome {
     /// Another lane accepted the job.
     Accepted,
     NotSent,
+    Unknown,
 }
 
 /// A handle to the print spooler. Cloning returns another handle to the same spooler.
@@ -147,47 +141,43 @@ pub struct PrintHandle {
 }
 
 impl PrintHandle {
+    /// Sends a request and waits for its reply. Returns `None` if the spooler drops either.
+    async fn ask<T>(
+        &self,
+        request: impl FnOnce(oneshot::Sender<T>) -> SpoolerRequest,
+    ) -> Option<T> {
+        let (reply, answer) = oneshot::channel();
+        self.requests.send(request(reply)).await.ok()?;
+        answer.await.ok()
+    }
+
     /// Queues a document for printing and returns its job number.
     pub async fn print(&self, title: String, document: Document) -> Result<u64, PrintRequestError> {
-        let (reply, answer) = oneshot::channel();
-        let request = SpoolerRequest::Print {
+        let answer = self.ask(|reply| SpoolerRequest::Print {
             title,
             document,
             reply,
-        };
-        let sent = self.requests.send(request).await;
-        sent.map_err(|_| PrintRequestError::Closing)?;
-        answer.await.map_err(|_| PrintRequestError::Closing)?
+        });
+        answer.await.ok_or(PrintRequestError::Closing)?
     }
 
     /// Cancels a queued job and returns whether it existed.
     pub async fn cancel_job(&self, number: u64) -> Option<bool> {
-        let (was_there, answer) = oneshot::channel();
-        let request = SpoolerRequest::Cancel { number, was_there };
-        self.requests.send(request).await.ok()?;
-        answer.await.ok()
+        self.ask(|was_there| SpoolerRequest::Cancel { number, was_there })
+            .await
     }
 
     /// Takes the queued jobs for redirection. Returns `None` if a redirect is already in progress.
     async fn hand_over(&self) -> Option<RedirectBatch> {
-        let (batch_sender, jobs) = oneshot::channel();
-        self.requests
-            .send(SpoolerRequest::HandOver { batch_sender })
-            .await
-            .ok()?;
-        jobs.await.ok()
+        self.ask(SpoolerRequest::HandOver).await
     }
 
     /// Queues a job that another lane redirected here. The error is a localized message.
     pub async fn receive_job(&self, paper: ForwardedPrintJob) -> Result<(), String> {
-        let (reply, answer) = oneshot::channel();
-        let closing = || PrintRequestError::Closing.to_string();
-        let sent = self
-            .requests
-            .send(SpoolerRequest::Receive { paper, reply })
-            .await;
-        sent.map_err(|_| closing())?;
-        answer.await.map_err(|_| closing())?
+        let answer = self.ask(|reply| SpoolerRequest::Receive { paper, reply });
+        answer
+            .await
+            .ok_or_else(|| PrintRequestError::Closing.to_string())?
     }
 
     /// Returns the queued jobs, oldest first.
@@ -196,18 +186,11 @@ impl PrintHandle {
     }
 }
 
-/// The spooler's dependencies.
-pub struct SpoolerDeps {
-    pub services: Services,
-    pub register: RegisterLink,
-    pub reprint_log: Arc<ReprintLog>,
-}
-
 /// The print job in progress.
 type InFlight = BoxFuture<'static, (u64, Result<Option<String>, PrintFailure>)>;
 type Opening = BoxFuture<'static, Result<(), String>>;
-/// Resolves to the job number and outcome of each redirected job. An unknown outcome is `None`.
-type RedirectFuture = BoxFuture<'static, Vec<(u64, Option<RedirectOutcome>)>>;
+/// Resolves to the job number and outcome of each redirected job.
+type RedirectFuture = BoxFuture<'static, Vec<(u64, RedirectOutcome)>>;
 
 /// Queues print jobs and prints them in order.
 pub struct PrintSpooler {
@@ -216,10 +199,7 @@ pub struct PrintSpooler {
     attached: watch::Receiver<Option<Arc<dyn ReceiptPrinter>>>,
     register: watch::Receiver<Arc<RegisterState>>,
     layout: Layout,
-    lane: LaneId,
-    journal: Journal,
-    clock: SharedClock,
-    replicas: ReplicaWatch,
+    services: Services,
     queue: PrintQueue,
     fault: Option<String>,
     /// The number of failed attempts since a job was last printed.
@@ -243,39 +223,30 @@ pub struct PrintSpooler {
 }
 
 impl PrintSpooler {
-    pub fn new(parts: SpoolerDeps) -> (PrintSpooler, PrintHandle) {
+    pub fn new(
+        services: &Services,
+        register: &RegisterLink,
+        reprint_log: Arc<ReprintLog>,
+    ) -> (PrintSpooler, PrintHandle) {
         let (request_sender, requests) = mpsc::channel(REQUESTS_MAX);
-        let events = parts.register.events.subscribe();
-        let attached = parts.register.printer.clone();
+        let events = register.events.subscribe();
+        let attached = register.printer.clone();
         let printer = attached.borrow().clone();
         // Sales made before this lane had a printer are not printed.
-        let seq = parts.register.state.borrow().seq;
-        let Services {
-            identity,
-            journal,
-            tentative: state,
-            clock,
-            disk,
-            replicas,
-            ..
-        } = parts.services;
-        let queue = PrintQueue::open(disk, printer.is_some().then_some(seq));
+        let seq = register.state.borrow().seq;
+        let queue = PrintQueue::open(services.disk.clone(), printer.is_some().then_some(seq));
         let (waiting, waiting_seen) = watch::channel(Arc::new(queue.jobs()));
         let (status, status_seen) = watch::channel(None);
         let spooler = PrintSpooler {
             printer,
             attached,
-            register: parts.register.state,
+            register: register.state.clone(),
             layout: Layout {
-                state,
-                reprint_log: parts.reprint_log,
-                lane_name: identity.lane_name.clone(),
-                lane_number: identity.number,
+                state: services.tentative.clone(),
+                identity: services.identity.clone(),
+                reprint_log,
             },
-            lane: identity.lane,
-            journal,
-            clock,
-            replicas,
+            services: services.clone(),
             queue,
             fault: None,
             failures: 0,
@@ -311,7 +282,7 @@ impl PrintSpooler {
                 self.hand_over();
                 in_flight = self.start_next_job();
             }
-            let now = self.clock.monotonic_time();
+            let now = self.services.clock.monotonic_time();
             let pause = self.retry_at.saturating_sub(now);
             let waits = in_flight.is_none()
                 && self.redirect.is_none()
@@ -328,7 +299,7 @@ impl PrintSpooler {
                             opening = printer.map(|printer| printer.open_drawer(language));
                         }
                         if has_offline_card_payment(&event.event) {
-                            self.replicas.wait_for_replica(event.seq).await;
+                            self.services.replicas.wait_for_replica(event.seq).await;
                         }
                         self.on_event(event.seq, &event.event);
                     }
@@ -345,7 +316,7 @@ impl PrintSpooler {
                 }
                 gone = await_optional(&mut self.redirect) => {
                     self.redirect = None;
-                    self.on_redirected(&gone);
+                    self.on_redirected(gone);
                 }
                 (number, printed) = await_optional(&mut in_flight) => {
                     in_flight = None;
@@ -355,7 +326,7 @@ impl PrintSpooler {
                     Some(request) => self.on_request(request),
                     None => return,
                 },
-                () = self.clock.sleep(pause), if waits => {}
+                () = self.services.clock.sleep(pause), if waits => {}
             }
         }
     }
@@ -380,16 +351,19 @@ impl PrintSpooler {
     /// Creates print jobs for the journal entries that have not been processed yet.
     fn catch_up(&mut self) {
         while let Some(through) = self.queue.last_processed_seq() {
-            let page = self
-                .journal
-                .read(self.lane, through + 1, PAGE_ENTRIES, PAGE_BYTES);
+            let page = self.services.journal.read(
+                self.services.identity.lane,
+                through + 1,
+                PAGE_ENTRIES,
+                PAGE_BYTES,
+            );
             let page = match page {
                 Ok(page) if page.is_empty() => return,
                 Ok(page) => page,
                 Err(error @ storage::StorageError::Io { .. }) => {
                     tracing::warn!(%error, "failed to read the journal; printing is delayed");
                     // Processing a later event now would permanently skip the unread ones.
-                    self.read_retry = Some(self.clock.sleep(RETRY_DELAY));
+                    self.read_retry = Some(self.services.clock.sleep(RETRY_DELAY));
                     return;
                 }
                 Err(error) => {
@@ -422,7 +396,12 @@ impl PrintSpooler {
         if let (Event::Drawer(model::DrawerEvent::ReportedZ { .. }), [(_, report)]) =
             (event, documents.as_mut_slice())
         {
-            match self.journal.read(self.lane, seq, 1, 1).as_deref() {
+            match self
+                .services
+                .journal
+                .read(self.services.identity.lane, seq, 1, 1)
+                .as_deref()
+            {
                 Ok([entry]) => self.layout.append_journal_head(report, entry),
                 failed => tracing::warn!(?failed, "printing a Z report without the journal's head"),
             }
@@ -431,7 +410,7 @@ impl PrintSpooler {
             if let Err(QueueFull) = self.enqueue(documents) {
                 tracing::warn!("the print queue is full: a document was dropped");
             }
-        } else if matches!(event, Event::Sale(SaleEvent::Completed { .. })) {
+        } else if event.receipt().is_some() {
             // Persist the journal position, so that this receipt is not processed again after a restart.
             // Otherwise, it would be printed then if automatic printing had since been turned on.
             self.queue.save();
@@ -439,7 +418,7 @@ impl PrintSpooler {
     }
 
     fn enqueue(&mut self, documents: Vec<(String, Document)>) -> Result<u64, QueueFull> {
-        let queued = self.queue.push(documents, self.clock.wall_ms());
+        let queued = self.queue.push(documents, self.services.clock.wall_ms());
         self.publish_status();
         queued
     }
@@ -460,7 +439,7 @@ impl PrintSpooler {
                 // The caller may have stopped waiting.
                 let _ = reply.send(number);
             }
-            SpoolerRequest::HandOver { batch_sender } => {
+            SpoolerRequest::HandOver(batch_sender) => {
                 // Allow one redirect at a time. Dropping `batch_sender` tells the caller that another
                 // redirect is in progress.
                 if self.redirect.is_none() {
@@ -474,10 +453,7 @@ impl PrintSpooler {
             }
             SpoolerRequest::Cancel { number, was_there } => {
                 let _ = was_there.send(self.queue.remove(number));
-                if self.queue.is_empty() {
-                    self.fault = None;
-                }
-                self.publish_status();
+                self.on_jobs_removed();
             }
         }
     }
@@ -495,16 +471,20 @@ impl PrintSpooler {
             .is_err()
         {
             // The requester is gone, so no job was sent.
-            let none: Vec<_> = numbers
-                .iter()
-                .map(|of| (*of, Some(RedirectOutcome::NotSent)))
-                .collect();
-            return self.on_redirected(&none);
+            let unsent = numbers
+                .into_iter()
+                .map(|number| (number, RedirectOutcome::NotSent));
+            return self.on_redirected(unsent.collect());
         }
         self.redirect = Some(Box::pin(async move {
-            let reported: BTreeMap<u64, RedirectOutcome> =
-                gone.await.unwrap_or_default().into_iter().collect();
-            let of = |number| (number, reported.get(&number).copied());
+            let reported = gone.await;
+            let of = |number| match &reported {
+                Ok(reported) => (
+                    number,
+                    *reported.get(&number).unwrap_or(&RedirectOutcome::NotSent),
+                ),
+                Err(_) => (number, RedirectOutcome::Unknown),
+            };
             numbers.into_iter().map(of).collect()
         }));
         self.publish_status();
@@ -512,18 +492,25 @@ impl PrintSpooler {
 
     /// Removes the jobs that another lane accepted. Jobs with an unknown outcome stay queued and are marked
     /// as reprints.
-    fn on_redirected(&mut self, jobs: &[(u64, Option<RedirectOutcome>)]) {
+    fn on_redirected(&mut self, jobs: Vec<(u64, RedirectOutcome)>) {
         for (number, gone) in jobs {
             match gone {
-                Some(RedirectOutcome::Accepted) => {
-                    self.queue.remove(*number);
+                RedirectOutcome::Accepted => {
+                    self.queue.remove(number);
                 }
-                Some(RedirectOutcome::NotSent) => {
-                    self.queue.record_failure(*number, PrintProgress::Nothing)
+                RedirectOutcome::NotSent => {
+                    self.queue.record_failure(number, PrintProgress::Nothing)
                 }
-                None => self.queue.record_failure(*number, PrintProgress::Unknown),
+                RedirectOutcome::Unknown => {
+                    self.queue.record_failure(number, PrintProgress::Unknown)
+                }
             }
         }
+        self.on_jobs_removed();
+    }
+
+    /// Clears the printer's fault once no job is waiting, and publishes the status.
+    fn on_jobs_removed(&mut self) {
         if self.queue.is_empty() {
             self.fault = None;
         }
@@ -539,42 +526,34 @@ impl PrintSpooler {
         if let Some(why) = &self.fault {
             return Err(why.clone());
         }
-        let ForwardedPrintJob {
-            from,
-            number,
-            created_at_ms,
-            title,
-            document,
-        } = paper;
-        let document: Document = serde_json::from_slice(&document).map_err(|error| {
+        let document = serde_json::from_slice(&paper.document).map_err(|error| {
             tracing::warn!(%error, "failed to decode a print job from another lane");
             unsent::OTHER_VERSION.localize(language).to_owned()
         })?;
         let origin = JobOrigin {
-            lane: from,
-            number,
-            made_at_ms: created_at_ms,
+            lane: paper.from,
+            number: paper.number,
+            made_at_ms: paper.created_at_ms,
         };
-        let now_ms = self.clock.wall_ms();
-        let reply = self.queue.receive_job(origin, title, document, now_ms);
+        let now_ms = self.services.clock.wall_ms();
+        let reply = self
+            .queue
+            .receive_job(origin, paper.title, document, now_ms);
         self.publish_status();
         reply.map_err(|QueueFull| unsent::QUEUE_FULL.localize(language).to_owned())
     }
 
     /// Starts printing the oldest job, if it is due.
     fn start_next_job(&mut self) -> Option<InFlight> {
-        let printer = self.printer.as_ref()?;
-        if self.redirect.is_some() || self.clock.monotonic_time() < self.retry_at {
+        let printer = self.printer.clone()?;
+        if self.redirect.is_some() || self.services.clock.monotonic_time() < self.retry_at {
             return None;
         }
 
-        let expired = self.queue.expire(self.clock.wall_ms());
+        let expired = self.queue.expire(self.services.clock.wall_ms());
         if expired > 0 {
             tracing::info!(expired, "dropped old print jobs");
-            if self.queue.is_empty() {
-                self.fault = None;
-            }
-            self.publish_status();
+            self.on_jobs_removed();
         }
 
         let (number, document) = self.queue.start_next_job()?;
@@ -601,7 +580,7 @@ impl PrintSpooler {
                     tracing::warn!(why, number, "failed to print a job");
                 }
                 self.fault = Some(why);
-                self.retry_at = self.clock.monotonic_time() + RETRY_DELAY;
+                self.retry_at = self.services.clock.monotonic_time() + RETRY_DELAY;
             }
         }
         self.publish_status();
@@ -631,23 +610,17 @@ impl PrintSpooler {
                 .find_map(Clone::clone),
         });
         self.waiting.send_replace(Arc::new(waiting));
-        self.status.send_if_modified(|reported| {
-            let is_new = *reported != status;
-            *reported = status;
-            is_new
-        });
+        self.status
+            .send_if_modified(|old| std::mem::replace(old, status) != *old);
     }
 }
 
 /// Whether the event is a receipt with an offline card payment that has not been charged yet. Such an event
 /// is replicated before printing, so that the payment survives the loss of this lane.
 fn has_offline_card_payment(event: &Event) -> bool {
-    match event {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-            receipt.offline_card_payments().next().is_some()
-        }
-        _ => false,
-    }
+    event
+        .receipt()
+        .is_some_and(|receipt| receipt.offline_card_payments().next().is_some())
 }
 
 #[cfg(test)]

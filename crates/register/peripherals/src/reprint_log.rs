@@ -53,23 +53,20 @@ impl ReprintLog {
 
     /// Undoes [`ReprintLog::record_receipt`] when nothing was printed after all.
     pub fn forget_receipt(&self, id: &str) {
-        let mut out = self.0.lock();
-        out.receipt.take_if(|newest| newest == id);
+        self.0.lock().receipt.take_if(|newest| newest == id);
     }
 
     /// Records that an X report is being printed and returns whether the same totals were printed before.
     pub fn record_x(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
-        let mut out = self.0.lock();
         let newest = (reports_z, tally.clone());
-        out.x.replace(newest.clone()) == Some(newest)
+        self.0.lock().x.replace(newest.clone()) == Some(newest)
     }
 
     /// Records that a store day report is being printed and returns whether the same report was printed
     /// before.
     pub fn record_day(&self, day: &BusinessDay, closed: bool, tally: &Arc<Tally>) -> bool {
-        let mut out = self.0.lock();
         let newest = (*day, closed, tally.clone());
-        out.day.replace(newest.clone()) == Some(newest)
+        self.0.lock().day.replace(newest.clone()) == Some(newest)
     }
 }
 

@@ -3,6 +3,8 @@
 pub mod clock;
 pub mod error;
 pub mod fault;
+#[cfg(test)]
+pub mod fixtures;
 pub mod flush_signal;
 pub mod hybrid_clock;
 pub mod identity;

@@ -2,11 +2,9 @@
 
 use std::sync::Arc;
 
-use catalog::{Locale, Reference};
+use catalog::Locale;
 use consensus::{Consensus, RaftStatus};
-use ledger::{
-    AppliedOrder, Entry, Epoch, Incarnation, LaneRecord, StoreEnrollment, StoreView, sign_entries,
-};
+use ledger::{AppliedOrder, Entry, Epoch, Incarnation, LaneRecord, sign_entries};
 use parking_lot::Mutex;
 use providers::{PeerId, SharedClock, SharedDisk, SharedNetwork};
 use storage::{CustomerDb, Journal, StateReader};
@@ -77,9 +75,7 @@ pub struct Core {
 impl Core {
     /// Returns the store's locale, or the default if the state cannot be read.
     pub fn locale(&self) -> Locale {
-        let locale = self
-            .tentative
-            .read(|tables| StoreView::new(tables).settings().locale());
+        let locale = self.tentative.settings().map(|settings| settings.locale());
         locale.unwrap_or_default()
     }
 
@@ -97,6 +93,11 @@ impl Core {
     /// Returns the end of this lane's own journal.
     pub fn own_head(&self) -> ledger::Head {
         self.journal.head(self.identity.lane)
+    }
+
+    /// Whether this lane has left the store or doubts its identity.
+    pub fn has_fault(&self) -> bool {
+        self.fault.borrow().is_some()
     }
 
     pub fn has_quorum(&self) -> bool {
@@ -143,11 +144,6 @@ impl Core {
         Downloader::new(self.identity.store, self.clock.clone())
     }
 
-    /// Whether a reachable source holds entries that this lane lacks, and their download is making progress.
-    pub fn is_downloading(&self) -> bool {
-        self.downloads.is_making_progress(&self.journal)
-    }
-
     pub fn sign_own_entries(&self, entries: &mut [Entry]) {
         let Identity { store, lane, .. } = *self.identity;
         sign_entries(store, lane, self.key.as_ref(), entries);
@@ -157,30 +153,17 @@ impl Core {
     pub fn refresh_head_office(&self) -> Option<HqTarget> {
         let committed = self.state.view(|store| store.enrollment());
         let committed = committed.ok().flatten();
-        let latest = committed.max(self.identity.hq.clone())?;
-        let mut slot = self.hq.lock();
-        if slot.as_ref().is_none_or(|known| known.enrollment < latest) {
-            match self.hq_connector.connect(&latest.address) {
-                Ok(link) => {
-                    let enrollment = latest;
-                    *slot = Some(HqTarget { enrollment, link });
-                }
+        let enrollment = committed.max(self.identity.hq.clone())?;
+        let mut slot = self.hq.target.lock();
+        if slot
+            .as_ref()
+            .is_none_or(|known| known.enrollment < enrollment)
+        {
+            match self.hq_connector.connect(&enrollment.address) {
+                Ok(link) => *slot = Some(HqTarget { enrollment, link }),
                 Err(error) => tracing::error!(%error, "cannot use head office's address"),
             }
         }
         slot.clone()
-    }
-
-    /// Copies an enrollment to the identity file.
-    pub fn remember_enrollment(&self, enrollment: &StoreEnrollment) {
-        let identity = Identity {
-            hq: Some(enrollment.clone()),
-            ..Identity::clone(&self.identity)
-        };
-        if identity != *self.identity
-            && let Err(error) = identity.write(&self.disk)
-        {
-            tracing::warn!(%error, "failed to save head office's address");
-        }
     }
 }

@@ -34,7 +34,7 @@ impl DataDir {
         if read_doubt(disk, identity.lane)?.is_some() {
             return Err(LaneError::IdentityDoubted);
         }
-        crate::directory::restore::discard_unfinished_restore(disk)?;
+        restore::discard_unfinished_restore(disk)?;
 
         let (state, state_damaged) = StateDb::open(disk.clone())?;
         state_damaged.inspect(|quarantined| quarantined.leave_note(&**disk));
@@ -48,16 +48,13 @@ impl DataDir {
 
         let (journal, _) = Journal::open(disk.clone(), identity.store)?;
         let mut dir = DataDir {
-            time: LaneClock::new(parts.providers.clock.clone(), Default::default()),
+            time: LaneClock::new(parts.providers.clock.clone(), None),
             identity,
             journal,
             state,
         };
 
-        Box::pin(crate::directory::journal::rebuild_if_needed(
-            parts, &mut dir,
-        ))
-        .await?;
+        Box::pin(journal::rebuild_if_needed(parts, &mut dir)).await?;
         if Box::pin(evidence::is_overtaken(parts, &mut dir)).await? {
             doubt_identity(disk, SuccessionCause::Overtaken)?;
             return Err(LaneError::IdentityDoubted);

@@ -30,7 +30,7 @@ use crate::epochs::{close, replay};
 use crate::history::receipts::SealedReceiptCache;
 use crate::membership::invitation::{self, InvitationCode};
 use crate::membership::{changes, time_check};
-use crate::participant::{self, ClusterDeps, Participant};
+use crate::participant::{self, Host, Participant};
 use crate::repair;
 use crate::replication::backfill::Backfill;
 use crate::replication::fork_rescue::ForkRescue;
@@ -40,7 +40,7 @@ use crate::replication::{self, absent_lanes};
 use crate::rpc::rpc_client::RpcClient;
 use crate::services::custody::CustodyStatus;
 use crate::services::head_office::{HqSlot, HqTarget};
-use crate::services::host::{Application, OwnJournal, ReplicaDeps};
+use crate::services::host::{OwnJournal, ReplicaDeps};
 use crate::services::propose::ProposeFailure;
 use crate::tentative::TentativeReader;
 
@@ -67,17 +67,6 @@ pub struct OpenedReplica {
     pub rpc: Arc<RpcClient>,
     pub hq: Arc<HqSlot>,
     participant: Participant,
-    parts: ReplicaDeps,
-}
-
-/// The running parts of the lane that the replica's tasks use.
-pub struct Host {
-    pub journal: Arc<dyn OwnJournal>,
-    /// The journal head right after this process journaled its start.
-    pub started: watch::Receiver<Option<Head>>,
-    pub application: Arc<dyn Application>,
-    /// Holds `None` until the store is enrolled.
-    pub hq_sync: watch::Receiver<Option<HqSync>>,
 }
 
 impl OpenedReplica {
@@ -85,7 +74,7 @@ impl OpenedReplica {
     pub fn start(self, host: Host, tasks: &mut Tasks) -> watch::Receiver<Seq> {
         let core = self.participant.core.clone();
         let Replica { mirror, pinned, .. } = self.replica;
-        let register = host.journal;
+        let register = host.journal.clone();
 
         tasks.spawn(succession::record_doubt(core.clone()));
         tasks.spawn(evidence::watch_head_office(
@@ -96,12 +85,7 @@ impl OpenedReplica {
         repair::start(&core, tasks);
         tasks.spawn(changes::publish(core.clone(), host.hq_sync.clone()));
 
-        let deps = ClusterDeps {
-            register: register.clone(),
-            application: host.application,
-            mirror: mirror.clone(),
-        };
-        start_cluster(self.participant, self.parts, host.started, deps, tasks);
+        start_cluster(self.participant, host.clone(), tasks);
 
         let committed_seq = replication::start(&core, &mirror, &register, tasks);
         let rescue = ForkRescue {
@@ -121,23 +105,21 @@ impl OpenedReplica {
 
 /// Starts talking to peers as soon as this process's startup is journaled. Peers tell processes apart by that
 /// entry, so a lane that starts with a full disk stays out of the mesh until it has space.
-fn start_cluster(
-    participant: Participant,
-    parts: ReplicaDeps,
-    mut started: watch::Receiver<Option<Head>>,
-    deps: ClusterDeps,
-    tasks: &mut Tasks,
-) {
-    let head = *started.borrow();
+fn start_cluster(participant: Participant, mut host: Host, tasks: &mut Tasks) {
+    let head = *host.started.borrow();
     if let Some(head) = head {
-        return participant::start(participant, &parts, head, deps, tasks);
+        return participant::start(participant, head, host, tasks);
     }
 
     let mut later = tasks.clone();
     tasks.spawn(async move {
-        let head = started.wait_for(Option::is_some).await.map(|head| *head);
+        let head = host
+            .started
+            .wait_for(Option::is_some)
+            .await
+            .map(|head| *head);
         if let Ok(Some(head)) = head {
-            participant::start(participant, &parts, head, deps, &mut later);
+            participant::start(participant, head, host, &mut later);
         }
     });
 }
@@ -154,7 +136,7 @@ impl Replica {
             let core = participant.core.clone();
             let replica = Replica {
                 core: Arc::new(core.clone()),
-                mirror: JournalMirror::new(&core),
+                mirror: participant.mirror.clone(),
                 pinned: watch::Sender::new(core.identity.predecessor()),
             };
             Ok(OpenedReplica {
@@ -170,7 +152,6 @@ impl Replica {
                 hq: core.hq,
                 were_customers_damaged: participant.were_customers_damaged,
                 participant,
-                parts,
             })
         })
     }
@@ -184,8 +165,10 @@ impl Replica {
         self.core.wakeups()
     }
 
+    /// Whether this lane's time may differ from its peers' without being corrected, because the vote is tied or
+    /// nobody has witnessed a jump. That stops no sale, but a count cannot be ordered by such a time.
     pub fn is_time_unconfirmed(&self) -> bool {
-        self.core.is_time_unconfirmed()
+        self.core.has_peers() && self.core.time.may_differ()
     }
 
     pub fn locale(&self) -> catalog::Locale {
@@ -372,11 +355,16 @@ impl Replica {
 /// Replication to peers and head office.
 impl Replica {
     pub fn replica_watch(&self) -> ReplicaWatch {
-        self.mirror.replica_watch()
+        ReplicaWatch {
+            progress: self.mirror.progress(),
+            flush_signal: self.core.flush_signal.clone(),
+            clock: self.core.clock.clone(),
+        }
     }
 
+    /// Whether a reachable source holds entries that this lane lacks, and their download is making progress.
     pub fn is_downloading(&self) -> bool {
-        self.core.is_downloading()
+        self.core.downloads.is_making_progress(&self.core.journal)
     }
 
     /// Briefly asks the peers for the last entries of the lane with this number.
@@ -408,8 +396,17 @@ impl Replica {
         self.core.refresh_head_office()
     }
 
+    /// Copies an enrollment to the identity file.
     pub fn remember_enrollment(&self, enrollment: &StoreEnrollment) {
-        self.core.remember_enrollment(enrollment);
+        let identity = Identity {
+            hq: Some(enrollment.clone()),
+            ..Identity::clone(&self.core.identity)
+        };
+        if identity != *self.core.identity
+            && let Err(error) = identity.write(&self.core.disk)
+        {
+            tracing::warn!(%error, "failed to save head office's address");
+        }
     }
 
     pub fn hq_sync(&self, uploader: sync::UploaderHandle, enrollment: StoreEnrollment) -> HqSync {

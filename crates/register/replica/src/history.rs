@@ -74,10 +74,7 @@ impl Core {
     async fn keep_segment(&self, segment: Segment) -> Result<(), LaneError> {
         let lane = segment.id().lane;
         let keep_from = if lane == self.identity.lane {
-            self.journal
-                .head(lane)
-                .next_seq
-                .saturating_sub(OWN_ROWS_MIN)
+            self.own_head().next_seq.saturating_sub(OWN_ROWS_MIN)
         } else {
             Seq::MAX
         };

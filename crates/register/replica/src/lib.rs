@@ -41,9 +41,10 @@ pub use directory::restore::{
     RestoreDeps, RestoreError, check_restorable, discard_unfinished_restore, restore_store,
 };
 pub use directory::succession::{appoint_successor, doubt_identity, is_identity_doubted};
-pub use handle::{Host, OpenedReplica, Replica};
+pub use handle::{OpenedReplica, Replica};
 pub use history::receipts::SealedReceiptCache;
 pub use membership::invitation::{InvitationCode, VALID_FOR_MINUTES as INVITATION_MINUTES};
+pub use participant::Host;
 pub use repair::is_repair_pending;
 pub use replication::hq_sync::HqSync;
 pub use replication::journal_mirror::{ReplicaWatch, has_majority_of_copies};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use consensus::{Consensus, ConsensusConfig};
 use ledger::{Head, SignedHead};
-use storage::StateDb;
+use providers::Discovery;
 use tokio::sync::watch;
 use wire::Hello;
 
@@ -25,6 +25,7 @@ use crate::membership::{introductions, rpc_server};
 use crate::repair::divergence;
 use crate::repair::raft_log::{self, found_again_if_needed};
 use crate::replication::fork_rescue;
+use crate::replication::hq_sync::HqSync;
 use crate::replication::journal_mirror::JournalMirror;
 use crate::rpc::address_book::AddressBook;
 use crate::rpc::incarnations::{ForkCheck, IncarnationRegistry};
@@ -34,13 +35,15 @@ use crate::rpc::transport::RaftTransport;
 use crate::services::custody::Custody;
 use crate::services::host::{Application, JournalWriter, ReplicaDeps};
 use crate::services::propose::Proposer;
-use crate::services::state_machine;
+use crate::services::state_machine::StoreStateMachine;
 use crate::tentative::TentativeReader;
 
 /// A lane whose Raft node is running but is not talking to peers yet.
 pub struct Participant {
     pub core: Core,
+    pub mirror: Arc<JournalMirror>,
     pub were_customers_damaged: bool,
+    discovery: Arc<dyn Discovery>,
     /// Set once this process has journaled its start. No peer is contacted before then.
     hello: watch::Sender<Option<Hello>>,
     admissions: watch::Receiver<u64>,
@@ -53,10 +56,12 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
     let clock = &providers.clock;
     let network = &providers.network;
     let disk = &providers.disk;
-    let mut identity = folder.identity;
-    let journal = folder.journal;
-    let db = folder.state;
-    let time = folder.time;
+    let DataDir {
+        mut identity,
+        journal,
+        state: db,
+        time,
+    } = folder;
     let state = db.reader();
     let hybrid_clock = HybridClock::from_journal(identity.lane, &journal, time.machine())?;
     let incarnation = new_incarnation(providers.random.as_ref());
@@ -69,21 +74,31 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
         hello: hello.subscribe(),
         incarnations: incarnations.clone(),
     };
-    let rpc = RpcClient::new(network.clone(), clock.clone(), Some(introduction));
-    let address_book = Arc::new(AddressBook::open(disk.clone(), network.clone()));
+    let rpc = RpcClient::new(providers, Some(introduction));
+    let address_book = Arc::new(AddressBook::open(providers));
     let router = Router::new(rpc.clone(), clock.clone(), network.local_peer());
     let custody = Custody::open(disk.clone(), state.applied_index()?)?;
-    let config = consensus_config(&identity, incarnation, &address_book, &custody);
+    let config = consensus_config(parts, &identity, incarnation, &address_book, &custody);
     let (admitted, admissions) = watch::channel(0);
-    let consensus = start_consensus(parts, config, db, &router, &hybrid_clock, admitted).await?;
+    let machine = Box::new(StoreStateMachine {
+        hybrid_clock: hybrid_clock.clone(),
+        key: parts.key.clone(),
+        admissions: admitted,
+    });
+    let transport = Arc::new(RaftTransport(router.clone()));
+    let consensus =
+        Consensus::start(config, disk.clone(), clock.clone(), db, machine, transport).await?;
     let defer_elections = consensus.defers_elections();
-    let proposer = Proposer::new(
-        consensus.clone(),
-        router.clone(),
-        custody.clone(),
-        parts,
-        &identity,
-    );
+    let proposer = Proposer {
+        consensus: consensus.clone(),
+        router: router.clone(),
+        custody: custody.clone(),
+        clock: clock.clone(),
+        store: identity.store,
+        lane: identity.lane,
+        key: parts.key.clone(),
+    };
+
     found_again_if_needed(&mut identity, &journal, &consensus, &address_book, &custody)?;
     if identity.founding {
         create_store(&identity, parts.supports, network, &consensus, &proposer).await?;
@@ -137,6 +152,8 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
     core.refresh_head_office();
     opening::note_start(&core)?;
     Ok(Participant {
+        mirror: JournalMirror::new(&core),
+        discovery: parts.discovery.clone(),
         core,
         were_customers_damaged,
         hello,
@@ -147,10 +164,7 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
 
 fn fork_check(identity: &Identity, journal: &storage::Journal) -> ForkCheck {
     let journal = journal.clone();
-    let admission = identity.certificate.as_ref().map(|it| &it.admission);
-    let predecessor = admission
-        .filter(|it| it.succession.is_some())
-        .map(|it| it.sponsor);
+    let predecessor = identity.predecessor();
 
     // This machine has given way to its predecessor, so its own branch is no reason to stop that lane too.
     Box::new(move |lane, started| {
@@ -161,33 +175,8 @@ fn fork_check(identity: &Identity, journal: &storage::Journal) -> ForkCheck {
     })
 }
 
-/// Starts this lane's Raft node.
-async fn start_consensus(
-    parts: &ReplicaDeps,
-    mut config: ConsensusConfig,
-    state: StateDb,
-    router: &Arc<Router>,
-    hybrid_clock: &Arc<HybridClock>,
-    admissions: watch::Sender<u64>,
-) -> Result<Consensus, LaneError> {
-    config.limits = parts.log_limits;
-    config.timing = parts.timeouts.raft.clone();
-    let started = Consensus::start(
-        config,
-        parts.providers.disk.clone(),
-        parts.providers.clock.clone(),
-        state,
-        Box::new(state_machine::StoreStateMachine {
-            hybrid_clock: hybrid_clock.clone(),
-            key: parts.key.clone(),
-            admissions,
-        }),
-        Arc::new(RaftTransport(router.clone())),
-    );
-    Ok(started.await?)
-}
-
 fn consensus_config(
+    parts: &ReplicaDeps,
     identity: &Identity,
     incarnation: ledger::Incarnation,
     address_book: &AddressBook,
@@ -199,35 +188,34 @@ fn consensus_config(
     let promises = custody.promises();
 
     let mut config = ConsensusConfig::new(identity.store.to_string(), unused_id);
+    config.limits = parts.log_limits;
+    config.timing = parts.timeouts.raft.clone();
     config.newest_epoch = promises.newest;
     config.defer_elections = promises.deposited.is_some();
     config.defer_if_only_voter = !address_book.members().is_empty();
     config
 }
 
-/// The parts of the lane that the cluster tasks need in order to serve peers.
-pub struct ClusterDeps {
+/// The running parts of the lane that the replica's tasks use.
+#[derive(Clone)]
+pub struct Host {
+    pub journal: JournalWriter,
+    /// The journal head right after this process journaled its start.
+    pub started: watch::Receiver<Option<Head>>,
     pub application: Arc<dyn Application>,
-    pub mirror: Arc<JournalMirror>,
-    pub register: JournalWriter,
+    /// Holds `None` until the store is enrolled.
+    pub hq_sync: watch::Receiver<Option<HqSync>>,
 }
 
 /// Starts the tasks that talk to peers and track membership. `started` is the journal head right after this
 /// process journaled its start.
-pub fn start(
-    participant: Participant,
-    parts: &ReplicaDeps,
-    started: Head,
-    deps: ClusterDeps,
-    tasks: &mut Tasks,
-) {
-    let core = participant.core;
-    let ClusterDeps {
-        application,
+pub fn start(participant: Participant, started: Head, host: Host, tasks: &mut Tasks) {
+    let Participant {
+        core,
         mirror,
-        register,
-    } = deps;
-
+        discovery,
+        ..
+    } = participant;
     let lane = core.identity.lane;
     let started = SignedHead::sign(core.identity.store, lane, started, core.key.as_ref());
     participant.hello.send_replace(Some(Hello {
@@ -238,11 +226,11 @@ pub fn start(
 
     let handlers = RpcHandlers {
         core: core.clone(),
-        application,
+        application: host.application,
         started,
         digest: Default::default(),
     };
-    tasks.spawn(rpc_server::serve(core.network.clone(), Arc::new(handlers)));
+    tasks.spawn(rpc_server::serve(Arc::new(handlers)));
     let members = MembershipTracker {
         core: core.clone(),
         mirror: mirror.clone(),
@@ -269,14 +257,11 @@ pub fn start(
     tasks.spawn(opening::run(core.clone()));
     tasks.spawn(raft_log::run(core.clone()));
     tasks.spawn(Custodian { core: core.clone() }.consult_witness());
-    tasks.spawn(replay::run(core.clone(), register));
+    tasks.spawn(replay::run(core.clone(), host.journal));
 
     tasks.spawn(heartbeat::withdraw_on_fault(core.clone(), mirror));
-    tasks.spawn(members::announce_lane(
-        core.clone(),
-        parts.discovery.clone(),
-    ));
-    tasks.spawn(members::discover_peers(core, parts.discovery.clone()));
+    tasks.spawn(members::announce_lane(core.clone(), discovery.clone()));
+    tasks.spawn(members::discover_peers(core, discovery));
 }
 
 /// Generates a random id for this process. The id distinguishes this process from one started from a clone of

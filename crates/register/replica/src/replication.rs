@@ -33,7 +33,7 @@ pub fn start(
         replicas: mirror.progress(),
         committed_seq: committed_seq.clone(),
     };
-    tasks.spawn(offers().offer_own_entries(core.journal.subscribe()));
+    tasks.spawn(offers().offer_own_entries());
     tasks.spawn(offers().offer_overdue_replicas());
     let fork_rescue_task = ForkRescue {
         core: core.clone(),

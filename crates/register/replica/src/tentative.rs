@@ -26,7 +26,7 @@ use ledger::{
     Table, TableError, Tables, TentativeBook, TentativeState, TentativeTables,
 };
 use model::BusinessDay;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use providers::{SharedClock, SharedDisk, timeout};
 use storage::{CustomerDb, Journal, StateReader, StorageError};
 use tokio::sync::{Notify, watch};
@@ -171,10 +171,6 @@ impl Shared {
         })
     }
 
-    fn overlay(&self) -> MutexGuard<'_, Arc<Overlay>> {
-        self.overlay.lock()
-    }
-
     /// Updates and returns the overlay for the given committed state. Updates that are too expensive to do
     /// during a read are skipped.
     fn catch_up(
@@ -184,7 +180,7 @@ impl Shared {
     ) -> Result<Arc<Overlay>, TableError> {
         let journal = &self.journal;
         let own = self.own;
-        let mut overlay = self.overlay();
+        let mut overlay = self.overlay.lock();
         if overlay.is_stale(applied_index) {
             let fresh = Overlay::empty(self.own, &self.verifier, applied_index, applied)?;
             let is_quick = pending(journal, &fresh.state, |_| true) <= inline_limit(journal);
@@ -212,7 +208,7 @@ impl Shared {
 
     /// Rebuilds the overlay if that is too expensive for readers to do inline.
     fn rebuild_if_behind(&self) -> Result<(), LaneError> {
-        if self.overlay().is_cheap_to_rebuild(&self.journal) {
+        if self.overlay.lock().is_cheap_to_rebuild(&self.journal) {
             return Ok(());
         }
         let is_behind = self.read(|tables| {
@@ -224,14 +220,14 @@ impl Shared {
             )?;
             if fresh.is_cheap_to_rebuild(&self.journal) {
                 // The pending entries are few enough for a reader to apply, and most readers do not need them.
-                *self.overlay() = Arc::new(fresh);
+                *self.overlay.lock() = Arc::new(fresh);
                 return Ok(false);
             }
             tables.overlay().map(|_| tables.is_behind())
         })??;
         if is_behind {
             let overlay = Overlay::build(self.own, &self.verifier, &self.journal, &self.state)?;
-            *self.overlay() = Arc::new(overlay);
+            *self.overlay.lock() = Arc::new(overlay);
         }
         Ok(())
     }
@@ -334,9 +330,9 @@ impl Overlay {
         while let Some(next) = self.state.next(lane).filter(|next| *next < end)
             && self.state.entry_count() < OVERLAY_ENTRIES_MAX
         {
-            let count = usize::try_from(PAGE_ENTRIES.min(end - next)).expect("a page at most");
+            let count = PAGE_ENTRIES.min(end - next) as usize;
             let entries = journal.read_cached(lane, next, count, PAGE_BYTES);
-            if let Err(storage::StorageError::SegmentMissing(_)) = entries {
+            if let Err(StorageError::SegmentMissing(_)) = entries {
                 // The state is catching up with entries that the store has sealed.
                 break;
             }
@@ -428,16 +424,9 @@ impl LaneTables<'_> {
         {
             return Ok(false);
         }
-        self.has_only_cart_edits()
-    }
 
-    fn has_only_cart_edits(&self) -> Result<bool, TableError> {
         let mut edits = self.reader.cart_edits.lock();
-        let journal = &self.reader.journal;
-        Ok(
-            edits.are_all_that_is_pending(journal, self.applied_index, self.applied)?
-                && edits.covers(journal),
-        )
+        edits.are_all_that_is_pending(&self.reader.journal, self.applied_index, self.applied)
     }
 
     fn tentative<T>(
@@ -518,7 +507,8 @@ async fn run_worker(reader: Weak<Shared>, mut closed: oneshot::Receiver<()>, clo
         pause = PAUSE_MIN.max((clock.monotonic_time() - began) * PAUSE_PER_WORK);
 
         let journal = &shared.journal;
-        if shared.changes.may_be_outdated(journal) || !shared.overlay().is_cheap_to_rebuild(journal)
+        if shared.changes.may_be_outdated(journal)
+            || !shared.overlay.lock().is_cheap_to_rebuild(journal)
         {
             continue;
         }
@@ -538,35 +528,21 @@ async fn run_worker(reader: Weak<Shared>, mut closed: oneshot::Receiver<()>, clo
 
 #[cfg(test)]
 mod tests {
-    use model::StockEvent;
     use std::collections::BTreeMap;
 
     use futures::executor::block_on;
-    use ledger::{CLUSTER_VERSION, EntryBody, Fact, Head, Hlc, Proposal, StoreId, apply};
-    use model::{Event, LocalTime, StockOperation};
-    use storage::{FileDisk, StateDb};
+    use ledger::{Fact, Head, Hlc, Proposal};
+    use model::{Event, LocalTime, StockEvent, StockOperation};
+    use storage::StateDb;
     use tempfile::TempDir;
 
     use super::*;
+    use crate::base::fixtures::{
+        OWN, PEER, STORE, commit, create_store, next_entry, temporary_disk,
+    };
     use crate::base::manual_clock::ManualClock;
 
-    const STORE: StoreId = StoreId([1; 16]);
-    const OWN: LaneId = LaneId([2; 16]);
-    const PEER: LaneId = LaneId([3; 16]);
-
     const MANY: u64 = 2 * INLINE_ENTRIES_MAX;
-
-    fn entry_after(lane: LaneId, head: Head, fact: Fact) -> Entry {
-        Entry::from_body(&EntryBody {
-            v: CLUSTER_VERSION,
-            store: STORE,
-            lane,
-            seq: head.next_seq,
-            prev: head.hash,
-            hlc: Hlc::default(),
-            fact,
-        })
-    }
 
     /// A lane whose committed state the test advances manually.
     struct Fixture {
@@ -581,14 +557,25 @@ mod tests {
     impl Fixture {
         fn new() -> Fixture {
             let mut fixture = Fixture::before_admission(OWN);
-            fixture.admit_peer();
+            fixture.apply(&Proposal::Invite {
+                invitation: 1,
+                code_hash: [1; 32],
+                expires_ms: 1,
+                by: OWN,
+            });
+            fixture.apply(&Proposal::Admit {
+                invitation: 1,
+                lane: PEER,
+                lane_name: "Lane 2".to_owned(),
+                peer: "peer-2".to_owned(),
+                now_ms: 0,
+            });
             fixture
         }
 
         /// Returns the view of `lane` on a store that consists of [`OWN`].
         fn before_admission(lane: LaneId) -> Fixture {
-            let folder = tempfile::tempdir().unwrap();
-            let disk: SharedDisk = Arc::new(FileDisk::new(folder.path().join("lane")).unwrap());
+            let (_folder, disk) = temporary_disk();
             let (journal, _) = Journal::open(disk.clone(), STORE).unwrap();
             let (state, _) = StateDb::open(disk.clone()).unwrap();
             let clock = ManualClock::at(0);
@@ -611,44 +598,15 @@ mod tests {
                 state,
                 index: 0,
                 heads: BTreeMap::new(),
-                _folder: folder,
+                _folder,
             };
-            fixture.apply(&Proposal::CreateStore {
-                store: STORE,
-                name: "Corner shop".to_owned(),
-                lane: OWN,
-                lane_name: "Lane 1".to_owned(),
-                peer: "peer-1".to_owned(),
-                supports: CLUSTER_VERSION,
-            });
+            fixture.apply(&create_store());
             fixture
-        }
-
-        fn admit_peer(&mut self) {
-            self.apply(&Proposal::Invite {
-                invitation: 1,
-                code_hash: [1; 32],
-                expires_ms: 1,
-                by: OWN,
-            });
-            self.apply(&Proposal::Admit {
-                invitation: 1,
-                lane: PEER,
-                lane_name: "Lane 2".to_owned(),
-                peer: "peer-2".to_owned(),
-                now_ms: 0,
-            });
         }
 
         fn apply(&mut self, command: &Proposal) {
             self.index += 1;
-            let index = self.index;
-            let applied = self.state.writer.transaction(|state| {
-                apply(state, index, command)?;
-                state.set_applied_index(index)?;
-                Ok::<_, LaneError>(())
-            });
-            applied.unwrap();
+            commit(&mut self.state, self.index, command);
         }
 
         fn ingest(&mut self, entries: Vec<Entry>) {
@@ -659,10 +617,7 @@ mod tests {
         fn stock_entries(&mut self, lane: LaneId, count: u64) -> Vec<Entry> {
             let head = self.heads.entry(lane).or_default();
             let entries = (0..count).map(|_| {
-                let at = LocalTime {
-                    unix_ms: 0,
-                    offset_minutes: 0,
-                };
+                let at = LocalTime::utc(0);
                 let event = Event::Stock(StockEvent::StockMoved {
                     item: "tv".into(),
                     code: "tv".to_owned(),
@@ -675,16 +630,11 @@ mod tests {
                     by: "103".into(),
                     at,
                 });
-                let entry = entry_after(
-                    lane,
-                    *head,
-                    Fact::Register {
-                        event,
-                        request: None,
-                    },
-                );
-                *head = entry.check_follows(STORE, head).unwrap();
-                entry
+                let fact = Fact::Register {
+                    event,
+                    request: None,
+                };
+                next_entry(lane, head, Hlc::default(), fact)
             });
             entries.collect()
         }
@@ -751,12 +701,9 @@ mod tests {
             succession: None,
         };
         let key = ledger::Ed25519LaneKey::from_secret(&[1; 32]).unwrap();
-        let first = entry_after(
-            PEER,
-            Head::default(),
-            Fact::Admitted(Box::new(admission.sign(&key, None))),
-        );
-        let head = first.check_follows(STORE, &Head::default()).unwrap();
+        let fact = Fact::Admitted(Box::new(admission.sign(&key, None)));
+        let mut head = Head::default();
+        let first = next_entry(PEER, &mut head, Hlc::default(), fact);
 
         for reader in [OWN, PEER] {
             let mut fixture = Fixture::before_admission(reader);
@@ -812,11 +759,11 @@ mod tests {
 
     #[test]
     fn skipped_replicas_are_retried_even_if_the_state_does_not_advance() {
-        for (count, at_once) in [(5, (5, false)), (2 * INLINE_ENTRIES_MAX, (0, true))] {
+        for (count, at_once) in [(5, (5, false)), (MANY, (0, true))] {
             let mut fixture = Fixture::new();
             assert_eq!(fixture.stock(), (0, false));
             fixture.write(PEER, count);
-            Arc::make_mut(&mut fixture.reader.0.overlay()).skip_lane(PEER);
+            Arc::make_mut(&mut fixture.reader.0.overlay.lock()).skip_lane(PEER);
             assert_eq!(fixture.stock(), at_once);
             fixture.reader.0.rebuild_if_behind().unwrap();
             assert_eq!(fixture.stock(), (count, false));
@@ -828,11 +775,11 @@ mod tests {
     fn a_pending_change_set_stays_visible_when_the_committed_state_changes() {
         let mut fixture = Fixture::new();
         let mut rename = |lane: LaneId, number: u32, ids: &[&str]| {
-            let name = format!("by {number}");
             let department = |id: &&str| {
-                let id = (*id).into();
-                let name = name.clone();
-                catalog::Record::Department(catalog::Department { id, name })
+                catalog::Record::Department(catalog::Department {
+                    id: (*id).into(),
+                    name: format!("by {number}"),
+                })
             };
             let edit = ledger::Edit::new("101", ids.iter().map(department).collect());
             let prepared = fixture
@@ -840,7 +787,7 @@ mod tests {
                 .view(|store| store.prepare_change_set(edit, number, 5));
             let set = prepared.unwrap().unwrap();
             let head = fixture.heads.entry(lane).or_default();
-            entry_after(lane, *head, Fact::ChangeSet(Box::new(set)))
+            next_entry(lane, head, Hlc::default(), Fact::ChangeSet(Box::new(set)))
         };
         let own = rename(OWN, 1, &["a", "b"]);
         let remote = rename(PEER, 2, &["b", "c"]);
@@ -874,7 +821,7 @@ mod tests {
     fn a_price_lookup_applies_no_pending_entries() {
         let mut fixture = Fixture::new();
         fixture.write(OWN, 1);
-        let taken = |fixture: &Fixture| fixture.reader.0.overlay().state.next(OWN);
+        let taken = |fixture: &Fixture| fixture.reader.0.overlay.lock().state.next(OWN);
         let before = taken(&fixture);
         let read = fixture.reader.read(|tables| {
             let store = StoreView::new(tables);

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use itertools::Itertools;
 use serde_json::{Value, json};
 
 use crate::{REQUEST, RESPONSE, random_bytes};
@@ -66,14 +67,12 @@ pub(crate) fn decode_form_fields(value: &mut Value) {
         value["AdditionalResponse"] =
             json!(form_field(form, "refusalReason").or_else(|| form_field(form, "message")));
     }
-    if let Some(form) = value["Text"]
-        .as_str()
-        .filter(|form| form_field(form, "key").is_some())
+    if let Some(form) = value["Text"].as_str()
+        && form_field(form, "key").is_some()
     {
-        let parts: Vec<String> = ["name", "value"]
+        let mut parts = ["name", "value"]
             .into_iter()
-            .filter_map(|name| form_field(form, name))
-            .collect();
+            .filter_map(|name| form_field(form, name));
         value["Text"] = json!(parts.join(" "));
     }
     match value {

@@ -78,11 +78,7 @@ fn m22_a_lost_response_over_tls_charges_once() {
 #[test]
 fn m22_a_wrong_name_root_or_key_is_explained() {
     let (simulator, config) = start_simulator();
-    let AdyenConfig {
-        passphrase,
-        root_certificate,
-        ..
-    } = start_simulator().1;
+    let other = start_simulator().1;
     let check = |terminal: Terminal, expected: &str| {
         let error = terminal.login(TIME, "1").unwrap_err().to_string();
         assert!(
@@ -98,28 +94,14 @@ fn m22_a_wrong_name_root_or_key_is_explained() {
         terminal(&simulator, NAME, &config).with_transport(None),
         "TLS",
     );
-    check(
-        terminal(
-            &simulator,
-            NAME,
-            &AdyenConfig {
-                root_certificate,
-                ..config.clone()
-            },
-        ),
-        "peer certificate",
-    );
-    check(
-        terminal(
-            &simulator,
-            NAME,
-            &AdyenConfig {
-                passphrase,
-                ..config
-            },
-        ),
-        "Crypto error",
-    );
+
+    let mut wrong_root = config.clone();
+    wrong_root.root_certificate = other.root_certificate;
+    check(terminal(&simulator, NAME, &wrong_root), "peer certificate");
+
+    let mut wrong_key = config;
+    wrong_key.passphrase = other.passphrase;
+    check(terminal(&simulator, NAME, &wrong_key), "Crypto error");
 }
 
 #[test]

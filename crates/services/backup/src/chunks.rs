@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::BackupError;
+use crate::{BackupError, Result};
 
 const CHUNK_BYTES_AVERAGE: u32 = 256 * 1024;
 /// The last record may take a chunk over this size.
@@ -29,7 +29,7 @@ pub(crate) struct Chunk {
     pub compressed: Vec<u8>,
 }
 
-pub(crate) fn compress(plain: &[u8]) -> Result<Vec<u8>, BackupError> {
+pub(crate) fn compress(plain: &[u8]) -> Result<Vec<u8>> {
     let mut compressed =
         zstd::bulk::compress(plain, COMPRESSION_LEVEL).map_err(BackupError::failed)?;
     compressed.shrink_to_fit();
@@ -45,7 +45,7 @@ pub struct BackupChunker {
 
 impl BackupChunker {
     /// Appends a record. `key` identifies it from one backup to the next.
-    pub fn push(&mut self, key: &[u8], record: &impl Serialize) -> Result<(), BackupError> {
+    pub fn push(&mut self, key: &[u8], record: &impl Serialize) -> Result<()> {
         let start = self.open.len();
         cbor4ii::serde::to_writer(&mut self.open, record).map_err(BackupError::failed)?;
         let [a, b, c, d, ..] = *blake3::hash(key).as_bytes();
@@ -56,7 +56,7 @@ impl BackupChunker {
         Ok(())
     }
 
-    fn cut(&mut self) -> Result<(), BackupError> {
+    fn cut(&mut self) -> Result<()> {
         if !self.open.is_empty() {
             let plain = [&[ARRAY_START], &self.open[..], &[ARRAY_END]].concat();
             let hash = blake3::hash(&plain).into();
@@ -67,7 +67,7 @@ impl BackupChunker {
         Ok(())
     }
 
-    pub(crate) fn finish(mut self) -> Result<Vec<Chunk>, BackupError> {
+    pub(crate) fn finish(mut self) -> Result<Vec<Chunk>> {
         self.cut()?;
         Ok(self.chunks)
     }

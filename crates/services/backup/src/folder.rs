@@ -9,17 +9,17 @@ use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use crate::{BackupError, BlobStore, RecoveryKey};
+use crate::{BackupError, BlobStore, RecoveryKey, Result};
 
 /// The folder that holds all vaults at a destination.
 pub const BACKUP_FOLDER: &str = "lanemesh-backups";
 /// A temporary file of this age was left by an interrupted backup.
-const ABANDONED_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
+const ABANDONED_AFTER: Duration = Duration::from_hours(24);
 
 /// Blobs are spread over subfolders by their last character, because FAT32 limits the size of a folder.
 pub struct FolderBlobs(PathBuf);
 
-fn classify(path: &Path, error: &io::Error) -> BackupError {
+fn classify(path: &Path, error: io::Error) -> BackupError {
     match error.kind() {
         ErrorKind::NotFound => BackupError::Absent(path.display().to_string()),
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => BackupError::Full,
@@ -47,24 +47,24 @@ fn ensure_folder(path: &Path) -> io::Result<()> {
 
 impl FolderBlobs {
     /// Makes `destination` ready for backups. Its parent must exist.
-    pub fn prepare(destination: &Path) -> Result<(), BackupError> {
+    pub fn prepare(destination: &Path) -> Result<()> {
         ensure_folder(destination)
             .and_then(|()| ensure_folder(&destination.join(BACKUP_FOLDER)))
-            .map_err(|error| classify(destination, &error))
+            .map_err(|error| classify(destination, error))
     }
 
     /// Opens the vault of `key` at a prepared destination for writing, and creates it if necessary.
-    pub fn create(destination: &Path, key: &RecoveryKey) -> Result<FolderBlobs, BackupError> {
+    pub fn create(destination: &Path, key: &RecoveryKey) -> Result<FolderBlobs> {
         let vault = FolderBlobs(destination.join(BACKUP_FOLDER).join(key.vault_name()));
         ensure_folder(&vault.0)
             .and_then(|()| vault.remove_abandoned_files())
-            .map_err(|error| classify(destination, &error))?;
+            .map_err(|error| classify(destination, error))?;
         Ok(vault)
     }
 
     /// Opens an existing vault without writing. `path` is a destination, its [`BACKUP_FOLDER`] or the vault.
-    pub fn open(path: &Path, key: &RecoveryKey) -> Result<FolderBlobs, BackupError> {
-        path.read_dir().map_err(|error| classify(path, &error))?;
+    pub fn open(path: &Path, key: &RecoveryKey) -> Result<FolderBlobs> {
+        path.read_dir().map_err(|error| classify(path, error))?;
         let places = [BACKUP_FOLDER, "", ".."].map(|place| path.join(place).join(key.vault_name()));
         let found = places.into_iter().find(|place| place.is_dir());
         found.map(FolderBlobs).ok_or(BackupError::NoBackup)
@@ -113,25 +113,25 @@ impl FolderBlobs {
     }
 
     /// Tells a missing blob, which is `None`, from a missing drive.
-    fn optional<T>(&self, result: io::Result<T>) -> Result<Option<T>, BackupError> {
+    fn optional<T>(&self, result: io::Result<T>) -> Result<Option<T>> {
         match result {
             Ok(value) => Ok(Some(value)),
             Err(error) if error.kind() == ErrorKind::NotFound && self.0.is_dir() => Ok(None),
-            Err(error) => Err(classify(&self.0, &error)),
+            Err(error) => Err(classify(&self.0, error)),
         }
     }
 }
 
 impl BlobStore for FolderBlobs {
-    fn list(&self) -> Result<BTreeSet<String>, BackupError> {
-        self.names().map_err(|error| classify(&self.0, &error))
+    fn list(&self) -> Result<BTreeSet<String>> {
+        self.names().map_err(|error| classify(&self.0, error))
     }
 
-    fn get(&self, name: &str) -> Result<Option<Vec<u8>>, BackupError> {
+    fn get(&self, name: &str) -> Result<Option<Vec<u8>>> {
         self.optional(fs::read(self.subfolder(name).join(name)))
     }
 
-    fn put(&self, name: &str, bytes: &[u8]) -> Result<(), BackupError> {
+    fn put(&self, name: &str, bytes: &[u8]) -> Result<()> {
         // Two lanes may write the same segment at once.
         let unique = SystemTime::UNIX_EPOCH
             .elapsed()
@@ -140,11 +140,11 @@ impl BlobStore for FolderBlobs {
         let temporary = self.0.join(format!("{name}.{unique:x}.tmp"));
         self.write(name, &temporary, bytes).map_err(|error| {
             let _ = fs::remove_file(&temporary);
-            classify(&self.0, &error)
+            classify(&self.0, error)
         })
     }
 
-    fn remove(&self, name: &str) -> Result<(), BackupError> {
+    fn remove(&self, name: &str) -> Result<()> {
         let path = self.subfolder(name).join(name);
         self.optional(fs::remove_file(&path).and_then(|()| sync_parent(&path)))
             .map(drop)

@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 
+use itertools::Itertools;
 use providers::Random;
 use serde::{Deserialize, Serialize};
 
@@ -49,7 +50,9 @@ impl RecoveryKey {
         let digits = [&self.0[..], &self.check_digits()].concat();
         let letter = |digit: &u8| char::from(ALPHABET[usize::from(*digit)]);
         let groups = digits.chunks(GROUP_LENGTH);
-        Vec::from_iter(groups.map(|group| String::from_iter(group.iter().map(letter)))).join("-")
+        groups
+            .map(|group| group.iter().map(letter).join(""))
+            .join("-")
     }
 
     pub(crate) fn derive(&self, context: &'static str) -> [u8; 32] {

@@ -32,6 +32,8 @@ pub use key::{RecoveryKey, RecoveryKeyError};
 pub use vault::{BackupCheck, BackupHeader, BackupListing, BackupManifest, Vault, segment_address};
 pub use writer::{BackupWriter, WrittenBackup};
 
+type Result<T, E = BackupError> = std::result::Result<T, E>;
+
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BackupError {
     #[error("{0} is not available: plug in the drive or connect the folder, and try again")]

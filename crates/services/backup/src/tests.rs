@@ -32,12 +32,7 @@ fn memory() -> (Arc<MemoryBlobs>, Vault) {
 }
 
 /// `day` counts from January 1, 1970.
-fn begin(
-    vault: &Vault,
-    lane: LaneId,
-    day: u64,
-    rows: BackupChunker,
-) -> Result<BackupWriter<'_>, BackupError> {
+fn begin(vault: &Vault, lane: LaneId, day: u64, rows: BackupChunker) -> Result<BackupWriter<'_>> {
     let unix_ms = day * 86_400_000 + 72_000_000;
     let header = BackupHeader {
         store: StoreId([9; 16]),
@@ -45,10 +40,7 @@ fn begin(
         lane,
         lane_name: String::new(),
         created_ms: unix_ms,
-        created_at: LocalTime {
-            unix_ms,
-            offset_minutes: 0,
-        },
+        created_at: LocalTime::utc(unix_ms),
         applied_index: day,
         heads: BTreeMap::new(),
         hq: None,
@@ -69,14 +61,20 @@ fn rows_of(day: u64) -> BackupChunker {
 }
 
 /// Backs up one row and one segment that depend on the day, and prunes.
-fn back_up(vault: &Vault, lane: LaneId, day: u64) -> Result<WrittenBackup, BackupError> {
-    let mut writer = begin(vault, lane, day, rows_of(day))?;
+fn back_up(vault: &Vault, day: u64) -> Result<WrittenBackup> {
+    let mut writer = begin(vault, LANE, day, rows_of(day))?;
     let address = [day as u8; 32];
     if !writer.reuse_segment(&address) {
         writer.write_segment(&address, Some(&address))?;
     }
     let written = writer.commit()?;
-    vault.prune(&[lane]).map(|()| written)
+    vault.prune(&[LANE]).map(|()| written)
+}
+
+fn back_up_on(vault: &Vault, days: impl IntoIterator<Item = u64>) {
+    for day in days {
+        back_up(vault, day).unwrap();
+    }
 }
 
 /// Checks the contents of every generation, and returns their days, newest first.
@@ -126,15 +124,15 @@ impl FailingDrive {
 }
 
 impl BlobStore for FailingDrive {
-    fn list(&self) -> Result<BTreeSet<String>, BackupError> {
+    fn list(&self) -> Result<BTreeSet<String>> {
         self.blobs.list()
     }
 
-    fn get(&self, name: &str) -> Result<Option<Vec<u8>>, BackupError> {
+    fn get(&self, name: &str) -> Result<Option<Vec<u8>>> {
         self.blobs.get(name)
     }
 
-    fn put(&self, name: &str, bytes: &[u8]) -> Result<(), BackupError> {
+    fn put(&self, name: &str, bytes: &[u8]) -> Result<()> {
         let write_half = || self.blobs.put(name, &bytes[..bytes.len() / 2]);
         match self.has_failed().then_some(self.fault) {
             None => self.blobs.put(name, bytes),
@@ -144,7 +142,7 @@ impl BlobStore for FailingDrive {
         }
     }
 
-    fn remove(&self, name: &str) -> Result<(), BackupError> {
+    fn remove(&self, name: &str) -> Result<()> {
         if self.has_failed() {
             Err(BackupError::Full)
         } else {
@@ -160,14 +158,14 @@ fn a_failure_at_any_step_is_reported_and_loses_nothing() {
     for fault in [Fault::PowerCut, Fault::TornWrite, Fault::Lie] {
         for at_step in 0..=STEPS {
             let (blobs, vault) = memory();
-            (0..14).for_each(|day| assert!(back_up(&vault, LANE, day).is_ok()));
+            back_up_on(&vault, 0..14);
             let drive = FailingDrive {
                 blobs: blobs.clone(),
                 fault,
                 at_step,
                 steps: AtomicUsize::new(0),
             };
-            let result = back_up(&Vault::new(Arc::new(drive), &key(1)), LANE, 14);
+            let result = back_up(&Vault::new(Arc::new(drive), &key(1)), 14);
             assert_eq!(result.is_ok(), at_step == STEPS, "{fault:?} at {at_step}");
             let oldest = u64::from(at_step > 3);
             let newest = 13 + u64::from(at_step > 2);
@@ -175,7 +173,7 @@ fn a_failure_at_any_step_is_reported_and_loses_nothing() {
                 restorable_days(&vault),
                 Vec::from_iter((oldest..=newest).rev())
             );
-            back_up(&vault, LANE, 14).unwrap();
+            back_up_on(&vault, [14]);
             assert_eq!(restorable_days(&vault), Vec::from_iter((1..=14).rev()));
             assert_eq!(blobs.contents().len(), 14 + 14 + 15, "nothing is left over");
         }
@@ -185,7 +183,7 @@ fn a_failure_at_any_step_is_reported_and_loses_nothing() {
 #[test]
 fn fourteen_days_twelve_months_and_all_segments_are_kept() {
     let (_, vault) = memory();
-    (0..=415).for_each(|day| assert!(back_up(&vault, LANE, day).is_ok()));
+    back_up_on(&vault, 0..=415);
     let month_ends = [395, 364, 333, 303, 272, 242, 211, 180, 150, 119, 89];
     assert_eq!(
         restorable_days(&vault),
@@ -193,9 +191,7 @@ fn fourteen_days_twelve_months_and_all_segments_are_kept() {
     );
     assert!((0..=255).all(|day| vault.segment(&[day; 32]).unwrap().is_some()));
     // A wrong clock costs one daily generation each time, and the last backup is still listed first.
-    for day in [30_000, 3] {
-        back_up(&vault, LANE, day).unwrap();
-    }
+    back_up_on(&vault, [30_000, 3]);
     assert_eq!(
         restorable_days(&vault)[..14],
         Vec::from_iter([3, 30_000].into_iter().chain((404..=415).rev()))
@@ -207,12 +203,10 @@ fn a_lane_prunes_another_lanes_blobs_only_after_it_has_left() {
     let (blobs, vault) = memory();
     let mut slow = begin(&vault, OTHER_LANE, 0, rows_of(0)).unwrap();
     slow.write_chunk().unwrap();
-    (0..400)
-        .step_by(20)
-        .for_each(|day| assert!(back_up(&vault, LANE, day).is_ok()));
+    back_up_on(&vault, (0..400).step_by(20));
     slow.commit().unwrap();
     assert_eq!(restorable_days(&vault).last(), Some(&0));
-    back_up(&vault, LANE, 400).unwrap();
+    back_up_on(&vault, [400]);
     vault.prune(&[LANE, OTHER_LANE]).unwrap();
     assert!(
         !blobs
@@ -224,11 +218,9 @@ fn a_lane_prunes_another_lanes_blobs_only_after_it_has_left() {
 
 #[test]
 fn a_changed_swapped_or_missing_blob_is_detected_and_rewritten() {
-    for (index, tampering) in
-        (0..3).flat_map(|index| [(index, "flip"), (index, "swap"), (index, "remove")])
-    {
+    for (index, tampering) in itertools::iproduct!(0..3, ["flip", "swap", "remove"]) {
         let (blobs, vault) = memory();
-        back_up(&vault, LANE, 0).unwrap();
+        back_up_on(&vault, [0]);
         let all = Vec::from_iter(blobs.contents().clone());
         let (name, mut bytes) = all[index].clone();
         assert!(!bytes.windows(6).any(|it| it == b"secret"));
@@ -245,7 +237,7 @@ fn a_changed_swapped_or_missing_blob_is_detected_and_rewritten() {
             "{tampering} {name}"
         );
         for _ in 0..writer::SEGMENT_CHECK_PERIOD {
-            back_up(&vault, LANE, 0).unwrap();
+            back_up_on(&vault, [0]);
         }
         assert_eq!(
             (restorable_days(&vault), check().damaged.len()),
@@ -257,7 +249,7 @@ fn a_changed_swapped_or_missing_blob_is_detected_and_rewritten() {
 #[test]
 fn a_wrong_key_reads_and_removes_nothing() {
     let (blobs, vault) = memory();
-    back_up(&vault, LANE, 0).unwrap();
+    back_up_on(&vault, [0]);
     let stranger = Vault::new(blobs, &key(2));
     assert!(restorable_days(&stranger).is_empty() && stranger.prune(&[LANE]).is_err());
     assert_eq!(stranger.segment(&[0; 32]), Ok(None));
@@ -293,7 +285,7 @@ fn two_stores_share_a_drive_and_neither_fills_its_mount_point() {
             Arc::new(FolderBlobs::create(&drive, &key(seed)).unwrap()),
             &key(seed),
         );
-        back_up(&vault, LANE, seed.into()).unwrap();
+        back_up_on(&vault, [seed.into()]);
         vault
     });
     let interrupted = begin(&vaults[0], LANE, 5, rows_of(5)).unwrap();

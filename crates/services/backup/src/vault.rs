@@ -12,7 +12,7 @@ use model::{LaneId, LocalTime, StoreId};
 use serde::{Deserialize, Serialize};
 use serde_bytes::{ByteArray, ByteBuf};
 
-use crate::{BackupError, BackupRow, BlobStore, RecoveryKey};
+use crate::{BackupError, BackupRow, BlobStore, RecoveryKey, Result};
 
 /// The first byte of every blob after decryption.
 const FORMAT: u8 = 1;
@@ -102,7 +102,7 @@ fn nonce(name: &str) -> Nonce {
     Nonce::assume_unique_for_key(std::array::from_fn(|index| hash.as_bytes()[index]))
 }
 
-fn decode<'a, T: Deserialize<'a>>(plain: &'a [u8]) -> Result<T, BackupError> {
+fn decode<'a, T: Deserialize<'a>>(plain: &'a [u8]) -> Result<T> {
     cbor4ii::serde::from_slice(plain).map_err(BackupError::failed)
 }
 
@@ -125,7 +125,7 @@ impl Vault {
     }
 
     /// Encrypts and stores a blob, and reads it back. Returns its size.
-    pub(crate) fn store(&self, name: &str, contents: &[u8]) -> Result<u64, BackupError> {
+    pub(crate) fn store(&self, name: &str, contents: &[u8]) -> Result<u64> {
         let mut blob = [&[FORMAT], contents].concat();
         let sealed = self
             .cipher
@@ -139,7 +139,7 @@ impl Vault {
     }
 
     /// Decrypts a blob. Returns `None` if it is missing or damaged.
-    pub(crate) fn load(&self, name: &str) -> Result<Option<Vec<u8>>, BackupError> {
+    pub(crate) fn load(&self, name: &str) -> Result<Option<Vec<u8>>> {
         let mut blob = self.blobs.get(name)?.unwrap_or_default();
         match self
             .cipher
@@ -151,21 +151,18 @@ impl Vault {
         }
     }
 
-    fn load_compressed(&self, name: &str) -> Result<Vec<u8>, BackupError> {
+    fn load_compressed(&self, name: &str) -> Result<Vec<u8>> {
         let compressed = self
             .load(name)?
             .ok_or_else(|| BackupError::Damaged(name.to_owned()))?;
         zstd::decode_all(&compressed[..]).map_err(BackupError::failed)
     }
 
-    pub fn list(&self) -> Result<BackupListing, BackupError> {
+    pub fn list(&self) -> Result<BackupListing> {
         self.read_manifests(&self.blobs.list()?)
     }
 
-    pub(crate) fn read_manifests(
-        &self,
-        names: &BTreeSet<String>,
-    ) -> Result<BackupListing, BackupError> {
+    pub(crate) fn read_manifests(&self, names: &BTreeSet<String>) -> Result<BackupListing> {
         let mut listing = BackupListing::default();
         for name in names
             .iter()
@@ -199,18 +196,15 @@ impl Vault {
     }
 
     /// Returns the journal entries after the state's segments, ordered by lane and sequence number.
-    pub fn entries(&self, manifest: &BackupManifest) -> Result<Vec<Entry>, BackupError> {
+    pub fn entries(&self, manifest: &BackupManifest) -> Result<Vec<Entry>> {
         self.records(&manifest.entries)
     }
 
-    pub fn customers(&self, manifest: &BackupManifest) -> Result<Vec<CustomerRecord>, BackupError> {
+    pub fn customers(&self, manifest: &BackupManifest) -> Result<Vec<CustomerRecord>> {
         self.records(&manifest.customers)
     }
 
-    fn records<T: serde::de::DeserializeOwned>(
-        &self,
-        chunks: &[String],
-    ) -> Result<Vec<T>, BackupError> {
+    fn records<T: serde::de::DeserializeOwned>(&self, chunks: &[String]) -> Result<Vec<T>> {
         let mut records = Vec::new();
         for name in chunks {
             records.extend(decode::<Vec<T>>(&self.load_compressed(name)?)?);
@@ -219,7 +213,7 @@ impl Vault {
     }
 
     /// Returns the segment at this [`segment_address`], or `None` if it is missing or damaged.
-    pub fn segment(&self, hash: &[u8; 32]) -> Result<Option<Vec<u8>>, BackupError> {
+    pub fn segment(&self, hash: &[u8; 32]) -> Result<Option<Vec<u8>>> {
         self.load(&self.segment_name(hash))
     }
 
@@ -230,10 +224,7 @@ impl Vault {
 
     /// Reads and authenticates every blob of every generation. `progress` gets the number of blobs done and
     /// their total.
-    pub fn check(
-        &self,
-        progress: &mut dyn FnMut(usize, usize),
-    ) -> Result<BackupCheck, BackupError> {
+    pub fn check(&self, progress: &mut dyn FnMut(usize, usize)) -> Result<BackupCheck> {
         let listing = self.list()?;
         let names = BTreeSet::from_iter(
             listing

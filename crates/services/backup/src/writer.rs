@@ -6,7 +6,7 @@ use serde_bytes::ByteBuf;
 
 use crate::chunks::compress;
 use crate::vault::{generation_number, lane_tag};
-use crate::{BackupChunker, BackupError, BackupHeader, BackupManifest, Vault};
+use crate::{BackupChunker, BackupError, BackupHeader, BackupManifest, Result, Vault};
 
 /// Each old segment is read again once in this many generations.
 pub(crate) const SEGMENT_CHECK_PERIOD: u64 = 32;
@@ -37,7 +37,7 @@ impl<'a> BackupWriter<'a> {
         header: BackupHeader,
         files: BTreeMap<String, ByteBuf>,
         sections: [BackupChunker; 3],
-    ) -> Result<BackupWriter<'a>, BackupError> {
+    ) -> Result<BackupWriter<'a>> {
         let existing = vault.blobs.list()?;
         let lane = lane_tag(header.lane);
         let mut pending = Vec::new();
@@ -93,14 +93,14 @@ impl<'a> BackupWriter<'a> {
         self.existing.contains(name) && matches!(self.vault.load(name), Ok(Some(_)))
     }
 
-    fn store(&mut self, name: &str, contents: &[u8]) -> Result<(), BackupError> {
+    fn store(&mut self, name: &str, contents: &[u8]) -> Result<()> {
         self.written.bytes_written += self.vault.store(name, contents)?;
         self.written.blobs_repaired += u64::from(!self.existing.insert(name.to_owned()));
         Ok(())
     }
 
     /// Writes the next chunk, unless the vault has an intact copy.
-    pub fn write_chunk(&mut self) -> Result<(), BackupError> {
+    pub fn write_chunk(&mut self) -> Result<()> {
         match self.pending.pop() {
             Some((name, contents)) if !self.is_intact(&name) => self.store(&name, &contents),
             _ => Ok(()),
@@ -122,11 +122,7 @@ impl<'a> BackupWriter<'a> {
     }
 
     /// Writes a verified segment. Without `bytes`, it is counted as missing, and the rest is still backed up.
-    pub fn write_segment(
-        &mut self,
-        hash: &[u8; 32],
-        bytes: Option<&[u8]>,
-    ) -> Result<(), BackupError> {
+    pub fn write_segment(&mut self, hash: &[u8; 32], bytes: Option<&[u8]>) -> Result<()> {
         match bytes {
             Some(bytes) => {
                 self.store(&self.vault.segment_name(hash), bytes)?;
@@ -138,7 +134,7 @@ impl<'a> BackupWriter<'a> {
     }
 
     /// Writes the remaining chunks, and then the manifest, which makes the generation visible.
-    pub fn commit(mut self) -> Result<WrittenBackup, BackupError> {
+    pub fn commit(mut self) -> Result<WrittenBackup> {
         while self.chunks_left() > 0 {
             self.write_chunk()?;
         }

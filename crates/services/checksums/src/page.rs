@@ -7,6 +7,8 @@
 //! | parity | 8 | The XOR of all earlier words, which shows the bits of a damaged byte that flipped. |
 //! | balance | 8 | Makes SQLite's checksum of a log frame the same as with a trailer of zeros. |
 
+use itertools::Itertools;
+
 pub const PAGE_BYTES: usize = 4096;
 pub const TRAILER_BYTES: usize = 24;
 pub const TRAILER_AT: usize = PAGE_BYTES - TRAILER_BYTES;
@@ -82,8 +84,8 @@ pub fn verify(page: &mut [u8]) -> ByteCheck {
         return ByteCheck::Intact;
     }
     let syndrome = parity(&page[..BALANCE_AT]).into_iter().enumerate();
-    let mut flipped = syndrome.filter(|(_, bits)| *bits != 0);
-    if let (Some((column, bits)), None) = (flipped.next(), flipped.next()) {
+    let flipped = syndrome.filter(|(_, bits)| *bits != 0);
+    if let Ok((column, bits)) = flipped.exactly_one() {
         for at in (column..PARITY_AT).step_by(8) {
             page[at] ^= bits;
             if has_valid_crc(page) {

@@ -1,7 +1,6 @@
 //! Tests on real files.
 
 use std::fs;
-use std::path::Path;
 
 use rusqlite::{Connection, ErrorCode, OpenFlags};
 
@@ -11,8 +10,8 @@ use crate::{PageCondition, check_page, has_lost_commits};
 
 const ROWS: usize = 6;
 
-fn open(dir: &Path) -> Connection {
-    crate::open(&dir.join("a.db"), OpenFlags::default(), None).unwrap()
+fn open(dir: &tempfile::TempDir) -> Connection {
+    crate::open(&dir.path().join("a.db"), OpenFlags::default(), None).unwrap()
 }
 
 fn count(connection: &Connection) -> rusqlite::Result<usize> {
@@ -24,7 +23,7 @@ fn count(connection: &Connection) -> rusqlite::Result<usize> {
 /// Returns a database and its log as a crash would leave them.
 fn crashed() -> [Vec<u8>; 2] {
     let dir = tempfile::tempdir().unwrap();
-    let connection = open(dir.path());
+    let connection = open(&dir);
     let run = |sql| connection.execute_batch(sql).unwrap();
     run("PRAGMA journal_mode = WAL; PRAGMA cache_size = 1; CREATE TABLE t (value); BEGIN");
     // The small cache makes SQLite overwrite frames within this transaction.
@@ -72,7 +71,7 @@ fn a_flipped_bit_in_the_log_loses_no_commit() {
             files[1][at] ^= bits;
             assert!(!has_lost_commits(files[1].clone()), "{at}");
             let dir = restore(&files);
-            assert_eq!(count(&open(dir.path())), Ok(ROWS), "{at}");
+            assert_eq!(count(&open(&dir)), Ok(ROWS), "{at}");
             assert!(dir.path().join("a.db-corrected").exists(), "{at}");
         }
     }
@@ -96,27 +95,27 @@ fn plain_sqlite_can_recover_and_checkpoint_the_log() {
         Ok(ROWS)
     );
     assert!(!dir.path().join("a.db-wal").exists());
-    assert_eq!(count(&open(dir.path())), Ok(ROWS));
+    assert_eq!(count(&open(&dir)), Ok(ROWS));
     assert!(!dir.path().join("a.db-corrected").exists());
 }
 
 #[test]
 fn corrects_the_file_and_refuses_a_misplaced_page() {
     let dir = restore(&crashed());
-    assert_eq!(count(&open(dir.path())), Ok(ROWS));
+    assert_eq!(count(&open(&dir)), Ok(ROWS));
     let path = dir.path().join("a.db");
     let whole = fs::read(&path).unwrap();
     for at in (0..120).chain(PAGE_BYTES..PAGE_BYTES + 20) {
         let mut bytes = whole.clone();
         bytes[at] ^= 16;
         fs::write(&path, bytes).unwrap();
-        assert_eq!(count(&open(dir.path())), Ok(ROWS), "{at}");
+        assert_eq!(count(&open(&dir)), Ok(ROWS), "{at}");
         assert!(fs::read(&path).unwrap() == whole, "{at}");
     }
     let mut bytes = whole;
     bytes.copy_within(2 * PAGE_BYTES..3 * PAGE_BYTES, PAGE_BYTES);
     fs::write(&path, bytes).unwrap();
-    let connection = open(dir.path());
+    let connection = open(&dir);
     let error = count(&connection).unwrap_err();
     assert_eq!(error.sqlite_error_code(), Some(ErrorCode::DatabaseCorrupt));
     assert_eq!(

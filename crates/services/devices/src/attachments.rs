@@ -6,7 +6,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::receipt::{
-    approval_text, masked_card_text, write_signature_line, write_store_header, write_terminal_text,
+    approval_text, masked_card_text, total_label, write_receipt_number, write_signature_line,
+    write_store_header, write_terminal_text,
 };
 use crate::{Block, Document, Emphasis, ReceiptStyle};
 use i18n::{Text, printout};
@@ -50,20 +51,26 @@ impl ReceiptAttachment {
 }
 
 fn sold_lines(receipt: &Receipt) -> impl Iterator<Item = &Line> {
-    let lines = receipt.lines.iter();
-    lines.filter(|line| line.detail.returned.is_none())
+    receipt
+        .lines
+        .iter()
+        .filter(|line| line.detail.returned.is_none())
 }
 
 fn card_payments(receipt: &Receipt) -> impl Iterator<Item = (Money, &CardPayment)> {
-    let tenders = receipt.tenders.iter();
-    tenders.filter_map(|tender| Some((tender.amount(), tender.card()?)))
+    receipt
+        .tenders
+        .iter()
+        .filter_map(|tender| Some((tender.amount(), tender.card()?)))
 }
 
 /// Returns the number and value of each store credit that the receipt issued. Issued credit is recorded as a
 /// negative tender.
 fn issued_credits(receipt: &Receipt) -> impl Iterator<Item = (&str, Money)> {
-    let tenders = receipt.tenders.iter();
-    tenders.filter_map(|tender| Some((tender.issued_credit()?.expose(), -tender.amount())))
+    receipt
+        .tenders
+        .iter()
+        .filter_map(|tender| Some((tender.issued_credit()?.expose(), -tender.amount())))
 }
 
 fn gift_receipt(receipt: &Receipt, style: &ReceiptStyle) -> Document {
@@ -91,8 +98,10 @@ fn card_slip(receipt: &Receipt, style: &ReceiptStyle) -> Document {
     for (amount, card) in card_payments(receipt) {
         let approval = &card.approval;
         doc.push(Block::Rule);
-        let number = card.number.to_string();
-        let label = printout::CardPayment { number }.localize(locale);
+        let label = printout::CardPayment {
+            number: card.number,
+        }
+        .localize(locale);
         doc.push_pair(&label, &card.terminal);
         let transaction = &approval.transaction;
         let label = printout::CardTransaction {
@@ -106,8 +115,7 @@ fn card_slip(receipt: &Receipt, style: &ReceiptStyle) -> Document {
             doc.push_pair(&text, "");
         }
         if let Some(tip) = card.tip() {
-            let label = printout::TIP.localize(locale);
-            doc.push_pair(label, &locale.format_amount(tip));
+            doc.push_pair(printout::TIP, tip);
         }
         write_terminal_text(&mut doc, &approval.slip);
         let label = if amount.is_negative() {
@@ -115,8 +123,7 @@ fn card_slip(receipt: &Receipt, style: &ReceiptStyle) -> Document {
         } else {
             printout::CHARGED
         };
-        let charged = locale.format_amount(approval.amount);
-        doc.push_columns(Emphasis::Bold, label.localize(locale), &charged);
+        doc.push_columns(Emphasis::Bold, label, approval.amount);
         if approval.signature {
             write_signature_line(&mut doc);
         }
@@ -158,11 +165,7 @@ fn store_credit_voucher(receipt: &Receipt, style: &ReceiptStyle) -> Option<Docum
     let code = receipt.append_store_mark(number);
     let label = printout::StoreCredit { number: &code }.localize(locale);
     doc.push_pair(&label, "");
-    let label = printout::Total {
-        currency: worth.currency().code(),
-    }
-    .localize(locale);
-    doc.push_columns(Emphasis::Tall, &label, &locale.format_amount(worth));
+    doc.push_columns(Emphasis::Tall, &total_label(worth, locale), worth);
     doc.push(Block::Rule);
     doc.push(Block::Blank);
     if code.len() > BARCODE_CHARS_MAX {
@@ -176,15 +179,10 @@ fn store_credit_voucher(receipt: &Receipt, style: &ReceiptStyle) -> Option<Docum
 
 /// Starts an attachment with its header: the store, the title and the receipt number.
 fn start_document(receipt: &Receipt, style: &ReceiptStyle, title: Text) -> Document {
-    let locale = style.locale;
     let mut doc = Document::new(style.locale);
     write_store_header(&mut doc, receipt, style);
-    doc.push_heading(title.localize(locale));
+    doc.push_heading(title);
     doc.push(Block::Blank);
-    let label = printout::Receipt {
-        number: &receipt.id,
-    }
-    .localize(locale);
-    doc.push_pair(&label, &locale.format_date_time(receipt.priced_at));
+    write_receipt_number(&mut doc, receipt);
     doc
 }

@@ -1,7 +1,8 @@
 //! Black-and-white images for a receipt printer, such as logos and QR codes.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use base64::prelude::{BASE64_STANDARD, Engine};
+use itertools::{Itertools, iproduct};
+use png::ColorType;
 use qrcodegen::{QrCode, QrCodeEcc};
 use serde::{Deserialize, Serialize};
 
@@ -18,8 +19,10 @@ const SIDE_MAX: u32 = 4_096;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Bitmap {
-    width: u32,
-    height: u32,
+    /// The width in dots.
+    pub(crate) width: u32,
+    /// The height in dots.
+    pub(crate) height: u32,
     /// The dots in row-major order. Each row starts on a byte boundary, the leftmost dot is the most
     /// significant bit, and a set bit is black.
     dots: Vec<u8>,
@@ -49,38 +52,30 @@ impl Bitmap {
 
     /// Reads a Base64-encoded PNG file.
     pub fn from_base64(text: &str) -> Result<Bitmap, BitmapError> {
-        let file = STANDARD.decode(text).map_err(|_| BitmapError::Base64)?;
+        let file = BASE64_STANDARD
+            .decode(text)
+            .map_err(|_| BitmapError::Base64)?;
         Bitmap::from_png(&file)
     }
 
     pub fn to_base64(&self) -> String {
-        STANDARD.encode(self.to_png())
+        BASE64_STANDARD.encode(self.to_png())
     }
 
     /// Encodes the image as a 1-bit PNG file.
     fn to_png(&self) -> Vec<u8> {
         let mut file = Vec::new();
         let mut encoder = png::Encoder::new(&mut file, self.width, self.height);
-        encoder.set_color(png::ColorType::Grayscale);
+        encoder.set_color(ColorType::Grayscale);
         encoder.set_depth(png::BitDepth::One);
         // In PNG, a set bit is white.
-        let white: Vec<u8> = self.dots.iter().map(|byte| !byte).collect();
+        let white = self.dots.iter().map(|byte| !byte).collect_vec();
         let written = encoder.write_header().and_then(|mut writer| {
             writer.write_image_data(&white)?;
             writer.finish()
         });
         written.expect("encoding a correctly sized image to memory cannot fail");
         file
-    }
-
-    /// Returns the width in dots.
-    pub(crate) fn width(&self) -> u32 {
-        self.width
-    }
-
-    /// Returns the height in dots.
-    pub(crate) fn height(&self) -> u32 {
-        self.height
     }
 
     /// Returns the number of bytes per row.
@@ -152,8 +147,7 @@ impl GrayImage {
         let mut decoder = png::Decoder::new(std::io::Cursor::new(file));
         decoder.set_transformations(png::Transformations::normalize_to_color8());
         let mut reader = decoder.read_info().map_err(to_error)?;
-        let width = reader.info().width;
-        let height = reader.info().height;
+        let (width, height) = reader.info().size();
         if width > SIDE_MAX || height > SIDE_MAX {
             return Err(BitmapError::TooLarge);
         }
@@ -188,21 +182,19 @@ impl GrayImage {
         }
         let width = self.width.div_ceil(factor);
         let height = self.height.div_ceil(factor);
-        let mut pixels = Vec::with_capacity(width as usize * height as usize);
-        for y in 0..height {
-            for x in 0..width {
+        let sources = |at: u32, end: u32| at * factor..end.min((at + 1) * factor);
+
+        let pixels = iproduct!(0..height, 0..width)
+            .map(|(y, x)| {
                 let mut sum = 0;
                 let mut count = 0;
-                for from_y in (y * factor..(y + 1) * factor).filter(|y| *y < self.height) {
-                    for from_x in (x * factor..(x + 1) * factor).filter(|x| *x < self.width) {
-                        sum += u32::from(self.pixel_at(from_x, from_y));
-                        count += 1;
-                    }
+                for (y, x) in iproduct!(sources(y, self.height), sources(x, self.width)) {
+                    sum += u32::from(self.pixel_at(x, y));
+                    count += 1;
                 }
-                let mean = sum / count.max(1);
-                pixels.push(u8::try_from(mean).unwrap_or(u8::MAX));
-            }
-        }
+                u8::try_from(sum / count.max(1)).unwrap_or(u8::MAX)
+            })
+            .collect();
         GrayImage {
             width,
             height,
@@ -311,10 +303,10 @@ impl Qr {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
 
-    fn png_of(width: u32, height: u32, color: png::ColorType, bytes: &[u8]) -> Vec<u8> {
+    fn png_of(width: u32, height: u32, color: ColorType, bytes: &[u8]) -> Vec<u8> {
         let mut file = Vec::new();
         let mut encoder = png::Encoder::new(&mut file, width, height);
         encoder.set_color(color);
@@ -325,13 +317,14 @@ mod tests {
         file
     }
 
-    fn ascii_art(bitmap: &Bitmap) -> Vec<String> {
+    pub fn ascii_art(bitmap: &Bitmap) -> Vec<String> {
         let dot = |row: &[u8], x: u32| match row[x as usize / 8] & (0x80 >> (x % 8)) {
             0 => '.',
             _ => '#',
         };
-        let rows = bitmap.rows();
-        rows.map(|row| (0..bitmap.width()).map(|x| dot(row, x)).collect())
+        bitmap
+            .rows()
+            .map(|row| (0..bitmap.width).map(|x| dot(row, x)).collect())
             .collect()
     }
 
@@ -341,16 +334,16 @@ mod tests {
             let bitmap = Bitmap::from_png(&png_of(2, 1, color, bytes)).unwrap();
             assert_eq!(ascii_art(&bitmap), [expected], "{color:?}");
         };
-        check(png::ColorType::Grayscale, &[0, 255], "#.");
-        check(png::ColorType::GrayscaleAlpha, &[0, 255, 0, 0], "#.");
-        check(png::ColorType::Rgb, &[0, 0, 90, 255, 255, 200], "#.");
-        check(png::ColorType::Rgba, &[0, 0, 0, 0, 20, 0, 0, 255], ".#");
+        check(ColorType::Grayscale, &[0, 255], "#.");
+        check(ColorType::GrayscaleAlpha, &[0, 255, 0, 0], "#.");
+        check(ColorType::Rgb, &[0, 0, 90, 255, 255, 200], "#.");
+        check(ColorType::Rgba, &[0, 0, 0, 0, 20, 0, 0, 255], ".#");
     }
 
     #[test]
     fn dithering_preserves_brightness() {
         let shades = [128; 64 * 64];
-        let file = png_of(64, 64, png::ColorType::Grayscale, &shades);
+        let file = png_of(64, 64, ColorType::Grayscale, &shades);
         let bitmap = Bitmap::from_png(&file).unwrap();
         let black = ascii_art(&bitmap).concat().matches('#').count();
         assert!((1_900..2_200).contains(&black), "{black} of 4096");
@@ -360,9 +353,9 @@ mod tests {
     fn large_images_are_scaled_down() {
         let check = |width: u32, height: u32, expected: (u32, u32)| {
             let bytes = vec![0; (width * height) as usize];
-            let file = png_of(width, height, png::ColorType::Grayscale, &bytes);
+            let file = png_of(width, height, ColorType::Grayscale, &bytes);
             let bitmap = Bitmap::from_png(&file).unwrap();
-            assert_eq!((bitmap.width(), bitmap.height()), expected);
+            assert_eq!((bitmap.width, bitmap.height), expected);
             assert!(ascii_art(&bitmap).concat().chars().all(|dot| dot == '#'));
         };
         check(384, 240, (384, 240));
@@ -390,11 +383,11 @@ mod tests {
         };
         check("logo.png", "Base64");
         check("", "PNG");
-        check(&STANDARD.encode("GIF89a"), "PNG");
-        let file = png_of(2, 1, png::ColorType::Grayscale, &[0, 255]);
-        check(&STANDARD.encode(&file[..file.len() / 2]), "PNG");
-        let width = png_of(5_000, 1, png::ColorType::Grayscale, &[0; 5_000]);
-        check(&STANDARD.encode(width), "4096");
+        check(&BASE64_STANDARD.encode("GIF89a"), "PNG");
+        let file = png_of(2, 1, ColorType::Grayscale, &[0, 255]);
+        check(&BASE64_STANDARD.encode(&file[..file.len() / 2]), "PNG");
+        let width = png_of(5_000, 1, ColorType::Grayscale, &[0; 5_000]);
+        check(&BASE64_STANDARD.encode(width), "4096");
     }
 
     #[test]
@@ -403,15 +396,11 @@ mod tests {
         // that is 7 modules wide, and there is always a dark module next to the lower one.
         let qr = Qr::encode("LANEMESH").unwrap();
         assert_eq!(qr.modules_per_side(), 21);
-        let rows: Vec<String> = {
-            let mut dark = vec![vec!['.'; 21]; 21];
-            for (x, y, run) in qr.dark_runs() {
-                (x..x + run).for_each(|x| dark[y as usize][x as usize] = '#');
-            }
-            dark.into_iter()
-                .map(|row| row.into_iter().collect())
-                .collect()
-        };
+        let mut dark = [['.'; 21]; 21];
+        for (x, y, run) in qr.dark_runs() {
+            dark[y as usize][x as usize..][..run as usize].fill('#');
+        }
+        let rows = dark.map(String::from_iter);
         let finder = [
             "#######.", "#.....#.", "#.###.#.", "#.###.#.", "#.###.#.", "#.....#.", "#######.",
         ];
@@ -422,7 +411,7 @@ mod tests {
         }
         assert_eq!(rows[13].as_bytes()[8], b'#');
         let bitmap = qr.to_bitmap();
-        assert_eq!((bitmap.width(), bitmap.height()), (126, 126));
+        assert_eq!((bitmap.width, bitmap.height), (126, 126));
         assert!(Qr::encode("").is_none());
         assert!(Qr::encode(&"x".repeat(QR_BYTES_MAX)).is_some());
         assert!(Qr::encode(&"x".repeat(QR_BYTES_MAX + 1)).is_none());

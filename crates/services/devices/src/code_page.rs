@@ -46,21 +46,23 @@ const ASCII_SUBSTITUTES: [(&str, &str); 2] = [
 
 /// Returns the character that a byte prints as.
 pub(crate) fn decode_byte(byte: u8) -> char {
-    let high = byte.checked_sub(0x80).map(usize::from);
-    let high = high.and_then(|at| HIGH.get(at)).copied();
-    high.unwrap_or(char::from(byte))
+    match byte {
+        0x80..=0x9F => HIGH[usize::from(byte - 0x80)],
+        _ => char::from(byte),
+    }
 }
 
 /// Returns the byte for a character, or `None` if it is not in the code page.
 pub(crate) fn encode_char(c: char) -> Option<u8> {
-    if let Ok(code) = u8::try_from(u32::from(c))
-        && (matches!(code, 0x20..=0x7E) || code >= 0xA0)
-    {
+    if let Ok(code @ (0x20..=0x7E | 0xA0..)) = u8::try_from(c) {
         return Some(code);
     }
     let high = (0x80..).zip(HIGH).find(|(_, high)| *high == c && c != '\0');
-    high.map(|(code, _)| code)
-        .or_else(|| look_up(LOOKALIKES, c))
+    high.map(|(code, _)| code).or_else(|| {
+        LOOKALIKES
+            .iter()
+            .find_map(|(chars, byte)| chars.contains(c).then_some(*byte))
+    })
 }
 
 /// Returns the substitute for a character that is in neither the code page nor any font.
@@ -71,11 +73,6 @@ pub(crate) fn ascii_substitute(c: char) -> char {
     pairs
         .find(|(accented, _)| *accented == c)
         .map_or(REPLACEMENT, |(_, plain)| plain)
-}
-
-fn look_up(table: &[(&str, u8)], c: char) -> Option<u8> {
-    let found = table.iter().find(|(chars, _)| chars.contains(c));
-    found.map(|(_, byte)| *byte)
 }
 
 #[cfg(test)]

@@ -30,7 +30,7 @@ pub fn delivery_note_document(
         doc.push_pair(&(describe(&line.item) + &lot), &quantity);
     }
     doc.push(Block::Rule);
-    doc.push_centered(printout::DELIVERY_SCAN.localize(locale));
+    doc.push_centered(printout::DELIVERY_SCAN);
     let codes = transfer.note_codes();
     for (part, code) in (1..).zip(&codes) {
         doc.push(Block::Blank);

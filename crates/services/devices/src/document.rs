@@ -4,11 +4,13 @@
 //! for a row is wrapped, never truncated.
 
 use catalog::{CountryCode, Language, Locale};
+use itertools::Itertools;
+use money::Money;
 use serde::{Deserialize, Serialize};
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
 use crate::bitmap::{Bitmap, QR_BYTES_MAX, Qr};
-use i18n::printout;
+use i18n::{Text, printout};
 
 /// The number of characters per row on an 80 mm roll. The number varies between printers, and 42 is the
 /// smallest in common use for font A.
@@ -80,7 +82,7 @@ pub struct Document {
 #[derive(Deserialize)]
 struct UnvalidatedDocument {
     language: Language,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     country: Option<CountryCode>,
     blocks: Vec<Block>,
 }
@@ -147,6 +149,35 @@ impl TryFrom<UnvalidatedDocument> for Document {
     }
 }
 
+/// A value that a document writes in its own locale.
+pub(crate) trait Label {
+    fn text(&self, locale: Locale) -> String;
+}
+
+impl Label for &str {
+    fn text(&self, _: Locale) -> String {
+        self.to_string()
+    }
+}
+
+impl Label for &String {
+    fn text(&self, _: Locale) -> String {
+        self.to_string()
+    }
+}
+
+impl Label for Text {
+    fn text(&self, locale: Locale) -> String {
+        self.localize(locale).to_owned()
+    }
+}
+
+impl Label for Money {
+    fn text(&self, locale: Locale) -> String {
+        locale.format_amount(self)
+    }
+}
+
 impl Document {
     pub(crate) fn new(locale: impl Into<Locale>) -> Document {
         let Locale { language, country } = locale.into();
@@ -173,10 +204,9 @@ impl Document {
     #[must_use]
     pub fn to_reprint(&self) -> Document {
         let mut copy = Document::new(self.locale());
-        let reprint = printout::REPRINT.localize(self.locale());
-        copy.push_heading(reprint);
+        copy.push_heading(printout::REPRINT);
         copy.push(Block::Blank);
-        copy.blocks.extend(self.blocks.iter().cloned());
+        copy.blocks.extend_from_slice(&self.blocks);
         copy
     }
 
@@ -192,9 +222,8 @@ impl Document {
     /// Returns a copy with an image added at the top.
     #[must_use]
     pub fn with_logo(&self, logo: Bitmap) -> Document {
-        let mut document = Document::new(self.locale());
-        document.push(Block::Image(logo));
-        document.blocks.extend(self.blocks.iter().cloned());
+        let mut document = self.clone();
+        document.blocks.insert(0, Block::Image(logo));
         document
     }
 
@@ -212,31 +241,32 @@ impl Document {
     }
 
     /// Appends text of any length.
-    pub(crate) fn push_text(&mut self, align: Align, emphasis: Emphasis, text: &str) {
-        let text = printable(text);
-        let words: Vec<&str> = text.split_whitespace().collect();
-        if !words.is_empty() {
+    pub(crate) fn push_text(&mut self, align: Align, emphasis: Emphasis, text: impl Label) {
+        let text = printable(&text.text(self.locale()))
+            .split_whitespace()
+            .join(" ");
+        if !text.is_empty() {
             self.push(Block::Row {
                 align,
                 emphasis,
-                text: words.join(" "),
+                text,
             });
         }
     }
 
-    pub(crate) fn push_title(&mut self, text: &str) {
+    pub(crate) fn push_title(&mut self, text: impl Label) {
         self.push_text(Align::Center, Emphasis::Tall, text);
     }
 
-    pub(crate) fn push_heading(&mut self, text: &str) {
+    pub(crate) fn push_heading(&mut self, text: impl Label) {
         self.push_text(Align::Center, Emphasis::Bold, text);
     }
 
-    pub(crate) fn push_centered(&mut self, text: &str) {
+    pub(crate) fn push_centered(&mut self, text: impl Label) {
         self.push_text(Align::Center, Emphasis::Plain, text);
     }
 
-    pub(crate) fn push_line(&mut self, text: &str) {
+    pub(crate) fn push_line(&mut self, text: impl Label) {
         self.push_text(Align::Left, Emphasis::Plain, text);
     }
 
@@ -254,22 +284,22 @@ impl Document {
 
     /// Appends text on the left and an amount on the right. Long text wraps, and the amount goes on its last
     /// row.
-    pub(crate) fn push_columns(&mut self, emphasis: Emphasis, left: &str, right: &str) {
+    pub(crate) fn push_columns(&mut self, emphasis: Emphasis, left: impl Label, right: impl Label) {
         self.push(Block::Columns {
             emphasis,
-            left: printable(left),
-            right: printable(right),
+            left: printable(&left.text(self.locale())),
+            right: printable(&right.text(self.locale())),
         });
     }
 
     /// Adds two columns without emphasis.
-    pub(crate) fn push_pair(&mut self, left: &str, right: &str) {
+    pub(crate) fn push_pair(&mut self, left: impl Label, right: impl Label) {
         self.push_columns(Emphasis::Plain, left, right);
     }
 }
 
 /// One printed row, with left-aligned or centered text and optional right-aligned text.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone)]
 pub(crate) struct TextRow {
     pub align: Align,
     pub emphasis: Emphasis,
@@ -341,11 +371,10 @@ fn two_column_rows(emphasis: Emphasis, left: &str, right: &str, columns: usize) 
     let available = columns.saturating_sub(right.width() + 1 + pad.len());
     let fits = available >= text.width().min(TEXT_COLUMNS_MIN);
     let width = if fits { available } else { columns - pad.len() };
-    let rows = wrap_text(text, width.max(1));
-    let mut rows: Vec<TextRow> = rows
+    let mut rows = wrap_text(text, width.max(1))
         .into_iter()
         .map(|text| TextRow::new(Align::Left, emphasis, format!("{pad}{text}")))
-        .collect();
+        .collect_vec();
     match rows.last_mut() {
         Some(last) if fits => last.right = right.to_owned(),
         // An amount that is too wide to share a row with its text gets its own rows.
@@ -362,12 +391,8 @@ fn two_column_rows(emphasis: Emphasis, left: &str, right: &str, columns: usize) 
 /// Replaces control characters with spaces, because a printer would interpret them as commands. Also removes
 /// invisible characters, which often come with names imported from other programs.
 fn printable(text: &str) -> String {
-    let visible = text
-        .chars()
-        .filter(|c| !matches!(c, '\u{ad}' | '\u{200b}' | '\u{2060}' | '\u{feff}'));
-    visible
-        .map(|c| if c.is_control() { ' ' } else { c })
-        .collect()
+    text.replace(['\u{ad}', '\u{200b}', '\u{2060}', '\u{feff}'], "")
+        .replace(char::is_control, " ")
 }
 
 /// Wraps text into rows of at most `width` columns. Rows break at spaces. A word is split only if it is
@@ -403,7 +428,7 @@ pub(crate) fn wrap_text(text: &str, width: usize) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use model::LocalTime;
-    use money::{Currency, Money, Quantity, Rate};
+    use money::{Currency, Quantity, Rate};
 
     use super::*;
 
@@ -431,11 +456,12 @@ mod tests {
         let check = |block: &str, expected: Option<DocumentError>| {
             let json = format!(r#"{{"language":"de","blocks":["rule",{block}]}}"#);
             let read = serde_json::from_str::<Document>(&json);
-            let error_text = read.as_ref().err().map(ToString::to_string);
             match expected {
                 None => assert_eq!(serde_json::to_string(&read.unwrap()).unwrap(), json),
                 Some(error) => assert!(
-                    error_text.unwrap().starts_with(&error.to_string()),
+                    read.unwrap_err()
+                        .to_string()
+                        .starts_with(&error.to_string()),
                     "{block}"
                 ),
             }
@@ -544,11 +570,11 @@ mod tests {
                 locale.format_date_time(at),
             ]
         });
-        let comma = |date: &str| ["-1234,56", "0,455 kg", "8,25 %", date].map(str::to_owned);
+        let comma = |date| ["-1234,56", "0,455 kg", "8,25 %", date];
         assert_eq!(
             written,
             [
-                ["-1234.56", "0.455 kg", "8.25%", "2026-11-27 05:00"].map(str::to_owned),
+                ["-1234.56", "0.455 kg", "8.25%", "2026-11-27 05:00"],
                 comma("27.11.2026 05:00"),
                 comma("27/11/2026 05:00"),
                 comma("27/11/2026 05:00"),

@@ -44,7 +44,7 @@ pub(crate) const DRAWER_PULSE_REAL_TIME: [u8; 5] = [DLE, 0x14, 1, 0, 1];
 pub(crate) const QUEUED_STATUS_REQUEST: [u8; 3] = [GS, b'r', 1];
 
 /// DLE EOT n: a real-time status request, which the printer answers immediately.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(crate) enum StatusQuery {
     Printer = 1,
     OfflineCause = 2,
@@ -114,13 +114,9 @@ pub(crate) fn render(document: &Document, roll: Roll) -> Vec<u8> {
 
 fn print_text_row(out: &mut Vec<u8>, row: &TextRow, roll: Roll) {
     out.extend(justification(row.align));
-    let (bold, size) = match row.emphasis {
-        Emphasis::Plain => (0, 0x00),
-        Emphasis::Bold => (1, 0x00),
-        Emphasis::Tall => (1, 0x01),
-    };
+    let size = u8::from(row.emphasis == Emphasis::Tall);
     // ESC E n turns emphasis on or off. GS ! n sets the character size, with the height in the low bits.
-    let on = [ESC, b'E', bold, GS, b'!', size];
+    let on = [ESC, b'E', 1, GS, b'!', size];
     let off = [ESC, b'E', 0, GS, b'!', 0];
     if row.emphasis != Emphasis::Plain {
         out.extend(on);
@@ -138,11 +134,7 @@ fn print_text_row(out: &mut Vec<u8>, row: &TextRow, roll: Roll) {
 
 /// ESC a n: justification.
 fn justification(align: Align) -> [u8; 3] {
-    let n = match align {
-        Align::Left => 0,
-        Align::Center => 1,
-    };
-    [ESC, b'a', n]
+    [ESC, b'a', u8::from(align == Align::Center)]
 }
 
 /// Prints a Code 128 barcode that fits on the paper.
@@ -237,11 +229,11 @@ mod tests {
         // At error correction level M, this is a version 2 code with 25 modules per side. At 6 dots per
         // module, a row has 150 dots, or 19 bytes.
         let mut rest = out.strip_prefix(&[ESC, b'a', 1]).unwrap();
-        for (down, high) in [(64_u8, 64_usize), (64, 64), (22, 22)] {
+        for down in [64_u8, 64, 22] {
             rest = rest
                 .strip_prefix(&[GS, b'v', b'0', 0, 19, 0, down, 0])
                 .unwrap();
-            rest = &rest[19 * high..];
+            rest = &rest[19 * usize::from(down)..];
         }
         assert_eq!(rest, [ESC, b'a', 0]);
         assert_eq!(out[3 + 8..][..6], [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xC0]);

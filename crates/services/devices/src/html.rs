@@ -1,5 +1,7 @@
 //! Renders a document as a self-contained HTML page, for email or display.
 
+use itertools::{Itertools, chain};
+
 use crate::barcode::encode_code_128;
 use crate::bitmap::Qr;
 use crate::{Align, Bitmap, Block, Document, Emphasis, RECEIPT_COLUMNS};
@@ -32,90 +34,90 @@ pub(crate) fn render(document: &Document, title: &str) -> String {
         document.language().code()
     );
     for block in document.blocks() {
-        match block {
+        out += &match block {
             Block::Row {
                 align,
                 emphasis,
                 text,
-            } => row(&mut out, *align, *emphasis, text),
+            } => row(*align, *emphasis, text),
             Block::Columns {
                 emphasis,
                 left,
                 right,
-            } => columns(&mut out, *emphasis, left, right),
-            Block::SignHere => out.push_str("<p></p>\n<hr class=\"sign\">\n"),
-            Block::Rule => out.push_str("<hr>\n"),
-            Block::Blank => out.push_str("<p></p>\n"),
-            Block::Barcode(text) => barcode(&mut out, text),
-            Block::Qr(text) => qr(&mut out, text),
-            Block::Image(dots) => image(&mut out, dots),
-        }
+            } => columns(*emphasis, left, right),
+            Block::SignHere => "<p></p>\n<hr class=\"sign\">\n".to_owned(),
+            Block::Rule => "<hr>\n".to_owned(),
+            Block::Blank => "<p></p>\n".to_owned(),
+            Block::Barcode(text) => barcode(text),
+            Block::Qr(text) => qr(text),
+            Block::Image(dots) => image(dots),
+        };
     }
     out.push_str("</main>\n</body>\n</html>\n");
     out
 }
 
-fn row(out: &mut String, align: Align, emphasis: Emphasis, text: &str) {
+fn row(align: Align, emphasis: Emphasis, text: &str) -> String {
     let align = match align {
         Align::Left => None,
         Align::Center => Some("center"),
     };
-    paragraph(out, align, emphasis, &escape_html(text));
+    paragraph(align, emphasis, &escape_html(text))
 }
 
-/// Writes a two-column row. Each column is isolated for bidirectional layout, so that a right-to-left name
+/// Renders a two-column row. Each column is isolated for bidirectional layout, so that a right-to-left name
 /// does not displace the amount.
-fn columns(out: &mut String, emphasis: Emphasis, left: &str, right: &str) {
+fn columns(emphasis: Emphasis, left: &str, right: &str) -> String {
     let left = escape_html(left);
     let right = escape_html(right);
     let both = format!("<bdi>{left}</bdi><bdi>{right}</bdi>");
-    paragraph(out, Some("columns"), emphasis, &both);
+    paragraph(Some("columns"), emphasis, &both)
 }
 
-fn paragraph(out: &mut String, class: Option<&str>, emphasis: Emphasis, inside: &str) {
+fn paragraph(class: Option<&str>, emphasis: Emphasis, inside: &str) -> String {
     let emphasis = match emphasis {
         Emphasis::Plain => None,
         Emphasis::Bold => Some("bold"),
         Emphasis::Tall => Some("tall"),
     };
-    let classes: Vec<&str> = class.into_iter().chain(emphasis).collect();
-    let class = match classes.as_slice() {
-        [] => String::new(),
-        classes => format!(" class=\"{}\"", classes.join(" ")),
-    };
-    out.push_str(&format!("<p{class}>{inside}</p>\n"));
-}
-
-fn barcode(out: &mut String, text: &str) {
-    if let Some(runs) = encode_code_128(text) {
-        let mut at = QUIET_ZONE;
-        let mut path = String::new();
-        for (place, run) in runs.iter().enumerate() {
-            if place % 2 == 0 {
-                path.push_str(&format!("M{at} 0h{run}v{BARCODE_HEIGHT}h-{run}z"));
-            }
-            at += u32::from(*run);
-        }
-        let width = at + QUIET_ZONE;
-        let label = escape_html(text);
-        out.push_str(&format!(
-            "<svg viewBox=\"0 0 {width} {BARCODE_HEIGHT}\" role=\"img\" aria-label=\"{label}\" \
-             shape-rendering=\"crispEdges\"><path d=\"{path}\"/></svg>\n"
-        ));
+    match chain(class, emphasis).join(" ").as_str() {
+        "" => format!("<p>{inside}</p>\n"),
+        classes => format!("<p class=\"{classes}\">{inside}</p>\n"),
     }
-    row(out, Align::Center, Emphasis::Plain, text);
 }
 
-/// Writes a QR code, which is clickable if its text is a link.
-fn qr(out: &mut String, text: &str) {
+fn barcode(text: &str) -> String {
+    let caption = row(Align::Center, Emphasis::Plain, text);
+    let Some(runs) = encode_code_128(text) else {
+        return caption;
+    };
+
+    let mut at = QUIET_ZONE;
+    let mut path = String::new();
+    for (place, run) in runs.iter().enumerate() {
+        if place % 2 == 0 {
+            path += &format!("M{at} 0h{run}v{BARCODE_HEIGHT}h-{run}z");
+        }
+        at += u32::from(*run);
+    }
+    let width = at + QUIET_ZONE;
+    let label = escape_html(text);
+    format!(
+        "<svg viewBox=\"0 0 {width} {BARCODE_HEIGHT}\" role=\"img\" aria-label=\"{label}\" \
+         shape-rendering=\"crispEdges\"><path d=\"{path}\"/></svg>\n{caption}"
+    )
+}
+
+/// Renders a QR code, which is clickable if its text is a link.
+fn qr(text: &str) -> String {
     let Some(qr) = Qr::encode(text) else {
-        return;
+        return String::new();
     };
     let mut path = String::new();
     for (x, y, run) in qr.dark_runs() {
         let x = x + Qr::QUIET_ZONE_MODULES;
         let y = y + Qr::QUIET_ZONE_MODULES;
-        path.push_str(&format!("M{x} {y}h{run}v1h-{run}z"));
+        path += &format!("M{x} {y}h{run}v1h-{run}z");
     }
     let width = qr.modules_per_side() + 2 * Qr::QUIET_ZONE_MODULES;
     let label = escape_html(text);
@@ -123,22 +125,20 @@ fn qr(out: &mut String, text: &str) {
         "<svg class=\"qr\" viewBox=\"0 0 {width} {width}\" role=\"img\" aria-label=\"{label}\" \
          shape-rendering=\"crispEdges\"><path d=\"{path}\"/></svg>"
     );
-    *out += &if text.starts_with("https://") {
+    if text.starts_with("https://") {
         format!("<a href=\"{label}\">{svg}</a>\n")
     } else {
         svg + "\n"
-    };
+    }
 }
 
 /// The printable width in dots, at 12 dots per column.
 const PAPER_DOTS: u32 = RECEIPT_COLUMNS as u32 * 12;
 
-fn image(out: &mut String, picture: &Bitmap) {
-    let percent = picture.width() * 100 / PAPER_DOTS;
+fn image(picture: &Bitmap) -> String {
+    let percent = picture.width * 100 / PAPER_DOTS;
     let file = picture.to_base64();
-    out.push_str(&format!(
-        "<img style=\"width:{percent}%\" alt=\"\" src=\"data:image/png;base64,{file}\">\n"
-    ));
+    format!("<img style=\"width:{percent}%\" alt=\"\" src=\"data:image/png;base64,{file}\">\n")
 }
 
 fn escape_html(text: &str) -> String {
@@ -155,24 +155,17 @@ mod tests {
     #[test]
     fn text_is_escaped() {
         let mut document = Document::default();
-        document.push_text(Align::Center, Emphasis::Bold, "<b>\"Salt & Vinegar\"</b>");
+        document.push_heading("<b>\"Salt & Vinegar\"</b>");
         document.push(Block::Barcode("a\"b<c".to_owned()));
         document.push(Block::Qr("https://a\"><b".to_owned()));
         let html = render(&document, "</title><script>");
-        assert!(
-            html.contains(
-                "<p class=\"center bold\">&lt;b&gt;&quot;Salt &amp; Vinegar&quot;&lt;/b&gt;</p>"
-            ),
-            "{html}"
-        );
-        assert!(
-            html.contains("<title>&lt;/title&gt;&lt;script&gt;</title>"),
-            "{html}"
-        );
-        assert!(html.contains("aria-label=\"a&quot;b&lt;c\""), "{html}");
-        assert!(
-            html.contains("<a href=\"https://a&quot;&gt;&lt;b\"><svg"),
-            "{html}"
-        );
+        for escaped in [
+            "<p class=\"center bold\">&lt;b&gt;&quot;Salt &amp; Vinegar&quot;&lt;/b&gt;</p>",
+            "<title>&lt;/title&gt;&lt;script&gt;</title>",
+            "aria-label=\"a&quot;b&lt;c\"",
+            "<a href=\"https://a&quot;&gt;&lt;b\"><svg",
+        ] {
+            assert!(html.contains(escaped), "{html}");
+        }
     }
 }

@@ -18,7 +18,7 @@ impl ShutdownFlag {
 
 /// A TCP server that runs until it is dropped.
 pub(crate) struct LoopbackServer {
-    address: SocketAddr,
+    pub address: SocketAddr,
     shutdown: ShutdownFlag,
     thread: Option<JoinHandle<()>>,
 }
@@ -48,10 +48,6 @@ impl LoopbackServer {
             shutdown,
             thread: Some(thread),
         })
-    }
-
-    pub fn address(&self) -> SocketAddr {
-        self.address
     }
 }
 

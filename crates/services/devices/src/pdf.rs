@@ -5,6 +5,7 @@
 //! Source: ISO 32000-1.
 
 use harfrust::font::glyph::outline::PathElement;
+use itertools::Itertools;
 use pdf_writer::{Content, Finish, Name, Pdf, Rect, Ref, Str, TextStr};
 use unicode_width::UnicodeWidthStr as _;
 
@@ -55,7 +56,7 @@ fn block_height(block: &Block) -> f32 {
         Block::Qr(text) => {
             Qr::encode(text).map_or(0.0, |qr| qr.modules_per_side() as f32 * QR_MODULE + row)
         }
-        Block::Image(bitmap) => bitmap.height() as f32 * DOT + 0.5 * row,
+        Block::Image(bitmap) => bitmap.height as f32 * DOT + 0.5 * row,
         _ => block
             .to_rows(RECEIPT_COLUMNS)
             .iter()
@@ -75,7 +76,7 @@ pub fn render(document: &Document, title: &str) -> Vec<u8> {
     let bold = next();
     let pages = pages(document.blocks());
     let han = HanVariant::detect(document);
-    let refs: Vec<(Ref, Ref)> = pages.iter().map(|_| (next(), next())).collect();
+    let refs = pages.iter().map(|_| (next(), next())).collect_vec();
     let mut pdf = Pdf::new();
     pdf.catalog(catalog).pages(tree);
     pdf.document_info(info)
@@ -85,13 +86,13 @@ pub fn render(document: &Document, title: &str) -> Vec<u8> {
     pdf.pages(tree)
         .kids(refs.iter().map(|(page, _)| *page))
         .count(count);
-    for (font, name) in [(plain, &b"Courier"[..]), (bold, &b"Courier-Bold"[..])] {
+    for (font, name) in [(plain, Name(b"Courier")), (bold, Name(b"Courier-Bold"))] {
         pdf.type1_font(font)
-            .base_font(Name(name))
+            .base_font(name)
             .encoding_predefined(Name(b"WinAnsiEncoding"));
     }
     for (blocks, (page_ref, content_ref)) in pages.into_iter().zip(refs) {
-        let images: Vec<(String, Ref)> = blocks
+        let images = blocks
             .iter()
             .filter_map(|block| match block {
                 Block::Image(bitmap) => Some(bitmap),
@@ -99,7 +100,7 @@ pub fn render(document: &Document, title: &str) -> Vec<u8> {
             })
             .enumerate()
             .map(|(index, bitmap)| (image_name(index), image(&mut pdf, next(), bitmap)))
-            .collect();
+            .collect_vec();
         let total_height = blocks.iter().map(block_height).sum::<f32>() + 2.0 * MARGIN;
         let mut page = pdf.page(page_ref);
         page.media_box(Rect::new(0.0, 0.0, PAGE_WIDTH, total_height));
@@ -108,8 +109,9 @@ pub fn render(document: &Document, title: &str) -> Vec<u8> {
         let mut resources = page.resources();
         resources.fonts().pair(PLAIN, plain).pair(BOLD, bold);
         if !images.is_empty() {
-            let names = images.iter();
-            let pairs = names.map(|(name, image)| (Name(name.as_bytes()), *image));
+            let pairs = images
+                .iter()
+                .map(|(name, image)| (Name(name.as_bytes()), *image));
             resources.x_objects().pairs(pairs);
         }
         resources.finish();
@@ -125,12 +127,12 @@ fn image_name(index: usize) -> String {
 }
 
 fn image(pdf: &mut Pdf, id: Ref, bitmap: &Bitmap) -> Ref {
-    let dots: Vec<u8> = bitmap.rows().flatten().copied().collect();
+    let dots = bitmap.rows().flatten().copied().collect_vec();
     let side = |dots| i32::try_from(dots).expect("an image is no larger than the page");
     let mut image = pdf.image_xobject(id, &dots);
     image
-        .width(side(bitmap.width()))
-        .height(side(bitmap.height()))
+        .width(side(bitmap.width))
+        .height(side(bitmap.height))
         .bits_per_component(1);
     image.color_space().device_gray();
     // A set bit is black.
@@ -169,8 +171,8 @@ fn content(blocks: &[Block], total_height: f32, han: HanVariant) -> Vec<u8> {
             }
             Block::Qr(text) => qr(&mut content, top, text),
             Block::Image(bitmap) => {
-                let width = bitmap.width() as f32 * DOT;
-                let total_height = bitmap.height() as f32 * DOT;
+                let width = bitmap.width as f32 * DOT;
+                let total_height = bitmap.height as f32 * DOT;
                 let left = (PAGE_WIDTH - width) / 2.0;
                 let name = names.next().unwrap_or_default();
                 content
@@ -220,7 +222,7 @@ fn draw_text(content: &mut Content, base: f32, row: &TextRow) {
         Emphasis::Plain => PLAIN,
         Emphasis::Bold | Emphasis::Tall => BOLD,
     };
-    let letters: Vec<u8> = text.chars().filter_map(encode_char).collect();
+    let letters = text.chars().filter_map(encode_char).collect_vec();
     content
         .begin_text()
         .set_font(font, FONT_SIZE)
@@ -235,14 +237,14 @@ fn draw_outlines(content: &mut Content, base: f32, path: &[PathElement], emphasi
     let up = column * vertical_scale(emphasis);
     let mut at = (0.0, 0.0);
     for element in transform_path(path, |x, y| (MARGIN + x * column, base + y * up)) {
-        match element {
+        at = match element {
             PathElement::MoveTo { x, y } => {
                 content.move_to(x, y);
-                at = (x, y);
+                (x, y)
             }
             PathElement::LineTo { x, y } => {
                 content.line_to(x, y);
-                at = (x, y);
+                (x, y)
             }
             PathElement::QuadTo { cx0, cy0, x, y } => {
                 // PDF supports only cubic curves, so convert the quadratic curve to a cubic one.
@@ -250,7 +252,7 @@ fn draw_outlines(content: &mut Content, base: f32, path: &[PathElement], emphasi
                 let x1 = towards(at.0, cx0);
                 let y1 = towards(at.1, cy0);
                 content.cubic_to(x1, y1, towards(x, cx0), towards(y, cy0), x, y);
-                at = (x, y);
+                (x, y)
             }
             PathElement::CurveTo {
                 cx0,
@@ -261,12 +263,13 @@ fn draw_outlines(content: &mut Content, base: f32, path: &[PathElement], emphasi
                 y,
             } => {
                 content.cubic_to(cx0, cy0, cx1, cy1, x, y);
-                at = (x, y);
+                (x, y)
             }
             PathElement::Close => {
                 content.close_path();
+                at
             }
-        }
+        };
     }
     match emphasis {
         Emphasis::Plain => content.fill_nonzero(),
@@ -318,7 +321,7 @@ mod tests {
         let check = |rows: usize, expected: usize| {
             let mut document = Document::default();
             for _ in 0..rows {
-                document.push_text(Align::Left, Emphasis::Plain, "Milk 1.99");
+                document.push_line("Milk 1.99");
             }
             let pages = pages(document.blocks());
             assert_eq!(pages.len(), expected, "{rows} rows");

@@ -99,9 +99,9 @@ fn draw_barcode(code: &str, roll: Roll) -> Option<Bitmap> {
 
     let mut image = Bitmap::new_white(width, BARCODE_DOTS);
     let mut left = 0;
-    for (run, is_bar) in runs.into_iter().zip([true, false].into_iter().cycle()) {
+    for (index, run) in runs.into_iter().enumerate() {
         let right = left + u32::from(run) * MODULE_DOTS;
-        if is_bar {
+        if index % 2 == 0 {
             for x in left..right {
                 (0..BARCODE_DOTS).for_each(|y| image.set_black(x, y));
             }

@@ -22,7 +22,7 @@ pub(crate) fn fill_path(
     height: u32,
 ) -> Bitmap {
     // For each scanline, collect the x coordinate and winding direction of every edge that crosses it.
-    let mut crossings: Vec<Vec<(f32, i32)>> = vec![Vec::new(); height as usize * SCANLINES_PER_DOT];
+    let mut crossings = vec![Vec::new(); height as usize * SCANLINES_PER_DOT];
     flatten(path, |from, to| add_crossings(&mut crossings, from, to));
     let mut bitmap = Bitmap::new_white(width, height);
     let mut covered = vec![0.0_f32; width as usize];
@@ -31,10 +31,11 @@ pub(crate) fn fill_path(
         for row in rows {
             add_coverage(&mut covered, row);
         }
-        let black = (0..).zip(&covered);
-        let black =
-            black.filter(|(_, part)| **part >= COVERAGE_THRESHOLD * SCANLINES_PER_DOT as f32);
-        black.for_each(|(x, _)| bitmap.set_black(x, y));
+        for (x, part) in (0..).zip(&covered) {
+            if *part >= COVERAGE_THRESHOLD * SCANLINES_PER_DOT as f32 {
+                bitmap.set_black(x, y);
+            }
+        }
     }
     bitmap
 }
@@ -93,15 +94,7 @@ fn flatten(path: impl Iterator<Item = PathElement>, mut edge: impl FnMut(Point, 
                 at = (x, y);
             }
             PathElement::QuadTo { cx0, cy0, x, y } => {
-                let from = at;
-                let by = (cx0, cy0);
-                let to = (x, y);
-                for part in 1..=CURVE_SEGMENTS {
-                    let t = f32::from(part) / f32::from(CURVE_SEGMENTS);
-                    let next = lerp(lerp(from, by, t), lerp(by, to, t), t);
-                    edge(at, next);
-                    at = next;
-                }
+                at = flatten_curve([at, (cx0, cy0), (x, y)], &mut edge)
             }
             PathElement::CurveTo {
                 cx0,
@@ -110,20 +103,7 @@ fn flatten(path: impl Iterator<Item = PathElement>, mut edge: impl FnMut(Point, 
                 cy1,
                 x,
                 y,
-            } => {
-                let from = at;
-                let by = (cx0, cy0);
-                let then = (cx1, cy1);
-                let to = (x, y);
-                for part in 1..=CURVE_SEGMENTS {
-                    let t = f32::from(part) / f32::from(CURVE_SEGMENTS);
-                    let middle = lerp(by, then, t);
-                    let first = lerp(lerp(from, by, t), middle, t);
-                    let next = lerp(first, lerp(middle, lerp(then, to, t), t), t);
-                    edge(at, next);
-                    at = next;
-                }
-            }
+            } => at = flatten_curve([at, (cx0, cy0), (cx1, cy1), (x, y)], &mut edge),
             PathElement::Close => {
                 edge(at, begin);
                 at = begin;
@@ -131,6 +111,22 @@ fn flatten(path: impl Iterator<Item = PathElement>, mut edge: impl FnMut(Point, 
         }
     }
     edge(at, begin);
+}
+
+/// Flattens a Bézier curve with De Casteljau's algorithm, and returns the end of its last segment.
+fn flatten_curve<const N: usize>(
+    controls: [Point; N],
+    mut edge: impl FnMut(Point, Point),
+) -> Point {
+    (1..=CURVE_SEGMENTS).fold(controls[0], |at, part| {
+        let t = f32::from(part) / f32::from(CURVE_SEGMENTS);
+        let mut points = controls;
+        for i in (1..N).flat_map(|round| 0..N - round) {
+            points[i] = lerp(points[i], points[i + 1], t);
+        }
+        edge(at, points[0]);
+        points[0]
+    })
 }
 
 fn lerp(a: Point, b: Point, part: f32) -> Point {
@@ -150,26 +146,14 @@ mod tests {
         }
         let (x, y) = from;
         let begin = PathElement::MoveTo { x, y };
-        [begin]
-            .into_iter()
-            .chain(corners.map(line))
-            .chain([PathElement::Close])
-            .collect()
+        itertools::chain!([begin], corners.map(line), [PathElement::Close]).collect()
     }
 
     #[test]
     fn covered_dots_are_black() {
         let check = |path: Vec<PathElement>, expected: [&str; 4]| {
             let bitmap = fill_path(path.into_iter(), 6, 4);
-            let drawn: Vec<String> = bitmap
-                .rows()
-                .map(|row| {
-                    (0..6)
-                        .map(|x| if row[0] & (0x80 >> x) == 0 { '.' } else { '#' })
-                        .collect()
-                })
-                .collect();
-            assert_eq!(drawn, expected);
+            assert_eq!(crate::bitmap::tests::ascii_art(&bitmap), expected);
         };
         let square = rectangle((1.0, 1.0), (5.0, 4.0), false);
         check(square.clone(), ["......", ".####.", ".####.", ".####."]);

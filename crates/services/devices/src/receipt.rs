@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 
 use catalog::{Locale, Settings, TaxId};
+use itertools::{Itertools, chain};
 use model::{
-    CardApproval, CardPayment, Line, Receipt, ReturnBasis, Returner, Row, Rows, TaxTotal, Tender,
-    Terms, Totals,
+    CardApproval, CardPayment, Line, OverrideReason, Receipt, ReturnBasis, Returner, Row, Rows,
+    TaxTotal, Tender, Terms, Totals,
 };
 use money::{Money, Rate, Unit};
 
-use crate::{Bitmap, Block, Document, Emphasis};
+use crate::document::Label;
+use crate::{Bitmap, Block, Document, DocumentTitle, Emphasis};
 use i18n::printout;
 
 /// Whether a receipt is the original or a reprint.
@@ -39,14 +41,13 @@ pub struct ReceiptStyle {
 
 /// Builds the receipt style from the store's settings.
 pub fn receipt_style(settings: Settings, kind: PrintKind) -> ReceiptStyle {
-    let logo = &settings.receipt_logo;
-    // The logo was validated before the settings took effect.
-    let logo = (!logo.is_empty()).then(|| Bitmap::from_base64(logo));
+    // The logo was validated before the settings took effect, so this fails only if there is none.
+    let logo = Bitmap::from_base64(&settings.receipt_logo).ok();
     ReceiptStyle {
         locale: settings.locale(),
         address: settings.receipt_header(),
         footer: settings.receipt_footer,
-        logo: logo.and_then(Result::ok),
+        logo,
         qr: settings.receipt_qr,
         kind,
     }
@@ -79,7 +80,7 @@ impl ReceiptWriter {
     pub(crate) fn new(doc: Document, totals: &Totals) -> ReceiptWriter {
         ReceiptWriter {
             locale: doc.locale(),
-            tax_letters: tax_letters(totals),
+            tax_letters: totals.taxes.iter().map(tax_key).zip('A'..='Z').collect(),
             doc,
         }
     }
@@ -96,11 +97,15 @@ impl ReceiptWriter {
         }
 
         self.doc.push(Block::Rule);
-        self.write_totals(totals);
+        for (label, amount) in subtotals(totals) {
+            self.write_amount(label, amount);
+        }
+        let label = total_label(totals.total, self.locale);
+        self.write_emphasized_amount(Emphasis::Tall, &label, totals.total);
     }
 
     /// Writes an indented row with details about the row above.
-    fn write_detail(&mut self, text: &str) {
+    fn write_detail(&mut self, text: impl std::fmt::Display) {
         self.doc.push_pair(&format!("  {text}"), "");
     }
 
@@ -108,14 +113,14 @@ impl ReceiptWriter {
     pub(crate) fn write_emphasized_amount(
         &mut self,
         emphasis: Emphasis,
-        label: &str,
+        label: impl Label,
         amount: Money,
     ) {
         let amount = format!("{}  ", self.locale.format_amount(amount));
         self.doc.push_columns(emphasis, label, &amount);
     }
 
-    pub(crate) fn write_amount(&mut self, label: &str, amount: Money) {
+    pub(crate) fn write_amount(&mut self, label: impl Label, amount: Money) {
         self.write_emphasized_amount(Emphasis::Plain, label, amount);
     }
 
@@ -124,22 +129,15 @@ impl ReceiptWriter {
         let locale = self.locale;
         write_store_header(doc, receipt, style);
         if receipt.detail.training {
-            self.write_training_banner();
-            self.doc.push(Block::Blank);
+            write_training_banner(doc);
+            doc.push(Block::Blank);
         }
-        let doc = &mut self.doc;
         if style.kind == PrintKind::Reprint {
-            doc.push_heading(printout::REPRINT.localize(locale));
+            doc.push_heading(printout::REPRINT);
             doc.push(Block::Blank);
         }
         write_void_notice(doc, receipt, locale);
-        doc.push_pair(
-            &printout::Receipt {
-                number: &receipt.id,
-            }
-            .localize(locale),
-            &locale.format_date_time(receipt.priced_at),
-        );
+        write_receipt_number(doc, receipt);
         doc.push_pair(
             &printout::Cashier {
                 name: &receipt.cashier_name,
@@ -152,18 +150,10 @@ impl ReceiptWriter {
             doc.push_pair(label.trim_end(), &customer.to_string());
         }
         if let Some(reference) = &receipt.reference {
-            doc.push_pair(printout::REFERENCE.localize(locale), reference);
+            doc.push_pair(printout::REFERENCE, reference);
         }
         if let Some(certificate) = &receipt.detail.terms.customer_snapshot.exemption {
-            doc.push_pair(printout::TAX_EXEMPTION.localize(locale), certificate);
-        }
-    }
-
-    /// Writes the banner that marks a training receipt as not valid.
-    fn write_training_banner(&mut self) {
-        for phrase in [printout::TRAINING, printout::NO_RECEIPT] {
-            let text = phrase.localize(self.locale);
-            self.doc.push_title(text);
+            doc.push_pair(printout::TAX_EXEMPTION, certificate);
         }
     }
 
@@ -184,8 +174,8 @@ impl ReceiptWriter {
         let price = locale.format_amount(line.exact_price());
         match line.quantity.unit() {
             Unit::Each if line.quantity.pieces() == Some(1) && line.detail.price_excess == 0 => {}
-            Unit::Each => self.write_detail(&format!("{quantity} × {price}")),
-            unit => self.write_detail(&format!("{quantity} × {price} /{}", unit.symbol())),
+            Unit::Each => self.write_detail(format!("{quantity} × {price}")),
+            unit => self.write_detail(format!("{quantity} × {price} /{}", unit.symbol())),
         }
         self.write_line_details(line);
         for offer in &row.offers {
@@ -206,33 +196,26 @@ impl ReceiptWriter {
         let locale = self.locale;
         let detail = &line.detail;
         if detail.tare_grams != 0 {
-            let grams = detail.tare_grams.to_string();
-            self.write_detail(&printout::LessTare { grams }.localize(locale));
+            let grams = detail.tare_grams;
+            self.write_detail(printout::LessTare { grams }.localize(locale));
         }
-        if let Some(serial) = &detail.marks.serial {
-            self.write_detail(&printout::Serial { number: serial }.localize(locale));
+        if let Some(number) = &detail.marks.serial {
+            self.write_detail(printout::Serial { number }.localize(locale));
         }
-        if let Some(add_on) = &detail.marks.add_on {
-            self.write_detail(&printout::AddOn { code: add_on }.localize(locale));
+        if let Some(code) = &detail.marks.add_on {
+            self.write_detail(printout::AddOn { code }.localize(locale));
         }
         if let Some(number) = &detail.gift_card {
-            self.write_detail(&match detail.returned {
+            self.write_detail(match detail.returned {
                 None => printout::LoadedOnto { number }.localize(locale),
                 Some(_) => printout::DeductedFrom { number }.localize(locale),
             });
         }
-        if let Some(changed) = &line.price_override {
-            let by = changed.by.to_string();
-            self.write_detail(
-                &printout::PriceSetBy {
-                    by,
-                    reason: &changed.reason,
-                }
-                .localize(locale),
-            );
+        if let Some(OverrideReason { by, reason }) = &line.price_override {
+            self.write_detail(printout::PriceSetBy { by, reason }.localize(locale));
         }
         if let Some(of) = &detail.returned {
-            self.write_detail(&match &of.basis {
+            self.write_detail(match &of.basis {
                 ReturnBasis::Receipted { receipt, .. } => {
                     printout::Returned { receipt }.localize(locale)
                 }
@@ -246,33 +229,12 @@ impl ReceiptWriter {
                 }
             });
         }
-        if let Some(changed) = &detail.tax_override {
-            let by = changed.by.to_string();
-            self.write_detail(
-                &printout::TaxSetBy {
-                    by,
-                    reason: &changed.reason,
-                }
-                .localize(locale),
-            );
+        if let Some(OverrideReason { by, reason }) = &detail.tax_override {
+            self.write_detail(printout::TaxSetBy { by, reason }.localize(locale));
         }
         for note in &detail.notes {
             self.write_detail(note);
         }
-    }
-
-    fn write_totals(&mut self, totals: &Totals) {
-        let locale = self.locale;
-        for (phrase, amount) in subtotals(totals) {
-            self.write_amount(phrase.localize(locale), amount);
-        }
-
-        let currency = totals.total.currency();
-        let label = printout::Total {
-            currency: currency.code(),
-        }
-        .localize(locale);
-        self.write_emphasized_amount(Emphasis::Tall, &label, totals.total);
     }
 
     fn write_tenders(&mut self, receipt: &Receipt) {
@@ -280,22 +242,18 @@ impl ReceiptWriter {
         for tender in &receipt.tenders {
             self.write_amount(tender_name(tender.kind(), locale), tender.amount());
             if let Some(detail) = tender_detail(tender, locale) {
-                self.write_detail(&detail);
+                self.write_detail(detail);
             }
             if let Tender::Card { amount, card } = tender {
                 self.write_card_details(card, tender.surcharge(), amount.is_negative());
             }
         }
-        self.write_emphasized_amount(
-            Emphasis::Bold,
-            printout::CHANGE.localize(locale),
-            receipt.change,
-        );
+        self.write_emphasized_amount(Emphasis::Bold, printout::CHANGE, receipt.change);
         let saved = receipt.totals.discount;
         // A return reverses the savings, so the amount can be negative. Show only actual savings.
-        if !saved.is_zero() && !saved.is_negative() {
-            let saved = locale.format_amount(saved);
-            let saved = printout::Saved { amount: saved }.localize(locale);
+        if saved.minor() > 0 {
+            let amount = locale.format_amount(saved);
+            let saved = printout::Saved { amount }.localize(locale);
             self.doc.push(Block::Blank);
             self.doc.push_heading(&saved);
         }
@@ -309,9 +267,8 @@ impl ReceiptWriter {
         }
 
         for coupon in &receipt.detail.coupons_printed {
-            let label = printout::NEXT_COUPON.localize(locale);
             self.doc.push(Block::Blank);
-            self.doc.push_heading(label);
+            self.doc.push_heading(printout::NEXT_COUPON);
             if let Some(day) = coupon.until {
                 let until = printout::CouponUntil { day }.localize(locale);
                 self.doc.push_centered(&until);
@@ -331,10 +288,9 @@ impl ReceiptWriter {
         surcharge: Option<Money>,
         is_refund: bool,
     ) {
-        let locale = self.locale;
         let approval = &card.approval;
-        if let Some(text) = approval_text(approval, locale) {
-            self.write_detail(&text);
+        if let Some(text) = approval_text(approval, self.locale) {
+            self.write_detail(text);
         }
         let [tip, cash_back] = [card.tip(), approval.cash_back]
             .map(|extra| extra.map(|extra| if is_refund { -extra } else { extra }));
@@ -344,7 +300,7 @@ impl ReceiptWriter {
             (printout::CASH_BACK, cash_back),
         ] {
             if let Some(extra) = extra {
-                self.write_amount(phrase.localize(locale), extra);
+                self.write_amount(phrase, extra);
             }
         }
         if tip.or(surcharge).or(cash_back).is_some() {
@@ -353,7 +309,7 @@ impl ReceiptWriter {
             } else {
                 printout::CHARGED
             };
-            self.write_amount(phrase.localize(locale), approval.amount);
+            self.write_amount(phrase, approval.amount);
         }
     }
 
@@ -364,11 +320,15 @@ impl ReceiptWriter {
         let mode = terms.place.tax.rounding_mode;
         for tax in &totals.taxes {
             let letter = self.tax_letters.get(&tax_key(tax)).copied().unwrap_or(' ');
-            let mut label = letter.to_string();
-            let included = tax.included.then(|| printout::INCLUDED.localize(locale));
-            for word in included.into_iter().chain([tax.name.as_str()]) {
-                label = format!("{label} {word}");
-            }
+            let mut label = if tax.included {
+                format!(
+                    "{letter} {} {}",
+                    printout::INCLUDED.localize(locale),
+                    tax.name
+                )
+            } else {
+                format!("{letter} {}", tax.name)
+            };
 
             if tax.parts.is_empty() {
                 label = model::tax_label(&label, &locale.format_percent(tax.rate));
@@ -399,47 +359,45 @@ impl ReceiptWriter {
     /// that rounds each line, and with a return, which refunds the tax that was paid.
     fn write_tax(&mut self, label: String, taxable: Money, amount: Money, product: Option<Money>) {
         let locale = self.locale;
-        let whole = self.locale.format_amount(taxable);
+        let whole = locale.format_amount(taxable);
         if product.is_none_or(|product| product == amount) {
             let label = printout::Of { part: label, whole }.localize(locale);
             return self.write_amount(&label, amount);
         }
 
         self.write_amount(&label, amount);
-        self.write_detail(&printout::RoundedPerItem { whole }.localize(locale));
+        self.write_detail(printout::RoundedPerItem { whole }.localize(locale));
     }
 
     fn write_footer(&mut self, receipt: &Receipt, style: &ReceiptStyle) {
+        let doc = &mut self.doc;
         if !style.footer.trim().is_empty() {
-            self.doc.push(Block::Blank);
-            self.doc.push_centered(&style.footer);
+            doc.push(Block::Blank);
+            doc.push_centered(&style.footer);
         }
         for note in &receipt.detail.notes {
-            self.doc.push(Block::Blank);
-            self.doc.push_line(note);
+            doc.push(Block::Blank);
+            doc.push_line(note);
         }
-        for tender in &receipt.tenders {
-            if let Tender::Card { card, .. } = tender
-                && !card.approval.customer_slip.is_empty()
-            {
-                self.doc.push(Block::Rule);
-                write_terminal_text(&mut self.doc, &card.approval.customer_slip);
+        for card in receipt.tenders.iter().filter_map(Tender::card) {
+            if !card.approval.customer_slip.is_empty() {
+                doc.push(Block::Rule);
+                write_terminal_text(doc, &card.approval.customer_slip);
             }
         }
         if receipt.detail.voids.is_some() {
-            write_signature_line(&mut self.doc);
+            write_signature_line(doc);
         }
         // A training receipt gets no link, because the sale does not exist.
         if !style.qr.is_empty() && !receipt.detail.training {
-            self.doc.push(Block::Blank);
-            self.doc
-                .push_qr(&style.qr.replace("{receipt}", &receipt.barcode()));
+            doc.push(Block::Blank);
+            doc.push_qr(&style.qr.replace("{receipt}", &receipt.barcode()));
         }
-        self.doc.push(Block::Blank);
+        doc.push(Block::Blank);
         if receipt.detail.training {
-            self.write_training_banner()
+            write_training_banner(doc)
         } else {
-            self.doc.push(Block::Barcode(receipt.barcode()))
+            doc.push(Block::Barcode(receipt.barcode()))
         }
     }
 }
@@ -456,28 +414,34 @@ pub(crate) fn write_store_header(doc: &mut Document, receipt: &Receipt, style: &
     doc.push(Block::Blank);
 }
 
+/// Writes the receipt's number and time.
+pub(crate) fn write_receipt_number(doc: &mut Document, receipt: &Receipt) {
+    let locale = doc.locale();
+    let label = DocumentTitle::Receipt(&receipt.id).localize(locale);
+    doc.push_pair(&label, &locale.format_date_time(receipt.priced_at));
+}
+
+/// Writes the banner that marks a training receipt as not valid.
+fn write_training_banner(doc: &mut Document) {
+    doc.push_title(printout::TRAINING);
+    doc.push_title(printout::NO_RECEIPT);
+}
+
 /// Writes a notice if this receipt voids another one or has itself been voided.
 fn write_void_notice(doc: &mut Document, receipt: &Receipt, locale: Locale) {
     let rows = match (&receipt.detail.voids, &receipt.detail.voided_by) {
         (Some(voids), _) => {
-            let by = voids.reason.by.to_string();
-            let reason = printout::ByReason {
-                by,
-                reason: &voids.reason.reason,
-            }
-            .localize(locale);
+            let OverrideReason { by, reason } = &voids.reason;
+            let receipt = &voids.receipt;
             vec![
-                printout::Voids {
-                    receipt: &voids.receipt,
-                }
-                .localize(locale),
-                reason,
+                printout::Voids { receipt }.localize(locale),
+                printout::ByReason { by, reason }.localize(locale),
             ]
         }
         (None, Some(by)) => vec![printout::VoidedBy { receipt: by }.localize(locale)],
         (None, None) => return,
     };
-    doc.push_title(printout::VOID.localize(locale));
+    doc.push_title(printout::VOID);
     for row in rows {
         doc.push_centered(&row);
     }
@@ -493,11 +457,18 @@ pub(crate) fn write_terminal_text(doc: &mut Document, lines: &[String]) {
 }
 
 pub(crate) fn write_signature_line(doc: &mut Document) {
-    let label = printout::SIGN_HERE.localize(doc.locale());
     doc.push(Block::Blank);
     doc.push(Block::Blank);
     doc.push(Block::SignHere);
-    doc.push_line(label);
+    doc.push_line(printout::SIGN_HERE);
+}
+
+pub(crate) fn total_label(total: Money, locale: Locale) -> String {
+    let currency = total.currency();
+    printout::Total {
+        currency: currency.code(),
+    }
+    .localize(locale)
 }
 
 pub(crate) fn tender_name(kind: &str, locale: Locale) -> &str {
@@ -518,74 +489,58 @@ pub(crate) fn subtotals(totals: &Totals) -> Vec<(i18n::Text, Money)> {
 
 /// Returns the detail text for a tender, if it has any.
 fn tender_detail(tender: &Tender, locale: Locale) -> Option<String> {
-    match tender {
-        Tender::Cash { .. } | Tender::Rounding { .. } => None,
-        Tender::ForeignCash { given, rate, .. } => {
-            let foreign_amount = locale.format_amount(*given);
-            let rate = locale.format_decimal(rate);
-            let currency = given.currency();
-            Some(
-                printout::ForeignRate {
-                    amount: foreign_amount,
-                    currency: currency.code(),
-                    rate,
-                }
-                .localize(locale),
-            )
+    Some(match tender {
+        Tender::Cash { .. }
+        | Tender::Rounding { .. }
+        | Tender::Ebt { .. }
+        | Tender::StandaloneCard { .. }
+        | Tender::Custom { .. } => return None,
+        Tender::ForeignCash { given, rate, .. } => printout::ForeignRate {
+            amount: locale.format_amount(given),
+            currency: given.currency().code(),
+            rate: locale.format_decimal(rate),
         }
-        Tender::Voucher { number, face, .. } => Some(
-            printout::FaceValue {
-                number,
-                amount: locale.format_amount(*face),
-            }
-            .localize(locale),
-        ),
-        Tender::Ebt { .. } | Tender::StandaloneCard { .. } | Tender::Custom { .. } => None,
-        Tender::Check { number, .. } => Some(number.clone()),
+        .localize(locale),
+        Tender::Voucher { number, face, .. } => {
+            let amount = locale.format_amount(face);
+            printout::FaceValue { number, amount }.localize(locale)
+        }
+        Tender::Check { number, .. } => number.clone(),
         Tender::StoreCredit { number, .. } => {
             let number = number.store_credit_label();
-            Some(printout::StoreCredit { number }.localize(locale))
+            printout::StoreCredit { number }.localize(locale)
         }
         Tender::GiftCard {
             number, balance, ..
-        } => Some(
-            printout::Balance {
-                number,
-                amount: locale.format_amount(*balance),
-            }
-            .localize(locale),
-        ),
-        Tender::Points {
-            points, balance, ..
         } => {
-            let given = tender.amount().is_negative();
-            let points = points.unsigned_abs();
-            Some(if given {
-                printout::PointsCredited {
-                    points,
-                    left: balance,
-                }
-                .localize(locale)
-            } else {
-                printout::PointsRedeemed {
-                    points,
-                    left: balance,
-                }
-                .localize(locale)
-            })
+            let amount = locale.format_amount(balance);
+            printout::Balance { number, amount }.localize(locale)
         }
-        Tender::Account { customer, .. } => Some(printout::Customer { customer }.localize(locale)),
-        Tender::Card { card, .. } => masked_card_text(&card.approval),
-    }
+        Tender::Points {
+            points,
+            balance: left,
+            ..
+        } => {
+            let points = points.unsigned_abs();
+            if tender.amount().is_negative() {
+                printout::PointsCredited { points, left }.localize(locale)
+            } else {
+                printout::PointsRedeemed { points, left }.localize(locale)
+            }
+        }
+        Tender::Account { customer, .. } => printout::Customer { customer }.localize(locale),
+        Tender::Card { card, .. } => masked_card_text(&card.approval)?,
+    })
 }
 
 /// Returns a card's brand and last digits.
 pub(crate) fn masked_card_text(approval: &CardApproval) -> Option<String> {
-    let brand = approval.brand.as_deref();
-    let digits = approval.last_four.as_deref();
-    let digits = digits.map(|digits| format!("**** {digits}"));
-    let parts: Vec<&str> = brand.into_iter().chain(digits.as_deref()).collect();
-    Some(parts.join(" ")).filter(|parts| !parts.is_empty())
+    let digits = approval
+        .last_four
+        .as_ref()
+        .map(|digits| format!("**** {digits}"));
+    let text = chain(&approval.brand, &digits).join(" ");
+    (!text.is_empty()).then_some(text)
 }
 
 /// Returns the approval code, and whether the terminal approved the payment offline. Returns `None` if there is
@@ -597,11 +552,6 @@ pub(crate) fn approval_text(approval: &CardApproval, locale: Locale) -> Option<S
         (None, true) => Some(printout::APPROVED_OFFLINE.localize(locale).to_owned()),
         (None, false) => None,
     }
-}
-
-fn tax_letters(totals: &Totals) -> TaxLetters {
-    let taxes = totals.taxes.iter().zip('A'..='Z');
-    taxes.map(|(tax, letter)| (tax_key(tax), letter)).collect()
 }
 
 fn tax_key(tax: &TaxTotal) -> (TaxId, Rate, bool, bool) {

@@ -9,10 +9,10 @@ use crate::{Block, Document};
 pub fn recovery_key_document(key: &str, store_name: &str, language: Language) -> Document {
     let mut doc = Document::new(language);
     doc.push_title(store_name);
-    doc.push_heading(recovery::TITLE.localize(language));
+    doc.push_heading(recovery::TITLE);
     doc.push(Block::Blank);
     doc.push_title(key);
     doc.push(Block::Blank);
-    doc.push_line(recovery::INSTRUCTIONS.localize(language));
+    doc.push_line(recovery::INSTRUCTIONS);
     doc
 }

@@ -9,7 +9,6 @@ use crate::receipt::tender_name;
 use crate::{Block, Document, Emphasis};
 
 /// The contents of a slip for a refunded prepayment.
-#[derive(Clone, Copy, Debug)]
 pub struct RefundSlip<'a> {
     pub store_name: &'a str,
     pub lane_name: &'a str,
@@ -24,29 +23,22 @@ impl RefundSlip<'_> {
     pub fn lay_out(&self, locale: Locale) -> Document {
         let mut doc = Document::new(locale);
         doc.push_title(self.store_name);
-        let title = printout::PREPAYMENT_REFUND.localize(locale);
-        doc.push_heading(title);
+        doc.push_heading(printout::PREPAYMENT_REFUND);
         let at = locale.format_date_time(self.at);
         doc.push_pair(self.lane_name, &at);
         doc.push(Block::Rule);
         for (kind, amount) in self.tenders {
-            let amount = locale.format_amount(-*amount);
-            doc.push_columns(Emphasis::Bold, tender_name(kind, locale), &amount);
+            doc.push_columns(Emphasis::Bold, tender_name(kind, locale), -*amount);
         }
         doc.push(Block::Rule);
-        let cashier = self.cashier_name;
+        let name = self.cashier_name;
+        doc.push_line(&printout::Cashier { name }.localize(locale));
         let name = self.approver_name;
-        for line in [
-            printout::Cashier { name: cashier }.localize(locale),
-            printout::RefundApprovedBy { name }.localize(locale),
-        ] {
-            doc.push_line(&line);
-        }
+        doc.push_line(&printout::RefundApprovedBy { name }.localize(locale));
         doc.push(Block::Blank);
         doc.push(Block::Blank);
         doc.push(Block::Rule);
-        let signature = printout::REFUND_RECEIVED.localize(locale);
-        doc.push_centered(signature);
+        doc.push_centered(printout::REFUND_RECEIVED);
         doc
     }
 }

@@ -6,6 +6,7 @@ use catalog::Locale;
 use model::{DrawerCountTotals, LocalTime, Sum, Sums, Tally};
 use money::{Currency, Money};
 
+use crate::document::Label;
 use crate::receipt::tender_name;
 use crate::{Align, Block, Document, Emphasis};
 use i18n::{Text, printout};
@@ -27,7 +28,6 @@ pub struct ReportNames {
     pub promotions: BTreeMap<String, String>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReportHeader {
     pub store_name: String,
     pub kind: ReportKind,
@@ -42,9 +42,9 @@ pub struct ReportHeader {
 /// Lays out an X or Z report.
 pub fn report_document(header: &ReportHeader, tally: &Tally, currency: Currency) -> Document {
     let locale = header.locale;
-    let mut doc = Document::new(header.locale);
+    let mut doc = Document::new(locale);
     let title = match header.kind {
-        ReportKind::X => printout::REPORT_X.localize(locale).to_owned(),
+        ReportKind::X => printout::REPORT_X.text(locale),
         ReportKind::TrainingX => {
             format!(
                 "{} {}",
@@ -57,7 +57,7 @@ pub fn report_document(header: &ReportHeader, tally: &Tally, currency: Currency)
     doc.push_title(&header.store_name);
     doc.push_heading(&title);
     if header.reprint {
-        doc.push_heading(printout::REPRINT.localize(locale));
+        doc.push_heading(printout::REPRINT);
     }
     doc.push_centered(&header.lane_name);
     doc.push_centered(&locale.format_date_time(header.at));
@@ -74,8 +74,7 @@ pub fn report_document(header: &ReportHeader, tally: &Tally, currency: Currency)
 /// Adds the lines of a journal's head to the end of a Z report.
 pub fn append_journal_head(doc: &mut Document, lines: &[String], locale: Locale) {
     doc.push(Block::Rule);
-    let label = printout::JOURNAL_HEAD.localize(locale);
-    doc.push_heading(label);
+    doc.push_heading(printout::JOURNAL_HEAD.localize(locale));
     for line in lines {
         doc.push_centered(line);
     }
@@ -97,10 +96,10 @@ impl ReportWriter<'_> {
         let kind = |kind: &str| tender_name(kind, locale).to_owned();
         self.write_breakdown(printout::TENDERS, &tally.tenders, &kind);
         for (label, sum) in [
-            (printout::TIPS, &tally.tips),
-            (printout::SURCHARGES, &tally.surcharges),
-            (printout::CASH_BACK, &tally.cash_back),
-            (printout::UNPAID_CARDS, &tally.unpaid_cards),
+            (printout::TIPS, tally.tips),
+            (printout::SURCHARGES, tally.surcharges),
+            (printout::CASH_BACK, tally.cash_back),
+            (printout::UNPAID_CARDS, tally.unpaid_cards),
         ] {
             if sum.count != 0 {
                 self.write_sum(label, sum);
@@ -125,12 +124,16 @@ impl ReportWriter<'_> {
         }
         // Where no tax is split and only sales are taxed, these sections would repeat the ones above.
         if tally.taxable_parts != tally.taxable {
-            for (title, sums) in [
-                (printout::TAXES_BY_AUTHORITY, &tally.tax_parts),
-                (printout::TAXABLE_BY_AUTHORITY, &tally.taxable_parts),
-            ] {
-                self.write_breakdown(title, sums, &str::to_owned);
-            }
+            self.write_breakdown(
+                printout::TAXES_BY_AUTHORITY,
+                &tally.tax_parts,
+                &str::to_owned,
+            );
+            self.write_breakdown(
+                printout::TAXABLE_BY_AUTHORITY,
+                &tally.taxable_parts,
+                &str::to_owned,
+            );
         }
         self.write_promotions(&tally.promotions);
         self.write_breakdown(
@@ -158,11 +161,9 @@ impl ReportWriter<'_> {
         let mut named = Sums::new();
         for (id, sum) in promotions {
             let name = if model::manual_discount_number(id).is_some() {
-                printout::MANUAL_DISCOUNTS.localize(self.locale).to_owned()
+                printout::MANUAL_DISCOUNTS.text(self.locale)
             } else if id == model::KeptPrices::PROMOTION_ID {
-                i18n::register::EARLIER_PRICE
-                    .localize(self.locale)
-                    .to_owned()
+                i18n::register::EARLIER_PRICE.text(self.locale)
             } else {
                 display_name(&self.names.promotions, id)
             };
@@ -173,12 +174,12 @@ impl ReportWriter<'_> {
 
     fn write_drawer(&mut self, tally: &Tally) {
         self.write_section_title(printout::DRAWER);
-        self.write_sum(printout::FLOATS, &tally.floats);
-        self.write_sum(printout::PAID_IN, &tally.paid_in);
-        self.write_sum(printout::PAID_OUT, &tally.paid_out);
-        self.write_sum(printout::DROPS, &tally.drops);
-        self.write_sum(printout::OVER_SHORT, &tally.over_short);
-        self.write_row(
+        self.write_sum(printout::FLOATS, tally.floats);
+        self.write_sum(printout::PAID_IN, tally.paid_in);
+        self.write_sum(printout::PAID_OUT, tally.paid_out);
+        self.write_sum(printout::DROPS, tally.drops);
+        self.write_sum(printout::OVER_SHORT, tally.over_short);
+        self.write_amount(
             tender_name("cash", self.locale),
             tally.expected_cash_minor(),
         );
@@ -204,7 +205,6 @@ impl ReportWriter<'_> {
             (printout::NO_SALES, tally.no_sales),
             (printout::DRAWER_OPENINGS, tally.drawer_openings),
         ] {
-            let label = label.localize(self.locale);
             self.doc.push_pair(label, &count.to_string());
         }
     }
@@ -220,15 +220,14 @@ impl ReportWriter<'_> {
         self.write_section_title(printout::SALES);
         self.write_amount(printout::GROSS_SALES, sales.gross);
         self.write_amount(printout::DISCOUNTS, sales.discounts.saturating_neg());
-        self.write_sum(
-            printout::RETURNS,
-            &less(tally.returned_lines, sales.returns),
-        );
+        self.write_sum(printout::RETURNS, less(tally.returned_lines, sales.returns));
         self.write_sum(
             printout::RECEIPTS_VOIDED,
-            &less(tally.voided_receipts, sales.voids),
+            less(tally.voided_receipts, sales.voids),
         );
-        self.write_bold_amount(printout::NET_SALES, sales.net);
+        let net = Money::from_minor(sales.net, self.currency);
+        self.doc
+            .push_columns(Emphasis::Bold, printout::NET_SALES, net);
         self.write_amount(printout::DEPOSITS, sales.deposits);
         self.write_amount(printout::TAX, sales.tax);
         for (phrase, sum) in [
@@ -236,50 +235,32 @@ impl ReportWriter<'_> {
             (printout::ACCOUNTS_PAID, tally.accounts_paid),
         ] {
             if sum.count != 0 {
-                self.write_sum(phrase, &sum);
+                self.write_sum(phrase, sum);
             }
         }
-        self.write_sum(printout::RECEIPTS, &tally.receipts);
+        self.write_sum(printout::RECEIPTS, tally.receipts);
         if tally.prepaid != 0 {
             self.write_amount(printout::PAID_ON_SUSPENDED, tally.prepaid);
         }
         if tally.bottle_returns.count != 0 {
             let Sum { count, amount } = tally.bottle_returns;
-            self.write_sum(printout::BOTTLE_RETURNS, &less(count, amount));
+            self.write_sum(printout::BOTTLE_RETURNS, less(count, amount));
         }
     }
 
     pub fn write_section_title(&mut self, title: Text) {
         self.doc.push(Block::Rule);
-        let title = title.localize(self.locale);
         self.doc.push_text(Align::Left, Emphasis::Bold, title);
     }
 
-    fn write_row(&mut self, label: &str, minor: i64) {
-        let amount = self
-            .locale
-            .format_amount(Money::from_minor(minor, self.currency));
-        self.doc.push_pair(label, &amount);
+    fn write_amount(&mut self, label: impl Label, minor: i64) {
+        self.doc
+            .push_pair(label, Money::from_minor(minor, self.currency));
     }
 
-    fn write_amount(&mut self, label: Text, minor: i64) {
-        self.write_row(label.localize(self.locale), minor);
-    }
-
-    fn write_bold_amount(&mut self, label: Text, minor: i64) {
-        let amount = self
-            .locale
-            .format_amount(Money::from_minor(minor, self.currency));
-        let label = label.localize(self.locale);
-        self.doc.push_columns(Emphasis::Bold, label, &amount);
-    }
-
-    fn write_sum(&mut self, label: Text, sum: &Sum) {
-        self.write_row_with_count(label.localize(self.locale), sum);
-    }
-
-    pub fn write_row_with_count(&mut self, label: &str, sum: &Sum) {
-        self.write_row(&format!("{label} ({})", sum.count), sum.amount);
+    pub fn write_sum(&mut self, label: impl Label, sum: Sum) {
+        let label = label.text(self.locale);
+        self.write_amount(&format!("{label} ({})", sum.count), sum.amount);
     }
 
     /// Writes the drawer count for one currency or tender type.
@@ -287,34 +268,31 @@ impl ReportWriter<'_> {
         let currency = tender_or_currency.parse().unwrap_or(self.currency);
         let tender = tender_name(tender_or_currency, self.locale);
         let locale = self.locale;
-        let mut rows = vec![
-            (printout::Expected { tender }.localize(locale), sum.expected),
-            (
-                printout::TenderCounted { tender }.localize(locale),
-                sum.counted,
-            ),
-            (
-                printout::TenderOverShort { tender }.localize(locale),
-                sum.over_short(),
-            ),
-        ];
+        let mut write = |label: &str, minor| {
+            self.doc
+                .push_pair(label, Money::from_minor(minor, currency))
+        };
+
+        write(
+            &printout::Expected { tender }.localize(locale),
+            sum.expected,
+        );
+        write(
+            &printout::TenderCounted { tender }.localize(locale),
+            sum.counted,
+        );
+        write(
+            &printout::TenderOverShort { tender }.localize(locale),
+            sum.over_short(),
+        );
         if sum.deposit != 0 {
-            rows.push((
-                printout::BANK_DEPOSIT.localize(locale).to_owned(),
-                sum.deposit,
-            ));
+            write(printout::BANK_DEPOSIT.localize(locale), sum.deposit);
         }
         if sum.dropped != 0 {
-            rows.push((
-                printout::EarlierDrops { tender }.localize(locale),
+            write(
+                &printout::EarlierDrops { tender }.localize(locale),
                 sum.dropped,
-            ));
-        }
-        for (label, minor) in rows {
-            let amount = self
-                .locale
-                .format_amount(Money::from_minor(minor, currency));
-            self.doc.push_pair(&label, &amount);
+            );
         }
     }
 
@@ -324,7 +302,7 @@ impl ReportWriter<'_> {
         }
         self.write_section_title(title);
         for (name, sum) in sums {
-            self.write_row_with_count(&named(name), sum);
+            self.write_sum(&named(name), *sum);
         }
     }
 }

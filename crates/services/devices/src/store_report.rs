@@ -8,7 +8,6 @@ use crate::report::{ReportNames, ReportWriter};
 use crate::{Align, Document, Emphasis};
 use i18n::printout;
 
-#[derive(Clone, Copy, Debug)]
 pub struct StoreReportHeader<'a> {
     pub store_name: &'a str,
     pub day: &'a BusinessDay,
@@ -24,7 +23,6 @@ pub struct StoreReportHeader<'a> {
 }
 
 /// One lane's totals for the day.
-#[derive(Clone, Copy, Debug)]
 pub struct StoreReportLane<'a> {
     pub name: &'a str,
     pub status: LaneDayStatus,
@@ -41,15 +39,15 @@ pub fn store_report_document(
     currency: Currency,
 ) -> Document {
     let locale = header.locale;
-    let mut doc = Document::new(header.locale);
+    let mut doc = Document::new(locale);
     let title = match header.closed {
         Some(_) => printout::STORE_REPORT_Z,
         None => printout::STORE_REPORT_X,
     };
     doc.push_title(header.store_name);
-    doc.push_heading(title.localize(locale));
+    doc.push_heading(title);
     if header.reprint {
-        doc.push_heading(printout::REPRINT.localize(locale));
+        doc.push_heading(printout::REPRINT);
     }
     doc.push_heading(&locale.format_date(header.day));
     doc.push_centered(&locale.format_date_time(header.at));
@@ -69,25 +67,26 @@ pub fn store_report_document(
     };
     writer.write_section_title(printout::LANES);
     for lane in lanes {
-        writer.write_row_with_count(lane.name, &lane.receipts);
+        writer.write_sum(lane.name, lane.receipts);
         if lane.late.count != 0 {
-            writer.write_row_with_count(
+            writer.write_sum(
                 &printout::Late { lane: lane.name }.localize(locale),
-                &lane.late,
+                lane.late,
             );
         }
         let name = lane.name;
         let status = match lane.status {
             LaneDayStatus::Closed => continue,
-            LaneDayStatus::Open => printout::NotClosed { lane: name }.localize(header.locale),
-            LaneDayStatus::Missing => printout::Missing { lane: name }.localize(header.locale),
+            LaneDayStatus::Open => printout::NotClosed { lane: name }.localize(locale),
+            LaneDayStatus::Missing => printout::Missing { lane: name }.localize(locale),
         };
         writer.doc.push_text(Align::Left, Emphasis::Bold, &status);
     }
     if header.unreplicated_receipts != 0 {
-        let label = printout::NOT_SYNCED.localize(locale);
         let count = header.unreplicated_receipts.to_string();
-        writer.doc.push_columns(Emphasis::Bold, label, &count);
+        writer
+            .doc
+            .push_columns(Emphasis::Bold, printout::NOT_SYNCED, &count);
     }
     writer.write_tally(sum);
     doc

@@ -3,7 +3,6 @@
 
 use catalog::Locale;
 use model::{Cart, DocumentKind, LocalTime, SavedDocument};
-use money::Money;
 
 use crate::receipt::{ReceiptWriter, tender_name};
 use crate::{Block, Document, Emphasis};
@@ -21,14 +20,18 @@ pub fn suspend_ticket_document(
     doc.push_title(store_name);
     doc.push(Block::Blank);
     let saved = cart.document.as_deref();
-    let kind = saved.map(|saved| saved.kind);
-    let title = match kind {
+    let title = match saved.map(|saved| saved.kind) {
         None => printout::SUSPENDED_SALE,
         Some(DocumentKind::Quote) => printout::QUOTE_TITLE,
         Some(DocumentKind::Order) => printout::ORDER_TITLE,
     };
-    doc.push_heading(title.localize(locale));
-    if let Some((kind, until)) = kind.zip(saved.and_then(|saved| saved.until.as_ref())) {
+    doc.push_heading(title);
+    if let Some(SavedDocument {
+        kind,
+        until: Some(until),
+        ..
+    }) = saved
+    {
         let day = locale.format_date(until);
         let text = match kind {
             DocumentKind::Quote => printout::ValidUntil { day }.localize(locale),
@@ -65,13 +68,11 @@ fn unpriced_items(mut doc: Document, cart: &Cart) -> Document {
         doc.push_pair(&line.description, &quantity);
     }
     doc.push(Block::Rule);
-    if let Some(paid) = cart.amount_paid().filter(|paid: &Money| !paid.is_zero()) {
+    if let Some(paid) = cart.amount_paid().filter(|paid| !paid.is_zero()) {
         for tender in &cart.tenders {
-            let amount = locale.format_amount(tender.amount());
-            doc.push_pair(tender_name(tender.kind(), locale), &amount);
+            doc.push_pair(tender_name(tender.kind(), locale), tender.amount());
         }
-        let label = printout::PAID_SO_FAR.localize(locale);
-        doc.push_columns(Emphasis::Bold, label, &locale.format_amount(paid));
+        doc.push_columns(Emphasis::Bold, printout::PAID_SO_FAR, paid);
     }
     doc
 }
@@ -81,21 +82,13 @@ fn priced_items(doc: Document, cart: &Cart, saved: &SavedDocument) -> Document {
     let locale = doc.locale();
     let mut writer = ReceiptWriter::new(doc, &saved.totals);
     writer.write_items(&cart.rows(Some(&saved.totals)), &saved.totals);
-    if let Some(paid) = cart.amount_paid().filter(|paid: &Money| !paid.is_zero()) {
+    if let Some(paid) = cart.amount_paid().filter(|paid| !paid.is_zero()) {
         for tender in &cart.tenders {
             writer.write_amount(tender_name(tender.kind(), locale), tender.amount());
         }
-        writer.write_emphasized_amount(
-            Emphasis::Bold,
-            printout::PAID_SO_FAR.localize(locale),
-            paid,
-        );
+        writer.write_emphasized_amount(Emphasis::Bold, printout::PAID_SO_FAR, paid);
         let left = saved.due - paid;
-        writer.write_emphasized_amount(
-            Emphasis::Bold,
-            printout::BALANCE_DUE.localize(locale),
-            left,
-        );
+        writer.write_emphasized_amount(Emphasis::Bold, printout::BALANCE_DUE, left);
     }
     writer.doc.push(Block::Rule);
     writer.write_taxes(&saved.totals, &cart.terms);

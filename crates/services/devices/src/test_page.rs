@@ -11,10 +11,8 @@ pub fn test_page_document(store_name: &str, lane_name: &str, language: Language)
     page.push_title(store_name);
     page.push_centered(lane_name);
     page.push(Block::Rule);
-    let title = device::TEST_PAGE.localize(language);
-    page.push_heading(title);
-    let help = device::TEST_PAGE_HELP.localize(language);
-    page.push_line(help);
+    page.push_heading(device::TEST_PAGE);
+    page.push_line(device::TEST_PAGE_HELP);
     page.push(Block::Rule);
     page
 }

@@ -11,25 +11,24 @@ pub(crate) fn render(document: &Document, columns: usize) -> String {
         format!("{}{text}", " ".repeat(free / 2))
     };
     let mut out = String::new();
+    let mut write = |row: String| out.extend([row.trim_end(), "\n"]);
+
     for block in document.blocks() {
-        let rows: Vec<String> = match block {
-            Block::Barcode(text) => vec![centered(&format!("*{text}*"))],
-            Block::Qr(text) => wrap_text(text, columns)
-                .iter()
-                .map(|row| centered(row))
-                .collect(),
-            _ => {
-                let rows = block.to_rows(columns).into_iter();
-                rows.map(|row| match row.align {
-                    Align::Left => row.to_padded_string(columns),
-                    Align::Center => centered(&row.left),
-                })
-                .collect()
+        match block {
+            Block::Barcode(text) => write(centered(&format!("*{text}*"))),
+            Block::Qr(text) => {
+                for row in wrap_text(text, columns) {
+                    write(centered(&row));
+                }
             }
-        };
-        for row in rows {
-            out.push_str(row.trim_end());
-            out.push('\n');
+            _ => {
+                for row in block.to_rows(columns) {
+                    write(match row.align {
+                        Align::Left => row.to_padded_string(columns),
+                        Align::Center => centered(&row.left),
+                    });
+                }
+            }
         }
     }
     out

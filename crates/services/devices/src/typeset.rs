@@ -146,7 +146,7 @@ fn script_of(c: char) -> Script {
 }
 
 /// How the characters of a script are spaced.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 enum Spacing {
     /// One character per column, as on a printer.
     Monospace,
@@ -342,15 +342,13 @@ impl Fonts {
         let outlines = font.outline_glyphs();
         for (glyph, place) in buffer.glyph_infos().iter().zip(buffer.glyph_positions()) {
             let mut path: Vec<PathElement> = Vec::new();
-            if let Some(outline) = outlines.get(GlyphId::new(glyph.glyph_id)) {
-                // A glyph that fails to draw is skipped.
-                let options = DrawOptions::new();
-                if outline
-                    .draw(&options, DrawMemory::Scratch, &mut path)
+            // A glyph that fails to draw is skipped.
+            if let Some(outline) = outlines.get(GlyphId::new(glyph.glyph_id))
+                && outline
+                    .draw(&DrawOptions::new(), DrawMemory::Scratch, &mut path)
                     .is_err()
-                {
-                    path.clear();
-                }
+            {
+                path.clear();
             }
             let x = shaped.width + place.x_offset as f32 * unit;
             let y = place.y_offset as f32 * unit;
@@ -403,13 +401,11 @@ impl Fonts {
             let mut found = None;
             query.matches_with(|font| {
                 let glyph = font.charmap().and_then(|chars| chars.map(c));
-                match glyph {
-                    None | Some(0) => QueryStatus::Continue,
-                    Some(_) => {
-                        found = Some(font.clone());
-                        QueryStatus::Stop
-                    }
+                if matches!(glyph, None | Some(0)) {
+                    return QueryStatus::Continue;
                 }
+                found = Some(font.clone());
+                QueryStatus::Stop
             });
             if found.is_some() {
                 return found;

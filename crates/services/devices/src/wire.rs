@@ -1,7 +1,7 @@
 //! I/O helpers shared by all device connections. No single read or write blocks for long.
 
 use std::fmt;
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Read, Write};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::time::Duration;
 
@@ -55,6 +55,10 @@ impl fmt::Display for DevicePort {
     }
 }
 
+pub(crate) trait Stream: Read + Write {}
+
+impl<T: Read + Write> Stream for T {}
+
 /// Converts the result of a read or write to `None` if the call should be retried.
 pub(crate) fn none_if_retryable(result: io::Result<usize>) -> io::Result<Option<usize>> {
     match result {
@@ -85,4 +89,19 @@ pub(crate) fn connect_tcp(host: &str, port: u16, timeout: Duration) -> io::Resul
         }
     }
     Err(last_error)
+}
+
+/// Asserts that `text` parses to an address that is displayed as `expected`, and that this round-trips.
+#[cfg(test)]
+pub(crate) fn check_address<A: std::str::FromStr + ToString + PartialEq>(
+    text: &str,
+    expected: Option<&str>,
+) {
+    let read = text.parse::<A>().ok();
+    let shown = read.as_ref().map(A::to_string);
+    assert_eq!(shown.as_deref(), expected, "{text}");
+    assert!(
+        shown.and_then(|shown| shown.parse::<A>().ok()) == read,
+        "{text}"
+    );
 }

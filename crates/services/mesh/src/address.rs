@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+use itertools::Itertools;
 use libp2p::{Multiaddr, PeerId, multiaddr::Protocol};
 
 /// The maximum number of addresses stored per peer.
@@ -24,8 +25,7 @@ pub(crate) enum TransportKind {
 impl TransportKind {
     /// Returns the transport of a connection's address, ignoring its other components.
     pub fn from_address(address: &Multiaddr) -> TransportKind {
-        let quic = address.iter().any(|part| matches!(part, Protocol::QuicV1));
-        if quic {
+        if address.iter().contains(&Protocol::QuicV1) {
             TransportKind::Quic
         } else {
             TransportKind::Tcp
@@ -34,7 +34,8 @@ impl TransportKind {
 }
 
 /// The components of an address that the mesh uses.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{}", self.address())]
 pub(crate) struct Endpoint {
     pub ip: IpAddr,
     pub port: u16,
@@ -89,11 +90,11 @@ impl Endpoint {
         };
         Endpoint { ip, ..self }
     }
+}
 
-    /// Whether this is a link-local IPv6 address, which is meaningless without its interface.
-    fn needs_scope_id(&self) -> bool {
-        matches!(self.ip, IpAddr::V6(ip) if ip.is_unicast_link_local())
-    }
+/// Whether this is a link-local IPv6 address, which is meaningless without its interface.
+pub(crate) fn needs_scope_id(ip: &IpAddr) -> bool {
+    matches!(ip, IpAddr::V6(ip) if ip.is_unicast_link_local())
 }
 
 /// Selects the addresses in `listening` that should be advertised, QUIC first. Link-local IPv6 addresses are
@@ -105,7 +106,7 @@ pub(crate) fn advertised_addresses<'a>(
 ) -> Vec<String> {
     let mut endpoints: Vec<Endpoint> = listening
         .filter_map(Endpoint::from_address)
-        .filter(|endpoint| !endpoint.needs_scope_id())
+        .filter(|endpoint| !needs_scope_id(&endpoint.ip))
         .collect();
     if !loopback_wanted && endpoints.iter().any(|endpoint| !endpoint.ip.is_loopback()) {
         endpoints.retain(|endpoint| !endpoint.ip.is_loopback());
@@ -119,11 +120,9 @@ pub(crate) fn advertised_addresses<'a>(
             endpoint.ip,
         )
     });
-    let text = |endpoint: &Endpoint| endpoint.address().to_string();
-    endpoints.iter().map(text).collect()
+    endpoints.iter().map(Endpoint::to_string).collect()
 }
 
-#[derive(Debug)]
 struct Entry {
     endpoint: Endpoint,
     /// The value of `AddressBook::count` at the last successful connection, or 0 if there was none.
@@ -133,7 +132,7 @@ struct Entry {
 }
 
 /// The addresses of each peer, best first.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct AddressBook {
     peers: BTreeMap<PeerId, Vec<Entry>>,
     /// A logical clock that increases with every update to the address book.
@@ -161,25 +160,28 @@ impl AddressBook {
 
     /// Returns the addresses for `peer`, starting with the one that worked most recently.
     pub fn endpoints(&self, peer: &PeerId) -> Vec<Endpoint> {
-        let entries = self.peers.get(peer).map_or(&[][..], Vec::as_slice);
-        entries.iter().map(|entry| entry.endpoint).collect()
+        let entries = self.peers.get(peer).into_iter().flatten();
+        entries.map(|entry| entry.endpoint).collect()
     }
 
     fn upsert(&mut self, peer: PeerId, endpoint: Endpoint, worked: bool) {
         self.count += 1;
         let now = self.count;
         let entries = self.peers.entry(peer).or_default();
-        match entries.iter_mut().find(|entry| entry.endpoint == endpoint) {
-            Some(entry) => {
-                entry.last_seen = now;
-                entry.last_success = if worked { now } else { entry.last_success };
-            }
-            None => entries.push(Entry {
-                endpoint,
-                last_success: if worked { now } else { 0 },
-                last_seen: now,
-            }),
-        }
+        let earlier = entries
+            .extract_if(.., |entry| entry.endpoint == endpoint)
+            .next();
+        let last_success = if worked {
+            now
+        } else {
+            earlier.map_or(0, |entry| entry.last_success)
+        };
+        entries.push(Entry {
+            endpoint,
+            last_success,
+            last_seen: now,
+        });
+
         entries.sort_by_key(|entry| std::cmp::Reverse((entry.last_success, entry.last_seen)));
         entries.truncate(ADDRESSES_MAX);
         if self.peers.len() > PEERS_MAX {
@@ -195,7 +197,7 @@ impl AddressBook {
         };
         let others = self.peers.iter().filter(|(peer, _)| **peer != newest);
         let least = others.min_by_key(|(_, entries)| usefulness(entries));
-        if let Some(peer) = least.map(|(peer, _)| *peer) {
+        if let Some((&peer, _)) = least {
             self.peers.remove(&peer);
         }
     }
@@ -207,11 +209,6 @@ mod tests {
 
     const PEER: &str = "12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5";
 
-    fn peer(number: u8) -> PeerId {
-        let key = libp2p::identity::Keypair::ed25519_from_bytes([number; 32]);
-        key.expect("any 32 bytes").public().to_peer_id()
-    }
-
     fn endpoint(text: &str) -> Endpoint {
         Endpoint::parse(text).expect(text)
     }
@@ -219,23 +216,17 @@ mod tests {
     #[test]
     fn parses_addresses_strictly() {
         let check = |text: &str, expected: Option<&str>| {
-            let read = Endpoint::parse(text).map(|endpoint| endpoint.address().to_string());
+            let read = Endpoint::parse(text).map(|endpoint| endpoint.to_string());
             assert_eq!(read.as_deref(), expected, "{text}");
         };
-        check("/ip4/10.0.0.7/tcp/4001", Some("/ip4/10.0.0.7/tcp/4001"));
-        check(
+        for valid in [
+            "/ip4/10.0.0.7/tcp/4001",
             "/ip4/10.0.0.7/udp/4001/quic-v1",
-            Some("/ip4/10.0.0.7/udp/4001/quic-v1"),
-        );
-        check("/ip6/fd00::2/tcp/4001", Some("/ip6/fd00::2/tcp/4001"));
-        check(
-            &format!("/ip4/10.0.0.7/tcp/4001/p2p/{PEER}"),
-            Some("/ip4/10.0.0.7/tcp/4001"),
-        );
-        check(
-            &format!("/ip4/10.0.0.7/udp/4001/quic-v1/p2p/{PEER}"),
-            Some("/ip4/10.0.0.7/udp/4001/quic-v1"),
-        );
+            "/ip6/fd00::2/tcp/4001",
+        ] {
+            check(valid, Some(valid));
+            check(&format!("{valid}/p2p/{PEER}"), Some(valid));
+        }
         for refused in [
             "",
             "10.0.0.7:4001",
@@ -284,42 +275,40 @@ mod tests {
 
     #[test]
     fn tries_the_last_successful_address_first() {
+        let peer = PeerId::random();
         let mut book = AddressBook::default();
-        let check = |book: &AddressBook, expected: &[&str]| {
-            let expected: Vec<Endpoint> = expected.iter().map(|text| endpoint(text)).collect();
-            assert_eq!(book.endpoints(&peer(1)), expected);
-        };
-        let [a, b, c] = [1, 2, 3].map(|n| format!("/ip4/10.0.0.{n}/tcp/1"));
-        check(&book, &[]);
-        book.add(peer(1), endpoint(&a));
-        book.add(peer(1), endpoint(&b));
-        check(&book, &[&b, &a]);
-        book.record_success(peer(1), endpoint(&a));
-        check(&book, &[&a, &b]);
-        book.add(peer(1), endpoint(&c));
-        check(&book, &[&a, &c, &b]);
-        book.record_success(peer(1), endpoint(&b));
-        check(&book, &[&b, &a, &c]);
-        book.forget(peer(1), endpoint(&a));
-        check(&book, &[&b, &c]);
+        let [a, b, c] = [1, 2, 3].map(|n| endpoint(&format!("/ip4/10.0.0.{n}/tcp/1")));
+        assert_eq!(book.endpoints(&peer), []);
+        book.add(peer, a);
+        book.add(peer, b);
+        assert_eq!(book.endpoints(&peer), [b, a]);
+        book.record_success(peer, a);
+        assert_eq!(book.endpoints(&peer), [a, b]);
+        book.add(peer, c);
+        assert_eq!(book.endpoints(&peer), [a, c, b]);
+        book.record_success(peer, b);
+        assert_eq!(book.endpoints(&peer), [b, a, c]);
+        book.forget(peer, a);
+        assert_eq!(book.endpoints(&peer), [b, c]);
     }
 
     #[test]
     fn the_book_is_bounded_and_keeps_successful_addresses() {
+        let peer = PeerId::random();
         let mut book = AddressBook::default();
         let good = endpoint("/ip4/10.0.0.1/tcp/1");
-        book.record_success(peer(0), good);
+        book.record_success(peer, good);
         for port in 2..100 {
             let hint = endpoint(&format!("/ip4/10.0.0.9/tcp/{port}"));
-            book.add(peer(0), hint);
+            book.add(peer, hint);
         }
-        assert_eq!(book.endpoints(&peer(0)).len(), ADDRESSES_MAX);
-        assert_eq!(book.endpoints(&peer(0))[0], good);
+        assert_eq!(book.endpoints(&peer).len(), ADDRESSES_MAX);
+        assert_eq!(book.endpoints(&peer)[0], good);
 
         for _ in 0..300 {
             book.add(PeerId::random(), endpoint("/ip4/10.0.0.2/tcp/1"));
         }
         assert_eq!(book.peers.len(), PEERS_MAX);
-        assert_eq!(book.endpoints(&peer(0))[0], good);
+        assert_eq!(book.endpoints(&peer)[0], good);
     }
 }

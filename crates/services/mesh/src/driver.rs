@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt;
+use itertools::Itertools;
 use libp2p::core::ConnectedPoint;
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 use libp2p::swarm::{ConnectionId, DialError, NetworkBehaviour, SwarmEvent};
@@ -22,7 +23,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
 use crate::address::{AddressBook, Endpoint, TransportKind, advertised_addresses};
-use crate::gate::{Gate, IncomingStream, OpenError, OpenReply, OpenRequest, Policy};
+use crate::gate::{Gate, IncomingStream, OpenError, OpenRequest, Policy};
 
 /// How long QUIC is tried before TCP is tried as well.
 const QUIC_HEAD_START: Duration = Duration::from_millis(300);
@@ -54,11 +55,7 @@ pub(crate) type SharedStateHandle = Arc<Mutex<SharedState>>;
 
 /// A command from the handle to the driver.
 pub(crate) enum Command {
-    Open {
-        peer: PeerId,
-        class: StreamClass,
-        reply: OpenReply,
-    },
+    Open(PeerId, OpenRequest),
     /// Closes everything and ends the driver.
     Shutdown,
 }
@@ -175,9 +172,7 @@ impl Driver {
         }
         match event {
             Event::Swarm(event) => self.on_swarm_event(*event),
-            Event::Command(Command::Open { peer, class, reply }) => {
-                self.open(peer, OpenRequest { class, reply });
-            }
+            Event::Command(Command::Open(peer, request)) => self.open(peer, request),
             Event::Command(Command::Shutdown) | Event::HandlesDropped => {
                 self.shutdown_deadline = Some(Instant::now() + SHUTDOWN_TIME_MAX);
                 self.dials.clear();
@@ -186,7 +181,7 @@ impl Driver {
             Event::Policy => {}
             Event::Tick => self.on_tick(Instant::now()),
         }
-        let connected = self.swarm.behaviour().gate.connected_members();
+        let connected = self.gate().connected_members();
         let known = &mut self.channels.view.lock().connected;
         if !known.keys().eq(&connected) {
             let with_text = |key: PeerId| (key, providers::PeerId(key.to_string()));
@@ -221,12 +216,11 @@ impl Driver {
             self.next_check = now + CHECK_INTERVAL;
             self.gate().close_expired(now.into_std());
         }
-        let all = self.dials.iter();
-        let due: Vec<PeerId> = all
-            .filter(|(_, dial)| dial.next_wake() <= now)
-            .map(|(peer, _)| *peer)
-            .collect();
-        for peer in due {
+        let due = self
+            .dials
+            .iter()
+            .filter(|(_, dial)| dial.next_wake() <= now);
+        for peer in due.map(|(peer, _)| *peer).collect_vec() {
             if self.dials[&peer].deadline <= now {
                 self.give_up(peer, format!("no answer within {DIAL_TIME_MAX:?}"));
             } else {
@@ -237,7 +231,12 @@ impl Driver {
 
     fn on_swarm_event(&mut self, event: SwarmEvent<BehaviourEvent>) {
         match event {
-            SwarmEvent::Behaviour(BehaviourEvent::Gate(arrival)) => self.forward_incoming(arrival),
+            SwarmEvent::Behaviour(BehaviourEvent::Gate(arrival)) => {
+                if let Err(error) = self.channels.arrivals.try_send(arrival) {
+                    // Dropping the stream resets it, and the peer retries.
+                    tracing::warn!(%error, "dropped an incoming stream: the accept queue is full");
+                }
+            }
             SwarmEvent::Behaviour(BehaviourEvent::Ping(ping::Event {
                 connection,
                 result: Ok(_),
@@ -266,18 +265,11 @@ impl Driver {
             advertised_addresses(self.swarm.listeners(), self.loopback_wanted);
     }
 
-    fn forward_incoming(&self, arrival: IncomingStream) {
-        if let Err(error) = self.channels.arrivals.try_send(arrival) {
-            // Dropping the stream resets it, and the peer retries.
-            tracing::warn!(%error, "dropped an incoming stream: the accept queue is full");
-        }
-    }
-
     fn open(&mut self, peer: PeerId, request: OpenRequest) {
-        let policy = self.swarm.behaviour().gate.policy();
+        let policy = self.gate().policy();
         let refusal = if request.class != StreamClass::Join && !policy.members.contains(&peer) {
             OpenError::NotAMember
-        } else if self.swarm.behaviour().gate.is_connected(&peer) {
+        } else if self.gate().is_connected(&peer) {
             return self.gate().open_stream(&peer, request);
         } else if let Some(dial) = self.dials.get_mut(&peer) {
             dial.waiting.retain(|waiting| !waiting.reply.is_closed());
@@ -290,22 +282,18 @@ impl Driver {
         } else {
             return self.begin_dial(peer, request);
         };
-        // The caller may have stopped waiting.
-        let _ = request.reply.send(Err(refusal));
+        request.refuse(refusal);
     }
 
     fn begin_dial(&mut self, peer: PeerId, request: OpenRequest) {
         let known = self.channels.view.lock().book.endpoints(&peer);
-        let usable = known
-            .into_iter()
-            .filter(|endpoint| self.transports.contains(&endpoint.transport));
-        let (quic, tcp): (Vec<Endpoint>, Vec<Endpoint>) =
-            usable.partition(|endpoint| endpoint.transport == TransportKind::Quic);
-        let head_start = if quic.is_empty() {
-            Duration::ZERO
-        } else {
-            QUIC_HEAD_START
-        };
+        let [quic, tcp] = [TransportKind::Quic, TransportKind::Tcp].map(|kind| {
+            let usable = known
+                .iter()
+                .filter(|endpoint| endpoint.transport == kind && self.transports.contains(&kind));
+            usable.map(Endpoint::address).collect_vec()
+        });
+
         let mut dial = Dial {
             deadline: Instant::now() + DIAL_TIME_MAX,
             waiting: vec![request],
@@ -314,9 +302,8 @@ impl Driver {
             failures: Vec::new(),
         };
         if !tcp.is_empty() {
-            dial.fallback = Some((Instant::now() + head_start, addresses(&tcp)));
-        }
-        if quic.is_empty() && tcp.is_empty() {
+            dial.fallback = Some((Instant::now() + QUIC_HEAD_START, tcp));
+        } else if quic.is_empty() {
             dial.failures
                 .push("no address is known for it yet".to_owned());
         }
@@ -324,7 +311,7 @@ impl Driver {
         if quic.is_empty() {
             self.dial_fallback(peer);
         } else {
-            self.start_attempt(peer, addresses(&quic));
+            self.start_attempt(peer, quic);
         }
     }
 
@@ -402,15 +389,9 @@ impl Driver {
     fn give_up(&mut self, peer: PeerId, reason: String) {
         let waiting = self.dials.remove(&peer).map(|dial| dial.waiting);
         for request in waiting.into_iter().flatten() {
-            let refusal = OpenError::Unreachable(reason.clone());
-            // The caller may have stopped waiting.
-            let _ = request.reply.send(Err(refusal));
+            request.refuse(OpenError::Unreachable(reason.clone()));
         }
     }
-}
-
-fn addresses(endpoints: &[Endpoint]) -> Vec<Multiaddr> {
-    endpoints.iter().map(Endpoint::address).collect()
 }
 
 /// Describes a failed dial, with one message per address.
@@ -434,9 +415,5 @@ fn describe_dial_error(error: &DialError) -> Vec<String> {
 /// Returns the message of the innermost error, because libp2p wraps the useful error in several generic
 /// errors.
 fn root_cause(error: &dyn Error) -> String {
-    let mut cause = error;
-    while let Some(inner) = cause.source() {
-        cause = inner;
-    }
-    cause.to_string()
+    error.source().map_or_else(|| error.to_string(), root_cause)
 }

@@ -14,7 +14,7 @@ const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
 /// Yields every lane in a list immediately, and again every 10 seconds. The store and lane names in each
 /// result are empty, because the list does not include them.
 pub struct StaticDiscovery {
-    list: Vec<DiscoveredLane>,
+    list: VecDeque<DiscoveredLane>,
     interval: Duration,
     round: Mutex<Round>,
 }
@@ -60,7 +60,7 @@ impl Discovery for StaticDiscovery {
             }
             sleep_until(round.next).await;
             round.next = Instant::now() + self.interval;
-            round.left = self.list.iter().cloned().collect();
+            round.left = self.list.clone();
         }
     }
 
@@ -86,17 +86,11 @@ mod tests {
             interval: Duration::from_millis(1),
             ..StaticDiscovery::new(&peer("me"), list)
         };
-        let mut seen = Vec::new();
-        for _ in 0..4 {
+        for (name, port) in [("one", 1), ("three", 3)].repeat(2) {
             let found = discovery.next_lane().await.expect("never ends");
             assert!(found.may_belong_to("any store"));
-            seen.push((found.peer.0, found.addresses));
+            assert_eq!((found.peer, found.addresses), (peer(name), address(port)));
         }
-        let round = [
-            ("one".to_owned(), address(1)),
-            ("three".to_owned(), address(3)),
-        ];
-        assert_eq!(seen, [round.clone(), round].concat());
         assert_eq!(discovery.unavailable_reason(), None);
     }
 }

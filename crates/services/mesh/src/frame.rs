@@ -14,12 +14,12 @@
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, Waker, ready};
+use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use futures::{AsyncRead, AsyncWrite};
+use futures::{AsyncRead, AsyncWrite, FutureExt};
 use libp2p::Stream;
 use parking_lot::Mutex;
 use providers::{FRAME_BYTES_MAX, FrameSink, FrameSource, FrameStream, NetworkError};
@@ -65,7 +65,6 @@ enum Decoded {
 }
 
 /// Decodes a byte stream into frames.
-#[derive(Debug)]
 struct Decoder {
     buffer: BytesMut,
     bytes_max: usize,
@@ -120,7 +119,7 @@ impl Decoder {
         } else {
             "it was interrupted in the middle of a frame"
         };
-        NetworkError::Closed(reason.to_owned())
+        closed(reason)
     }
 }
 
@@ -176,9 +175,8 @@ impl SharedStream {
         wanted: usize,
     ) -> Poll<Result<usize, NetworkError>> {
         let mut state = self.state.lock();
-        let StreamState { stream, reader, .. } = &mut *state;
-        let Some(stream) = stream else {
-            return Poll::Ready(Err(NetworkError::Closed(state.close_reason.clone())));
+        let Some(stream) = &mut state.stream else {
+            return Poll::Ready(Err(closed(&state.close_reason)));
         };
         let start = arrived.len();
         arrived.resize(start + wanted, 0);
@@ -191,24 +189,25 @@ impl SharedStream {
             *self.activity.lock() = Instant::now();
         }
         arrived.truncate(start + read);
-        update_waker(reader, context, outcome.is_pending());
+        update_waker(&mut state.reader, context, outcome.is_pending());
         outcome.map_err(closed)
     }
 
-    /// Polls a write, flush or close operation on the stream.
-    fn poll_with<T>(
+    /// Runs a write, flush or close operation on the stream.
+    async fn write_with<T>(
         &self,
-        context: &mut Context<'_>,
-        work: impl FnOnce(Pin<&mut Stream>, &mut Context<'_>) -> Poll<std::io::Result<T>>,
-    ) -> Poll<Result<T, NetworkError>> {
-        let mut state = self.state.lock();
-        let StreamState { stream, writer, .. } = &mut *state;
-        let Some(stream) = stream else {
-            return Poll::Ready(Err(NetworkError::Closed(state.close_reason.clone())));
-        };
-        let outcome = work(Pin::new(stream), context);
-        update_waker(writer, context, outcome.is_pending());
-        outcome.map_err(closed)
+        work: impl Fn(Pin<&mut Stream>, &mut Context<'_>) -> Poll<std::io::Result<T>>,
+    ) -> Result<T, NetworkError> {
+        poll_fn(|context| {
+            let mut state = self.state.lock();
+            let Some(stream) = &mut state.stream else {
+                return Poll::Ready(Err(closed(&state.close_reason)));
+            };
+            let outcome = work(Pin::new(stream), context);
+            update_waker(&mut state.writer, context, outcome.is_pending());
+            outcome.map_err(closed)
+        })
+        .await
     }
 }
 
@@ -221,7 +220,7 @@ fn update_waker(place: &mut Option<Waker>, context: &Context<'_>, waits: bool) {
     }
 }
 
-fn closed(error: std::io::Error) -> NetworkError {
+fn closed(error: impl ToString) -> NetworkError {
     NetworkError::Closed(error.to_string())
 }
 
@@ -248,35 +247,29 @@ struct Outbox {
 impl Outbox {
     /// Writes and flushes all pending data. Batching happens below this layer: Yamux and QUIC combine all
     /// ready frames on a connection into one write.
-    fn poll_drain(&mut self, context: &mut Context<'_>) -> Poll<Result<(), NetworkError>> {
+    async fn drain(&mut self) -> Result<(), NetworkError> {
         for piece in &mut self.unsent {
             while !piece.is_empty() {
-                let written = ready!(
-                    self.shared
-                        .poll_with(context, |stream, context| stream.poll_write(context, piece))
-                )?;
+                let written = self
+                    .shared
+                    .write_with(|stream, context| stream.poll_write(context, piece))
+                    .await?;
                 if written == 0 {
-                    return Poll::Ready(Err(NetworkError::Closed(
-                        "it accepts no more data".to_owned(),
-                    )));
+                    return Err(closed("it accepts no more data"));
                 }
                 piece.advance(written);
             }
         }
-        self.shared
-            .poll_with(context, |stream, context| stream.poll_flush(context))
+
+        self.shared.write_with(Stream::poll_flush).await
     }
 
     /// Finishes any partly written frame, writes the end marker and closes this direction.
     async fn close(mut self) -> Result<(), NetworkError> {
-        poll_fn(|context| self.poll_drain(context)).await?;
+        self.drain().await?;
         self.unsent[0] = end_marker();
-        poll_fn(|context| self.poll_drain(context)).await?;
-        poll_fn(|context| {
-            self.shared
-                .poll_with(context, |stream, context| stream.poll_close(context))
-        })
-        .await
+        self.drain().await?;
+        self.shared.write_with(Stream::poll_close).await
     }
 }
 
@@ -289,9 +282,9 @@ impl FrameSink for Sink {
         let pieces = encode(frame)?;
         let outbox = &mut self.0;
         // First write whatever a canceled `send` left behind.
-        poll_fn(|context| outbox.poll_drain(context)).await?;
+        outbox.drain().await?;
         outbox.unsent = pieces;
-        poll_fn(|context| outbox.poll_drain(context)).await
+        outbox.drain().await
     }
 }
 
@@ -303,10 +296,7 @@ impl Drop for Sink {
         };
         let mut closing = Box::pin(rest.close());
         // The end marker almost always fits in the send buffer, so this usually completes immediately.
-        let now = closing
-            .as_mut()
-            .poll(&mut Context::from_waker(Waker::noop()));
-        if now.is_pending()
+        if closing.as_mut().now_or_never().is_none()
             && let Ok(runtime) = tokio::runtime::Handle::try_current()
         {
             runtime.spawn(tokio::time::timeout(CLOSE_TIME_MAX, closing));

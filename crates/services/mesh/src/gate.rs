@@ -27,18 +27,17 @@ use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
+use itertools::Itertools;
 use libp2p::core::transport::PortUse;
 use libp2p::core::upgrade::{InboundUpgrade, OutboundUpgrade, UpgradeInfo};
 use libp2p::core::{ConnectedPoint, Endpoint as Role};
 use libp2p::multiaddr::Protocol;
-use libp2p::swarm::behaviour::{ConnectionClosed, ConnectionEstablished, ListenFailure};
 use libp2p::swarm::handler::{
     ConnectionEvent, DialUpgradeError, FullyNegotiatedInbound, FullyNegotiatedOutbound,
 };
 use libp2p::swarm::{
     CloseConnection, ConnectionDenied, ConnectionHandler, ConnectionHandlerEvent, ConnectionId,
-    FromSwarm, NetworkBehaviour, NotifyHandler, StreamUpgradeError, SubstreamProtocol, THandler,
-    THandlerInEvent, THandlerOutEvent, ToSwarm,
+    FromSwarm, NetworkBehaviour, NotifyHandler, StreamUpgradeError, SubstreamProtocol, ToSwarm,
 };
 use libp2p::{Multiaddr, PeerId, Stream};
 use providers::StreamClass;
@@ -131,7 +130,7 @@ impl Access {
 }
 
 /// Why a stream could not be opened.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(crate) enum OpenError {
     NotAMember,
     /// The connection ended, but a retry on another connection may succeed.
@@ -139,13 +138,18 @@ pub(crate) enum OpenError {
     Unreachable(String),
 }
 
-pub(crate) type OpenReply = oneshot::Sender<Result<Arc<SharedStream>, OpenError>>;
-
 /// A request to open a stream to a peer.
 #[derive(Debug)]
 pub(crate) struct OpenRequest {
     pub class: StreamClass,
-    pub reply: OpenReply,
+    pub reply: oneshot::Sender<Result<Arc<SharedStream>, OpenError>>,
+}
+
+impl OpenRequest {
+    pub fn refuse(self, error: OpenError) {
+        // The caller may have stopped waiting.
+        let _ = self.reply.send(Err(error));
+    }
 }
 
 /// An incoming stream that the gate has admitted.
@@ -161,6 +165,7 @@ fn refused() -> ConnectionDenied {
 }
 
 struct Connection {
+    id: ConnectionId,
     peer: PeerId,
     access: Access,
     dialed_by: PeerId,
@@ -223,35 +228,28 @@ impl Gate {
         self.policy = policy;
         let mut lost = Vec::new();
         for (id, connection) in &mut self.connections {
-            if self.policy.is_unplugged(&connection.peer) {
-                lost.push(*id);
-                continue;
-            }
-            let access = if self.policy.members.contains(&connection.peer) {
-                Access::Member
-            } else {
-                match connection.access {
-                    Access::Guest if self.policy.joining => Access::Guest,
-                    Access::Host => Access::Host,
-                    Access::Guest | Access::Member => {
-                        lost.push(*id);
-                        continue;
-                    }
+            let is_member = self.policy.members.contains(&connection.peer);
+            match connection.access {
+                _ if self.policy.is_unplugged(&connection.peer) => lost.push(*id),
+                Access::Member if is_member => {}
+                _ if is_member => {
+                    connection.access = Access::Member;
+                    let notice = ToHandler::Access(Access::Member);
+                    self.events.push_back(notify(connection.peer, *id, notice));
                 }
-            };
-            if access != connection.access {
-                connection.access = access;
-                let notice = ToHandler::Access(access);
-                self.events.push_back(notify(connection.peer, *id, notice));
+                Access::Guest if self.policy.joining => {}
+                Access::Host => {}
+                Access::Guest | Access::Member => lost.push(*id),
             }
         }
+
         for id in lost {
             self.close(id, "its peer is no longer allowed to talk to this lane");
         }
-        let peers: BTreeSet<PeerId> = self.live_connections().map(|(_, live)| live.peer).collect();
-        peers
-            .into_iter()
-            .for_each(|peer| self.choose_keep_alive(peer));
+        let peers: BTreeSet<PeerId> = self.live_connections().map(|live| live.peer).collect();
+        for peer in peers {
+            self.choose_keep_alive(peer);
+        }
     }
 
     /// Whether a stream to `peer` can be opened without dialing.
@@ -262,19 +260,16 @@ impl Gate {
     /// Opens a stream on the newest connection to `peer` and sends the result to the request's reply channel.
     /// If the connection ends first, the reply sender is dropped.
     pub fn open_stream(&mut self, peer: &PeerId, request: OpenRequest) {
-        let refusal = match self.newest_connection(peer) {
-            None => OpenError::ConnectionLost("the connection ended".to_owned()),
-            Some(id) if !self.connections[&id].access.allows_outbound(request.class) => {
-                OpenError::NotAMember
+        match self.newest_connection(peer) {
+            None => request.refuse(OpenError::ConnectionLost("the connection ended".to_owned())),
+            Some(live) if !live.access.allows_outbound(request.class) => {
+                request.refuse(OpenError::NotAMember)
             }
-            Some(id) => {
-                let notice = ToHandler::Open(request);
-                self.events.push_back(notify(*peer, id, notice));
-                return;
+            Some(live) => {
+                let event = notify(*peer, live.id, ToHandler::Open(request));
+                self.events.push_back(event);
             }
-        };
-        // The caller may have stopped waiting.
-        let _ = request.reply.send(Err(refusal));
+        }
     }
 
     /// Records that the peer answered a ping.
@@ -297,19 +292,17 @@ impl Gate {
                 None
             }
         };
-        let all = self.live_connections();
-        let due: Vec<_> = all
-            .filter_map(|(id, live)| overdue(live).map(|reason| (id, reason)))
-            .collect();
-        for (id, reason) in due {
+        let due = self
+            .live_connections()
+            .filter_map(|live| Some((live.id, overdue(live)?)));
+        for (id, reason) in due.collect_vec() {
             tracing::debug!(connection = %id, reason, "closing a connection");
             self.close(id, reason);
         }
     }
 
     pub fn close_all(&mut self) {
-        let all: Vec<ConnectionId> = self.live_connections().map(|(id, _)| id).collect();
-        for id in all {
+        for id in self.live_connections().map(|live| live.id).collect_vec() {
             self.close(id, "this lane is shutting down");
         }
     }
@@ -318,29 +311,28 @@ impl Gate {
     pub fn connected_members(&self) -> BTreeSet<PeerId> {
         let members = self
             .live_connections()
-            .filter(|(_, live)| live.access == Access::Member);
-        members.map(|(_, live)| live.peer).collect()
+            .filter(|live| live.access == Access::Member);
+        members.map(|live| live.peer).collect()
     }
 
     pub fn has_connections(&self) -> bool {
         !self.connections.is_empty()
     }
 
-    fn live_connections(&self) -> impl Iterator<Item = (ConnectionId, &Connection)> {
-        let all = self.connections.iter().map(|(id, all)| (*id, all));
-        all.filter(|(_, connection)| !connection.is_closing)
+    fn live_connections(&self) -> impl Iterator<Item = &Connection> {
+        self.connections
+            .values()
+            .filter(|connection| !connection.is_closing)
     }
 
-    fn live_for_peer(&self, peer: &PeerId) -> impl Iterator<Item = (ConnectionId, &Connection)> {
+    fn live_for_peer(&self, peer: &PeerId) -> impl Iterator<Item = &Connection> {
         self.live_connections()
-            .filter(move |(_, live)| live.peer == *peer)
+            .filter(move |live| live.peer == *peer)
     }
 
-    fn newest_connection(&self, peer: &PeerId) -> Option<ConnectionId> {
-        let of_peer = self.live_for_peer(peer);
-        of_peer
-            .max_by_key(|(id, live)| (live.since, *id))
-            .map(|(id, _)| id)
+    fn newest_connection(&self, peer: &PeerId) -> Option<&Connection> {
+        self.live_for_peer(peer)
+            .max_by_key(|live| (live.since, live.id))
     }
 
     /// Ends a connection's streams immediately, then tells the swarm to close the connection.
@@ -362,10 +354,10 @@ impl Gate {
     /// dialed and on the transport. Both lanes have that information, so they choose the same connection.
     fn choose_keep_alive(&mut self, peer: PeerId) {
         let of_peer = self.live_for_peer(&peer);
-        let members = of_peer.filter(|(_, live)| live.access == Access::Member);
+        let members = of_peer.filter(|live| live.access == Access::Member);
         let chosen = members
-            .min_by_key(|(id, live)| (live.dialed_by, live.transport, std::cmp::Reverse(*id)))
-            .map(|(id, _)| id);
+            .min_by_key(|live| (live.dialed_by, live.transport, std::cmp::Reverse(live.id)))
+            .map(|live| live.id);
         for (id, connection) in &mut self.connections {
             let keep_alive = Some(*id) == chosen;
             if connection.peer == peer && connection.keep_alive != keep_alive {
@@ -389,7 +381,7 @@ impl Gate {
         } else if self.policy.joining {
             let guests = self
                 .live_connections()
-                .filter(|(_, live)| live.access == Access::Guest);
+                .filter(|live| live.access == Access::Guest);
             (guests.count() < GUESTS_MAX).then_some(Access::Guest)
         } else {
             None
@@ -419,6 +411,7 @@ impl Gate {
         };
         let now = Instant::now();
         let connection = Connection {
+            id,
             peer,
             access,
             dialed_by: if dialed_by_us { self.local } else { peer },
@@ -431,13 +424,6 @@ impl Gate {
         };
         self.connections.insert(id, connection);
         self.choose_keep_alive(peer);
-    }
-
-    fn on_closed(&mut self, id: ConnectionId) {
-        if let Some(mut connection) = self.connections.remove(&id) {
-            connection.end_streams("the connection was lost");
-            self.choose_keep_alive(connection.peer);
-        }
     }
 
     fn on_inbound_stream(&mut self, id: ConnectionId, class: StreamClass, stream: Stream) {
@@ -521,7 +507,7 @@ impl NetworkBehaviour for Gate {
         peer: PeerId,
         _local: &Multiaddr,
         _remote: &Multiaddr,
-    ) -> Result<THandler<Self>, ConnectionDenied> {
+    ) -> Result<Handler, ConnectionDenied> {
         self.handshakes.remove(&id);
         self.admit(peer, false)
     }
@@ -533,44 +519,36 @@ impl NetworkBehaviour for Gate {
         _address: &Multiaddr,
         _role: Role,
         _port: PortUse,
-    ) -> Result<THandler<Self>, ConnectionDenied> {
+    ) -> Result<Handler, ConnectionDenied> {
         self.admit(peer, true)
     }
 
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {
         match event {
-            FromSwarm::ConnectionEstablished(ConnectionEstablished {
-                peer_id,
-                connection_id,
-                endpoint,
-                ..
-            }) => self.on_established(peer_id, connection_id, endpoint),
-            FromSwarm::ConnectionClosed(ConnectionClosed { connection_id, .. }) => {
-                self.on_closed(connection_id);
+            FromSwarm::ConnectionEstablished(new) => {
+                self.on_established(new.peer_id, new.connection_id, new.endpoint)
             }
-            FromSwarm::ListenFailure(ListenFailure { connection_id, .. }) => {
-                self.handshakes.remove(&connection_id);
+            FromSwarm::ConnectionClosed(closed) => {
+                if let Some(mut connection) = self.connections.remove(&closed.connection_id) {
+                    connection.end_streams("the connection was lost");
+                    self.choose_keep_alive(connection.peer);
+                }
+            }
+            FromSwarm::ListenFailure(failure) => {
+                self.handshakes.remove(&failure.connection_id);
             }
             _ => {}
         }
     }
 
-    fn on_connection_handler_event(
-        &mut self,
-        _peer: PeerId,
-        id: ConnectionId,
-        event: THandlerOutEvent<Self>,
-    ) {
+    fn on_connection_handler_event(&mut self, _peer: PeerId, id: ConnectionId, event: FromHandler) {
         match event {
             FromHandler::Arrived(class, stream) => self.on_inbound_stream(id, class, stream),
             FromHandler::Opened(request, stream) => self.on_outbound_stream(id, request, stream),
         }
     }
 
-    fn poll(
-        &mut self,
-        _context: &mut Context<'_>,
-    ) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
+    fn poll(&mut self, _context: &mut Context<'_>) -> Poll<ToSwarm<IncomingStream, ToHandler>> {
         // No waker is needed, because the swarm polls again after every call that can queue an event.
         self.events.pop_front().map_or(Poll::Pending, Poll::Ready)
     }
@@ -661,8 +639,7 @@ impl ConnectionHandler for Handler {
                 info,
             }) => self.outbox.push_back(FromHandler::Opened(info, stream)),
             ConnectionEvent::DialUpgradeError(DialUpgradeError { info, error }) => {
-                // The caller may have stopped waiting.
-                let _ = info.reply.send(Err(to_open_error(error)));
+                info.refuse(to_open_error(error));
             }
             _ => {}
         }
@@ -740,7 +717,7 @@ mod tests {
         let mut gate = Gate::new(PeerId::random());
         let local: Multiaddr = "/ip4/10.0.0.1/tcp/4001".parse().expect("an address");
         let mut next = 0;
-        let mut begin = |gate: &mut Gate, from: &str| {
+        let mut begin = |from: &str| {
             next += 1;
             let remote: Multiaddr = from.parse().expect("an address");
             let id = ConnectionId::new_unchecked(next);
@@ -750,12 +727,12 @@ mod tests {
         for n in 0..2 * HANDSHAKES_PER_ADDRESS_MAX {
             let from = format!("/ip4/10.0.0.66/tcp/{}", 5000 + n);
             let room = n < HANDSHAKES_PER_ADDRESS_MAX;
-            assert_eq!(begin(&mut gate, &from), room, "handshake {n}");
+            assert_eq!(begin(&from), room, "handshake {n}");
         }
-        assert!(begin(&mut gate, "/ip4/10.0.0.2/tcp/5000"));
-        assert!(begin(&mut gate, "/ip4/10.0.0.3/udp/5000/quic-v1"));
+        assert!(begin("/ip4/10.0.0.2/tcp/5000"));
+        assert!(begin("/ip4/10.0.0.3/udp/5000/quic-v1"));
         for n in 0..HANDSHAKES_MAX {
-            begin(&mut gate, &format!("/ip4/10.0.1.{n}/tcp/5000"));
+            begin(&format!("/ip4/10.0.1.{n}/tcp/5000"));
         }
         assert_eq!(gate.handshakes.len(), HANDSHAKES_MAX);
     }

@@ -14,21 +14,14 @@ const SECRET_BYTES: usize = 32;
 
 /// A lane's key pair.
 #[derive(Clone)]
-pub struct LaneKey {
-    pair: ed25519::Keypair,
-}
+pub struct LaneKey(ed25519::Keypair);
 
 impl LaneKey {
     /// Generates a key. The same bytes from `random` produce the same key.
     pub fn generate(random: &dyn Random) -> LaneKey {
-        loop {
-            let mut secret = [0; SECRET_BYTES];
-            random.fill(&mut secret);
-            // Any 32 bytes are a valid ed25519 secret, so the loop ends on its first iteration.
-            if let Ok(key) = LaneKey::from_bytes(&secret) {
-                return key;
-            }
-        }
+        let mut secret = [0; SECRET_BYTES];
+        random.fill(&mut secret);
+        LaneKey::from_bytes(&secret).expect("any 32 bytes are a valid ed25519 secret")
     }
 
     /// Restores a key from the output of `to_bytes`.
@@ -37,23 +30,18 @@ impl LaneKey {
     ///
     /// Returns `BadKey` unless there are exactly 32 bytes.
     pub fn from_bytes(bytes: &[u8]) -> Result<LaneKey, MeshError> {
-        let mut secret: [u8; SECRET_BYTES] = bytes.try_into().map_err(|_| MeshError::BadKey {
-            reason: format!("it has {} bytes instead of {SECRET_BYTES}", bytes.len()),
-        })?;
-        // This call also zeroes `secret`.
+        // This call fails only for another length, and otherwise zeroes its copy of the secret.
         let secret =
-            ed25519::SecretKey::try_from_bytes(&mut secret).map_err(|error| MeshError::BadKey {
-                reason: error.to_string(),
+            ed25519::SecretKey::try_from_bytes(bytes.to_vec()).map_err(|_| MeshError::BadKey {
+                reason: format!("it has {} bytes instead of {SECRET_BYTES}", bytes.len()),
             })?;
-        Ok(LaneKey {
-            pair: ed25519::Keypair::from(secret),
-        })
+        Ok(LaneKey(secret.into()))
     }
 
     /// Returns the 32 secret bytes. Anyone who has them can impersonate this lane, so store them in a file
     /// that only the lane can read.
     pub fn to_bytes(&self) -> Vec<u8> {
-        self.pair.secret().as_ref().to_vec()
+        self.0.secret().as_ref().to_vec()
     }
 
     /// Returns the public id that identifies this lane to its peers.
@@ -62,7 +50,7 @@ impl LaneKey {
     }
 
     pub(crate) fn keypair(&self) -> Keypair {
-        self.pair.clone().into()
+        self.0.clone().into()
     }
 }
 

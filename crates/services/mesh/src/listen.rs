@@ -3,10 +3,11 @@
 //! Invariant: QUIC (UDP) and TCP use the same port number, so users need to know only one number, for example
 //! to configure a firewall.
 
-use std::io::{self, ErrorKind};
+use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 use std::time::Duration;
 
+use itertools::iproduct;
 use libp2p::core::Transport;
 use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::Boxed;
@@ -15,7 +16,7 @@ use libp2p::multiaddr::Protocol;
 use libp2p::{Multiaddr, PeerId, identity, noise, quic, tcp, yamux};
 
 use crate::MeshError;
-use crate::address::{Endpoint, TransportKind};
+use crate::address::{Endpoint, TransportKind, needs_scope_id};
 
 /// The maximum number of attempts to find a port that is free for both QUIC and TCP.
 const PORT_ATTEMPTS_MAX: usize = 16;
@@ -73,10 +74,6 @@ impl ListenOn {
         }
     }
 
-    pub(crate) fn includes_loopback(&self) -> bool {
-        self.ips.iter().any(IpAddr::is_loopback)
-    }
-
     /// Returns a copy with a port that is currently free.
     ///
     /// libp2p enables port reuse for TCP. A second process could therefore listen on the same port without an
@@ -91,7 +88,7 @@ impl ListenOn {
         let mut taken = 0;
         for _ in 0..PORT_ATTEMPTS_MAX {
             let found = UdpSocket::bind((first, 0)).and_then(|socket| socket.local_addr());
-            let port = found.map_err(|error| cannot_listen(first, &error))?.port();
+            let port = found.map_err(|error| cannot_listen(first, error))?.port();
             let candidate = ListenOn {
                 ips: self.ips.clone(),
                 port,
@@ -112,13 +109,10 @@ impl ListenOn {
                     TransportKind::Quic => UdpSocket::bind(at).map(drop),
                     TransportKind::Tcp => TcpListener::bind(at).map(drop),
                 };
-                match bound {
-                    Ok(()) => {}
-                    Err(error) if error.kind() == ErrorKind::AddrInUse => {
-                        return Err(MeshError::PortInUse { port: self.port });
-                    }
-                    Err(error) => return Err(cannot_listen(at, &error)),
-                }
+                bound.map_err(|error| match error.kind() {
+                    ErrorKind::AddrInUse => MeshError::PortInUse { port: self.port },
+                    _ => cannot_listen(at, error),
+                })?;
             }
         }
         Ok(())
@@ -126,13 +120,10 @@ impl ListenOn {
 
     /// Returns the listen addresses as multiaddrs, QUIC first.
     pub(crate) fn addresses(&self, transports: Transports) -> Vec<Multiaddr> {
-        let carriers = transports.kinds().iter();
-        let all = carriers.flat_map(|carrier| {
-            self.ips.iter().map(|ip| Endpoint {
-                ip: *ip,
-                port: self.port,
-                transport: *carrier,
-            })
+        let all = iproduct!(transports.kinds(), &self.ips).map(|(&transport, &ip)| Endpoint {
+            ip,
+            port: self.port,
+            transport,
         });
         all.map(|endpoint| endpoint.address()).collect()
     }
@@ -140,8 +131,7 @@ impl ListenOn {
 
 /// Expands a wildcard `address` to the address of every interface. Any other address is returned unchanged.
 pub(crate) fn expand_wildcard(address: &Multiaddr) -> Vec<Multiaddr> {
-    let mut parts: Vec<Protocol<'_>> = address.iter().collect();
-    let is_v4 = match parts.first() {
+    let is_v4 = match address.iter().next() {
         Some(Protocol::Ip4(ip)) if ip.is_unspecified() => true,
         Some(Protocol::Ip6(ip)) if ip.is_unspecified() => false,
         _ => return vec![address.clone()],
@@ -149,20 +139,13 @@ pub(crate) fn expand_wildcard(address: &Multiaddr) -> Vec<Multiaddr> {
     let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
     let up = interfaces.iter().filter(|interface| interface.is_oper_up());
     let ips = up.map(if_addrs::Interface::ip);
-    let wanted = ips.filter(|ip| ip.is_ipv4() == is_v4 && !is_link_local(ip));
-    let mut addresses = Vec::new();
-    for ip in wanted {
-        parts[0] = ip.into();
-        addresses.push(parts.iter().cloned().collect());
-    }
-    addresses
+    let wanted = ips.filter(|ip| ip.is_ipv4() == is_v4 && !needs_scope_id(ip));
+    wanted
+        .filter_map(|ip| address.replace(0, |_| Some(ip.into())))
+        .collect()
 }
 
-fn is_link_local(ip: &IpAddr) -> bool {
-    matches!(ip, IpAddr::V6(ip) if ip.is_unicast_link_local())
-}
-
-fn cannot_listen(address: impl ToString, error: &io::Error) -> MeshError {
+pub(crate) fn cannot_listen(address: impl ToString, error: impl ToString) -> MeshError {
     MeshError::Listen {
         address: address.to_string(),
         reason: error.to_string(),
@@ -224,17 +207,19 @@ mod tests {
     fn a_port_in_use_is_rejected_with_a_hint() {
         let udp = UdpSocket::bind("127.0.0.1:0").expect("a free port");
         let tcp = TcpListener::bind("127.0.0.1:0").expect("a free port");
-        let check = |port: u16, transports: Transports, expected: Result<(), MeshError>| {
+        let check = |port, transports| {
             let listen = ListenOn::loopback(port);
-            assert_eq!(listen.with_free_port(transports).map(drop), expected);
+            assert_eq!(
+                listen.with_free_port(transports),
+                Err(MeshError::PortInUse { port })
+            );
         };
         let udp = udp.local_addr().expect("bound").port();
         let tcp = tcp.local_addr().expect("bound").port();
-        let in_use = |port| Err(MeshError::PortInUse { port });
-        check(udp, Transports::QuicThenTcp, in_use(udp));
-        check(tcp, Transports::QuicThenTcp, in_use(tcp));
-        check(udp, Transports::QuicOnly, in_use(udp));
-        check(tcp, Transports::TcpOnly, in_use(tcp));
+        check(udp, Transports::QuicThenTcp);
+        check(tcp, Transports::QuicThenTcp);
+        check(udp, Transports::QuicOnly);
+        check(tcp, Transports::TcpOnly);
         assert_eq!(
             MeshError::PortInUse { port: 4001 }.to_string(),
             "port 4001 is in use by another process: choose another with --port, or stop the \

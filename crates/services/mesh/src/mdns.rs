@@ -19,6 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use itertools::Itertools;
 use mdns_sd::{DaemonEvent, Receiver, ResolvedService, ServiceDaemon, ServiceEvent, ServiceInfo};
 use parking_lot::Mutex;
 use providers::{Announcement, DiscoveredLane, Discovery, PeerId};
@@ -122,7 +123,7 @@ struct Daemon {
 }
 
 impl Daemon {
-    fn start() -> Result<Daemon, mdns_sd::Error> {
+    fn start() -> mdns_sd::Result<Daemon> {
         let handle = ServiceDaemon::new()?;
         Ok(Daemon {
             events: handle.browse(SERVICE_TYPE)?,
@@ -134,7 +135,7 @@ impl Daemon {
         })
     }
 
-    fn announce(&mut self, announcement: &Announcement) -> Result<(), mdns_sd::Error> {
+    fn announce(&mut self, announcement: &Announcement) -> mdns_sd::Result<()> {
         let service = service(announcement)?;
         let name = service.get_fullname().to_owned();
         self.handle.register(service)?;
@@ -145,15 +146,14 @@ impl Daemon {
         Ok(())
     }
 
-    fn query_again(&mut self) -> Result<(), mdns_sd::Error> {
+    fn query_again(&mut self) -> mdns_sd::Result<()> {
         self.events = self.handle.browse(SERVICE_TYPE)?;
         self.last_query = Instant::now();
         Ok(())
     }
 
     fn is_echo_overdue(&self, now: Instant) -> bool {
-        let since = self.announced.as_ref().map(|(_, since)| *since);
-        !self.echoed && since.is_some_and(|since| now - since > ECHO_TIME_MAX)
+        !self.echoed && matches!(self.announced, Some((_, since)) if now - since > ECHO_TIME_MAX)
     }
 
     /// Stops the daemon's thread. If `goodbye` is true, first tells the other lanes that this lane is
@@ -201,8 +201,7 @@ impl Watcher {
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         self.restart().await;
         loop {
-            let event = self.select(&mut ticks).await;
-            match event {
+            match self.select(&mut ticks).await {
                 Event::HandleDropped => break,
                 Event::Tick => {
                     if self.needs_restart() {
@@ -302,11 +301,11 @@ impl Watcher {
     }
 
     fn on_resolved(&mut self, service: &ResolvedService) {
-        let sender: Vec<IpAddr> = service
+        let sender = service
             .get_addresses()
             .iter()
             .map(|address| address.to_ip_addr())
-            .collect();
+            .collect_vec();
         let own = self.interfaces.iter().map(|(_, ip)| *ip).collect();
         let property = |key: &str| service.get_property_val_str(key);
         let Some(found) = parse_announcement(property, is_from_this_machine(&sender, &own)) else {
@@ -352,21 +351,21 @@ fn address_key(index: usize) -> String {
     format!("address{index}")
 }
 
-fn service(announcement: &Announcement) -> Result<ServiceInfo, mdns_sd::Error> {
+fn service(announcement: &Announcement) -> mdns_sd::Result<ServiceInfo> {
     let peer = &announcement.peer.0;
-    let endpoints: Vec<Endpoint> = announcement
+    let endpoints = announcement
         .addresses
         .iter()
         .filter_map(|text| Endpoint::parse(text))
         .take(ADDRESSES_MAX)
-        .collect();
+        .collect_vec();
     let mut properties = vec![
         ("store".to_owned(), sanitize(&announcement.store)),
         ("peer".to_owned(), peer.clone()),
         ("name".to_owned(), sanitize(&announcement.lane_name)),
     ];
     for (index, endpoint) in endpoints.iter().enumerate() {
-        properties.push((address_key(index), endpoint.address().to_string()));
+        properties.push((address_key(index), endpoint.to_string()));
     }
     // Use the end of the peer id, because the start only encodes the key type and is the same for all lanes.
     let tail: String = peer.chars().rev().take(12).collect();
@@ -391,20 +390,14 @@ fn parse_announcement<'a>(
     let peer = property("peer")?;
     let _: libp2p::PeerId = peer.parse().ok()?;
     let announced = (0..ADDRESSES_MAX).map_while(|index| property(&address_key(index)));
-    let mut endpoints: Vec<Endpoint> = announced.filter_map(Endpoint::parse).collect();
+    let mut endpoints = announced.filter_map(Endpoint::parse).collect_vec();
     if from_here {
-        let here: Vec<Endpoint> = endpoints.iter().map(|all| all.on_loopback()).collect();
-        endpoints.extend(here);
+        endpoints.extend(endpoints.clone().into_iter().map(Endpoint::on_loopback));
     } else {
         endpoints.retain(|endpoint| !endpoint.ip.is_loopback());
     }
-    let mut addresses = Vec::new();
-    for endpoint in endpoints {
-        let address = endpoint.address().to_string();
-        if !addresses.contains(&address) {
-            addresses.push(address);
-        }
-    }
+    let addresses = endpoints.iter().map(Endpoint::to_string).unique().collect();
+
     Some(DiscoveredLane {
         store: sanitize(property("store")?),
         peer: PeerId(peer.to_owned()),
@@ -471,12 +464,7 @@ mod tests {
     #[test]
     fn ignores_records_that_are_not_from_a_lane() {
         let check = |properties: &[(&str, &str)], expected: bool| {
-            let property = |key: &str| {
-                let all = properties.iter();
-                all.clone()
-                    .find(|(name, _)| *name == key)
-                    .map(|(_, value)| *value)
-            };
+            let property = |key: &str| Some(properties.iter().find(|(name, _)| *name == key)?.1);
             assert_eq!(
                 parse_announcement(property, false).is_some(),
                 expected,
@@ -494,7 +482,7 @@ mod tests {
     fn loopback_identifies_this_machine_only_if_there_is_no_other_address() {
         let own: BTreeSet<IpAddr> = ["127.0.0.1", "10.0.0.7"].map(ip).into();
         let check = |sender: &[&str], expected: bool| {
-            let sender: Vec<IpAddr> = sender.iter().copied().map(ip).collect();
+            let sender = sender.iter().copied().map(ip).collect_vec();
             assert_eq!(is_from_this_machine(&sender, &own), expected, "{sender:?}");
         };
         check(&["127.0.0.1"], true);

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::address::Endpoint;
 use crate::driver::{Behaviour, Command, Driver, DriverChannels, SharedStateHandle};
 use crate::frame::{SharedStream, into_frame_stream};
-use crate::gate::{Gate, IncomingStream, OpenError, Policy};
+use crate::gate::{Gate, IncomingStream, OpenError, OpenRequest, Policy};
 use crate::{LaneKey, MeshConfig, MeshError, listen};
 
 /// The timeout for `open`. The `Network` contract allows 5 s.
@@ -73,34 +73,31 @@ impl Mesh {
         key: LaneKey,
         config: MeshConfig,
     ) -> BoxFuture<'static, Result<Arc<Mesh>, MeshError>> {
-        Box::pin(Self::bind_and_spawn(key, config))
-    }
+        Box::pin(async move {
+            let (swarm, config) = bind_swarm(&key, &config).await?;
 
-    async fn bind_and_spawn(key: LaneKey, config: MeshConfig) -> Result<Arc<Mesh>, MeshError> {
-        let transports = config.transports;
-        let (swarm, config) = bind_swarm(&key, &config).await?;
-
-        let view = SharedStateHandle::default();
-        let (command_sender, commands) = mpsc::channel(COMMANDS_MAX);
-        let (policy_sender, policy) = watch::channel(Policy::default());
-        let (arrival_sender, arrivals) = mpsc::channel(ARRIVALS_MAX);
-        let channels = DriverChannels {
-            commands,
-            policy,
-            arrivals: arrival_sender,
-            view: Arc::clone(&view),
-        };
-        let loopback_wanted = config.listen.includes_loopback();
-        let driver = Driver::new(swarm, transports.kinds(), loopback_wanted, channels);
-        Ok(Arc::new(Mesh {
-            local: key.peer_id(),
-            config,
-            commands: command_sender,
-            policy: policy_sender,
-            arrivals: AsyncMutex::new(arrivals),
-            view,
-            driver: AsyncMutex::new(Some(tokio::spawn(driver.run()))),
-        }))
+            let view = SharedStateHandle::default();
+            let (command_sender, commands) = mpsc::channel(COMMANDS_MAX);
+            let (policy_sender, policy) = watch::channel(Policy::default());
+            let (arrival_sender, arrivals) = mpsc::channel(ARRIVALS_MAX);
+            let channels = DriverChannels {
+                commands,
+                policy,
+                arrivals: arrival_sender,
+                view: Arc::clone(&view),
+            };
+            let loopback_wanted = config.listen.ips.iter().any(|ip| ip.is_loopback());
+            let driver = Driver::new(swarm, config.transports.kinds(), loopback_wanted, channels);
+            Ok(Arc::new(Mesh {
+                local: key.peer_id(),
+                config,
+                commands: command_sender,
+                policy: policy_sender,
+                arrivals: AsyncMutex::new(arrivals),
+                view,
+                driver: AsyncMutex::new(Some(tokio::spawn(driver.run()))),
+            }))
+        })
     }
 
     /// Returns the port used for both QUIC (UDP) and TCP.
@@ -145,7 +142,7 @@ impl Mesh {
         let mut last = String::new();
         for _ in 0..OPEN_ATTEMPTS_MAX {
             let (reply, answer) = oneshot::channel();
-            let command = Command::Open { peer, class, reply };
+            let command = Command::Open(peer, OpenRequest { class, reply });
             if self.commands.send(command).await.is_err() {
                 return Err(OpenError::Unreachable("the mesh was shut down".to_owned()));
             }
@@ -203,15 +200,11 @@ async fn start_listening(
     swarm: &mut Swarm<Behaviour>,
     config: &MeshConfig,
 ) -> Result<(), MeshError> {
-    let failed = |address: &Multiaddr, reason: String| MeshError::Listen {
-        address: address.to_string(),
-        reason,
-    };
     let mut expected = BTreeSet::new();
     for address in config.listen.addresses(config.transports) {
         // The port was free a moment ago, so this fails only if another process just took it.
         let started = swarm.listen_on(address.clone());
-        started.map_err(|error| failed(&address, format!("{error:?}")))?;
+        started.map_err(|error| listen::cannot_listen(&address, format!("{error:?}")))?;
         expected.extend(listen::expand_wildcard(&address));
     }
     let up = async {
@@ -224,7 +217,10 @@ async fn start_listening(
     // An interface may have disappeared in the meantime. Fail only if no address came up.
     if timeout(LISTEN_TIME_MAX, up).await.is_err() && swarm.listeners().next().is_none() {
         let missing = expected.first().cloned().unwrap_or_else(Multiaddr::empty);
-        return Err(failed(&missing, "the address did not come up".to_owned()));
+        return Err(listen::cannot_listen(
+            &missing,
+            "the address did not come up",
+        ));
     }
     Ok(())
 }
@@ -245,7 +241,7 @@ impl Network for Mesh {
     }
 
     fn set_members(&self, members: BTreeSet<PeerId>) {
-        let members: BTreeSet<Key> = members.iter().filter_map(parse_key).collect();
+        let members = members.iter().filter_map(parse_key).collect();
         self.policy.send_modify(|policy| policy.members = members);
     }
 

@@ -9,6 +9,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use itertools::Itertools;
+
 pub use encryption::is_encrypted;
 
 /// The folders under which the system mounts removable drives.
@@ -53,13 +55,14 @@ pub fn cpu_model() -> Option<String> {
 /// Returns the mount points of the removable drives, sorted.
 pub fn mounted_drives() -> Vec<PathBuf> {
     let mounts = fs::read_to_string("/proc/self/mounts").unwrap_or_default();
-    let drives: BTreeSet<PathBuf> = mounts
+    mounts
         .lines()
         .filter_map(|line| line.split(' ').nth(1))
         .map(|point| PathBuf::from(point.replace("\\040", " ")))
         .filter(|point| point.parent().is_some_and(is_under_drive_root))
-        .collect();
-    Vec::from_iter(drives)
+        .sorted()
+        .dedup()
+        .collect()
 }
 
 /// Returns whether `path` is in a folder under which the system mounts removable drives.
@@ -91,8 +94,8 @@ pub fn usb_printers(root: &Path) -> BTreeMap<String, PathBuf> {
             .map(Option::unwrap_or_default)
             .join(" ");
         let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
-        let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
-        printers.insert(words.join("_"), root.join("dev/usb").join(port.file_name()));
+        let name = words.filter(|word| !word.is_empty()).join("_");
+        printers.insert(name, root.join("dev/usb").join(port.file_name()));
     }
     printers
 }

@@ -149,22 +149,17 @@ pub fn children(pid: u32) -> Vec<u32> {
 
 /// Returns a process's resident set size (RSS).
 pub fn resident_bytes(pid: u32) -> Option<u64> {
-    read_size(pid, "status", "VmRSS:")
+    read_number(pid, "status", "VmRSS:").map(|kib| kib * 1024)
 }
 
 /// Returns a process's proportional set size (PSS), which divides each shared page among its users.
 pub fn proportional_bytes(pid: u32) -> Option<u64> {
-    read_size(pid, "smaps_rollup", "Pss:")
+    read_number(pid, "smaps_rollup", "Pss:").map(|kib| kib * 1024)
 }
 
 /// Returns the number of bytes that a process has caused to be written to a disk.
 pub fn written_bytes(pid: u32) -> Option<u64> {
     read_number(pid, "io", "write_bytes:")
-}
-
-fn read_size(pid: u32, file: &str, label: &str) -> Option<u64> {
-    let kib = read_number(pid, file, label)?;
-    Some(kib * 1024)
 }
 
 fn read_number(pid: u32, file: &str, label: &str) -> Option<u64> {

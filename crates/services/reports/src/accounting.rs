@@ -7,6 +7,7 @@ mod liabilities;
 
 use std::io::{self, Write};
 
+use itertools::Itertools;
 use ledger::{DayBooks, StoreBooks};
 use model::{AccountChanges, AccountUnit, BusinessDay};
 use money::Money;
@@ -21,7 +22,8 @@ pub enum AccountingFormat {
     Xero,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub enum GeneralLedgerKind {
     Closed,
     /// The day has not been closed, so the entry can still change.
@@ -52,7 +54,7 @@ pub fn entries<'a>(
     notes: &mut Vec<String>,
 ) -> Vec<GeneralLedgerEntry<'a>> {
     let mut all = Vec::new();
-    let mut open = Vec::<&BusinessDay>::new();
+    let mut open = Vec::new();
     let has_money = |changes: &AccountChanges| {
         (changes.iter()).any(|one| one.account.unit() == AccountUnit::Money)
     };
@@ -64,13 +66,14 @@ pub fn entries<'a>(
     } in &books.days
     {
         let mut add = |kind, changes: AccountChanges| {
-            let entry = GeneralLedgerEntry {
-                books,
-                day: *day,
-                kind,
-                changes,
-            };
-            all.extend(has_money(&entry.changes).then_some(entry));
+            if has_money(&changes) {
+                all.push(GeneralLedgerEntry {
+                    books,
+                    day: *day,
+                    kind,
+                    changes,
+                });
+            }
         };
         match closed {
             None if include_open => add(GeneralLedgerKind::Open, changes.clone()),
@@ -86,7 +89,9 @@ pub fn entries<'a>(
                 }
             }
         }
-        open.extend((closed.is_none() && has_money(changes)).then_some(day));
+        if closed.is_none() && has_money(changes) {
+            open.push(day);
+        }
     }
     if let (Some(first), Some(last)) = (open.first(), open.last()) {
         let days = match open.len() {
@@ -203,23 +208,19 @@ impl GeneralLedgerEntry<'_> {
                 ]
             }
             AccountingFormat::Journal => {
-                let status = match self.kind {
-                    GeneralLedgerKind::Closed => "closed",
-                    GeneralLedgerKind::Open => "open",
-                    GeneralLedgerKind::Supplement => "supplement",
-                };
-                let store = books.store.to_string();
-                let day = self.day.to_string();
-                let head = [self.id(), day, store, books.name.clone(), status.to_owned()];
-                let tail = [
+                vec![
+                    self.id(),
+                    self.day.to_string(),
+                    books.store.to_string(),
+                    books.name.clone(),
+                    self.kind.to_string(),
                     number,
                     name,
                     description,
                     debit,
                     credit,
                     books.currency.to_string(),
-                ];
-                head.into_iter().chain(tail).collect()
+                ]
             }
         }
     }
@@ -240,8 +241,7 @@ pub fn write_entries(
             "entry,date,store,store_name,status,account,account_name,description,debit,credit,currency"
         }
     };
-    let is_one_currency =
-        (entries.windows(2)).all(|two| two[0].books.currency == two[1].books.currency);
+    let is_one_currency = entries.iter().map(|entry| entry.books.currency).all_equal();
     if !is_one_currency && format != AccountingFormat::Journal {
         return Err(io::Error::other(
             "the stores use different currencies, which one import file cannot hold: select a store with --store",

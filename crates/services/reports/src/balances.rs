@@ -1,6 +1,6 @@
 //! The movements of customers' accounts, loyalty points and gift cards.
 
-use model::{Account, BusinessDay, Event, Posting, SaleEvent, StoreId};
+use model::{Account, BusinessDay, Event, Posting, StoreId};
 use money::Currency;
 
 use crate::db::{Bindings, Result, key_text};
@@ -39,10 +39,7 @@ pub(crate) fn rows(origin: &Origin, event: &Event) -> Vec<Vec<SqlValue>> {
     let Some(dated) = event.postings() else {
         return Vec::new();
     };
-    let receipt = match event {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => key_text(&receipt.id.to_string()),
-        _ => String::new(),
-    };
+    let receipt = event.receipt().map_or(String::new(), |it| key_text(&it.id));
     let debits = dated.postings.iter().flat_map(Posting::debits).enumerate();
     let rows = debits.filter_map(|(part, (account, debit))| {
         if debit == 0 {

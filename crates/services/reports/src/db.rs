@@ -1,5 +1,7 @@
 //! The interface to a database engine, and helpers for building and reading queries.
 
+use itertools::Itertools;
+
 use crate::value::{FromSqlValue, SqlValue, ToSqlValue};
 use crate::{ReportScope, RowRange};
 
@@ -40,6 +42,10 @@ impl Columns {
         let expected = std::any::type_name::<T>();
         value.ok_or_else(|| ReportError(format!("a column does not hold a valid {expected}")))
     }
+
+    pub fn take_pair<A: FromSqlValue, B: FromSqlValue>(&mut self) -> Result<(A, B)> {
+        Ok((self.take()?, self.take()?))
+    }
 }
 
 pub(crate) fn query_each<T>(
@@ -65,31 +71,27 @@ pub(crate) fn insert(
     let Some(first) = rows.first() else {
         return Ok(());
     };
-    let values = placeholders(1, first.len());
-    db.run(
-        &format!("INSERT INTO {table} AS t VALUES {values} {conflict}"),
-        rows,
-    )
-    .map(drop)
+    db.run(&insert_sql(table, conflict, 1, first.len()), rows)
+        .map(drop)
 }
 
-fn placeholders(rows: usize, columns: usize) -> String {
-    let all = Vec::from_iter((1..=rows * columns).map(|at| format!("${at}")));
-    Vec::from_iter(
-        all.chunks(columns)
-            .map(|row| format!("({})", row.join(", "))),
-    )
-    .join(", ")
+fn insert_sql(table: &str, conflict: &str, rows: usize, columns: usize) -> String {
+    let row = |row: usize| {
+        (1..=columns)
+            .map(|at| format!("${}", row * columns + at))
+            .join(", ")
+    };
+    let values = (0..rows).map(row).join("), (");
+    format!("INSERT INTO {table} AS t VALUES ({values}) {conflict}")
 }
 
 /// Returns the `ON CONFLICT` clause that adds the columns `amounts` to the existing row `t`.
 pub(crate) fn add_on_conflict(key: &str, amounts: &[&str]) -> String {
-    let sums = Vec::from_iter(
-        amounts
-            .iter()
-            .map(|name| format!("{name} = t.{name} + excluded.{name}")),
-    );
-    format!("ON CONFLICT ({key}) DO UPDATE SET {}", sums.join(", "))
+    let sums = amounts
+        .iter()
+        .map(|name| format!("{name} = t.{name} + excluded.{name}"))
+        .join(", ");
+    format!("ON CONFLICT ({key}) DO UPDATE SET {sums}")
 }
 
 /// Adds complete rows to a rollup. Their keys must be distinct, and sorted so that writers cannot deadlock.
@@ -106,12 +108,9 @@ pub fn add_rows(
     let conflict = add_on_conflict(key, amounts);
     let rest = rows.split_off(rows.len() - rows.len() % ROWS_PER_STATEMENT);
     if let Some(first) = rows.first() {
-        let values = placeholders(ROWS_PER_STATEMENT, first.len());
+        let sql = insert_sql(table, &conflict, ROWS_PER_STATEMENT, first.len());
         let lists = rows.chunks(ROWS_PER_STATEMENT).map(<[_]>::concat);
-        db.run(
-            &format!("INSERT INTO {table} AS t VALUES {values} {conflict}"),
-            lists.collect(),
-        )?;
+        db.run(&sql, lists.collect())?;
     }
     insert(db, table, &conflict, rest)
 }

@@ -10,6 +10,7 @@ mod stock;
 use std::collections::BTreeMap;
 
 use catalog::EmployeeId;
+use itertools::Itertools;
 use ledger::{AuditAction, CountedReceipts, EntryBody, Fact, LaneDayRecord, RecordChange};
 use model::{
     CartEvent, CashMovement, CustomerEvent, DrawerEvent, Event, LaneAtClose, LaneDayStatus,
@@ -127,7 +128,7 @@ impl Derived {
                     &origin,
                     Kind::Lane,
                     &counted.lane.to_string(),
-                    &certificate.admission.number.to_string(),
+                    &state.number,
                 );
             }
             fact => self.add_outages(state, &origin, fact),
@@ -173,12 +174,14 @@ impl Derived {
                 }
             }
             AuditAction::Unconfirmed { seq, .. } => {
-                let position = [&origin.stamp.lane.0[..], &seq.to_be_bytes()].concat();
-                self.unconfirmed.push(params![origin.store, position]);
+                self.unconfirmed.push(origin.entry_key(*seq));
             }
             AuditAction::ViewedCustomers(ids) => {
-                let ids = Vec::from_iter(ids.iter().map(|id| id.0.as_str()));
-                self.note(origin, "customers viewed", &ids.join(", "));
+                self.note(
+                    origin,
+                    "customers viewed",
+                    &ids.iter().map(|id| &id.0).join(", "),
+                );
             }
             AuditAction::ReviewedAccess(_) => self.note(origin, "access reviewed", ""),
             AuditAction::SubmittedForm(_) => {}
@@ -310,9 +313,10 @@ impl Derived {
         };
 
         let mut owner = state.drawer.take().unwrap_or_else(|| by.clone());
-        if let (Some(_), Some((seq, first_owner))) = (replaces, state.last_count.take()) {
-            let position = [&origin.stamp.lane.0[..], &seq.to_be_bytes()].concat();
-            self.recounted.push(params![origin.store, position]);
+        if let Some((seq, first_owner)) = state.last_count.take()
+            && replaces.is_some()
+        {
+            self.recounted.push(origin.entry_key(seq));
             owner = first_owner;
         }
 

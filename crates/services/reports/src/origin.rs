@@ -69,16 +69,24 @@ impl Origin {
     }
 
     pub fn row(&self, rest: Vec<SqlValue>) -> Vec<SqlValue> {
-        let Origin {
-            store,
-            day,
-            stamp,
-            at,
-            author,
-        } = self;
-        let mut row = params![store, day, stamp, at.unix_ms, at.offset_minutes, author];
+        let mut row = params![
+            self.store,
+            self.day,
+            self.stamp,
+            self.at.unix_ms,
+            self.at.offset_minutes,
+            self.author
+        ];
         row.extend(rest);
         row
+    }
+
+    /// Returns the store and the end of the stamp of another entry in the same journal.
+    pub fn entry_key(&self, seq: Seq) -> Vec<SqlValue> {
+        params![
+            self.store,
+            [&self.stamp.lane.0[..], &seq.to_be_bytes()].concat()
+        ]
     }
 
     pub fn read(row: &mut Columns) -> Result<Origin> {

@@ -152,7 +152,7 @@ fn assemble_parts(db: &dyn ReportDb, body: &EntryBody) -> Result<Vec<RecordChang
         Fact::ChangeSet(set) => {
             let take = "DELETE FROM report_part WHERE store = $1 AND lane = $2 AND seq = $3 RETURNING bytes";
             let keys = set.parts.iter().map(|seq| params![store, lane, seq]);
-            let parts: Vec<Vec<u8>> = query_each(db, take, keys.collect(), |row| row.take())?;
+            let parts: Vec<Vec<u8>> = query_each(db, take, keys.collect(), Columns::take)?;
             if set.stock_import.is_some() {
                 // The ledger raises an exception for parts that cannot be decoded.
                 return Ok(cbor4ii::serde::from_slice(&parts.concat()).unwrap_or_default());

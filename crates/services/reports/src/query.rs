@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::StoreId;
 
-use crate::db::{Bindings, Result, query_each};
+use crate::db::{Bindings, Columns, Result, query_each};
 use crate::rollup::Kind;
 use crate::{ReportDb, ReportScope, params};
 
@@ -26,7 +26,7 @@ fn store_column(
         "SELECT store, {column} FROM store t WHERE {}",
         args.scope(scope)
     );
-    args.query(db, &sql, |row| Ok((row.take()?, row.take()?)))
+    args.query(db, &sql, Columns::take_pair)
         .map(BTreeMap::from_iter)
 }
 
@@ -45,10 +45,7 @@ fn names<'a>(
         "SELECT id, name FROM report_name t WHERE {scope} AND kind = {kind} AND id = ${id} ORDER BY store LIMIT 1"
     );
     let keys = ids.map(|id| [args.0.clone(), params![id]].concat());
-    query_each(db, &sql, keys.collect(), |row| {
-        Ok((row.take()?, row.take()?))
-    })
-    .map(BTreeMap::from_iter)
+    query_each(db, &sql, keys.collect(), Columns::take_pair).map(BTreeMap::from_iter)
 }
 
 /// Looks up names by store and id.
@@ -62,7 +59,7 @@ fn local_names(
         .iter()
         .map(|(store, id)| params![store, kind as u8, id]);
     query_each(db, sql, keys.collect(), |row| {
-        Ok(((row.take()?, row.take()?), row.take()?))
+        Ok((row.take_pair()?, row.take()?))
     })
     .map(BTreeMap::from_iter)
 }

@@ -116,10 +116,6 @@ pub(crate) fn period_start(period: i64) -> Date {
     Date::new(year as i16, month as i8, day as i8).unwrap_or_default()
 }
 
-pub(crate) fn to_date(day: BusinessDay) -> Date {
-    day.to_string().parse().unwrap_or_default()
-}
-
 /// Covers the days with as few periods as possible, and returns them as at most five inclusive ranges.
 pub(crate) fn cover(first: Date, last: Date, longest: Span) -> Vec<(i64, i64)> {
     if first > last {
@@ -171,7 +167,7 @@ impl Rollup {
     pub fn save(self, db: &dyn ReportDb, store: StoreId) -> Result<()> {
         let mut all: BTreeMap<_, Measures> = BTreeMap::new();
         for ((kind, day), totals) in &self.0 {
-            for period in Span::ALL.map(|span| span.period(to_date(*day))) {
+            for period in Span::ALL.map(|span| span.period(day.date())) {
                 for (key, more) in totals {
                     all.entry((*kind as u8, period, key)).or_default().add(more);
                 }
@@ -248,6 +244,7 @@ pub fn add_to_sums(
 
 #[cfg(test)]
 mod tests {
+    use itertools::iproduct;
     use jiff::ToSpan;
 
     use super::*;
@@ -255,21 +252,14 @@ mod tests {
     #[test]
     fn periods_cover_each_day_once() {
         let days = Vec::from_iter(Date::constant(2027, 11, 30).series(1.day()).take(460));
-        let ends = [0, 1, 2, 31, 32, 33, 91, 92, 396, 397, 398, 428, 440];
-        for (first, last) in ends
-            .iter()
-            .flat_map(|first| ends.map(|last| (days[*first], days[last])))
-        {
+        let ends = [0, 1, 2, 31, 32, 33, 91, 92, 396, 397, 398, 428, 440].map(|at: usize| days[at]);
+        for (first, last) in iproduct!(ends, ends) {
             let ranges = cover(first, last, Span::Year);
             assert!(ranges.len() <= 5);
             for day in &days {
-                let count = |span: Span| {
-                    ranges
-                        .iter()
-                        .filter(|(from, to)| (*from..=*to).contains(&span.period(*day)))
-                        .count()
-                };
-                let times: usize = Span::ALL.map(count).iter().sum();
+                let times = iproduct!(Span::ALL, &ranges)
+                    .filter(|(span, (from, to))| (*from..=*to).contains(&span.period(*day)))
+                    .count();
                 assert_eq!(
                     times,
                     usize::from((first..=last).contains(day)),

@@ -49,24 +49,30 @@ impl<T: FromSqlValue> FromSqlRow for T {
     }
 }
 
-macro_rules! tuple_row {
-    ($($column:ident),*) => {
-        impl<$($column: FromSqlValue),*> FromSqlRow for ($($column),*) {
+/// Implements [`FromSqlRow`] for tuples of this length and all shorter ones.
+macro_rules! tuple_rows {
+    () => {};
+    ($first:ident $($rest:ident)*) => {
+        impl<$first: FromSqlValue, $($rest: FromSqlValue),*> FromSqlRow for ($first, $($rest),*) {
             fn from_sql_row(row: &[SqlValue]) -> Option<Self> {
                 let mut values = row.iter();
-                Some(($($column::from_sql_value(values.next()?)?),*))
+                Some(($first::from_sql_value(values.next()?)?, $($rest::from_sql_value(values.next()?)?),*))
             }
         }
+        tuple_rows!($($rest)*);
     };
 }
-
-tuple_row!(A, B);
-tuple_row!(A, B, C);
-tuple_row!(A, B, C, D);
+tuple_rows!(A B C D E F G H I);
 
 /// Stores any serializable value as CBOR in a `BYTEA` column.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cbor<T>(pub T);
+
+impl<T> Cbor<T> {
+    pub fn into_inner(self) -> T {
+        self.0
+    }
+}
 
 impl<T: Serialize> ToSqlValue for Cbor<T> {
     fn to_sql_value(&self) -> SqlValue {
@@ -180,17 +186,22 @@ impl FromSqlValue for String {
     }
 }
 
-impl ToSqlValue for BusinessDay {
-    fn to_sql_value(&self) -> SqlValue {
-        SqlValue::Text(self.to_string())
-    }
-}
+macro_rules! text_values {
+    ($($name:ident),*) => {$(
+        impl ToSqlValue for $name {
+            fn to_sql_value(&self) -> SqlValue {
+                SqlValue::Text(self.to_string())
+            }
+        }
 
-impl FromSqlValue for BusinessDay {
-    fn from_sql_value(value: &SqlValue) -> Option<Self> {
-        String::from_sql_value(value)?.parse().ok()
-    }
+        impl FromSqlValue for $name {
+            fn from_sql_value(value: &SqlValue) -> Option<Self> {
+                String::from_sql_value(value)?.parse().ok()
+            }
+        }
+    )*};
 }
+text_values!(BusinessDay, Currency);
 
 impl ToSqlValue for [u8] {
     fn to_sql_value(&self) -> SqlValue {
@@ -238,18 +249,6 @@ macro_rules! id_values {
     )*};
 }
 id_values!(StoreId, LaneId, EntryHash);
-
-impl ToSqlValue for Currency {
-    fn to_sql_value(&self) -> SqlValue {
-        self.code().to_sql_value()
-    }
-}
-
-impl FromSqlValue for Currency {
-    fn from_sql_value(value: &SqlValue) -> Option<Self> {
-        String::from_sql_value(value)?.parse().ok()
-    }
-}
 
 impl ToSqlValue for UnitCost {
     fn to_sql_value(&self) -> SqlValue {

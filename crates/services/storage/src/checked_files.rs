@@ -6,7 +6,7 @@
 
 use std::path::Path;
 
-use ::checksums::{from_pages, to_pages};
+use checksums::{from_pages, to_pages};
 use parking_lot::RwLock;
 use providers::{Disk, DiskError};
 

@@ -7,16 +7,17 @@
 
 use std::sync::Arc;
 
-use ::checksums::SalvagedValue::{Bytes, Unsigned};
+use checksums::SalvagedValue::{Bytes, Unsigned};
 use ledger::{CustomerRecord, Row, short_digest};
 use parking_lot::Mutex;
 use providers::SharedDisk;
-use rusqlite::{Connection, OptionalExtension, Params, params};
+use rusqlite::{Connection, Params, params};
 use tokio::sync::watch;
 
+use crate::database::run_cached;
 use crate::{
-    Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability, QuarantinedFile,
-    StorageError, open_database, transact,
+    Database, DatabaseConnection, DatabaseKind, Durability, QuarantinedFile, Result, StorageError,
+    open_database, transact,
 };
 
 /// The number of groups into which records are hashed, so that two lanes can find their differences quickly.
@@ -85,7 +86,7 @@ struct Shared {
 impl CustomerDb {
     /// Opens the directory. If it is missing or damaged, creates a new one with the records that are still
     /// intact. Peers and head office then supply the rest.
-    pub fn open(disk: &SharedDisk) -> Result<(CustomerDb, Option<QuarantinedFile>), StorageError> {
+    pub fn open(disk: &SharedDisk) -> Result<(CustomerDb, Option<QuarantinedFile>)> {
         let (db, quarantined) = CustomerDb::open_or_replace(disk)?;
         if let Some(file) = &quarantined
             && let Err(error) = db.salvage(disk, file)
@@ -96,7 +97,7 @@ impl CustomerDb {
     }
 
     /// Copies the intact records of a quarantined database. A store with one lane may have no other copy.
-    fn salvage(&self, disk: &SharedDisk, damaged: &QuarantinedFile) -> Result<(), StorageError> {
+    fn salvage(&self, disk: &SharedDisk, damaged: &QuarantinedFile) -> Result<()> {
         let [database, log] = [&damaged.moved_to, &damaged.log_moved_to].map(|file| {
             file.as_ref()
                 .map_or(Ok(None), |file| disk.read(file))
@@ -104,7 +105,7 @@ impl CustomerDb {
         });
 
         let mut records = Vec::new();
-        ::checksums::salvage_records(database?, log?, &mut |row| {
+        checksums::salvage_records(database?, log?, &mut |row| {
             // SQLite may omit the high bytes of a number.
             if let [_, _, _, Unsigned(digest), _, _, _, Bytes(bytes)] = *row
                 && short_digest(bytes) as u32 == digest as u32
@@ -118,11 +119,8 @@ impl CustomerDb {
             .try_for_each(|page| self.merge(page.to_vec()))
     }
 
-    fn open_or_replace(
-        disk: &SharedDisk,
-    ) -> Result<(CustomerDb, Option<QuarantinedFile>), StorageError> {
-        let (database, writer, quarantined) =
-            open_database(disk, &CUSTOMERS, DatabaseLimits::default())?;
+    fn open_or_replace(disk: &SharedDisk) -> Result<(CustomerDb, Option<QuarantinedFile>)> {
+        let (database, writer, quarantined) = open_database(disk, &CUSTOMERS, None)?;
         let db = CustomerDb(Arc::new(Shared {
             reader: Mutex::new(database.connect_reader()?),
             writer: Mutex::new(writer),
@@ -130,14 +128,12 @@ impl CustomerDb {
             database,
         }));
 
-        let digests = db.query("SELECT bucket, digest FROM customer", [], |row| {
-            Ok((row.get::<_, u32>(0)?, row.get::<_, i64>(1)?))
-        });
+        let digests = db.query::<(u32, i64)>("SELECT bucket, digest FROM customer", []);
         let digests = match digests {
             // The damage has been recorded, so opening the file again checks and quarantines it.
             Err(StorageError::Damaged { .. }) if quarantined.is_none() => {
                 drop(db);
-                let (.., quarantined) = open_database(disk, &CUSTOMERS, DatabaseLimits::default())?;
+                let (.., quarantined) = open_database(disk, &CUSTOMERS, None)?;
                 return match quarantined {
                     Some(_) => Ok((CustomerDb::open(disk)?.0, quarantined)),
                     None => Err(digests.expect_err("matched above")),
@@ -169,24 +165,18 @@ impl CustomerDb {
         self.0.buckets.borrow().iter().fold(0, |all, one| all ^ one)
     }
 
-    fn query<T>(
+    fn query<T: for<'a> TryFrom<&'a rusqlite::Row<'a>, Error = rusqlite::Error>>(
         &self,
         sql: &str,
         params: impl Params,
-        map: impl FnMut(&rusqlite::Row<'_>) -> rusqlite::Result<T>,
-    ) -> Result<Vec<T>, StorageError> {
-        let reader = self.0.reader.lock();
-        let read = || {
-            reader
-                .prepare_cached(sql)?
-                .query_map(params, map)?
-                .collect()
-        };
-        let rows: rusqlite::Result<Vec<T>> = read();
-        rows.map_err(|error| self.0.database.classify_error("read", &error))
+    ) -> Result<Vec<T>> {
+        self.0
+            .reader
+            .lock()
+            .attempt("read", |reader| select(reader, sql, params))
     }
 
-    fn check(&self, bytes: Vec<u8>, digest: i64) -> Result<Vec<u8>, StorageError> {
+    fn check(&self, bytes: Vec<u8>, digest: i64) -> Result<Vec<u8>> {
         if short_digest(&bytes) == digest.cast_unsigned() {
             return Ok(bytes);
         }
@@ -194,74 +184,61 @@ impl CustomerDb {
         Err(self.0.database.record_damage(reason))
     }
 
-    fn decode(&self, bytes: Vec<u8>, digest: i64) -> Result<CustomerRecord, StorageError> {
+    fn decode(&self, bytes: Vec<u8>, digest: i64) -> Result<CustomerRecord> {
         CustomerRecord::from_bytes(&self.check(bytes, digest)?)
             .map_err(|error| self.0.database.io_error("read", error))
     }
 
     /// Runs a query that selects a number, `record` and `digest`.
-    fn records(
-        &self,
-        sql: &str,
-        params: impl Params,
-    ) -> Result<Vec<(u64, CustomerRecord)>, StorageError> {
-        let rows = self.query(sql, params, |row| {
-            Ok((row.get(0)?, row.get(1)?, row.get(2)?))
-        })?;
+    fn records(&self, sql: &str, params: impl Params) -> Result<Vec<(u64, CustomerRecord)>> {
+        let rows = self.query(sql, params)?;
         let decode = |(number, bytes, digest)| Ok((number, self.decode(bytes, digest)?));
         rows.into_iter().map(decode).collect()
     }
 
-    pub fn get(&self, id: &str) -> Result<Option<CustomerRecord>, StorageError> {
+    pub fn get(&self, id: &str) -> Result<Option<CustomerRecord>> {
         let sql = "SELECT change, record, digest FROM customer WHERE id = ?1";
         Ok(self.records(sql, [id.as_bytes()])?.pop().map(|it| it.1))
     }
 
     /// Returns up to `limit` encoded records whose numbers are at least `from`, in order.
-    pub fn scan(&self, from: &[u8], limit: usize) -> Result<Vec<Row>, StorageError> {
+    pub fn scan(&self, from: &[u8], limit: usize) -> Result<Vec<Row>> {
         let sql = "SELECT id, record, digest FROM customer WHERE id >= ?1 ORDER BY id LIMIT ?2";
-        let rows = self.query(sql, params![from, to_sql(limit)], |row| {
-            Ok((row.get(0)?, row.get(1)?, row.get(2)?))
-        })?;
+        let rows = self.query(sql, params![from, to_sql(limit)])?;
         let check = |(id, bytes, digest)| Ok((id, self.check(bytes, digest)?));
         rows.into_iter().map(check).collect()
     }
 
     /// Returns the number and digest of each record in a bucket.
-    pub fn digests_in(&self, bucket: usize) -> Result<Vec<(String, u64)>, StorageError> {
+    pub fn digests_in(&self, bucket: usize) -> Result<Vec<(String, u64)>> {
         let sql = "SELECT CAST(id AS TEXT), digest FROM customer WHERE bucket = ?1 ORDER BY id";
-        self.query(sql, [to_sql(bucket)], |row| {
-            Ok((row.get(0)?, row.get::<_, i64>(1)?.cast_unsigned()))
-        })
+        let rows = self
+            .query::<(String, i64)>(sql, [to_sql(bucket)])?
+            .into_iter();
+        Ok(rows
+            .map(|(id, digest)| (id, digest.cast_unsigned()))
+            .collect())
     }
 
-    pub fn has_digest(&self, id: &str, digest: u64) -> Result<bool, StorageError> {
+    pub fn has_digest(&self, id: &str, digest: u64) -> Result<bool> {
         let sql = "SELECT 1 FROM customer WHERE id = ?1 AND digest = ?2";
-        let found = self.query(
-            sql,
-            params![id.as_bytes(), digest.cast_signed()],
-            |_| Ok(()),
-        );
+        let found = self.query::<()>(sql, params![id.as_bytes(), digest.cast_signed()]);
         Ok(!found?.is_empty())
     }
 
     /// Returns up to `limit` records in the order in which they last changed on this lane, each with its
     /// position in that order.
-    pub fn changed_after(
-        &self,
-        position: u64,
-        limit: usize,
-    ) -> Result<Vec<(u64, CustomerRecord)>, StorageError> {
+    pub fn changed_after(&self, position: u64, limit: usize) -> Result<Vec<(u64, CustomerRecord)>> {
         let sql = "SELECT change, record, digest FROM customer WHERE change > ?1
                    ORDER BY change LIMIT ?2";
         self.records(sql, [to_sql(position), to_sql(limit)])
     }
 
     /// Returns the position of the last change. See [`CustomerDb::changed_after`].
-    pub fn last_change(&self) -> Result<u64, StorageError> {
+    pub fn last_change(&self) -> Result<u64> {
         let sql = "SELECT coalesce(max(change), 0) FROM customer";
-        let last = self.query(sql, [], |row| row.get::<_, i64>(0))?.pop();
-        Ok(last.unwrap_or(0).cast_unsigned())
+        let last = self.query(sql, [])?.pop();
+        Ok(last.map_or(0, |(last,)| i64::cast_unsigned(last)))
     }
 
     /// Returns up to `limit` records that this generation of head office may lack, starting after the record
@@ -271,7 +248,7 @@ impl CustomerDb {
         generation: u64,
         after: Option<&CustomerRecord>,
         limit: usize,
-    ) -> Result<Vec<CustomerRecord>, StorageError> {
+    ) -> Result<Vec<CustomerRecord>> {
         let sql = "SELECT change, record, digest FROM customer
                    WHERE sent_generation < ?1 AND (sent_generation, id) > (?2, ?3)
                    ORDER BY sent_generation, id LIMIT ?4";
@@ -289,7 +266,7 @@ impl CustomerDb {
         &self,
         record: &CustomerRecord,
         limit: usize,
-    ) -> Result<Vec<CustomerRecord>, StorageError> {
+    ) -> Result<Vec<CustomerRecord>> {
         let (phone, email) = contact_keys(record);
         let sql = "SELECT change, record, digest FROM customer WHERE phone = ?1
                    UNION ALL SELECT change, record, digest FROM customer WHERE email = ?2 LIMIT ?3";
@@ -298,41 +275,26 @@ impl CustomerDb {
     }
 
     /// Returns the numbers that were merged directly into `id`.
-    pub fn aliases_of(&self, id: &str) -> Result<Vec<String>, StorageError> {
-        self.query(ALIASES, [id.as_bytes()], |row| row.get(0))
+    pub fn aliases_of(&self, id: &str) -> Result<Vec<String>> {
+        self.0
+            .reader
+            .lock()
+            .attempt("read", |reader| aliases(reader, id))
     }
 
     /// Returns a value that was saved with [`CustomerDb::set_note`].
-    pub fn note(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
+    pub fn note(&self, name: &str) -> Result<Option<Vec<u8>>> {
         let sql = "SELECT value FROM note WHERE name = ?1";
-        Ok(self.query(sql, [name], |row| row.get(0))?.pop())
+        Ok(self.query(sql, [name])?.pop().map(|(value,)| value))
     }
 
     /// Saves a value that describes these records, such as a cursor, so that it is lost together with them.
-    pub fn set_note(&self, name: &str, value: &[u8]) -> Result<(), StorageError> {
-        transact(&self.0.database, &self.0.writer.lock(), |connection| {
-            self.execute(connection, SET_NOTE, params![name, value])
-        })
-    }
-
-    fn execute(
-        &self,
-        connection: &Connection,
-        sql: &str,
-        params: impl Params,
-    ) -> Result<(), StorageError> {
-        let done = connection
-            .prepare_cached(sql)
-            .and_then(|mut statement| statement.execute(params));
-        done.map(drop).map_err(|error| self.write_error(&error))
-    }
-
-    fn write_error(&self, error: &rusqlite::Error) -> StorageError {
-        self.0.database.classify_error("write", error)
+    pub fn set_note(&self, name: &str, value: &[u8]) -> Result<()> {
+        self.merge_with_note(Vec::new(), Some((name, value)))
     }
 
     /// Merges records into the directory, atomically and durably.
-    pub fn merge(&self, records: Vec<CustomerRecord>) -> Result<(), StorageError> {
+    pub fn merge(&self, records: Vec<CustomerRecord>) -> Result<()> {
         if records.is_empty() {
             return Ok(());
         }
@@ -344,17 +306,17 @@ impl CustomerDb {
         &self,
         mut records: Vec<CustomerRecord>,
         note: Option<(&str, &[u8])>,
-    ) -> Result<(), StorageError> {
+    ) -> Result<()> {
         let writer = self.0.writer.lock();
         let mut changes = Vec::new();
 
-        transact(&self.0.database, &writer, |connection| {
+        transact(&writer, || {
             if let Some((name, value)) = note {
-                self.execute(connection, SET_NOTE, params![name, value])?;
+                execute(&writer, SET_NOTE, params![name, value])?;
             }
             // This terminates because more records are added only for numbers that are not erased yet.
             while let Some(record) = records.pop() {
-                changes.extend(self.merge_one(connection, record, &mut records)?);
+                changes.extend(self.merge_one(&writer, record, &mut records)?);
             }
             Ok::<_, StorageError>(())
         })?;
@@ -370,18 +332,13 @@ impl CustomerDb {
 
     fn load(
         &self,
-        connection: &Connection,
+        connection: &DatabaseConnection,
         id: &str,
-    ) -> Result<Option<(CustomerRecord, u64)>, StorageError> {
-        let found = connection
-            .prepare_cached("SELECT record, digest FROM customer WHERE id = ?1")
-            .and_then(|mut statement| {
-                let columns = |row: &rusqlite::Row<'_>| Ok((row.get(0)?, row.get::<_, i64>(1)?));
-                statement.query_row([id.as_bytes()], columns).optional()
-            });
-
-        let found = found.map_err(|error| self.write_error(&error))?;
+    ) -> Result<Option<(CustomerRecord, u64)>> {
+        let sql = "SELECT record, digest FROM customer WHERE id = ?1";
+        let mut found = connection.attempt("write", |it| select(it, sql, [id.as_bytes()]))?;
         found
+            .pop()
             .map(|(bytes, digest)| Ok((self.decode(bytes, digest)?, digest.cast_unsigned())))
             .transpose()
     }
@@ -390,10 +347,10 @@ impl CustomerDb {
     /// returns its bucket and the difference in that bucket's digest.
     fn merge_one(
         &self,
-        connection: &Connection,
+        connection: &DatabaseConnection,
         mut record: CustomerRecord,
         pending: &mut Vec<CustomerRecord>,
-    ) -> Result<Option<(usize, u64)>, StorageError> {
+    ) -> Result<Option<(usize, u64)>> {
         let old = self.load(connection, &record.id.0)?;
         if let Some((old, _)) = &old {
             record.merge(old.clone());
@@ -403,13 +360,7 @@ impl CustomerDb {
         }
 
         let mut related = Vec::from_iter(record.merged_into().iter().map(|id| id.0.clone()));
-        let aliases = connection
-            .prepare_cached(ALIASES)
-            .and_then(|mut statement| {
-                let rows = statement.query_map([record.id.0.as_bytes()], |row| row.get(0))?;
-                rows.collect::<rusqlite::Result<Vec<String>>>()
-            });
-        related.extend(aliases.map_err(|error| self.write_error(&error))?);
+        related.extend(connection.attempt("write", |it| aliases(it, &record.id.0))?);
         let mut others = Vec::new();
         for id in related {
             others.extend(self.load(connection, &id)?.map(|(other, _)| other));
@@ -421,7 +372,7 @@ impl CustomerDb {
             others.iter_mut().for_each(CustomerRecord::erase);
             pending.extend(others);
             if old.as_ref().is_some_and(|(old, _)| !old.is_erased()) {
-                self.execute(connection, SET_NOTE, params![SCRUB_NOTE, [0_u8; 0]])?;
+                execute(connection, SET_NOTE, params![SCRUB_NOTE, [0_u8; 0]])?;
             }
         }
 
@@ -435,7 +386,7 @@ impl CustomerDb {
             "an erased customer leaves no details in the indexes"
         );
         let sent = to_sql(record.sent_generation());
-        self.execute(
+        execute(
             connection,
             "REPLACE INTO customer (id, bucket, digest, sent_generation, phone, email, record)
              VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
@@ -452,32 +403,53 @@ impl CustomerDb {
 
         for target in record.merged_into() {
             let sql = "REPLACE INTO alias (target, id) VALUES (?1, ?2)";
-            self.execute(connection, sql, [target.0.as_bytes(), id])?;
+            execute(connection, sql, [target.0.as_bytes(), id])?;
         }
 
         Ok(Some((bucket, digest ^ old.map_or(0, |(_, old)| old))))
     }
 
     /// Returns whether erased details may remain in unused parts of the files.
-    pub fn needs_scrub(&self) -> Result<bool, StorageError> {
+    pub fn needs_scrub(&self) -> Result<bool> {
         Ok(self.note(SCRUB_NOTE)?.is_some())
     }
 
     /// Rewrites the database and empties its log. `secure_delete` would not be enough, because SQLite leaves
     /// copies of rows behind when it moves them between pages.
-    pub fn scrub(&self) -> Result<(), StorageError> {
-        let database = &self.0.database;
+    pub fn scrub(&self) -> Result<()> {
         let writer = self.0.writer.lock();
-        let rewritten = writer.execute_batch("VACUUM");
-        rewritten.map_err(|error| self.write_error(&error))?;
-        database.empty_log(&writer)?;
-        transact(database, &writer, |connection| {
-            self.execute(connection, "DELETE FROM note WHERE name = ?1", [SCRUB_NOTE])
+        writer.attempt("write", |it| it.execute_batch("VACUUM"))?;
+        self.0.database.empty_log(&writer)?;
+        transact(&writer, || {
+            execute(&writer, "DELETE FROM note WHERE name = ?1", [SCRUB_NOTE])
         })
     }
 }
 
-const ALIASES: &str = "SELECT CAST(id AS TEXT) FROM alias WHERE target = ?1";
+/// Returns the rows of a query as tuples.
+fn select<T: for<'a> TryFrom<&'a rusqlite::Row<'a>, Error = rusqlite::Error>>(
+    connection: &Connection,
+    sql: &str,
+    params: impl Params,
+) -> rusqlite::Result<Vec<T>> {
+    connection
+        .prepare_cached(sql)?
+        .query_map(params, |row| T::try_from(row))?
+        .collect()
+}
+
+fn execute(writer: &DatabaseConnection, sql: &str, params: impl Params) -> Result<()> {
+    writer.attempt("write", |it| run_cached(it, sql, params))
+}
+
+fn aliases(connection: &Connection, id: &str) -> rusqlite::Result<Vec<String>> {
+    let sql = "SELECT CAST(id AS TEXT) FROM alias WHERE target = ?1";
+    connection
+        .prepare_cached(sql)?
+        .query_map([id.as_bytes()], |row| row.get(0))?
+        .collect()
+}
+
 const SET_NOTE: &str = "REPLACE INTO note (name, value) VALUES (?1, ?2)";
 
 /// Converts a number for SQLite, whose integers are signed. Larger ones saturate.
@@ -498,7 +470,7 @@ fn contact_keys(record: &CustomerRecord) -> (Option<String>, Option<String>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::FileDisk;
+    use crate::tests::TestDir;
 
     /// Parses `A` (a customer), `A>B` (an alias of B) or `-A` (an erasure).
     fn record(text: &str) -> CustomerRecord {
@@ -513,14 +485,14 @@ mod tests {
 
     #[test]
     fn a_damaged_page_loses_only_the_customers_near_it() {
-        let dir = tempfile::tempdir().unwrap();
-        let disk: SharedDisk = Arc::new(FileDisk::new(dir.path()).unwrap());
+        let dir = TestDir::new();
+        let disk = dir.disk();
         let (db, _) = CustomerDb::open(&disk).unwrap();
         let records = (0..3000).map(|number| record(&format!("C{number:04}")));
         db.merge(records.collect()).unwrap();
         let middle = db.get("C1500").unwrap().unwrap().to_bytes();
         drop(db);
-        let path = dir.path().join("customers.db");
+        let path = dir.file("customers.db");
         let mut bytes = std::fs::read(&path).unwrap();
         for page in bytes.chunks_mut(4096) {
             if page.windows(middle.len()).any(|part| part == middle) {
@@ -546,8 +518,8 @@ mod tests {
             "-A B>C A>B D C",
             "A>B B>C D -B C",
         ] {
-            let dir = tempfile::tempdir().unwrap();
-            let disk: SharedDisk = Arc::new(FileDisk::new(dir.path()).unwrap());
+            let dir = TestDir::new();
+            let disk = dir.disk();
             let (db, _) = CustomerDb::open(&disk).unwrap();
             for step in steps.split(' ') {
                 db.merge(vec![record(step)]).unwrap();

@@ -12,15 +12,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use ::checksums::BROKEN_LOG_SUFFIX;
+use checksums::BROKEN_LOG_SUFFIX;
 use parking_lot::Mutex;
-use providers::{Disk, DiskError, SharedDisk, SqliteLocation};
+use providers::{Disk, SharedDisk, SqliteLocation};
 use rusqlite::config::DbConfig;
-use rusqlite::{Connection, ErrorCode, OpenFlags, ffi};
+use rusqlite::types::FromSql;
+use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension, Params, ffi};
 use tokio::sync::mpsc;
 
 use crate::migrations::{self, Migration};
-use crate::{QuarantinedFile, StorageError};
+use crate::{QuarantinedFile, Result, StorageError};
 
 /// How long a connection waits for another one's lock. Locks are held for milliseconds.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
@@ -72,13 +73,6 @@ pub fn skip_verification(_: &Connection) -> rusqlite::Result<Option<String>> {
     Ok(None)
 }
 
-/// Resource limits for a database. Only tests set them.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct DatabaseLimits {
-    /// Simulates a full disk once the database reaches this number of pages.
-    pub pages_max: Option<u32>,
-}
-
 /// An open database. It creates connections and classifies errors.
 #[derive(Clone)]
 pub struct Database {
@@ -99,7 +93,28 @@ pub struct Database {
 /// If two closed concurrently, both would skip the checkpoint.
 pub struct DatabaseConnection {
     connection: Option<Connection>,
-    closing: Arc<Mutex<()>>,
+    pub(crate) database: Database,
+}
+
+impl DatabaseConnection {
+    /// Runs statements, and classifies their error as a failure to `action`.
+    pub(crate) fn attempt<T>(
+        &self,
+        action: &'static str,
+        work: impl FnOnce(&Connection) -> rusqlite::Result<T>,
+    ) -> Result<T> {
+        work(self).map_err(|error| self.database.classify_error(action, &error))
+    }
+
+    /// Runs statements on the writer in one transaction.
+    pub(crate) fn write<T>(
+        &self,
+        write: impl FnOnce(&Connection) -> rusqlite::Result<T>,
+    ) -> Result<T> {
+        transact(self, || {
+            write(self).map_err(|error| self.database.commit_error(&error))
+        })
+    }
 }
 
 impl Deref for DatabaseConnection {
@@ -112,7 +127,7 @@ impl Deref for DatabaseConnection {
 
 impl Drop for DatabaseConnection {
     fn drop(&mut self) {
-        let _turn = self.closing.lock();
+        let _turn = self.database.closing.lock();
         self.connection = None;
     }
 }
@@ -129,43 +144,36 @@ impl DamageRecord {
 }
 
 /// The contents of a database's status file.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(derive_more::Display)]
 enum Status {
     /// The database has not been created yet.
+    #[display("created")]
     New,
+    #[display("created")]
     Created,
     /// A read or write detected damage, so the whole file must be checked.
+    #[display("check: {_0}")]
     Check(String),
     /// The database is being quarantined, and some of its files may already have been renamed.
+    #[display("quarantine: {_0}")]
     Quarantining(String),
 }
 
 impl Status {
-    fn read(disk: &dyn Disk, file: &str) -> Result<Status, StorageError> {
-        Ok(match disk.read(&format!("{file}.status"))? {
-            None => Status::New,
-            Some(bytes) => Status::parse(&String::from_utf8_lossy(&bytes)),
-        })
-    }
+    fn read(disk: &dyn Disk, file: &str) -> Result<Status> {
+        let Some(bytes) = disk.read(&format!("{file}.status"))? else {
+            return Ok(Status::New);
+        };
 
-    fn write(&self, disk: &dyn Disk, file: &str) -> Result<(), StorageError> {
-        Ok(disk.write(&format!("{file}.status"), self.text().as_bytes())?)
-    }
-
-    fn parse(text: &str) -> Status {
-        match text.split_once(": ") {
+        Ok(match String::from_utf8_lossy(&bytes).split_once(": ") {
             Some(("check", reason)) => Status::Check(reason.to_owned()),
             Some(("quarantine", reason)) => Status::Quarantining(reason.to_owned()),
             _ => Status::Created,
-        }
+        })
     }
 
-    fn text(&self) -> String {
-        match self {
-            Status::New | Status::Created => "created".to_owned(),
-            Status::Check(reason) => format!("check: {reason}"),
-            Status::Quarantining(reason) => format!("quarantine: {reason}"),
-        }
+    fn write(&self, disk: &dyn Disk, file: &str) -> Result<()> {
+        Ok(disk.write(&format!("{file}.status"), self.to_string().as_bytes())?)
     }
 }
 
@@ -178,12 +186,12 @@ enum OpenOutcome {
 }
 
 /// Opens the database of `kind`, creating a new one if it is missing or damaged. The returned connection is
-/// the writer.
+/// the writer. Tests set `pages_max` to simulate a disk that is full at this number of pages.
 pub fn open(
     disk: &SharedDisk,
     kind: &'static DatabaseKind,
-    limits: DatabaseLimits,
-) -> Result<(Database, DatabaseConnection, Option<QuarantinedFile>), StorageError> {
+    pages_max: Option<u32>,
+) -> Result<(Database, DatabaseConnection, Option<QuarantinedFile>)> {
     let database = Database {
         disk: disk.clone(),
         kind,
@@ -200,12 +208,12 @@ pub fn open(
     let (connection, quarantined) = opened?;
 
     let connection = database.attach(connection);
-    database.prepare_writer(&connection, limits)?;
+    database.prepare_writer(&connection, pages_max)?;
     if kind.durability == Durability::EachCommit {
         match database.restart_wal(&connection) {
-            Err(StorageError::NotDurable {
-                is_retryable: true, ..
-            }) => database.must_restart_wal.store(true, Ordering::Relaxed),
+            Err(error) if error.is_retryable() => {
+                database.must_restart_wal.store(true, Ordering::Relaxed)
+            }
             restarted => restarted?,
         }
     }
@@ -214,13 +222,9 @@ pub fn open(
         tracing::error!("{quarantined}");
     }
 
-    match migrations::run(&**disk, &database, &connection, kind.migrations) {
+    match migrations::run(&**disk, &connection, kind.migrations) {
         // The lane can sell without the migration, and tries again at its next start.
-        Err(
-            error @ StorageError::NotDurable {
-                is_retryable: true, ..
-            },
-        ) => tracing::warn!("a migration was postponed: {error}"),
+        Err(error) if error.is_retryable() => tracing::warn!("a migration was postponed: {error}"),
         migrated => migrated?,
     }
     Ok((database, connection, quarantined))
@@ -234,17 +238,17 @@ impl Database {
     fn attach(&self, connection: Connection) -> DatabaseConnection {
         DatabaseConnection {
             connection: Some(connection),
-            closing: self.closing.clone(),
+            database: self.clone(),
         }
     }
 
-    fn open_or_create(&self) -> Result<(Connection, Option<QuarantinedFile>), StorageError> {
+    fn open_or_create(&self) -> Result<(Connection, Option<QuarantinedFile>)> {
         let status = Status::read(&*self.disk, self.file())?;
         let reason = match status {
             Status::Quarantining(reason) => reason,
             Status::New => match self.try_open(OpenFlags::SQLITE_OPEN_CREATE)? {
                 OpenOutcome::Valid(connection) => {
-                    self.set_status(&Status::Created)?;
+                    self.set_status(Status::Created)?;
                     return Ok((connection, None));
                 }
                 OpenOutcome::Empty(connection) => return Ok((self.initialize(connection)?, None)),
@@ -277,7 +281,7 @@ impl Database {
     }
 
     /// Returns whether SQLite would silently drop durable commits while it recovers from a crash.
-    fn has_lost_commits(&self) -> Result<bool, StorageError> {
+    fn has_lost_commits(&self) -> Result<bool> {
         if self
             .disk
             .read(&format!("{}{BROKEN_LOG_SUFFIX}", self.file()))?
@@ -290,15 +294,11 @@ impl Database {
             return Ok(false);
         }
         let log = self.disk.read(&format!("{}-wal", self.file()))?;
-        Ok(log.is_some_and(::checksums::has_lost_commits))
+        Ok(log.is_some_and(checksums::has_lost_commits))
     }
 
     /// Checks the whole file if damage was detected earlier, and returns a description of any damage found.
-    fn check_if_suspect(
-        &self,
-        connection: &Connection,
-        status: &Status,
-    ) -> Result<Option<String>, StorageError> {
+    fn check_if_suspect(&self, connection: &Connection, status: &Status) -> Result<Option<String>> {
         let Status::Check(seen) = status else {
             return Ok(None);
         };
@@ -314,7 +314,7 @@ impl Database {
                     "{} passed its integrity check; the earlier error was: {seen}",
                     self.file()
                 );
-                self.set_status(&Status::Created)?;
+                self.set_status(Status::Created)?;
                 Ok(None)
             }
             Ok(damage) => Ok(damage),
@@ -323,8 +323,8 @@ impl Database {
         }
     }
 
-    fn try_open(&self, create: OpenFlags) -> Result<OpenOutcome, StorageError> {
-        let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX | create;
+    fn try_open(&self, create: OpenFlags) -> Result<OpenOutcome> {
+        let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | create;
         let found = self
             .kind
             .connect(&self.location, flags)
@@ -370,7 +370,7 @@ impl Database {
     /// Switching to WAL mode uses a rollback journal, and `synchronous = EXTRA` makes the deletion of that
     /// journal durable. Otherwise, the journal could reappear after a power failure and roll back everything
     /// written since.
-    fn initialize(&self, connection: Connection) -> Result<Connection, StorageError> {
+    fn initialize(&self, connection: Connection) -> Result<Connection> {
         let DatabaseKind {
             application_id,
             schema,
@@ -389,15 +389,11 @@ impl Database {
             })
             .map_err(|error| self.commit_error(&error))?;
 
-        self.set_status(&Status::Created)?;
+        self.set_status(Status::Created)?;
         Ok(connection)
     }
 
-    fn prepare_writer(
-        &self,
-        connection: &Connection,
-        limits: DatabaseLimits,
-    ) -> Result<(), StorageError> {
+    fn prepare_writer(&self, connection: &Connection, pages_max: Option<u32>) -> Result<()> {
         let synchronous = match self.kind.durability {
             Durability::EachCommit => failpoints::instead("commits-not-synced", "OFF", "FULL"),
             Durability::AtCheckpoint => "NORMAL",
@@ -409,7 +405,7 @@ impl Database {
             connection.pragma_update(None, "journal_size_limit", WAL_SIZE_LIMIT_BYTES)?;
             let pages = self.kind.auto_checkpoint_pages;
             connection.pragma_update(None, "wal_autocheckpoint", pages)?;
-            if let Some(pages) = limits.pages_max {
+            if let Some(pages) = pages_max {
                 connection.pragma_update(None, "max_page_count", pages)?;
             }
             connection.pragma_query_value(None, "journal_mode", |row| row.get(0))
@@ -433,7 +429,7 @@ impl Database {
     /// After a failed fsync, the operating system still serves the written data from its cache but never
     /// writes it to disk. Appending after that data would leave a hole in the log, and a power failure would
     /// then lose everything after the hole, even if it was synced.
-    fn restart_wal(&self, connection: &Connection) -> Result<(), StorageError> {
+    fn restart_wal(&self, connection: &Connection) -> Result<()> {
         let checkpoint = || -> rusqlite::Result<()> {
             let pages: i64 =
                 connection.query_row("PRAGMA wal_checkpoint(FULL)", [], |row| row.get("log"))?;
@@ -450,7 +446,7 @@ impl Database {
 
     /// Checkpoints the write-ahead log and truncates it, so that it holds no earlier version of any page. Call
     /// this on the writer, outside a transaction. Fails if a reader still needs the log.
-    pub fn empty_log(&self, writer: &Connection) -> Result<(), StorageError> {
+    pub fn empty_log(&self, writer: &Connection) -> Result<()> {
         match writer.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| row.get(0)) {
             Ok(0_i64) => Ok(()),
             Ok(_) => Err(self.io_error("checkpoint", "a long read is in progress")),
@@ -459,22 +455,19 @@ impl Database {
     }
 
     /// Opens an additional connection, for reading or for checkpoints.
-    pub fn connect(&self) -> Result<DatabaseConnection, StorageError> {
-        let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
+    pub fn connect(&self) -> Result<DatabaseConnection> {
         let connection = self
             .kind
-            .connect(&self.location, flags)
+            .connect(&self.location, OpenFlags::SQLITE_OPEN_READ_WRITE)
             .map_err(|error| self.classify_error("open", &error))?;
         let connection = self.attach(connection);
         // Disable automatic checkpoints on this connection. They are left to the writer and the checkpointer.
-        connection
-            .pragma_update(None, "wal_autocheckpoint", 0)
-            .map_err(|error| self.classify_error("open", &error))?;
+        connection.attempt("open", |it| it.pragma_update(None, "wal_autocheckpoint", 0))?;
         Ok(connection)
     }
 
     /// Opens an additional read-only connection.
-    pub fn connect_reader(&self) -> Result<DatabaseConnection, StorageError> {
+    pub fn connect_reader(&self) -> Result<DatabaseConnection> {
         let connection = self.connect()?;
         connection
             .pragma_update(None, "query_only", true)
@@ -486,46 +479,21 @@ impl Database {
     }
 
     /// Runs SQLite's `quick_check` on a new connection, so that every page is read again.
-    pub fn check_pages(&self) -> Result<(), StorageError> {
+    pub fn check_pages(&self) -> Result<()> {
         let connection = self.connect_reader()?;
-        match find_damage(&connection, "quick_check") {
-            Ok(None) => Ok(()),
-            Ok(Some(damage)) => Err(self.record_damage(damage)),
-            Err(error) => Err(self.classify_error("check", &error)),
+        match connection.attempt("check", |it| find_damage(it, "quick_check"))? {
+            None => Ok(()),
+            Some(damage) => Err(self.record_damage(damage)),
         }
     }
 
     /// Converts the error of a failed statement to a [`StorageError`]. Corruption is also recorded, so that
     /// the next start checks the whole file.
     pub fn classify_error(&self, action: &'static str, error: &rusqlite::Error) -> StorageError {
-        if is_damage(error) {
-            return self.record_damage(error.to_string());
-        }
-        if DiskFault::from_error(error).is_some_and(DiskFault::is_retryable) {
+        if is_damage(error) || DiskFault::from_error(error).is_some_and(DiskFault::is_retryable) {
             return self.commit_error(error);
         }
         self.io_error(action, describe(&self.location, error))
-    }
-
-    /// Runs statements on the writer in one transaction.
-    pub(crate) fn write<T>(
-        &self,
-        writer: &Connection,
-        write: impl FnOnce(&Connection) -> rusqlite::Result<T>,
-    ) -> Result<T, StorageError> {
-        transact(self, writer, |connection| {
-            write(connection).map_err(|error| self.commit_error(&error))
-        })
-    }
-
-    /// Returns the error to report when the caller ignored a failure and SQLite has rolled back the
-    /// transaction.
-    fn rollback_error(&self) -> StorageError {
-        self.io_error(
-            "continue using",
-            "an operation in a transaction failed, most likely a disk read; the transaction \
-             was rolled back and nothing was changed. Check the system log",
-        )
     }
 
     /// Converts the error of a failed commit to [`StorageError::Damaged`] or [`StorageError::NotDurable`].
@@ -539,13 +507,10 @@ impl Database {
     /// Records damage, so that the next start checks the whole file.
     pub fn record_damage(&self, reason: String) -> StorageError {
         tracing::error!("{} is damaged: {reason}", self.file());
-        if let Err(error) = self.set_status(&Status::Check(reason.clone())) {
+        if let Err(error) = self.set_status(Status::Check(reason.clone())) {
             tracing::error!("the next start will not check {}: {error}", self.file());
         }
-        let error = StorageError::Damaged {
-            file: self.file().to_owned(),
-            reason,
-        };
+        let error = StorageError::damaged(self.file(), reason);
         self.damage.0.lock().get_or_insert(error.clone());
         error
     }
@@ -555,11 +520,7 @@ impl Database {
     }
 
     pub fn io_error(&self, action: &'static str, reason: impl ToString) -> StorageError {
-        StorageError::Io {
-            action,
-            file: self.location.path.display().to_string(),
-            reason: reason.to_string(),
-        }
+        StorageError::io(action, self.location.path.display(), reason)
     }
 
     /// Waits until the device has finished the last commit.
@@ -573,25 +534,23 @@ impl Database {
         }
     }
 
-    fn set_status(&self, status: &Status) -> Result<(), StorageError> {
+    fn set_status(&self, status: Status) -> Result<()> {
         status.write(&*self.disk, self.file())
     }
 
     /// Quarantines the database file and its write-ahead log. The order of the renames does not matter. If
     /// the process crashes partway through, the status file tells the lane to finish them at the next start.
-    fn quarantine(&self, reason: String) -> Result<QuarantinedFile, StorageError> {
+    fn quarantine(&self, reason: String) -> Result<QuarantinedFile> {
         if self.file() == crate::journal::JOURNAL.file {
             crate::journal::salvage::announce_quarantine(&*self.disk)?;
         }
-        self.set_status(&Status::Quarantining(reason.clone()))?;
+        self.set_status(Status::Quarantining(reason.clone()))?;
 
         let quarantine_file = |suffix: &str| {
             let file = format!("{}{suffix}", self.file());
             match self.disk.quarantine(&file) {
                 Ok(name) => Ok(Some(name)),
-                Err(DiskError { source, .. }) if source.kind() == std::io::ErrorKind::NotFound => {
-                    Ok(None)
-                }
+                Err(error) if error.source.kind() == std::io::ErrorKind::NotFound => Ok(None),
                 Err(error) => Err(error),
             }
         };
@@ -612,18 +571,15 @@ impl Database {
 }
 
 /// Makes the next start check the whole of a database, and quarantine it if it is damaged.
-pub fn request_check(disk: &dyn Disk, file: &str, reason: &str) -> Result<(), StorageError> {
+pub fn request_check(disk: &dyn Disk, file: &str, reason: &str) -> Result<()> {
     Status::Check(reason.to_owned()).write(disk, file)
 }
 
 /// Makes the next start quarantine a database. Returns the error with which this start should fail.
 pub fn request_quarantine(disk: &dyn Disk, file: &str, reason: &str) -> StorageError {
     let written = Status::Quarantining(reason.to_owned()).write(disk, file);
-    let file = file.to_owned();
-    let reason = reason.to_owned();
-    written
-        .err()
-        .unwrap_or(StorageError::Damaged { file, reason })
+
+    written.err().unwrap_or(StorageError::damaged(file, reason))
 }
 
 /// Returns whether the next start will check or quarantine a database.
@@ -644,39 +600,39 @@ impl DatabaseKind {
         location: &SqliteLocation,
         flags: OpenFlags,
     ) -> rusqlite::Result<Connection> {
-        match &location.vfs {
-            _ if self.has_page_checksums => connect(location, flags),
-            Some(vfs) => configure(Connection::open_with_flags_and_vfs(
-                &location.path,
-                flags,
-                vfs.as_str(),
-            )?),
-            None => configure(Connection::open_with_flags(&location.path, flags)?),
-        }
+        let SqliteLocation { path, vfs } = location;
+        let flags = flags | OpenFlags::SQLITE_OPEN_NO_MUTEX;
+        let connection = match vfs.as_deref() {
+            vfs if self.has_page_checksums => checksums::open(path, flags, vfs),
+            Some(vfs) => Connection::open_with_flags_and_vfs(path, flags, vfs),
+            None => Connection::open_with_flags(path, flags),
+        }?;
+
+        // These settings are common to all databases.
+        connection.busy_timeout(BUSY_TIMEOUT)?;
+        connection.set_prepared_statement_cache_capacity(CACHED_STATEMENTS_MAX);
+        // Avoid recompiling a cached statement when a different LIMIT is bound.
+        connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
+        // Detect damaged cells when a page is read, before they can misdirect a search.
+        connection.pragma_update(None, "cell_size_check", true)?;
+        connection.pragma_update(None, "temp_store", "MEMORY")?;
+        // On macOS, a plain fsync leaves commits and checkpoints in the drive's cache. Other systems ignore this.
+        connection.pragma_update(None, "fullfsync", true)?;
+        Ok(connection)
     }
 }
 
-/// Opens a connection to a database that has page checksums.
-pub(crate) fn connect(location: &SqliteLocation, flags: OpenFlags) -> rusqlite::Result<Connection> {
-    configure(::checksums::open(
-        &location.path,
-        flags,
-        location.vfs.as_deref(),
-    )?)
-}
-
-/// Applies the settings common to all databases.
-fn configure(connection: Connection) -> rusqlite::Result<Connection> {
-    connection.busy_timeout(BUSY_TIMEOUT)?;
-    connection.set_prepared_statement_cache_capacity(CACHED_STATEMENTS_MAX);
-    // Avoid recompiling a cached statement when a different LIMIT is bound.
-    connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
-    // Detect damaged cells when a page is read, before they can misdirect a search.
-    connection.pragma_update(None, "cell_size_check", true)?;
-    connection.pragma_update(None, "temp_store", "MEMORY")?;
-    // On macOS, a plain fsync leaves commits and checkpoints in the drive's cache. Other systems ignore this.
-    connection.pragma_update(None, "fullfsync", true)?;
-    Ok(connection)
+/// Like [`Database::classify_error`], for a file that is only being inspected.
+pub(crate) fn inspection_error(
+    action: &'static str,
+    file: &str,
+    error: &rusqlite::Error,
+) -> StorageError {
+    if is_damage(error) {
+        StorageError::damaged(file, error)
+    } else {
+        StorageError::io(action, file, error)
+    }
 }
 
 /// Runs one of SQLite's checks, and describes the first damage that it finds.
@@ -711,7 +667,7 @@ pub(crate) fn is_damage(error: &rusqlite::Error) -> bool {
 }
 
 /// A disk failure that caused a SQLite operation to fail.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 enum DiskFault {
     Full,
     /// A write failed for a reason that SQLite does not report, such as a hardware fault, a quota or a file
@@ -797,14 +753,13 @@ pub(crate) fn not_durable_error(
 
 /// Runs `write` in a single atomic transaction.
 pub fn transact<T, E: From<StorageError>>(
-    database: &Database,
-    connection: &Connection,
-    write: impl FnOnce(&Connection) -> Result<T, E>,
+    connection: &DatabaseConnection,
+    write: impl FnOnce() -> Result<T, E>,
 ) -> Result<T, E> {
     let mut write = Some(write);
     let mut outcome = None;
-    transact_dyn(database, connection, &mut || {
-        outcome = write.take().map(|write| write(connection));
+    transact_dyn(connection, &mut || {
+        outcome = write.take().map(|write| write());
         matches!(outcome, Some(Ok(_)))
     })?;
     outcome.expect("the closure is called exactly once")
@@ -812,38 +767,54 @@ pub fn transact<T, E: From<StorageError>>(
 
 /// The body of [`transact`]. This function is not generic, so it is compiled only once. `write` returns
 /// whether to commit.
-fn transact_dyn(
-    database: &Database,
-    connection: &Connection,
-    write: &mut dyn FnMut() -> bool,
-) -> Result<(), StorageError> {
+fn transact_dyn(connection: &DatabaseConnection, write: &mut dyn FnMut() -> bool) -> Result<()> {
+    let database = &connection.database;
     if database.must_restart_wal.load(Ordering::Relaxed) {
         database.restart_wal(connection)?;
         database.must_restart_wal.store(false, Ordering::Relaxed);
     }
 
-    run_cached(connection, "BEGIN IMMEDIATE")
-        .map_err(|error| database.classify_error("write", &error))?;
+    connection.attempt("write", |it| run_cached(it, "BEGIN IMMEDIATE", []))?;
     let outcome = if !write() {
         Ok(())
     } else if connection.is_autocommit() {
-        Err(database.rollback_error())
+        // The caller ignored a failure, and SQLite has rolled back the transaction.
+        Err(database.io_error(
+            "continue using",
+            "an operation in a transaction failed, most likely a disk read; the transaction \
+             was rolled back and nothing was changed. Check the system log",
+        ))
     } else {
-        run_cached(connection, "COMMIT").map_err(|error| database.commit_error(&error))
+        run_cached(connection, "COMMIT", []).map_err(|error| database.commit_error(&error))
     };
 
     // Roll back if the transaction is still open. After some errors, such as a full disk, SQLite has already
     // rolled it back.
     if !connection.is_autocommit() {
-        run_cached(connection, "ROLLBACK")
-            .map_err(|error| database.classify_error("undo", &error))?;
+        connection.attempt("undo", |it| run_cached(it, "ROLLBACK", []))?;
     }
     debug_assert!(connection.is_autocommit(), "no transaction is left open");
     outcome
 }
 
-pub(crate) fn run_cached(connection: &Connection, sql: &str) -> rusqlite::Result<()> {
-    connection.prepare_cached(sql)?.execute([]).map(|_| ())
+pub(crate) fn run_cached(
+    connection: &Connection,
+    sql: &str,
+    params: impl Params,
+) -> rusqlite::Result<()> {
+    connection.prepare_cached(sql)?.execute(params).map(drop)
+}
+
+/// Returns the first column of a query's first row, if there is one.
+pub(crate) fn query_value<T: FromSql>(
+    connection: &Connection,
+    sql: &str,
+    params: impl Params,
+) -> rusqlite::Result<Option<T>> {
+    connection
+        .prepare_cached(sql)?
+        .query_row(params, |row| row.get(0))
+        .optional()
 }
 
 /// The number of pages written to the write-ahead log between checkpoints.
@@ -866,15 +837,15 @@ pub(crate) struct Checkpointer {
 }
 
 impl Checkpointer {
-    pub fn start(database: &Database) -> Result<Checkpointer, StorageError> {
+    pub fn start(database: &Database) -> Result<Checkpointer> {
         let connection = database.connect()?;
         let (wake, mut woken) = mpsc::channel(1);
-        let own = database.clone();
+
         database.disk.spawn_worker(
             &format!("{} checkpoints", database.file()),
             Box::pin(async move {
                 while woken.recv().await.is_some() {
-                    checkpoint_passively(&own, &connection);
+                    checkpoint_passively(&connection);
                 }
             }),
         );
@@ -888,13 +859,13 @@ impl Checkpointer {
 
     /// Records a commit whose rows total `bytes` bytes, and triggers a checkpoint if one is due. Call this
     /// after responding to the commit's requests.
-    pub fn record_commit(&mut self, bytes: usize, database: &Database, writer: &Connection) {
+    pub fn record_commit(&mut self, bytes: usize, writer: &DatabaseConnection) {
         let pages = COMMIT_PAGES + bytes as u64 / PAGE_BYTES;
         self.pages += pages;
         self.pages_since_sync_checkpoint += pages;
         if self.pages_since_sync_checkpoint >= CHECKPOINT_WAIT_PAGES {
             // No writes can happen during this checkpoint, so it completes and the log restarts.
-            checkpoint_passively(database, writer);
+            checkpoint_passively(writer);
             self.pages_since_sync_checkpoint = 0;
             self.pages = 0;
         } else if self.pages >= CHECKPOINT_PAGES && self.wake.try_send(()).is_ok() {
@@ -903,11 +874,11 @@ impl Checkpointer {
     }
 }
 
-fn checkpoint_passively(database: &Database, connection: &Connection) {
+fn checkpoint_passively(connection: &DatabaseConnection) {
     let done = connection.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |_| Ok(()));
     // No data is lost: the write-ahead log keeps growing until a checkpoint succeeds.
     if let Err(error) = done {
-        let error = database.classify_error("checkpoint", &error);
+        let error = connection.database.classify_error("checkpoint", &error);
         tracing::warn!("{error}");
     }
 }

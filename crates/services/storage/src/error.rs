@@ -8,7 +8,7 @@ use providers::DiskError;
 use crate::state::STATE;
 
 /// An error from a database operation. If several requests shared a failed commit, each receives a clone.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, strum::EnumIs)]
 pub enum StorageError {
     /// A commit failed and its data counts as not written. Everything acknowledged earlier is safe, and later
     /// commits are still attempted.
@@ -25,8 +25,8 @@ pub enum StorageError {
     #[error(
         "{file} is damaged: {reason}. None of the damaged data was used, shown or sent{}. \
          The next start will quarantine the file{}",
-        safety_note(file),
-        recovery_note(file)
+        if_state(file, ", and no sales were lost"),
+        if_state(file, " and rebuild it from local data and its peers")
     )]
     Damaged { file: String, reason: String },
     #[error(
@@ -66,31 +66,45 @@ pub enum StorageError {
     Closed { file: String },
 }
 
-/// Returns the part of the damage message that says which data is safe.
-fn safety_note(file: &str) -> &'static str {
-    if file.ends_with(STATE.file) {
-        ", and no sales were lost"
-    } else {
-        ""
+impl StorageError {
+    pub(crate) fn damaged(file: &str, reason: impl ToString) -> StorageError {
+        StorageError::Damaged {
+            file: file.to_owned(),
+            reason: reason.to_string(),
+        }
+    }
+
+    pub(crate) fn io(
+        action: &'static str,
+        file: impl ToString,
+        reason: impl ToString,
+    ) -> StorageError {
+        StorageError::Io {
+            action,
+            file: file.to_string(),
+            reason: reason.to_string(),
+        }
+    }
+
+    pub(crate) fn is_retryable(&self) -> bool {
+        matches!(
+            self,
+            StorageError::NotDurable {
+                is_retryable: true,
+                ..
+            }
+        )
     }
 }
 
-/// Returns the part of the damage message that says how the file is rebuilt.
-fn recovery_note(file: &str) -> &'static str {
-    if file.ends_with(STATE.file) {
-        " and rebuild it from local data and its peers"
-    } else {
-        ""
-    }
+/// Returns a part of the damage message that applies only to the state, which can be rebuilt.
+fn if_state(file: &str, note: &'static str) -> &'static str {
+    if file.ends_with(STATE.file) { note } else { "" }
 }
 
 impl From<DiskError> for StorageError {
     fn from(error: DiskError) -> StorageError {
-        StorageError::Io {
-            action: error.action,
-            file: error.file,
-            reason: error.source.to_string(),
-        }
+        StorageError::io(error.action, error.file, error.source)
     }
 }
 

@@ -32,14 +32,7 @@ impl FileDisk {
     /// another process is using it.
     pub fn new(dir: impl Into<PathBuf>) -> Result<FileDisk, DiskError> {
         let dir = dir.into();
-        let failed = |action| {
-            let file = dir.display().to_string();
-            move |source| DiskError {
-                action,
-                file,
-                source,
-            }
-        };
+        let failed = |action| error_mapper(action, &dir);
         private_dir()
             .recursive(true)
             .create(&dir)
@@ -62,8 +55,23 @@ impl FileDisk {
         }
     }
 
-    pub fn dir(&self) -> &Path {
-        &self.dir
+    /// Locks `dir` for a test, first spinning until the previous owner's workers have exited.
+    ///
+    /// # Panics
+    ///
+    /// Panics after a minute, or if the directory cannot be used for any other reason.
+    pub fn once_released(dir: &Path) -> providers::SharedDisk {
+        let started = std::time::Instant::now();
+        loop {
+            match FileDisk::new(dir) {
+                Ok(disk) => return Arc::new(disk),
+                Err(error) if error.source.kind() == io::ErrorKind::ResourceBusy => {
+                    assert!(started.elapsed().as_secs() < 60, "{error}");
+                    std::thread::yield_now();
+                }
+                Err(error) => panic!("{error}"),
+            }
+        }
     }
 
     fn path(&self, file: &str) -> PathBuf {
@@ -80,15 +88,6 @@ impl FileDisk {
             self.dir.join(SEGMENTS_FOLDER)
         } else {
             self.dir.clone()
-        }
-    }
-
-    fn error_mapper(&self, action: &'static str, file: &str) -> impl Fn(io::Error) -> DiskError {
-        let file = self.path(file).display().to_string();
-        move |source| DiskError {
-            action,
-            file: file.clone(),
-            source,
         }
     }
 
@@ -122,6 +121,15 @@ impl FileDisk {
     }
 }
 
+fn error_mapper(action: &'static str, path: &Path) -> impl Fn(io::Error) -> DiskError + use<> {
+    let file = path.display().to_string();
+    move |source| DiskError {
+        action,
+        file: file.clone(),
+        source,
+    }
+}
+
 impl Disk for FileDisk {
     fn sqlite_location(&self, file: &str) -> SqliteLocation {
         self.restrict_permissions();
@@ -135,13 +143,13 @@ impl Disk for FileDisk {
         match fs::read(self.path(file)) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(self.error_mapper("read", file)(error)),
+            Err(error) => Err(error_mapper("read", &self.path(file))(error)),
         }
     }
 
     fn write(&self, file: &str, bytes: &[u8]) -> Result<(), DiskError> {
         self.restrict_permissions();
-        let failed = self.error_mapper("write", file);
+        let failed = error_mapper("write", &self.path(file));
         let temporary = self.path(&format!("{file}.new"));
         let write_temporary = || {
             let mut new = private_file().truncate(true).open(&temporary)?;
@@ -163,7 +171,7 @@ impl Disk for FileDisk {
     }
 
     fn quarantine(&self, file: &str) -> Result<String, DiskError> {
-        let failed = self.error_mapper("quarantine", file);
+        let failed = error_mapper("quarantine", &self.path(file));
         for n in 1..=QUARANTINED_FILES_MAX {
             let name = format!("{file}.damaged-{n}");
             // Only this process uses the directory, so nothing can take the name between the check and the
@@ -180,13 +188,12 @@ impl Disk for FileDisk {
     }
 
     fn remove(&self, file: &str) -> Result<(), DiskError> {
-        match fs::remove_file(self.path(file)) {
-            Ok(()) => self
-                .sync_dir(file)
-                .map_err(self.error_mapper("remove", file)),
+        let removed = match fs::remove_file(self.path(file)) {
+            Ok(()) => self.sync_dir(file),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            Err(error) => Err(self.error_mapper("remove", file)(error)),
-        }
+            failed => failed,
+        };
+        removed.map_err(error_mapper("remove", &self.path(file)))
     }
 
     /// Extends the file with zeros. Overwriting allocated space needs no file system metadata update, which
@@ -245,7 +252,7 @@ mod tests {
         assert_eq!(disk.read("key").unwrap(), Some(b"two".to_vec()));
         let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
         assert_eq!(mode(&disk.path("key")), 0o600);
-        assert_eq!(mode(disk.dir()), 0o700);
+        assert_eq!(mode(&disk.dir), 0o700);
         disk.remove("key").unwrap();
         disk.remove("key").unwrap();
         assert_eq!(disk.read("key").unwrap(), None);

@@ -16,7 +16,7 @@
 pub(crate) mod salvage;
 pub(crate) mod sealed;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use ledger::{
@@ -27,14 +27,13 @@ use parking_lot::Mutex;
 use providers::SharedDisk;
 use rusqlite::types::Type;
 use rusqlite::{Connection, OptionalExtension, Row, params};
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{Notify, mpsc, oneshot, watch};
+use wire::Heads;
 
-use crate::database::{
-    self, Checkpointer, Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability,
-};
+use crate::database::{self, Checkpointer, Database, DatabaseConnection, DatabaseKind, Durability};
 use crate::journal_tails::JournalTails;
-use crate::{QuarantinedFile, Segments, StorageError};
-use sealed::{PageLimits, SealedFiles};
+use crate::{QuarantinedFile, Result, SegmentId, Segments, StorageError};
+use sealed::{PageLimits, SegmentCache};
 
 /// The capacity of the queue of replica batches. When it is full, callers wait.
 const QUEUE_REQUESTS_MAX: usize = 1024;
@@ -72,12 +71,16 @@ pub struct Journal {
 struct Shared {
     store: StoreId,
     database: Database,
-    heads: Mutex<BTreeMap<LaneId, Head>>,
+    heads: Mutex<Heads>,
     /// Lanes whose local replica may have forked from the store's version.
     unverified: Mutex<BTreeSet<LaneId>>,
     reader: Mutex<DatabaseConnection>,
     tails: Mutex<JournalTails>,
-    sealed: SealedFiles,
+    files: Segments,
+    cache: SegmentCache,
+    /// The missing segments that readers wait for.
+    wanted: Mutex<VecDeque<SegmentId>>,
+    has_wanted: Notify,
     /// Counts durable commits.
     commits: watch::Sender<u64>,
 }
@@ -87,7 +90,7 @@ type NextSeqs = BTreeMap<LaneId, Seq>;
 
 struct ReplicaBatch {
     entries: Vec<Entry>,
-    reply: oneshot::Sender<Result<NextSeqs, StorageError>>,
+    reply: oneshot::Sender<Result<NextSeqs>>,
 }
 
 impl Journal {
@@ -95,34 +98,33 @@ impl Journal {
     ///
     /// A damaged journal is quarantined and reported to the caller. In that case, the lane must not keep
     /// using its lane id unless its entries are recovered.
-    pub fn open(
-        disk: SharedDisk,
-        store: StoreId,
-    ) -> Result<(Journal, Option<QuarantinedFile>), StorageError> {
-        Journal::open_with_limits(disk, store, DatabaseLimits::default())
+    pub fn open(disk: SharedDisk, store: StoreId) -> Result<(Journal, Option<QuarantinedFile>)> {
+        Journal::open_with_limits(disk, store, None)
     }
 
     pub(crate) fn open_with_limits(
         disk: SharedDisk,
         store: StoreId,
-        limits: DatabaseLimits,
-    ) -> Result<(Journal, Option<QuarantinedFile>), StorageError> {
-        let (database, connection, quarantined) = database::open(&disk, &JOURNAL, limits)?;
-        let heads = heads(&connection).map_err(|error| database.classify_error("read", &error))?;
+        pages_max: Option<u32>,
+    ) -> Result<(Journal, Option<QuarantinedFile>)> {
+        let (database, connection, quarantined) = database::open(&disk, &JOURNAL, pages_max)?;
+        let heads = connection.attempt("read", heads)?;
         let shared = Arc::new(Shared {
             store,
             reader: Mutex::new(database.connect_reader()?),
             heads: Mutex::new(heads.clone()),
             unverified: Mutex::new(heads.keys().copied().collect()),
             tails: Mutex::default(),
-            sealed: SealedFiles::new(Segments::new(disk.clone(), store)),
+            files: Segments::new(disk.clone(), store),
+            cache: SegmentCache::default(),
+            wanted: Mutex::default(),
+            has_wanted: Notify::new(),
             commits: watch::Sender::new(0),
             database,
         });
 
         let (replicas, mut queue) = mpsc::channel(QUEUE_REQUESTS_MAX);
         let writer = Arc::new(tokio::sync::Mutex::new(Writer {
-            store,
             connection,
             heads,
             checkpointer: Checkpointer::start(&shared.database)?,
@@ -157,14 +159,20 @@ impl Journal {
     ///
     /// This blocks the calling thread while it writes. If other tasks share that thread, call it from a disk
     /// worker.
-    pub async fn append(&self, entries: Vec<Entry>) -> Result<(), StorageError> {
-        self.writer.lock().await.append(entries).await
+    pub async fn append(&self, entries: Vec<Entry>) -> Result<()> {
+        let mut writer = self.writer.lock().await;
+        let mut group = writer.new_group();
+        for entry in entries {
+            writer.stage(&mut group, entry)?;
+        }
+
+        writer.commit(group).await
     }
 
     /// Stores replicas of other lanes' entries. Entries that are already present or do not continue their
     /// chain are skipped. Once the write is durable, returns the next expected sequence number of each lane
     /// in the request.
-    pub async fn store_replicas(&self, entries: Vec<Entry>) -> Result<NextSeqs, StorageError> {
+    pub async fn store_replicas(&self, entries: Vec<Entry>) -> Result<NextSeqs> {
         let closed = || self.shared.database.closed_error();
         let (reply, receiver) = oneshot::channel();
         let sent = self.replicas.send(ReplicaBatch { entries, reply }).await;
@@ -173,14 +181,13 @@ impl Journal {
     }
 
     /// Returns the durable head of every chain.
-    pub fn heads(&self) -> BTreeMap<LaneId, Head> {
+    pub fn heads(&self) -> Heads {
         self.shared.heads.lock().clone()
     }
 
     /// Returns the durable head of one lane's chain.
     pub fn head(&self, lane: LaneId) -> Head {
-        let heads = self.shared.heads.lock();
-        heads.get(&lane).copied().unwrap_or_default()
+        head_in(&self.shared.heads.lock(), lane)
     }
 
     /// Reads a lane's entries starting at `from`, up to `entries_max` entries and `bytes_max` bytes. The
@@ -195,7 +202,7 @@ impl Journal {
         from: Seq,
         entries_max: usize,
         bytes_max: usize,
-    ) -> Result<Vec<Entry>, StorageError> {
+    ) -> Result<Vec<Entry>> {
         let limits = PageLimits {
             from,
             entries_max,
@@ -211,7 +218,7 @@ impl Journal {
         from: Seq,
         entries_max: usize,
         bytes_max: usize,
-    ) -> Result<Vec<Entry>, StorageError> {
+    ) -> Result<Vec<Entry>> {
         let head = self.head(lane);
         if let Some(tail) = self.shared.tails.lock().get(lane, from, head) {
             let mut bytes = 0;
@@ -248,12 +255,7 @@ impl Journal {
     ///
     /// Use this to discard a forked branch after its entries have been salvaged. If `keep` is inside a segment, the
     /// journal is cut back to the end of the previous one. Segment files are not deleted.
-    pub async fn delete_branch(
-        &self,
-        lane: LaneId,
-        keep: Head,
-        end: Head,
-    ) -> Result<bool, StorageError> {
+    pub async fn delete_branch(&self, lane: LaneId, keep: Head, end: Head) -> Result<bool> {
         let mut writer = self.writer.lock().await;
         let is_sealed = keep.next_seq < self.base(lane)?.next_seq;
         let keep = if is_sealed {
@@ -261,7 +263,38 @@ impl Journal {
         } else {
             keep
         };
-        writer.delete_branch(lane, keep, end).await
+
+        if writer.heads.get(&lane) != Some(&end) || keep.next_seq >= end.next_seq {
+            return Ok(false);
+        }
+
+        let mut heads = writer.heads.clone();
+        if keep == Head::default() {
+            heads.remove(&lane)
+        } else {
+            heads.insert(lane, keep)
+        };
+        // Update the heads first, so that they never refer to entries missing from the file. See
+        // `Shared::is_missing`.
+        *self.shared.heads.lock() = heads.clone();
+
+        let forgotten = writer.connection.write(|connection| {
+            let position = params![lane.0, keep.next_seq];
+            connection.execute("DELETE FROM entry WHERE lane = ?1 AND seq >= ?2", position)?;
+            connection.execute(
+                "DELETE FROM segment WHERE lane = ?1 AND next_seq > ?2",
+                position,
+            )
+        });
+        if let Err(error) = forgotten {
+            *self.shared.heads.lock() = writer.heads.clone();
+            return Err(error);
+        }
+
+        writer.heads = heads;
+        self.shared.database.wait_for_flush().await;
+        self.shared.commits.send_modify(|commits| *commits += 1);
+        Ok(true)
     }
 
     /// Returns a receiver that is notified after each durable commit.
@@ -274,7 +307,7 @@ impl Shared {
     /// Returns whether the entry `seq` is missing from the file even though the lane's head is past it.
     fn is_missing(&self, reader: &Connection, lane: LaneId, seq: Seq) -> rusqlite::Result<bool> {
         let once = || {
-            let end = self.heads.lock().get(&lane).copied().unwrap_or_default();
+            let end = head_in(&self.heads.lock(), lane);
             if seq >= end.next_seq {
                 return Ok(false);
             }
@@ -302,7 +335,11 @@ impl Shared {
             };
         };
 
-        if !is_gapless(entries, from) {
+        if entries
+            .iter()
+            .zip(from..)
+            .any(|(entry, seq)| entry.seq != seq)
+        {
             return missing(from);
         }
 
@@ -345,7 +382,7 @@ fn find_broken_chain(connection: &Connection) -> rusqlite::Result<Option<String>
     while let Some(row) = rows.next()? {
         let entry = entry_from_row(LaneId(row.get(3)?), row)?;
         let previous = before.take().filter(|previous| previous.lane == entry.lane);
-        let base = bases.get(&entry.lane).copied().unwrap_or_default();
+        let base = head_in(&bases, entry.lane);
         let end = previous.as_ref().map_or(base, Entry::head);
         // The rows of a lane's own journal can start inside a segment.
         if previous.is_none() && entry.seq < base.next_seq {
@@ -365,25 +402,21 @@ fn find_broken_chain(connection: &Connection) -> rusqlite::Result<Option<String>
     Ok(None)
 }
 
-fn is_gapless(entries: &[Entry], from: Seq) -> bool {
-    entries
-        .iter()
-        .zip(from..)
-        .all(|(entry, seq)| entry.seq == seq)
+fn head_in(heads: &Heads, lane: LaneId) -> Head {
+    heads.get(&lane).copied().unwrap_or_default()
 }
 
 /// The journal's only writer.
 struct Writer {
-    store: StoreId,
     connection: DatabaseConnection,
-    heads: BTreeMap<LaneId, Head>,
+    heads: Heads,
     checkpointer: Checkpointer,
     shared: Arc<Shared>,
 }
 
 /// The entries of one commit and the resulting chain heads.
 struct Group {
-    heads: BTreeMap<LaneId, Head>,
+    heads: Heads,
     entries: Vec<Entry>,
 }
 
@@ -393,11 +426,6 @@ impl Writer {
             heads: self.heads.clone(),
             entries: Vec::new(),
         }
-    }
-
-    async fn append(&mut self, entries: Vec<Entry>) -> Result<(), StorageError> {
-        let group = self.stage_all(entries)?;
-        self.commit(group).await
     }
 
     /// Writes all waiting batches in one commit, then responds to each.
@@ -417,7 +445,7 @@ impl Writer {
         }
     }
 
-    async fn commit(&mut self, group: Group) -> Result<(), StorageError> {
+    async fn commit(&mut self, group: Group) -> Result<()> {
         let Group { heads, entries } = group;
         if entries.is_empty() {
             return Ok(());
@@ -443,13 +471,12 @@ impl Writer {
         *self.shared.heads.lock() = heads;
         self.shared.commits.send_modify(|commits| *commits += 1);
 
-        let shared = &self.shared;
-        self.checkpointer
-            .record_commit(bytes, &shared.database, &self.connection);
+        self.checkpointer.record_commit(bytes, &self.connection);
         Ok(())
     }
 
-    fn check_entry(&self, group: &Group, entry: &Entry) -> Result<Head, EntryError> {
+    /// Adds an entry to a group, provided that it continues its chain.
+    fn stage(&self, group: &mut Group, entry: Entry) -> Result<(), EntryError> {
         if entry.bytes.len() > ENTRY_BYTES_MAX {
             return Err(EntryError::Unreadable {
                 lane: entry.lane,
@@ -460,115 +487,57 @@ impl Writer {
                 ),
             });
         }
-        let before = group.heads.get(&entry.lane).copied().unwrap_or_default();
-        entry.check_follows(self.store, &before)
-    }
 
-    fn stage_all(&self, entries: Vec<Entry>) -> Result<Group, EntryError> {
-        let mut group = self.new_group();
-        for entry in entries {
-            let head = self.check_entry(&group, &entry)?;
-            group.heads.insert(entry.lane, head);
-            group.entries.push(entry);
-        }
-        Ok(group)
+        let head = entry.check_follows(self.shared.store, &head_in(&group.heads, entry.lane))?;
+        group.heads.insert(entry.lane, head);
+        group.entries.push(entry);
+        Ok(())
     }
 
     fn stage_contiguous(&self, group: &mut Group, entries: Vec<Entry>) -> NextSeqs {
         let mut wanted = BTreeMap::new();
         for mut entry in entries {
             let lane = entry.lane;
-            let next = group.heads.get(&lane).copied().unwrap_or_default().next_seq;
-            if entry.seq == next {
-                match self.check_entry(group, &entry) {
-                    Ok(head) => {
-                        if failpoints::is("signature-not-stored") {
-                            entry.signature = None;
-                        }
-                        group.heads.insert(lane, head);
-                        group.entries.push(entry);
-                    }
-                    Err(error) => {
-                        tracing::warn!("skipping a replica: {error}");
-                        self.shared.unverified.lock().insert(lane);
-                    }
+            if entry.seq == head_in(&group.heads, lane).next_seq {
+                if failpoints::is("signature-not-stored") {
+                    entry.signature = None;
+                }
+                if let Err(error) = self.stage(group, entry) {
+                    tracing::warn!("skipping a replica: {error}");
+                    self.shared.unverified.lock().insert(lane);
                 }
             }
-
-            let head = group.heads.get(&lane).copied().unwrap_or_default();
-            wanted.insert(lane, head.next_seq);
+            wanted.insert(lane, head_in(&group.heads, lane).next_seq);
         }
         wanted
     }
 
-    async fn delete_branch(
-        &mut self,
-        lane: LaneId,
-        keep: Head,
-        end: Head,
-    ) -> Result<bool, StorageError> {
-        if self.heads.get(&lane) != Some(&end) || keep.next_seq >= end.next_seq {
-            return Ok(false);
-        }
-
-        let mut heads = self.heads.clone();
-        if keep == Head::default() {
-            heads.remove(&lane)
-        } else {
-            heads.insert(lane, keep)
-        };
-        // Update the heads first, so that they never refer to entries missing from the file. See
-        // `Shared::is_missing`.
-        *self.shared.heads.lock() = heads.clone();
-
-        let forgotten = self.shared.database.write(&self.connection, |connection| {
-            let position = params![lane.0, keep.next_seq];
-            connection.execute("DELETE FROM entry WHERE lane = ?1 AND seq >= ?2", position)?;
-            connection.execute(
-                "DELETE FROM segment WHERE lane = ?1 AND next_seq > ?2",
-                position,
-            )
-        });
-        if let Err(error) = forgotten {
-            *self.shared.heads.lock() = self.heads.clone();
-            return Err(error);
-        }
-
-        self.heads = heads;
-        self.shared.database.wait_for_flush().await;
-        self.shared.commits.send_modify(|commits| *commits += 1);
-        Ok(true)
-    }
-
-    fn write(&self, entries: &[Entry]) -> Result<(), StorageError> {
-        self.shared.database.write(&self.connection, |connection| {
+    fn write(&self, entries: &[Entry]) -> Result<()> {
+        self.connection.write(|connection| {
             let mut insert = connection.prepare_cached(
                 "INSERT INTO entry (lane, seq, bytes, signature) VALUES (?1, ?2, ?3, ?4)",
             )?;
             entries.iter().try_for_each(|entry| {
                 let signature = entry.signature.map(with_checksum);
-                let row = params![&entry.lane.0[..], entry.seq, &entry.bytes, signature];
-                insert.execute(row).map(|_| ())
+                let row = params![entry.lane.0, entry.seq, &entry.bytes, signature];
+                insert.execute(row).map(drop)
             })
         })
     }
 }
 
 /// Reads the head of each chain, with one lookup per lane.
-pub(crate) fn heads(connection: &Connection) -> rusqlite::Result<BTreeMap<LaneId, Head>> {
+pub(crate) fn heads(connection: &Connection) -> rusqlite::Result<Heads> {
     let mut next_lane =
         connection.prepare("SELECT lane FROM entry WHERE lane > ?1 ORDER BY lane LIMIT 1")?;
     let mut last = connection
         .prepare("SELECT seq, bytes, NULL FROM entry WHERE lane = ?1 ORDER BY seq DESC LIMIT 1")?;
 
     let mut heads = sealed::bases(connection)?;
-    let mut after: Vec<u8> = Vec::new();
-    while let Some(lane) = next_lane
-        .query_row([&after], |row| row.get::<_, [u8; 16]>(0))
-        .optional()?
-    {
+    let mut after = Vec::new();
+    while let Some(lane) = next_lane.query_row([&after], |row| row.get(0)).optional()? {
         let lane = LaneId(lane);
-        let entry = last.query_row([&lane.0[..]], |row| entry_from_row(lane, row))?;
+        let entry = last.query_row([lane.0], |row| entry_from_row(lane, row))?;
         heads.insert(lane, entry.head());
         after = lane.0.to_vec();
     }
@@ -587,9 +556,9 @@ pub(crate) fn read(
         "SELECT seq, bytes, signature FROM entry WHERE lane = ?1 AND seq >= ?2 ORDER BY seq LIMIT ?3",
     )?;
     let limit = i64::try_from(entries_max).unwrap_or(i64::MAX);
-    let mut rows = select.query(params![&lane.0[..], from, limit])?;
+    let mut rows = select.query(params![lane.0, from, limit])?;
 
-    let mut entries: Vec<Entry> = Vec::new();
+    let mut entries = Vec::new();
     let mut bytes_total = 0;
     while let Some(row) = rows.next()? {
         let entry = entry_from_row(lane, row)?;
@@ -631,25 +600,25 @@ pub fn sign_stored_journal(
     store: StoreId,
     lane: LaneId,
     signer: &dyn LaneSigner,
-) -> Result<(), StorageError> {
+) -> Result<()> {
     const PAGE_ENTRIES: usize = 10_000;
     const PAGE_BYTES: usize = 4 * 1024 * 1024;
 
-    let (database, connection, _) = database::open(disk, &JOURNAL, DatabaseLimits::default())?;
+    let (_, connection, _) = database::open(disk, &JOURNAL, None)?;
     let mut from = 1;
     loop {
-        let page = read(&connection, lane, from, PAGE_ENTRIES, PAGE_BYTES);
-        let mut page = page.map_err(|error| database.classify_error("read", &error))?;
+        let mut page =
+            connection.attempt("read", |it| read(it, lane, from, PAGE_ENTRIES, PAGE_BYTES))?;
         let Some(next) = page.last().and_then(|last| last.seq.checked_add(1)) else {
             return Ok(());
         };
         from = next;
 
         sign_entries(store, lane, signer, &mut page);
-        database.write(&connection, |connection| {
+        connection.write(|connection| {
             let update = "UPDATE entry SET signature = ?3 WHERE lane = ?1 AND seq = ?2";
             for entry in page.iter().filter(|entry| entry.signature.is_some()) {
-                let row = params![&lane.0[..], entry.seq, entry.signature.map(with_checksum)];
+                let row = params![lane.0, entry.seq, entry.signature.map(with_checksum)];
                 connection.execute(update, row)?;
             }
             Ok(())

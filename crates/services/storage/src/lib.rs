@@ -30,9 +30,8 @@ mod write_retry;
 pub use checked_files::{read_checked, read_checked_offline, remove_checked, write_checked};
 pub use customers::{CUSTOMER_BUCKETS, CustomerDb};
 pub use database::{
-    DamageRecord, Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability,
-    is_suspect, open as open_database, request_check, request_quarantine, skip_verification,
-    transact,
+    DamageRecord, Database, DatabaseConnection, DatabaseKind, Durability, is_suspect,
+    open as open_database, request_check, request_quarantine, skip_verification, transact,
 };
 pub use error::{QuarantinedFile, StorageError};
 pub use file_disk::FileDisk;
@@ -49,6 +48,8 @@ pub use snapshot::transfer::{ChunkRequest, IncomingSnapshot};
 pub use snapshot::{RowKey, SLOTS as SNAPSHOT_FILES, SnapshotFile, SnapshotSeal, Snapshots};
 pub use state::{StateDb, StateReader, StateTransaction, StateWriter};
 pub use write_retry::WriteRetry;
+
+type Result<T, E = StorageError> = std::result::Result<T, E>;
 
 #[cfg(test)]
 mod tests;

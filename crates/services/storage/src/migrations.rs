@@ -7,7 +7,7 @@
 use providers::Disk;
 use rusqlite::Connection;
 
-use crate::{Database, StorageError, read_checked, transact, write_checked};
+use crate::{DatabaseConnection, Result, read_checked, write_checked};
 
 /// The file with the highest cluster version that this lane has started with. It is absent at version 1.
 const LIMIT_FILE: &str = "cluster-version";
@@ -22,13 +22,13 @@ pub struct Migration {
 }
 
 /// Returns the highest cluster version whose migrations may run.
-pub fn migration_limit(disk: &dyn Disk) -> Result<u16, StorageError> {
+pub fn migration_limit(disk: &dyn Disk) -> Result<u16> {
     let bytes = read_checked(disk, LIMIT_FILE)?.unwrap_or_default();
     Ok(String::from_utf8_lossy(&bytes).parse().unwrap_or(1))
 }
 
 /// Makes the databases that are opened from now on migrate up to `cluster_version`.
-pub fn allow_migrations(disk: &dyn Disk, cluster_version: u16) -> Result<(), StorageError> {
+pub fn allow_migrations(disk: &dyn Disk, cluster_version: u16) -> Result<()> {
     if cluster_version > 1 && cluster_version > migration_limit(disk)? {
         write_checked(disk, LIMIT_FILE, cluster_version.to_string().as_bytes())?;
     }
@@ -41,20 +41,17 @@ pub(crate) fn schema_version(connection: &Connection) -> rusqlite::Result<i64> {
 
 pub(crate) fn run(
     disk: &dyn Disk,
-    database: &Database,
-    writer: &Connection,
+    writer: &DatabaseConnection,
     migrations: &[Migration],
-) -> Result<(), StorageError> {
+) -> Result<()> {
     debug_assert!(migrations.is_sorted_by_key(|migration| migration.since));
-    let failed = |error| database.commit_error(&error);
+    let failed = |error| writer.database.commit_error(&error);
 
     for (Migration { since, sql }, version) in migrations.iter().zip(2..) {
         if version > schema_version(writer).map_err(failed)? && *since <= migration_limit(disk)? {
-            tracing::info!(version, "migrating {}", database.file());
+            tracing::info!(version, "migrating {}", writer.database.file());
             let sql = format!("{sql}; PRAGMA user_version = {version}");
-            transact(database, writer, |writer| {
-                writer.execute_batch(&sql).map_err(failed)
-            })?;
+            writer.write(|writer| writer.execute_batch(&sql))?;
         }
     }
     Ok(())

@@ -12,15 +12,15 @@ use model::LaneId;
 use providers::SqliteLocation;
 use rusqlite::{Connection, OpenFlags};
 
-use crate::database::{DatabaseKind, find_damage, is_damage};
+use crate::database::{DatabaseKind, find_damage, inspection_error};
 use crate::journal::sealed::{self, PageLimits, PageSource, SegmentCache};
 use crate::journal::{self, JOURNAL};
 use crate::raft_log::RAFT_LOG;
 use crate::state::{self, STATE};
-use crate::{SEGMENTS_FOLDER, Segment, SegmentId, SegmentPresence, StorageError};
+use crate::{Result, SEGMENTS_FOLDER, Segment, SegmentId, SegmentPresence, StorageError};
 
 /// Checks every page in a lane's databases. Returns each file's name with its result.
-pub fn check_databases(dir: &Path) -> Vec<(&'static str, Result<(), StorageError>)> {
+pub fn check_databases(dir: &Path) -> Vec<(&'static str, Result<()>)> {
     [&JOURNAL, &RAFT_LOG, &STATE]
         .into_iter()
         .map(|kind| {
@@ -47,7 +47,7 @@ pub struct OfflineJournal {
 
 impl OfflineJournal {
     /// Opens a consistent snapshot of the journal in a lane's data directory.
-    pub fn open(dir: &Path) -> Result<OfflineJournal, StorageError> {
+    pub fn open(dir: &Path) -> Result<OfflineJournal> {
         Ok(OfflineJournal {
             database: ReadOnly::open(dir, &JOURNAL)?,
             segments: dir.join(SEGMENTS_FOLDER),
@@ -55,21 +55,9 @@ impl OfflineJournal {
         })
     }
 
-    fn query<T>(
-        &self,
-        query: impl FnOnce(&Connection) -> rusqlite::Result<T>,
-    ) -> Result<T, StorageError> {
-        query(&self.database.connection).map_err(|error| self.database.classify_error(&error))
-    }
-
     /// Returns the head of every chain.
-    pub fn heads(&self) -> Result<BTreeMap<LaneId, Head>, StorageError> {
-        self.query(journal::heads)
-    }
-
-    /// Returns the end of the sealed part of a lane's journal.
-    pub fn base(&self, lane: LaneId) -> Result<Head, StorageError> {
-        self.query(|connection| sealed::base_until(connection, lane, Seq::MAX))
+    pub fn heads(&self) -> Result<BTreeMap<LaneId, Head>> {
+        self.database.query(journal::heads)
     }
 
     /// Reads a lane's entries like `Journal::read`, but verifies only sealed ones, so the result may have gaps.
@@ -79,7 +67,7 @@ impl OfflineJournal {
         from: Seq,
         entries_max: usize,
         bytes_max: usize,
-    ) -> Result<Vec<Entry>, StorageError> {
+    ) -> Result<Vec<Entry>> {
         let limits = PageLimits {
             from,
             entries_max,
@@ -87,8 +75,9 @@ impl OfflineJournal {
         };
 
         sealed::read_through(limits, &|left| {
-            if let Some(id) =
-                self.query(|connection| sealed::locate_pruned(connection, lane, left.from))?
+            if let Some(id) = self
+                .database
+                .query(|connection| sealed::locate_pruned(connection, lane, left.from))?
             {
                 return self
                     .cache
@@ -96,7 +85,7 @@ impl OfflineJournal {
                     .map(PageSource::Sealed);
             }
 
-            let rows = self.query(|connection| {
+            let rows = self.database.query(|connection| {
                 journal::read(
                     connection,
                     lane,
@@ -110,7 +99,7 @@ impl OfflineJournal {
     }
 
     /// Reads and verifies a segment's file.
-    pub fn read_segment_file(&self, id: &SegmentId) -> Result<Segment, StorageError> {
+    pub fn read_segment_file(&self, id: &SegmentId) -> Result<Segment> {
         match std::fs::read(self.segments.join(id.file())) {
             Ok(file) => Ok(Segment::from_file(*id, &file)?.0),
             Err(error) if error.kind() == ErrorKind::NotFound => {
@@ -121,7 +110,7 @@ impl OfflineJournal {
     }
 
     /// Returns a segment like `Journal::segment`.
-    pub fn segment(&self, id: &SegmentId) -> Result<Option<Segment>, StorageError> {
+    pub fn segment(&self, id: &SegmentId) -> Result<Option<Segment>> {
         let entries = match self.read_segment_file(id) {
             Err(StorageError::SegmentMissing(_)) => {
                 self.read(id.lane, id.first_seq, id.entry_count(), usize::MAX)
@@ -139,8 +128,9 @@ impl OfflineJournal {
     }
 
     /// Lists the segments that have this presence, by lane and position.
-    pub fn list_segments(&self, presence: SegmentPresence) -> Result<Vec<SegmentId>, StorageError> {
-        self.query(|connection| sealed::list(connection, presence, None, usize::MAX))
+    pub fn list_segments(&self, presence: SegmentPresence) -> Result<Vec<SegmentId>> {
+        self.database
+            .query(|connection| sealed::list(connection, presence, None, usize::MAX))
     }
 }
 
@@ -149,7 +139,7 @@ pub struct OfflineState(ReadOnly);
 
 impl OfflineState {
     /// Opens a consistent snapshot of the state in a lane's data directory.
-    pub fn open(dir: &Path) -> Result<OfflineState, StorageError> {
+    pub fn open(dir: &Path) -> Result<OfflineState> {
         ReadOnly::open(dir, &STATE).map(OfflineState)
     }
 
@@ -158,8 +148,8 @@ impl OfflineState {
     }
 
     /// Returns the last applied log index, or 0 if nothing has been applied.
-    pub fn applied_index(&self) -> Result<u64, StorageError> {
-        state::applied_index(&self.0.connection).map_err(|error| self.0.classify_error(&error))
+    pub fn applied_index(&self) -> Result<u64> {
+        self.0.query(state::applied_index)
     }
 }
 
@@ -171,42 +161,36 @@ pub struct ReadOnly {
 
 impl ReadOnly {
     /// Opens a consistent snapshot of the database of `kind` in `dir`.
-    pub fn open(dir: &Path, kind: &DatabaseKind) -> Result<ReadOnly, StorageError> {
+    pub fn open(dir: &Path, kind: &DatabaseKind) -> Result<ReadOnly> {
         let location = SqliteLocation {
             path: dir.join(kind.file),
             vfs: None,
         };
         let file = location.path.display().to_string();
 
-        let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
+        let flags = OpenFlags::SQLITE_OPEN_READ_ONLY;
         let opened = kind.connect(&location, flags).and_then(|connection| {
             let header = |name| connection.pragma_query_value(None, name, |row| row.get(0));
-            let ids: (i64, i64) = (header("application_id")?, header("user_version")?);
+            let id: i64 = header("application_id")?;
+            let found = header("user_version")?;
             // A transaction takes its snapshot at the first read, so read something immediately.
             connection.execute_batch("BEGIN; SELECT count(*) FROM sqlite_schema")?;
-            Ok((connection, ids))
+            Ok((connection, id, found))
         });
 
-        match opened {
-            Ok((connection, (id, version)))
-                if id == kind.application_id && (1..=kind.newest_version()).contains(&version) =>
-            {
-                Ok(ReadOnly { file, connection })
-            }
-            Ok((_, (id, version)))
-                if id == kind.application_id && version > kind.newest_version() =>
-            {
-                Err(StorageError::Newer {
-                    file,
-                    found: version,
-                    known: kind.newest_version(),
-                })
-            }
-            Ok(_) => Err(StorageError::Damaged {
-                file,
-                reason: "its header does not match this kind of database".to_owned(),
-            }),
-            Err(error) => Err(read_error(&file, &error)),
+        let (connection, id, found) =
+            opened.map_err(|error| inspection_error("read", &file, &error))?;
+
+        let known = kind.newest_version();
+        if id != kind.application_id || found < 1 {
+            Err(StorageError::damaged(
+                &file,
+                "its header does not match this kind of database",
+            ))
+        } else if found > known {
+            Err(StorageError::Newer { file, found, known })
+        } else {
+            Ok(ReadOnly { file, connection })
         }
     }
 
@@ -215,55 +199,35 @@ impl ReadOnly {
     }
 
     /// Checks every page and the order of every table.
-    pub fn check_integrity(&self) -> Result<(), StorageError> {
+    pub fn check_integrity(&self) -> Result<()> {
         self.check(|connection| find_damage(connection, "integrity_check"))
     }
 
-    fn check(
-        &self,
-        find: fn(&Connection) -> rusqlite::Result<Option<String>>,
-    ) -> Result<(), StorageError> {
-        match find(&self.connection) {
-            Ok(None) => Ok(()),
-            Ok(Some(reason)) => Err(StorageError::Damaged {
-                file: self.file.clone(),
-                reason,
-            }),
-            Err(error) => Err(self.classify_error(&error)),
+    fn check(&self, find: fn(&Connection) -> rusqlite::Result<Option<String>>) -> Result<()> {
+        match self.query(find)? {
+            None => Ok(()),
+            Some(reason) => Err(StorageError::damaged(&self.file, reason)),
         }
     }
 
     /// Converts the error of a failed read to a [`StorageError`].
     pub fn classify_error(&self, error: &rusqlite::Error) -> StorageError {
-        read_error(&self.file, error)
+        inspection_error("read", &self.file, error)
     }
 
-    fn table_error(&self, error: &rusqlite::Error) -> TableError {
-        TableError::unreadable(self.classify_error(error))
-    }
-}
-
-fn read_error(file: &str, error: &rusqlite::Error) -> StorageError {
-    let file = file.to_owned();
-    let reason = error.to_string();
-    if is_damage(error) {
-        StorageError::Damaged { file, reason }
-    } else {
-        StorageError::Io {
-            action: "read",
-            file,
-            reason,
-        }
+    fn query<T>(&self, query: impl FnOnce(&Connection) -> rusqlite::Result<T>) -> Result<T> {
+        query(&self.connection).map_err(|error| self.classify_error(&error))
     }
 }
 
 impl Tables for ReadOnly {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        state::get(&self.connection, table as u8, key).map_err(|error| self.table_error(&error))
+        self.query(|connection| state::get(connection, table as u8, key))
+            .map_err(TableError::unreadable)
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
-        state::scan(&self.connection, table as u8, from, limit)
-            .map_err(|error| self.table_error(&error))
+        self.query(|connection| state::scan(connection, table as u8, from, limit))
+            .map_err(TableError::unreadable)
     }
 }

@@ -12,14 +12,14 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use providers::SharedDisk;
-use rusqlite::{Connection, OptionalExtension, params};
+use rusqlite::{Connection, params};
 use tokio::sync::mpsc;
 
 use crate::database::{
-    self, Checkpointer, DamageRecord, Database, DatabaseConnection, DatabaseKind, DatabaseLimits,
-    Durability, corruption_error,
+    self, Checkpointer, DamageRecord, Database, DatabaseConnection, DatabaseKind, Durability,
+    corruption_error, query_value, run_cached,
 };
-use crate::{QuarantinedFile, StorageError, WriteRetry};
+use crate::{QuarantinedFile, Result, StorageError, WriteRetry};
 
 /// The capacity of the write queue. When it is full, callers wait.
 const QUEUE_WRITES_MAX: usize = 4096;
@@ -46,7 +46,7 @@ pub(crate) const RAFT_LOG: DatabaseKind = DatabaseKind {
 const PURGED_TO: &str = "purged-to";
 
 /// A change to the Raft log.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, strum::EnumIs)]
 pub enum RaftWrite {
     /// Appends entries, given as index and bytes. They must directly follow the existing entries.
     Append(Vec<(u64, Vec<u8>)>),
@@ -61,18 +61,14 @@ pub enum RaftWrite {
     SetLazily(&'static str, Vec<u8>),
 }
 
-type Callback = Box<dyn FnOnce(Result<(), StorageError>) + Send>;
+type Callback = Box<dyn FnOnce(Result<()>) + Send>;
 
 /// A cloneable handle to the Raft log. The worker stops when the last handle is dropped.
 #[derive(Clone)]
 pub struct RaftLogDb {
     writes: mpsc::Sender<(RaftWrite, Callback)>,
-    shared: Arc<Shared>,
-}
-
-struct Shared {
     database: Database,
-    reader: Mutex<DatabaseConnection>,
+    reader: Arc<Mutex<DatabaseConnection>>,
 }
 
 impl RaftLogDb {
@@ -83,27 +79,21 @@ impl RaftLogDb {
     pub fn open(
         disk: SharedDisk,
         retry: WriteRetry,
-    ) -> Result<(RaftLogDb, Option<QuarantinedFile>), StorageError> {
-        RaftLogDb::open_with_limits(disk, retry, DatabaseLimits::default())
+    ) -> Result<(RaftLogDb, Option<QuarantinedFile>)> {
+        RaftLogDb::open_with_limits(disk, retry, None)
     }
 
     pub(crate) fn open_with_limits(
         disk: SharedDisk,
         retry: WriteRetry,
-        limits: DatabaseLimits,
-    ) -> Result<(RaftLogDb, Option<QuarantinedFile>), StorageError> {
-        let (database, connection, quarantined) = database::open(&disk, &RAFT_LOG, limits)?;
-        let shared = Arc::new(Shared {
-            reader: Mutex::new(database.connect_reader()?),
-            database: database.clone(),
-        });
-
+        pages_max: Option<u32>,
+    ) -> Result<(RaftLogDb, Option<QuarantinedFile>)> {
+        let (database, connection, quarantined) = database::open(&disk, &RAFT_LOG, pages_max)?;
+        let reader = Arc::new(Mutex::new(database.connect_reader()?));
         let (writes, mut queue) = mpsc::channel(QUEUE_WRITES_MAX);
         let mut writer = Writer {
             checkpointer: Checkpointer::start(&database)?,
-            purging: has_purged_entries(&connection)
-                .map_err(|error| database.classify_error("read", &error))?,
-            database,
+            purging: connection.attempt("read", has_purged_entries)?,
             connection,
             lazy: BTreeMap::new(),
             failed: None,
@@ -125,34 +115,36 @@ impl RaftLogDb {
             }),
         );
 
-        Ok((RaftLogDb { writes, shared }, quarantined))
+        Ok((
+            RaftLogDb {
+                writes,
+                database,
+                reader,
+            },
+            quarantined,
+        ))
     }
 
     /// Queues a write. `done` is called when the write is durable or has failed.
-    pub async fn submit(
-        &self,
-        write: RaftWrite,
-        done: impl FnOnce(Result<(), StorageError>) + Send + 'static,
-    ) {
+    pub async fn submit(&self, write: RaftWrite, done: impl FnOnce(Result<()>) + Send + 'static) {
         if let Err(mpsc::error::SendError((_, done))) =
             self.writes.send((write, Box::new(done))).await
         {
-            done(Err(self.shared.database.closed_error()));
+            done(Err(self.database.closed_error()));
         }
     }
 
     /// Returns a named value as of the last durable write.
-    pub fn read_value(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
-        self.query(|reader| value(reader, name))
+    pub fn read_value(&self, name: &str) -> Result<Option<Vec<u8>>> {
+        self.reader
+            .lock()
+            .attempt("read", |reader| value(reader, name))
     }
 
     /// Returns the index of the last entry, or `None` if the log is empty.
-    pub fn last_index(&self) -> Result<Option<u64>, StorageError> {
-        self.query(|reader| {
-            let last = reader
-                .prepare_cached("SELECT idx FROM log ORDER BY idx DESC LIMIT 1")?
-                .query_row([], |row| row.get(0))
-                .optional()?;
+    pub fn last_index(&self) -> Result<Option<u64>> {
+        self.reader.lock().attempt("read", |reader| {
+            let last = query_value(reader, "SELECT idx FROM log ORDER BY idx DESC LIMIT 1", [])?;
             let purged = purged_to(reader)?;
             Ok(last.filter(|index| Some(*index) > purged))
         })
@@ -160,17 +152,13 @@ impl RaftLogDb {
 
     /// Returns the shared record of the first damage detected in the log.
     pub fn damage_record(&self) -> DamageRecord {
-        self.shared.database.damage_record()
+        self.database.damage_record()
     }
 
     /// Returns the durable, unpurged entries in `range`, in order, up to `bytes_max` bytes. The first entry
     /// is returned even if it is larger.
-    pub fn read(
-        &self,
-        range: Range<u64>,
-        bytes_max: usize,
-    ) -> Result<Vec<(u64, Vec<u8>)>, StorageError> {
-        self.query(|reader| {
+    pub fn read(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<(u64, Vec<u8>)>> {
+        self.reader.lock().attempt("read", |reader| {
             let purged = purged_to(reader)?.map_or(0, |index| index + 1);
             let end = range.end.min(i64::MAX as u64);
             let mut select = reader.prepare_cached(
@@ -183,8 +171,10 @@ impl RaftLogDb {
             while let Some(row) = rows.next()? {
                 let index: u64 = row.get(0)?;
                 let bytes: Vec<u8> = row.get(1)?;
-                let before = entries.last().map(|(before, _)| *before);
-                if before.is_some_and(|before| index != before + 1) {
+                if entries
+                    .last()
+                    .is_some_and(|(before, _)| index != before + 1)
+                {
                     return Err(corruption_error(format!(
                         "its entries before {index} are missing"
                     )));
@@ -200,19 +190,14 @@ impl RaftLogDb {
             Ok(entries)
         })
     }
-
-    fn query<T>(
-        &self,
-        query: impl FnOnce(&Connection) -> rusqlite::Result<T>,
-    ) -> Result<T, StorageError> {
-        query(&self.shared.reader.lock())
-            .map_err(|error| self.shared.database.classify_error("read", &error))
-    }
 }
 
 fn value(connection: &Connection, name: &str) -> rusqlite::Result<Option<Vec<u8>>> {
-    let mut select = connection.prepare_cached("SELECT bytes FROM value WHERE name = ?1")?;
-    select.query_row([name], |row| row.get(0)).optional()
+    query_value(
+        connection,
+        "SELECT bytes FROM value WHERE name = ?1",
+        [name],
+    )
 }
 
 /// Describes the first hole in the log, if any.
@@ -254,7 +239,6 @@ fn has_purged_entries(connection: &Connection) -> rusqlite::Result<bool> {
 
 /// The log's only writer, which runs on the worker.
 struct Writer {
-    database: Database,
     connection: DatabaseConnection,
     checkpointer: Checkpointer,
     /// Whether purged entries remain to be deleted.
@@ -286,12 +270,10 @@ impl Writer {
             None if writes.is_empty() => Ok(()),
             None => self.write_with_retry(&writes).await,
         };
-        if let Err(error) = &outcome {
-            self.failed = Some(error.clone());
-        }
+        self.failed = outcome.clone().err();
 
         if !writes.is_empty() {
-            self.database.wait_for_flush().await;
+            self.connection.database.wait_for_flush().await;
         }
         for done in callbacks {
             done(outcome.clone());
@@ -299,28 +281,26 @@ impl Writer {
 
         if !writes.is_empty() {
             let bytes = writes.iter().map(write_size_bytes).sum();
-            self.checkpointer
-                .record_commit(bytes, &self.database, &self.connection);
+            self.checkpointer.record_commit(bytes, &self.connection);
         }
     }
 
-    async fn write_with_retry(&mut self, writes: &[RaftWrite]) -> Result<(), StorageError> {
+    async fn write_with_retry(&mut self, writes: &[RaftWrite]) -> Result<()> {
         loop {
-            let written = self.write(writes);
-            match &written {
-                Err(error) if self.retry.wait_to_retry(error).await => {}
-                _ => return written,
+            match self.write(writes) {
+                Err(error) if self.retry.wait_to_retry(&error).await => {}
+                written => return written,
             }
         }
     }
 
-    fn write(&mut self, writes: &[RaftWrite]) -> Result<(), StorageError> {
+    fn write(&mut self, writes: &[RaftWrite]) -> Result<()> {
         debug_assert!(
             self.failed.is_none(),
             "a write after a failure would leave a hole in the log"
         );
 
-        self.database.write(&self.connection, |connection| {
+        self.connection.write(|connection| {
             for (name, bytes) in &self.lazy {
                 set_value(connection, name, bytes)?;
             }
@@ -328,16 +308,14 @@ impl Writer {
         })?;
 
         self.lazy.clear();
-        self.purging |= writes
-            .iter()
-            .any(|write| matches!(write, RaftWrite::PurgeTo(..)));
+        self.purging |= writes.iter().any(RaftWrite::is_purge_to);
         Ok(())
     }
 
     /// Deletes purged entries in batches for as long as `idle` returns true.
     fn purge_while(&mut self, idle: impl Fn() -> bool) {
         while self.purging && self.failed.is_none() && idle() {
-            match self.database.write(&self.connection, remove_some_purged) {
+            match self.connection.write(remove_some_purged) {
                 Ok(removed) => self.purging = removed > 0,
                 Err(error) => {
                     // The deletion is retried after the next purge. Until then, the leftover entries only
@@ -377,12 +355,11 @@ fn apply(connection: &Connection, write: &RaftWrite) -> rusqlite::Result<()> {
                 connection.prepare_cached("INSERT INTO log (idx, bytes) VALUES (?1, ?2)")?;
             entries
                 .iter()
-                .try_for_each(|(index, bytes)| insert.execute(params![index, bytes]).map(|_| ()))
+                .try_for_each(|(index, bytes)| insert.execute(params![index, bytes]).map(drop))
         }
-        RaftWrite::TruncateFrom(index) => connection
-            .prepare_cached("DELETE FROM log WHERE idx >= ?1")?
-            .execute([index])
-            .map(|_| ()),
+        RaftWrite::TruncateFrom(index) => {
+            run_cached(connection, "DELETE FROM log WHERE idx >= ?1", [index])
+        }
         RaftWrite::PurgeTo(index, name, bytes) => {
             set_value(connection, PURGED_TO, &index.to_be_bytes())?;
             set_value(connection, name, bytes)
@@ -394,13 +371,12 @@ fn apply(connection: &Connection, write: &RaftWrite) -> rusqlite::Result<()> {
 }
 
 fn set_value(connection: &Connection, name: &str, bytes: &[u8]) -> rusqlite::Result<()> {
-    connection
-        .prepare_cached(
-            "INSERT INTO value (name, bytes) VALUES (?1, ?2)
+    run_cached(
+        connection,
+        "INSERT INTO value (name, bytes) VALUES (?1, ?2)
              ON CONFLICT (name) DO UPDATE SET bytes = excluded.bytes",
-        )?
-        .execute(params![name, bytes])
-        .map(|_| ())
+        params![name, bytes],
+    )
 }
 
 /// Deletes the oldest purged entries and returns how many were deleted.

@@ -2,19 +2,20 @@
 
 use std::path::Path;
 
-use ::checksums::{CORRECTED_SUFFIX, PageCondition, check_page};
+use checksums::{CORRECTED_SUFFIX, PageCondition, check_page};
 use providers::Disk;
 use rusqlite::{Connection, OpenFlags};
 
 use crate::StorageError;
-use crate::database::{connect, find_damage, is_damage};
+use crate::database::{find_damage, inspection_error};
+use crate::state::STATE;
 
 /// The number of pages that one step reads.
 const STEP_PAGES: u32 = 64;
 
 /// Opens one of a lane's databases so that SQL can change it without breaking its page checksums.
 pub fn open_checked(path: impl AsRef<Path>) -> rusqlite::Result<Connection> {
-    ::checksums::open(path.as_ref(), OpenFlags::default(), None)
+    checksums::open(path.as_ref(), OpenFlags::default(), None)
 }
 
 /// Leaves a note about a repair. `what` continues a sentence that starts with the file's name.
@@ -47,30 +48,19 @@ pub struct PageScrub {
 impl PageScrub {
     /// Checks the next pages, and corrects those that can be corrected. Blocks on the disk.
     pub fn step(&mut self, disk: &dyn Disk, file: &str) -> Result<(), StorageError> {
-        let found = self.find_damage(disk, file);
-        let file = file.to_owned();
-        let reason = match found {
-            Ok(None) => return Ok(()),
-            Ok(Some(reason)) => reason,
-            Err(error) if is_damage(&error) => error.to_string(),
-            Err(error) => {
-                let action = "check";
-                let reason = error.to_string();
-                return Err(StorageError::Io {
-                    action,
-                    file,
-                    reason,
-                });
-            }
-        };
-
-        Err(StorageError::Damaged { file, reason })
+        match self.find_damage(disk, file) {
+            Ok(None) => Ok(()),
+            Ok(Some(reason)) => Err(StorageError::damaged(file, reason)),
+            Err(error) => Err(inspection_error("check", file, &error)),
+        }
     }
 
     fn find_damage(&mut self, disk: &dyn Disk, file: &str) -> rusqlite::Result<Option<String>> {
-        let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-        let connection = connect(&disk.sqlite_location(file), flags)?;
-
+        // Every database with page checksums is opened like the state.
+        let connection = STATE.connect(
+            &disk.sqlite_location(file),
+            OpenFlags::SQLITE_OPEN_READ_WRITE,
+        )?;
         for index in self.next..self.next + STEP_PAGES {
             self.next = index + 1;
             match check_page(&connection, index)? {

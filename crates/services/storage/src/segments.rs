@@ -5,23 +5,23 @@
 //!
 //! Invariant: a [`Segment`] value has been verified against its address.
 
-use std::fmt;
 use std::sync::Arc;
 
-use ::checksums::{from_pages, to_pages};
+use checksums::{from_pages, to_pages};
 use ledger::{Entry, Head, Seq, thin_signatures};
 use model::{LaneId, StoreId};
 use providers::SharedDisk;
 use wire::PackedEntries;
 
-use crate::{StorageError, note_repair};
+use crate::{Result, StorageError, note_repair};
 
 /// The folder of the data directory that holds the segments. Repairs are noted under this name.
 pub const SEGMENTS_FOLDER: &str = "segments";
 pub(crate) const SEGMENT_SUFFIX: &str = ".segment";
 
 /// The address of a segment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("entries {first_seq} to {} of lane {}", end.next_seq.saturating_sub(1), lane.short())]
 pub struct SegmentId {
     pub lane: LaneId,
     pub first_seq: Seq,
@@ -59,14 +59,6 @@ impl From<&ledger::SegmentRef> for SegmentId {
     }
 }
 
-impl fmt::Display for SegmentId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let first = self.first_seq;
-        let last = self.end.next_seq.saturating_sub(1);
-        write!(f, "entries {first} to {last} of lane {}", self.lane.short())
-    }
-}
-
 /// A verified segment in memory. Clones share its contents.
 #[derive(Clone, Debug)]
 pub struct Segment {
@@ -77,7 +69,7 @@ pub struct Segment {
 
 impl Segment {
     /// Compresses consecutive entries of one journal, which must fit in one batch for head office.
-    pub fn pack(store: StoreId, mut entries: Vec<Entry>) -> Result<Segment, StorageError> {
+    pub fn pack(store: StoreId, mut entries: Vec<Entry>) -> Result<Segment> {
         let Some((first, last)) = entries.first().zip(entries.last()) else {
             let file = SEGMENTS_FOLDER.to_owned();
             let reason = "it has no entries".to_owned();
@@ -96,11 +88,7 @@ impl Segment {
     }
 
     /// Decompresses the output of [`Segment::bytes`] and verifies its entries. Signatures are not verified.
-    pub fn from_bytes(
-        store: StoreId,
-        id: SegmentId,
-        bytes: Vec<u8>,
-    ) -> Result<Segment, StorageError> {
+    pub fn from_bytes(store: StoreId, id: SegmentId, bytes: Vec<u8>) -> Result<Segment> {
         let packed = PackedEntries::from_bytes(bytes);
         let entries = packed.unpack(store).map_err(|error| id.unusable(error))?;
 
@@ -123,7 +111,7 @@ impl Segment {
     }
 
     /// Reads the contents of a segment's file. Also returns whether a damaged byte was corrected.
-    pub(crate) fn from_file(id: SegmentId, file: &[u8]) -> Result<(Segment, bool), StorageError> {
+    pub(crate) fn from_file(id: SegmentId, file: &[u8]) -> Result<(Segment, bool)> {
         let damaged = || id.unusable("it fails its checksum");
         let contents = from_pages(file).ok_or_else(damaged)?;
         let is_corrected = to_pages(&contents) != file;
@@ -173,7 +161,7 @@ impl Segments {
     }
 
     /// Stores a segment durably, and reads it back.
-    pub fn put(&self, segment: &Segment) -> Result<(), StorageError> {
+    pub fn put(&self, segment: &Segment) -> Result<()> {
         let file = segment.id.file();
         let _turn = self.turn.lock();
         let bytes = to_pages(&[&self.store.0, segment.bytes()].concat());
@@ -188,7 +176,7 @@ impl Segments {
 
     /// Reads a segment. Slight damage is corrected. A file with worse damage is quarantined, and counts as
     /// missing.
-    pub fn get(&self, id: &SegmentId) -> Result<Option<Segment>, StorageError> {
+    pub fn get(&self, id: &SegmentId) -> Result<Option<Segment>> {
         let file = id.file();
         let Some(bytes) = self.disk.read(&file)? else {
             return Ok(None);
@@ -218,7 +206,7 @@ impl Segments {
         }
     }
 
-    pub fn remove(&self, id: &SegmentId) -> Result<(), StorageError> {
+    pub fn remove(&self, id: &SegmentId) -> Result<()> {
         Ok(self.disk.remove(&id.file())?)
     }
 }

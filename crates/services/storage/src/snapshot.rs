@@ -9,18 +9,15 @@
 pub mod transfer;
 
 use std::ops::ControlFlow;
-#[cfg(test)]
-use std::path::Path;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use providers::{SharedDisk, SqliteLocation};
 use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension, params};
 
-use crate::database::{Database, connect, is_damage, not_durable_error};
+use crate::database::{DatabaseConnection, is_damage, not_durable_error, run_cached};
 use crate::state::{self, PRIVATE_TABLE, STATE};
-use crate::{StateReader, StorageError};
-use transfer::IncomingSnapshot;
+use crate::{Result, StateReader, StorageError};
 
 /// The snapshot files. Up to four can exist at once: the newest, an older one that is still being sent, one
 /// being built and one being received.
@@ -73,22 +70,20 @@ impl Slot {
     /// Classifies a failed snapshot write as either a retryable disk error or a bad snapshot.
     fn write_error(&self, error: &rusqlite::Error) -> StorageError {
         match not_durable_error(&self.location, self.file, error) {
-            refused @ StorageError::NotDurable {
-                is_retryable: true, ..
-            } => refused,
+            refused if refused.is_retryable() => refused,
             _ => self.bad_snapshot_error(error),
         }
     }
 
     fn open(&self, flags: OpenFlags) -> rusqlite::Result<Connection> {
-        connect(&self.location, flags | OpenFlags::SQLITE_OPEN_NO_MUTEX)
+        STATE.connect(&self.location, flags)
     }
 }
 
 impl Snapshots {
     /// Finds the newest complete snapshot in a lane's data directory. Files left over from interrupted builds
     /// or transfers are ignored and later reused. Damaged files are quarantined.
-    pub fn open(disk: SharedDisk) -> Result<Snapshots, StorageError> {
+    pub fn open(disk: SharedDisk) -> Result<Snapshots> {
         let slots = SLOTS.map(|file| {
             Arc::new(Slot {
                 file,
@@ -121,7 +116,7 @@ impl Snapshots {
 
     /// Copies the current state into a new snapshot and makes it the current one. Blocks until the snapshot
     /// is durable. The state stays usable in the meantime.
-    pub fn build(&self, state: &StateReader) -> Result<SnapshotFile, StorageError> {
+    pub fn build(&self, state: &StateReader) -> Result<SnapshotFile> {
         let file = self.copy(state, |_| Ok(()))?;
         self.adopt(&file)?;
         Ok(file)
@@ -134,15 +129,13 @@ impl Snapshots {
         state: &StateReader,
         applied_index: u64,
         values: &[(&str, Vec<u8>)],
-    ) -> Result<SnapshotFile, StorageError> {
+    ) -> Result<SnapshotFile> {
         self.copy(state, |connection| {
-            let set = |name: &str, value: Option<&[u8]>| {
-                state::put(connection, PRIVATE_TABLE, name.as_bytes(), value)
+            let set = |name: &str, value: &[u8]| {
+                state::put(connection, PRIVATE_TABLE, name.as_bytes(), Some(value))
             };
-            set(state::APPLIED_INDEX_KEY, Some(&applied_index.to_be_bytes()))?;
-            values
-                .iter()
-                .try_for_each(|(name, value)| set(name, Some(value)))
+            set(state::APPLIED_INDEX_KEY, &applied_index.to_be_bytes())?;
+            values.iter().try_for_each(|(name, value)| set(name, value))
         })
     }
 
@@ -150,13 +143,11 @@ impl Snapshots {
         &self,
         state: &StateReader,
         edit: impl FnOnce(&Connection) -> rusqlite::Result<()>,
-    ) -> Result<SnapshotFile, StorageError> {
+    ) -> Result<SnapshotFile> {
         let slot = self.take_slot()?;
         let source = state.database().connect()?;
-        let path = slot.location.path.to_string_lossy().into_owned();
-        source
-            .execute("VACUUM INTO ?1", [path])
-            .map_err(|error| state.database().classify_error("copy", &error))?;
+        let path = slot.location.path.to_string_lossy();
+        source.attempt("copy", |it| it.execute("VACUUM INTO ?1", [path]))?;
 
         let connection = slot
             .open(OpenFlags::SQLITE_OPEN_READ_WRITE)
@@ -168,30 +159,9 @@ impl Snapshots {
         Ok(SnapshotFile { slot, seal })
     }
 
-    /// Starts receiving the snapshot that `seal` describes.
-    pub fn start_receiving(&self, seal: SnapshotSeal) -> Result<IncomingSnapshot, StorageError> {
-        let slot = self.take_slot()?;
-        let begin = || -> rusqlite::Result<Connection> {
-            let connection =
-                slot.open(OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_CREATE)?;
-            // An incomplete snapshot is discarded after a crash, so syncing is unnecessary.
-            connection.execute_batch(&format!(
-                "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; {};
-                 PRAGMA application_id = {}; PRAGMA user_version = {}",
-                STATE.schema,
-                STATE.application_id,
-                STATE.newest_version()
-            ))?;
-            Ok(connection)
-        };
-        let connection = begin().map_err(|error| slot.bad_snapshot_error(error))?;
-
-        Ok(IncomingSnapshot::new(slot, connection, seal))
-    }
-
     /// Marks the snapshot as complete by durably writing its [`SnapshotSeal`]. It becomes the current
     /// snapshot unless a newer one exists. This is idempotent.
-    pub fn adopt(&self, file: &SnapshotFile) -> Result<(), StorageError> {
+    pub fn adopt(&self, file: &SnapshotFile) -> Result<()> {
         let write = || -> rusqlite::Result<()> {
             let connection = file.slot.open(OpenFlags::SQLITE_OPEN_READ_WRITE)?;
             if read_seal(&connection)?.is_some() {
@@ -207,9 +177,9 @@ impl Snapshots {
             connection
                 .execute(
                     "INSERT INTO seal (applied_index, rows, hash) VALUES (?1, ?2, ?3)",
-                    params![applied_index, rows, &hash[..]],
+                    params![applied_index, rows, hash],
                 )
-                .map(|_| ())
+                .map(drop)
         };
         write().map_err(|error| file.slot.write_error(&error))?;
 
@@ -222,11 +192,7 @@ impl Snapshots {
     }
 
     /// Checks the next pages of the current snapshot, and builds a new snapshot if it is damaged.
-    pub fn scrub(
-        &self,
-        progress: &mut crate::PageScrub,
-        state: &StateReader,
-    ) -> Result<(), StorageError> {
+    pub fn scrub(&self, progress: &mut crate::PageScrub, state: &StateReader) -> Result<()> {
         let Some(file) = self.current() else {
             return Ok(());
         };
@@ -243,7 +209,7 @@ impl Snapshots {
     }
 
     /// Reads the whole current snapshot. If it is damaged, there is no current snapshot afterward.
-    pub fn quarantine_if_damaged(&self) -> Result<(), StorageError> {
+    pub fn quarantine_if_damaged(&self) -> Result<()> {
         let Some(file) = self.current() else {
             return Ok(());
         };
@@ -257,7 +223,7 @@ impl Snapshots {
         }
     }
 
-    fn quarantine(&self, file: &SnapshotFile) -> Result<(), StorageError> {
+    fn quarantine(&self, file: &SnapshotFile) -> Result<()> {
         self.0.disk.quarantine(file.slot.file)?;
         crate::note_repair(
             &*self.0.disk,
@@ -268,19 +234,16 @@ impl Snapshots {
     }
 
     /// Claims and empties a slot that is neither in use nor holding the current snapshot.
-    fn take_slot(&self) -> Result<Arc<Slot>, StorageError> {
+    fn take_slot(&self) -> Result<Arc<Slot>> {
         let free = {
             // Check and claim under the lock, so that two callers cannot get the same slot.
             let _current = self.0.current.lock();
             let mut slots = self.0.slots.iter();
             slots.find(|slot| Arc::strong_count(slot) == 1).cloned()
         };
-        let slot = free.ok_or_else(|| StorageError::Io {
-            action: "make",
-            file: "a snapshot".to_owned(),
-            reason: "too many are being sent or received".to_owned(),
+        let slot = free.ok_or_else(|| {
+            StorageError::io("make", "a snapshot", "too many are being sent or received")
         })?;
-
         debug_assert!(
             self.current()
                 .is_none_or(|current| current.slot.file != slot.file),
@@ -306,14 +269,14 @@ impl SnapshotFile {
     }
 
     /// Reads a value that is stored outside the ledger's tables. See `StateTransaction::set_private`.
-    pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
+    pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>> {
         let connection = self.connect()?;
         state::get(&connection, PRIVATE_TABLE, name.as_bytes())
             .map_err(|error| self.slot.bad_snapshot_error(error))
     }
 
     /// Checks that the rows match the hash and row count in the [`SnapshotSeal`].
-    pub fn verify(&self) -> Result<(), StorageError> {
+    pub fn verify(&self) -> Result<()> {
         match compute_seal(&self.connect()?) {
             Ok(seal) if seal == self.seal => Ok(()),
             Ok(_) => Err(self.seal_mismatch()),
@@ -328,14 +291,13 @@ impl SnapshotFile {
 
     /// Makes the rows in `target` equal to the snapshot's, rewriting only the ranges that differ. The caller must
     /// roll back after an error, because the seal is verified last.
-    pub(crate) fn copy_into(
-        &self,
-        database: &Database,
-        target: &Connection,
-    ) -> Result<(), StorageError> {
-        let unreadable = |error: rusqlite::Error| self.slot.bad_snapshot_error(error);
-        let failed =
-            |error: rusqlite::Error| database.classify_error("install a snapshot in", &error);
+    pub(crate) fn copy_into(&self, target: &DatabaseConnection) -> Result<()> {
+        let unreadable = |error| self.slot.bad_snapshot_error(error);
+        let failed = |error| {
+            target
+                .database
+                .classify_error("install a snapshot in", &error)
+        };
 
         let source = self.connect()?;
         let mut digest = Digest::default();
@@ -350,10 +312,12 @@ impl SnapshotFile {
             if differs {
                 let delete =
                     "DELETE FROM kv WHERE (tbl, key) >= (?1, ?2) AND (tbl, key) < (?3, ?4)";
-                let mut delete = target.prepare_cached(delete).map_err(failed)?;
-                delete
-                    .execute(params![start.0, start.1, range.end.0, range.end.1])
-                    .map_err(failed)?;
+                run_cached(
+                    target,
+                    delete,
+                    params![start.0, start.1, range.end.0, range.end.1],
+                )
+                .map_err(failed)?;
             }
 
             for row in read_rows(&range.rows).expect("the rows were just encoded") {
@@ -377,11 +341,11 @@ impl SnapshotFile {
     }
 
     #[cfg(test)]
-    pub(crate) fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &std::path::Path {
         &self.slot.location.path
     }
 
-    fn connect(&self) -> Result<Connection, StorageError> {
+    fn connect(&self) -> Result<Connection> {
         self.slot
             .open(OpenFlags::SQLITE_OPEN_READ_ONLY)
             .map_err(|error| self.slot.bad_snapshot_error(error))
@@ -406,9 +370,9 @@ impl RowRange {
             key.clone_into(&mut end.1);
 
             if rows.len() < RANGE_BYTES {
-                Ok(ControlFlow::Continue(()))
+                ControlFlow::Continue(())
             } else {
-                Ok(ControlFlow::Break(()))
+                ControlFlow::Break(())
             }
         })?;
 
@@ -452,14 +416,12 @@ fn row_header(table: u8, key: &[u8], value: &[u8]) -> [u8; 9] {
 fn read_rows(mut bytes: &[u8]) -> Option<Vec<RawRow<'_>>> {
     let mut rows = Vec::new();
     while !bytes.is_empty() {
-        let (header, rest) = bytes.split_first_chunk::<9>()?;
-        let [table, k0, k1, k2, k3, v0, v1, v2, v3] = *header;
+        let [table, k0, k1, k2, k3, v0, v1, v2, v3] = *bytes.split_off(..9)?.first_chunk::<9>()?;
         let key_bytes = u32::from_be_bytes([k0, k1, k2, k3]) as usize;
         let value_bytes = u32::from_be_bytes([v0, v1, v2, v3]) as usize;
-        let (key, rest) = rest.split_at_checked(key_bytes)?;
-        let (value, rest) = rest.split_at_checked(value_bytes)?;
+        let key = bytes.split_off(..key_bytes)?;
+        let value = bytes.split_off(..value_bytes)?;
         rows.push(RawRow { table, key, value });
-        bytes = rest;
     }
     Some(rows)
 }
@@ -474,12 +436,16 @@ struct Digest {
 
 impl Digest {
     fn add(&mut self, table: u8, key: &[u8], value: &[u8]) {
-        self.hasher.update(&row_header(table, key, value));
-        self.hasher.update(key);
-        self.hasher.update(value);
+        self.hasher
+            .update(&row_header(table, key, value))
+            .update(key)
+            .update(value);
         self.rows += 1;
-        if let Some(index) = state::parse_applied_index(table, key, value) {
-            self.applied_index = index;
+        if table == PRIVATE_TABLE
+            && key == state::APPLIED_INDEX_KEY.as_bytes()
+            && let Ok(index) = value.try_into()
+        {
+            self.applied_index = u64::from_be_bytes(index);
         }
     }
 
@@ -496,7 +462,7 @@ fn compute_seal(connection: &Connection) -> rusqlite::Result<SnapshotSeal> {
     let mut digest = Digest::default();
     state::for_each_row(connection, 0, &[], |table, key, value| {
         digest.add(table, key, value);
-        Ok(ControlFlow::Continue(()))
+        ControlFlow::Continue(())
     })?;
     Ok(digest.seal())
 }
@@ -523,7 +489,7 @@ fn read_seal(connection: &Connection) -> rusqlite::Result<Option<SnapshotSeal>> 
 }
 
 /// Reads the seal from a slot's file. Returns `None` if the file is missing or was never adopted.
-fn stored_seal(disk: &SharedDisk, slot: &Slot) -> Result<Option<SnapshotSeal>, StorageError> {
+fn stored_seal(disk: &SharedDisk, slot: &Slot) -> Result<Option<SnapshotSeal>> {
     let read = || read_seal(&slot.open(OpenFlags::SQLITE_OPEN_READ_WRITE)?);
     match read() {
         Ok(seal) => Ok(seal),

@@ -10,17 +10,18 @@ use std::cell::RefCell;
 use std::ops::ControlFlow;
 use std::sync::{Arc, OnceLock};
 
+use itertools::Itertools;
 use ledger::{LaneRecord, Row, StoreView, Table, TableError, Tables};
 use parking_lot::Mutex;
 use providers::SharedDisk;
-use rusqlite::{Connection, OptionalExtension, params};
+use rusqlite::{Connection, params};
 
 use crate::database::{
-    self, Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability, corruption_error,
+    self, Database, DatabaseConnection, DatabaseKind, Durability, corruption_error, query_value,
     run_cached,
 };
 use crate::snapshot::{RowKey, RowRange};
-use crate::{QuarantinedFile, SnapshotFile, StorageError};
+use crate::{QuarantinedFile, Result, SnapshotFile, StorageError};
 
 /// The maximum number of idle read connections. More are opened as needed for concurrent reads.
 const IDLE_READERS_MAX: usize = 4;
@@ -54,20 +55,15 @@ pub struct StateDb {
 impl StateDb {
     /// Opens or creates the state in a lane's data directory. A damaged state is quarantined, and consensus
     /// rebuilds it from the last snapshot and the log.
-    pub fn open(disk: SharedDisk) -> Result<(StateDb, Option<QuarantinedFile>), StorageError> {
-        let (database, connection, quarantined) =
-            database::open(&disk, &STATE, DatabaseLimits::default())?;
+    pub fn open(disk: SharedDisk) -> Result<(StateDb, Option<QuarantinedFile>)> {
+        let (database, connection, quarantined) = database::open(&disk, &STATE, None)?;
         let lanes = Arc::new(LaneCache(Mutex::new(Some(Arc::default()))));
         let reader = StateReader(Arc::new(Pool {
             lanes: lanes.clone(),
-            database: database.clone(),
-            idle: Mutex::new(Vec::new()),
-        }));
-        let writer = StateWriter {
-            lanes,
             database,
-            connection,
-        };
+            idle: Mutex::default(),
+        }));
+        let writer = StateWriter { lanes, connection };
         Ok((StateDb { writer, reader }, quarantined))
     }
 
@@ -94,7 +90,6 @@ impl LaneCache {
 /// The state's only writer.
 pub struct StateWriter {
     lanes: Arc<LaneCache>,
-    database: Database,
     connection: DatabaseConnection,
 }
 
@@ -104,12 +99,9 @@ impl StateWriter {
         &mut self,
         write: impl FnOnce(&mut StateTransaction<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
-        let database = &self.database;
         self.lanes.suspend_during(|| {
-            database::transact(database, &self.connection, |connection| {
-                let mut transaction = StateTransaction {
-                    view: View::new(database, connection),
-                };
+            database::transact(&self.connection, || {
+                let mut transaction = StateTransaction { view: self.view() };
                 let outcome = write(&mut transaction);
                 match transaction.view.failed.into_inner() {
                     Some(error) => Err(error.into()),
@@ -121,45 +113,43 @@ impl StateWriter {
 
     /// Sets whether each commit makes itself and all earlier ones durable. Unlike
     /// [`StateWriter::make_durable`], this never waits for a reader.
-    pub fn set_sync_on_commit(&self, is_enabled: bool) -> Result<(), StorageError> {
+    pub fn set_sync_on_commit(&self, is_enabled: bool) -> Result<()> {
         let level = if is_enabled { "FULL" } else { "NORMAL" };
         self.connection
-            .pragma_update(None, "synchronous", level)
-            .map_err(|error| self.database.classify_error("write", &error))
+            .attempt("write", |it| it.pragma_update(None, "synchronous", level))
     }
 
     /// Returns the last applied log index, or 0 if nothing has been applied.
-    pub fn applied_index(&self) -> Result<u64, StorageError> {
+    pub fn applied_index(&self) -> Result<u64> {
         self.view().applied_index()
     }
 
     /// Makes all earlier writes durable, so that a power failure cannot roll them back. Call this only when
     /// no reader is active.
-    pub fn make_durable(&self) -> Result<(), StorageError> {
+    pub fn make_durable(&self) -> Result<()> {
         let checkpoint = "PRAGMA wal_checkpoint(FULL)";
-        let done = self.connection.query_row(checkpoint, [], |row| {
-            Ok((
-                row.get::<_, i64>("log")?,
-                row.get::<_, i64>("checkpointed")?,
-            ))
-        });
+        let (pages, done): (i64, i64) = self.connection.attempt("checkpoint", |connection| {
+            connection.query_row(checkpoint, [], |row| {
+                Ok((row.get("log")?, row.get("checkpointed")?))
+            })
+        })?;
 
-        match done {
-            Ok((pages, done)) if pages == done => Ok(()),
-            Ok(_) => Err(self
+        if pages != done {
+            return Err(self
+                .connection
                 .database
-                .io_error("checkpoint", "another connection is reading it")),
-            Err(error) => Err(self.database.classify_error("checkpoint", &error)),
+                .io_error("checkpoint", "another connection is reading it"));
         }
+        Ok(())
     }
 
     /// Reads a value that is stored outside the ledger's tables. See [`StateTransaction::set_private`].
-    pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
+    pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>> {
         self.view().read_private(name)
     }
 
     fn view(&self) -> View<'_> {
-        View::new(&self.database, &self.connection)
+        View::new(&self.connection)
     }
 
     /// Replaces the whole state with a snapshot's rows, provided that they match its seal. Only the
@@ -170,12 +160,9 @@ impl StateWriter {
     ///
     /// The change becomes durable at a later checkpoint. If power fails before that, the state is restored
     /// from the snapshot again.
-    pub fn replace_with(&mut self, snapshot: &SnapshotFile) -> Result<(), StorageError> {
-        let database = &self.database;
+    pub fn replace_with(&mut self, snapshot: &SnapshotFile) -> Result<()> {
         self.lanes.suspend_during(|| {
-            database::transact(database, &self.connection, |connection| {
-                snapshot.copy_into(database, connection)
-            })
+            database::transact(&self.connection, || snapshot.copy_into(&self.connection))
         })
     }
 }
@@ -191,12 +178,12 @@ pub struct StateTransaction<'a> {
 
 impl StateTransaction<'_> {
     /// Records the last log index that this transaction applies.
-    pub fn set_applied_index(&mut self, index: u64) -> Result<(), StorageError> {
+    pub fn set_applied_index(&mut self, index: u64) -> Result<()> {
         self.set_private(APPLIED_INDEX_KEY, &index.to_be_bytes())
     }
 
     /// Stores a value outside the ledger's tables. It is included in snapshots but not in the state hash.
-    pub fn set_private(&mut self, name: &str, value: &[u8]) -> Result<(), StorageError> {
+    pub fn set_private(&mut self, name: &str, value: &[u8]) -> Result<()> {
         self.attempt("write", |connection| {
             put(connection, PRIVATE_TABLE, name.as_bytes(), Some(value))
         })
@@ -206,7 +193,7 @@ impl StateTransaction<'_> {
         &self,
         action: &'static str,
         work: impl FnOnce(&Connection) -> rusqlite::Result<T>,
-    ) -> Result<T, StorageError> {
+    ) -> Result<T> {
         if let Some(error) = &*self.view.failed.borrow() {
             return Err(error.clone());
         }
@@ -252,38 +239,37 @@ pub(crate) fn put(
     value: Option<&[u8]>,
 ) -> rusqlite::Result<()> {
     match value {
-        Some(value) => connection
-            .prepare_cached(
-                "INSERT INTO kv (tbl, key, value) VALUES (?1, ?2, ?3)
+        Some(value) => run_cached(
+            connection,
+            "INSERT INTO kv (tbl, key, value) VALUES (?1, ?2, ?3)
                  ON CONFLICT (tbl, key) DO UPDATE SET value = excluded.value",
-            )?
-            .execute(params![table, key, value])?,
-        None => connection
-            .prepare_cached("DELETE FROM kv WHERE tbl = ?1 AND key = ?2")?
-            .execute(params![table, key])?,
-    };
-    Ok(())
+            params![table, key, value],
+        ),
+        None => run_cached(
+            connection,
+            "DELETE FROM kv WHERE tbl = ?1 AND key = ?2",
+            params![table, key],
+        ),
+    }
 }
 
 /// A view of the state through one connection. It is consistent if the connection is in a transaction.
-pub(crate) struct View<'a> {
-    pub database: &'a Database,
-    pub connection: &'a Connection,
+struct View<'a> {
+    connection: &'a DatabaseConnection,
     /// The first error, saved in case the caller ignores it.
     failed: RefCell<Option<StorageError>>,
 }
 
 impl<'a> View<'a> {
-    pub fn new(database: &'a Database, connection: &'a Connection) -> View<'a> {
+    fn new(connection: &'a DatabaseConnection) -> Self {
         View {
-            database,
             connection,
             failed: RefCell::new(None),
         }
     }
 
     fn failed(&self, action: &'static str, error: &rusqlite::Error) -> StorageError {
-        let error = self.database.classify_error(action, error);
+        let error = self.connection.database.classify_error(action, error);
         self.failed.borrow_mut().get_or_insert(error).clone()
     }
 
@@ -291,12 +277,12 @@ impl<'a> View<'a> {
         to_table_error("read")(self.failed("read", error))
     }
 
-    pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
+    pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>> {
         get(self.connection, PRIVATE_TABLE, name.as_bytes())
             .map_err(|error| self.failed("read", &error))
     }
 
-    pub fn applied_index(&self) -> Result<u64, StorageError> {
+    pub fn applied_index(&self) -> Result<u64> {
         applied_index(self.connection).map_err(|error| self.failed("read", &error))
     }
 }
@@ -322,14 +308,14 @@ pub(crate) fn for_each_row(
     connection: &Connection,
     table: u8,
     from: &[u8],
-    mut visit: impl FnMut(u8, &[u8], &[u8]) -> rusqlite::Result<ControlFlow<()>>,
+    mut visit: impl FnMut(u8, &[u8], &[u8]) -> ControlFlow<()>,
 ) -> rusqlite::Result<()> {
     let mut select = connection.prepare_cached(
         "SELECT tbl, key, value FROM kv WHERE (tbl, key) >= (?1, ?2) ORDER BY tbl, key",
     )?;
     let mut rows = select.query((table, from))?;
     while let Some(row) = rows.next()? {
-        if visit(row.get(0)?, blob_column(row, 1)?, blob_column(row, 2)?)?.is_break() {
+        if visit(row.get(0)?, blob_column(row, 1)?, blob_column(row, 2)?).is_break() {
             break;
         }
     }
@@ -341,9 +327,11 @@ pub(crate) fn get(
     table: u8,
     key: &[u8],
 ) -> rusqlite::Result<Option<Vec<u8>>> {
-    let mut select =
-        connection.prepare_cached("SELECT value FROM kv WHERE tbl = ?1 AND key = ?2")?;
-    select.query_row((table, key), |row| row.get(0)).optional()
+    query_value(
+        connection,
+        "SELECT value FROM kv WHERE tbl = ?1 AND key = ?2",
+        (table, key),
+    )
 }
 
 pub(crate) fn scan(
@@ -354,8 +342,8 @@ pub(crate) fn scan(
 ) -> rusqlite::Result<Vec<Row>> {
     let mut select = connection
         .prepare_cached("SELECT key, value FROM kv WHERE tbl = ?1 AND key >= ?2 ORDER BY key")?;
-    let rows = select.query_map((table, from), |row| Ok((row.get(0)?, row.get(1)?)))?;
-    let rows: Vec<Row> = rows.take(limit).collect::<Result<_, _>>()?;
+    let rows = select.query_map((table, from), |row| Row::try_from(row))?;
+    let rows: Vec<Row> = rows.take(limit).try_collect()?;
 
     // SQLite does not verify the order of the rows in a page.
     if !rows.is_sorted_by(|(before, _), (after, _)| before < after) {
@@ -377,14 +365,6 @@ pub(crate) fn applied_index(connection: &Connection) -> rusqlite::Result<u64> {
         .map_err(|_| corruption_error("its applied index is unreadable".to_owned()))
 }
 
-/// Returns the applied index if this is the row that stores it.
-pub(crate) fn parse_applied_index(table: u8, key: &[u8], value: &[u8]) -> Option<u64> {
-    if table != PRIVATE_TABLE || key != APPLIED_INDEX_KEY.as_bytes() {
-        return None;
-    }
-    value.try_into().ok().map(u64::from_be_bytes)
-}
-
 /// A cloneable reader for the state. Clones share a small connection pool.
 #[derive(Clone)]
 pub struct StateReader(Arc<Pool>);
@@ -397,20 +377,17 @@ struct Pool {
 
 impl StateReader {
     /// Runs `read` on a consistent view of the state, blocking until it returns.
-    pub fn read<T>(&self, read: impl FnOnce(&dyn Tables) -> T) -> Result<T, StorageError> {
+    pub fn read<T>(&self, read: impl FnOnce(&dyn Tables) -> T) -> Result<T> {
         self.with_view(|view| Ok(read(view)))
     }
 
     /// Like [`StateReader::read`], for typed queries.
-    pub fn view<T>(
-        &self,
-        read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
-    ) -> Result<T, StorageError> {
+    pub fn view<T>(&self, read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>) -> Result<T> {
         Ok(self.read(|tables| read(&StoreView::new(tables)))??)
     }
 
     /// Returns [`StoreView::lanes`], which is read and decoded only once after each write.
-    pub fn lanes(&self) -> Result<Vec<LaneRecord>, StorageError> {
+    pub fn lanes(&self) -> Result<Vec<LaneRecord>> {
         let cell = self.0.lanes.0.lock().clone().unwrap_or_default();
         if let Some(lanes) = cell.get() {
             return Ok(lanes.clone());
@@ -421,15 +398,12 @@ impl StateReader {
     }
 
     /// Like [`StateReader::read`], but also passes the view's applied index.
-    pub fn read_with_index<T>(
-        &self,
-        read: impl FnOnce(u64, &dyn Tables) -> T,
-    ) -> Result<T, StorageError> {
+    pub fn read_with_index<T>(&self, read: impl FnOnce(u64, &dyn Tables) -> T) -> Result<T> {
         self.with_view(|view| Ok(read(view.applied_index()?, view)))
     }
 
     /// Returns the last applied log index, or 0 if nothing has been applied.
-    pub fn applied_index(&self) -> Result<u64, StorageError> {
+    pub fn applied_index(&self) -> Result<u64> {
         self.with_view(|view| view.applied_index())
     }
 
@@ -438,7 +412,7 @@ impl StateReader {
         self.0.database.damage_record().first_error()
     }
 
-    pub(crate) fn read_range(&self, start: &RowKey) -> Result<RowRange, StorageError> {
+    pub(crate) fn read_range(&self, start: &RowKey) -> Result<RowRange> {
         self.with_view(|view| {
             RowRange::read(view.connection, start).map_err(|error| view.failed("read", &error))
         })
@@ -448,10 +422,7 @@ impl StateReader {
         &self.0.database
     }
 
-    fn with_view<T>(
-        &self,
-        read: impl FnOnce(&View<'_>) -> Result<T, StorageError>,
-    ) -> Result<T, StorageError> {
+    fn with_view<T>(&self, read: impl FnOnce(&View<'_>) -> Result<T>) -> Result<T> {
         let mut read = Some(read);
         let mut outcome = None;
         self.with_view_dyn(&mut |view| outcome = read.take().map(|read| read(view)))?;
@@ -459,7 +430,7 @@ impl StateReader {
     }
 
     /// The body of [`StateReader::with_view`]. This method is not generic, so it is compiled only once.
-    fn with_view_dyn(&self, read: &mut dyn FnMut(&View<'_>)) -> Result<(), StorageError> {
+    fn with_view_dyn(&self, read: &mut dyn FnMut(&View<'_>)) -> Result<()> {
         let database = &self.0.database;
         let idle = self.0.idle.lock().pop();
         let connection = match idle {
@@ -467,9 +438,9 @@ impl StateReader {
             None => database.connect_reader()?,
         };
 
-        let failed = |error: rusqlite::Error| database.classify_error("read", &error);
-        run_cached(&connection, "BEGIN").map_err(failed)?;
-        let view = View::new(database, &connection);
+        let failed = |error| database.classify_error("read", &error);
+        run_cached(&connection, "BEGIN", []).map_err(failed)?;
+        let view = View::new(&connection);
         read(&view);
 
         // If any read failed, return its error instead of the closure's result. Do not reuse the connection,
@@ -477,7 +448,7 @@ impl StateReader {
         if let Some(error) = view.failed.into_inner() {
             return Err(error);
         }
-        run_cached(&connection, "COMMIT").map_err(failed)?;
+        run_cached(&connection, "COMMIT", []).map_err(failed)?;
 
         let mut idle = self.0.idle.lock();
         if idle.len() < IDLE_READERS_MAX {

@@ -44,16 +44,8 @@ impl WriteRetry {
     /// Retries continue until [`WriteRetry::give_up`] is called, because it can take a long time for someone
     /// to free space or repair the disk.
     pub async fn wait_to_retry(&self, error: &StorageError) -> bool {
-        let is_retryable = matches!(
-            error,
-            StorageError::NotDurable {
-                is_retryable: true,
-                ..
-            }
-        );
-
         match &self.clock {
-            Some(clock) if is_retryable && !self.is_given_up() => {
+            Some(clock) if error.is_retryable() && !self.is_given_up() => {
                 tracing::error!("{error}. The write will be retried until it succeeds");
                 self.waiting.send_modify(|writes| *writes += 1);
                 clock.sleep(RETRY_INTERVAL).await;

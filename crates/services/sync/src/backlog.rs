@@ -15,7 +15,7 @@ use ledger::{Entry, Epoch, Fact, Head, Hlc, LaneId, Seq};
 use model::{CardEvent, Event, SaleEvent};
 use wire::{HQ_BATCH_ENTRIES_MAX, HQ_PROBES_MAX, Heads, HqJournal, HqJournals};
 
-use crate::{CommittedStateError, SyncProblem, UploadSource, UploadStatus};
+use crate::{CommittedStateError, Result, SyncProblem, UploadSource, UploadStatus};
 
 /// The entries of an open sale are sent once their lane has written nothing for this long, or once there are
 /// [`OPEN_SALE_ENTRIES_MAX`] of them.
@@ -52,7 +52,7 @@ struct Track {
 }
 
 /// Where the local journal stands relative to head office's.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 struct Position {
     /// The first local entry that is not on head office's main branch.
     missing_from: Seq,
@@ -120,7 +120,7 @@ struct LocalJournal<'a> {
 
 impl LocalJournal<'_> {
     /// Reads the first page of the entries in `from..end`, which must not be empty.
-    fn read(self, from: Seq, end: Seq) -> Result<Vec<Entry>, CommittedStateError> {
+    fn read(self, from: Seq, end: Seq) -> Result<Vec<Entry>> {
         let count = usize::try_from(end - from).unwrap_or(usize::MAX);
         let page =
             self.source
@@ -132,7 +132,7 @@ impl LocalJournal<'_> {
     }
 
     /// Returns the position just before entry `next_seq`, if the journal is that long.
-    fn position(self, next_seq: Seq) -> Result<Option<Head>, CommittedStateError> {
+    fn position(self, next_seq: Seq) -> Result<Option<Head>> {
         Ok(if next_seq <= 1 {
             Some(Head::default())
         } else if next_seq >= self.head.next_seq {
@@ -147,12 +147,12 @@ impl LocalJournal<'_> {
         })
     }
 
-    fn contains(self, head: Head) -> Result<bool, CommittedStateError> {
+    fn contains(self, head: Head) -> Result<bool> {
         Ok(self.position(head.next_seq)? == Some(head))
     }
 
     /// Returns positions at doubling distances from the head.
-    fn probes(self) -> Result<Vec<(LaneId, Head)>, CommittedStateError> {
+    fn probes(self) -> Result<Vec<(LaneId, Head)>> {
         let distances = (0..u64::BITS).map(|power| (1 << power) - 1);
         let mut probes = Vec::new();
         for distance in distances.take_while(|distance| *distance < self.head.next_seq) {
@@ -169,15 +169,14 @@ impl LocalJournal<'_> {
 
 impl Index {
     /// Drops the entries before `from`, and reads one more page.
-    fn update(&mut self, journal: LocalJournal<'_>, from: Seq) -> Result<(), CommittedStateError> {
+    fn update(&mut self, journal: LocalJournal<'_>, from: Seq) -> Result<()> {
         if !(self.from..=self.end).contains(&from) {
             *self = Index::default();
             self.end = from;
         }
         self.from = from;
-        while let Some(mark) = self.marks.front().filter(|mark| mark.seq < from) {
+        while let Some(mark) = self.marks.pop_front_if(|mark| mark.seq < from) {
             self.sales -= u64::from(mark.is_sale);
-            self.marks.pop_front();
         }
         if self.end < journal.head.next_seq {
             for entry in journal.read(self.end, journal.head.next_seq)? {
@@ -199,7 +198,7 @@ impl Track {
         remote: &HqJournal,
         is_own: bool,
         now: Duration,
-    ) -> Result<(), CommittedStateError> {
+    ) -> Result<()> {
         let before = self.position.and_then(|position| position.send_from);
         if journal.head != self.local {
             // A replica is cut back when its entries turn out to be a clone's.
@@ -228,11 +227,7 @@ impl Track {
         self.index.update(journal, position.missing_from)
     }
 
-    fn locate(
-        &mut self,
-        journal: LocalJournal<'_>,
-        is_own: bool,
-    ) -> Result<Position, CommittedStateError> {
+    fn locate(&mut self, journal: LocalJournal<'_>, is_own: bool) -> Result<Position> {
         let main = self.remote.head.next_seq;
         if journal.contains(self.remote.head)? {
             self.found = None;
@@ -337,7 +332,7 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    fn fill(&mut self) -> Result<(), CommittedStateError> {
+    fn fill(&mut self) -> Result<()> {
         if self.page.is_empty() && self.next < self.end {
             // After an error, the reader is at its end.
             let from = std::mem::replace(&mut self.next, self.end);
@@ -488,8 +483,8 @@ impl Backlog {
 
     /// Returns the committed heads of the other lanes' journals for which head office counts another branch.
     pub fn committed_heads(&self, source: &dyn UploadSource) -> BTreeMap<LaneId, (Epoch, Head)> {
-        let tracks = self.tracks.iter();
-        tracks
+        self.tracks
+            .iter()
             .filter(|(lane, _)| **lane != self.me)
             .filter_map(|(lane, track)| Some((*lane, track.contested_head(*lane, source)?)))
             .collect()
@@ -565,20 +560,19 @@ impl Backlog {
 
     /// Returns the part of the status that describes the journals.
     pub fn status(&self) -> UploadStatus {
-        let remote = self.remote.iter();
         let mut status = UploadStatus {
-            missing_from: remote
-                .clone()
-                .map(|(lane, journal)| (*lane, journal.head.next_seq))
-                .collect(),
-            quarantined_entries: remote.clone().map(|(_, journal)| journal.quarantined).sum(),
-            forked_lanes: remote
-                .filter(|(_, journal)| !journal.forks.is_empty())
-                .map(|(lane, _)| *lane)
-                .collect(),
             uncounted_from: self.tracks.get(&self.me).map_or(1, |own| own.index.end),
             ..UploadStatus::default()
         };
+
+        for (&lane, journal) in &self.remote {
+            status.missing_from.insert(lane, journal.head.next_seq);
+            status.quarantined_entries += journal.quarantined;
+            if !journal.forks.is_empty() {
+                status.forked_lanes.push(lane);
+            }
+        }
+
         for (lane, track) in &self.tracks {
             if track.is_forked() {
                 status.missing_from.insert(*lane, track.index.from);

@@ -21,7 +21,7 @@ use tokio::sync::watch;
 use wire::{ChunkHash, HqChunk, HqChunkSource, HqManifest, HqNews, HqPublication, HqTopic};
 
 use crate::uploader::retry_delay;
-use crate::{CommittedStateError, HqLink, HqLinkError, TopicWatch};
+use crate::{CommittedStateError, HqLinkError, SyncLink, TopicWatch};
 
 /// How often the store's position is read without news. It goes back if a journal with a publication is lost.
 const REVIEW_INTERVAL: Duration = Duration::from_secs(15);
@@ -54,7 +54,7 @@ pub trait PublicationSink: Send + Sync + 'static {
 
 pub struct DownloaderDeps {
     pub sink: Arc<dyn PublicationSink>,
-    pub link: Arc<dyn HqLink>,
+    pub link: Arc<dyn SyncLink>,
     pub clock: SharedClock,
     pub random: SharedRandom,
     /// See [`crate::UploaderHandle::own_news`].

@@ -15,12 +15,14 @@ mod status;
 mod uploader;
 
 pub use downloader::{Downloader, DownloaderDeps, PublicationSink};
-pub use link::{HqLink, HqLinkError};
+pub use link::{HqLink, HqLinkError, LinkResult, SyncLink};
 pub use poll::TopicWatch;
 pub use status::{SyncProblem, UploadStatus};
 pub use uploader::{
     PeerSyncReports, SyncRole, UploadSource, Uploader, UploaderDeps, UploaderHandle,
 };
+
+type Result<T, E = CommittedStateError> = std::result::Result<T, E>;
 
 /// An error reading the lane's data or applying a publication.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -9,24 +9,33 @@ use wire::{
     HqReservationResponse,
 };
 
+pub type LinkResult<T> = Result<T, HqLinkError>;
+
+/// The part of an [`HqLink`] that the uploader and the downloader use.
+#[async_trait]
+pub trait SyncLink: Send + Sync + 'static {
+    /// Delivers a batch and succeeds once head office has stored it durably. After an error the outcome is
+    /// unknown, and it is safe to retry. The caller sets the timeout, which depends on the line.
+    async fn deliver(&self, batch: HqBatch) -> LinkResult<HqAck>;
+
+    /// Waits until head office has news for the store, or the poll's time is up. The caller sets the timeout.
+    async fn poll(&self, store: StoreId, poll: wire::HqPoll) -> LinkResult<wire::HqPollResponse>;
+
+    /// Fetches the first publication for this store after number `after`. This also tells head office that the store
+    /// has applied all publications up to `after`.
+    async fn next_publication(&self, store: StoreId, after: u64) -> LinkResult<Option<HqManifest>>;
+
+    /// Fetches a chunk that a manifest lists. The caller must check its hash.
+    async fn fetch_chunk(&self, store: StoreId, hash: ChunkHash) -> LinkResult<HqChunk>;
+}
+
 /// A connection to head office: HTTP in production, a simulated WAN in the simulator.
 #[async_trait]
-pub trait HqLink: Send + Sync + 'static {
+pub trait HqLink: SyncLink {
     /// Returns head office's time in Unix milliseconds, if it is available.
     async fn fetch_time_ms(&self) -> Option<u64> {
         None
     }
-
-    /// Delivers a batch and succeeds once head office has stored it durably. After an error the outcome is
-    /// unknown, and it is safe to retry. The caller sets the timeout, which depends on the line.
-    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError>;
-
-    /// Waits until head office has news for the store, or the poll's time is up. The caller sets the timeout.
-    async fn poll(
-        &self,
-        store: StoreId,
-        poll: wire::HqPoll,
-    ) -> Result<wire::HqPollResponse, HqLinkError>;
 
     /// Fetches a page of a journal's main branch, starting at entry `from`. The page is empty if head office
     /// has no such entry. The caller must check that the entries continue its own copy.
@@ -35,33 +44,15 @@ pub trait HqLink: Send + Sync + 'static {
         store: StoreId,
         lane: LaneId,
         from: Seq,
-    ) -> Result<Vec<Entry>, HqLinkError>;
-
-    /// Fetches the first publication for this store after number `after`. This also tells head office that the store
-    /// has applied all publications up to `after`.
-    async fn next_publication(
-        &self,
-        store: StoreId,
-        after: u64,
-    ) -> Result<Option<HqManifest>, HqLinkError>;
-
-    /// Fetches a chunk that a manifest lists. The caller must check its hash.
-    async fn fetch_chunk(&self, store: StoreId, hash: ChunkHash) -> Result<HqChunk, HqLinkError>;
+    ) -> LinkResult<Vec<Entry>>;
 
     /// Looks up a receipt from any store by its barcode, including the returns made in other stores. Returns
     /// `None` if no store has uploaded it.
-    async fn fetch_receipt(
-        &self,
-        store: StoreId,
-        code: &str,
-    ) -> Result<Option<HqReceipt>, HqLinkError>;
+    async fn fetch_receipt(&self, store: StoreId, code: &str) -> LinkResult<Option<HqReceipt>>;
 
     /// Asks head office to trust this lane's key, because a trusted key has certified it. A link that signs no
     /// requests has nothing to do.
-    async fn present_certificate(
-        &self,
-        _certificate: &ledger::Certificate,
-    ) -> Result<(), HqLinkError> {
+    async fn present_certificate(&self, _certificate: &ledger::Certificate) -> LinkResult<()> {
         Ok(())
     }
 
@@ -71,42 +62,42 @@ pub trait HqLink: Send + Sync + 'static {
         &self,
         store: StoreId,
         lanes: wire::HqLaneKeys,
-    ) -> Result<Vec<LaneId>, HqLinkError>;
+    ) -> LinkResult<Vec<LaneId>>;
 
     /// Sends the store's customers and totals, and fetches a page of the chain's. It is safe to retry.
     async fn sync_customers(
         &self,
         store: StoreId,
         request: wire::HqCustomerSync,
-    ) -> Result<wire::HqCustomerPage, HqLinkError>;
+    ) -> LinkResult<wire::HqCustomerPage>;
 
     /// Fetches the latest purchases in other stores of the customer with these numbers.
     async fn customer_purchases(
         &self,
         store: StoreId,
         numbers: Vec<wire::CustomerId>,
-    ) -> Result<Vec<wire::HqPurchase>, HqLinkError>;
+    ) -> LinkResult<Vec<wire::HqPurchase>>;
 
     /// Reports the store's stock, or asks about other stores. After an error it is safe to retry.
     async fn request_stock(
         &self,
         store: StoreId,
         request: wire::HqStockRequest,
-    ) -> Result<wire::HqStockResponse, HqLinkError>;
+    ) -> LinkResult<wire::HqStockResponse>;
 
     /// Sends a request to the store's witness. After an error the outcome is unknown, and it is safe to retry.
     async fn witness(
         &self,
         store: StoreId,
         request: ledger::WitnessRequest,
-    ) -> Result<ledger::WitnessRecord, HqLinkError>;
+    ) -> LinkResult<ledger::WitnessRecord>;
 
     /// Sends a request about balances that move between stores.
     async fn request_reservations(
         &self,
         store: StoreId,
         request: HqReservationRequest,
-    ) -> Result<HqReservationResponse, HqLinkError>;
+    ) -> LinkResult<HqReservationResponse>;
 }
 
 /// A failed request to head office. The messages are suitable for display at a lane.

@@ -31,7 +31,7 @@ use crate::backlog::Backlog;
 use crate::line::LineEstimate;
 use crate::poll::Poller;
 use crate::spans::end_at_signatures;
-use crate::{CommittedStateError, HqLink, HqLinkError, SyncProblem, UploadStatus};
+use crate::{CommittedStateError, HqLinkError, SyncLink, SyncProblem, UploadStatus};
 
 /// How long new entries accumulate before they are looked at.
 const BATCH_DELAY: Duration = Duration::from_millis(250);
@@ -118,7 +118,7 @@ pub struct UploaderDeps {
     pub source: Arc<dyn UploadSource>,
     /// The value last passed to [`UploadSource::save`].
     pub saved: HqJournals,
-    pub link: Arc<dyn HqLink>,
+    pub link: Arc<dyn SyncLink>,
     pub clock: SharedClock,
     pub random: SharedRandom,
     /// A value that changes whenever a local journal does. The uploader stops when the sender is dropped.
@@ -259,7 +259,7 @@ impl Uploader {
             next_save: now,
             deps,
         };
-        uploader.backlog.refresh(uploader.deps.source.as_ref(), now);
+        uploader.backlog.refresh(&*uploader.deps.source, now);
         uploader.publish_status(None);
         let handle = UploaderHandle {
             status: uploader.status.subscribe(),
@@ -321,7 +321,7 @@ impl Uploader {
     fn step(&mut self, now: Duration) {
         self.deps.commits.mark_unchanged();
         self.learn_from_peers();
-        let is_counting = self.backlog.refresh(self.deps.source.as_ref(), now);
+        let is_counting = self.backlog.refresh(&*self.deps.source, now);
         self.next_step = now
             + if is_counting {
                 COUNT_DELAY
@@ -448,7 +448,7 @@ impl Uploader {
             self.send(HqBatch::empty(self.deps.store), sent, now);
         } else if now >= contact.not_before && self.in_flight.is_empty() {
             if now >= contact.idle_until {
-                let source = self.deps.source.as_ref();
+                let source = &*self.deps.source;
                 contact.idle_until = now + IDLE_INTERVAL;
                 contact.is_batch_due |= contact.is_draining
                     || self.roster != Some(source.roster())
@@ -470,14 +470,14 @@ impl Uploader {
         let source = self.deps.source.clone();
         let is_flushing = !self.flushes.is_empty();
         let bytes_max = self.line.plain_bytes();
-        let (wanted, has_more) =
-            self.backlog
-                .next_entries(source.as_ref(), now, is_flushing, bytes_max);
+        let (wanted, has_more) = self
+            .backlog
+            .next_entries(&*source, now, is_flushing, bytes_max);
         let (packed, entries, is_full) = self.pack(wanted, has_more, now);
         let batch = HqBatch {
             entries: packed,
-            probes: self.backlog.probes(source.as_ref(), now),
-            committed: self.backlog.committed_heads(source.as_ref()),
+            probes: self.backlog.probes(&*source, now),
+            committed: self.backlog.committed_heads(&*source),
             ..HqBatch::empty(self.deps.store)
         };
         let mut sent = Sent {
@@ -510,7 +510,7 @@ impl Uploader {
     ) -> (PackedEntries, Vec<Entry>, bool) {
         loop {
             let mut entries = wanted.clone();
-            let source = self.deps.source.as_ref();
+            let source = &*self.deps.source;
             for (lane, error) in end_at_signatures(source, &mut entries, is_full) {
                 self.backlog.skip(lane, error.to_string(), now);
             }
@@ -542,7 +542,7 @@ impl Uploader {
         let link = self.deps.link.clone();
         let clock = self.deps.clock.clone();
         self.in_flight.push(Box::pin(async move {
-            let response = timeout(clock.as_ref(), limit, link.deliver(batch)).await;
+            let response = timeout(&*clock, limit, link.deliver(batch)).await;
             (sent, response.unwrap_or(Err(HqLinkError::timed_out(limit))))
         }));
     }
@@ -554,18 +554,15 @@ impl Uploader {
         self.line
             .record_success(sent.packed_bytes, sent.is_full, now.saturating_sub(sent.at));
         // Unexpected heads may mean that head office was restored from a backup.
-        let known_roster = self.roster.take();
-        let known_roster = if ack.journals.is_none() {
-            known_roster
-        } else {
+        if ack.journals.is_some() {
+            self.roster = None;
             self.poller.exceptions.clear();
-            None
-        };
-        self.roster = sent.roster.or(known_roster);
+        }
+        self.roster = sent.roster.or(self.roster.take());
         self.backlog.remote = ack.journals.unwrap_or(sent.expected);
         self.backlog
             .record_found(&sent.probed, &sent.first, &ack.found);
-        self.backlog.refresh(self.deps.source.as_ref(), now);
+        self.backlog.refresh(&*self.deps.source, now);
         self.backlog.check_progress(&sent.first, now);
         self.heard_ms = Some(millis(now));
         self.next_report = now;
@@ -683,11 +680,7 @@ impl Uploader {
         let error = self.contact.error.clone().map(SyncProblem::Link);
         let problem = match syncing_lane {
             None => {
-                let journal = if self.heard_ms.is_some() {
-                    self.backlog.problem()
-                } else {
-                    None
-                };
+                let journal = self.heard_ms.and_then(|_| self.backlog.problem());
                 error.or(journal).or(Some(SyncProblem::NotContacted))
             }
             Some(_) if self.is_helping => self.backlog.problem().or(error),
@@ -731,6 +724,6 @@ impl Flush {
 pub(crate) fn retry_delay(failures: u32, random: u64) -> Duration {
     let doublings = failures.saturating_sub(1).min(16);
     let whole = (RETRY_DELAY_MIN * 2_u32.pow(doublings)).min(RETRY_DELAY_MAX);
-    let half_ms = u64::try_from(whole.as_millis() / 2).unwrap_or(u64::MAX);
+    let half_ms = whole.as_millis() as u64 / 2;
     Duration::from_millis(half_ms + random % (half_ms + 1))
 }

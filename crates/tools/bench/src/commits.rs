@@ -2,13 +2,14 @@
 
 use std::time::{Duration, Instant};
 
+use anyhow::Result;
 use futures::future::try_join_all;
-use harness::{Lane, Store};
+use harness::Store;
 use workload::measurements::Measurement;
 
 use super::etcd::EtcdCluster;
-use super::selling::{Transport, time_receipt};
-use super::store::{print_stage, wait_until_connected};
+use super::selling::Transport;
+use super::store::print_stage;
 
 /// The two systems take turns after this many commits, so that both see the same conditions.
 const TURN_COMMITS: u32 = 20;
@@ -20,13 +21,9 @@ const SOAK_PAUSE: Duration = Duration::from_millis(250);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Times `count` commits of each kind, at the leaders and at followers.
-pub(super) async fn compare_with_etcd(
-    store: &Store,
-    items: &[String],
-    count: u32,
-) -> anyhow::Result<Vec<Measurement>> {
+pub async fn compare_with_etcd(store: &mut Store, count: u32) -> Result<Vec<Measurement>> {
+    let etcd = EtcdCluster::start(store)?;
     let lanes = &store.lanes;
-    let etcd = EtcdCluster::start(store.dir.path())?;
     if etcd.is_none() {
         eprintln!("not measured: etcd is not installed (Debian's package is etcd-server)");
     }
@@ -34,9 +31,9 @@ pub(super) async fn compare_with_etcd(
     for (is_leader, role) in [(true, "leader"), (false, "follower")] {
         print_stage(&format!("commits at a {role}"));
         let mut client = etcd.as_ref().map(|it| it.connect(is_leader)).transpose()?;
-        wait_until_connected(lanes).await?;
+        store.wait_connected().await;
         let lane = (store.leader_index().await + usize::from(!is_leader)) % lanes.len();
-        let transport = Transport::Http(lanes[lane].client.clone());
+        let transport = Transport::Http(&lanes[lane].client);
         let mut puts = Vec::new();
         let mut sales = [(1, Vec::new()), (SALE_LINES, Vec::new())];
         for first in (0..count).step_by(TURN_COMMITS as usize) {
@@ -48,7 +45,7 @@ pub(super) async fn compare_with_etcd(
             tokio::time::sleep(TURN_PAUSE).await;
             for (lines, times) in &mut sales {
                 for n in turn.clone() {
-                    times.push(time_receipt(&transport, items, n..n + *lines).await?);
+                    times.push(transport.time_receipt(n..n + *lines).await?);
                 }
             }
         }
@@ -65,29 +62,25 @@ pub(super) async fn compare_with_etcd(
 }
 
 /// Sells on every lane for `duration`. No lane fails, so every election is spurious.
-pub(super) async fn soak(
-    lanes: &[Lane],
-    items: &[String],
-    duration: Duration,
-) -> anyhow::Result<Vec<Measurement>> {
+pub async fn soak(store: &Store, duration: Duration) -> Result<Vec<Measurement>> {
     print_stage("elections under load");
-    wait_until_connected(lanes).await?;
-    let before = lanes[0].client.status().await?;
-    let transports = Vec::from_iter(lanes.iter().map(|it| Transport::Http(it.client.clone())));
+    store.wait_connected().await;
+    let lanes = &store.lanes;
+    let before = lanes[0].status().await;
     let started = Instant::now();
     let mut times = Vec::new();
     let mut report_at = PROGRESS_INTERVAL;
     for n in 0.. {
-        let sales = transports
+        let sales = lanes
             .iter()
-            .map(|lane| time_receipt(lane, items, n..n + SALE_LINES));
+            .map(|lane| Transport::Http(&lane.client).time_receipt(n..n + SALE_LINES));
         times.extend(try_join_all(sales).await?);
         tokio::time::sleep(SOAK_PAUSE).await;
         if started.elapsed() >= duration {
             break;
         }
         if started.elapsed() >= report_at {
-            let elections = lanes[0].client.status().await?.term - before.term;
+            let elections = lanes[0].status().await.term - before.term;
             eprintln!(
                 "{report_at:?}: {} sales, {elections} elections",
                 times.len()
@@ -95,7 +88,7 @@ pub(super) async fn soak(
             report_at += PROGRESS_INTERVAL;
         }
     }
-    let after = lanes[0].client.status().await?;
+    let after = lanes[0].status().await;
     let label = format!("elections in {} s under load", duration.as_secs());
     let entries = (after.committed_index - before.committed_index) as f64 / times.len() as f64;
     Ok(vec![

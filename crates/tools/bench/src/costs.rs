@@ -2,13 +2,12 @@
 //!
 //! The store is enrolled at a head office process, which it reaches through a proxy that counts bytes.
 
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use harness::commands::CASH;
+use harness::commands::{CASH, scan};
 use harness::{Lane, Store, sample};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
@@ -17,15 +16,14 @@ use tokio::time::sleep;
 use workload::measurements::Measurement;
 
 use super::store::{
-    BenchStoreArgs, SETTLE_LIMIT, execute, prepare_store, print_stage, scan_command, start_lanes,
+    BenchStoreArgs, SETTLE_LIMIT, execute, prepare_store, print_stage, resident_mb, start_lanes,
 };
-use crate::store::resident_mb;
 
 const SALE_LINES: u32 = 11;
 /// The pause after each command, which is long enough for its entry to be replicated on its own.
 const COMMAND_PAUSE: Duration = Duration::from_millis(50);
 /// A prime that spreads consecutive scans over the whole catalog.
-const ITEM_STRIDE: u32 = 7_919;
+const ITEM_STRIDE: usize = 7_919;
 /// A store has settled once no lane writes more than [`QUIET_BYTES`] in this time.
 const QUIET_TIME: Duration = Duration::from_secs(5);
 const QUIET_BYTES: f64 = 100_000.0;
@@ -33,7 +31,7 @@ const QUIET_BYTES: f64 = 100_000.0;
 const DEFERRED_WRITES_TIME: Duration = Duration::from_secs(30);
 const SECONDS_PER_DAY: f64 = 86_400.0;
 
-pub(super) async fn measure(args: &BenchStoreArgs) -> Result<Vec<Measurement>> {
+pub async fn measure(args: &BenchStoreArgs) -> Result<Vec<Measurement>> {
     print_stage("a store of three lanes with a head office");
     let mut store = prepare_store(args.dir.as_deref())?;
     let hq_address = store.reserve_address();
@@ -44,13 +42,13 @@ pub(super) async fn measure(args: &BenchStoreArgs) -> Result<Vec<Measurement>> {
     let wan_bytes = Arc::new(AtomicU64::new(0));
     tokio::spawn(run_proxy(listener, hq_address, wan_bytes.clone()));
 
-    let options = ["--name", "Benchmark", "--url", &url];
-    let code = store
-        .launcher
-        .enrollment_code(&store.hq_dir(), &options)
-        .await?;
+    let code = store.enrollment_code(&["--url", &url]).await;
     start_lanes(&mut store, args.catalog.as_deref(), Some(&code)).await?;
-    let items = item_codes(args.catalog.as_deref())?;
+    let items = match &args.catalog {
+        Some(catalog) => sample::parse_items_file(&std::fs::read(catalog)?),
+        None => sample::items(),
+    };
+    let items = Vec::from_iter(sample::plain_ids(items));
     settle(&store).await?;
     ensure!(
         wan_bytes.load(Ordering::Relaxed) > 0,
@@ -62,23 +60,14 @@ pub(super) async fn measure(args: &BenchStoreArgs) -> Result<Vec<Measurement>> {
     Ok(measurements)
 }
 
-fn item_codes(catalog: Option<&Path>) -> Result<Vec<String>> {
-    let Some(catalog) = catalog else {
-        return Ok(sample::plain_items().collect());
-    };
-
-    let items = sample::parse_items_file(&std::fs::read(catalog)?);
-    Ok(sample::plain_ids(items).collect())
-}
-
 /// Sells at each lane in turn. The writes that follow the last sale count too.
 async fn measure_sales(store: &Store, items: &[String], sales: u32) -> Result<Measurement> {
     print_stage("disk writes per sale");
-    let before = read_counters(&store.lanes, written_bytes);
+    let growth = watch_counters(&store.lanes, written_bytes);
 
     for (sale, lane) in (0..sales).zip(store.lanes.iter().cycle()) {
         let lines = sale * SALE_LINES..(sale + 1) * SALE_LINES;
-        let scans = lines.map(|line| scan_command(items, line.wrapping_mul(ITEM_STRIDE)));
+        let scans = lines.map(|line| scan(&items[line as usize * ITEM_STRIDE % items.len()]));
         for command in scans.chain([CASH]) {
             execute(&lane.client, command).await?;
             sleep(COMMAND_PAUSE).await;
@@ -92,8 +81,7 @@ async fn measure_sales(store: &Store, items: &[String], sales: u32) -> Result<Me
         "a sale was not completed"
     );
 
-    let after = read_counters(&store.lanes, written_bytes);
-    let written = growth(&before, &after, 1e-3 / f64::from(sales));
+    let written = growth(1e-3 / f64::from(sales));
     let label = format!("written per {SALE_LINES}-line sale, per lane");
     Ok(Measurement::from_samples(label, "kB", written))
 }
@@ -104,21 +92,17 @@ async fn measure_idle(
     duration: Duration,
 ) -> [Measurement; 4] {
     print_stage("idle lanes");
-    let cpu_before = read_counters(lanes, cpu_seconds);
-    let written_before = read_counters(lanes, written_bytes);
+    let cpu_growth = watch_counters(lanes, cpu_seconds);
+    let written_growth = watch_counters(lanes, written_bytes);
     wan_bytes.store(0, Ordering::Relaxed);
     sleep(duration).await;
 
     let to_percent = 100.0 / duration.as_secs_f64();
     let to_daily_mb = 1e-6 * SECONDS_PER_DAY / duration.as_secs_f64();
-    let cpu = growth(&cpu_before, &read_counters(lanes, cpu_seconds), to_percent);
-    let written = growth(
-        &written_before,
-        &read_counters(lanes, written_bytes),
-        to_daily_mb,
-    );
+    let cpu = cpu_growth(to_percent);
+    let written = written_growth(to_daily_mb);
     let wan = vec![wan_bytes.load(Ordering::Relaxed) as f64 * to_daily_mb];
-    let memory = read_counters(lanes, resident_mb);
+    let memory = lanes.iter().filter_map(resident_mb).collect();
 
     [
         Measurement::from_samples("CPU use of an idle lane", "% core", cpu),
@@ -134,9 +118,9 @@ async fn settle(store: &Store) -> Result<()> {
 
     let started = Instant::now();
     loop {
-        let before = read_counters(&store.lanes, written_bytes);
+        let growth = watch_counters(&store.lanes, written_bytes);
         sleep(QUIET_TIME).await;
-        let written = growth(&before, &read_counters(&store.lanes, written_bytes), 1.0);
+        let written = growth(1.0);
         if written.iter().all(|bytes| *bytes <= QUIET_BYTES) {
             return Ok(());
         }
@@ -147,9 +131,18 @@ async fn settle(store: &Store) -> Result<()> {
     }
 }
 
-/// Reads a counter of each lane. The result is empty if the operating system does not provide it.
-fn read_counters(lanes: &[Lane], read: fn(&Lane) -> Option<f64>) -> Vec<f64> {
-    lanes.iter().filter_map(read).collect()
+/// Reads a counter of each lane, and returns a function that gives each counter's increase since then, multiplied
+/// by a scale. The result is empty if the operating system does not provide the counter.
+fn watch_counters(lanes: &[Lane], read: fn(&Lane) -> Option<f64>) -> impl Fn(f64) -> Vec<f64> {
+    let before = Vec::from_iter(lanes.iter().filter_map(read));
+    move |scale| {
+        lanes
+            .iter()
+            .filter_map(read)
+            .zip(&before)
+            .map(|(after, before)| (after - before) * scale)
+            .collect()
+    }
 }
 
 fn cpu_seconds(lane: &Lane) -> Option<f64> {
@@ -160,21 +153,8 @@ fn written_bytes(lane: &Lane) -> Option<f64> {
     Some(platform::process::written_bytes(lane.process.pid())? as f64)
 }
 
-/// Returns the increase of each counter, multiplied by `scale`.
-fn growth(before: &[f64], after: &[f64], scale: f64) -> Vec<f64> {
-    before
-        .iter()
-        .zip(after)
-        .map(|(before, after)| (after - before) * scale)
-        .collect()
-}
-
 /// Forwards connections to `target`, and adds the payload of both directions to `bytes`.
-async fn run_proxy(
-    listener: TcpListener,
-    target: String,
-    bytes: Arc<AtomicU64>,
-) -> std::io::Result<()> {
+async fn run_proxy(listener: TcpListener, target: String, bytes: Arc<AtomicU64>) -> Result<()> {
     loop {
         let (from_lane, to_lane) = listener.accept().await?.0.into_split();
         let (from_hq, to_hq) = TcpStream::connect(&target).await?.into_split();
@@ -187,7 +167,7 @@ async fn forward(
     mut from: OwnedReadHalf,
     mut to: OwnedWriteHalf,
     bytes: Arc<AtomicU64>,
-) -> std::io::Result<()> {
+) -> Result<()> {
     let mut buffer = vec![0; 1 << 16];
     loop {
         let length = from.read(&mut buffer).await?;

@@ -3,14 +3,15 @@
 //! etcd runs with its default settings. The client keeps its connection open and speaks gRPC, because
 //! etcd's JSON gateway would add a hop. It implements just enough of HTTP/2 (RFC 9113) for one small call at a time.
 
-use std::io::{BufReader, ErrorKind, Read, Write};
-use std::net::{SocketAddr, TcpListener, TcpStream};
-use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::io::{BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
-use tempfile::TempDir;
+use harness::Store;
+use harness::processes::Process;
+use itertools::Itertools;
 
 use super::store::{LANES, SETTLE_LIMIT};
 
@@ -27,46 +28,38 @@ const END_STREAM: u8 = 1;
 const ACK: u8 = 1;
 const END_HEADERS: u8 = 4;
 
-pub(super) struct EtcdCluster {
-    members: Vec<(Child, SocketAddr)>,
-    dir: TempDir,
+pub struct EtcdCluster {
+    /// Each member and its address for clients.
+    members: Vec<(Process, String)>,
 }
 
 impl EtcdCluster {
-    /// Starts the members with their data in `dir`. Returns `None` if etcd is not installed.
-    pub fn start(dir: &Path) -> Result<Option<EtcdCluster>> {
-        let ports = (0..2 * LANES).map(|_| TcpListener::bind("127.0.0.1:0"));
-        let ports = ports.collect::<Result<Vec<_>, _>>()?;
-        let addresses = ports
-            .into_iter()
-            .map(|port| port.local_addr())
-            .collect::<Result<Vec<_>, _>>()?;
-        let (clients, peers) = addresses.split_at(LANES);
-        let all = Vec::from_iter((0..LANES).map(|n| format!("m{n}=http://{}", peers[n])));
-        let mut cluster = EtcdCluster {
-            members: Vec::new(),
-            dir: tempfile::tempdir_in(dir)?,
-        };
-        for (n, (client, peer)) in clients.iter().zip(peers).enumerate() {
-            let member = Command::new("etcd")
-                .current_dir(cluster.dir.path())
+    /// Starts the members with their data in the store's directory. Returns `None` if etcd is not installed.
+    pub fn start(store: &mut Store) -> Result<Option<EtcdCluster>> {
+        if Command::new("etcd").arg("--version").output().is_err() {
+            return Ok(None);
+        }
+
+        let peers = (0..LANES).map(|_| store.reserve_address()).collect_vec();
+        let all = (0..LANES)
+            .map(|n| format!("m{n}=http://{}", peers[n]))
+            .join(",");
+
+        let mut members = Vec::new();
+        for (n, peer) in peers.iter().enumerate() {
+            let client = store.reserve_address();
+            let mut command = Command::new("etcd");
+            command
+                .current_dir(&store.dir)
                 .arg(format!("--name=m{n}"))
-                .arg(format!("--initial-cluster={}", all.join(",")))
+                .arg(format!("--initial-cluster={all}"))
                 .arg(format!("--listen-peer-urls=http://{peer}"))
                 .arg(format!("--initial-advertise-peer-urls=http://{peer}"))
                 .arg(format!("--listen-client-urls=http://{client}"))
-                .arg(format!("--advertise-client-urls=http://{client}"))
-                .stdout(Stdio::null())
-                .stderr(Stdio::null())
-                .spawn();
-            match member {
-                Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-                member => cluster
-                    .members
-                    .push((member.context("cannot start etcd")?, *client)),
-            }
+                .arg(format!("--advertise-client-urls=http://{client}"));
+            members.push((Process::start(command, &store.path("etcd.out"))?, client));
         }
-        Ok(Some(cluster))
+        Ok(Some(EtcdCluster { members }))
     }
 
     /// Connects to the leader or to a follower, once there is one.
@@ -75,8 +68,8 @@ impl EtcdCluster {
         let started = Instant::now();
         while started.elapsed() < SETTLE_LIMIT {
             for (_, address) in &self.members {
-                if read_metrics(*address).is_ok_and(|metrics| metrics.contains(&role)) {
-                    return EtcdClient::connect(*address);
+                if read_metrics(address).is_ok_and(|metrics| metrics.contains(&role)) {
+                    return EtcdClient::connect(address);
                 }
             }
             std::thread::sleep(Duration::from_millis(100));
@@ -85,34 +78,26 @@ impl EtcdCluster {
     }
 }
 
-impl Drop for EtcdCluster {
-    fn drop(&mut self) {
-        for (member, _) in &mut self.members {
-            drop(member.kill().and_then(|()| member.wait()));
-        }
-    }
-}
-
-fn open(address: SocketAddr) -> std::io::Result<TcpStream> {
+fn open(address: &str) -> std::io::Result<TcpStream> {
     let socket = TcpStream::connect(address)?;
     socket.set_nodelay(true)?;
     socket.set_read_timeout(Some(SETTLE_LIMIT))?;
     Ok(socket)
 }
 
-fn read_metrics(address: SocketAddr) -> std::io::Result<String> {
+fn read_metrics(address: &str) -> std::io::Result<String> {
     let mut socket = open(address)?;
     socket.write_all(b"GET /metrics HTTP/1.0\r\nHost: localhost\r\n\r\n")?;
     std::io::read_to_string(socket)
 }
 
-pub(super) struct EtcdClient {
+pub struct EtcdClient {
     socket: BufReader<TcpStream>,
     calls: u32,
 }
 
 impl EtcdClient {
-    fn connect(address: SocketAddr) -> Result<EtcdClient> {
+    fn connect(address: &str) -> Result<EtcdClient> {
         let mut socket = open(address)?;
         socket.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")?;
         socket.write_all(&frame(SETTINGS, 0, 0, &[]))?;

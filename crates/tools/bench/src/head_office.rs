@@ -4,7 +4,7 @@
 //! signed HTTP requests over loopback. Their batches are built before the clock starts.
 
 use std::path::PathBuf;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use ::workload::measurements::Measurement;
 use anyhow::{Context as _, Result, ensure};
@@ -14,21 +14,20 @@ use harness::history::{EntryChain, to_fact};
 use hq::HeadOffice;
 use hq::sql::SqlValue;
 use hq_http::{HqAddress, HqConfig, HttpHqLink};
-use ledger::{Ed25519LaneKey, Entry, EntryHash, Hlc};
-use model::{Event, LaneId, StoreId};
+use ledger::{Ed25519LaneKey, Entry, EntryHash};
+use model::{LaneId, StoreId};
 use node::Report;
 use promotions::workload::PRICING_TIME;
 use promotions::{Basket, CompiledBook};
 use serde_json::json;
-use sync::HqLink;
+use sync::SyncLink;
 use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile, PackedEntries};
 
 use super::promotions::store;
 use super::sale::{BenchRegister, InMemoryCatalog};
-use super::store::print_stage;
-use crate::store::report_with;
+use super::store::{print_stage, report_with};
 
-pub(super) const LANE: LaneId = LaneId([1; 16]);
+pub const LANE: LaneId = LaneId([1; 16]);
 const SALE_LINES: usize = 11;
 /// The number of different baskets, and the number of promotions that they are priced with.
 const BASKETS: usize = 1_000;
@@ -109,27 +108,35 @@ impl SendingStore {
             let lasts = (first..self.sales.len()).take(LIVE_BATCH_SALES_MAX);
             let batches =
                 lasts.map(|last| self.batch(&self.sales[first..=last], PackedEntries::pack_fast));
-            all.push(batches.collect::<Result<Vec<_>>>()?);
+            all.push(batches.collect::<Result<_>>()?);
         }
         Ok(all)
     }
 }
 
-/// Returns the profile of a store whose only lane has this peer id.
-pub(super) fn store_profile(store: StoreId, peer: &str) -> HqStoreProfile {
-    let key = HqLaneKey {
-        lane: LANE,
-        peer: peer.to_owned(),
-    };
-    HqStoreProfile {
+/// Enrolls a store whose only lane has this secret key.
+pub async fn enroll(
+    hq: &HeadOffice,
+    secret: &[u8; 32],
+    name: &str,
+    region: &str,
+    now_ms: u64,
+) -> Result<(StoreId, Ed25519LaneKey)> {
+    let store = StoreId(std::array::from_fn(|index| secret[index]));
+    let key = Ed25519LaneKey::from_secret(secret).context("invalid key")?;
+    let peer = key.peer().to_owned();
+
+    let profile = HqStoreProfile {
         store,
         currency: "USD".to_owned(),
         time_zone: "UTC".to_owned(),
         lanes: HqLaneKeys {
-            active: vec![key],
+            active: vec![HqLaneKey { lane: LANE, peer }],
             retired: Vec::new(),
         },
-    }
+    };
+    hq.enroll_directly(name, region, profile, now_ms).await?;
+    Ok((store, key))
 }
 
 /// A running head office, and what is needed to create stores for it.
@@ -240,7 +247,7 @@ impl BenchChain {
         let sell =
             async |(place, (store, batches)): (usize, (&SendingStore, &Vec<Vec<HqBatch>>))| {
                 let due = |sale: usize| started + interval * (sale * count + place) as u32;
-                let mut latencies: Vec<Duration> = Vec::new();
+                let mut latencies = Vec::new();
                 let mut not_before = started;
                 while let Some(choices) = batches.get(latencies.len()) {
                     let first = latencies.len();
@@ -276,19 +283,15 @@ impl BenchChain {
     }
 
     async fn enroll_stores(&self, count: usize, sales: usize) -> Result<Vec<SendingStore>> {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
+        let now_ms = hq_http::now_ms();
         let mut stores = Vec::new();
         for number in 0..count {
             // The time keeps these stores apart from those of earlier runs in the same database.
-            let secret = EntryHash::compute(format!("{now:?} {number}").as_bytes()).0;
-            let id = StoreId(std::array::from_fn(|index| secret[index]));
+            let name = format!("Store {now_ms}-{number}");
+            let secret = EntryHash::compute(name.as_bytes()).0;
+            let (id, key) = enroll(&self.hq, &secret, &name, "", now_ms).await?;
             let link = HttpHqLink::new(&self.address, &secret)?;
-            let profile = store_profile(id, link.peer());
-            let now_ms = u64::try_from(now.as_millis())?;
-            let name = format!("Store {id}");
-            self.hq.enroll_directly(&name, "", profile, now_ms).await?;
             let sales = self.ring_up(id, number * sales, sales)?;
-            let key = Ed25519LaneKey::from_secret(&secret).context("invalid key")?;
             stores.push(SendingStore {
                 id,
                 link,
@@ -304,9 +307,9 @@ impl BenchChain {
         let mut register = BenchRegister::open(&self.inventory, &self.book)?;
         register.store = store;
         let mut chain = EntryChain::new(store, LANE);
-        let mut journal = |event: Event| {
-            let hlc = Hlc::default().tick(PRICING_TIME.unix_ms + chain.head.next_seq * 1_371);
-            chain.append(hlc, to_fact(event))
+        let mut journal = |event| {
+            let at_ms = PRICING_TIME.unix_ms + chain.head.next_seq * 1_371;
+            chain.append(at_ms, to_fact(event))
         };
         let baskets = self.baskets.iter().cycle().skip(first % self.baskets.len());
         let sell = |basket| {
@@ -343,9 +346,7 @@ impl BenchChain {
             "SELECT (page_count - freelist_count) * page_size
              FROM pragma_page_count(), pragma_freelist_count(), pragma_page_size()"
         };
-        let size = self
-            .hq
-            .read(move |tx| tx.query_one(sql, Vec::new(), |row| row.get(0)));
+        let size = self.hq.read(move |tx| tx.fetch_one(sql, Vec::new()));
         Ok(size.await?)
     }
 

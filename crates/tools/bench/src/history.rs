@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use api::Mode;
 use clap::Args;
 use harness::Lane;
 use harness::commands::CASH;
@@ -21,7 +20,7 @@ use workload::measurements::Measurement;
 
 use crate::promotions::Dataset;
 use crate::sale::InMemoryCatalog;
-use crate::store::{self, execute, print_stage, time_command, wait_for_status};
+use crate::store::{self, execute, print_stage, time_command};
 
 const SALE_LINES: u32 = 10;
 
@@ -82,8 +81,7 @@ pub async fn run(args: &BenchHistoryArgs) -> Result<Report> {
             fs::write(dir.join("complete"), "")?;
         }
         // The first start after the history was added begins a new epoch, which is not measured.
-        let lane = store::start_process(&dir.join("lane")).await?;
-        sell(&lane).await?;
+        let lane = start_and_sell(&dir.join("lane")).await?;
         stop(lane).await?;
         stores.push((dir.join("lane"), Samples::default()));
     }
@@ -116,15 +114,18 @@ async fn build(dir: &Path, data: &Dataset, days: u64, sales: usize) -> Result<()
     let inventory = InMemoryCatalog::new(&data.products, 0);
     let mut file = "item_id,description,department,price,tax,cost,stock\n".to_owned();
     for (id, item) in &inventory.items {
-        let name = &item.description;
-        let department = &item.department;
-        let price = item.price;
-        file += &format!("{id},{name},\"{department}\",{price},standard,0.65,100000\n");
+        let catalog::Item {
+            description,
+            department,
+            price,
+            ..
+        } = item;
+        file += &format!("{id},{description},\"{department}\",{price},standard,0.65,100000\n");
     }
     let lane = store::create_lane(dir, file.into_bytes()).await?;
-    let id = lane.client.view().await?.store;
+    let id = lane.view().await.store;
     stop(lane).await?;
-    generate::write(dir, id, (data, &inventory), days, sales).await?;
+    generate::write(dir, id, data, &inventory, days, sales).await?;
     store::wait_for_dir(dir).await?;
     // The log and the snapshots no longer lead to the state. A lane that has lost them makes new ones.
     for entry in fs::read_dir(dir)?.flatten() {
@@ -137,22 +138,20 @@ async fn build(dir: &Path, data: &Dataset, days: u64, sales: usize) -> Result<()
 }
 
 async fn stop(mut lane: Lane) -> Result<()> {
-    wait_for_status(&lane.client, |it| {
-        it.mode == Mode::Connected && it.unreplicated_entries == 0
-    })
-    .await?;
+    lane.wait_connected().await;
+    lane.wait_replicated().await;
     lane.process.close(store::SETTLE_LIMIT).await;
     store::wait_for_dir(&lane.dir).await
 }
 
 /// Makes a sale as soon as the lane has the store's items. Returns the time of each scan.
 async fn sell(lane: &Lane) -> Result<Vec<Duration>> {
-    static ITEMS: std::sync::LazyLock<Vec<String>> = std::sync::LazyLock::new(store::sample_codes);
-    wait_for_status(&lane.client, |status| status.items > 0).await?;
+    lane.wait_for_status("the lane has items", |status| status.items > 0)
+        .await;
     store::sign_in(&lane.client).await?;
     let mut times = Vec::new();
     for n in 0..SALE_LINES {
-        let scan = store::scan_command(&ITEMS, n);
+        let scan = store::scan_command(n);
         times.push(time_command(&lane.client, scan).await?);
     }
     execute(&lane.client, CASH).await?;
@@ -161,30 +160,26 @@ async fn sell(lane: &Lane) -> Result<Vec<Duration>> {
 
 async fn measure_lane(dir: &Path, samples: &mut Samples) -> Result<()> {
     let started = Instant::now();
-    let mut lanes = vec![store::start_process(dir).await?];
-    sell(&lanes[0]).await?;
+    let first = start_and_sell(dir).await?;
     samples.time("start → first sale", started.elapsed());
-    wait_for_status(&lanes[0].client, |it| it.unreplicated_entries == 0).await?;
+    first.wait_replicated().await;
     for _ in 0..10 {
-        for time in sell(&lanes[0]).await? {
+        for time in sell(&first).await? {
             samples.time("durable scan", time);
         }
     }
     let scratch = tempfile::tempdir_in(dir.join(".."))?;
     let started = Instant::now();
-    lanes.push(add_lane(&lanes[0], &scratch.path().join("lane-2")).await?);
-    sell(&lanes[1]).await?;
+    let second = add_lane(&first, &scratch.path().join("lane-2")).await?;
     samples.time("new lane → first sale", started.elapsed());
-    if let Some(bytes) = lanes[0].process.resident_bytes() {
-        samples.add("resident memory", "MB", bytes as f64 / 1e6);
+    if let Some(memory) = store::resident_mb(&first) {
+        samples.add("resident memory", "MB", memory);
     }
-    while let Some(lane) = lanes.pop() {
-        stop(lane).await?;
-    }
-    Ok(())
+    stop(second).await?;
+    stop(first).await
 }
 
-/// Joins and starts a lane. Joining runs in this process, so that the time includes only one process start.
+/// Joins a lane and makes a sale on it. Joining runs in this process, so that the time includes only one process start.
 async fn add_lane(member: &Lane, dir: &Path) -> Result<Lane> {
     let invitation = member.invite().await;
     node::join_store(&JoinArgs {
@@ -198,7 +193,13 @@ async fn add_lane(member: &Lane, dir: &Path) -> Result<Lane> {
         },
     })
     .await?;
-    store::start_process(dir).await
+    start_and_sell(dir).await
+}
+
+async fn start_and_sell(dir: &Path) -> Result<Lane> {
+    let lane = store::start_process(dir).await?;
+    sell(&lane).await?;
+    Ok(lane)
 }
 
 fn bytes_in(path: &Path) -> u64 {
@@ -271,8 +272,7 @@ async fn measure_restore(dir: &Path, samples: &mut Samples) -> Result<()> {
     let auth = format!("--manager {} --pin-file pin", manager.number);
     let back_up = |options| lanemesh(scratch, "backup", dir, &format!("{options} {auth}"));
     for name in ["first backup", "next backup"] {
-        let lane = store::start_process(dir).await?;
-        sell(&lane).await?;
+        let lane = start_and_sell(dir).await?;
         let started = Instant::now();
         back_up("--to drive")?;
         samples.time(name, started.elapsed());
@@ -287,8 +287,7 @@ async fn measure_restore(dir: &Path, samples: &mut Samples) -> Result<()> {
     let restored = scratch.join("restored");
     let started = Instant::now();
     lanemesh(scratch, "restore", &restored, "--from drive --key-file key")?;
-    let lane = store::start_process(&restored).await?;
-    sell(&lane).await?;
+    let lane = start_and_sell(&restored).await?;
     samples.time("restore → first sale", started.elapsed());
     stop(lane).await?;
     print_stage("verifying the restored store");

@@ -12,9 +12,8 @@ use node::Report;
 use workload::measurements::Measurement;
 
 use super::store::{
-    execute, print_stage, report, sample_codes, scan_command, start_store, wait_for_status,
+    execute, print_stage, report, resident_mb, scan_command, start_store, time_command,
 };
-use crate::store::time_command;
 
 const SCAN_EVERY: Duration = Duration::from_millis(50);
 const PROGRESS_EVERY: u64 = 100_000;
@@ -30,12 +29,12 @@ pub struct BenchImportArgs {
 }
 
 pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
-    let store = start_store(None, None).await?;
+    let store = start_store().await?;
     let lanes = &store.lanes;
     let (before, _) = sell(lanes, |scans| scans >= args.scans).await?;
     let file = catalog(args.items);
     let is_done = Cell::new(false);
-    let wanted = lanes[0].client.status().await?.items + args.items;
+    let wanted = lanes[0].status().await.items + args.items;
     let import = async {
         let started = Instant::now();
         let mut next = PROGRESS_EVERY;
@@ -47,7 +46,8 @@ pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
         };
         lanes[0].client.import(None, file, &mut progress).await?;
         for lane in lanes {
-            wait_for_status(&lane.client, |status| status.items == wanted).await?;
+            lane.wait_for_status("the lane has the items", |status| status.items == wanted)
+                .await;
         }
         is_done.set(true);
         anyhow::Ok(started.elapsed())
@@ -60,30 +60,26 @@ pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
             "s",
             took.as_secs_f64(),
         ),
-        Measurement::single("peak resident memory of a lane", "MB", memory as f64 / 1e6),
+        Measurement::single("peak resident memory of a lane", "MB", memory),
         Measurement::from_durations("scan, during the import", &during).against(before.p50),
         before,
     ];
     Ok(report("import", "", &measurements))
 }
 
-/// Sells carts of ten items. Returns the scan latencies and the peak resident bytes of any lane.
+/// Sells carts of ten items. Returns the scan latencies and the peak resident megabytes of any lane.
 async fn sell(
     lanes: &[Lane],
     is_enough: impl Fn(u32) -> bool,
-) -> anyhow::Result<(Vec<Duration>, u64)> {
-    let items = sample_codes();
+) -> anyhow::Result<(Vec<Duration>, f64)> {
     let mut times = Vec::new();
-    let mut memory = 0;
+    let mut memory = 0.0;
     for n in (0..).take_while(|scans| !is_enough(*scans)) {
-        times.push(time_command(&lanes[0].client, scan_command(&items, n)).await?);
+        times.push(time_command(&lanes[0].client, scan_command(n)).await?);
         if n % 10 == 9 {
             execute(&lanes[0].client, CASH).await?;
         }
-        memory = lanes
-            .iter()
-            .filter_map(|lane| lane.process.resident_bytes())
-            .fold(memory, u64::max);
+        memory = lanes.iter().filter_map(resident_mb).fold(memory, f64::max);
         tokio::time::sleep(SCAN_EVERY).await;
     }
     Ok((times, memory))

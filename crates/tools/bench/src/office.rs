@@ -13,17 +13,18 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use harness::Lane;
+use harness::history::EntryChain;
 use hq_http::HqConfig;
-use ledger::{Ed25519LaneKey, EntryHash};
+use ledger::EntryHash;
 use model::StoreId;
 use node::Report;
 use reports::ReportFile;
 use wire::{HqBatch, PackedEntries};
 use workload::measurements::Measurement;
 
-use crate::head_office::{LANE, store_profile};
-use crate::store::{self, CART_LINES, execute, print_stage, time_command};
-use history::{PastJournal, PastSales};
+use crate::head_office::{LANE, enroll};
+use crate::store::{self, CART_LINES, execute, print_stage, time, time_command};
+use history::PastSales;
 
 const YEAR_DAYS: u64 = 365;
 const YEARLY_REPORTS: [&str; 10] = [
@@ -151,9 +152,8 @@ impl Session {
     async fn measure(&self, name: &str, path: &str, requests: usize) -> Result<Measurement> {
         let mut times = Vec::new();
         for n in 0..=requests.max(1) {
-            let started = Instant::now();
-            self.get(&path.replace("{n}", &(n * 7).to_string())).await?;
-            times.push(started.elapsed());
+            let path = path.replace("{n}", &(n * 7).to_string());
+            times.push(time(self.get(&path)).await?);
         }
         Ok(Measurement::from_durations(name, &times[1..]).against(self.baseline))
     }
@@ -164,17 +164,17 @@ async fn start_lane(dir: &Path, history: &PastSales, receipts: u64) -> Result<(L
     print_stage("importing the items");
     let mut lane = store::create_lane(dir, history.item_file()).await?;
     let wanted = history.items.len() as u64;
-    store::wait_for_status(&lane.client, |status| {
+    lane.wait_for_status("the lane has the items", |status| {
         status.items >= wanted && status.unreplicated_entries == 0
     })
-    .await?;
-    let id = lane.client.view().await?.store;
+    .await;
+    let id = lane.view().await.store;
     lane.process.kill();
     store::wait_for_dir(dir).await?;
 
     print_stage(&format!("deriving reports from {receipts} receipts"));
     let file = ReportFile::open(&dir.join("reports.db"), id, "")?;
-    let mut journal = PastJournal::new(id);
+    let mut journal = EntryChain::new(id, LANE);
     file.apply(&[], &history.deliveries(&mut journal, YEAR_DAYS))?;
     let started = Instant::now();
     for first in (0..receipts).step_by(BATCH_RECEIPTS as usize) {
@@ -244,7 +244,6 @@ async fn measure_scans(
     scans: u32,
 ) -> Result<[Measurement; 2]> {
     store::sign_in(&lane.client).await?;
-    let items = store::sample_codes();
     let mut paths = paths.iter().cycle();
     let mut times = [Vec::new(), Vec::new()];
     for cart in 0..2 * scans.div_ceil(CART_LINES) as usize {
@@ -258,8 +257,7 @@ async fn measure_scans(
         let scan = async {
             for n in 0..CART_LINES.min(scans) {
                 tokio::time::sleep(SCAN_INTERVAL).await;
-                times[cart % 2]
-                    .push(time_command(&lane.client, store::scan_command(&items, n)).await?);
+                times[cart % 2].push(time_command(&lane.client, store::scan_command(n)).await?);
             }
             is_reporting.set(false);
             execute(&lane.client, store::void_command()).await
@@ -280,14 +278,11 @@ async fn add_store(
     days_ago: &[u64],
 ) -> Result<StoreId> {
     let secret = EntryHash::compute(&number.to_be_bytes()).0;
-    let store = StoreId(std::array::from_fn(|index| secret[index]));
-    let key = Ed25519LaneKey::from_secret(&secret).context("invalid key")?;
-    let profile = store_profile(store, key.peer());
     let name = format!("Store {number}");
     let region = format!("region-{}", number % 12);
-    hq.enroll_directly(&name, &region, profile, history.now_ms)
-        .await?;
-    let mut entries = history.hourly_sales(&mut PastJournal::new(store), days_ago);
+    let (store, key) = enroll(hq, &secret, &name, &region, history.now_ms).await?;
+
+    let mut entries = history.hourly_sales(&mut EntryChain::new(store, LANE), days_ago);
     ledger::sign_entries(store, LANE, &key, &mut entries);
     let entries = PackedEntries::pack_fast(store, &entries)?;
     hq.ingest(
@@ -382,9 +377,7 @@ async fn measure_stocked_pages(
     };
     let mut all = vec![first_load("Today", session.first_load)];
     for (name, path) in &pages {
-        let started = Instant::now();
-        session.get(path).await?;
-        all.push(first_load(name, started.elapsed()));
+        all.push(first_load(name, time(session.get(path)).await?));
         all.push(
             session
                 .measure(&format!("stocked chain: {name}"), path, requests)

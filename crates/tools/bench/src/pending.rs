@@ -4,22 +4,20 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, ensure};
 use api::Mode;
-use catalog::CustomerId;
+use catalog::Customer;
 use futures::future::try_join_all;
-use harness::Lane;
 use harness::commands::CASH;
-use harness::sample;
+use harness::{Store, sample};
 use lane_http::LaneClient;
 use model::{Command, CustomerCommand};
 use workload::measurements::Measurement;
 
 use super::store::{
-    BenchStoreArgs, CART_LINES, execute, print_stage, scan_command, sign_in, void_command,
-    wait_for_status, wait_until_connected,
+    BenchStoreArgs, CART_LINES, execute, print_stage, scan_command, sign_in, time_command,
+    void_command,
 };
-use crate::store::time_command;
 
 /// The number of lines per offline sale. It is large so that many scans run concurrently. One in every
 /// `CUSTOMER_EVERY` sales has a customer.
@@ -34,7 +32,7 @@ const LANE: usize = 1;
 /// is applied even when the lane is offline.
 const LIMITED_ITEM: &str = "20048";
 const LIMITED_OFFER: &str = "bench-limited";
-pub(super) const LIMITED_PROMOTION: &str = r#"
+pub const LIMITED_PROMOTION: &str = r#"
 [[promotion]]
 id = "bench-limited"
 name = "Half price, 1,000 to a customer"
@@ -43,39 +41,32 @@ items = ["20048"]
 limit = { customer = 1000 }
 "#;
 
-/// Times two store queries, first with no pending entries and then with many. Kills the other lanes and does
+/// Times two store queries, first with no pending entries and then with many. Kills the lanes and does
 /// not restart them.
-pub(super) async fn measure_with_pending(
-    lanes: &mut [Lane],
-    items: &[String],
+pub async fn measure_with_pending(
+    store: &mut Store,
     args: &BenchStoreArgs,
 ) -> Result<Vec<Measurement>> {
     print_stage("store queries, nothing pending");
-    wait_until_connected(lanes).await?;
-    let customers: Vec<CustomerId> = sample::customers().into_iter().map(|c| c.id).collect();
+    store.wait_connected().await;
+    let lane = store.lanes.swap_remove(LANE);
     let queries = QueryBench {
-        client: lanes[LANE].client.clone(),
-        items,
-        customers: &customers,
+        client: &lane.client,
+        customers: sample::customers(),
         samples: args.scans / 10,
     };
-    sign_in(&queries.client).await?;
+    sign_in(&lane.client).await?;
     let none = queries.times().await?;
 
-    let others = lanes.iter_mut().enumerate().filter(|(n, _)| *n != LANE);
-    others.for_each(|(_, lane)| lane.process.kill());
-    wait_for_status(&queries.client, |status| {
-        matches!(status.mode, Mode::Offline { .. })
-    })
-    .await?;
+    store.lanes.clear();
+    lane.wait_offline().await;
     print_stage("selling offline");
     queries.sell_offline(args.pending).await?;
     print_stage(&format!("store queries, {} entries pending", args.pending));
     let many = queries.times().await?;
     let queries = ["scan with a limited offer in the cart", "set customer"];
-    let measurements = queries.iter().zip(none.iter().zip(&many));
-    Ok(measurements
-        .flat_map(|(label, (none, many))| compare(label, none, many, args.pending))
+    Ok(itertools::izip!(queries, &none, &many)
+        .flat_map(|(label, none, many)| compare(label, none, many, args.pending))
         .collect())
 }
 
@@ -92,9 +83,8 @@ fn compare(label: &str, none: &[Duration], many: &[Duration], pending: u64) -> [
 
 /// Times commands for which a lane must query the store's state.
 struct QueryBench<'a> {
-    client: LaneClient,
-    items: &'a [String],
-    customers: &'a [CustomerId],
+    client: &'a LaneClient,
+    customers: Vec<Customer>,
     samples: u32,
 }
 
@@ -112,9 +102,9 @@ impl QueryBench<'_> {
             if n.is_multiple_of(CART_LINES) {
                 self.open_limited_cart().await?;
             }
-            times.push(self.timed(scan_command(self.items, n)).await?);
+            times.push(self.timed(scan_command(n)).await?);
             if n % CART_LINES == CART_LINES - 1 || n + 1 == self.samples {
-                execute(&self.client, void_command()).await?;
+                execute(self.client, void_command()).await?;
             }
         }
         Ok(times)
@@ -122,28 +112,29 @@ impl QueryBench<'_> {
 
     /// Starts a sale to which the limited offer applies.
     async fn open_limited_cart(&self) -> Result<()> {
-        execute(&self.client, harness::commands::scan(LIMITED_ITEM)).await?;
-        execute(&self.client, self.set_customer(0)).await?;
+        execute(self.client, harness::commands::scan(LIMITED_ITEM)).await?;
+        execute(self.client, self.set_customer(0)).await?;
         let totals = self.client.view().await?.totals;
         let mut promotions = totals.iter().flat_map(|totals| &totals.promotions);
-        if !promotions.any(|promotion| promotion.promotion == LIMITED_OFFER) {
-            bail!("the limited offer was not applied");
-        }
+        ensure!(
+            promotions.any(|promotion| promotion.promotion == LIMITED_OFFER),
+            "the limited offer was not applied"
+        );
         Ok(())
     }
 
     async fn set_customer_times(&self) -> Result<Vec<Duration>> {
         let mut times = Vec::new();
-        execute(&self.client, scan_command(self.items, 0)).await?;
+        execute(self.client, scan_command(0)).await?;
         for n in 0..self.samples {
             times.push(self.timed(self.set_customer(n)).await?);
             execute(
-                &self.client,
+                self.client,
                 Command::Customer(CustomerCommand::UnsetCustomer),
             )
             .await?;
         }
-        execute(&self.client, void_command()).await?;
+        execute(self.client, void_command()).await?;
         Ok(times)
     }
 
@@ -155,12 +146,12 @@ impl QueryBench<'_> {
             while self.client.wait_until_committed(status.journal_seq).await? < status.journal_seq {
             }
         }
-        time_command(&self.client, command).await
+        time_command(self.client, command).await
     }
 
     fn set_customer(&self, n: u32) -> Command {
-        let customer = self.customers[n as usize % self.customers.len()].clone();
-        Command::Customer(CustomerCommand::SetCustomer { customer })
+        let customer = &self.customers[n as usize % self.customers.len()];
+        harness::commands::set_customer(&customer.id.0)
     }
 
     /// Completes sales until the number of pending entries reaches `pending`. The scans in each sale are sent
@@ -168,12 +159,12 @@ impl QueryBench<'_> {
     async fn sell_offline(&self, pending: u64) -> Result<()> {
         let mut n = 0;
         while self.client.status().await?.unreplicated_entries < pending {
-            let scans = (0..SALE_LINES).map(|line| scan_command(self.items, n * SALE_LINES + line));
-            try_join_all(scans.map(|scan| execute(&self.client, scan))).await?;
+            let scans = (0..SALE_LINES).map(|line| scan_command(n * SALE_LINES + line));
+            try_join_all(scans.map(|scan| execute(self.client, scan))).await?;
             if n.is_multiple_of(CUSTOMER_EVERY) {
-                execute(&self.client, self.set_customer(n / CUSTOMER_EVERY)).await?;
+                execute(self.client, self.set_customer(n / CUSTOMER_EVERY)).await?;
             }
-            execute(&self.client, CASH).await?;
+            execute(self.client, CASH).await?;
             n += 1;
         }
         Ok(())

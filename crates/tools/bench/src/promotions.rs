@@ -24,8 +24,7 @@ use promotions::{
 };
 use serde_json::{Value, json};
 
-use super::store::print_stage;
-use crate::store::report_with;
+use super::store::{print_stage, report_with};
 
 /// The maximum total number of promotions across the dense promotion books of one measurement. A dense book
 /// is generated separately for each basket, which is slow.
@@ -42,7 +41,7 @@ const REPLAY_BASKET_WIDE: usize = 115;
 const COMPILES: usize = 10;
 
 /// The items and baskets used in the benchmark, and a description of their source.
-pub(super) struct Dataset {
+pub struct Dataset {
     pub source: String,
     pub products: Vec<Product>,
     pub baskets: Vec<Vec<BasketLine>>,
@@ -62,8 +61,9 @@ impl Dataset {
 struct Row {
     figure: Measurement,
     proven: usize,
-    /// The total discount of all baskets in minor units: optimal, then greedy.
-    discount_minor: [i64; 2],
+    /// The total discount of all baskets in minor units.
+    discount_minor: i64,
+    greedy_discount_minor: i64,
 }
 
 #[derive(Debug, Args)]
@@ -104,7 +104,7 @@ pub fn run(args: &BenchPromotionsArgs) -> Result<Report> {
                 label,
                 repeat(&store.sparse_book(count)?).zip(&baskets),
             ));
-            rows.push(measure_dense(&store, &baskets, (size, count))?);
+            rows.push(measure_dense(&store, &baskets, size, count)?);
         }
     }
     print_stage("the pathological set");
@@ -127,9 +127,8 @@ pub fn run(args: &BenchPromotionsArgs) -> Result<Report> {
 
 /// Measures pricing a past basket and adding it to each promotion's totals.
 fn measure_replay(store: &Dataset, baskets: usize) -> Result<Measurement> {
-    let parse = |text: String| PromotionFile::parse(&text).map_err(invalid_promotions);
-    let mut file = parse(workload::sparse_book(&store.products, REPLAY_PROMOTIONS))?;
-    let wide = parse(workload::basket_wide_book(REPLAY_BASKET_WIDE))?;
+    let mut file = parse(&workload::sparse_book(&store.products, REPLAY_PROMOTIONS))?;
+    let wide = parse(&workload::basket_wide_book(REPLAY_BASKET_WIDE))?;
     file.promotions
         .splice(..REPLAY_BASKET_WIDE, wide.promotions);
     let book = CompiledBook::compile(&file, Currency::USD).map_err(invalid_promotions)?;
@@ -166,11 +165,7 @@ fn measure_basket_wide(store: &Dataset, baskets: usize) -> Result<Row> {
     Ok(row)
 }
 
-fn measure_dense(
-    store: &Dataset,
-    baskets: &[Basket],
-    (size, count): (usize, usize),
-) -> Result<Row> {
+fn measure_dense(store: &Dataset, baskets: &[Basket], size: usize, count: usize) -> Result<Row> {
     let (by_id, by_category) = workload::index_products(&store.products);
     let some = (DENSE_MAX / count.max(1)).max(BASKETS_MIN);
     let mut tasks = Vec::new();
@@ -188,7 +183,8 @@ fn measure<'b>(label: String, tasks: impl Iterator<Item = (&'b CompiledBook, &'b
     let mut best = Vec::new();
     let mut greedy = Vec::new();
     let mut proven = 0;
-    let mut discount_minor = [0, 0];
+    let mut discount_minor = 0;
+    let mut greedy_discount_minor = 0;
     type Algorithm = fn(&CompiledBook, &Basket, &Shopper, promotions::Instant) -> Pricing;
     for (book, basket) in tasks {
         let time = |algorithm: Algorithm| {
@@ -200,23 +196,23 @@ fn measure<'b>(label: String, tasks: impl Iterator<Item = (&'b CompiledBook, &'b
         let (micros, pricing) = time(evaluate);
         best.push(micros);
         proven += usize::from(pricing.proven);
-        discount_minor[0] += pricing.total().minor();
+        discount_minor += pricing.total().minor();
         let (micros, pricing) = time(evaluate_greedily);
         greedy.push(micros);
-        discount_minor[1] += pricing.total().minor();
+        greedy_discount_minor += pricing.total().minor();
     }
     let baseline = Measurement::from_samples("greedy", "µs", greedy).p50;
     Row {
         figure: Measurement::from_samples(label, "µs", best).against(baseline),
         proven,
         discount_minor,
+        greedy_discount_minor,
     }
 }
 
 /// Measures the time and memory needed to compile a large promotion book.
 fn compile(store: &Dataset, count: usize) -> Result<Vec<Measurement>> {
-    let text = workload::sparse_book(&store.products, count);
-    let file = PromotionFile::parse(&text).map_err(invalid_promotions)?;
+    let file = parse(&workload::sparse_book(&store.products, count))?;
     // Keep every compiled book in memory. The first few books fit into the allocator's free space, so only
     // the later books show the memory growth.
     let mut books = Vec::new();
@@ -239,10 +235,12 @@ fn compile(store: &Dataset, count: usize) -> Result<Vec<Measurement>> {
     ])
 }
 
-pub(super) fn compile_book(text: &str) -> Result<CompiledBook> {
-    let book =
-        PromotionFile::parse(text).and_then(|file| CompiledBook::compile(&file, Currency::USD));
-    book.map_err(invalid_promotions)
+pub fn compile_book(text: &str) -> Result<CompiledBook> {
+    CompiledBook::compile(&parse(text)?, Currency::USD).map_err(invalid_promotions)
+}
+
+fn parse(text: &str) -> Result<PromotionFile> {
+    PromotionFile::parse(text).map_err(invalid_promotions)
 }
 
 fn invalid_promotions(problems: Vec<promotions::PromotionFileProblem>) -> anyhow::Error {
@@ -250,7 +248,7 @@ fn invalid_promotions(problems: Vec<promotions::PromotionFileProblem>) -> anyhow
     anyhow!("the generated promotions are invalid: {first:?}")
 }
 
-pub(super) fn store(dir: Option<PathBuf>) -> Result<Dataset> {
+pub fn store(dir: Option<PathBuf>) -> Result<Dataset> {
     let named = std::env::var_os("LANEMESH_DATA").filter(|dir| !dir.is_empty());
     match dir.or(named.map(PathBuf::from)) {
         Some(dir) => load_real_data(&dir),
@@ -275,7 +273,7 @@ fn load_real_data(dir: &Path) -> Result<Dataset> {
         .collect();
     let path = dir.join("baskets-week20.csv.gz");
     let past = read_baskets(&read_file(&path)?, Currency::USD).map_err(|problems| {
-        let first = problems.first().map(ToString::to_string);
+        let first = problems.first();
         anyhow!("{} cannot be used: {first:?}", path.display())
     })?;
     let line = |line: &::workload::baskets::TripLine| {
@@ -311,11 +309,13 @@ fn product(item: &Item) -> Product {
 
 fn report(store: &Dataset, rows: &[Row], others: &[Measurement]) -> Report {
     let all: Vec<Measurement> = rows.iter().map(|row| row.figure.clone()).collect();
-    let mut text = format!("{}\nbaseline: greedy\n\n", store.source);
-    text.push_str(&format_table(&all));
-    text.push_str("\nproven optimal, and savings over greedy:\n");
+    let mut text = format!(
+        "{}\nbaseline: greedy\n\n{}\nproven optimal, and savings over greedy:\n",
+        store.source,
+        format_table(&all)
+    );
     for row in rows {
-        let more = row.discount_minor[0] - row.discount_minor[1];
+        let more = row.discount_minor - row.greedy_discount_minor;
         text.push_str(&format!(
             "{:<58} {:>4} of {:<4} {:>8} more off than greedy\n",
             row.figure.name,
@@ -328,7 +328,7 @@ fn report(store: &Dataset, rows: &[Row], others: &[Measurement]) -> Report {
     let row_json = |row: &Row| -> Value {
         json!({
             "measurement": row.figure, "proven": row.proven,
-            "discount_minor": row.discount_minor[0], "greedy_discount_minor": row.discount_minor[1],
+            "discount_minor": row.discount_minor, "greedy_discount_minor": row.greedy_discount_minor,
         })
     };
     let rows: Vec<Value> = rows.iter().map(row_json).collect();

@@ -7,13 +7,10 @@ use api::{CommandRequest, LaneProblem};
 use clap::Args;
 use futures::future::try_join_all;
 use harness::Lane;
-use harness::commands::CASH;
+use harness::commands::{CASH, scan, sell_item, tender, tender_cash};
 use lane_http::LaneClient;
 use ledger::{Grant, Wallet};
-use model::{
-    CartEvent, Command, Event, ItemCommand, LimitedResource, PaymentMethod, Refusal, Reservation,
-    SaleEvent, TenderCommand,
-};
+use model::{CartEvent, Command, Event, LimitedResource, PaymentMethod, Refusal, Reservation};
 use node::Report;
 use sale::Reservations;
 use workload::measurements::Measurement;
@@ -21,10 +18,8 @@ use workload::measurements::Measurement;
 use super::promotions::compile_book;
 use super::sale::{BenchRegister, InMemoryCatalog};
 use super::store::{
-    execute, print_stage, report, sample_codes, scan_command, sign_in, start_store,
-    wait_for_status, wait_until_connected,
+    SAMPLE_CODES, execute, print_stage, report, scan_command, sign_in, start_store, time_command,
 };
-use crate::store::time_command;
 
 const OFFER: &str = "doorbuster";
 /// The sample store's 25.00 gift card.
@@ -56,13 +51,13 @@ pub async fn run(args: &BenchReservationsArgs) -> Result<Report> {
     let mut measurements = vec![measure_local_spends(args.spends)?];
     measurements.extend(measure_limited_scans(args.spends)?);
     print_stage("grants by round trip, in a store of three lanes");
-    let mut store = start_store(None, None).await?;
+    let mut store = start_store().await?;
     let mut follower = &store.lanes[1].client;
     if follower.status().await?.is_leader {
         follower = &store.lanes[2].client;
     }
     measurements.extend(grants(follower, args.grants).await?);
-    wait_until_connected(&store.lanes).await?;
+    store.wait_connected().await;
     for number in store.lanes.len() + 1..=args.lanes as usize {
         print_stage(&format!("lane {number} joins"));
         store.join_lane(number).await;
@@ -135,7 +130,7 @@ fn measure_limited_scans(spends: u32) -> Result<[Measurement; 3]> {
     let shelf = InMemoryCatalog::new(&[], 1);
     let item = shelf.items.keys().next().context("the shelf has an item")?;
     let book = compile_book(&offer(&item.0, spends))?;
-    let scan = scan_command(&[shelf.barcode_for(item)?], 0);
+    let scan = scan(&shelf.barcode_for(item)?);
     let start = BenchRegister::open(&shelf, &book)?;
     let (mut wallet, _) = full_wallet(spends);
     let mut sole = Vec::new();
@@ -207,48 +202,28 @@ async fn read_counter(client: &LaneClient, name: &str) -> Result<u64> {
 
 /// Alternates between paying one cent in cash and one cent by gift card.
 async fn grants(client: &LaneClient, count: u32) -> Result<[Measurement; 3]> {
-    let items = sample_codes();
     let cent = || Some("0.01".to_owned());
-    let cent_in_cash = Command::Tender(TenderCommand::TenderCash {
-        amount: cent(),
-        expect: None,
-    });
     let mut cash = Vec::new();
     let mut cards = Vec::new();
     let before = read_counter(client, "round_trips").await?;
     let mut waits = Vec::new();
     for n in 0..count {
         let number = format!("BENCH-{n}");
-        let code = GIFT_CARD.to_owned();
-        let serial = Some(number.clone());
-        let card = Command::Item(ItemCommand::Sell {
-            code,
-            serial,
-            quantity: None,
-            price: None,
-            chosen: Vec::new(),
-            lot: None,
-        });
-        for command in [card, CASH, scan_command(&items, n), cent_in_cash.clone()] {
+        let card = sell_item(GIFT_CARD.to_owned(), Some(number.clone()));
+        for command in [card, CASH, scan_command(n), tender_cash(cent())] {
             execute(client, command).await?;
         }
         let seq = client.status().await?.journal_seq;
         client.wait_until_committed(seq).await?;
-        let with = PaymentMethod::GiftCard { number };
-        let amount = cent();
         let waited_us = read_counter(client, "waited_us").await?;
-        let gift_card = Command::Tender(TenderCommand::Tender {
-            with,
-            amount,
-            expect: None,
-        });
+        let gift_card = tender(PaymentMethod::GiftCard { number }, cent());
         cards.push(timed(client, gift_card).await?);
         waits.push(Duration::from_micros(
             read_counter(client, "waited_us").await? - waited_us,
         ));
         let seq = client.status().await?.journal_seq;
         client.wait_until_committed(seq).await?;
-        cash.push(timed(client, cent_in_cash.clone()).await?);
+        cash.push(timed(client, tender_cash(cent())).await?);
         execute(client, CASH).await?;
     }
     ensure!(
@@ -264,11 +239,17 @@ async fn grants(client: &LaneClient, count: u32) -> Result<[Measurement; 3]> {
 }
 
 async fn measure_rush(lanes: &[Lane], args: &BenchReservationsArgs) -> Result<[Measurement; 4]> {
-    let items = sample_codes();
     let limit = args.sales * args.lanes;
-    start_offer(lanes, offer(&items[0], limit)).await?;
+    lanes[0]
+        .import("promotions", &offer(&SAMPLE_CODES[0], limit))
+        .await;
+    for lane in lanes {
+        lane.wait_caught_up_with(&lanes[0]).await;
+        lane.wait_connected().await;
+        sign_in(&lane.client).await?;
+    }
+
     let began = tokio::time::Instant::now();
-    let items = &items;
     let selling = (0..)
         .zip(lanes)
         .map(|(index, Lane { client, .. })| async move {
@@ -280,9 +261,9 @@ async fn measure_rush(lanes: &[Lane], args: &BenchReservationsArgs) -> Result<[M
                     began + Duration::from_secs(1) * (sale * args.lanes + index) / args.rate,
                 )
                 .await;
-                scans.push(time_command(client, scan_command(items, 0)).await?);
+                scans.push(time_command(client, scan_command(0)).await?);
                 for event in execute(client, CASH).await?.events {
-                    if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
+                    if let Some(receipt) = event.receipt() {
                         let promotions = receipt.totals.promotions.iter();
                         redeemed += promotions.map(|part| part.times).sum::<u32>();
                     }
@@ -313,18 +294,4 @@ async fn measure_rush(lanes: &[Lane], args: &BenchReservationsArgs) -> Result<[M
         percent("round trips per 100 sales", trips as f64),
         percent("sales that got the offer", redeemed.into()),
     ])
-}
-
-/// Imports a promotion file, waits until every lane has it, and signs in at each of them.
-async fn start_offer(lanes: &[Lane], file: String) -> Result<()> {
-    lanes[0].import("promotions", &file).await;
-    let applied = lanes[0].client.status().await?.applied_index;
-    for lane in lanes {
-        wait_for_status(&lane.client, |status| {
-            status.mode == api::Mode::Connected && status.applied_index >= applied
-        })
-        .await?;
-        sign_in(&lane.client).await?;
-    }
-    Ok(())
 }

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use ::workload::measurements::Measurement;
-use anyhow::{Context as _, Result, anyhow};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use catalog::{
     BookVersion, Department, DepartmentId, Employee, EmployeeId, Gtin, Item, ItemCode, ItemId,
     Reference, Role, Settings, TaxCategory, TaxId,
@@ -29,8 +29,7 @@ use sale::{Context, NoOtherLanes, Reservations, decide_without_fetching, evolve,
 use serde_json::json;
 
 use super::promotions::{compile_book, store};
-use super::store::{print_stage, void_command};
-use crate::store::report_with;
+use super::store::{print_stage, quantity_command, report_with, void_command};
 
 /// The line numbers at which a scan is measured. The last number is also the length of a sale.
 const LINES: [usize; 3] = [1, 50, 160];
@@ -44,7 +43,8 @@ const TAX: &str = "standard";
 const CODES_FROM: u64 = 400_000_000_000;
 
 /// In-memory reference data: the items and the cashier.
-pub(super) struct InMemoryCatalog {
+#[derive(Default)]
+pub struct InMemoryCatalog {
     pub items: BTreeMap<ItemId, Item>,
     codes: BTreeMap<String, ItemId>,
     settings: Arc<Settings>,
@@ -59,17 +59,12 @@ impl InMemoryCatalog {
             brand: String::new(),
             price_minor: 100 + (n % 900) as i64,
         });
-        let mut inventory = InMemoryCatalog {
-            items: BTreeMap::new(),
-            codes: BTreeMap::new(),
-            settings: Arc::default(),
-        };
+        let mut inventory = InMemoryCatalog::default();
         for (product, n) in products.iter().cloned().chain(more).zip(CODES_FROM..) {
             let item = item(&product, n);
-            let keys = item.codes.iter().map(ItemCode::key);
-            inventory
-                .codes
-                .extend(keys.map(|key| (key, item.id.clone())));
+            for code in &item.codes {
+                inventory.codes.insert(code.key(), item.id.clone());
+            }
             inventory.items.insert(item.id.clone(), item);
         }
         inventory
@@ -87,7 +82,7 @@ impl InMemoryCatalog {
     }
 }
 
-pub(super) fn item(product: &Product, body: u64) -> Item {
+pub fn item(product: &Product, body: u64) -> Item {
     let code = Gtin(body * 10 + u64::from(Gtin::check_digit(body)));
     Item {
         id: ItemId(product.id.clone()),
@@ -150,7 +145,7 @@ impl Reference for InMemoryCatalog {
 
 /// A register that runs without a lane.
 #[derive(Clone)]
-pub(super) struct BenchRegister<'a> {
+pub struct BenchRegister<'a> {
     inventory: &'a InMemoryCatalog,
     book: &'a CompiledBook,
     register: Register,
@@ -185,12 +180,11 @@ impl<'a> BenchRegister<'a> {
 
     /// Sells a basket for cash, and returns the events.
     pub fn sell(&mut self, basket: &Basket) -> Result<Vec<Event>> {
-        let inventory = self.inventory;
-        let scans = basket.lines.iter().map(|line| scan(inventory, line));
         let mut events = Vec::new();
-        for command in scans.chain([Ok(CASH)]) {
-            events.extend(self.submit(&command?)?);
+        for line in &basket.lines {
+            events.extend(self.submit(&scan(self.inventory, line)?)?);
         }
+        events.extend(self.submit(&CASH)?);
         Ok(events)
     }
 
@@ -204,27 +198,25 @@ impl<'a> BenchRegister<'a> {
         reservations: Reservations<'_>,
     ) -> Result<Vec<Event>> {
         let context = Context {
-            reference: self.inventory,
-            book: self.book,
-            latest_book: self.book,
-            in_training: false,
-            now: self.now,
-            store: self.store,
-            lane: self.lane(),
-            lane_number: self.lane_number.into(),
             lane_name: "Lane 1",
-            queries: &NoOtherLanes,
-            lookups: None,
             reservations,
-            terminal: None,
             keyed_hash: &|_| u64::from_be_bytes(std::array::from_fn(|index| self.store.0[index])),
             pin_matches: &|_, _| true,
+            ..Context::new(
+                self.inventory,
+                &NoOtherLanes,
+                self.book,
+                self.now,
+                self.store,
+                self.lane(),
+                self.lane_number.into(),
+            )
         };
-        let events: Vec<Event> = decide_without_fetching(&self.register, command, &context)
+        let events = decide_without_fetching(&self.register, command, &context)
             .map_err(|refusal| anyhow!("{} was refused: {refusal}", command.name()))?;
-        events
-            .iter()
-            .for_each(|event| evolve(&mut self.register, event));
+        for event in &events {
+            evolve(&mut self.register, event);
+        }
         Ok(events)
     }
 
@@ -261,21 +253,19 @@ pub fn run(args: &BenchSaleArgs) -> Result<Report> {
     let empty = compile_book("schema = 1\n")?;
     let last = LINES[LINES.len() - 1];
     let baskets = store.baskets_of_size(last, args.sales);
-    if baskets.is_empty() {
-        return Err(anyhow!("there are too few baskets for one of {last} lines"));
-    }
+    ensure!(
+        !baskets.is_empty(),
+        "there are too few baskets for one of {last} lines"
+    );
     print_stage(&format!("{} sales of {last} lines", baskets.len()));
     let bare = scans(&inventory, &empty, &baskets)?;
-    let mut measurements: Vec<Measurement> = scans(&inventory, &full, &baskets)?
-        .iter()
-        .zip(&bare)
-        .zip(LINES)
-        .map(|((samples, bare), line)| {
-            let baseline = Measurement::from_durations("without promotions", bare).p50;
-            let label = format!("scan → priced basket, line {line}");
-            Measurement::from_durations(label, samples).against(baseline)
-        })
-        .collect();
+    let priced = scans(&inventory, &full, &baskets)?;
+    let mut measurements = Vec::new();
+    for (samples, bare, line) in itertools::izip!(&priced, &bare, LINES) {
+        let baseline = Measurement::from_durations("without promotions", bare).p50;
+        let label = format!("scan → priced basket, line {line}");
+        measurements.push(Measurement::from_durations(label, samples).against(baseline));
+    }
     print_stage("commands per second");
     for (label, end) in [
         (
@@ -343,11 +333,7 @@ fn script(inventory: &InMemoryCatalog, baskets: &[Basket], end: Command) -> Resu
         for line in lines {
             script.push(scan(inventory, line)?);
         }
-        script.push(Command::Line(LineCommand::SetQuantity {
-            line: 1,
-            quantity: "3".to_owned(),
-            reason: None,
-        }));
+        script.push(quantity_command(3));
         if lines.len() > 1 {
             script.push(Command::Line(LineCommand::VoidLine { line: 2 }));
         }

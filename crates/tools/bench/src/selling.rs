@@ -6,9 +6,9 @@ use std::io::Write;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow, ensure};
 use api::{CommandOutput, CommandRequest};
-use harness::Lane;
+use harness::Store;
 use harness::commands::CASH;
 use lane_http::LaneClient;
 use model::Command;
@@ -16,8 +16,8 @@ use node::{LaneOptions, start_lane};
 use workload::measurements::Measurement;
 
 use super::store::{
-    CART_LINES, SETTLE_LIMIT, execute, print_stage, scan_command, start_process, void_command,
-    wait_for_dir,
+    CART_LINES, SETTLE_LIMIT, execute, print_stage, restart_lane, scan_command, sign_in, time,
+    void_command,
 };
 
 /// The approximate size of a scan's journal entry, in bytes.
@@ -28,14 +28,15 @@ const SCAN_EVERY: Duration = Duration::from_millis(20);
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The transport over which commands reach the lane.
-pub(super) enum Transport {
+#[derive(Clone, Copy)]
+pub enum Transport<'a> {
     /// Direct calls to a lane in this process.
-    InProcess(lane::Lane),
-    Http(LaneClient),
+    InProcess(&'a lane::Lane),
+    Http(&'a LaneClient),
 }
 
-impl Transport {
-    async fn execute(&self, command: Command) -> Result<CommandOutput> {
+impl Transport<'_> {
+    pub async fn execute(self, command: Command) -> Result<CommandOutput> {
         let lane = match self {
             Transport::InProcess(lane) => lane,
             Transport::Http(client) => return execute(client, command).await,
@@ -44,27 +45,32 @@ impl Transport {
         response.map_err(|problem| anyhow!("a command failed: {problem:?}"))
     }
 
-    /// Waits until the store has applied the lane's journal up to `seq`.
-    async fn wait_committed(&self, seq: u64) -> Result<()> {
+    /// Measures how long a receipt takes to be committed. The clock starts when the lane responds to the tender,
+    /// at which point the receipt is durable locally.
+    pub async fn time_receipt(self, scans: std::ops::Range<u32>) -> Result<Duration> {
+        for n in scans {
+            self.execute(scan_command(n)).await?;
+        }
+        let seq = self.execute(CASH).await?.seq;
+
+        let started = Instant::now();
         let applied = match self {
             Transport::InProcess(lane) => lane.wait_until_committed(seq, COMMIT_TIMEOUT).await?,
             Transport::Http(client) => client.wait_until_committed(seq).await?,
         };
-        if applied >= seq {
-            Ok(())
-        } else {
-            bail!("a receipt was not committed within {COMMIT_TIMEOUT:?}")
-        }
+        ensure!(
+            applied >= seq,
+            "a receipt was not committed within {COMMIT_TIMEOUT:?}"
+        );
+        Ok(started.elapsed())
     }
 }
 
-/// Measures scans and receipts on a lane that runs in this process.
-pub(super) async fn measure_in_process(
-    dir: &Path,
-    lane: &mut Lane,
-    items: &[String],
-    scans: u32,
-) -> Result<Vec<Measurement>> {
+/// Measures scans and receipts while the first lane runs in this process, and then scans over HTTP, both back to
+/// back and at a fixed pace.
+pub async fn measure_selling(store: &mut Store, scans: u32) -> Result<Vec<Measurement>> {
+    let dir = store.dir.path();
+    let lane = &mut store.lanes[0];
     lane.process.kill();
     let inside = start_lane(&lane.dir, &LaneOptions::default()).await?;
     let mut view = inside.lane.view();
@@ -74,41 +80,28 @@ pub(super) async fn measure_in_process(
     tokio::time::timeout(SETTLE_LIMIT, connected)
         .await
         .context("the lanes did not find each other")??;
-    let transport = Transport::InProcess(inside.lane.clone());
-    let measured = async {
-        let mut measurements =
-            measure_scans(dir, &transport, "in process", items, scans, Duration::ZERO).await?;
-        let raw_p50 = measurements[0].p50;
 
-        let label = "receipt → committed by quorum, in process";
-        print_stage(label);
-        let mut times = Vec::new();
-        for n in 0..scans / 10 {
-            times.push(time_receipt(&transport, items, n..n + 1).await?);
-        }
-        measurements.push(Measurement::from_durations(label, &times).against(raw_p50));
-        anyhow::Ok(measurements)
-    };
-    let measured = measured.await;
-    // Drop the lane handle, because it keeps the data directory locked.
-    drop(transport);
+    let transport = Transport::InProcess(&inside.lane);
+    let mut measurements =
+        measure_scans(dir, transport, "in process", scans, Duration::ZERO).await?;
+    let raw_p50 = measurements[0].p50;
+
+    let label = "receipt → committed by quorum, in process";
+    print_stage(label);
+    let mut times = Vec::new();
+    for n in 0..scans / 10 {
+        times.push(transport.time_receipt(n..n + 1).await?);
+    }
+    measurements.push(Measurement::from_durations(label, &times).against(raw_p50));
+
     inside.close().await;
-    wait_for_dir(&lane.dir).await?;
-    *lane = start_process(&lane.dir.clone()).await?;
-    measured
-}
+    restart_lane(lane).await?;
+    // The lane that ran in this process was shut down, which locked the register.
+    sign_in(&lane.client).await?;
 
-/// Measures scans over HTTP, both back to back and at a fixed pace.
-pub(super) async fn measure_over_http(
-    dir: &Path,
-    lanes: &[Lane],
-    items: &[String],
-    scans: u32,
-) -> Result<Vec<Measurement>> {
-    let mut measurements = Vec::new();
-    let transport = Transport::Http(lanes[0].client.clone());
+    let transport = Transport::Http(&lane.client);
     for (pace, setup) in [(Duration::ZERO, "HTTP"), (SCAN_EVERY, "HTTP, every 20 ms")] {
-        measurements.extend(measure_scans(dir, &transport, setup, items, scans, pace).await?);
+        measurements.extend(measure_scans(dir, transport, setup, scans, pace).await?);
     }
     Ok(measurements)
 }
@@ -116,13 +109,13 @@ pub(super) async fn measure_over_http(
 /// Measures scan latency. As a baseline, raw disk appends of the same size are timed between the scans.
 async fn measure_scans(
     dir: &Path,
-    transport: &Transport,
+    transport: Transport<'_>,
     setup: &str,
-    items: &[String],
     count: u32,
     pace: Duration,
 ) -> Result<Vec<Measurement>> {
-    print_stage(&format!("scan → durable → answered, {setup}"));
+    let label = format!("scan → durable → answered, {setup}");
+    print_stage(&label);
 
     let path = dir.join("raw");
     let mut file = File::create(&path)?;
@@ -135,39 +128,14 @@ async fn measure_scans(
         file.sync_data()?;
         raw.push(started.elapsed());
         tokio::time::sleep(pace / 2).await;
-        let started = Instant::now();
-        transport.execute(scan_command(items, n)).await?;
-        scans.push(started.elapsed());
-        if n % CART_LINES == CART_LINES - 1 {
+        scans.push(time(transport.execute(scan_command(n))).await?);
+        if n % CART_LINES == CART_LINES - 1 || n + 1 == count {
             transport.execute(void_command()).await?;
         }
-    }
-    if !count.is_multiple_of(CART_LINES) {
-        transport.execute(void_command()).await?;
     }
     std::fs::remove_file(path)?;
 
     let raw = Measurement::from_durations(format!("raw append + fsync, {setup}"), &raw);
-    let label = format!("scan → durable → answered, {setup}");
-    let p50 = raw.p50;
-    Ok(vec![
-        raw,
-        Measurement::from_durations(label, &scans).against(p50),
-    ])
-}
-
-/// Measures how long a receipt takes to be committed. The clock starts when the lane responds to the tender,
-/// at which point the receipt is durable locally.
-pub(super) async fn time_receipt(
-    transport: &Transport,
-    items: &[String],
-    scans: std::ops::Range<u32>,
-) -> Result<Duration> {
-    for n in scans {
-        transport.execute(scan_command(items, n)).await?;
-    }
-    let paid = transport.execute(CASH).await?;
-    let started = Instant::now();
-    transport.wait_committed(paid.seq).await?;
-    Ok(started.elapsed())
+    let scans = Measurement::from_durations(label, &scans).against(raw.p50);
+    Ok(vec![raw, scans])
 }

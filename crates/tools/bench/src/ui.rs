@@ -5,7 +5,7 @@
 //! from `xvfb-run`. Item search is measured on the same name index that a lane uses.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
 use ::workload::measurements::Measurement;
@@ -21,15 +21,15 @@ use node::{
 use promotions::workload;
 use serde_json::json;
 use tokio::runtime::Handle;
-use ui::{Context, Event, Key, Modifiers};
+use ui::{Context, Event};
 
 use super::promotions::store;
 use super::sale::InMemoryCatalog;
+use super::selling::Transport;
 use super::store::{
-    ProcessBenchArgs, SETTLE_LIMIT, measure_first_frames, print_stage, start_process, void_command,
-    wait_for_dir, window_restart_times,
+    ProcessBenchArgs, SETTLE_LIMIT, measure_first_frames, print_stage, report_with, resident_mb,
+    start_process, void_command, wait_for_dir, window_restart_times,
 };
-use crate::store::{report_with, resident_mb};
 
 /// The number of lines in each measured range. Key presses are measured at the start, in the middle and at
 /// the end of a sale.
@@ -115,14 +115,14 @@ pub fn run(args: &BenchUiArgs) -> Result<Report> {
     ));
     let codes = runtime.block_on(populate_store(&running.lane, args))?;
     print_stage("keys");
-    let times = Times::default();
+    let (times, measured) = mpsc::channel();
     let mut typist = Typist {
         handle: runtime.handle().clone(),
         lane: running.lane.clone(),
         codes,
         sales: args.sales,
         typed_at: None,
-        times: times.clone(),
+        times,
     };
     let types = move |context: &Context, lines| typist.next_input(context, lines);
     let lane = LaneArgs {
@@ -137,7 +137,7 @@ pub fn run(args: &BenchUiArgs) -> Result<Report> {
     show_window(&runtime, &window, types)?;
     runtime.block_on(server.close());
     measurements.extend(key_measurements(
-        &times.lock().unwrap_or_else(PoisonError::into_inner),
+        &Vec::from_iter(measured.try_iter()),
         args.lines,
     ));
     runtime.block_on(wait_for_dir(&dir))?;
@@ -160,8 +160,8 @@ async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> Result<Vec<String>> 
     };
     let tax = inventory.tax(&"standard".into()).context("no tax")?;
     let promotions = workload::sparse_book(&products, args.promotions);
-    let others = [Record::Tax(tax), Record::Employee(employee)];
-    import_records(lane, others.into()).await?;
+    let import = |records: Vec<Record>| lane.edit(ledger::Edit::new("bench", records));
+    import(vec![Record::Tax(tax), Record::Employee(employee)]).await?;
     let items: Vec<Record> = inventory
         .items
         .values()
@@ -169,10 +169,12 @@ async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> Result<Vec<String>> 
         .map(Record::Item)
         .collect();
     for records in items.chunks(RECORDS_PER_CHANGE) {
-        import_records(lane, records.to_vec()).await?;
+        import(records.to_vec()).await?;
     }
-    import_records(lane, vec![Record::Promotions(promotions)]).await?;
-    command(lane, sign_in(CASHIER, PIN)).await?;
+    import(vec![Record::Promotions(promotions)]).await?;
+    Transport::InProcess(lane)
+        .execute(sign_in(CASHIER, PIN))
+        .await?;
     products
         .iter()
         .cycle()
@@ -181,22 +183,6 @@ async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> Result<Vec<String>> 
         .collect()
 }
 
-async fn import_records(lane: &Lane, records: Vec<Record>) -> Result<()> {
-    lane.edit(ledger::Edit::new("bench", records)).await?;
-    Ok(())
-}
-
-async fn command(lane: &Lane, command: Command) -> Result<()> {
-    let request = api::CommandRequest { id: None, command };
-    let response = lane.execute(request).await;
-    response
-        .map(drop)
-        .map_err(|problem| anyhow::anyhow!("{}", problem.message()))
-}
-
-/// For each key press, the number of the line that it added and the time until that line was on the screen.
-type Times = Arc<Mutex<Vec<(usize, Duration)>>>;
-
 /// Types item codes one at a time, each as soon as the previous item is on the screen.
 struct Typist {
     handle: Handle,
@@ -204,15 +190,15 @@ struct Typist {
     codes: Vec<String>,
     sales: usize,
     typed_at: Option<Instant>,
-    times: Times,
+    /// For each key press, the number of the line that it added and the time until that line was on the screen.
+    times: mpsc::Sender<(usize, Duration)>,
 }
 
 impl Typist {
     /// Returns the input to send after a frame with `lines` lines has been shown.
     fn next_input(&mut self, context: &Context, lines: usize) -> Option<Vec<Event>> {
         if let Some(typed_at) = self.typed_at.take() {
-            let mut times = self.times.lock().unwrap_or_else(PoisonError::into_inner);
-            times.push((lines, typed_at.elapsed()));
+            let _ = self.times.send((lines, typed_at.elapsed()));
         }
         match lines {
             0 if self.sales == 0 => {
@@ -227,18 +213,7 @@ impl Typist {
             _ if lines == self.codes.len() => self.command(void_command()),
             _ => {
                 self.typed_at = Some(Instant::now());
-                let [pressed, released] = [true, false].map(|pressed| Event::Key {
-                    key: Key::Enter,
-                    physical_key: None,
-                    pressed,
-                    repeat: false,
-                    modifiers: Modifiers::NONE,
-                });
-                return Some(vec![
-                    Event::Text(self.codes[lines].clone()),
-                    pressed,
-                    released,
-                ]);
+                return Some(ui::headless::scan_events(self.codes[lines].clone()));
             }
         }
         Some(Vec::new())
@@ -247,15 +222,15 @@ impl Typist {
     fn command(&self, command: Command) {
         let lane = self.lane.clone();
         self.handle.spawn(async move {
-            if let Err(error) = self::command(&lane, command).await {
+            if let Err(error) = Transport::InProcess(&lane).execute(command).await {
                 tracing::error!(%error, "a command of the bench failed");
             }
         });
     }
 }
 
-fn key_measurements(times: &[(usize, Duration)], sale_lines: usize) -> Vec<Measurement> {
-    let measurements = [MEASURED_EACH, sale_lines / 2, sale_lines].map(|last| {
+fn key_measurements(times: &[(usize, Duration)], sale_lines: usize) -> [Measurement; 3] {
+    [MEASURED_EACH, sale_lines / 2, sale_lines].map(|last| {
         let first = last + 1 - MEASURED_EACH;
         let lines = first..=last;
         let times: Vec<Duration> = times
@@ -267,8 +242,7 @@ fn key_measurements(times: &[(usize, Duration)], sale_lines: usize) -> Vec<Measu
             format!("key → its line on the screen, lines {first} to {last}"),
             &times,
         )
-    });
-    measurements.into()
+    })
 }
 
 /// Measures the time from process start to the first frame, the memory use at that point, and the idle CPU
@@ -283,19 +257,19 @@ async fn measure_startup(dir: &Path, args: &ProcessBenchArgs) -> Result<Vec<Meas
     let of_window = || {
         window
             .and_then(platform::process::cpu_time)
-            .ok_or_else(|| anyhow::anyhow!("the window's process is gone"))
+            .context("the window's process is gone")
     };
     let window_before = of_window()?;
     let before = lane.process.cpu_time().unwrap_or_default();
     tokio::time::sleep(args.idle_time()).await;
     let used = lane.process.cpu_time().unwrap_or_default() - before;
-    let used = 100.0 * used.as_secs_f64() / args.idle_time().as_secs_f64();
+    let used = 100.0 * used.div_duration_f64(args.idle_time());
     let window_used = 100.0 * (of_window()? - window_before).div_duration_f64(args.idle_time());
     let returns = window_restart_times(&lane.process, args.starts).await?;
     lane.process.close(SETTLE_LIMIT).await;
     Ok(vec![
         Measurement::from_durations("window killed → back on the screen", &returns),
-        Measurement::from_durations("start → first frame on the screen", &frames),
+        frames,
         Measurement::from_samples("resident memory with the window", "MB", memory),
         Measurement::single("idle CPU use, with the window", "% core", used),
         Measurement::single("of that, by the window", "% core", window_used),

@@ -1,6 +1,5 @@
 //! The live status board and its 80-column layout. Rendering is pure: it turns a state into lines of text.
 
-use std::fmt::Write;
 use std::time::Duration;
 
 use api::Mode;
@@ -9,7 +8,6 @@ use money::Money;
 pub const WIDTH_COLUMNS: usize = 80;
 
 /// A lane's state as shown on the board.
-#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LaneState {
     Up(Mode),
     /// The process is running, but its API is not responding yet.
@@ -20,7 +18,6 @@ pub enum LaneState {
     GivenUp,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LaneRow {
     pub name: String,
     pub pid: Option<u32>,
@@ -35,7 +32,6 @@ pub struct LaneRow {
     pub sales_per_minute: u64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HqRow {
     pub pid: Option<u32>,
     pub up: bool,
@@ -49,7 +45,6 @@ pub struct HqRow {
 }
 
 /// Everything that the board shows.
-#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Board {
     pub store: String,
     pub elapsed: Duration,
@@ -65,15 +60,8 @@ pub struct Board {
     pub notes: Vec<(u64, String)>,
 }
 
-/// Whether to use ANSI colors.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BoardColors {
-    Plain,
-    Ansi,
-}
-
 /// Renders the full board. Each line is at most [`WIDTH_COLUMNS`] columns wide.
-pub fn render(board: &Board, colors: BoardColors) -> Vec<String> {
+pub fn render(board: &Board, use_color: bool) -> Vec<String> {
     let mut lines = vec![
         justify(&board.store, &format_elapsed(board.elapsed.as_secs())),
         "─".repeat(WIDTH_COLUMNS),
@@ -82,8 +70,8 @@ pub fn render(board: &Board, colors: BoardColors) -> Vec<String> {
             "", "pid", "state", "applied", "pending", "receipts", "per min"
         ),
     ];
-    lines.extend(board.lanes.iter().map(|lane| lane_line(lane, colors)));
-    lines.push(hq_line(&board.hq, colors));
+    lines.extend(board.lanes.iter().map(|lane| lane_line(lane, use_color)));
+    lines.push(hq_line(&board.hq, use_color));
     let cards = board.offline_cards.map(|total| {
         format!(
             " {} in offline card payments to settle ",
@@ -99,15 +87,16 @@ pub fn render(board: &Board, colors: BoardColors) -> Vec<String> {
         format_thousands(pace)
     );
     if let Some(work) = &board.work {
-        let _ = write!(sum, "; {work}");
+        sum += &format!("; {work}");
     }
     lines.push(justify(&sum, "* leader, Ctrl-C stops"));
     lines.extend(board.keys.iter().map(|keys| truncate(keys, WIDTH_COLUMNS)));
-    let notes = board.notes.iter();
-    lines
-        .extend(notes.map(|(at, text)| {
-            truncate(&format!("{}  {text}", format_elapsed(*at)), WIDTH_COLUMNS)
-        }));
+    for (at, text) in &board.notes {
+        lines.push(truncate(
+            &format!("{}  {text}", format_elapsed(*at)),
+            WIDTH_COLUMNS,
+        ));
+    }
     lines
 }
 
@@ -116,15 +105,14 @@ pub fn render_status_line(board: &Board) -> String {
     let mut text = format_elapsed(board.elapsed.as_secs());
     for lane in &board.lanes {
         let mark = if lane.leader { "*" } else { "" };
-        let _ = write!(
-            text,
+        text += &format!(
             " | {}{mark} {}, {} receipts",
             lane.name,
             state_text(&lane.state),
             lane.receipts
         );
         if lane.unreplicated > 0 {
-            let _ = write!(text, ", {} pending", lane.unreplicated);
+            text += &format!(", {} pending", lane.unreplicated);
         }
     }
     let hq = match (board.hq.up, board.hq.lag) {
@@ -135,29 +123,26 @@ pub fn render_status_line(board: &Board) -> String {
         (true, Some(lag)) => format!("{lag} behind"),
     };
     let pace: u64 = board.lanes.iter().map(|lane| lane.sales_per_minute).sum();
-    let _ = write!(text, " | HQ {hq} | {pace} sales/min");
+    text += &format!(" | HQ {hq} | {pace} sales/min");
     if let Some(total) = board.offline_cards {
-        let _ = write!(text, " | {} in offline cards", format_money(total));
+        text += &format!(" | {} in offline cards", format_money(total));
     }
     if let Some(work) = &board.work {
-        let _ = write!(text, " | {work}");
+        text += &format!(" | {work}");
     }
     text
 }
 
-fn lane_line(lane: &LaneRow, colors: BoardColors) -> String {
+fn lane_line(lane: &LaneRow, use_color: bool) -> String {
     let mark = if lane.leader { " *" } else { "" };
     let works = lane.robot && matches!(lane.state, LaneState::Up(_));
     let robot = if works { " robot" } else { "" };
-    let state = format!(
-        "{:<22}",
-        truncate(&format!("{}{mark}{robot}", state_text(&lane.state)), 22)
-    );
+    let state = truncate(&format!("{}{mark}{robot}", state_text(&lane.state)), 22);
     format!(
         "{:<10} {:>7}  {} {:>10} {:>8} {:>8} {:>7}",
         truncate(&lane.name, 10),
         lane.pid.map_or("–".to_owned(), |pid| pid.to_string()),
-        colorize(&state, lane_color(&lane.state), colors),
+        state_cell(&state, lane_color(&lane.state), use_color),
         lane.applied.map_or("–".to_owned(), format_thousands),
         format_thousands(lane.unreplicated),
         format_thousands(lane.receipts),
@@ -165,7 +150,7 @@ fn lane_line(lane: &LaneRow, colors: BoardColors) -> String {
     )
 }
 
-fn hq_line(hq: &HqRow, colors: BoardColors) -> String {
+fn hq_line(hq: &HqRow, use_color: bool) -> String {
     let (state, color) = match (hq.up, hq.lag) {
         (false, None) => ("down".to_owned(), RED),
         (false, Some(lag)) => (format!("down, {} behind", format_thousands(lag)), RED),
@@ -177,12 +162,11 @@ fn hq_line(hq: &HqRow, colors: BoardColors) -> String {
         (true, Some(0)) => ("up to date".to_owned(), GREEN),
         (true, Some(lag)) => (format!("{} entries behind", format_thousands(lag)), YELLOW),
     };
-    let state = format!("{state:<22}");
     format!(
         "{:<10} {:>7}  {} {:>19} {:>8}",
         "HQ",
         hq.pid.map_or("–".to_owned(), |pid| pid.to_string()),
-        colorize(&state, color, colors),
+        state_cell(&state, color, use_color),
         truncate(hq.gross.as_deref().unwrap_or_default(), 19),
         format_thousands(hq.receipts),
     )
@@ -214,10 +198,11 @@ fn lane_color(state: &LaneState) -> u8 {
     }
 }
 
-fn colorize(text: &str, color: u8, colors: BoardColors) -> String {
-    match colors {
-        BoardColors::Plain => text.to_owned(),
-        BoardColors::Ansi => format!("\x1b[{color}m{text}\x1b[0m"),
+fn state_cell(text: &str, color: u8, use_color: bool) -> String {
+    if use_color {
+        format!("\x1b[{color}m{text:<22}\x1b[0m")
+    } else {
+        format!("{text:<22}")
     }
 }
 
@@ -252,13 +237,9 @@ pub fn format_elapsed(seconds: u64) -> String {
 
 /// Formats a number with thousands separators.
 pub fn format_thousands(number: u64) -> String {
-    let digits = number.to_string();
-    let mut text = String::with_capacity(digits.len() + digits.len() / 3);
-    for (place, digit) in digits.char_indices() {
-        if place > 0 && (digits.len() - place).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
+    let mut text = number.to_string();
+    for place in (1..text.len().saturating_sub(2)).rev().step_by(3) {
+        text.insert(place, ',');
     }
     text
 }
@@ -273,10 +254,7 @@ pub fn format_money(amount: Money) -> String {
 
 /// Adds thousands separators to a decimal amount.
 pub fn format_amount(amount: &str) -> String {
-    let (whole, rest) = match amount.find('.') {
-        Some(point) => amount.split_at(point),
-        None => (amount, ""),
-    };
+    let (whole, rest) = amount.split_at(amount.find('.').unwrap_or(amount.len()));
     match whole.parse() {
         Ok(whole) => format!("{}{rest}", format_thousands(whole)),
         // Negative amounts are rare enough to leave without separators.
@@ -371,7 +349,7 @@ HQ           40999  1,500 entries behind         98,765.43 USD    3,066
 [w] cut internet
 0:59  Lane 3 was killed (signal 9); restarting in 10 s.
 1:02:00  xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx…";
-        assert_eq!(render(&board(), BoardColors::Plain).join("\n"), expected);
+        assert_eq!(render(&board(), false).join("\n"), expected);
     }
 
     #[test]
@@ -380,7 +358,7 @@ HQ           40999  1,500 entries behind         98,765.43 USD    3,066
             let mut board = board();
             board.hq.up = up;
             board.hq.lag = lag;
-            let lines = render(&board, BoardColors::Plain);
+            let lines = render(&board, false);
             let hq = lines.iter().find(|line| line.starts_with("HQ")).unwrap();
             assert!(hq.contains(&format!("  {expected}  ")), "{hq}");
         };
@@ -393,18 +371,18 @@ HQ           40999  1,500 entries behind         98,765.43 USD    3,066
 
     #[test]
     fn no_line_is_wider_than_a_terminal() {
-        for line in render(&board(), BoardColors::Plain) {
+        for line in render(&board(), false) {
             assert!(line.chars().count() <= WIDTH_COLUMNS, "{line}");
         }
     }
 
     #[test]
     fn color_does_not_change_the_layout() {
-        let mut text = render(&board(), BoardColors::Ansi).join("\n");
+        let mut text = render(&board(), true).join("\n");
         for code in ["\x1b[31m", "\x1b[32m", "\x1b[33m", "\x1b[0m"] {
             text = text.replace(code, "");
         }
-        assert_eq!(text, render(&board(), BoardColors::Plain).join("\n"));
+        assert_eq!(text, render(&board(), false).join("\n"));
     }
 
     #[test]

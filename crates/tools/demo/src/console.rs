@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use catalog::Role;
 
-use super::board::{self, Board, BoardColors};
+use super::board::{self, Board};
 use super::terminal::DECLINED_ONE_IN;
 use harness::sample;
 
@@ -25,7 +25,7 @@ pub const NO_MULTICAST_MESSAGE: &str =
 pub struct DemoConsole {
     json: bool,
     pub is_terminal: bool,
-    colors: BoardColors,
+    use_color: bool,
     /// The number of board lines to overwrite on the next draw.
     drawn: AtomicUsize,
 }
@@ -43,11 +43,7 @@ impl DemoConsole {
         DemoConsole {
             json,
             is_terminal: terminal,
-            colors: if use_color {
-                BoardColors::Ansi
-            } else {
-                BoardColors::Plain
-            },
+            use_color,
             drawn: AtomicUsize::new(0),
         }
     }
@@ -81,9 +77,7 @@ impl DemoConsole {
     }
 
     pub fn clear_progress(&self) {
-        if self.is_terminal {
-            self.write("\r\x1b[2K");
-        }
+        self.show_progress("");
     }
 
     /// Prints the instructions. On a terminal, the logins are part of the board instead.
@@ -99,7 +93,7 @@ impl DemoConsole {
         if !self.is_terminal {
             return self.print_line(&board::render_status_line(board));
         }
-        let lines = board_with_logins(board::render(board, self.colors));
+        let lines = board_with_logins(board::render(board, self.use_color));
         let before = self.drawn.swap(lines.len(), Ordering::Relaxed);
         let mut text = String::new();
         if before > 0 {
@@ -126,12 +120,10 @@ fn board_with_logins(mut lines: Vec<String>) -> Vec<String> {
 }
 
 fn logins_text() -> String {
-    let people = sample::employees();
     let logins = [Role::Cashier, Role::Supervisor, Role::Manager].map(|role| {
-        let person = people.iter().find(|person| person.role == role)?;
-        Some(format!("{role:?} {}/{}", person.number, person.pin).to_lowercase())
+        let person = sample::employee(role);
+        format!("{role:?} {}/{}", person.number, person.pin).to_lowercase()
     });
-    let logins: Vec<String> = logins.into_iter().flatten().collect();
     format!("ID/PIN   {}", logins.join(", "))
 }
 
@@ -157,21 +149,17 @@ fn introduction_text(has_sample_items: bool) -> String {
 
 /// Word-wraps text to the board's width and indents the continuation lines.
 fn wrap_text(text: &str, indent: usize) -> String {
-    let mut lines = vec![String::new()];
+    let mut wrapped = String::new();
+    let mut line = String::new();
     for word in text.split_inclusive(' ') {
-        let line = lines.last().map_or(0, |line| line.chars().count());
-        if line + word.trim_end().chars().count() > board::WIDTH_COLUMNS {
-            lines.push(" ".repeat(indent));
+        if line.chars().count() + word.trim_end().chars().count() > board::WIDTH_COLUMNS {
+            wrapped += line.trim_end_matches(' ');
+            wrapped.push('\n');
+            line = " ".repeat(indent);
         }
-        if let Some(line) = lines.last_mut() {
-            line.push_str(word);
-        }
+        line += word;
     }
-    let lines: Vec<&str> = lines
-        .iter()
-        .map(|line| line.trim_end_matches(' '))
-        .collect();
-    lines.join("\n")
+    wrapped + line.trim_end_matches(' ')
 }
 
 #[cfg(test)]

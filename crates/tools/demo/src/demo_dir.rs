@@ -4,11 +4,12 @@
 //! run finishes an interrupted setup. Nothing is ever deleted.
 
 use std::collections::BTreeSet;
-use std::fs::{File, TryLockError};
+use std::fs::{self, File, TryLockError};
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
+use harness::robots::ProgressFile;
 use lane::LANE_FILE;
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +21,7 @@ const FORMAT: u32 = 1;
 const OLD_MAX: u32 = 1000;
 
 /// The saved setup state.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct State {
     format: u32,
@@ -51,7 +52,7 @@ impl DemoDir {
         } else {
             None
         };
-        std::fs::create_dir_all(&dir)
+        fs::create_dir_all(&dir)
             .with_context(|| format!("cannot create the directory {}", dir.display()))?;
         ensure_demo_dir(&dir)?;
         let lock = lock(&dir)?;
@@ -93,25 +94,20 @@ impl DemoDir {
         self.dir.join(DemoDir::lane_dir_name(number))
     }
 
-    /// Returns the directory that holds the processes' output.
-    pub fn log_dir(&self) -> PathBuf {
-        self.dir.join("logs")
+    /// Returns the path of a file that holds a process's output.
+    pub fn log_path(&self, name: &str) -> PathBuf {
+        self.dir.join("logs").join(name)
     }
 
-    /// Returns the file in which robots record their progress through the baskets from `source`.
-    pub fn progress_path(&self, source: &str) -> PathBuf {
-        self.dir.join("robots").join(format!("{source}.jsonl"))
+    /// Opens the file in which robots record their progress through the baskets from `source`.
+    pub fn open_progress(&self, source: &str) -> Result<ProgressFile> {
+        let path = self.dir.join("robots").join(format!("{source}.jsonl"));
+        ProgressFile::open(&path).with_context(|| format!("cannot open {}", path.display()))
     }
 
     /// Returns whether lane `number` is a member of the store.
     pub fn has_lane(&self, number: u32) -> bool {
         self.lane_dir(number).join(LANE_FILE).exists()
-    }
-
-    /// Returns the number of lanes that have joined the store. Counting starts at lane 1 and stops at the
-    /// first gap.
-    pub fn lane_count(&self) -> u32 {
-        (1..).take_while(|number| self.has_lane(*number)).count() as u32
     }
 
     /// Returns the file that names the current step of the setup. The window opens the lane once it is gone.
@@ -154,7 +150,7 @@ impl DemoDir {
     /// Returns the saved catalog, which may be gzip-compressed.
     pub fn read_catalog(&self) -> Result<Vec<u8>> {
         let path = self.dir.join(CATALOG_FILE);
-        std::fs::read(&path).with_context(|| format!("cannot read {}", path.display()))
+        fs::read(&path).with_context(|| format!("cannot read {}", path.display()))
     }
 
     fn save_state(&self) -> Result<()> {
@@ -166,8 +162,8 @@ impl DemoDir {
     pub fn write(&self, name: &str, bytes: &[u8]) -> Result<()> {
         let path = self.dir.join(name);
         let draft = self.dir.join(format!("{name}.new"));
-        std::fs::write(&draft, bytes)
-            .and_then(|()| std::fs::rename(&draft, &path))
+        fs::write(&draft, bytes)
+            .and_then(|()| fs::rename(&draft, &path))
             .with_context(|| format!("cannot write {}", path.display()))
     }
 }
@@ -199,7 +195,7 @@ fn ensure_demo_dir(dir: &Path) -> Result<()> {
         return Ok(());
     }
     let begun = [STATE_FILE, LOCK_FILE, "demo.json.new"];
-    for entry in std::fs::read_dir(dir)? {
+    for entry in fs::read_dir(dir)? {
         let name = entry?.file_name();
         if !begun.iter().any(|known| name == *known) {
             bail!(
@@ -221,11 +217,11 @@ fn archive(dir: &Path) -> Result<PathBuf> {
         name.push(format!(".old-{number}"));
         let archived = PathBuf::from(name);
         if !archived.exists() {
-            std::fs::rename(dir, &archived)
+            fs::rename(dir, &archived)
                 .or_else(|_| {
                     // Windows cannot rename a directory while any file in it is open.
                     drop(not_running);
-                    std::fs::rename(dir, &archived)
+                    fs::rename(dir, &archived)
                 })
                 .with_context(|| format!("cannot rename {}", dir.display()))?;
             return Ok(archived);
@@ -239,12 +235,9 @@ fn archive(dir: &Path) -> Result<PathBuf> {
 
 fn read_state(dir: &Path) -> Result<Option<State>> {
     let path = dir.join(STATE_FILE);
-    let text = match std::fs::read_to_string(&path) {
-        Ok(text) => text,
+    let text = match fs::read_to_string(&path) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => {
-            return Err(error).with_context(|| format!("cannot read {}", path.display()));
-        }
+        text => text.with_context(|| format!("cannot read {}", path.display()))?,
     };
     let state: State = serde_json::from_str(&text).with_context(|| {
         format!(
@@ -276,19 +269,20 @@ pub fn is_port_free(port: u16) -> bool {
 mod tests {
     use super::*;
 
-    fn open(dir: &Path, fresh: bool) -> Result<(DemoDir, Option<PathBuf>), String> {
-        DemoDir::open(dir, fresh).map_err(|error| error.to_string())
+    fn check_refused(dir: &Path, fresh: bool, expected: &str) {
+        let error = DemoDir::open(dir, fresh).err().unwrap().to_string();
+        assert!(error.contains(expected), "{error}");
     }
 
     #[test]
     fn setup_state_persists_across_runs() {
         let root = tempfile::tempdir().unwrap();
         let dir = root.path().join("demo");
-        let (mut first, _) = open(&dir, false).unwrap();
+        let (mut first, _) = DemoDir::open(&dir, false).unwrap();
         first.mark_imported("items").unwrap();
         let port = first.hq_port();
         drop(first);
-        let (again, moved) = open(&dir, false).unwrap();
+        let (again, moved) = DemoDir::open(&dir, false).unwrap();
         assert_eq!((again.hq_port(), moved), (port, None));
         assert!(again.is_imported("items") && !again.is_imported("taxes"));
         assert!(!again.has_custom_catalog());
@@ -298,13 +292,12 @@ mod tests {
     fn only_one_demo_can_use_a_directory() {
         let root = tempfile::tempdir().unwrap();
         let dir = root.path().join("demo");
-        let first = open(&dir, false).unwrap();
+        let first = DemoDir::open(&dir, false).unwrap();
         for fresh in [false, true] {
-            let error = open(&dir, fresh).err().unwrap();
-            assert!(error.contains("is running on"), "{error}");
+            check_refused(&dir, fresh, "is running on");
         }
         drop(first);
-        assert!(open(&dir, false).is_ok());
+        assert!(DemoDir::open(&dir, false).is_ok());
     }
 
     #[test]
@@ -312,7 +305,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let dir = root.path().join("demo");
         for number in 0..3 {
-            let (mut demo_root, moved) = open(&dir, true).unwrap();
+            let (mut demo_root, moved) = DemoDir::open(&dir, true).unwrap();
             let expected = (number > 0).then(|| root.path().join(format!("demo.old-{number}")));
             assert_eq!(moved, expected);
             assert!(!demo_root.is_imported("items"));
@@ -324,10 +317,9 @@ mod tests {
     #[test]
     fn rejects_a_directory_with_unrelated_files() {
         let root = tempfile::tempdir().unwrap();
-        std::fs::write(root.path().join("thesis.txt"), "years of work").unwrap();
+        fs::write(root.path().join("thesis.txt"), "years of work").unwrap();
         for fresh in [false, true] {
-            let error = open(root.path(), fresh).err().unwrap();
-            assert!(error.contains("thesis.txt"), "{error}");
+            check_refused(root.path(), fresh, "thesis.txt");
         }
         assert!(root.path().join("thesis.txt").exists());
     }
@@ -336,9 +328,8 @@ mod tests {
     fn reports_a_damaged_state_file() {
         let root = tempfile::tempdir().unwrap();
         let dir = root.path().join("demo");
-        drop(open(&dir, false).unwrap());
-        std::fs::write(dir.join(STATE_FILE), "{").unwrap();
-        let error = open(&dir, false).err().unwrap();
-        assert!(error.contains("--fresh"), "{error}");
+        drop(DemoDir::open(&dir, false).unwrap());
+        fs::write(dir.join(STATE_FILE), "{").unwrap();
+        check_refused(&dir, false, "--fresh");
     }
 }

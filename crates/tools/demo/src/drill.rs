@@ -11,13 +11,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Result, bail, ensure};
 use api::Mode;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::monitor::DemoTotals;
-use crate::result::{DemoStats, fetch_lane_totals, run_verify};
+use crate::result::{fetch_store_totals, run_verify};
 use crate::{DemoSummary, RunningDemo};
 use faults::DrillSchedule;
 use harness::robots::{Pace, RobotCashier, RobotCrew, RobotReport};
@@ -111,11 +111,7 @@ impl Drill<'_, '_> {
 
     /// Lets a robot sell at every lane until the time is up and every fault has ended.
     async fn sell(&mut self) -> Result<()> {
-        let work = self
-            .demo
-            .prepare_work(None, &mut DemoStats::default())
-            .await?;
-        let work = Arc::new(work.context("a drill needs robots")?);
+        let work = Arc::new(self.demo.generated_work()?);
         self.wait_for_voters().await?;
         let cashiers = self.demo.fleet.lanes.iter().map(|lane| RobotCashier {
             pace: Pace::rushed(),
@@ -197,15 +193,8 @@ impl Drill<'_, '_> {
     async fn read_totals(&mut self) {
         self.totals.clear();
         for lane in &self.demo.fleet.lanes {
-            let read = timeout(
-                RESPONSE_TIMEOUT,
-                fetch_lane_totals(std::slice::from_ref(lane)),
-            );
-            let store = read
-                .await
-                .ok()
-                .and_then(Result::ok)
-                .map(|lanes| DemoTotals::sum(lanes.values()));
+            let read = timeout(RESPONSE_TIMEOUT, fetch_store_totals(lane));
+            let store = read.await.ok().and_then(Result::ok);
             self.totals.push((lane.process.title.clone(), store));
         }
         let hq = self.demo.watch.hq.fetch_totals().await.ok();

@@ -1,18 +1,17 @@
 //! Supervises the demo's processes (head office and the lanes), and restarts any that die.
 
 use std::collections::VecDeque;
-use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use devices::nexo::Simulator;
 use lane_http::LaneClient;
 use tokio::time::Instant;
 
 use super::demo_dir::{DemoDir, find_free_port};
 use super::process::RestartableProcess;
-use super::terminal::DemoTerminal;
 use super::wan::WanRelay;
 use crate::board::LaneState;
 use harness::processes::ProcessExit;
@@ -36,7 +35,7 @@ pub struct FleetMember {
     /// The lane number in the directory name, or 0 for head office.
     pub number: u32,
     /// The lane's card terminal. Like a real one, it keeps running when the lane restarts.
-    pub terminal: Option<DemoTerminal>,
+    pub terminal: Option<Simulator>,
     /// The lane's checkout window, if it is open or about to open.
     window: Option<RestartableProcess>,
     died: Option<Instant>,
@@ -44,9 +43,9 @@ pub struct FleetMember {
 }
 
 impl FleetMember {
-    fn new(title: String, args: Vec<OsString>, log: PathBuf) -> FleetMember {
+    fn new(process: RestartableProcess) -> FleetMember {
         FleetMember {
-            process: RestartableProcess::new(title, args, log),
+            process,
             dir: PathBuf::new(),
             number: 0,
             terminal: None,
@@ -131,19 +130,16 @@ impl FleetMember {
             return Some(self.handle_exit(lived, end));
         }
         match self.state() {
-            LaneState::Down { back_in } if back_in.is_zero() => {
-                let title = self.process.title.clone();
-                Some(match self.start() {
-                    Ok(()) => format!("{title} is restarting."),
-                    Err(error) => self.handle_failure(&format!("{error:#}")),
-                })
-            }
+            LaneState::Down { back_in } if back_in.is_zero() => Some(match self.start() {
+                Ok(()) => format!("{} is restarting.", self.process.title),
+                Err(error) => self.handle_failure(&format!("{error:#}")),
+            }),
             _ => None,
         }
     }
 
     fn handle_exit(&mut self, lived: Duration, end: ProcessExit) -> String {
-        let title = self.process.title.clone();
+        let title = &self.process.title;
         let wait = RESTART_AFTER.as_secs();
         if lived >= RESTART_AFTER {
             self.failures = 0;
@@ -154,10 +150,7 @@ impl FleetMember {
             ProcessExit::Killed(signal) => {
                 format!("{title} was killed (signal {signal}); restarting in {wait} s.")
             }
-            ProcessExit::Failed(_) => {
-                let last_error = self.process.last_error();
-                self.handle_failure(&last_error)
-            }
+            ProcessExit::Failed(_) => self.handle_failure(&self.process.last_error()),
         }
     }
 
@@ -211,30 +204,33 @@ impl Fleet {
     pub fn new(demo_root: &DemoDir, lanes: u32, window: bool) -> Result<Fleet> {
         let lanes = (1..=lanes).map(|number| {
             let dir = demo_root.lane_dir(number);
-            let terminal = DemoTerminal::start(number);
-            let mut args = vec!["lane".into(), dir.clone().into(), UNTIL_STDIN_CLOSES.into()];
-            args.extend(["--unplug-file".into(), unplug_file(&dir).into()]);
-            args.extend(terminal.iter().flat_map(DemoTerminal::lane_args));
-            let log = demo_root.log_dir().join(format!("lane-{number}.log"));
+            let mut process = RestartableProcess::new(
+                &format!("Lane {number}"),
+                &[&"lane", &dir],
+                demo_root.log_path(&format!("lane-{number}.log")),
+            );
+            process
+                .args
+                .extend(["--unplug-file".into(), unplug_file(&dir).into()]);
+
+            let terminal = super::terminal::start();
+            if let Some(terminal) = &terminal {
+                let at = format!("POI-{number}@{}", terminal.address());
+                process.args.extend(["--terminal".into(), at.into()]);
+            }
+
             FleetMember {
+                window: (window && number == 1).then(|| {
+                    RestartableProcess::new(
+                        "The window",
+                        &[&"window", &dir, &"--demo", &demo_root.step_file()],
+                        demo_root.log_path("window.log"),
+                    )
+                }),
                 dir,
                 number,
                 terminal,
-                window: (window && number == 1).then(|| {
-                    let args = vec![
-                        "window".into(),
-                        demo_root.lane_dir(number).into(),
-                        "--demo".into(),
-                        demo_root.step_file().into(),
-                        UNTIL_STDIN_CLOSES.into(),
-                    ];
-                    RestartableProcess::new(
-                        "The window".to_owned(),
-                        args,
-                        demo_root.log_dir().join("window.log"),
-                    )
-                }),
-                ..FleetMember::new(format!("Lane {number}"), args, log)
+                ..FleetMember::new(process)
             }
         });
         let lanes = lanes.collect();
@@ -243,9 +239,22 @@ impl Fleet {
         let key = format!("{:032x}", fastrand::u128(..));
         demo_root.write(WEBHOOK_KEY_FILE, key.as_bytes())?;
 
+        let dir = demo_root.hq_dir();
+        let hq = RestartableProcess::new(
+            "Head office",
+            &[
+                &"hq",
+                &dir,
+                &"--listen",
+                &format!("127.0.0.1:{hq_port}"),
+                &"--adyen-key",
+                &dir.with_file_name(WEBHOOK_KEY_FILE),
+            ],
+            demo_root.log_path("hq.log"),
+        );
         Ok(Fleet {
             webhook_key: key.parse().map_err(anyhow::Error::msg)?,
-            hq: Fleet::new_hq_member(demo_root, hq_port),
+            hq: FleetMember::new(hq),
             hq_port,
             wan: WanRelay::default(),
             lanes,
@@ -254,25 +263,11 @@ impl Fleet {
         })
     }
 
-    fn new_hq_member(demo_root: &DemoDir, port: u16) -> FleetMember {
-        let args = vec![
-            "hq".into(),
-            demo_root.hq_dir().into(),
-            "--listen".into(),
-            format!("127.0.0.1:{port}").into(),
-            "--adyen-key".into(),
-            demo_root.hq_dir().with_file_name(WEBHOOK_KEY_FILE).into(),
-            UNTIL_STDIN_CLOSES.into(),
-        ];
-        let log = demo_root.log_dir().join("hq.log");
-        FleetMember::new("Head office".to_owned(), args, log)
-    }
-
     /// Cuts or restores the internet connection of the lanes and their card terminals.
     pub fn set_internet_cut(&self, is_cut: bool) {
         self.wan.set_disconnected(is_cut);
         for terminal in self.lanes.iter().flat_map(|lane| &lane.terminal) {
-            terminal.simulator.set_unreachable(is_cut);
+            terminal.set_unreachable(is_cut);
         }
     }
 
@@ -336,6 +331,3 @@ impl Fleet {
 fn unplug_file(dir: &Path) -> PathBuf {
     dir.with_extension("unplugged")
 }
-
-/// The flag that makes a child process exit when the demo does.
-const UNTIL_STDIN_CLOSES: &str = "--until-stdin-closes";

@@ -13,14 +13,13 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use catalog::{Customer, Item, Role};
 use fastrand::Rng;
-use harness::commands::{CARD, CASH};
+use harness::commands::{CARD, CASH, move_stock, void_cart};
 use jiff::ToSpan;
 use jiff::civil::Date;
 use ledger::Fact;
 use model::{
-    CartCommand, Command, CountedCash, CustomerCommand, DrawerCommand, ItemCommand, LaneCondition,
-    LineCommand, PricingCommand, ReturnCommand, SessionCommand, StatusChange, StockCommand,
-    StockOperation,
+    Command, CountedCash, CustomerCommand, DrawerCommand, ItemCommand, LaneCondition, LineCommand,
+    PricingCommand, ReturnCommand, SessionCommand, StatusChange, StockOperation,
 };
 use money::Money;
 
@@ -101,7 +100,7 @@ pub async fn write(founder: &Path, dir: &Path, days: u16) -> Result<()> {
 }
 
 /// Something that happens while the store is open.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Happening {
     Sale { budget_minor: u64 },
     Internet { works: bool },
@@ -121,7 +120,8 @@ struct Shopkeeper {
 
 impl Shopkeeper {
     fn new(store: PastStore) -> Shopkeeper {
-        let mut staples: Vec<Item> = sample::items().into_iter().filter(is_staple).collect();
+        let mut staples = sample::items();
+        staples.retain(is_staple);
         staples.sort_by_key(|item| STAPLES.iter().position(|id| *id == item.id.0));
         // The cards that the demo suggests keep their offers for a first purchase.
         let suggested = sample::suggested_cards();
@@ -226,7 +226,7 @@ impl Shopkeeper {
     }
 
     fn sign_out(&mut self) -> Result<()> {
-        self.store.run(Command::Session(SessionCommand::SignOut))
+        self.store.run(SessionCommand::SignOut)
     }
 
     /// Receives about ten days' supply of the staples that need it, and writes off a few damaged ones.
@@ -244,16 +244,11 @@ impl Shopkeeper {
         }
         let (item, stock) = &mut self.shelves[1];
         *stock -= 2;
-        let write_off = StockCommand::Stock {
-            code: item.id.to_string(),
-            quantity: "-2".to_owned(),
-            operation: StockOperation::Adjust {
-                reason: "Damaged".to_owned(),
-            },
-            lot: None,
-            cost: None,
+        let damaged = StockOperation::Adjust {
+            reason: "Damaged".to_owned(),
         };
-        self.store.run(Command::Stock(write_off))?;
+        let write_off = move_stock(&item.id.0, "-2".to_owned(), damaged, None);
+        self.store.run(write_off)?;
         self.sign_out()?;
         self.store.commit()
     }
@@ -272,8 +267,7 @@ impl Shopkeeper {
         self.is_careless = ago % 4 == 1;
         self.sign_in(Role::Cashier, ago)?;
         let float = "150.00".to_owned();
-        self.store
-            .run(Command::Drawer(DrawerCommand::OpenDrawer { float }))
+        self.store.run(DrawerCommand::OpenDrawer { float })
     }
 
     fn count_drawer(&mut self, ago: u16) -> Result<()> {
@@ -295,20 +289,19 @@ impl Shopkeeper {
             }));
             left %= cents;
         }
-        self.store.run(Command::Drawer(DrawerCommand::CountDrawer {
+        self.store.run(DrawerCommand::CountDrawer {
             counted,
             stays: None,
-        }))?;
+        })?;
         self.sign_out()
     }
 
     fn close_day(&mut self) -> Result<()> {
         self.sign_in(Role::Manager, 0)?;
-        self.store.run(Command::Drawer(DrawerCommand::CloseDay))?;
-        self.store.run(Command::Drawer(DrawerCommand::ReportZ))?;
+        self.store.run(DrawerCommand::CloseDay)?;
+        self.store.run(DrawerCommand::ReportZ)?;
         self.store.commit()?;
-        self.store
-            .run(Command::Drawer(DrawerCommand::CloseStore { day: None }))?;
+        self.store.run(DrawerCommand::CloseStore { day: None })?;
         self.sign_out()
     }
 
@@ -325,8 +318,7 @@ impl Shopkeeper {
                 .context("no customer")?
                 .id
                 .clone();
-            self.store
-                .run(Command::Customer(CustomerCommand::SetCustomer { customer }))?;
+            self.store.run(CustomerCommand::SetCustomer { customer })?;
         }
         let one_in = if self.is_careless { 14 } else { 90 };
         let incident = self.rng.u64(..one_in);
@@ -342,8 +334,7 @@ impl Shopkeeper {
             4 => self.refund_last_sale(),
             5 => {
                 let reason = "Making change".to_owned();
-                self.store
-                    .run(Command::Drawer(DrawerCommand::NoSale { reason }))
+                self.store.run(DrawerCommand::NoSale { reason })
             }
             _ => Ok(()),
         }
@@ -371,8 +362,7 @@ impl Shopkeeper {
             taken.push(rank);
             let code = item.id.to_string();
             let quantity = Some(pieces.to_string());
-            self.store
-                .run(Command::Item(ItemCommand::Scan { code, quantity }))?;
+            self.store.run(ItemCommand::Scan { code, quantity })?;
         }
         Ok(taken.len())
     }
@@ -398,7 +388,7 @@ impl Shopkeeper {
             restock: true,
             serial: None,
         };
-        self.store.run(Command::Return(command))?;
+        self.store.run(command)?;
         self.pay(false)
     }
 }
@@ -407,9 +397,7 @@ impl Shopkeeper {
 fn correction(incident: u64, lines: usize) -> Option<Command> {
     Some(match incident {
         0 | 1 if lines > 1 => Command::Line(LineCommand::VoidLine { line: 1 }),
-        2 => Command::Cart(CartCommand::VoidCart {
-            reason: "Customer left".to_owned(),
-        }),
+        2 => void_cart("Customer left"),
         3 => Command::Pricing(PricingCommand::Discount {
             line: Some(1),
             percent: Some("15".to_owned()),
@@ -426,13 +414,13 @@ fn correction(incident: u64, lines: usize) -> Option<Command> {
 }
 
 fn delivery(item: &Item, pieces: u64, cost_minor: i64, note: String) -> Command {
-    Command::Stock(StockCommand::Stock {
-        code: item.id.to_string(),
-        quantity: pieces.to_string(),
-        operation: StockOperation::Receive {
-            reference: Some(note),
-        },
-        lot: None,
-        cost: Some(format_cents(cost_minor)),
-    })
+    let receive = StockOperation::Receive {
+        reference: Some(note),
+    };
+    move_stock(
+        &item.id.0,
+        pieces.to_string(),
+        receive,
+        Some(format_cents(cost_minor)),
+    )
 }

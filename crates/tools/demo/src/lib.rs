@@ -31,10 +31,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use catalog::{Item, Role};
-use clap::Args;
+use clap::Parser;
 use clap::builder::ArgPredicate;
-use futures::future::LocalBoxFuture;
-use futures::future::OptionFuture;
+use futures::future::{LocalBoxFuture, OptionFuture};
 use serde_json::Value;
 use tokio::sync::watch as channel;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -46,14 +45,14 @@ use demo_dir::DemoDir;
 use drill::DrillPlan;
 use fleet::Fleet;
 use harness::robots::{
-    BasketSource, Pace, ProgressFile, RobotCashier, RobotCrew, RobotReport, SalesBaseline,
-    TripGenerator, WorkQueue,
+    BasketSource, Pace, RobotCashier, RobotCrew, RobotReport, SalesBaseline, TripGenerator,
+    WorkQueue,
 };
 use harness::sample;
 use keys::DemoKeys;
 use monitor::FleetMonitor;
 use result::{DemoResult, DemoStats};
-use setup::{SetupResult, set_up_store};
+use setup::set_up_store;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long robots may take to finish their current baskets.
@@ -69,7 +68,7 @@ const LANES_MAX: i64 = 16;
 /// The number of times the demo has been asked to stop.
 type StopRequests = channel::Receiver<u32>;
 
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Parser)]
 pub struct DemoArgs {
     /// Directory for the demo's store. The next run continues from it.
     #[arg(
@@ -116,20 +115,7 @@ pub struct DemoArgs {
 
 impl Default for DemoArgs {
     fn default() -> DemoArgs {
-        DemoArgs {
-            dir: PathBuf::from("lanemesh-demo"),
-            fresh: false,
-            lanes: 3,
-            robots: None,
-            catalog: None,
-            baskets: None,
-            history_days: None,
-            seconds: None,
-            headless: false,
-            keep_running: false,
-            scenario: None,
-            seed: None,
-        }
+        DemoArgs::parse_from(["demo"])
     }
 }
 
@@ -218,8 +204,7 @@ async fn open_and_run(args: &DemoArgs, json: bool, mut stop: StopRequests) -> Re
         _ = stop.wait_for(|requests| *requests > 0) => Ok(None),
     };
     let done = match set_up {
-        Ok(Some(SetupResult { hq, lane_1 })) => {
-            let watch = FleetMonitor::new(lane_1.store_name, fleet.lanes.len(), hq);
+        Ok(Some(watch)) => {
             let mut show = RunningDemo {
                 args,
                 folder: &folder,
@@ -273,10 +258,11 @@ fn load_baskets(path: &Path) -> Result<LoadedBaskets> {
             file,
             name: blake3::hash(&bytes).to_hex()[..16].to_owned(),
         }),
-        Err(problems) => {
-            let lines: Vec<String> = problems.iter().map(|p| format!("\n  {p}")).collect();
-            bail!("invalid baskets file {}:{}", path.display(), lines.concat())
-        }
+        Err(problems) => bail!(
+            "invalid baskets file {}:\n  {}",
+            path.display(),
+            problems.join("\n  ")
+        ),
     }
 }
 
@@ -394,12 +380,8 @@ impl RunningDemo<'_> {
         loaded: Option<LoadedBaskets>,
         stats: &mut DemoStats,
     ) -> Result<Option<WorkQueue>> {
-        let open = |name: &str| {
-            let path = self.folder.progress_path(name);
-            ProgressFile::open(&path).with_context(|| format!("cannot open {}", path.display()))
-        };
         if let Some(LoadedBaskets { file, name }) = loaded {
-            let mut progress = open(&name)?;
+            let mut progress = self.folder.open_progress(&name)?;
             if progress.baseline().is_none() {
                 progress.record_baseline(self.sold_so_far().await?)?;
             }
@@ -416,12 +398,16 @@ impl RunningDemo<'_> {
         if self.args.robots == Some(0) {
             return Ok(None);
         }
+        self.generated_work().map(Some)
+    }
+
+    fn generated_work(&self) -> Result<WorkQueue> {
         let shoppers = TripGenerator::new(self.items()?, sample::customers(), SEED)
             .context("the catalog has no item that robots could buy")?;
-        Ok(Some(WorkQueue::new(
+        Ok(WorkQueue::new(
             BasketSource::Generated(shoppers),
-            open("made-up")?,
-        )))
+            self.folder.open_progress("made-up")?,
+        ))
     }
 
     fn items(&self) -> Result<Vec<Item>> {
@@ -470,9 +456,9 @@ impl RunningDemo<'_> {
             Some(_) => (Role::Supervisor, Pace::fastest()),
             None => (Role::Cashier, Pace::human()),
         };
-        let people = sample::employees().into_iter();
-        let mut people: Vec<_> = people.filter(|person| person.role == role).collect();
-        let place = number as usize % people.len().max(1);
+        let mut people = sample::employees();
+        people.retain(|person| person.role == role);
+        let place = number as usize % people.len();
         RobotCashier {
             dir: self.folder.lane_dir(number),
             lane: DemoDir::lane_dir_name(number),
@@ -492,12 +478,12 @@ impl RunningDemo<'_> {
     ) {
         let limit = self.args.seconds.map(Duration::from_secs);
         let deadline = limit.map(|limit| Instant::now() + limit);
-        let mut lines = LineThrottle::default();
+        let mut next_line = Instant::now();
         loop {
             self.supervise();
             self.watch.poll(self.fleet).await;
             let left = work.as_ref().and_then(|work| work.remaining_count());
-            self.draw(&mut lines, robots, left);
+            self.draw(&mut next_line, robots, left);
             if let Some(crew) = crew {
                 let reported = report.problems.len();
                 crew.collect_reports(report);
@@ -508,10 +494,8 @@ impl RunningDemo<'_> {
                     return;
                 }
             }
-            let now = Instant::now();
-            let next = deadline
-                .unwrap_or(now + POLL_INTERVAL)
-                .min(now + POLL_INTERVAL);
+            let next_poll = Instant::now() + POLL_INTERVAL;
+            let next = deadline.unwrap_or(next_poll).min(next_poll);
             let mut pressed = None;
             tokio::select! {
                 () = sleep_until(next) => {}
@@ -530,8 +514,9 @@ impl RunningDemo<'_> {
     }
 
     fn press(&mut self, key: u8) {
-        let keys = self.keys.as_mut();
-        if let Some(note) = keys.and_then(|keys| keys.handle_key(key, self.fleet)) {
+        if let Some(keys) = &mut self.keys
+            && let Some(note) = keys.handle_key(key, self.fleet)
+        {
             if !self.console.is_terminal {
                 self.console.print_line(&note);
             }
@@ -557,14 +542,15 @@ impl RunningDemo<'_> {
         }
     }
 
-    fn draw(&self, lines: &mut LineThrottle, robots: &[u32], left: Option<usize>) {
-        let work = match left {
-            Some(0) => Some("all baskets are rung up".to_owned()),
-            Some(1) => Some("1 basket to go".to_owned()),
-            Some(left) => Some(format!("{} baskets to go", format_thousands(left as u64))),
-            None => None,
-        };
-        if self.console.is_terminal || lines.is_due() {
+    /// Draws the board. When the output is not a terminal, no status line is printed before `next_line`.
+    fn draw(&self, next_line: &mut Instant, robots: &[u32], left: Option<usize>) {
+        let work = left.map(|left| match left {
+            0 => "all baskets are rung up".to_owned(),
+            1 => "1 basket to go".to_owned(),
+            _ => format!("{} baskets to go", format_thousands(left as u64)),
+        });
+        if self.console.is_terminal || Instant::now() >= *next_line {
+            *next_line = Instant::now() + STATUS_LINE_INTERVAL;
             let mut board = self.watch.build_board(self.fleet, robots, work);
             board.keys = self.keys.as_ref().map(|keys| keys.help_line(self.fleet));
             self.console.draw_board(&board);
@@ -579,10 +565,10 @@ impl RunningDemo<'_> {
         };
         let deadline = Instant::now() + limit;
         let earlier_stops = *self.stop.borrow();
-        let mut lines = LineThrottle::default();
+        let mut next_line = Instant::now();
         loop {
             self.watch.poll(self.fleet).await;
-            self.draw(&mut lines, &[], left);
+            self.draw(&mut next_line, &[], left);
             let impatient = *self.stop.borrow() > earlier_stops;
             if self.watch.is_settled() || impatient || Instant::now() >= deadline {
                 return;
@@ -590,23 +576,5 @@ impl RunningDemo<'_> {
             sleep(POLL_INTERVAL / 4).await;
             self.supervise();
         }
-    }
-}
-
-/// Limits how often a status line is printed when the output is not a terminal.
-#[derive(Default)]
-struct LineThrottle {
-    last: Option<Instant>,
-}
-
-impl LineThrottle {
-    fn is_due(&mut self) -> bool {
-        let due = self
-            .last
-            .is_none_or(|last| last.elapsed() >= STATUS_LINE_INTERVAL);
-        if due {
-            self.last = Some(Instant::now());
-        }
-        due
     }
 }

@@ -19,8 +19,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_millis(800);
 const RATE_WINDOW: Duration = Duration::from_secs(60);
 
 /// A client for head office's API.
-#[derive(Clone)]
-pub struct HqClient(hq_http::OperatorClient);
+pub struct HqClient(pub hq_http::OperatorClient);
 
 /// Sales totals reported by head office or a lane.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -125,7 +124,7 @@ impl FleetMonitor {
     /// Plays the acquirer, which reports each payment that a terminal has forwarded until head office accepts it.
     async fn deliver_webhooks(&mut self, fleet: &Fleet) {
         let terminals = fleet.lanes.iter().flat_map(|lane| &lane.terminal);
-        let results = terminals.flat_map(|terminal| terminal.simulator.take_results());
+        let results = terminals.flat_map(|terminal| terminal.take_results());
         for result in results {
             let declined = result.declined.as_deref();
             let webhook = fleet.webhook_key.simulate(
@@ -167,23 +166,20 @@ impl FleetMonitor {
 
     /// Returns the status of the lane at this index, if it responded to the last poll.
     pub fn lane_status(&self, index: usize) -> Option<&LaneStatus> {
-        let seen = self.lanes.get(index)?;
-        if seen.is_responding {
-            seen.status.as_ref()
-        } else {
-            None
-        }
+        self.lanes.get(index)?.current_status()
     }
 
     /// Returns the index of the lane that is the leader in the latest term, if it responded to the last poll.
     pub fn leader_index(&self) -> Option<usize> {
         let term = self.statuses().map(|status| status.term).max()?;
         let leads = |status: &LaneStatus| status.is_leader && status.term == term;
-        (0..self.lanes.len()).find(|index| self.lane_status(*index).is_some_and(leads))
+        self.lanes
+            .iter()
+            .position(|lane| lane.current_status().is_some_and(leads))
     }
 
     fn statuses(&self) -> impl Iterator<Item = &LaneStatus> {
-        (0..self.lanes.len()).filter_map(|index| self.lane_status(index))
+        self.lanes.iter().filter_map(LaneMonitor::current_status)
     }
 
     /// Returns the distinct warnings that the lanes report.
@@ -201,7 +197,7 @@ impl FleetMonitor {
     /// Returns whether every lane is responding and has replicated all of its entries, and head office has
     /// received them.
     pub fn is_settled(&self) -> bool {
-        let mut all = (0..self.lanes.len()).map(|index| self.lane_status(index));
+        let mut all = self.lanes.iter().map(LaneMonitor::current_status);
         self.hq_is_responding
             && self.webhooks.is_empty()
             && all.all(|status| status.is_some_and(|status| status.unreplicated_entries == 0))
@@ -241,6 +237,14 @@ impl FleetMonitor {
 }
 
 impl LaneMonitor {
+    fn current_status(&self) -> Option<&LaneStatus> {
+        if self.is_responding {
+            self.status.as_ref()
+        } else {
+            None
+        }
+    }
+
     async fn poll(&mut self, lane: &FleetMember) {
         self.is_responding = false;
         let Some(pid) = lane.process.pid() else {
@@ -273,7 +277,7 @@ impl LaneMonitor {
         else {
             return 0;
         };
-        let over_ms = u64::try_from((*to - *from).as_millis()).unwrap_or(u64::MAX);
+        let over_ms = (*to - *from).as_millis() as u64;
         let sold = now.saturating_sub(*before);
         (sold * 60_000 + over_ms / 2)
             .checked_div(over_ms)
@@ -282,7 +286,7 @@ impl LaneMonitor {
 
     fn row(&self, lane: &FleetMember, robot: bool) -> LaneRow {
         let status = self.status.as_ref();
-        let up = if self.is_responding { status } else { None };
+        let up = self.current_status();
         LaneRow {
             name: lane.process.title.clone(),
             pid: lane.process.pid(),

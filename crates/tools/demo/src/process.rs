@@ -3,46 +3,53 @@
 //! Each process runs in its own process group, so it does not receive the terminal's Ctrl-C. This lets the
 //! demo control the shutdown order.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
-use harness::processes::{self, ProcessExit, read_text_from_offset};
+use anyhow::{Context, Result};
+use harness::processes::{Process, ProcessExit, read_text_from_offset};
 
 /// How many bytes at the end of the log to search for a process's last error.
 const LOG_TAIL_BYTES: u64 = 16 * 1024;
+/// The flag that makes a child process exit when the demo does.
+const UNTIL_STDIN_CLOSES: &str = "--until-stdin-closes";
 
 /// A process that can be started and restarted with the same arguments.
 pub struct RestartableProcess {
     /// The display name, such as `Lane 2` or `Head office`.
     pub title: String,
-    args: Vec<OsString>,
+    pub args: Vec<OsString>,
     pub log: PathBuf,
-    running: Option<processes::Process>,
+    running: Option<Process>,
 }
 
 impl RestartableProcess {
     /// Creates a process without starting it. Its output is appended to `log`.
-    pub fn new(title: String, args: Vec<OsString>, log: PathBuf) -> RestartableProcess {
+    pub fn new(title: &str, args: &[&dyn AsRef<OsStr>], log: PathBuf) -> RestartableProcess {
         RestartableProcess {
-            title,
-            args,
+            title: title.to_owned(),
+            args: args
+                .iter()
+                .map(|arg| arg.as_ref().to_owned())
+                .chain([UNTIL_STDIN_CLOSES.into()])
+                .collect(),
             log,
             running: None,
         }
     }
 
-    pub fn start(&mut self) -> anyhow::Result<()> {
+    pub fn start(&mut self) -> Result<()> {
         let mut command = self_command()?;
         command.args(&self.args);
-        let started = processes::Process::start(command, &self.log);
-        self.running = Some(started.map_err(|error| error.context(self.title.clone()))?);
+        let started = Process::start(command, &self.log);
+        self.running = Some(started.context(self.title.clone())?);
         Ok(())
     }
 
     pub fn pid(&self) -> Option<u32> {
-        self.running.as_ref().map(processes::Process::pid)
+        self.running.as_ref().map(Process::pid)
     }
 
     /// Returns the process's run time and exit status if it has exited since the last call.
@@ -94,18 +101,18 @@ fn last_error(printed: &str) -> String {
         .map(str::trim)
         .filter(|line| !line.is_empty());
     let lines: Vec<&str> = filled.collect();
-    let error = lines.iter().rev().find(|line| line.starts_with("error: "));
+    let error = lines.iter().rfind(|line| line.starts_with("error: "));
     // A panic message is on the line after the panic's location.
     let panic = lines
         .iter()
         .rposition(|line| line.contains(" panicked at "))
         .and_then(|place| lines.get(place + 1));
     let last = error.or(panic).or(lines.last());
-    last.map_or("it printed nothing".to_owned(), |line| (*line).to_owned())
+    last.copied().unwrap_or("it printed nothing").to_owned()
 }
 
 /// Returns a command that runs this executable in its own process group.
-pub fn self_command() -> anyhow::Result<Command> {
+pub fn self_command() -> Result<Command> {
     let mut command = platform::process::current_exe_command()?;
     platform::process::use_own_group(&mut command);
     Ok(command)

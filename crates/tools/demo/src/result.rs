@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::process::Stdio;
 
 use anyhow::{Result, bail};
+use itertools::Itertools;
 use ledger::{DayFigures, LaneId};
 use money::Money;
 use serde::Deserialize;
@@ -19,7 +20,7 @@ use crate::DemoSummary;
 use harness::robots::{RobotReport, SalesBaseline};
 
 /// The work that the demo was given and how much of it was done.
-#[derive(Clone, Debug, Default)]
+#[derive(Default)]
 pub struct DemoStats {
     /// The sum of all baskets in the baskets file, or `None` if there is no file.
     pub expected: Option<Money>,
@@ -63,10 +64,7 @@ pub async fn fetch_lane_totals(lanes: &[FleetMember]) -> Result<BTreeMap<LaneId,
         lane: LaneId,
         total: DayFigures,
     }
-    for lane in lanes {
-        let Some(client) = lane.client() else {
-            continue;
-        };
+    for client in lanes.iter().filter_map(FleetMember::client) {
         let Ok(totals) = client.totals().await else {
             continue;
         };
@@ -81,6 +79,12 @@ pub async fn fetch_lane_totals(lanes: &[FleetMember]) -> Result<BTreeMap<LaneId,
         return Ok(counted);
     }
     bail!("no lane is responding")
+}
+
+/// Returns the whole store's sales according to one lane.
+pub async fn fetch_store_totals(lane: &FleetMember) -> Result<DemoTotals> {
+    let lanes = fetch_lane_totals(std::slice::from_ref(lane)).await?;
+    Ok(DemoTotals::sum(lanes.values()))
 }
 
 /// Runs `lanemesh verify` on every lane and head office. Returns whether it passed, and its output.
@@ -104,7 +108,7 @@ impl DemoResult {
     /// Reads the totals from the running processes.
     pub async fn read(fleet: &Fleet, watch: &FleetMonitor, stats: DemoStats) -> Result<DemoResult> {
         let totals = fetch_lane_totals(&fleet.lanes).await?;
-        let mut lanes = Vec::with_capacity(fleet.lanes.len());
+        let mut lanes = Vec::new();
         let mut store = String::new();
         for (place, member) in fleet.lanes.iter().enumerate() {
             let Some(client) = member.client() else {
@@ -158,14 +162,11 @@ impl DemoResult {
         let Some(expected) = self.stats.expected else {
             return mismatches;
         };
-        match self.stats.left {
-            Some(left) if left > 0 => {
-                if !self.stats.stopped {
-                    mismatches.push(format!("{left} baskets were not rung up."));
-                }
-                return mismatches;
+        if let Some(left @ 1..) = self.stats.left {
+            if !self.stats.stopped {
+                mismatches.push(format!("{left} baskets were not rung up."));
             }
-            _ => {}
+            return mismatches;
         }
         if !self.settled {
             mismatches.push("Not everything has reached head office yet.".to_owned());
@@ -197,6 +198,7 @@ impl DemoResult {
 
     fn text(&self, demo_root: &DemoDir, mismatches: &[String]) -> String {
         let stats = &self.stats;
+        let robots = &stats.robots;
         let mut lines = Vec::new();
         for lane in &self.lanes {
             let title = format!("Lane {}", lane.number);
@@ -216,19 +218,28 @@ impl DemoResult {
                 format_thousands(stats.scans as u64),
             ));
         }
-        if stats.robots.baskets > 0 {
+        if robots.baskets > 0 {
             lines.push(format!(
                 "Robots rang up {} baskets in {:.0} s and retried {} requests.",
-                format_thousands(stats.robots.baskets),
+                format_thousands(robots.baskets),
                 stats.seconds,
-                format_thousands(stats.robots.retries),
+                format_thousands(robots.retries),
             ));
         }
-        if let Some(mix) = mix_line(&stats.robots.mix) {
-            lines.push(mix);
+        if !robots.mix.is_empty() {
+            // Show how often the robots used each tender and operation.
+            let mut mix = robots.mix.iter().map(|(activity, times)| {
+                format!(
+                    "{} {}",
+                    activity.replace('-', " "),
+                    format_thousands(*times)
+                )
+            });
+            lines.push(format!("  {}", mix.join(", ")));
         }
-        let problems = stats.robots.problems.iter();
-        lines.extend(problems.map(|problem| format!("  note: {problem}")));
+        for problem in &robots.problems {
+            lines.push(format!("  note: {problem}"));
+        }
         match (mismatches.is_empty(), self.settled) {
             (true, true) => lines.push("The totals match to the cent.".to_owned()),
             (true, false) => {
@@ -236,15 +247,20 @@ impl DemoResult {
             }
             (false, _) => lines.extend_from_slice(mismatches),
         }
+
+        let dir = demo_root.display_path().display();
+        let lanes = (1..=self.lanes.len())
+            .map(|n| format!("{dir}/lane-{n}"))
+            .join(" ");
         lines.push(format!(
-            "Check every entry: {}",
-            verify_command(demo_root, self.lanes.len())
+            "Check every entry: lanemesh verify {lanes} --hq {dir}/hq"
         ));
         lines.join("\n")
     }
 
     fn json(&self, demo_root: &DemoDir, mismatches: &[String]) -> Value {
         let stats = &self.stats;
+        let robots = &stats.robots;
         let lanes = self.lanes.iter().map(|lane| {
             let mut value = counted_json(&lane.counted);
             value["folder"] = json!(demo_root.lane_dir(lane.number));
@@ -259,19 +275,19 @@ impl DemoResult {
             "ok": mismatches.is_empty(),
             "problems": mismatches,
             "store": self.store,
-            "lanes": lanes.collect::<Vec<_>>(),
+            "lanes": lanes.collect_vec(),
             "all_lanes": counted_json(&self.all_lanes),
             "hq": hq,
             "settled": self.settled,
-            "baskets": stats.robots.baskets,
+            "baskets": robots.baskets,
             "robots": {
-                "baskets": stats.robots.baskets,
-                "lines": stats.robots.lines,
-                "gross_minor": stats.robots.gross_minor,
-                "retries": stats.robots.retries,
-                "mix": stats.robots.mix,
-                "problem_count": stats.robots.problem_count,
-                "problems": stats.robots.problems,
+                "baskets": robots.baskets,
+                "lines": robots.lines,
+                "gross_minor": robots.gross_minor,
+                "retries": robots.retries,
+                "mix": robots.mix,
+                "problem_count": robots.problem_count,
+                "problems": robots.problems,
             },
             "stopped": stats.stopped,
             "seconds": stats.seconds,
@@ -309,25 +325,4 @@ pub fn format_totals_line(title: &str, counted: &DemoTotals) -> String {
         "{title:<12} {:>16}  {lines} lines in {receipts} receipts",
         counted.format_gross_grouped()
     )
-}
-
-/// Formats a line that shows how often the robots used each tender and operation.
-fn mix_line(mix: &BTreeMap<String, u64>) -> Option<String> {
-    let mix: Vec<String> = mix
-        .iter()
-        .map(|(activity, times)| {
-            format!(
-                "{} {}",
-                activity.replace('-', " "),
-                format_thousands(*times)
-            )
-        })
-        .collect();
-    (!mix.is_empty()).then(|| format!("  {}", mix.join(", ")))
-}
-
-fn verify_command(demo_root: &DemoDir, lanes: usize) -> String {
-    let dir = demo_root.display_path().display();
-    let lanes: Vec<String> = (1..=lanes).map(|n| format!("{dir}/lane-{n}")).collect();
-    format!("lanemesh verify {} --hq {dir}/hq", lanes.join(" "))
 }

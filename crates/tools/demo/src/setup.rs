@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use api::{DemoStep, LaneStatus, LaneView, Mode};
+use api::{DemoStep, LaneStatus, Mode};
 use harness::Launcher;
 use harness::wait::{SLOW_POLL_INTERVAL, poll};
 use lane::{Identity, LANE_FILE};
@@ -18,11 +18,12 @@ use lane_http::LaneClient;
 use ledger::StoreEnrollment;
 use providers::SharedDisk;
 use storage::FileDisk;
+use tokio::time::{sleep, timeout};
 
 use super::console::DemoConsole;
 use super::demo_dir::{self, DemoDir};
 use super::fleet::{Fleet, FleetMember};
-use super::monitor::HqClient;
+use super::monitor::{FleetMonitor, HqClient};
 use super::process::self_command;
 use crate::{DemoArgs, history};
 use harness::sample;
@@ -43,19 +44,13 @@ const PRICING_FILES: [&str; 2] = ["departments", "promotions"];
 /// The other sample files, in dependency order.
 const ITEM_FILES: [&str; 2] = ["items", "recalls"];
 
-/// The result of the setup.
-pub struct SetupResult {
-    pub hq: HqClient,
-    pub lane_1: LaneView,
-}
-
 /// Starts all processes and sets up the store.
 pub async fn set_up_store(
     demo_root: &mut DemoDir,
     fleet: &mut Fleet,
     args: &DemoArgs,
     console: &DemoConsole,
-) -> Result<SetupResult> {
+) -> Result<FleetMonitor> {
     let step_file = demo_root.step_file();
     let begin = |step: DemoStep, text: &str| {
         console.show_progress(text);
@@ -131,23 +126,15 @@ pub async fn set_up_store(
     }
 
     fs::remove_file(&step_file)?;
-    Ok(SetupResult {
-        hq,
-        lane_1: client.view().await?,
-    })
+    let store = client.view().await?.store_name;
+    Ok(FleetMonitor::new(store, fleet.lanes.len(), hq))
 }
 
 /// Returns the lines that tell the user how to open the store's and the chain's back office.
 pub async fn office_links(demo_root: &DemoDir, fleet: &Fleet) -> String {
     let (store, chain) = tokio::join!(
         async { anyhow::Ok(client(&fleet.lanes[0])?.office_link().await?) },
-        async {
-            anyhow::Ok(
-                hq_http::OperatorClient::local(&demo_root.hq_dir())?
-                    .office_link()
-                    .await?,
-            )
-        },
+        async { anyhow::Ok(HqClient::new(demo_root)?.0.office_link().await?) },
     );
     let dir = demo_root.display_path().display();
     format!(
@@ -190,10 +177,13 @@ async fn wait_for_leftovers(fleet: &Fleet) -> Result<()> {
         let Ok(client) = LaneClient::from_dir(&member.dir) else {
             continue;
         };
-        let is_gone = async || client.status().await.is_err();
-        let gone = poll(Duration::MAX, POLL_INTERVAL, is_gone, |is_gone| *is_gone);
+        let gone = async {
+            while client.status().await.is_ok() {
+                sleep(POLL_INTERVAL).await;
+            }
+        };
         // The timeout also covers a request that a frozen lane never answers.
-        if tokio::time::timeout(LEFTOVER_TIMEOUT, gone).await.is_err() {
+        if timeout(LEFTOVER_TIMEOUT, gone).await.is_err() {
             bail!(
                 "a lane is already running on {}: close it first",
                 member.dir.display()
@@ -225,7 +215,7 @@ fn hq_url(demo_root: &DemoDir) -> String {
 
 /// Saves head office's new address in each lane's data directory. The lanes must not be running.
 fn update_hq_url(demo_root: &DemoDir) -> Result<()> {
-    for number in 1..=demo_root.lane_count() {
+    for number in (1..).take_while(|number| demo_root.has_lane(*number)) {
         let disk: SharedDisk = Arc::new(FileDisk::new(demo_root.lane_dir(number))?);
         let mut identity = Identity::read(&disk)?;
         identity.hq = Some(StoreEnrollment::after(
@@ -249,15 +239,11 @@ fn discard_unenrolled_store(demo_root: &DemoDir) -> Result<bool> {
     Ok(is_unenrolled)
 }
 
-fn store_name() -> String {
-    let settings = catalog::Settings::from_toml(sample::file_text("settings"));
-    settings.unwrap_or_default().store_name
-}
-
 /// Runs `lanemesh hq enroll` and `lanemesh store create`.
 async fn create_store(demo_root: &DemoDir) -> Result<()> {
     let launcher = Launcher::new(self_command);
-    let name = store_name();
+    let settings = catalog::Settings::from_toml(sample::file_text("settings"));
+    let name = settings.unwrap_or_default().store_name;
     let url = hq_url(demo_root);
 
     let options = ["--name", &name, "--region", "Hudson Valley", "--url", &url];
@@ -290,11 +276,12 @@ async fn wait_until_ready<T>(
     member: &mut FleetMember,
     request: impl AsyncFn(&FleetMember) -> Result<T>,
 ) -> Result<()> {
-    let probe = async || member.process.poll_exit().is_some() || request(member).await.is_ok();
-    let decided = poll(Duration::MAX, POLL_INTERVAL, probe, |is_decided| {
-        *is_decided
-    });
-    let is_in_time = tokio::time::timeout(START_TIMEOUT, decided).await.is_ok();
+    let decided = async {
+        while member.process.poll_exit().is_none() && request(member).await.is_err() {
+            sleep(POLL_INTERVAL).await;
+        }
+    };
+    let is_in_time = timeout(START_TIMEOUT, decided).await.is_ok();
 
     let process = &member.process;
     let title = &process.title;
@@ -317,9 +304,10 @@ async fn fetch_status(member: &FleetMember) -> Result<LaneStatus> {
 
 /// Returns a client for the lane's current process.
 fn client(member: &FleetMember) -> Result<LaneClient> {
-    let client = member.client();
-    let client = client.map(|client| client.with_authorization(sample::manager_credentials()));
-    client.with_context(|| format!("{} is not running", member.process.title))
+    let client = member
+        .client()
+        .with_context(|| format!("{} is not running", member.process.title))?;
+    Ok(client.with_authorization(sample::manager_credentials()))
 }
 
 async fn import_samples(

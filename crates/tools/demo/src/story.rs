@@ -10,22 +10,19 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use api::{CommandOutput, LaneStatus, LaneView, Mode};
-use catalog::EmployeeId;
-use harness::commands::CASH;
+use harness::commands::{CASH, scan, tender};
 use harness::robots::{
     Pace, RetryingClient, RobotCashier, RobotCrew, RobotError, RobotReport, WorkQueue, find_receipt,
 };
-use model::{
-    Cart, CartCommand, Command, ItemCommand, OfflineCardPayment, Pin, Receipt, SessionCommand,
-};
+use model::{Cart, CartCommand, Command, ItemCommand, OfflineCardPayment, Receipt};
 use money::Money;
 use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::RunningDemo;
 use super::board::{format_elapsed, format_money, format_thousands};
-use super::monitor::{DemoTotals, FleetMonitor};
-use super::result::{fetch_lane_totals, format_totals_line, run_verify};
+use super::monitor::FleetMonitor;
+use super::result::{fetch_store_totals, format_totals_line, run_verify};
 
 /// The smallest number of lanes that keeps a quorum when the leader dies.
 pub const LANES_MIN: u32 = 3;
@@ -61,7 +58,7 @@ const BIG_PAYMENT: &str = "2000.00";
 const CARD_ATTEMPTS_MAX: u32 = 3;
 
 /// What happened in the story, for `--json`.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Serialize)]
 pub struct StoryOutcome {
     killed_lane: u32,
     killed_pid: u32,
@@ -181,8 +178,8 @@ impl Story<'_, '_> {
                 .lane_status(leader)?
                 .hq
                 .problem
-                .as_ref()
-                .map(|_| leader)
+                .is_some()
+                .then_some(leader)
         };
         let leader = self.wait_for("an upload to fail", failing).await?;
         self.narrate(&format!(
@@ -213,14 +210,9 @@ impl Story<'_, '_> {
             age_min: None,
         };
         let supervisor = harness::sample::employee(catalog::Role::Supervisor);
-        let approved = SessionCommand::Approved {
-            employee: EmployeeId(supervisor.number),
-            pin: Pin(supervisor.pin),
-            command: Box::new(Command::Item(order)),
-            reason: "Catering order".to_owned(),
-            request: None,
-        };
-        cashier.run(Command::Session(approved)).await?;
+        cashier
+            .run(supervisor.approve(order.into(), "Catering order"))
+            .await?;
 
         cashier.pay_by_card(BIG_PAYMENT).await?;
         let receipt = cashier.pay().await?;
@@ -422,11 +414,7 @@ impl Story<'_, '_> {
         let (rows, are_equal) = loop {
             let mut rows = Vec::new();
             for lane in &self.demo.fleet.lanes {
-                let store = DemoTotals::sum(
-                    fetch_lane_totals(std::slice::from_ref(lane))
-                        .await?
-                        .values(),
-                );
+                let store = fetch_store_totals(lane).await?;
                 rows.push((lane.process.title.clone(), store));
             }
             let hq = self.demo.watch.hq.fetch_totals().await?;
@@ -629,8 +617,7 @@ impl ScriptedCashier {
         let mut scanned = 0;
         for _ in 0..codes.len() * count {
             codes.rotate_left(1);
-            let scan = harness::commands::scan(&codes[0]);
-            if let Ok(done) = self.try_run(scan).await? {
+            if let Ok(done) = self.try_run(scan(&codes[0])).await? {
                 scanned += 1;
                 if scanned == count {
                     return Ok(done.seq);
@@ -661,11 +648,10 @@ impl ScriptedCashier {
     }
 
     async fn pay_by_card(&mut self, amount: &str) -> Result<()> {
-        let card = Command::Tender(model::TenderCommand::Tender {
-            with: model::PaymentMethod::Card { tip: None },
-            amount: Some(amount.to_owned()),
-            expect: None,
-        });
+        let card = tender(
+            model::PaymentMethod::Card { tip: None },
+            Some(amount.to_owned()),
+        );
 
         let deadline = Instant::now() + WAIT_TIMEOUT;
         for _ in 0..CARD_ATTEMPTS_MAX {

@@ -1,6 +1,6 @@
 //! Writes a store's past without running its lanes.
 
-use ledger::{CLUSTER_VERSION, Entry, EntryBody, Fact, Head, Hlc, Table, Tables};
+use ledger::{CLUSTER_VERSION, Entry, Fact, Head, Hlc, Table, Tables};
 use model::{Event, LaneId, StoreId};
 
 /// More rows than any table has.
@@ -11,29 +11,24 @@ pub struct EntryChain {
     store: StoreId,
     lane: LaneId,
     pub head: Head,
+    hlc: Hlc,
 }
 
 impl EntryChain {
     pub fn new(store: StoreId, lane: LaneId) -> EntryChain {
-        let head = Head::default();
-        EntryChain { store, lane, head }
+        EntryChain {
+            store,
+            lane,
+            head: Head::default(),
+            hlc: Hlc::default(),
+        }
     }
 
     /// Returns the next entry, which is not signed yet.
-    pub fn append(&mut self, hlc: Hlc, fact: Fact) -> Entry {
-        let entry = Entry::from_body(&EntryBody {
-            v: CLUSTER_VERSION,
-            store: self.store,
-            lane: self.lane,
-            seq: self.head.next_seq,
-            prev: self.head.hash,
-            hlc,
-            fact,
-        });
-
-        self.head.next_seq += 1;
-        self.head.hash = entry.hash();
-        entry
+    pub fn append(&mut self, at_ms: u64, fact: Fact) -> Entry {
+        self.hlc = self.hlc.tick(at_ms);
+        self.head
+            .append(CLUSTER_VERSION, self.store, self.lane, self.hlc, fact)
     }
 }
 

@@ -42,9 +42,7 @@ impl Lane {
     /// Runs `lanemesh lane DIR …` and waits until its API responds. Output goes to `DIR.out`.
     pub async fn launch(launcher: &Launcher, dir: &Path, options: &[&str]) -> anyhow::Result<Lane> {
         let _ = std::fs::remove_file(dir.join(API_ADDRESS_FILE));
-        let mut command = launcher.command(&["lane", "--until-stdin-closes"])?;
-        command.arg(dir).args(options);
-        let mut process = Process::start(command, &dir.with_extension("out"))?;
+        let mut process = launcher.spawn("lane", dir, options)?;
 
         loop {
             if let Ok(client) = LaneClient::from_dir(dir)

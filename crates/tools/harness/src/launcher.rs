@@ -8,6 +8,8 @@ use anyhow::{Context, bail};
 use serde_json::Value;
 use tokio::runtime::Handle;
 
+use crate::processes::Process;
+
 /// A way to run `lanemesh`: as the binary under test, as the current executable, or in a network namespace.
 #[derive(Clone)]
 pub struct Launcher {
@@ -42,6 +44,13 @@ impl Launcher {
         command.envs(self.variables.clone());
         command.args(arguments).stdin(Stdio::null());
         Ok(command)
+    }
+
+    /// Starts `lanemesh NAME DIR OPTIONS`, which exits when this process does. Output goes to `DIR.out`.
+    pub fn spawn(&self, name: &str, dir: &Path, options: &[&str]) -> anyhow::Result<Process> {
+        let mut command = self.command(&[name, "--until-stdin-closes"])?;
+        command.arg(dir).args(options);
+        Process::start(command, &dir.with_extension("out"))
     }
 
     /// Runs a command to completion. Panics if it cannot be started.

@@ -3,7 +3,6 @@
 //! A [`Launcher`] decides how `lanemesh` is run, and returns errors that the demo can show. [`Store`] and [`Lane`]
 //! build on it for tests and benchmarks, and panic when a step fails or times out.
 
-pub mod commands;
 pub mod history;
 mod lane;
 mod launcher;
@@ -15,4 +14,5 @@ pub mod wait;
 
 pub use lane::{Lane, api_address};
 pub use launcher::{Launcher, json_output, path_str, stdout_of};
+pub use model::commands;
 pub use store::Store;

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context;
 use platform::process::{self, Signal};
 
-use crate::wait::{TIMEOUT, poll, poll_blocking};
+use crate::wait::{TIMEOUT, poll, poll_blocking, wait_for};
 
 /// How often to poll a child while waiting for it.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -78,6 +78,15 @@ impl Process {
     /// Returns the process's output so far.
     pub fn output(&self) -> String {
         read_text_from_offset(&self.output_path, self.output_offset)
+    }
+
+    /// Waits until a process that was started with `--json` reports that it is running.
+    pub async fn wait_running(&self) {
+        let output = async || self.output();
+        wait_for("the process runs", output, |text| {
+            text.contains("\"running\":true")
+        })
+        .await;
     }
 
     /// Simulates a power cut by sending SIGKILL, and waits for the process to exit. Gives up silently if the
@@ -200,15 +209,13 @@ fn open(output_path: &Path) -> io::Result<(File, u64)> {
 
 /// Returns a file's text starting at byte `from`, or an empty string if it cannot be read.
 pub fn read_text_from_offset(path: &Path, from: u64) -> String {
-    let mut bytes = Vec::new();
     let read = File::open(path).and_then(|mut file| {
+        let mut bytes = Vec::new();
         file.seek(SeekFrom::Start(from))?;
-        file.read_to_end(&mut bytes)
+        file.read_to_end(&mut bytes)?;
+        Ok(bytes)
     });
-    match read {
-        Ok(_) => String::from_utf8_lossy(&bytes).into_owned(),
-        Err(_) => String::new(),
-    }
+    String::from_utf8_lossy(&read.unwrap_or_default()).into_owned()
 }
 
 fn exit_of(status: ExitStatus) -> ProcessExit {

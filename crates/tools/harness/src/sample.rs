@@ -9,36 +9,20 @@ use std::sync::LazyLock;
 use catalog::{Customer, Import, Item, Record, Role};
 use flate2::read::MultiGzDecoder;
 use lane_http::Authorization;
+use model::{Command, Pin};
 use money::{Currency, Unit};
 use serde::Deserialize;
 
-/// A file of the sample store.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SampleFile {
-    /// The kind of data in the file, as passed to `import`.
-    pub kind: &'static str,
-    pub text: &'static str,
-}
-
-macro_rules! sample {
-    ($kind:literal, $file:literal) => {
-        SampleFile {
-            kind: $kind,
-            text: include_str!(concat!("../sample/", $file)),
-        }
-    };
-}
-
-/// The sample files, in dependency order.
-pub const SAMPLE_FILES: [SampleFile; 8] = [
-    sample!("settings", "settings.toml"),
-    sample!("taxes", "taxes.csv"),
-    sample!("departments", "departments.csv"),
-    sample!("items", "items.csv"),
-    sample!("recalls", "recalls.csv"),
-    sample!("employees", "employees.csv"),
-    sample!("customers", "customers.csv"),
-    sample!("promotions", "promotions.toml"),
+/// The kind, as passed to `import`, and the text of each sample file, in dependency order.
+const SAMPLE_FILES: [(&str, &str); 8] = [
+    ("settings", include_str!("../sample/settings.toml")),
+    ("taxes", include_str!("../sample/taxes.csv")),
+    ("departments", include_str!("../sample/departments.csv")),
+    ("items", include_str!("../sample/items.csv")),
+    ("recalls", include_str!("../sample/recalls.csv")),
+    ("employees", include_str!("../sample/employees.csv")),
+    ("customers", include_str!("../sample/customers.csv")),
+    ("promotions", include_str!("../sample/promotions.toml")),
 ];
 
 const SUGGESTED_ITEMS: &str = include_str!("../sample/what-to-scan.csv");
@@ -49,8 +33,8 @@ pub const CURRENCY: Currency = Currency::USD;
 
 /// Returns the text of the sample file of the given kind.
 pub fn file_text(kind: &str) -> &'static str {
-    let file = SAMPLE_FILES.iter().find(|file| file.kind == kind);
-    file.map_or("", |file| file.text)
+    let file = SAMPLE_FILES.iter().find(|(known, _)| *known == kind);
+    file.map_or("", |(_, text)| text)
 }
 
 /// The kind and text of the files that a new store imports, in dependency order.
@@ -70,7 +54,7 @@ const SMALL_PROMOTIONS: [&str; 2] = ["points", "lantern-coupon"];
 /// Returns the whole sample store.
 pub fn full() -> DataFiles {
     SAMPLE_FILES
-        .map(|file| (file.kind, file.text.to_owned()))
+        .map(|(kind, text)| (kind, text.to_owned()))
         .into()
 }
 
@@ -96,8 +80,7 @@ pub fn small() -> DataFiles {
 
         let mut parts = text.split(separator);
         let header = parts.next();
-        let records =
-            parts.filter(|part| starts.iter().any(|start| part.starts_with(start.as_str())));
+        let records = parts.filter(|part| starts.iter().any(|start| part.starts_with(start)));
         *text = Vec::from_iter(header.into_iter().chain(records)).join(separator);
     }
     files
@@ -136,8 +119,13 @@ pub struct SampleEmployee {
 }
 
 impl SampleEmployee {
-    pub fn sign_in(&self) -> model::Command {
+    pub fn sign_in(&self) -> Command {
         crate::commands::sign_in(&self.number, &self.pin)
+    }
+
+    /// Adds this employee's approval to a command.
+    pub fn approve(&self, command: Command, reason: &str) -> Command {
+        crate::commands::approved(command, &self.number, &self.pin, reason)
     }
 }
 
@@ -155,7 +143,7 @@ pub fn employees() -> Vec<SampleEmployee> {
 /// Returns the credentials of the first manager, which are used for imports and invitations.
 pub fn manager_credentials() -> Authorization {
     let person = employee(Role::Manager);
-    Authorization::Manager(person.number.as_str().into(), model::Pin(person.pin))
+    Authorization::Manager(person.number.as_str().into(), Pin(person.pin))
 }
 
 /// A code that the user can try scanning, and the feature that it demonstrates.
@@ -200,7 +188,7 @@ pub fn parse_items(csv: &[u8]) -> Vec<Item> {
 
 fn records(csv: &[u8], kind: catalog::ImportKind) -> impl Iterator<Item = Record> {
     let no_pins = Box::new(|_: &str| String::new());
-    Import::new(csv, Some(kind), CURRENCY, no_pins).filter_map(Result::ok)
+    Import::new(csv, Some(kind), CURRENCY, no_pins).flatten()
 }
 
 /// Like [`parse_items`], but also accepts a gzip-compressed file. A corrupt archive yields no items.
@@ -219,33 +207,24 @@ pub fn parse_items_file(bytes: &[u8]) -> Vec<Item> {
 /// Parses the rows of an embedded CSV file. Tests verify that no row is skipped.
 fn rows<T: for<'a> Deserialize<'a>>(csv: &str) -> Vec<T> {
     let mut reader = csv::Reader::from_reader(csv.as_bytes());
-    reader.deserialize().filter_map(Result::ok).collect()
+    reader.deserialize().flatten().collect()
 }
 
 /// Unlocks a lane that locked when it was shut down, as the sample employee who was signed in. Returns whether
 /// that was necessary and succeeded.
 pub async fn unlock(client: lane_http::LaneClient) -> bool {
-    let register = client
-        .view()
-        .await
-        .map(|view| view.register)
-        .unwrap_or_default();
-    if !register.locked {
-        return false;
+    if let Ok(view) = client.view().await
+        && view.register.locked
+        && let Some(cashier) = view.register.cashier
+        && let Some(person) = employees()
+            .iter()
+            .find(|person| person.number == cashier.employee.0)
+    {
+        let command = person.sign_in();
+        let request = api::CommandRequest { id: None, command };
+        return matches!(client.execute(&request).await, Ok(Ok(_)));
     }
-
-    let Some(cashier) = register.cashier else {
-        return false;
-    };
-    let Some(person) = employees()
-        .into_iter()
-        .find(|person| person.number == cashier.employee.0)
-    else {
-        return false;
-    };
-    let command = person.sign_in();
-    let request = api::CommandRequest { id: None, command };
-    matches!(client.execute(&request).await, Ok(Ok(_)))
+    false
 }
 
 #[cfg(test)]
@@ -275,9 +254,8 @@ mod tests {
 
     #[test]
     fn there_is_someone_of_every_role() {
-        let roles: Vec<Role> = employees().iter().map(|person| person.role).collect();
         for role in [Role::Cashier, Role::Supervisor, Role::Manager] {
-            assert!(roles.contains(&role), "{role:?}");
+            assert_eq!(employee(role).role, role);
         }
     }
 
@@ -309,7 +287,7 @@ mod tests {
                 Ok(catalog::ScannedCode::Item(read)) => {
                     items.iter().any(|item| item.codes.contains(&read.code))
                 }
-                Ok(catalog::ScannedCode::Coupon(_)) | Err(_) => false,
+                _ => false,
             };
             assert!(by_id || by_code, "{suggestion:?}");
         }

@@ -48,7 +48,7 @@ impl Store {
         let mut code = None;
         if with_hq {
             store.start_hq().await;
-            code = Some(store.enrollment_code().await);
+            code = Some(store.enrollment_code(&[]).await);
         }
 
         store.create(code.as_deref()).await;
@@ -67,17 +67,18 @@ impl Store {
             self.files.clone(),
             &std::env::temp_dir(),
         );
-        branch.create(Some(&self.enrollment_code().await)).await;
+        branch.create(Some(&self.enrollment_code(&[]).await)).await;
         branch.wait_connected().await;
         branch.lanes[0].wait_uploaded().await;
         branch
     }
 
     /// Returns a code with which one store can enroll at this store's head office.
-    pub async fn enrollment_code(&self) -> String {
+    pub async fn enrollment_code(&self, options: &[&str]) -> String {
+        let options = [&["--name", NAME], options].concat();
         let code = self
             .launcher
-            .enrollment_code(&self.hq_dir(), &["--name", NAME])
+            .enrollment_code(&self.hq_dir(), &options)
             .await;
         code.expect("a code")
     }
@@ -162,26 +163,11 @@ impl Store {
     }
 
     pub async fn start_hq_at(&mut self, address: &str) {
-        let dir = self.hq_dir();
-        let arguments = [
-            "hq",
-            path_str(&dir),
-            "--listen",
-            address,
-            "--json",
-            "--until-stdin-closes",
-        ];
-        let command = self
+        let process = self
             .launcher
-            .command(&arguments)
-            .expect("the binary exists");
-        let process = Process::start(command, &dir.with_extension("out")).expect("the binary runs");
-
-        let output = async || process.output();
-        wait_for("head office runs", output, |text| {
-            text.contains("\"running\":true")
-        })
-        .await;
+            .spawn("hq", &self.hq_dir(), &["--listen", address, "--json"])
+            .expect("the binary runs");
+        process.wait_running().await;
         self.hq = Some((process, format!("http://{address}")));
     }
 

@@ -1,6 +1,17 @@
-//! Searches data directories for text that must not be in them.
+//! Lists files, and searches data directories for text that must not be in them.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+
+/// Lists the files below `path`, or `path` itself if it is not a directory.
+pub fn files_under(path: PathBuf) -> Vec<PathBuf> {
+    match path.read_dir() {
+        Ok(entries) => entries
+            .flatten()
+            .flat_map(|entry| files_under(entry.path()))
+            .collect(),
+        Err(_) => vec![path],
+    }
+}
 
 /// Returns the names of the files below `dir` whose bytes contain `text`.
 pub fn files_with(dir: &Path, text: &str) -> Vec<String> {

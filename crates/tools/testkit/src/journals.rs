@@ -2,13 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use catalog::{
-    BookVersion, Employee, EmployeeId, Item, ItemCode, ItemId, Record, Role, TaxCategory, TaxId,
-};
+use catalog::{BookVersion, Employee, Item, ItemCode, Record, Role, TaxCategory};
 use ledger::{
     Admission, CLUSTER_VERSION, Certificate, ClosingRecord, Decision, Ed25519LaneKey, Edit, Entry,
-    EntryBody, Epoch, EpochCause, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, Incarnation,
-    LaneId, LaneSignature, MemoryTables, Outcome, Proposal, Row, Settlement, ShareRequest, StoreId,
+    Epoch, EpochCause, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, Incarnation, LaneId,
+    LaneSignature, MemoryTables, Outcome, Proposal, Row, Settlement, ShareRequest, StoreId,
     StoreView, Table, Tables, apply, apply_edit, compute_hash, stored_hash,
 };
 use model::{
@@ -17,6 +15,8 @@ use model::{
     Receipt, Reservation, ReturnBasis, ReturnOrigin, SaleEvent, Share, ShareId, Tender, Totals,
 };
 use money::{Currency, Money, Quantity, Rate, Unit};
+use promotions::CompiledBook;
+use sale::Context;
 
 pub const STORE: StoreId = StoreId([0x5a; 16]);
 pub const DAY_MS: u64 = 24 * 60 * 60 * 1000;
@@ -263,8 +263,7 @@ impl TestStore {
     }
 
     pub fn first_exception_message(&self) -> String {
-        let list = self.exception_list();
-        list[0].message.to_string()
+        self.exception_list()[0].message.to_string()
     }
 
     /// Returns the kind of each exception, with the lane and sequence number of its entry.
@@ -343,6 +342,22 @@ impl Journal {
         }
     }
 
+    /// Returns the context in which this journal's lane decides commands. It accepts every PIN.
+    pub fn context<'a>(
+        &self,
+        view: &'a StoreView<'_>,
+        book: &'a CompiledBook,
+        now: LocalTime,
+    ) -> Context<'a> {
+        let number = u32::from(self.lane.0[0] - b'a') + 1;
+        Context {
+            lane_name: "Lane",
+            terminal: Some("T1"),
+            pin_matches: &|_, _| true,
+            ..Context::new(view, view, book, now, self.store, self.lane, number)
+        }
+    }
+
     pub fn write(&mut self, fact: Fact) -> Entry {
         self.write_with_version(CLUSTER_VERSION, fact)
     }
@@ -370,16 +385,7 @@ impl Journal {
     }
 
     fn seal(&mut self, v: u16, hlc: Hlc, fact: Fact) -> Entry {
-        let entry = Entry::from_body(&EntryBody {
-            v,
-            store: self.store,
-            lane: self.lane,
-            seq: self.head.next_seq,
-            prev: self.head.hash,
-            hlc,
-            fact,
-        });
-        self.head = entry.head();
+        let entry = self.head.append(v, self.store, self.lane, hlc, fact);
         self.entries.push(entry.clone());
         entry
     }
@@ -391,16 +397,11 @@ impl Journal {
 
     /// Writes a sale. Each line is an item id, a quantity in thousandths and an amount in cents.
     pub fn sell(&mut self, day: &str, lines: &[(&str, i64, i64)]) -> Entry {
-        let number = self.head.next_seq;
-        let receipt = receipt(
-            CartId {
-                lane: self.lane,
-                number,
-            },
-            day,
-            lines,
-        );
-        self.write(completed_fact(receipt))
+        let cart = CartId {
+            lane: self.lane,
+            number: self.head.next_seq,
+        };
+        self.complete(receipt(cart, day, lines))
     }
 }
 
@@ -438,7 +439,7 @@ pub fn line(number: u32, item: &str, milli: i64, unit_price: Money) -> Line {
     let whole = milli % 1000 == 0;
     Line::from(LineData {
         number,
-        item: ItemId::from(item),
+        item: item.into(),
         code: item.to_owned(),
         description: format!("Item {item}"),
         department: "grocery".into(),
@@ -451,7 +452,7 @@ pub fn line(number: u32, item: &str, milli: i64, unit_price: Money) -> Line {
         unit_price,
         deposit: None,
         tax: LineTax {
-            id: TaxId::from("standard"),
+            id: "standard".into(),
             name: "Sales tax".to_owned(),
             rate: Rate::from_percent(8),
             included: false,
@@ -601,7 +602,7 @@ pub fn receipt(cart: CartId, day: &str, lines: &[(&str, i64, i64)]) -> Receipt {
         cart,
         lane_name: "Lane 1".to_owned(),
         store_name: "Corner shop".to_owned(),
-        cashier: EmployeeId::from("101"),
+        cashier: "101".into(),
         cashier_name: "Ada".to_owned(),
         customer: None,
         day: day.parse().unwrap(),
@@ -637,13 +638,13 @@ pub fn receipt(cart: CartId, day: &str, lines: &[(&str, i64, i64)]) -> Receipt {
 
 pub fn item(id: &str, minor: i64, codes: &[&str]) -> Item {
     Item {
-        id: ItemId::from(id),
+        id: id.into(),
         description: format!("Item {id}"),
         department: "grocery".into(),
         brand: None,
         sold_by: Unit::Each,
         price: usd(minor),
-        tax: TaxId::from("standard"),
+        tax: "standard".into(),
         age_min: None,
         deposit: None,
         codes: codes
@@ -658,7 +659,7 @@ pub fn item(id: &str, minor: i64, codes: &[&str]) -> Item {
 
 pub fn employee(id: &str) -> Employee {
     Employee {
-        id: EmployeeId::from(id),
+        id: id.into(),
         name: format!("Employee {id}"),
         role: Role::Cashier,
         pin_hash: "$argon2id$v=19$m=19456,t=2,p=1$…".to_owned(),

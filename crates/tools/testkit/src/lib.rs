@@ -18,7 +18,7 @@ pub mod syntax;
 pub mod totals;
 pub mod wording;
 
-pub use files::files_with;
+pub use files::{files_under, files_with};
 
 use std::io::Write;
 use std::path::{Path, PathBuf};

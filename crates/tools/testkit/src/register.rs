@@ -58,6 +58,29 @@ pub fn promotion_book(text: &str) -> CompiledBook {
     CompiledBook::compile(&file, Currency::USD).unwrap()
 }
 
+/// Decides a command or a terminal's response with the data at hand.
+pub fn decide_step(
+    register: &Register,
+    text: &str,
+    context: &Context<'_>,
+) -> Result<Vec<Event>, Refusal> {
+    let Some(response) = text.strip_prefix("terminal ") else {
+        return sale::decide_without_fetching(register, &command(text), context);
+    };
+
+    let (number, response) = parse_terminal_response(register, response);
+    handle_card_response(register, number, &response, context)
+}
+
+/// Rebuilds a register from its journal.
+pub fn replay(events: &[Event]) -> Register {
+    let mut register = Register::default();
+    for event in events {
+        evolve(&mut register, event);
+    }
+    register
+}
+
 pub fn at(second: u64) -> LocalTime {
     LocalTime {
         // 2026-11-27 05:00 local time.
@@ -363,15 +386,39 @@ impl FakeStoreState {
     }
 }
 
-impl sale::StockQueries for FakeStoreState {
-    fn stock_value(&self, item: &ItemId) -> model::StockValue {
-        self.stock_values.get(item).copied().unwrap_or_default()
+impl sale::LiveQueries for FakeStoreState {
+    fn recorded(&self) -> &dyn StoreQueries {
+        self
     }
 
-    fn chain_stores(&self) -> Vec<model::ChainStore> {
-        let store = model::StoreId([0x4e; 16]);
-        let name = "North".to_owned();
-        vec![model::ChainStore { store, name }]
+    fn is_date_uncertain(&self) -> bool {
+        self.is_date_uncertain
+    }
+
+    fn receipt(&self, id: &str) -> Option<SoldReceipt> {
+        self.receipts.get(id).cloned()
+    }
+
+    fn is_unanswered(&self, receipt: &str) -> bool {
+        self.unanswered.contains(receipt)
+    }
+
+    fn lane_day_statuses(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
+        self.lanes.clone()
+    }
+
+    fn unreplicated_receipts(&self) -> u64 {
+        self.unreplicated_receipts
+    }
+
+    fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
+        matches!(resource, LimitedResource::Refund(id) if self.elsewhere.contains(id.as_str()))
+    }
+
+    fn open_sale(&self, lane: u32) -> Option<OpenSale> {
+        self.open_sale
+            .clone()
+            .filter(|open| open.from.number == lane)
     }
 }
 
@@ -388,12 +435,8 @@ impl StoreQueries for FakeStoreState {
         }
     }
 
-    fn is_serial_returned(&self, piece: &model::LimitedResource, _: Option<&str>) -> bool {
-        matches!(piece, model::LimitedResource::Serial { serial, .. } if self.returned_serials.contains(serial))
-    }
-
-    fn is_date_uncertain(&self) -> bool {
-        self.is_date_uncertain
+    fn is_serial_returned(&self, piece: &LimitedResource, _: Option<&str>) -> bool {
+        matches!(piece, LimitedResource::Serial { serial, .. } if self.returned_serials.contains(serial))
     }
 
     fn is_customer_erased(&self, id: &CustomerId) -> bool {
@@ -408,14 +451,6 @@ impl StoreQueries for FakeStoreState {
         }
     }
 
-    fn receipt(&self, id: &str) -> Option<SoldReceipt> {
-        self.receipts.get(id).cloned()
-    }
-
-    fn is_unanswered(&self, receipt: &str) -> bool {
-        self.unanswered.contains(receipt)
-    }
-
     fn unclosed_days(&self) -> Vec<(BusinessDay, u64)> {
         let days = self.receipts_by_day.clone().into_iter();
         days.filter(|(day, _)| !self.closed.contains(day)).collect()
@@ -423,10 +458,6 @@ impl StoreQueries for FakeStoreState {
 
     fn is_store_closed(&self, day: &BusinessDay) -> bool {
         self.closed.contains(day)
-    }
-
-    fn lane_day_statuses(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
-        self.lanes.clone()
     }
 
     fn credit_minor(&self, number: &str) -> Option<i64> {
@@ -490,10 +521,6 @@ impl StoreQueries for FakeStoreState {
         self.stock_milli.get(item).copied()
     }
 
-    fn stock(&self) -> &dyn sale::StockQueries {
-        self
-    }
-
     fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {
         let lot = (item.clone(), lot.to_owned());
         self.lots_milli.get(&lot).copied()
@@ -526,18 +553,14 @@ impl StoreQueries for FakeStoreState {
         self.suspended.get(ticket).cloned()
     }
 
-    fn unreplicated_receipts(&self) -> u64 {
-        self.unreplicated_receipts
+    fn stock_value(&self, item: &ItemId) -> model::StockValue {
+        self.stock_values.get(item).copied().unwrap_or_default()
     }
 
-    fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
-        matches!(resource, LimitedResource::Refund(id) if self.elsewhere.contains(id.as_str()))
-    }
-
-    fn open_sale(&self, lane: u32) -> Option<OpenSale> {
-        self.open_sale
-            .clone()
-            .filter(|open| open.from.number == lane)
+    fn chain_stores(&self) -> Vec<model::ChainStore> {
+        let store = model::StoreId([0x4e; 16]);
+        let name = "North".to_owned();
+        vec![model::ChainStore { store, name }]
     }
 }
 
@@ -562,17 +585,10 @@ pub struct Lane {
     pub terminal: Option<&'static str>,
     /// The weight on the scale. `None` if the scale is empty or missing.
     pub on_scale: Option<Quantity>,
-    /// The simulated head office, or `None` if it is unreachable. In that case the lane keeps the data it
-    /// already has.
-    pub head_office: Option<HeadOffice>,
+    /// The receipts that head office can supply, by their codes. Empty if it is unreachable.
+    pub head_office: BTreeMap<String, SoldReceipt>,
     /// The external data that commands have requested so far.
     pub fetched: Vec<Need>,
-}
-
-#[derive(Clone, Default)]
-pub struct HeadOffice {
-    /// Receipts by their codes.
-    pub receipts: BTreeMap<String, SoldReceipt>,
 }
 
 impl Default for Lane {
@@ -597,16 +613,14 @@ impl Lane {
             now: at(0),
             terminal: Some("T1"),
             on_scale: None,
-            head_office: None,
+            head_office: BTreeMap::new(),
             fetched: Vec::new(),
         }
     }
 
     /// Creates a lane and runs the `/`-separated commands, panicking if any is refused.
     pub fn after(commands: &str) -> Lane {
-        let mut lane = Lane::new();
-        lane.run(commands);
-        lane
+        Lane::new().then(commands)
     }
 
     pub fn run(&mut self, commands: &str) {
@@ -645,6 +659,28 @@ impl Lane {
         assert!(message.contains(words), "{command}: {message}");
     }
 
+    #[track_caller]
+    pub fn assert_refuses(&mut self, command: &str, expected: Refusal) {
+        assert_eq!(self.submit(command), Err(expected), "{command}");
+    }
+
+    /// Runs commands that complete a sale, and checks its total.
+    #[track_caller]
+    pub fn assert_pays(&mut self, commands: &str, minor: i64) {
+        assert_eq!(
+            self.complete_sale(commands).totals.total,
+            usd(minor),
+            "{commands}"
+        );
+    }
+
+    /// Runs commands, and checks the discount on the open sale.
+    #[track_caller]
+    pub fn assert_discount(&mut self, commands: &str, minor: i64) {
+        self.run(commands);
+        assert_eq!(self.totals().discount, usd(minor), "{commands}");
+    }
+
     /// Returns the latest receipt.
     #[track_caller]
     pub fn receipt(&self) -> &Receipt {
@@ -660,6 +696,12 @@ impl Lane {
     #[track_caller]
     pub fn paid_minor(&self) -> i64 {
         self.receipt().totals.total.minor()
+    }
+
+    /// Like [`Lane::run`], for a lane that is being set up.
+    pub fn then(mut self, commands: &str) -> Lane {
+        self.run(commands);
+        self
     }
 
     pub fn with_promotions(mut self, text: &str) -> Lane {
@@ -699,10 +741,8 @@ impl Lane {
             self.is_offline = text == "cut off";
             return Ok(Vec::new());
         }
-        let context = self.context();
-        if let Some(rest) = text.strip_prefix("terminal ") {
-            let (number, response) = parse_terminal_response(&self.register, rest);
-            let decision = handle_card_response(&self.register, number, &response, &context);
+        if text.starts_with("terminal ") {
+            let decision = decide_step(&self.register, text, &self.context());
             self.append(decision.clone().unwrap_or_default());
             return decision;
         }
@@ -733,7 +773,7 @@ impl Lane {
                 Err(DecideError::Refused(refusal)) => return Err(refusal),
                 Err(DecideError::Needs(needs)) => {
                     needs.iter().for_each(|need| self.ask_head_office(need));
-                    self.fetched.extend(needs.iter().cloned());
+                    self.fetched.extend(needs.clone());
                     lookups.record_fetched(needs, self.on_scale);
                 }
             }
@@ -741,28 +781,18 @@ impl Lane {
     }
 
     fn ask_head_office(&mut self, need: &Need) {
-        if let Some(office) = &self.head_office
-            && let Need::Receipt(code) = need
+        if let Need::Receipt(code) = need
+            && let Some(sold) = self.head_office.get(code)
         {
             let name = ReceiptCode::to_local_id(code, STORE);
-            let found = office.receipts.get(code).cloned();
-            self.shared.receipts.extend(found.map(|sold| (name, sold)));
+            self.shared.receipts.insert(name, sold.clone());
         }
     }
 
     pub fn context(&self) -> Context<'_> {
         Context {
-            reference: &self.reference,
-            book: &self.promotions,
             latest_book: self.newest.as_ref().unwrap_or(&self.promotions),
-            in_training: false,
-            now: self.now,
-            store: STORE,
-            lane: LANE,
-            lane_number: 3,
             lane_name: "Lane 3",
-            queries: &self.shared,
-            lookups: None,
             reservations: if self.is_offline || self.is_risk_accepted {
                 Reservations::from_shares(&self.shares, self.is_offline)
             } else {
@@ -781,6 +811,15 @@ impl Lane {
                     .sum()
             },
             pin_matches: &|employee, pin| employee.pin_hash == pin.0,
+            ..Context::new(
+                &self.reference,
+                &self.shared,
+                &self.promotions,
+                self.now,
+                STORE,
+                LANE,
+                3,
+            )
         }
     }
 
@@ -826,11 +865,7 @@ impl ScenarioTarget for Lane {
     }
 
     fn invariant_violation(&self) -> Option<String> {
-        let mut folded = Register::default();
-        self.journal
-            .iter()
-            .for_each(|event| evolve(&mut folded, event));
-        let differs = self.register != folded;
+        let differs = self.register != replay(&self.journal);
         differs.then(|| "the register is not the fold of its journal".to_owned())
     }
 }

@@ -16,9 +16,8 @@
 //!
 //! Every scenario must have at least one expectation.
 
-use std::path::PathBuf;
-
 use catalog::Settings;
+use itertools::Itertools;
 use model::{
     CartEvent, DrawerCountTotals, Event, PriceCheck, Receipt, Refusal, Register, Tally, Tender,
     Totals,
@@ -75,31 +74,6 @@ pub struct SaleScript {
     lane: Vec<String>,
 }
 
-impl SaleScript {
-    /// Adapts the scenario to another lane number. Scenarios are written for lane 3.
-    pub fn for_lane_number(&self, number: u32) -> SaleScript {
-        let text_of = |text: &String| {
-            let receipts = text.replace("3-0", &format!("{number}-0"));
-            let tickets = receipts.replace("S3-", &format!("S{number}-"));
-            tickets.replace("K3-", &format!("K{number}-"))
-        };
-        let rows = |rows: &Vec<String>| rows.iter().map(text_of).collect();
-        SaleScript {
-            given: text_of(&self.given),
-            when: text_of(&self.when),
-            then: self.then.as_ref().map(text_of),
-            refused: self.refused.as_ref().map(text_of),
-            hint: self.hint.as_ref().map(text_of),
-            price: rows(&self.price),
-            cart: rows(&self.cart),
-            receipt: rows(&self.receipt),
-            report: rows(&self.report),
-            lane: rows(&self.lane),
-            ..self.clone()
-        }
-    }
-}
-
 /// Runs a scenario and returns its failed expectations.
 pub fn run(scenario: &SaleScript, target: &mut dyn ScenarioTarget) -> Vec<String> {
     let mut failures = Vec::new();
@@ -130,8 +104,8 @@ pub fn run(scenario: &SaleScript, target: &mut dyn ScenarioTarget) -> Vec<String
     };
     match done {
         Ok(events) => {
-            let got = format_events(&events).join(" / ");
-            check_text(&mut failures, "then", scenario.then.as_deref(), &got);
+            let got = format_events(&events);
+            check_text(&mut failures, "then", &scenario.then, &got);
             if scenario.refused.is_some() {
                 failures.push(format!("it was not refused: {got}"));
             }
@@ -139,20 +113,10 @@ pub fn run(scenario: &SaleScript, target: &mut dyn ScenarioTarget) -> Vec<String
         Err(refusal) => {
             let message = refusal.to_string();
             match &scenario.refused {
-                Some(_) => check_text(
-                    &mut failures,
-                    "refused",
-                    scenario.refused.as_deref(),
-                    &message,
-                ),
+                Some(_) => check_text(&mut failures, "refused", &scenario.refused, &message),
                 None => failures.push(format!("it was refused: {message}")),
             }
-            check_text(
-                &mut failures,
-                "hint",
-                scenario.hint.as_deref(),
-                refusal.hint(),
-            );
+            check_text(&mut failures, "hint", &scenario.hint, refusal.hint());
             let mut after = target.register();
             after.wrong_pins.clone_from(&before.wrong_pins);
             if after != before {
@@ -181,12 +145,12 @@ fn check_state(failures: &mut Vec<String>, scenario: &SaleScript, target: &dyn S
 }
 
 /// Formats events for comparison. Reservation events are omitted, because only a real lane journals them.
-fn format_events(events: &[Event]) -> Vec<String> {
+fn format_events(events: &[Event]) -> String {
     events
         .iter()
         .filter(|event| !matches!(event, Event::Cart(CartEvent::ReservationsHeld { .. })))
         .map(format_event)
-        .collect()
+        .join(" / ")
 }
 
 /// Splits a list of commands at each `/`.
@@ -196,8 +160,10 @@ pub fn commands(text: &str) -> impl Iterator<Item = &str> {
         .filter(|text| !text.is_empty())
 }
 
-fn check_text(failures: &mut Vec<String>, key: &str, expected: Option<&str>, got: &str) {
-    if let Some(expected) = expected.filter(|expected| *expected != got) {
+fn check_text(failures: &mut Vec<String>, key: &str, expected: &Option<String>, got: &str) {
+    if let Some(expected) = expected
+        && expected != got
+    {
         failures.push(format!(
             "{key}:\n      expected {expected}\n      got      {got}"
         ));
@@ -211,8 +177,8 @@ fn check_rows(failures: &mut Vec<String>, key: &str, expected: &[String], got: &
         None => !got.contains(row),
     };
     for row in expected.iter().filter(differs) {
-        let rows: Vec<String> = got.iter().map(|row| format!("\n        {row}")).collect();
-        failures.push(format!("{key}: '{row}' does not hold of{}", rows.concat()));
+        let rows: String = got.iter().map(|row| format!("\n        {row}")).collect();
+        failures.push(format!("{key}: '{row}' does not hold of{rows}"));
     }
 }
 
@@ -227,22 +193,21 @@ fn totals(totals: &Totals) -> Vec<String> {
         format!("total {}", totals.total),
         format!("points {}", totals.points_total()),
     ];
-    rows.extend(
-        totals
-            .promotions
-            .iter()
-            .map(|p| format!("{}: {}", p.name, p.amount)),
-    );
+    for p in &totals.promotions {
+        rows.push(format!("{}: {}", p.name, p.amount));
+    }
     for tax in &totals.taxes {
         let exempt = if tax.exempt { " exempt" } else { "" };
-        let name = &tax.name;
-        let rate = tax.rate;
         rows.push(format!(
-            "{name} {rate}{exempt} of {}: {}",
-            tax.taxable, tax.amount
+            "{} {}{exempt} of {}: {}",
+            tax.name, tax.rate, tax.taxable, tax.amount
         ));
-        let parts = tax.parts.iter();
-        rows.extend(parts.map(|p| format!("{} {} of {}: {}", p.name, p.rate, p.taxable, p.amount)));
+        for p in &tax.parts {
+            rows.push(format!(
+                "{} {} of {}: {}",
+                p.name, p.rate, p.taxable, p.amount
+            ));
+        }
     }
     rows
 }
@@ -253,10 +218,10 @@ fn price(check: &PriceCheck) -> Vec<String> {
     rows.push(format!("{} at {}", check.item, check.unit_price));
     rows.push(format!("for {}", check.quantity));
     rows.push(format!("book {}", check.book));
-    match check.stock_milli {
-        Some(milli) => rows.push(format!("stock {milli}")),
-        None => rows.push("stock unknown".to_owned()),
-    }
+    rows.push(match check.stock_milli {
+        Some(milli) => format!("stock {milli}"),
+        None => "stock unknown".to_owned(),
+    });
     rows.extend(check.age_min.map(|years| format!("from {years}")));
     rows.extend(
         check
@@ -265,12 +230,9 @@ fn price(check: &PriceCheck) -> Vec<String> {
             .skip(1)
             .map(|l| format!("with {}", l.item)),
     );
-    rows.extend(
-        check
-            .hints
-            .iter()
-            .map(|hint| format!("more: {}", hint.name)),
-    );
+    for hint in &check.hints {
+        rows.push(format!("more: {}", hint.name));
+    }
     rows
 }
 
@@ -290,17 +252,21 @@ fn receipt(receipt: &Receipt) -> Vec<String> {
     );
     let certificate = &receipt.detail.terms.customer_snapshot.exemption;
     rows.extend(certificate.iter().map(|text| format!("certificate {text}")));
-    let notes = receipt.detail.notes.iter();
-    rows.extend(notes.map(|text| format!("note {text}")));
-    rows.extend(receipt.detail.voids.iter().map(|of| {
-        let by = &of.reason.by;
-        let why = &of.reason.reason;
-        format!("voids {} by {by}: {why}", of.receipt)
-    }));
-    let used = receipt.detail.coupons_used.iter();
-    rows.extend(used.map(|coupon| format!("used {coupon}")));
-    let tenders = receipt.tenders.iter();
-    rows.extend(tenders.map(|tender| format!("paid {} {}", tender.kind(), tender.amount())));
+    for text in &receipt.detail.notes {
+        rows.push(format!("note {text}"));
+    }
+    if let Some(of) = &receipt.detail.voids {
+        rows.push(format!(
+            "voids {} by {}: {}",
+            of.receipt, of.reason.by, of.reason.reason
+        ));
+    }
+    for coupon in &receipt.detail.coupons_used {
+        rows.push(format!("used {coupon}"));
+    }
+    for tender in &receipt.tenders {
+        rows.push(format!("paid {} {}", tender.kind(), tender.amount()));
+    }
     rows.extend(receipt.tenders.iter().filter_map(|tender| match tender {
         Tender::GiftCard {
             number, balance, ..
@@ -317,22 +283,23 @@ fn receipt(receipt: &Receipt) -> Vec<String> {
         if line.unreceipted_return().is_some() {
             rows.push(format!("line {number} unreceipted"));
         }
-        let serial = detail.marks.serial.iter();
-        rows.extend(serial.map(|serial| format!("line {number} serial {serial}")));
-        rows.extend(
-            detail
-                .notes
-                .iter()
-                .map(|note| format!("line {number} note {note}")),
-        );
+        if let Some(serial) = &detail.marks.serial {
+            rows.push(format!("line {number} serial {serial}"));
+        }
+        for note in &detail.notes {
+            rows.push(format!("line {number} note {note}"));
+        }
         let best = line.past_best_before_date(&receipt.day);
         rows.extend(best.map(|day| format!("line {number} past its best of {day}")));
-        let loaded = detail.gift_card.iter();
-        rows.extend(loaded.map(|card| format!("line {number} loaded onto {}", card.expose())));
-        let account = detail.account.iter();
-        rows.extend(account.map(|id| format!("line {number} pays the account of {id}")));
-        let parts = detail.kit.iter();
-        rows.extend(parts.map(|part| format!("line {number} holds {} {}", part.milli, part.item)));
+        if let Some(card) = &detail.gift_card {
+            rows.push(format!("line {number} loaded onto {}", card.expose()));
+        }
+        if let Some(id) = &detail.account {
+            rows.push(format!("line {number} pays the account of {id}"));
+        }
+        for part in &detail.kit {
+            rows.push(format!("line {number} holds {} {}", part.milli, part.item));
+        }
         if detail.tare_grams != 0 {
             rows.push(format!("line {number} packing {}", detail.tare_grams));
         }
@@ -375,10 +342,9 @@ fn report(tally: &Tally) -> Vec<String> {
         ("prepayments refunded in", &tally.refunded_prepayments),
         ("cashier", &tally.cashiers),
     ] {
-        rows.extend(
-            sums.iter()
-                .map(|(name, sum)| format!("{kind} {name}: {}", sum.amount)),
-        );
+        for (name, sum) in sums {
+            rows.push(format!("{kind} {name}: {}", sum.amount));
+        }
     }
     for (of, sum) in &tally.counts {
         let DrawerCountTotals {
@@ -410,11 +376,10 @@ fn report(tally: &Tally) -> Vec<String> {
 }
 
 fn register_rows(register: &Register) -> Vec<String> {
-    let mut rows = Vec::new();
-    match &register.cashier {
-        Some(cashier) => rows.push(format!("{} is signed in", cashier.name)),
-        None => rows.push("nobody is signed in".to_owned()),
-    }
+    let mut rows = vec![match &register.cashier {
+        Some(cashier) => format!("{} is signed in", cashier.name),
+        None => "nobody is signed in".to_owned(),
+    }];
     match &register.cart {
         Some(cart) => {
             rows.push(format!("a sale of {} lines", cart.live_lines().count()));
@@ -435,19 +400,20 @@ fn register_rows(register: &Register) -> Vec<String> {
             .keys()
             .map(|n| format!("card {n} is left")),
     );
-    match &register.drawer {
-        Some(drawer) => rows.push(format!(
+    rows.push(match &register.drawer {
+        Some(drawer) => format!(
             "{} in the drawer of {}",
             register.contents.cash_minor, drawer.assigned
-        )),
-        None => rows.push("no drawer".to_owned()),
+        ),
+        None => "no drawer".to_owned(),
+    });
+    for (of, minor) in &register.contents.others {
+        rows.push(format!("{minor} of {of} in the drawer"));
     }
-    let others = register.contents.others.iter();
-    rows.extend(others.map(|(of, minor)| format!("{minor} of {of} in the drawer")));
-    match &register.day {
-        Some(day) => rows.push(format!("day {day} is open")),
-        None => rows.push("no day is open".to_owned()),
-    }
+    rows.push(match &register.day {
+        Some(day) => format!("day {day} is open"),
+        None => "no day is open".to_owned(),
+    });
     rows.push(format!("{} receipts", register.receipts));
     let Some(training) = &register.training else {
         rows.push("not in training".to_owned());
@@ -464,24 +430,24 @@ fn register_rows(register: &Register) -> Vec<String> {
     rows
 }
 
-/// Loads all scenarios, grouped by file name.
-pub fn load_all() -> Vec<(String, Vec<SaleScript>)> {
-    let dir: PathBuf = [
+/// Loads all scenarios, grouped by file name. They are written for lane 3, so the numbers of their receipts,
+/// tickets and customers are adapted to `lane_number`.
+pub fn load_for_lane(lane_number: u32) -> Vec<(String, Vec<SaleScript>)> {
+    let dir = concat!(
         env!("CARGO_MANIFEST_DIR"),
-        "../../domain/sale",
-        "tests",
-        "scenarios",
-    ]
-    .iter()
-    .collect();
-    let paths = std::fs::read_dir(&dir).expect("the scenario directory exists");
-    let mut paths: Vec<PathBuf> = paths.map(|entry| entry.unwrap().path()).collect();
-    paths.sort();
+        "/../../domain/sale/tests/scenarios"
+    );
+    let paths = std::fs::read_dir(dir).expect("the scenario directory exists");
     paths
-        .iter()
+        .map(|entry| entry.unwrap().path())
+        .sorted()
         .map(|path| {
             let name = path.file_name().unwrap().to_string_lossy().into_owned();
-            let text = std::fs::read_to_string(path).expect("a scenario file can be read");
+            let text = std::fs::read_to_string(path)
+                .expect("a scenario file can be read")
+                .replace("3-0", &format!("{lane_number}-0"))
+                .replace("S3-", &format!("S{lane_number}-"))
+                .replace("K3-", &format!("K{lane_number}-"));
             let file: File =
                 toml::from_str(&text).unwrap_or_else(|error| panic!("{name}: {error}"));
             (name, file.scenario)

@@ -21,7 +21,7 @@
 //!   `pay out 5 why`, `count 20x3 0.25x4 EUR:10x1 stays 50`.
 //! - Business day: `open day`, `close day`, `close store 2026-11-26`, `z`.
 //! - Stock: `stock receive yogurt x 10 D-1`, `stock count yogurt x 8`, `stock adjust yogurt x -2 broken`,
-//!   `stock in yogurt x 2 north`, `stock out yogurt x 2 north`.
+//!   `stock request yogurt x 2 north`, `stock ship yogurt x 2 north`.
 //! - Customers: `customer 700`, `no customer`, `new customer name=Ada_King phone=555-0101`,
 //!   `new customer K-9 name=Ada`, `edit customer 700 phone= tier=gold`, `merge 701 into 700 why`,
 //!   `forget 700 why`.
@@ -33,21 +33,23 @@
 //!
 //! For an in-memory lane, `cut off` disconnects it from the store and `together` reconnects it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
-use catalog::{CustomerField, CustomerId, EmployeeId, TaxId};
+use catalog::CustomerField;
+use itertools::Itertools;
+use model::commands::{approved, at_risk, tender, void_cart};
 use model::{
-    CardApproval, CardEvent, CardOperation, CardResponse, CartCommand, CartEvent, Command,
-    CountedCash, CustomerCommand, CustomerEvent, DiscountValue, DocumentKind, DrawerCommand,
-    DrawerEvent, EnteredStockLine, Event, ItemCommand, LineCommand, PaymentMethod, Pin,
-    PricingCommand, Register, ReturnCommand, SaleEvent, SessionCommand, SessionEvent, StockCommand,
-    StockEvent, StockOperation, StockTransferAction, TenderCommand, TrainingEvent,
+    CardApproval, CardEvent, CardOperation, CardResponse, CartEvent, Command, CountedCash,
+    CustomerEvent, DiscountValue, DrawerCommand, DrawerEvent, EnteredStockLine, Event,
+    PaymentMethod, Register, SaleEvent, SessionEvent, StockCommand, StockEvent, StockOperation,
+    StockTransferAction, TrainingEvent,
 };
 use money::{Currency, Money};
+use serde_json::{Value, json};
 
 /// Parses a terminal response to the latest request, or to the request named with `#`.
 pub fn parse_terminal_response(register: &Register, text: &str) -> (u64, CardResponse) {
-    let words: Vec<&str> = text.split_whitespace().collect();
+    let words = text.split_whitespace().collect_vec();
     let named = words.iter().find_map(|word| word.strip_prefix('#'));
     let number = named.map(|number| number.parse().unwrap());
     let number = number.unwrap_or(register.cards.last_number);
@@ -64,7 +66,14 @@ pub fn parse_terminal_response(register: &Register, text: &str) -> (u64, CardRes
         _ => {}
     }
 
-    let mut approval = Box::new(approval(number, argument.map_or(requested, amount)));
+    let mut approval = Box::new(CardApproval {
+        amount: argument.map_or(requested, amount),
+        brand: Some(owned("VISA")),
+        last_four: Some(owned("0119")),
+        token: Some(format!("tok-{number}")),
+        approval_code: Some(owned("000001")),
+        ..crate::journals::card_approval(0, &format!("t{number}"))
+    });
     match words[0] {
         "approves" => {}
         "tips" => {
@@ -84,283 +93,188 @@ pub fn parse_terminal_response(register: &Register, text: &str) -> (u64, CardRes
     (number, CardResponse::Approved { approval })
 }
 
-fn approval(number: u64, amount: Money) -> CardApproval {
-    CardApproval {
-        amount,
-        brand: Some(owned("VISA")),
-        last_four: Some(owned("0119")),
-        token: Some(format!("tok-{number}")),
-        approval_code: Some(owned("000001")),
-        ..crate::journals::card_approval(0, &format!("t{number}"))
-    }
-}
+/// The pattern of each flat command, and its `type` in the lane's API. The first pattern that matches is used.
+///
+/// A pattern names the fields of the command. `<field>` takes one word, `[field]` takes one if any is left, and
+/// `field...` takes the rest. `[x=field]` takes the word after `x`, and such options may come in any order.
+const PATTERNS: &[(&str, &str)] = &[
+    // Sessions
+    ("in <employee> <pin>", "sign-in"),
+    ("out", "sign-out"),
+    ("lock", "lock"),
+    ("manager <employee> <pin>", "begin-manager-access"),
+    ("manager off", "end-manager-access"),
+    ("date <day> <time>", "confirm-date"),
+    ("train", "begin-training"),
+    ("train off", "end-training"),
+    // The business day and the drawer
+    ("open day [day]", "open-day"),
+    ("close day", "close-day"),
+    ("close store [day]", "close-store"),
+    ("z", "report-z"),
+    ("drawer <float>", "open-drawer"),
+    ("assign <employee>", "assign-drawer"),
+    ("no sale reason...", "no-sale"),
+    ("drop <amount> [kind]", "cash-drop"),
+    ("pay in <amount> reason...", "pay-in"),
+    ("pay out <amount> reason...", "pay-out"),
+    // Sales
+    ("open [reference]", "open-cart"),
+    ("suspend", "suspend"),
+    ("keep <kind> [until]", "save-document"),
+    ("resume <ticket>", "resume"),
+    ("take over <lane>", "take-over"),
+    // Items
+    ("scan <code> [x=quantity]", "scan"),
+    (
+        "sell <code> [x=quantity] [at=price] [no=serial] [of=chosen] [lot=lot]",
+        "sell",
+    ),
+    (
+        "custom <price> [x=quantity] [code=code] [in=department] [tax=tax] [age=age_min]",
+        "custom-amount",
+    ),
+    ("age <years>", "confirm-age"),
+    ("born <born>", "confirm-birth-date"),
+    // Lines
+    ("line <line> x <quantity>", "set-quantity"),
+    ("line <line> x <quantity> reason...", "set-quantity"),
+    ("void <line>", "void-line"),
+    ("void row <line>", "void-row"),
+    ("merge row <line>", "merge-row"),
+    ("price <line> <unit_price>", "override-price"),
+    ("tax <line> <tax> reason...", "override-tax"),
+    ("note <line> text...", "note"),
+    ("note text...", "note"),
+    // Customers
+    ("customer <customer>", "set-customer"),
+    ("no customer", "unset-customer"),
+    ("new customer fields...", "create-customer"),
+    ("new customer <customer> fields...", "create-customer"),
+    ("edit customer <customer> fields...", "edit-customer"),
+    ("merge <from> into <into> reason...", "merge-customers"),
+    ("forget <customer> reason...", "erase-customer"),
+    // Pricing
+    ("off <line> <percent> reason...", "discount"),
+    ("off <line> <amount> reason...", "discount"),
+    ("off <percent> reason...", "discount"),
+    ("off <amount> reason...", "discount"),
+    ("on <number>", "void-discount"),
+    ("coupon <code>", "coupon"),
+    ("uncoupon <number>", "void-coupon"),
+    ("quote [tender]", "quote"),
+    ("requote", "reprice"),
+    // Payment
+    ("cash [amount]", "tender-cash"),
+    ("pay account [amount]", "pay-account"),
+    ("untender <number>", "void-tender"),
+    ("take back", "cancel-tender"),
+    ("cancel card", "cancel-card"),
+    ("leave card reason...", "defer-card"),
+    // Returns
+    (
+        "return <receipt> <line> [x=quantity] [no=serial] [restock]",
+        "return",
+    ),
+    (
+        "back <code> [x=quantity] [at=price] [no=serial] [by=document] [why=reason] [restock]",
+        "return-unreceipted",
+    ),
+    ("empties <code> [x=quantity]", "bottle-return"),
+    ("otherwise reason...", "override-refund-method"),
+    ("void receipt <receipt> reason...", "void-receipt"),
+];
 
 /// Parses a command. See the module documentation for the syntax.
 pub fn command(text: &str) -> Command {
-    let words: Vec<&str> = text.split_whitespace().collect();
+    let words = text.split_whitespace().collect_vec();
     match words.as_slice() {
-        ["in", employee, pin] => Command::Session(SessionCommand::SignIn {
-            employee: EmployeeId::from(*employee),
-            pin: Pin(owned(pin)),
-        }),
-        [by, rest @ ..] if by.ends_with(':') => Command::Session(SessionCommand::Approved {
-            employee: EmployeeId::from(by.trim_end_matches(['?', ':'])),
-            pin: Pin(owned("7391")),
-            command: Box::new(command(&rest.join(" "))),
-            reason: owned(if by.ends_with("?:") { "" } else { "asked for" }),
-            request: None,
-        }),
-        ["tax", number, tax, why @ ..] => Command::Line(LineCommand::OverrideTax {
-            line: line(number),
-            tax: TaxId::from(*tax),
-            reason: why.join(" "),
-        }),
-        ["note", number, text @ ..] if number.parse::<u32>().is_ok() => {
-            Command::Line(LineCommand::Note {
-                line: Some(line(number)),
-                text: text.join(" "),
-            })
+        [by, rest @ ..] if by.ends_with(':') => {
+            let employee = by.trim_end_matches(['?', ':']);
+            let reason = if by.ends_with("?:") { "" } else { "asked for" };
+            approved(command(&rest.join(" ")), employee, "7391", reason)
         }
-        ["note", text @ ..] => Command::Line(LineCommand::Note {
-            line: None,
-            text: text.join(" "),
-        }),
-        ["suspend"] => Command::Cart(CartCommand::Suspend),
-        ["keep", kind, rest @ ..] => Command::Cart(CartCommand::SaveDocument {
-            kind: match *kind {
-                "quote" => DocumentKind::Quote,
-                "order" => DocumentKind::Order,
-                other => panic!("unknown document kind {other}"),
-            },
-            until: first(rest),
-        }),
-        ["resume", ticket] => Command::Cart(CartCommand::Resume {
-            ticket: owned(ticket),
-        }),
-        ["take", "over", lane] => Command::Cart(CartCommand::TakeOver {
-            lane: line(lane),
-            cart: None,
-        }),
-        ["risk", rest @ ..] => Command::Session(SessionCommand::AtRisk {
-            command: Box::new(command(&rest.join(" "))),
-            reason: owned("a regular"),
-        }),
-        ["train"] => Command::Session(SessionCommand::BeginTraining),
-        ["train", "off"] => Command::Session(SessionCommand::EndTraining),
-        ["lock"] => Command::Session(SessionCommand::Lock),
-        ["manager", "off"] => Command::Session(SessionCommand::EndManagerAccess),
-        ["manager", employee, pin] => Command::Session(SessionCommand::BeginManagerAccess {
-            employee: (*employee).into(),
-            pin: Pin(owned(pin)),
-        }),
-        ["out"] => Command::Session(SessionCommand::SignOut),
-        _ => day_command(&words),
-    }
-}
-
-fn day_command(words: &[&str]) -> Command {
-    Command::Drawer(match words {
-        ["open", "day", day @ ..] if day.len() <= 1 => DrawerCommand::OpenDay { day: first(day) },
-        ["close", "day"] => DrawerCommand::CloseDay,
-        ["close", "store", day @ ..] => DrawerCommand::CloseStore { day: first(day) },
-        ["drawer", float] => DrawerCommand::OpenDrawer {
-            float: owned(float),
-        },
-        ["assign", employee] => DrawerCommand::AssignDrawer {
-            employee: EmployeeId::from(*employee),
-        },
-        ["no", "sale", why @ ..] => DrawerCommand::NoSale {
-            reason: why.join(" "),
-        },
-        ["drop", amount, kind @ ..] => DrawerCommand::CashDrop {
-            amount: owned(amount),
-            kind: first(kind),
-        },
-        ["pay", "in", amount, why @ ..] => DrawerCommand::PayIn {
-            amount: owned(amount),
-            reason: why.join(" "),
-        },
-        ["pay", "out", amount, why @ ..] => DrawerCommand::PayOut {
-            amount: owned(amount),
-            reason: why.join(" "),
-        },
-        ["count", words @ ..] => DrawerCommand::CountDrawer {
-            stays: words
-                .iter()
-                .skip_while(|word| **word != "stays")
-                .nth(1)
-                .map(|amount| owned(amount)),
-            counted: words
-                .iter()
-                .take_while(|word| **word != "stays")
-                .map(|piece| {
-                    let (piece, kind) = match piece.split_once(':') {
-                        Some((kind, piece)) => (piece, Some(owned(kind))),
-                        None => (*piece, None),
-                    };
-                    let (value, pieces) = piece.split_once('x').unwrap();
-                    CountedCash {
-                        value: owned(value),
-                        pieces: pieces.parse().unwrap(),
-                        kind,
-                    }
-                })
-                .collect(),
-        },
-        ["z"] => DrawerCommand::ReportZ,
-        _ => return return_command(words),
-    })
-}
-
-fn return_command(words: &[&str]) -> Command {
-    match words {
-        ["return", receipt, number, rest @ ..]
-            if matches!(rest, [] | ["x" | "no", _] | ["x", _, "damaged"]) =>
-        {
-            Command::Return(ReturnCommand::Return {
-                receipt: owned(receipt),
-                line: line(number),
-                quantity: option(rest, "x").map(owned),
-                reason: owned("does not fit"),
-                restock: rest.last() != Some(&"damaged"),
-                serial: option(rest, "no").map(owned),
-            })
-        }
-        ["empties", code, rest @ ..] if matches!(rest, [] | ["x", _]) => {
-            Command::Return(ReturnCommand::BottleReturn {
-                code: owned(code),
-                quantity: option(rest, "x").map(owned),
-            })
-        }
-        ["back", code, rest @ ..] => unreceipted_return(code, rest),
-        ["otherwise", why @ ..] => Command::Return(ReturnCommand::OverrideRefundMethod {
-            reason: why.join(" "),
-        }),
+        ["risk", rest @ ..] => at_risk(command(&rest.join(" ")), "a regular"),
+        ["void", "sale"] => void_cart("left the shop"),
+        ["void", "sale", "without", "a", "reason"] => void_cart(""),
+        ["with", kind, rest @ ..] => pay(kind, rest),
         ["stock", operation, code, "x", quantity, rest @ ..] => {
             stock(operation, code, quantity, rest)
         }
-        ["void", "receipt", receipt, why @ ..] => Command::Return(ReturnCommand::VoidReceipt {
-            receipt: owned(receipt),
-            reason: why.join(" "),
-        }),
-        _ => cart_command(words),
+        ["count", rest @ ..] => count_drawer(rest),
+        _ => {
+            let json = PATTERNS
+                .iter()
+                .find_map(|(pattern, name)| match_pattern(pattern, name, &words))
+                .unwrap_or_else(|| panic!("'{text}' is not a command"));
+            serde_json::from_value(json).expect(text)
+        }
     }
 }
 
-fn cart_command(words: &[&str]) -> Command {
-    match words {
-        ["sell", code, rest @ ..] => sell(code, rest),
-        ["custom", price, rest @ ..] => custom_amount(price, rest),
-        ["date", day, time] => Command::Session(SessionCommand::ConfirmDate {
-            day: owned(day),
-            time: owned(time),
-        }),
-        ["born", day] => Command::Item(ItemCommand::ConfirmBirthDate { born: owned(day) }),
-        ["open", reference @ ..] if reference.len() <= 1 => Command::Cart(CartCommand::OpenCart {
-            reference: first(reference),
-        }),
-        ["scan", code, rest @ ..] if matches!(rest, [] | ["x", _]) => {
-            Command::Item(ItemCommand::Scan {
-                code: owned(code),
-                quantity: option(rest, "x").map(owned),
-            })
+/// Returns the JSON form of the command `name`, if `pattern` matches all of `words`.
+fn match_pattern(pattern: &str, name: &str, words: &[&str]) -> Option<Value> {
+    let mut words = VecDeque::from(words.to_vec());
+    let mut json = match name {
+        "override-price" => json!({ "reason": "dented" }),
+        "return" => json!({ "reason": "does not fit", "restock": true }),
+        "return-unreceipted" => json!({ "reason": "", "restock": true }),
+        _ => json!({}),
+    };
+
+    for part in pattern.split(' ') {
+        let field = part.trim_matches(['<', '>', '[', ']', '.']);
+        let is_keyword = field == part;
+        if is_keyword {
+            words.pop_front().filter(|word| *word == part)?;
+        } else if let Some((keyword, field)) = field.split_once('=') {
+            if let Some(place) = words.iter().position(|word| *word == keyword) {
+                words.remove(place);
+                json[field] = field_value(field, words.remove(place)?)?;
+            }
+        } else if part.ends_with("...") {
+            json[field] = field_value(field, &words.drain(..).join(" "))?;
+        } else if part.starts_with('<') || !words.is_empty() {
+            json[field] = field_value(field, words.pop_front()?)?;
         }
-        ["line", number, "x", quantity, why @ ..] => Command::Line(LineCommand::SetQuantity {
-            line: line(number),
-            quantity: owned(quantity),
-            reason: (!why.is_empty()).then(|| why.join(" ")),
-        }),
-        ["void", "sale"] => Command::Cart(CartCommand::VoidCart {
-            reason: owned("left the shop"),
-        }),
-        ["void", "sale", "without", "a", "reason"] => {
-            Command::Cart(CartCommand::VoidCart { reason: owned("") })
-        }
-        ["void", "row", number] => Command::Line(LineCommand::VoidRow { line: line(number) }),
-        ["merge", "row", number] => Command::Line(LineCommand::MergeRow { line: line(number) }),
-        ["void", number] => Command::Line(LineCommand::VoidLine { line: line(number) }),
-        ["price", number, unit_price] => Command::Line(LineCommand::OverridePrice {
-            line: line(number),
-            unit_price: owned(unit_price),
-            reason: owned("dented"),
-        }),
-        ["age", years] => Command::Item(ItemCommand::ConfirmAge {
-            years: years.parse().unwrap(),
-        }),
-        _ => customer_command(words),
     }
+
+    json["type"] = name.into();
+    words.is_empty().then_some(json)
 }
 
-fn customer_command(words: &[&str]) -> Command {
-    match words {
-        ["new", "customer", rest @ ..] => {
-            let number = rest.first().filter(|word| !word.contains('='));
-            Command::Customer(CustomerCommand::CreateCustomer {
-                customer: number.map(|number| CustomerId::from(*number)),
-                fields: fields(
-                    rest.get(usize::from(number.is_some())..)
-                        .unwrap_or_default(),
-                ),
-            })
+/// Converts `text` to the type of a field, or returns `None` if it does not fit.
+fn field_value(field: &str, text: &str) -> Option<Value> {
+    Some(match field {
+        "line" | "lane" | "number" | "years" | "age_min" => text.parse::<u32>().ok()?.into(),
+        "percent" => text.strip_suffix('%')?.into(),
+        "chosen" => text.split(',').collect(),
+        "restock" if text == "damaged" => false.into(),
+        "fields" if text.split_whitespace().all(|word| word.contains('=')) => {
+            json!(fields(&text.split_whitespace().collect_vec()))
         }
-        ["edit", "customer", id, rest @ ..] => Command::Customer(CustomerCommand::EditCustomer {
-            customer: CustomerId::from(*id),
-            fields: fields(rest),
-        }),
-        ["merge", from, "into", into, why @ ..] => {
-            Command::Customer(CustomerCommand::MergeCustomers {
-                from: CustomerId::from(*from),
-                into: CustomerId::from(*into),
-                reason: why.join(" "),
-            })
-        }
-        ["forget", id, why @ ..] => Command::Customer(CustomerCommand::EraseCustomer {
-            customer: CustomerId::from(*id),
-            reason: why.join(" "),
-        }),
-        ["no", "customer"] => Command::Customer(CustomerCommand::UnsetCustomer),
-        ["customer", id] => Command::Customer(CustomerCommand::SetCustomer {
-            customer: CustomerId::from(*id),
-        }),
-        _ => payment_command(words),
-    }
+        "restock" | "fields" => return None,
+        _ => text.into(),
+    })
 }
 
-fn payment_command(words: &[&str]) -> Command {
-    match words {
-        ["pay", "account", amount @ ..] => Command::Tender(TenderCommand::PayAccount {
-            amount: first(amount),
-        }),
-        ["with", kind, rest @ ..] => pay(kind, rest),
-        ["untender", number] => Command::Tender(TenderCommand::VoidTender {
-            number: line(number),
-        }),
-        ["cash", amount @ ..] if amount.len() <= 1 => Command::Tender(TenderCommand::TenderCash {
-            amount: first(amount),
-            expect: None,
-        }),
-        ["off", number, value, why @ ..] if number.parse::<u32>().is_ok() => {
-            discount_command(Some(line(number)), value, why)
+/// Parses a drawer count such as `20x3 EUR:10x1 stays 50`.
+fn count_drawer(words: &[&str]) -> Command {
+    let piles = words.iter().take_while(|word| **word != "stays");
+    let counted = piles.map(|pile| {
+        let (kind, cash) = pile.split_once(':').unzip();
+        let (value, pieces) = cash.unwrap_or(pile).split_once('x').unwrap();
+        CountedCash {
+            value: owned(value),
+            pieces: pieces.parse().unwrap(),
+            kind: kind.map(owned),
         }
-        ["off", value, why @ ..] => discount_command(None, value, why),
-        ["on", number] => Command::Pricing(PricingCommand::VoidDiscount {
-            number: line(number),
-        }),
-        ["coupon", code] => Command::Pricing(PricingCommand::Coupon { code: owned(code) }),
-        ["uncoupon", number] => Command::Pricing(PricingCommand::VoidCoupon {
-            number: line(number),
-        }),
-        ["requote"] => Command::Pricing(PricingCommand::Reprice),
-        ["quote", tender @ ..] if tender.len() <= 1 => Command::Pricing(PricingCommand::Quote {
-            tender: first(tender),
-        }),
-        ["take", "back"] => Command::Tender(TenderCommand::CancelTender),
-        ["cancel", "card"] => Command::Tender(TenderCommand::CancelCard),
-        ["leave", "card", why @ ..] => Command::Tender(TenderCommand::DeferCard {
-            reason: why.join(" "),
-        }),
-        _ => panic!("'{}' is not a command", words.join(" ")),
-    }
+    });
+
+    Command::Drawer(DrawerCommand::CountDrawer {
+        counted: counted.collect(),
+        stays: option(words, "stays"),
+    })
 }
 
 fn owned(text: &str) -> String {
@@ -372,23 +286,9 @@ fn first(words: &[&str]) -> Option<String> {
 }
 
 /// Returns the word that follows `name`.
-fn option<'a>(words: &[&'a str], name: &str) -> Option<&'a str> {
+fn option(words: &[&str], name: &str) -> Option<String> {
     let place = words.iter().position(|word| *word == name)?;
-    words.get(place + 1).copied()
-}
-
-fn line(text: &str) -> u32 {
-    text.parse().unwrap()
-}
-
-fn discount_command(line: Option<u32>, value: &str, why: &[&str]) -> Command {
-    let percent = value.strip_suffix('%');
-    Command::Pricing(PricingCommand::Discount {
-        line,
-        percent: percent.map(str::to_owned),
-        amount: percent.is_none().then(|| value.to_owned()),
-        reason: why.join(" "),
-    })
+    first(&words[place + 1..])
 }
 
 /// Parses customer fields such as `name=Ada_King phone=555-0101`, where `_` stands for a space.
@@ -401,69 +301,24 @@ pub fn fields(words: &[&str]) -> BTreeMap<CustomerField, String> {
     words.iter().map(field).collect()
 }
 
-/// Parses the options `x 2`, `code 777`, `in wine`, `tax food` and `age 21`, in any order.
-fn custom_amount(price: &str, rest: &[&str]) -> Command {
-    let of = |word| option(rest, word);
-    Command::Item(ItemCommand::CustomAmount {
-        price: price.to_owned(),
-        quantity: of("x").map(str::to_owned),
-        code: of("code").map(str::to_owned),
-        department: of("in").map(Into::into),
-        tax: of("tax").map(Into::into),
-        age_min: of("age").and_then(|years| years.parse().ok()),
-    })
-}
-
-/// Parses the options `x 2`, `at 4.50`, `no SN-1`, `lot L7` and `of yogurt,wine`, in any order.
-fn sell(code: &str, rest: &[&str]) -> Command {
-    let of = |word| option(rest, word).map(owned);
-    Command::Item(ItemCommand::Sell {
-        code: code.to_owned(),
-        quantity: of("x"),
-        price: of("at"),
-        serial: of("no"),
-        chosen: of("of").map_or(Vec::new(), |codes| {
-            codes.split(',').map(str::to_owned).collect()
-        }),
-        lot: of("lot"),
-    })
-}
-
-/// Parses the options `x 2`, `at 4.50`, `no SN-1`, `by DOCUMENT`, `damaged` and `why REASON`, in any order.
-fn unreceipted_return(code: &str, rest: &[&str]) -> Command {
-    let of = |word| option(rest, word).map(owned);
-    Command::Return(ReturnCommand::ReturnUnreceipted {
-        code: code.to_owned(),
-        quantity: of("x"),
-        price: of("at"),
-        serial: of("no"),
-        document: of("by"),
-        reason: of("why").unwrap_or_default(),
-        restock: !rest.contains(&"damaged"),
-    })
-}
-
 /// Parses a stock command. `rest` may start with a lot, such as `lot L7`, and a cost, such as `at 0.85`.
 /// The remaining words are a
 /// reference, a reason or a store.
 fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command {
     let (lot, rest) = match rest {
-        ["lot", lot, rest @ ..] => (Some((*lot).to_owned()), rest),
+        ["lot", lot, rest @ ..] => (Some(owned(lot)), rest),
         _ => (None, rest),
     };
     let (cost, rest) = match rest {
-        ["at", cost, rest @ ..] => (Some((*cost).to_owned()), rest),
+        ["at", cost, rest @ ..] => (Some(owned(cost)), rest),
         _ => (None, rest),
     };
     let words = rest.join(" ");
     let transfer = |action| {
-        let code = code.to_owned();
-        let quantity = quantity.to_owned();
-        let lot = lot.clone();
         let lines = Some(vec![EnteredStockLine {
-            code,
-            quantity,
-            lot,
+            code: owned(code),
+            quantity: owned(quantity),
+            lot: lot.clone(),
         }]);
         Command::Stock(StockCommand::Transfer { action, lines })
     };
@@ -491,7 +346,7 @@ fn pay(kind: &str, rest: &[&str]) -> Command {
     let number = first(rest).unwrap_or_default();
     let (with, amount) = match kind {
         "card" => {
-            let tip = option(rest, "tip").map(owned);
+            let tip = option(rest, "tip");
             let amount = rest.first().filter(|text| **text != "tip");
             (PaymentMethod::Card { tip }, amount)
         }
@@ -509,11 +364,7 @@ fn pay(kind: &str, rest: &[&str]) -> Command {
             (PaymentMethod::ForeignCash { currency }, rest.first())
         }
     };
-    Command::Tender(TenderCommand::Tender {
-        with,
-        amount: amount.map(|text| (*text).to_owned()),
-        expect: None,
-    })
+    tender(with, amount.copied().map(owned))
 }
 
 /// Formats an optional detail such as ` lot L7`, with its leading space.
@@ -535,9 +386,10 @@ pub fn format_event(event: &Event) -> String {
         }) => {
             let reference = reference.as_deref().unwrap_or("-");
             let voids = voids.as_ref().map_or(String::new(), |of| {
-                let by = &of.reason.by;
-                let why = &of.reason.reason;
-                format!(", voids {} by {by}: {why}", of.receipt)
+                format!(
+                    ", voids {} by {}: {}",
+                    of.receipt, of.reason.by, of.reason.reason
+                )
             });
             format!(
                 "cart {} opened, book {book}, {day}, {reference}{voids}",
@@ -597,11 +449,12 @@ pub fn format_event(event: &Event) -> String {
         }
         Event::Stock(StockEvent::TransferRecorded { transfer, by, .. }) => {
             let lines = transfer.lines().iter();
-            let lines =
-                Vec::from_iter(lines.map(|line| format!("{} of {}", line.quantity, line.item)));
+            let lines = lines
+                .map(|line| format!("{} of {}", line.quantity, line.item))
+                .join(", ");
             let stage = transfer.stage();
             let number = transfer.number.rsplit('-').next().unwrap_or("");
-            format!("{stage:?} {number} by {by}: {}", lines.join(", "))
+            format!("{stage:?} {number} by {by}: {lines}")
         }
         Event::Customer(CustomerEvent::CustomerSaved {
             customer,
@@ -612,8 +465,8 @@ pub fn format_event(event: &Event) -> String {
         }) => {
             let fields = fields
                 .iter()
-                .map(|(field, text)| format!(" {}={text}", field.name()));
-            let fields: String = fields.collect();
+                .map(|(field, text)| format!(" {}={text}", field.name()))
+                .join("");
             let made = if *created { "new" } else { "edited" };
             format!("customer {customer} {made} by {by}:{fields}")
         }
@@ -671,8 +524,7 @@ fn format_cart_event(event: &CartEvent) -> String {
             reason,
             ..
         } => {
-            let why = reason.as_ref();
-            let why = why.map_or(String::new(), |why| {
+            let why = reason.as_ref().map_or(String::new(), |why| {
                 format!(" by {}: {}", why.by, why.reason)
             });
             format!("line {line} now {quantity}{why}")
@@ -682,15 +534,11 @@ fn format_cart_event(event: &CartEvent) -> String {
             unit_price,
             reason,
             ..
-        } => {
-            let by = &reason.by;
-            let why = &reason.reason;
-            format!("line {line} now at {unit_price} by {by}: {why}")
-        }
+        } => format!(
+            "line {line} now at {unit_price} by {}: {}",
+            reason.by, reason.reason
+        ),
         CartEvent::LineVoided { line, .. } => format!("line {line} void"),
-        CartEvent::LinesMerged { lines, into, .. } => {
-            format!("lines {lines:?} merged into {into}")
-        }
         CartEvent::AgeConfirmed { years, by, .. } => {
             format!("age {years} seen by {by}")
         }
@@ -744,9 +592,11 @@ fn format_cart_event(event: &CartEvent) -> String {
             redemptions,
             ..
         } => {
-            let words = |counts: &BTreeMap<String, u32>| -> String {
-                let counts = counts.iter().map(|(id, times)| format!(" {id} {times}"));
-                counts.collect()
+            let words = |counts: &BTreeMap<String, u32>| {
+                counts
+                    .iter()
+                    .map(|(id, times)| format!(" {id} {times}"))
+                    .join("")
             };
             format!("left{} given{}", words(remaining_uses), words(redemptions))
         }
@@ -759,8 +609,8 @@ fn format_cart_event(event: &CartEvent) -> String {
         } => {
             let prices = prices
                 .iter()
-                .map(|(line, price)| format!(" {line}:{price}"));
-            let prices: String = prices.collect();
+                .map(|(line, price)| format!(" {line}:{price}"))
+                .join("");
             format!("repriced by book {}{prices}: {before} is {due}", book.0)
         }
         CartEvent::DayChanged { day, .. } => format!("moved to {day}"),
@@ -792,8 +642,8 @@ fn format_drawer_event(event: &DrawerEvent) -> String {
             by,
             ..
         } => {
-            let lanes = lanes.iter();
             let lanes: String = lanes
+                .iter()
                 .map(|lane| format!(", lane {} {:?}", lane.number, lane.status))
                 .collect();
             format!("store closed {day} by {by}, {unreplicated_receipts} unreplicated{lanes}")
@@ -812,7 +662,7 @@ fn format_drawer_event(event: &DrawerEvent) -> String {
         } => format!("{movement:?} {amount}"),
         DrawerEvent::PrepaymentRefunded { tenders, by, .. } => {
             let tenders = tenders.iter().map(|(kind, sum)| format!("{kind} {sum}"));
-            format!("refunded {} by {by}", Vec::from_iter(tenders).join(", "))
+            format!("refunded {} by {by}", tenders.format(", "))
         }
         DrawerEvent::TenderDropped { kind, amount, .. } => {
             format!("Drop {amount} of {kind}")
@@ -842,38 +692,30 @@ fn format_drawer_event(event: &DrawerEvent) -> String {
 fn format_card_event(event: &CardEvent) -> String {
     match event {
         CardEvent::CardRequested { request } => {
+            let number = request.number;
             let amount = request.operation.amount();
             match &request.operation {
-                CardOperation::Pay { tip: None, .. } => {
-                    format!("card {} asked for {amount}", request.number)
-                }
-                CardOperation::Pay { tip: Some(tip), .. } => {
-                    format!("card {} asked for {amount} and {tip}", request.number)
+                CardOperation::Pay { tip, .. } => {
+                    format!("card {number} asked for {amount}{}", labeled("and", tip))
                 }
                 CardOperation::Refund {
                     source: None,
                     original,
                     ..
-                } => format!(
-                    "card {} to be given {amount} of {}",
-                    request.number, original.id
-                ),
+                } => format!("card {number} to be given {amount} of {}", original.id),
                 CardOperation::Refund {
                     source: Some(source),
                     ..
                 } => format!(
-                    "card {} to be given {amount} of {} tender {}",
-                    request.number, source.receipt, source.tender
+                    "card {number} to be given {amount} of {} tender {}",
+                    source.receipt, source.tender
                 ),
                 CardOperation::Reject { card, .. } => {
                     let id = &card.approval.transaction.id;
-                    format!("card {} to reject {amount} of {id}", request.number)
+                    format!("card {number} to reject {amount} of {id}")
                 }
                 CardOperation::Reverse { original, .. } => {
-                    format!(
-                        "card {} to take back {amount} of {}",
-                        request.number, original.id
-                    )
+                    format!("card {number} to take back {amount} of {}", original.id)
                 }
             }
         }
@@ -891,7 +733,7 @@ fn format_card_event(event: &CardEvent) -> String {
                 format_card_response(response)
             )
         }
-        event @ (CardEvent::CardSettled { .. } | CardEvent::CardWrittenOff { .. }) => {
+        CardEvent::CardSettled { .. } | CardEvent::CardWrittenOff { .. } => {
             format!("{event:?}")
         }
         CardEvent::CardDeferred {
@@ -907,9 +749,6 @@ fn format_session_event(event: &SessionEvent) -> String {
     match event {
         SessionEvent::SignedIn { name, role, .. } => {
             format!("{name} in as {role:?}")
-        }
-        SessionEvent::SignInFailed { employee, .. } => {
-            format!("wrong PIN for {employee}")
         }
         SessionEvent::SignedOut { .. } => "out".to_owned(),
         SessionEvent::Approved {

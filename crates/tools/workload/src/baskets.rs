@@ -4,4 +4,4 @@ mod basket;
 mod file;
 
 pub use basket::{LineAmount, ShopperBehavior, ShoppingTrip, TripLine, TripScan};
-pub use file::{BasketFile, FileProblem, read_baskets};
+pub use file::{BasketFile, read_baskets};

@@ -5,6 +5,6 @@ mod error;
 mod span;
 mod target;
 
-pub use error::ScenarioError;
+pub use error::{ScenarioError, read_file};
 pub use span::{CountRange, Span, SpanRange, StartTime, parse_minute_of_day};
 pub use target::{FaultTarget, Link, links_across};

@@ -1,6 +1,5 @@
 //! `lanemesh hq user`, `token`, `login`, `logout` and `audit`.
 
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
@@ -9,13 +8,16 @@ use hq::{
     AccessScope, AuditRecord, HqToken, HqTokenRequest, IssuedHqToken, OperatorAccount, OperatorRole,
 };
 use hq_http::{HqAddress, OperatorClient};
+use itertools::Itertools;
 use serde_json::{Value, json};
 
 use super::connection::{HqConnection, Session};
-use crate::commands::join_lines;
+use crate::commands::{is_interactive, join_lines, read_secret, runtime};
 use crate::report::Report;
 
-#[derive(Debug, Subcommand)]
+const WHOLE_CHAIN: &str = "the whole chain";
+
+#[derive(Subcommand)]
 pub enum HqUserCommand {
     /// Add an account, and show the secret for its authenticator app.
     Add {
@@ -44,7 +46,7 @@ pub enum HqUserCommand {
     },
 }
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 pub enum HqTokenCommand {
     /// Create a token and print it. It cannot be shown again.
     Create {
@@ -73,29 +75,29 @@ pub enum HqTokenCommand {
     },
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqLoginArgs {
     /// The name of your account.
-    pub name: String,
+    name: String,
     /// The URL of head office. To pin its own certificate, append `#` and the fingerprint from the file
     /// `address` in its data directory.
     #[arg(long, value_name = "URL")]
-    pub to: HqAddress,
+    to: HqAddress,
     /// Read the password from the first line of this file [default: prompt].
     #[arg(long, value_name = "FILE")]
-    pub password_file: Option<PathBuf>,
+    password_file: Option<PathBuf>,
     /// The six digits that your authenticator app shows [default: prompt].
     #[arg(long)]
-    pub code: Option<String>,
+    code: Option<String>,
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqAuditArgs {
     /// Show only the records that follow the one with this number.
     #[arg(long, value_name = "NUMBER", default_value_t = 0)]
-    pub after: u64,
+    after: u64,
     #[command(flatten)]
-    pub office: HqConnection,
+    office: HqConnection,
 }
 
 pub fn user(command: &HqUserCommand) -> Result<Report> {
@@ -121,7 +123,7 @@ pub fn user(command: &HqUserCommand) -> Result<Report> {
                     "{}: {} for {}",
                     user.name,
                     user.role,
-                    extent(user.region.as_deref())
+                    user.region.as_deref().unwrap_or(WHOLE_CHAIN)
                 )
             };
             let text = join_lines(users.iter().map(line), "There are no accounts.");
@@ -193,7 +195,6 @@ pub fn token(command: &HqTokenCommand) -> Result<Report> {
 }
 
 fn describe_token(token: &HqToken) -> String {
-    let scopes: Vec<String> = token.scopes.iter().map(ToString::to_string).collect();
     let kind = if token.is_session { "session" } else { "token" };
     let validity = match token.revoked_ms {
         Some(revoked_ms) => format!("revoked at {}", utc(revoked_ms)),
@@ -203,8 +204,8 @@ fn describe_token(token: &HqToken) -> String {
         "{}  {kind} of {}: {} for {}; created by {}; {validity}",
         token.id,
         token.name,
-        scopes.join(", "),
-        extent(token.region.as_deref()),
+        token.scopes.iter().join(", "),
+        token.region.as_deref().unwrap_or(WHOLE_CHAIN),
         token.created_by,
     )
 }
@@ -217,8 +218,7 @@ pub fn login(args: &HqLoginArgs) -> Result<Report> {
         .map_or_else(|| prompt("Code", "--code"), Ok)?;
     let body = json!({ "name": args.name, "password": password, "code": code });
     let client = OperatorClient::new(&args.to, "")?;
-    let issued: IssuedHqToken =
-        crate::commands::runtime()?.block_on(client.post("/v1/sessions", &body))?;
+    let issued: IssuedHqToken = runtime()?.block_on(client.post("/v1/sessions", &body))?;
     let session = Session {
         address: args.to.to_string(),
         token: issued.secret,
@@ -236,7 +236,7 @@ pub fn logout() -> Result<Report> {
     let session = Session::load()?.context("you are not signed in")?;
     let client = session.client()?;
     Session::remove()?;
-    let ended = crate::commands::runtime()?.block_on(client.delete("/v1/sessions/current"));
+    let ended = runtime()?.block_on(client.delete("/v1/sessions/current"));
     match ended {
         // Head office responds with 401 if the session has already ended.
         Err(error) if error.status != Some(401) => Err(error)
@@ -263,7 +263,7 @@ pub fn audit(args: &HqAuditArgs) -> Result<Report> {
     Ok(Report::success(text, json!({ "records": records })))
 }
 
-fn delete(office: &HqConnection, collection: &str, name: &str) -> Result<()> {
+pub(super) fn delete(office: &HqConnection, collection: &str, name: &str) -> Result<()> {
     ensure!(
         !name.contains(['/', '\\', '?', '#', '%']),
         "'{name}' is not a valid name or id"
@@ -276,20 +276,16 @@ fn read_password(file: Option<&Path>) -> Result<String> {
     let Some(file) = file else {
         return prompt("Password", "--password-file");
     };
-    let text = crate::commands::read_secret(file, "password")?;
+    let text = read_secret(file, "password")?;
     Ok(text.lines().next().unwrap_or_default().to_owned())
 }
 
 fn prompt(label: &str, option: &str) -> Result<String> {
     ensure!(
-        std::io::stdin().is_terminal(),
+        is_interactive(),
         "cannot prompt without a terminal: pass {option}"
     );
     Ok(rpassword::prompt_password(format!("{label}: "))?)
-}
-
-fn extent(region: Option<&str>) -> &str {
-    region.unwrap_or("the whole chain")
 }
 
 fn utc(unix_ms: u64) -> String {

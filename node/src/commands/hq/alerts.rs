@@ -11,7 +11,7 @@ use super::HqConnection;
 use crate::commands::join_lines;
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub struct HqAlertsArgs {
     #[command(subcommand)]
@@ -23,7 +23,7 @@ pub struct HqAlertsArgs {
     all: bool,
 }
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 enum AlertsCommand {
     /// Send alerts by email.
     Email(EmailArgs),
@@ -50,7 +50,7 @@ enum AlertsCommand {
     },
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 struct DestinationArgs {
     /// A name for the destination. An existing destination with this name is replaced.
     #[arg(value_parser = parse_name)]
@@ -62,7 +62,7 @@ struct DestinationArgs {
     office: HqConnection,
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 struct EmailArgs {
     #[command(flatten)]
     destination: DestinationArgs,
@@ -113,8 +113,7 @@ pub fn run(args: &HqAlertsArgs) -> Result<Report> {
         ),
         Some(AlertsCommand::Destinations(office)) => destinations(office),
         Some(AlertsCommand::Remove { name, office }) => {
-            let path = format!("/v1/alert-destinations/{name}");
-            office.run(async |client| Ok(client.delete(&path).await?))?;
+            super::access::delete(office, "/v1/alert-destinations", name)?;
             Ok(Report::done(format!("Removed {name}.")))
         }
     }
@@ -181,11 +180,9 @@ fn destinations(office: &HqConnection) -> Result<Report> {
             AlertChannel::Webhook { url, .. } => url.clone(),
         };
         let region = it.destination.region.as_deref().unwrap_or("all regions");
-        let name = &it.name;
-        let queued = it.queued;
-        let dropped = it.dropped;
         lines.push(format!(
-            "{name}: {target} ({region}), {queued} queued, {dropped} dropped"
+            "{}: {target} ({region}), {} queued, {} dropped",
+            it.name, it.queued, it.dropped
         ));
         lines.extend(
             it.error

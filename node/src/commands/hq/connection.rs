@@ -5,27 +5,27 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use hq_http::{HqAddress, OperatorClient};
-use providers::Disk;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use storage::FileDisk;
+
+use crate::production::lock_dir;
 
 /// The directory in the user's home directory that holds [`SESSION_FILE`].
 const SESSION_DIR: &str = ".lanemesh-hq";
 const SESSION_FILE: &str = "session.json";
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqConnection {
     /// The data directory of a head office on this machine. The command uses its admin token.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["to", "token_file"])]
-    pub dir: Option<PathBuf>,
+    dir: Option<PathBuf>,
     /// The URL of head office. To pin its own certificate, append `#` and the fingerprint from the file
     /// `address` in its data directory [default: the head office of `lanemesh hq login`].
     #[arg(long, value_name = "URL")]
-    pub to: Option<HqAddress>,
+    to: Option<HqAddress>,
     /// A file that contains a token from `lanemesh hq token create`.
     #[arg(long, value_name = "FILE", requires = "to")]
-    pub token_file: Option<PathBuf>,
+    token_file: Option<PathBuf>,
 }
 
 impl HqConnection {
@@ -62,8 +62,7 @@ impl HqConnection {
 
     /// Runs `requests` with a client for head office.
     pub fn run<T>(&self, requests: impl AsyncFnOnce(&OperatorClient) -> Result<T>) -> Result<T> {
-        let client = self.client()?;
-        crate::commands::runtime()?.block_on(requests(&client))
+        crate::commands::block_on(requests(&self.client()?))
     }
 }
 
@@ -91,11 +90,11 @@ impl Session {
     }
 
     pub fn save(&self) -> Result<()> {
-        Ok(FileDisk::new(Session::dir()?)?.write(SESSION_FILE, &serde_json::to_vec(self)?)?)
+        Ok(lock_dir(Session::dir()?)?.write(SESSION_FILE, &serde_json::to_vec(self)?)?)
     }
 
     pub fn remove() -> Result<()> {
-        Ok(FileDisk::new(Session::dir()?)?.remove(SESSION_FILE)?)
+        Ok(lock_dir(Session::dir()?)?.remove(SESSION_FILE)?)
     }
 
     pub fn client(&self) -> Result<OperatorClient> {

@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::report::Report;
 
 /// The location of head office's database.
-#[derive(Debug, Args)]
+#[derive(Args)]
 #[group(required = true, multiple = false)]
 pub struct HqDatabaseArgs {
     /// The data directory of a head office that uses SQLite.
@@ -23,7 +23,7 @@ pub struct HqDatabaseArgs {
     database: Option<String>,
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqMoveArgs {
     /// The data directory of a head office that uses SQLite and is stopped.
     #[arg(long)]
@@ -33,7 +33,7 @@ pub struct HqMoveArgs {
     database: String,
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqBackupArgs {
     /// The directory of the backup.
     backup: PathBuf,
@@ -134,5 +134,5 @@ pub fn restore(args: &HqBackupArgs) -> Result<Report> {
 
 pub fn citus() -> Report {
     let sql = hq::citus_statements();
-    Report::success(sql.clone(), json!({ "sql": sql }))
+    Report::success(&sql, json!({ "sql": sql }))
 }

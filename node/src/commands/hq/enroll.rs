@@ -11,46 +11,46 @@ use super::HqConnection;
 use super::publications::find_store;
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqEnrollArgs {
     #[command(flatten)]
-    pub office: HqConnection,
+    office: HqConnection,
     /// The store's name.
     #[arg(long, required_unless_present = "store")]
-    pub name: Option<String>,
+    name: Option<String>,
     /// The region of a new store.
     #[arg(long, conflicts_with = "store")]
-    pub region: Option<String>,
+    region: Option<String>,
     /// The name or id of a store that needs to enroll again. Redeeming the code replaces its keys.
     #[arg(long)]
-    pub store: Option<String>,
+    store: Option<String>,
     /// The URL at which the store reaches head office [default: head office's `--public-url`].
     #[arg(long, value_name = "URL")]
-    pub url: Option<String>,
+    url: Option<String>,
     /// Leave out the fingerprint of head office's certificate. Use this if a proxy presents another one.
     #[arg(long)]
-    pub no_pin: bool,
+    no_pin: bool,
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqKeysArgs {
     #[command(flatten)]
-    pub office: HqConnection,
+    office: HqConnection,
     /// The store's name or id.
     #[arg(long)]
-    pub store: String,
+    store: String,
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqRevokeArgs {
     #[command(flatten)]
-    pub keys: HqKeysArgs,
+    keys: HqKeysArgs,
     /// The id of the lane whose key to revoke, as listed by `lanemesh hq keys`.
     #[arg(long, value_name = "ID", required_unless_present = "all_lanes")]
-    pub lane: Option<LaneId>,
+    lane: Option<LaneId>,
     /// Revoke the store and the keys of all its lanes.
     #[arg(long, conflicts_with = "lane")]
-    pub all_lanes: bool,
+    all_lanes: bool,
 }
 
 /// Prints only the code on stdout, so that a script can capture it.
@@ -75,7 +75,7 @@ pub fn enroll(args: &HqEnrollArgs) -> Result<Report> {
             code.address().url()
         );
     }
-    Ok(Report::success(issued.code.clone(), json!(issued)))
+    Ok(Report::success(&issued.code, json!(issued)))
 }
 
 pub fn keys(args: &HqKeysArgs) -> Result<Report> {
@@ -86,7 +86,7 @@ pub fn keys(args: &HqKeysArgs) -> Result<Report> {
             Some(endorser) => format!("endorsed by {}", endorser.short()),
             None => "enrolled with a code".to_owned(),
         };
-        format!("{}  {:9}  {origin}", key.lane, key.standing.name())
+        format!("{}  {:9}  {origin}", key.lane, key.standing)
     });
     let text = Vec::from_iter(lines).join("\n");
     Ok(Report::success(text, json!({ "keys": keys })))

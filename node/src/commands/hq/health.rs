@@ -1,12 +1,9 @@
 //! `lanemesh hq status` and `lanemesh hq days`: which stores are reporting, and which days are complete.
 
-use ::hq::{
-    Completeness, DayVerdict, LaneContactState, LaneHealth, StoreCondition, StoreHealthSummary,
-    StoreOutage,
-};
+use ::hq::{Completeness, DayVerdict, LaneHealth, StoreCondition, StoreHealthSummary, StoreOutage};
 use anyhow::Context;
 use clap::Args;
-use model::BusinessDay;
+use model::{BusinessDay, LaneContactState};
 use serde::Serialize;
 use serde_json::json;
 
@@ -15,7 +12,7 @@ use super::publications::find_store;
 use crate::commands::join_lines;
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqStatusArgs {
     #[command(flatten)]
     office: HqConnection,
@@ -24,7 +21,7 @@ pub struct HqStatusArgs {
     store: Option<String>,
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqDaysArgs {
     #[command(flatten)]
     office: HqConnection,
@@ -97,10 +94,7 @@ fn describe_store(store: &StoreHealthSummary, with_all_lanes: bool) -> Vec<Strin
         with_all_lanes || !lane.faults.is_empty() || lane.state == LaneContactState::Unreachable
     });
     let heading = format!("{} ({}): {}", store.name, store.store, parts.join(", "));
-    [heading]
-        .into_iter()
-        .chain(lanes.map(describe_lane))
-        .collect()
+    itertools::chain([heading], lanes.map(describe_lane)).collect()
 }
 
 fn describe_lane(lane: &LaneHealth) -> String {
@@ -123,15 +117,16 @@ pub fn days(args: &HqDaysArgs) -> anyhow::Result<Report> {
         args.from.map(|day| format!("from={day}")),
         args.day.map(|day| format!("to={day}")),
     ];
-    let query = Vec::from_iter(filters.into_iter().flatten()).join("&");
+    let query = itertools::join(filters.iter().flatten(), "&");
     let path = format!("/v1/days?{query}");
     let days: Vec<DayVerdict> = args.office.list(&path)?;
     let mut lines = Vec::new();
     for it in &days {
-        let day = it.day;
-        let name = &it.name;
         let status = label(it.status);
-        lines.push(format!("{day} {name}: {status}, receipts: {}", it.receipts));
+        lines.push(format!(
+            "{} {}: {status}, receipts: {}",
+            it.day, it.name, it.receipts
+        ));
         lines.extend(it.reasons.iter().map(|it| format!("  {}", it.message)));
     }
     let text = join_lines(lines, "No days to show.");

@@ -12,32 +12,32 @@ use serde_json::json;
 use super::HqConnection;
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqWithdrawArgs {
     /// The publication's number, as shown by `lanemesh hq publications`.
-    pub number: u64,
+    number: u64,
     #[command(flatten)]
-    pub office: HqConnection,
+    office: HqConnection,
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqRegionArgs {
     /// The region's name, or "" for none.
-    pub region: String,
+    region: String,
     /// The store's name or id.
     #[arg(long)]
-    pub store: String,
+    store: String,
     #[command(flatten)]
-    pub office: HqConnection,
+    office: HqConnection,
 }
 
 pub fn list(office: &HqConnection) -> Result<Report> {
     let publications: Vec<PublicationSummary> = office.list("/v1/publications")?;
     let stores: Vec<PublicationProgress> = office.list("/v1/publication-progress")?;
-    let mut lines = Vec::from_iter(publications.iter().map(publication_line));
-    if lines.is_empty() {
-        lines.push("Nothing was published.".to_owned());
-    }
+    let mut lines = vec![crate::commands::join_lines(
+        publications.iter().map(publication_line),
+        "Nothing was published.",
+    )];
     lines.extend(stores.iter().map(store_line));
     let json = json!({ "publications": publications, "stores": stores });
     Ok(Report::ok(lines.join("\n"), json))
@@ -50,7 +50,7 @@ fn publication_line(publication: &PublicationSummary) -> String {
         records,
         ..
     } = publication;
-    let scopes = Vec::from_iter(publication.scopes.iter().map(ToString::to_string)).join(", ");
+    let scopes = itertools::join(&publication.scopes, ", ");
     let note = match publication.purpose {
         _ if publication.is_withdrawn => " (withdrawn)".to_owned(),
         PublicationPurpose::Change => publication

@@ -4,7 +4,6 @@
 //! records as one publication.
 
 use std::collections::BTreeMap;
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -22,45 +21,45 @@ use super::HqConnection;
 use crate::commands::import::{
     CONFIRM_THRESHOLD, describe_import, infer_toml_kind, read_column_map, read_import_file,
 };
-use crate::commands::is_confirmed;
+use crate::commands::{is_confirmed, is_interactive};
 use crate::production::SystemRandom;
-use crate::report::{Exit, Report};
+use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct PublishArgs {
     /// The files to publish, in any format that `lanemesh import` accepts. They take effect together.
     /// If two of them set the same field, the later one wins.
     #[arg(required = true)]
-    pub files: Vec<PathBuf>,
+    files: Vec<PathBuf>,
     #[command(flatten)]
-    pub office: HqConnection,
+    office: HqConnection,
     /// Publish only to this store, by name or id. Can be repeated [default: all stores, including
     /// future ones].
     #[arg(long)]
-    pub store: Vec<String>,
+    store: Vec<String>,
     /// Publish only to the stores in this region. Can be repeated.
     #[arg(long, value_name = "NAME")]
-    pub region: Vec<String>,
+    region: Vec<String>,
     /// Start at this time, such as 2026-11-27T06:00. Without an offset, it is each store's local time.
     #[arg(long, value_name = "TIME")]
-    pub at: Option<String>,
+    at: Option<String>,
     /// The kind of data in all the files, as for `lanemesh import` [default: inferred from each file's header
     /// or name].
     #[arg(long)]
-    pub kind: Option<String>,
+    kind: Option<String>,
     /// The currency of prices [default: the currency in a preceding settings file, or else USD].
     #[arg(long)]
-    pub currency: Option<Currency>,
+    currency: Option<Currency>,
     /// A file that maps columns to fields, as for `lanemesh import`.
     #[arg(long, value_name = "FILE")]
-    pub map: Option<PathBuf>,
+    map: Option<PathBuf>,
     /// Show the changes compared with earlier publications, without publishing anything.
     #[arg(long)]
-    pub dry_run: bool,
+    dry_run: bool,
     /// Do not ask for confirmation before changing many records, clearing any field, or making a
     /// likely mistake.
     #[arg(long)]
-    pub yes: bool,
+    yes: bool,
 }
 
 pub fn publish(args: &PublishArgs) -> Result<Report> {
@@ -79,7 +78,7 @@ pub fn publish(args: &PublishArgs) -> Result<Report> {
     if !scopes.is_empty() {
         upload.scopes = scopes;
     }
-    let asks = !args.dry_run && !args.yes && std::io::stdin().is_terminal();
+    let asks = !args.dry_run && !args.yes && is_interactive();
     upload.is_confirmed = args.yes || asks;
 
     let mut send = |dry_run| {
@@ -127,12 +126,12 @@ fn finding_text(PreviewFinding { count, examples }: &PreviewFinding) -> String {
 }
 
 fn preview_text(preview: &PublicationPreview) -> String {
-    let new = preview.new;
-    let changed = preview.changed;
-    let unchanged = preview.unchanged;
     let mut lines = vec![
         format!("Stores: {}.", finding_text(&preview.stores)),
-        format!("Records: {new} new, {changed} changed, {unchanged} unchanged."),
+        format!(
+            "Records: {} new, {} changed, {} unchanged.",
+            preview.new, preview.changed, preview.unchanged
+        ),
     ];
     let fields = |label: &str, counts: &BTreeMap<String, u64>| {
         let counts = Vec::from_iter(counts.iter().map(|(field, n)| format!("{field} ({n})")));
@@ -185,22 +184,14 @@ fn report(
     }
     let is_complete = preview.as_ref().is_none_or(|it| it.skipped.count == 0)
         && files.iter().all(|report| report.rows_skipped == 0);
-    Report {
-        text: lines.join("\n"),
-        json: json!({
-            "ok": is_complete,
-            "number": number,
-            "starts_ms": starts_ms,
-            "preview": preview,
-            "differing": differing,
-            "files": files,
-        }),
-        exit: if is_complete {
-            Exit::Done
-        } else {
-            Exit::RowsSkipped
-        },
-    }
+    let json = json!({
+        "number": number,
+        "starts_ms": starts_ms,
+        "preview": preview,
+        "differing": differing,
+        "files": files,
+    });
+    Report::from_rows(is_complete, lines.join("\n"), json)
 }
 
 /// Reads the records of each file, in order.
@@ -235,11 +226,9 @@ fn read_file(
     let bytes = read_import_file(file)?;
     let source = ImportSource {
         kind: args.kind.clone().or_else(|| infer_toml_kind(file)),
-        is_confirmed: false,
         bytes: bytes.into(),
         map: read_column_map(args.map.as_deref())?,
-        dry_run: false,
-        starts_at: None,
+        ..ImportSource::default()
     };
     Ok(read_records(&source, currency, Arc::new(SystemRandom))?)
 }

@@ -60,25 +60,19 @@ fn describe(pairs: &[StoreSettlement], name: &dyn Fn(StoreId) -> String) -> Vec<
             }
         }
         lines.push(line);
-        if matches!(
-            pair.kind,
-            SettledBalance::GiftCards | SettledBalance::Accounts
-        ) {
-            let stores = (
-                pair.sender.min(pair.receiver),
-                pair.sender.max(pair.receiver),
-            );
-            // The store that has collected the money owes it to the other.
-            let debtor = if pair.kind == SettledBalance::GiftCards {
-                pair.sender
-            } else {
-                pair.receiver
-            };
-            let sign = if stores.0 == debtor { 1 } else { -1 };
-            let sum: &mut i64 = owed.entry((stores, &pair.currency)).or_default();
-            *sum += sign * (pair.received - pair.unmatched);
-        }
+
+        // The store that has collected the money owes it to the other.
+        let (debtor, creditor) = match pair.kind {
+            SettledBalance::GiftCards => (pair.sender, pair.receiver),
+            SettledBalance::Accounts => (pair.receiver, pair.sender),
+            SettledBalance::Points | SettledBalance::PointsOwed => continue,
+        };
+        let stores = (debtor.min(creditor), debtor.max(creditor));
+        let sign = if stores.0 == debtor { 1 } else { -1 };
+        let sum: &mut i64 = owed.entry((stores, &pair.currency)).or_default();
+        *sum += sign * (pair.received - pair.unmatched);
     }
+
     for (((first, second), code), minor) in owed.into_iter().filter(|(_, minor)| *minor != 0) {
         let (debtor, creditor) = if minor > 0 {
             (first, second)

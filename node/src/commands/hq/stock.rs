@@ -8,9 +8,10 @@ use model::{StockInStore, StockTransfer, StockTransferStage, format_milli};
 use serde_json::json;
 
 use super::HqConnection;
+use crate::commands::join_lines;
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqStockArgs {
     /// The item number.
     item: String,
@@ -18,7 +19,7 @@ pub struct HqStockArgs {
     office: HqConnection,
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqTransfersArgs {
     /// Include transfers that were received or declined.
     #[arg(long)]
@@ -27,7 +28,7 @@ pub struct HqTransfersArgs {
     office: HqConnection,
 }
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct HqAllocateArgs {
     /// The name or id of the store whose stock is divided.
     warehouse: String,
@@ -64,7 +65,7 @@ pub fn stock(args: &HqStockArgs) -> Result<Report> {
         )
     });
     let if_empty = format!("No store has received or counted item {}.", args.item);
-    let text = crate::commands::join_lines(lines, &if_empty);
+    let text = join_lines(lines, &if_empty);
     Ok(Report::ok(text, json!({ "stores": stores })))
 }
 
@@ -101,15 +102,12 @@ fn describe(transfer: &StockTransfer) -> String {
     lines.join("\n")
 }
 
-fn report(transfers: &[StockTransfer], when_empty: &str, footer: Option<&str>) -> Report {
-    let mut lines = Vec::from_iter(transfers.iter().map(describe));
-    let footer = if lines.is_empty() {
-        Some(when_empty)
-    } else {
-        footer
-    };
-    lines.extend(footer.map(str::to_owned));
-    Report::ok(lines.join("\n"), json!({ "transfers": transfers }))
+fn report(transfers: &[StockTransfer], when_empty: &str, footer: &str) -> Report {
+    let mut text = join_lines(transfers.iter().map(describe), when_empty);
+    if !transfers.is_empty() {
+        text += footer;
+    }
+    Report::ok(text, json!({ "transfers": transfers }))
 }
 
 pub fn transfers(args: &HqTransfersArgs) -> Result<Report> {
@@ -120,7 +118,7 @@ pub fn transfers(args: &HqTransfersArgs) -> Result<Report> {
     } else {
         "No open transfers."
     };
-    Ok(report(&transfers, when_empty, None))
+    Ok(report(&transfers, when_empty, ""))
 }
 
 pub fn allocate(args: &HqAllocateArgs) -> Result<Report> {
@@ -133,10 +131,10 @@ pub fn allocate(args: &HqAllocateArgs) -> Result<Report> {
     };
     let transfers: Vec<StockTransfer> = args.office.post("/v1/allocations", &request)?;
     let footer = if args.dry_run {
-        "Nothing was created. Run this without --dry-run to request these transfers."
+        "\nNothing was created. Run this without --dry-run to request these transfers."
     } else {
-        "The warehouse will find these requests in its back office, under Stock › Transfers."
+        "\nThe warehouse will find these requests in its back office, under Stock › Transfers."
     };
     let when_empty = "Nothing to allocate: the stores have enough of what they sell, or the warehouse has none of it.";
-    Ok(report(&transfers, when_empty, Some(footer)))
+    Ok(report(&transfers, when_empty, footer))
 }

@@ -1,21 +1,20 @@
 //! `lanemesh office link`, `code` and `phones`: the window's Back office screen, for a lane without a window.
 
-use std::io::IsTerminal;
 use std::path::PathBuf;
 
-use anyhow::bail;
+use anyhow::{Result, bail};
 use api::{BackOfficeReply, BackOfficeRequest, BrowserRequest};
 use clap::{Args, Subcommand};
 use lane_http::LaneClient;
 use serde_json::json;
 
 use crate::commands::access::{AuthArgs, into_user_error};
-use crate::commands::pin;
+use crate::commands::{is_confirmed, is_interactive, pin};
 use crate::report::Report;
 
 const UNKNOWN_CODE: &str = "this code is wrong or has expired: get a new one in the browser";
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct ManagedLaneArgs {
     /// The data directory of a running lane.
     dir: PathBuf,
@@ -23,7 +22,7 @@ pub struct ManagedLaneArgs {
     auth: AuthArgs,
 }
 
-#[derive(Debug, Subcommand)]
+#[derive(Subcommand)]
 pub enum OfficeAccessCommand {
     /// Print an address that opens the back office on this machine, already signed in.
     Link(ManagedLaneArgs),
@@ -47,25 +46,23 @@ pub enum OfficeAccessCommand {
     },
 }
 
-pub fn run(command: &OfficeAccessCommand) -> anyhow::Result<Report> {
+pub async fn run(command: &OfficeAccessCommand) -> Result<Report> {
     use OfficeAccessCommand::{Code, Link, Phones};
     let (Link(lane) | Code { lane, .. } | Phones { lane, .. }) = command;
-    crate::commands::runtime()?.block_on(async {
-        let client = lane.auth.authorized_client(&lane.dir).await?;
-        match command {
-            Link(_) => {
-                let link = client.office_link().await.map_err(into_user_error)?;
-                Ok(Report::ok(&link, json!({ "link": link })))
-            }
-            Code {
-                code, new_pin_file, ..
-            } => enter_code(&client, code, new_pin_file.as_deref()).await,
-            Phones { setting, .. } => phones(&client, setting.as_ref().map(|it| it == "on")).await,
+    let client = lane.auth.authorized_client(&lane.dir).await?;
+    match command {
+        Link(_) => {
+            let link = client.office_link().await.map_err(into_user_error)?;
+            Ok(Report::ok(&link, json!({ "link": link })))
         }
-    })
+        Code {
+            code, new_pin_file, ..
+        } => enter_code(&client, code, new_pin_file.as_deref()).await,
+        Phones { setting, .. } => phones(&client, setting.as_ref().map(|it| it == "on")).await,
+    }
 }
 
-async fn ask(client: &LaneClient, request: BackOfficeRequest) -> anyhow::Result<BackOfficeReply> {
+async fn ask(client: &LaneClient, request: BackOfficeRequest) -> Result<BackOfficeReply> {
     client
         .office_access(&request)
         .await
@@ -76,7 +73,7 @@ async fn enter_code(
     client: &LaneClient,
     code: &str,
     pin_file: Option<&std::path::Path>,
-) -> anyhow::Result<Report> {
+) -> Result<Report> {
     let code = code.to_owned();
     let found = ask(client, BackOfficeRequest::LookUp { code: code.clone() }).await?;
     let BackOfficeReply::Found { request } = found else {
@@ -93,7 +90,7 @@ async fn enter_code(
         } => (format!("{summary} (requested by {author})"), *needs_pin),
     };
     let what = what.replace(char::is_control, " ");
-    if std::io::stdin().is_terminal() && !crate::commands::is_confirmed(&what, "Approve?")? {
+    if is_interactive() && !is_confirmed(&what, "Approve?")? {
         ask(client, BackOfficeRequest::Decline { code }).await?;
         bail!("the request was declined");
     }
@@ -101,7 +98,7 @@ async fn enter_code(
     if needs_pin && pin_file.is_none() {
         eprintln!("Enter the employee's new PIN.");
     }
-    let new_pin = needs_pin.then(|| pin::read(pin_file)).transpose()?;
+    let new_pin = needs_pin.then(|| pin::read("PIN", pin_file)).transpose()?;
     if ask(client, BackOfficeRequest::Confirm { code, new_pin }).await?
         == BackOfficeReply::UnknownCode
     {
@@ -113,7 +110,7 @@ async fn enter_code(
     ))
 }
 
-async fn phones(client: &LaneClient, is_on: Option<bool>) -> anyhow::Result<Report> {
+async fn phones(client: &LaneClient, is_on: Option<bool>) -> Result<Report> {
     let request = is_on.map(|is_on| BackOfficeRequest::SetPhoneAccess { is_on });
     let reply = ask(client, request.unwrap_or(BackOfficeRequest::Status)).await?;
     let BackOfficeReply::Status(status) = reply else {

@@ -4,7 +4,6 @@
 //! whether a quantity is in pieces or kilograms.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use anyhow::Context;
 use catalog::{Item, ItemId};
@@ -13,15 +12,8 @@ use jiff::tz::TimeZone;
 use money::{Quantity, Unit};
 use promotions::Instant;
 
-/// The accepted names for each column. The first name that appears in the header is used.
-const ITEM_COLUMNS: [&str; 2] = ["item", "product_id"];
-const QUANTITY_COLUMNS: [&str; 1] = ["quantity"];
-const BASKET_COLUMNS: [&str; 3] = ["basket", "basket_id", "receipt"];
-const TIME_COLUMNS: [&str; 2] = ["time", "transaction_timestamp"];
-const HOUSEHOLD_COLUMNS: [&str; 3] = ["household", "household_id", "customer"];
-
 /// A basket from a past sale.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub struct PastBasket {
     pub time: Option<Instant>,
     pub household: Option<String>,
@@ -29,21 +21,16 @@ pub struct PastBasket {
 }
 
 /// An invalid row.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, derive_more::Display, serde::Serialize)]
+#[display("line {line}: {reason}")]
 pub struct InvalidRow {
     /// The 1-based line number in the file.
     pub line: u64,
-    pub why: String,
-}
-
-impl fmt::Display for InvalidRow {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}: {}", self.line, self.why)
-    }
+    pub reason: String,
 }
 
 /// The parsed contents of a basket file.
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, Default)]
 pub struct PastBasketFile {
     /// The baskets, sorted by time. Baskets with equal or missing times stay in file order.
     pub baskets: Vec<PastBasket>,
@@ -83,7 +70,7 @@ pub fn read(
     let mut reader = ReaderBuilder::new().trim(Trim::All).from_reader(bytes);
     let columns = Columns::from_header(reader.headers().context("the baskets have no header")?)?;
     let mut file = PastBasketFile::default();
-    let mut indexes: BTreeMap<String, usize> = BTreeMap::new();
+    let mut indexes = BTreeMap::new();
     for record in reader.records() {
         let (line, row) = match &record {
             Ok(record)
@@ -97,8 +84,8 @@ pub fn read(
             Err(error) => (error.position(), Err(describe_csv_error(error))),
         };
         let line = line.map_or(0, csv::Position::line);
-        if let Err(why) = row.and_then(|row| file.add_row(row, &mut indexes)) {
-            file.bad.push(InvalidRow { line, why });
+        if let Err(reason) = row.and_then(|row| file.add_row(row, &mut indexes)) {
+            file.bad.push(InvalidRow { line, reason });
         }
     }
     file.baskets
@@ -119,10 +106,9 @@ fn describe_csv_error(error: &csv::Error) -> String {
 impl Columns {
     fn from_header(header: &StringRecord) -> anyhow::Result<Columns> {
         let column = |names: &[&str]| {
-            let mut found = names
+            names
                 .iter()
-                .filter_map(|name| header.iter().position(|title| title == *name));
-            found.next()
+                .find_map(|name| header.iter().position(|title| title == *name))
         };
         let needed = |names: &[&str]| {
             column(names).with_context(|| {
@@ -130,12 +116,14 @@ impl Columns {
                 format!("the baskets have no column '{name}': they need item and quantity, and may have basket, time and household")
             })
         };
+
+        // The accepted names for each column. The first name that appears in the header is used.
         Ok(Columns {
-            item: needed(&ITEM_COLUMNS)?,
-            quantity: needed(&QUANTITY_COLUMNS)?,
-            basket: column(&BASKET_COLUMNS),
-            time: column(&TIME_COLUMNS),
-            household: column(&HOUSEHOLD_COLUMNS),
+            item: needed(&["item", "product_id"])?,
+            quantity: needed(&["quantity"])?,
+            basket: column(&["basket", "basket_id", "receipt"]),
+            time: column(&["time", "transaction_timestamp"]),
+            household: column(&["household", "household_id", "customer"]),
             kind: column(&["receipt"]).and(column(&["kind"])),
         })
     }
@@ -201,6 +189,7 @@ impl PastBasketFile {
 
 #[cfg(test)]
 mod tests {
+    use itertools::Itertools;
     use money::Currency;
 
     use super::super::tests::sample;
@@ -209,8 +198,8 @@ mod tests {
     /// Returns the test items. Item `16102` is sold by the piece, and `potatoes` is sold by the kilogram.
     fn items() -> BTreeMap<ItemId, Item> {
         let mut items = super::super::items(&sample("items.csv"), Currency::USD).unwrap();
-        let mut potatoes = items[&ItemId("16102".to_owned())].clone();
-        potatoes.id = ItemId("potatoes".to_owned());
+        let mut potatoes = items[&ItemId::from("16102")].clone();
+        potatoes.id = ItemId::from("potatoes");
         potatoes.sold_by = Unit::Kilogram;
         items.insert(potatoes.id.clone(), potatoes);
         items
@@ -223,10 +212,10 @@ mod tests {
     fn check(text: &str, expected: &str) {
         let file = read(text.as_bytes(), &items(), &TimeZone::UTC).unwrap();
         let baskets = file.baskets.iter().map(|basket| {
-            let lines = basket.lines.iter();
-            let lines: Vec<String> = lines
-                .map(|(item, count)| format!("{item} {count}"))
-                .collect();
+            let mut lines = basket
+                .lines
+                .iter()
+                .map(|(item, count)| format!("{item} {count}"));
             let household = basket.household.as_deref().unwrap_or("?");
             format!("{household}: {}", lines.join(", "))
         });
@@ -235,8 +224,8 @@ mod tests {
             .unknown
             .iter()
             .map(|(item, rows)| format!("unknown {item} {rows}"));
-        let got: Vec<String> = baskets.chain(bad).chain(unknown).collect();
-        assert_eq!(got.join("; "), expected, "{text}");
+        let got = baskets.chain(bad).chain(unknown).join("; ");
+        assert_eq!(got, expected, "{text}");
     }
 
     #[test]

@@ -1,10 +1,10 @@
 //! `lanemesh price`: prices a basket from files and explains the result.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use anyhow::{Context, bail};
-use catalog::{CustomerId, ImportKind, Item, ItemId, Record, Role, TaxCategory, TaxId, Tier};
+use anyhow::{Context, Result, bail};
+use catalog::{CustomerId, ImportKind, Item, ItemId, Record, Role, Tier};
 use clap::Args;
 use money::{Currency, Money, Quantity, Rate};
 use promotions::{
@@ -16,106 +16,100 @@ use serde_json::json;
 use super::{book, items, parse_time, problems_report, read_item_column, records};
 use crate::report::Report;
 
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct PriceArgs {
     /// The item catalog (plain or gzipped CSV).
     #[arg(long)]
-    pub catalog: PathBuf,
+    catalog: PathBuf,
     /// The promotion file (TOML).
     #[arg(long)]
-    pub promotions: PathBuf,
+    promotions: PathBuf,
     /// The basket (CSV with the columns `item` and `quantity`).
     #[arg(long)]
-    pub basket: PathBuf,
+    basket: PathBuf,
     /// The customer's number.
     #[arg(long)]
-    pub customer: Option<String>,
+    customer: Option<String>,
     /// A customer file (CSV, as for `lanemesh import`) with the customer's tier, groups, contracts and
     /// birthday.
     #[arg(long, requires = "customer")]
-    pub customers: Option<PathBuf>,
+    customers: Option<PathBuf>,
     /// The customer's loyalty tier: basic, silver or gold.
     #[arg(long)]
-    pub tier: Option<String>,
+    tier: Option<String>,
     /// The number of the customer's previous purchases. Use 0 for a first purchase.
     #[arg(long, value_name = "NUMBER")]
-    pub purchases: Option<u64>,
+    purchases: Option<u64>,
     /// The amount that the customer has spent before. It counts as spent in the current month.
     #[arg(long, value_name = "AMOUNT")]
-    pub spent: Option<String>,
+    spent: Option<String>,
     /// The quantity of an item that the customer has bought before, such as 16102=3. Can be repeated.
     #[arg(long, value_name = "ITEM=PIECES")]
-    pub bought: Vec<String>,
+    bought: Vec<String>,
     /// The store's number at head office.
     #[arg(long)]
-    pub store: Option<String>,
+    store: Option<String>,
     /// A group that the store belongs to. Can be repeated.
     #[arg(long)]
-    pub store_group: Vec<String>,
+    store_group: Vec<String>,
     /// The sales channel, such as store, phone or web.
     #[arg(long)]
-    pub channel: Option<String>,
+    channel: Option<String>,
     /// The lane number.
     #[arg(long)]
-    pub lane: Option<u32>,
+    lane: Option<u32>,
     /// Treat the lane as a self-checkout.
     #[arg(long)]
-    pub self_checkout: bool,
+    self_checkout: bool,
     /// A tax file (CSV, as for `lanemesh import`), for promotions that depend on prices before or after tax.
     #[arg(long)]
-    pub taxes: Option<PathBuf>,
+    taxes: Option<PathBuf>,
     /// A coupon that the customer presents. Can be repeated.
     #[arg(long)]
-    pub coupon: Vec<String>,
+    coupon: Vec<String>,
     /// A tender that the customer pays with, such as store-card. Can be repeated.
     #[arg(long)]
-    pub tender: Vec<String>,
+    tender: Vec<String>,
     /// A manual discount on the basket or on one line, such as "cashier 5%" or "manager 2.00 on line 2". Can
     /// be repeated.
     #[arg(long, value_name = "ROLE DISCOUNT")]
-    pub manual_discount: Vec<String>,
+    manual_discount: Vec<String>,
     /// The remaining redemptions of a promotion with a store-wide or daily limit, such as doorbuster=2. Can
     /// be repeated. Limited promotions that are not listed do not apply.
     #[arg(long, value_name = "PROMOTION=TIMES")]
-    pub remaining: Vec<String>,
+    remaining: Vec<String>,
     /// The store's settings (TOML, as for `lanemesh import`), for its time zone, number and groups.
     #[arg(long)]
-    pub settings: Option<PathBuf>,
+    settings: Option<PathBuf>,
     /// The time of the sale, such as 2026-11-27T09:00 or 2026-11-27T09:00+01:00 [default: now].
     #[arg(long)]
-    pub at: Option<String>,
+    at: Option<String>,
     /// Explain why each relevant promotion did or did not apply.
     #[arg(long)]
-    pub explain: bool,
+    explain: bool,
     /// The currency of all amounts.
     #[arg(long, default_value = "USD")]
-    pub currency: Currency,
+    currency: Currency,
 }
 
-pub fn price(args: &PriceArgs) -> anyhow::Result<Report> {
+pub fn price(args: &PriceArgs) -> Result<Report> {
     let items = items(&args.catalog, args.currency)?;
     let (file, book) = match book(&args.promotions, args.currency)? {
         Ok(book) => book,
         Err(problems) => return Ok(problems_report(&args.promotions, &problems)),
     };
-    let taxes = match &args.taxes {
-        Some(path) => taxes(path, args.currency)?,
-        None => BTreeMap::new(),
-    };
-    let mut basket = basket(&args.basket, (&items, &taxes), args.currency)?;
+    let mut basket = basket(args, &items)?;
     for coupon in &args.coupon {
         *basket.coupons.entry(coupon.clone()).or_default() += 1;
     }
     basket.tenders.extend(args.tender.clone());
     basket.reservations = parse_remaining(&args.remaining, &book)?;
-    let discounts = args
-        .manual_discount
-        .iter()
-        .map(|text| parse_manual_discount(text, &basket));
-    basket.manual = discounts.collect::<anyhow::Result<_>>()?;
-    let settings = args.settings.as_deref().map(super::settings).transpose()?;
-    let zone = super::zone(settings.as_ref(), &file)?;
-    let mut store = super::place(settings);
+    for text in &args.manual_discount {
+        let discount = parse_manual_discount(text, &basket)?;
+        basket.manual.push(discount);
+    }
+
+    let (mut store, zone) = super::locate(args.settings.as_deref(), &file)?;
     store.store_groups.extend(args.store_group.clone());
     basket.place = SaleLocation {
         store: args.store.clone().or(store.store),
@@ -138,34 +132,36 @@ pub fn price(args: &PriceArgs) -> anyhow::Result<Report> {
 }
 
 /// Builds the shopper from the customer file and the command-line options.
-fn shopper(args: &PriceArgs) -> anyhow::Result<Shopper> {
-    let id = args.customer.as_deref().map(CustomerId::from);
-    let mut customer = match (&args.customers, &id) {
-        (Some(path), Some(id)) => {
-            let found = records(path, ImportKind::Customers, args.currency)?
-                .into_iter()
-                .find_map(|record| match record {
-                    Record::Customer(customer) if customer.id == *id => Some(customer),
-                    _ => None,
-                });
-            let found = found
-                .with_context(|| format!("the customer '{id}' is not in {}", path.display()))?;
-            Shopper {
-                tier: Some(found.tier),
-                groups: found.detail.groups,
-                employee: found.detail.employee,
-                contracts: found.detail.contracts,
-                birthday: found.detail.birthday,
-                ..Shopper::default()
-            }
-        }
-        _ => Shopper::default(),
+fn shopper(args: &PriceArgs) -> Result<Shopper> {
+    let mut customer = Shopper {
+        id: args.customer.as_deref().map(CustomerId::from),
+        purchases: args.purchases,
+        ..Shopper::default()
     };
-    customer.id = id;
-    if let Some(text) = &args.tier {
-        customer.tier = Some(tier(text)?);
+
+    if let (Some(path), Some(id)) = (&args.customers, &customer.id) {
+        let found = records(path, ImportKind::Customers, args.currency)?
+            .into_iter()
+            .find_map(|record| match record {
+                Record::Customer(customer) if customer.id == *id => Some(customer),
+                _ => None,
+            })
+            .with_context(|| format!("the customer '{id}' is not in {}", path.display()))?;
+        customer.tier = Some(found.tier);
+        customer.groups = found.detail.groups;
+        customer.employee = found.detail.employee;
+        customer.contracts = found.detail.contracts;
+        customer.birthday = found.detail.birthday;
     }
-    customer.purchases = args.purchases;
+
+    if let Some(text) = &args.tier {
+        customer.tier = Some(match text.as_str() {
+            "basic" => Tier::Basic,
+            "silver" => Tier::Silver,
+            "gold" => Tier::Gold,
+            other => bail!("'{other}' is not a tier: write basic, silver or gold"),
+        });
+    }
     if let Some(text) = &args.spent {
         let spent = Money::parse(text, args.currency);
         let spent = spent.with_context(|| format!("'{text}' is not a valid amount for --spent"))?;
@@ -185,27 +181,9 @@ fn shopper(args: &PriceArgs) -> anyhow::Result<Shopper> {
     Ok(customer)
 }
 
-fn taxes(path: &Path, currency: Currency) -> anyhow::Result<BTreeMap<TaxId, TaxCategory>> {
-    let records = records(path, ImportKind::Taxes, currency)?.into_iter();
-    let taxes = records.filter_map(|record| match record {
-        Record::Tax(tax) => Some((tax.id.clone(), tax)),
-        _ => None,
-    });
-    Ok(taxes.collect())
-}
-
-fn tier(text: &str) -> anyhow::Result<Tier> {
-    match text {
-        "basic" => Ok(Tier::Basic),
-        "silver" => Ok(Tier::Silver),
-        "gold" => Ok(Tier::Gold),
-        other => bail!("'{other}' is not a tier: write basic, silver or gold"),
-    }
-}
-
 /// Parses a manual discount such as `cashier 5%` or `manager 2.00 on line 2`. The text also serves as the
 /// discount's reason.
-fn parse_manual_discount(text: &str, basket: &Basket) -> anyhow::Result<ManualDiscount> {
+fn parse_manual_discount(text: &str, basket: &Basket) -> Result<ManualDiscount> {
     let invalid = || {
         format!(
             "'{text}' is not a manual discount: write a role and a discount, such as \
@@ -216,16 +194,15 @@ fn parse_manual_discount(text: &str, basket: &Basket) -> anyhow::Result<ManualDi
         Some((discount, line)) => (discount, Some(line.trim().parse().with_context(invalid)?)),
         None => (text, None),
     };
-    if let Some(line) = line.filter(|line| !basket.lines.iter().any(|l| l.line == *line)) {
+    if let Some(line) = line
+        && !basket.lines.iter().any(|l| l.line == line)
+    {
         let lines = basket.lines.len();
         bail!("the basket has no line {line}: write one of 1 to {lines}");
     }
     let (role, off) = discount.trim().split_once(' ').with_context(invalid)?;
-    let role = match role {
-        "cashier" => Role::Cashier,
-        "supervisor" => Role::Supervisor,
-        "manager" => Role::Manager,
-        other => bail!("'{other}' is not a role: write cashier, supervisor or manager"),
+    let Ok(role) = role.parse::<Role>() else {
+        bail!("'{role}' is not a role: write cashier, supervisor or manager");
     };
     let off = match off.trim().strip_suffix('%') {
         Some(percent) => {
@@ -244,10 +221,7 @@ fn parse_manual_discount(text: &str, basket: &Basket) -> anyhow::Result<ManualDi
 }
 
 /// Parses the remaining redemptions of limited promotions from `PROMOTION=TIMES` arguments.
-fn parse_remaining(
-    texts: &[String],
-    book: &CompiledBook,
-) -> anyhow::Result<BTreeMap<PromotionId, u32>> {
+fn parse_remaining(texts: &[String], book: &CompiledBook) -> Result<BTreeMap<PromotionId, u32>> {
     let mut remaining = BTreeMap::new();
     for text in texts {
         let (id, times) = text.split_once('=').with_context(|| {
@@ -279,13 +253,18 @@ fn parse_remaining(
 }
 
 /// Reads a basket from a CSV file with the columns `item` and `quantity`.
-fn basket(
-    path: &Path,
-    (items, taxes): (&BTreeMap<ItemId, Item>, &BTreeMap<TaxId, TaxCategory>),
-    currency: Currency,
-) -> anyhow::Result<Basket> {
+fn basket(args: &PriceArgs, items: &BTreeMap<ItemId, Item>) -> Result<Basket> {
+    let mut taxes = BTreeMap::new();
+    if let Some(path) = &args.taxes {
+        for record in records(path, ImportKind::Taxes, args.currency)? {
+            if let Record::Tax(tax) = record {
+                taxes.insert(tax.id, (tax.rate, tax.included));
+            }
+        }
+    }
+
     let mut lines = Vec::new();
-    for ((id, text), number) in read_item_column(path, "basket", "quantity")?
+    for ((id, text), number) in read_item_column(&args.basket, "basket", "quantity")?
         .into_iter()
         .zip(1..)
     {
@@ -299,11 +278,10 @@ fn basket(
         }
         let quantity = Quantity::parse(&text, found.sold_by)?;
         let mut line = promotions::BasketLine::for_item(number, found, quantity);
-        let tax = taxes.get(&found.tax);
-        line.tax = tax.map(|tax| (tax.rate, tax.included));
+        line.tax = taxes.get(&found.tax).copied();
         lines.push(line);
     }
-    Ok(Basket::new(currency, lines))
+    Ok(Basket::new(args.currency, lines))
 }
 
 fn priced_text(
@@ -328,8 +306,7 @@ fn priced_text(
                 .iter()
                 .find(|(number, _)| *number == line.line);
             if let Some((_, part)) = part {
-                let words = format!("  {}", applied.name);
-                rows.push(format!("{words:44} {:>10}", -*part));
+                rows.push(format!("  {:42} {:>10}", applied.name, -*part));
             }
         }
     }
@@ -355,9 +332,11 @@ fn priced_text(
 
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
     use clap::Parser;
 
-    use super::super::tests::{sample, write_file};
+    use super::super::tests::{sample, temp_file};
     use super::*;
 
     #[derive(Parser)]
@@ -368,18 +347,16 @@ mod tests {
 
     /// Parses the arguments as a user would type them, with the time fixed at noon on a day in May.
     fn args(promotions: &Path, basket: &Path, more: &[impl ToString]) -> PriceArgs {
-        let items = sample("items.csv");
-        let files = [
-            ("--catalog", items.as_path()),
-            ("--promotions", promotions),
-            ("--basket", basket),
+        let mut words = vec![
+            "price".to_owned(),
+            "--at=2026-05-04T12:00".to_owned(),
+            "--explain".to_owned(),
+            format!("--catalog={}", sample("items.csv").display()),
+            format!("--promotions={}", promotions.display()),
+            format!("--basket={}", basket.display()),
         ];
-        let files = files.map(|(name, path)| format!("{name}={}", path.display()));
-        let words = ["price", "--at=2026-05-04T12:00", "--explain"]
-            .map(str::to_owned)
-            .into_iter()
-            .chain(files);
-        TestCli::parse_from(words.chain(more.iter().map(ToString::to_string))).args
+        words.extend(more.iter().map(ToString::to_string));
+        TestCli::parse_from(words).args
     }
 
     /// Returns the command's output, or its error.
@@ -391,16 +368,10 @@ mod tests {
     /// Prices three cans of soup from the sample store, and then four.
     #[test]
     fn a_basket_is_priced_and_explained() {
-        let dir = tempfile::tempdir().unwrap();
         let check = |pieces: u32, expected: &str| {
             let basket = format!("item,quantity\n16102,{pieces}\n");
-            let basket = write_file(&dir, "basket.csv", &basket);
-            let report = price(&args(
-                &sample("promotions.toml"),
-                &basket,
-                &["--tier", "gold"],
-            ));
-            let text = report.unwrap().text;
+            let basket = temp_file(&basket);
+            let text = output(&sample("promotions.toml"), &basket, &["--tier", "gold"]);
             assert!(text.contains(expected), "{text}");
         };
         check(3, "Soup, 4 for 7.00 (soup-4-for-7): add 1 more to get it");
@@ -409,13 +380,12 @@ mod tests {
 
     #[test]
     fn remaining_caps_promotions_with_a_store_limit() {
-        let dir = tempfile::tempdir().unwrap();
         let promotions = "schema = 1\n\
                           [[promotion]]\nid = \"first-50\"\nname = \"The first 50\"\nprice = \"1.00\"\n\
                           items = [\"16102\"]\nlimit = { store = 50 }\n\
                           [[promotion]]\nid = \"other\"\nname = \"Other\"\npoints = 1\n";
-        let promotions = write_file(&dir, "promotions.toml", promotions);
-        let basket = write_file(&dir, "basket.csv", "item,quantity\n16102,3\n");
+        let promotions = temp_file(promotions);
+        let basket = temp_file("item,quantity\n16102,3\n");
         let check = |remaining: &[&str], expected: &str| {
             let words = Vec::from_iter(remaining.iter().map(|it| format!("--remaining={it}")));
             let text = output(&promotions, &basket, &words);
@@ -443,11 +413,8 @@ mod tests {
 
     #[test]
     fn manual_discounts_are_limited_by_role() {
-        let dir = tempfile::tempdir().unwrap();
-        let promotions = "schema = 1\n";
-        let promotions = write_file(&dir, "promotions.toml", promotions);
-        let basket = "item,quantity\n16102,3\n16102,1\n";
-        let basket = write_file(&dir, "basket.csv", basket);
+        let promotions = temp_file("schema = 1\n");
+        let basket = temp_file("item,quantity\n16102,3\n16102,1\n");
         let check = |discounts: &[&str], expected: &str| {
             let words: Vec<String> = discounts
                 .iter()
@@ -491,16 +458,15 @@ mod tests {
 
     #[test]
     fn r7_promotion_hours_use_the_store_time_zone() {
-        let dir = tempfile::tempdir().unwrap();
         let file = "schema = 1\n[[promotion]]\nid = 'a'\nname = 'a'\ntotal_percent_off = 10\n\
                     times = ['09:00-10:00']\nzone = 'Europe/Berlin'";
-        let file = write_file(&dir, "promotions.toml", file);
-        let basket = write_file(&dir, "basket.csv", "item,quantity\n16102,1\n");
-        let london = write_file(&dir, "settings.toml", "time_zone = 'Europe/London'");
-        let applies = |time: &str, settings: Option<&PathBuf>| {
+        let file = temp_file(file);
+        let basket = temp_file("item,quantity\n16102,1\n");
+        let london = temp_file("time_zone = 'Europe/London'");
+        let applies = |time: &str, settings: Option<&Path>| {
             let args = PriceArgs {
                 at: Some(format!("2026-05-04T{time}")),
-                settings: settings.cloned(),
+                settings: settings.map(PathBuf::from),
                 ..args(&file, &basket, &[""; 0])
             };
             price(&args).unwrap().text.contains("applied")
@@ -535,11 +501,10 @@ where.self_checkout = true
 
     #[test]
     fn customer_and_lane_come_from_files_and_options() {
-        let dir = tempfile::tempdir().unwrap();
-        let promotions = write_file(&dir, "promotions.toml", TARGETED_PROMOTIONS);
-        let basket = write_file(&dir, "basket.csv", "item,quantity\n16102,1\n");
-        let customers = "customer_id,name,tier,groups\n700,Grace,gold,club\n701,Ada,basic,\n";
-        let customers = write_file(&dir, "customers.csv", customers);
+        let promotions = temp_file(TARGETED_PROMOTIONS);
+        let basket = temp_file("item,quantity\n16102,1\n");
+        let customers =
+            temp_file("customer_id,name,tier,groups\n700,Grace,gold,club\n701,Ada,basic,\n");
         let customers = format!("--customers={}", customers.display());
         let check = |more: &[&str], expected: &str| {
             let text = output(&promotions, &basket, more);

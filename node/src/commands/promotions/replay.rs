@@ -9,35 +9,25 @@ use std::path::PathBuf;
 
 use clap::Args;
 use money::{Currency, Money};
-use promotions::{
-    Basket, BasketLine, BasketReplay, CompiledBook, PromotionId, ReplayTotals, ReplayedPromotion,
-    Shopper,
-};
+use promotions::{Basket, BasketLine, BasketReplay, CompiledBook, Shopper};
 use serde_json::{Value, json};
 
 use super::past::PastBasketFile;
 use super::{
     PROBLEMS_SHOWN_MAX, book, items, parse_time, past, problems_report, read_decompressed,
 };
-use crate::report::{Exit, Report};
+use crate::report::Report;
 
 /// The number of baskets between updates of the progress bar.
 const PROGRESS_STEP_BASKETS: usize = 500;
 
-struct Replay<'b> {
-    book: &'b CompiledBook,
-    currency: Currency,
-    stats: BTreeMap<PromotionId, ReplayedPromotion>,
-    totals: ReplayTotals,
-}
-
-#[derive(Debug, Args)]
+#[derive(Args)]
 pub struct PromotionsTryArgs {
     /// The promotion file (TOML).
-    pub file: PathBuf,
+    file: PathBuf,
     /// The item catalog (plain or gzipped CSV).
     #[arg(long)]
-    pub catalog: PathBuf,
+    catalog: PathBuf,
     /// The past baskets (plain or gzipped CSV), which are priced at the catalog's prices.
     ///
     /// The file has one row per line, with the columns `item` and `quantity`. Add `basket` if there is more
@@ -45,16 +35,16 @@ pub struct PromotionsTryArgs {
     /// `transaction_timestamp` and `household_id` are also accepted, as is the CSV output of `lanemesh
     /// export`.
     #[arg(long)]
-    pub baskets: PathBuf,
+    baskets: PathBuf,
     /// The store's settings (TOML, as for `lanemesh import`), for its time zone, number and groups.
     #[arg(long)]
-    pub settings: Option<PathBuf>,
+    settings: Option<PathBuf>,
     /// Price all baskets at this time [default: each basket's own time, or else now].
     #[arg(long)]
-    pub at: Option<String>,
+    at: Option<String>,
     /// The currency of all amounts.
     #[arg(long, default_value = "USD")]
-    pub currency: Currency,
+    currency: Currency,
 }
 
 pub fn run(args: &PromotionsTryArgs) -> anyhow::Result<Report> {
@@ -63,15 +53,14 @@ pub fn run(args: &PromotionsTryArgs) -> anyhow::Result<Report> {
         Err(problems) => return Ok(problems_report(&args.file, &problems)),
     };
     let items = items(&args.catalog, args.currency)?;
-    let settings = args.settings.as_deref().map(super::settings).transpose()?;
-    let zone = super::zone(settings.as_ref(), &file)?;
+    let (place, zone) = super::locate(args.settings.as_deref(), &file)?;
     let read = past::read(&read_decompressed(&args.baskets)?, &items, &zone)?;
     if read.baskets.is_empty() && read.bad.is_empty() {
         anyhow::bail!("{} contains no baskets", args.baskets.display());
     }
     let stated = parse_time(args.at.as_deref(), &zone)?;
     let mut replay = BasketReplay::new(&book, &file);
-    let place = super::place(settings);
+
     for (done, past) in read.baskets.iter().enumerate() {
         draw_progress(done, read.baskets.len());
         let at = match (past.time, &args.at) {
@@ -94,110 +83,80 @@ pub fn run(args: &PromotionsTryArgs) -> anyhow::Result<Report> {
         replay.price(basket, household.unwrap_or_default(), at);
     }
     draw_progress(read.baskets.len(), read.baskets.len());
-    let replay = Replay {
-        book: &book,
-        currency: args.currency,
-        stats: replay.stats,
-        totals: replay.totals,
-    };
-    Ok(replay.report(&read))
+    Ok(report(&book, &replay, &read, args.currency))
 }
 
-impl Replay<'_> {
-    fn money(&self, minor: i64) -> Money {
-        Money::from_minor(minor, self.currency)
-    }
+fn report(
+    book: &CompiledBook,
+    replay: &BasketReplay<'_>,
+    read: &PastBasketFile,
+    currency: Currency,
+) -> Report {
+    let totals = &replay.totals;
+    let money = |minor| Money::from_minor(minor, currency);
+    let names = BTreeMap::from_iter(book.promotions());
 
-    fn report(&self, read: &PastBasketFile) -> Report {
-        let exit = if read.bad.is_empty() {
-            Exit::Done
-        } else {
-            Exit::RowsSkipped
-        };
-        Report {
-            text: self.text(read),
-            json: self.json(read),
-            exit,
-        }
-    }
-
-    fn text(&self, read: &PastBasketFile) -> String {
-        let totals = &self.totals;
-        let mut rows = vec![format!(
-            "{:36} {:>8} {:>7} {:>8} {:>8} {:>12} {:>12} {:>8}",
-            "promotion", "baskets", "share", "times", "units", "revenue", "cost", "points"
-        )];
-        let names: BTreeMap<&PromotionId, &str> = self.book.promotions().collect();
-        for (id, stats) in &self.stats {
-            let name = names.get(id).copied().unwrap_or_default();
-            let share = format!("{}%", percent(stats.baskets, totals.baskets));
-            let revenue = self.money(stats.revenue_minor);
-            let cost = self.money(stats.cost_minor);
-            rows.push(format!(
-                "{name:36} {:>8} {share:>7} {:>8} {:>8} {revenue:>12} {cost:>12} {:>8}",
-                stats.baskets, stats.times, stats.units, stats.points
-            ));
-        }
-        let idle = self.book.len() - self.stats.len();
-        if idle > 0 {
-            rows.push(format!(
-                "{idle} of {} promotions never applied.",
-                self.book.len()
-            ));
-        }
+    let mut promotions = Vec::new();
+    let mut rows = vec![format!(
+        "{:36} {:>8} {:>7} {:>8} {:>8} {:>12} {:>12} {:>8}",
+        "promotion", "baskets", "share", "times", "units", "revenue", "cost", "points"
+    )];
+    for (id, stats) in &replay.stats {
+        let name = names.get(id).copied().unwrap_or_default();
+        let share = percent(stats.baskets, totals.baskets);
+        let revenue = money(stats.revenue_minor);
+        let cost = money(stats.cost_minor);
+        promotions.push(json!({
+            "promotion": id, "name": names.get(id), "baskets": stats.baskets,
+            "share_percent": share, "times": stats.times,
+            "units": stats.units, "revenue": revenue.to_string(),
+            "cost": cost.to_string(), "points": stats.points,
+            "coupons": stats.coupons, "funded_by": book.funder_of(id),
+        }));
         rows.push(format!(
-            "{} baskets, {} of them ({}%) with a promotion; {} units, {} before promotions, \
-             {} discounted",
-            totals.baskets,
-            totals.promoted,
-            percent(totals.promoted, totals.baskets),
-            totals.units,
-            self.money(totals.gross_minor),
-            self.money(totals.discount_minor),
+            "{name:36} {:>8} {share:>6}% {:>8} {:>8} {revenue:>12} {cost:>12} {:>8}",
+            stats.baskets, stats.times, stats.units, stats.points
         ));
-        if totals.unproven > 0 {
-            rows.push(format!(
-                "For {} baskets, the search ended before proving that the price is optimal.",
-                totals.unproven
-            ));
-        }
-        rows.extend(describe_skipped(read));
-        rows.join("\n")
+    }
+    let idle = book.len() - replay.stats.len();
+    if idle > 0 {
+        rows.push(format!(
+            "{idle} of {} promotions never applied.",
+            book.len()
+        ));
     }
 
-    fn json(&self, read: &PastBasketFile) -> Value {
-        let totals = &self.totals;
-        let money = |minor| self.money(minor).to_string();
-        let names: BTreeMap<&PromotionId, &str> = self.book.promotions().collect();
-        let promotions = self.stats.iter().map(|(id, stats)| {
-            json!({
-                "promotion": id, "name": names.get(id), "baskets": stats.baskets,
-                "share_percent": percent(stats.baskets, totals.baskets), "times": stats.times,
-                "units": stats.units, "revenue": money(stats.revenue_minor),
-                "cost": money(stats.cost_minor), "points": stats.points,
-                "coupons": stats.coupons, "funded_by": self.book.funder_of(id),
-            })
-        });
-        let promotions: Vec<Value> = promotions.collect();
-        let idle = self.book.promotions().map(|(id, _)| id);
-        let idle: Vec<&PromotionId> = idle.filter(|id| !self.stats.contains_key(id)).collect();
-        let unknown = read.unknown.iter();
-        let unknown: Vec<Value> = unknown
-            .map(|(item, rows)| json!({ "item": item, "rows": rows }))
-            .collect();
-        let bad = read.bad.iter();
-        let bad: Vec<Value> = bad
-            .map(|bad| json!({ "line": bad.line, "reason": bad.why }))
-            .collect();
-        json!({
-            "ok": read.bad.is_empty(), "baskets": totals.baskets, "promoted": totals.promoted,
-            "share_percent": percent(totals.promoted, totals.baskets), "units": totals.units,
-            "gross": money(totals.gross_minor), "discount": money(totals.discount_minor),
-            "revenue": money(totals.gross_minor - totals.discount_minor),
-            "unproven": totals.unproven, "promotions": promotions, "unused": idle,
-            "unknown_items": unknown, "rows_skipped": bad,
-        })
+    let share = percent(totals.promoted, totals.baskets);
+    let gross = money(totals.gross_minor).to_string();
+    let discount = money(totals.discount_minor).to_string();
+    rows.push(format!(
+        "{} baskets, {} of them ({share}%) with a promotion; {} units, {gross} before promotions, \
+         {discount} discounted",
+        totals.baskets, totals.promoted, totals.units,
+    ));
+    if totals.unproven > 0 {
+        rows.push(format!(
+            "For {} baskets, the search ended before proving that the price is optimal.",
+            totals.unproven
+        ));
     }
+    rows.extend(describe_skipped(read));
+
+    let ids = book.promotions().map(|(id, _)| id);
+    let unused = Vec::from_iter(ids.filter(|id| !replay.stats.contains_key(id)));
+    let unknown = read
+        .unknown
+        .iter()
+        .map(|(item, rows)| json!({ "item": item, "rows": rows }));
+    let json = json!({
+        "baskets": totals.baskets, "promoted": totals.promoted,
+        "share_percent": share, "units": totals.units,
+        "gross": gross, "discount": discount,
+        "revenue": money(totals.gross_minor - totals.discount_minor).to_string(),
+        "unproven": totals.unproven, "promotions": promotions, "unused": unused,
+        "unknown_items": Value::from_iter(unknown), "rows_skipped": read.bad,
+    });
+    Report::from_rows(read.bad.is_empty(), rows.join("\n"), json)
 }
 
 /// Formats a percentage to one decimal, such as `12.5`.
@@ -245,8 +204,9 @@ fn draw_progress(done: usize, of: usize) {
 
 #[cfg(test)]
 mod tests {
-    use super::super::tests::{sample, write_file};
+    use super::super::tests::{sample, temp_file};
     use super::*;
+    use crate::report::Exit;
 
     const BOOK: &str = r#"schema = 1
 [[promotion]]
@@ -290,11 +250,12 @@ until = 2020-01-01
 "#;
 
     fn replay_baskets(book: &str, baskets: &str, at: Option<&str>) -> Report {
-        let dir = tempfile::tempdir().unwrap();
+        let book = temp_file(book);
+        let baskets = temp_file(baskets);
         let report = run(&PromotionsTryArgs {
-            file: write_file(&dir, "promotions.toml", book),
+            file: book.to_path_buf(),
             catalog: sample("items.csv"),
-            baskets: write_file(&dir, "baskets.csv", baskets),
+            baskets: baskets.to_path_buf(),
             at: at.map(str::to_owned),
             settings: None,
             currency: Currency::USD,
@@ -378,17 +339,14 @@ until = 2020-01-01
                        1,8,2026-06-01 09:00,16101,3\n\
                        2,9,2026-06-01 23:59,16101,1\n\
                        3,9,2026-06-02 00:00,16101,1\n";
-        let given = |report: &Report| {
-            let rows = summarize(report);
+        let given = |book: &str| {
+            let rows = summarize(&replay_baskets(book, baskets, None));
             let buster = rows.into_iter().find(|row| row.starts_with("buster"));
             buster.unwrap().split(", ").nth(1).unwrap().to_owned()
         };
-        assert_eq!(given(&replay_baskets(&a_day, baskets, None)), "2 times");
+        assert_eq!(given(&a_day), "2 times");
         let a_customer_and_day = BOOK.replace("store = 2", "customer_day = 1");
-        assert_eq!(
-            given(&replay_baskets(&a_customer_and_day, baskets, None)),
-            "3 times"
-        );
+        assert_eq!(given(&a_customer_and_day), "3 times");
         let a_customer = BOOK.replace("store = 2", "customer = 1");
         let baskets = "basket,household,item,quantity\n1,8,16101,1\n2,8,16101,1\n3,9,16101,1\n";
         let report = replay_baskets(&a_customer, baskets, Some("2026-06-04T12:00"));

@@ -7,6 +7,7 @@ use std::time::Duration;
 use api::{DeviceCandidate, DiscoveredDevices};
 use catalog::Language;
 use i18n::device;
+use itertools::Itertools;
 use platform::machine::{has_serial_port, usb_printers};
 
 use crate::production::find_user_files;
@@ -39,8 +40,8 @@ pub async fn discover(dir: &Path, multicast: bool, language: Language) -> Discov
     let dir = dir.to_owned();
     let local = tokio::task::spawn_blocking(move || DiscoveredDevices {
         certificates: certificate_files(&dir)
-            .iter()
-            .map(|file| file_candidate(file))
+            .into_iter()
+            .map(file_candidate)
             .collect(),
         ..local_ports(Path::new("/"), language)
     });
@@ -68,24 +69,21 @@ fn local_ports(root: &Path, language: Language) -> DiscoveredDevices {
             .into_iter()
             .flatten()
             .flatten();
-        let paths = entries.map(|entry| format!("{dir}{}", entry.file_name().to_string_lossy()));
-        let mut paths: Vec<String> = paths.collect();
-        paths.sort();
-        paths
+        entries
+            .map(|entry| format!("{dir}{}", entry.file_name().to_string_lossy()))
+            .sorted()
     };
     let exists = |path: &String| {
         is_numbered(path, &["/dev/ttyS"]) && has_serial_port(root, &path["/dev/".len()..])
     };
-    let adapters = list(SERIAL_BY_ID)
-        .into_iter()
-        .filter(|path| is_serial_port(path));
+    let adapters = list(SERIAL_BY_ID).filter(|path| is_serial_port(path));
     let adapters = (1..)
         .zip(adapters)
         .map(|(number, address)| DeviceCandidate {
             name: device::UsbSerialPort { number }.localize(language),
             address,
         });
-    let built_in = (1..).zip(list("/dev/").into_iter().filter(exists));
+    let built_in = (1..).zip(list("/dev/").filter(exists));
     let built_in = built_in.map(|(number, address)| DeviceCandidate {
         name: device::SerialPort { number }.localize(language),
         address,
@@ -107,7 +105,7 @@ fn certificate_files(dir: &Path) -> Vec<PathBuf> {
     find_user_files(dir, &[".pem", ".crt"])
 }
 
-fn file_candidate(file: &Path) -> DeviceCandidate {
+fn file_candidate(file: PathBuf) -> DeviceCandidate {
     DeviceCandidate {
         name: file
             .file_name()
@@ -122,8 +120,8 @@ fn file_candidate(file: &Path) -> DeviceCandidate {
 pub fn read_certificate(dir: &Path, file: &str) -> Option<String> {
     let file = certificate_files(dir)
         .into_iter()
-        .find(|found| found == Path::new(file))?;
-    let file = std::fs::File::open(Some(file).filter(|file| file.is_file())?).ok()?;
+        .find(|found| found == Path::new(file) && found.is_file())?;
+    let file = std::fs::File::open(file).ok()?;
     std::io::read_to_string(file.take(CERTIFICATE_BYTES_MAX)).ok()
 }
 

@@ -7,7 +7,7 @@ use model::{ChainStore, Pin, Refusal, StockTransfer, StockTransferLine, StockTra
 use money::Quantity;
 use serde_json::json;
 
-use super::{SimCashier, approved, command};
+use super::{SimCashier, approved, bare, command};
 use crate::bad_records::BadRecord;
 use crate::checks::Check;
 use crate::commands::{CASH, scan_quantity};
@@ -37,12 +37,11 @@ impl SimCashier {
         };
         let mut open = process.exceptions().unwrap_or_default();
         open.retain(|it| it.settled.is_none() && SETTLED_KINDS.contains(&it.kind));
-        if open.is_empty() {
+        let Some(number) = self.rng.take_one(open).map(|it| it.number) else {
             return;
-        }
+        };
 
         // This fails if another lane settles the same exception first.
-        let number = self.rng.pick(&open).number;
         let settle = async move |lane: Lane| {
             lane.settle_exception(MANAGER_ID.to_owned(), number, "checked", false)
                 .await
@@ -56,13 +55,13 @@ impl SimCashier {
 
     pub(super) async fn lock_and_call_manager(&mut self) {
         self.expect_all(vec![
-            command("lock", json!({})),
+            bare("lock"),
             command(
                 "begin-manager-access",
                 json!({ "employee": MANAGER_ID, "pin": PIN }),
             ),
             approved("assign-drawer", json!({ "employee": CASHIER_IDS[0] })),
-            command("end-manager-access", json!({})),
+            bare("end-manager-access"),
         ])
         .await;
     }

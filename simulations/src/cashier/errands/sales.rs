@@ -8,14 +8,13 @@ use serde_json::json;
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
-use super::{SimCashier, approved, command};
+use super::{SimCashier, approved, bare, command};
 use crate::cashier::cards::card_request_number;
 use crate::cashier::payment::TenderOutcome;
 use crate::cashier::reservations::lacks_reservation;
 use crate::cashier::{NEXT_ITEM_MS, POLL_INTERVAL};
 use crate::commands::{
-    CARD, CASH, pay_part_in_cash, pay_part_with, resume_sale, scan_code, scan_quantity,
-    set_customer,
+    CARD, CASH, pay_part_in_cash, pay_part_with, resume_sale, scan, scan_quantity, set_customer,
 };
 use crate::customers::Visit;
 use crate::fixtures::{
@@ -30,9 +29,9 @@ impl SimCashier {
     /// Makes corrections and takes them back, so the receipt must have the ordinary prices.
     pub(super) async fn correct_sale(&mut self) {
         let reason = "damaged";
-        let scan = json!({ "code": UNKNOWN_CODE, "reason": "unknown" });
+        let refused = json!({ "code": UNKNOWN_CODE, "reason": "unknown" });
         self.expect_all(vec![
-            scan_code("MILK"),
+            scan("MILK"),
             approved(
                 "override-price",
                 json!({ "line": 1, "unit_price": "1.00", "reason": reason }),
@@ -43,27 +42,25 @@ impl SimCashier {
             ),
             command("custom-amount", json!({ "price": "2.00", "tax": "none" })),
             command("confirm-birth-date", json!({ "born": "1960-01-31" })),
-            scan_code("WINE"),
-            scan_code("WINE"),
+            scan("WINE"),
+            scan("WINE"),
             command("merge-row", json!({ "line": 2 })),
             approved("discount", json!({ "percent": "10", "reason": reason })),
             set_customer(CUSTOMER_IDS[0]),
-            command("record-refused-scan", json!({ "scan": scan })),
+            command("record-refused-scan", json!({ "scan": refused })),
             command("note", json!({ "text": "gift wrap" })),
             command("quote", json!({ "tender": "cash" })),
         ])
         .await;
         self.pause(NEXT_ITEM_MS).await;
-        self.try_unless(command("reprice", json!({})), |it| {
-            *it == Refusal::NoNewerPrices
-        })
-        .await;
+        self.try_unless(bare("reprice"), |it| *it == Refusal::NoNewerPrices)
+            .await;
         if self.customer.take().is_some() {
-            self.expect_ok(command("unset-customer", json!({}))).await;
+            self.expect_ok(bare("unset-customer")).await;
         }
         self.expect_all(vec![
-            command("quote", json!({})),
-            command("dismiss-scan", json!({})),
+            bare("quote"),
+            bare("dismiss-scan"),
             command("void-discount", json!({ "number": 1 })),
             command("void-line", json!({ "line": 1 })),
             command("void-row", json!({ "line": 2 })),
@@ -80,11 +77,8 @@ impl SimCashier {
         };
         self.pause(NEXT_ITEM_MS).await;
         let resume = resume_sale(&ticket);
-        match self.request_with_reservation(&resume).await {
-            Ok(done) => self.track(&done),
-            Err(refusal) if lacks_reservation(&refusal) => {}
-            Err(refusal) => self.report_refusal(&resume, &refusal),
-        }
+        let response = self.request_with_reservation(&resume).await;
+        self.handle_response(&resume, response, lacks_reservation);
         self.finish().await;
     }
 
@@ -101,7 +95,7 @@ impl SimCashier {
 
     pub(super) async fn sell_last_unit(&mut self) {
         self.receive_or_count(RARE_ITEM, 1, false).await;
-        self.expect_ok(scan_code(RARE_ITEM)).await;
+        self.expect_ok(scan(RARE_ITEM)).await;
         self.finish().await;
     }
 
@@ -127,7 +121,7 @@ impl SimCashier {
             self.observed_response(),
         );
 
-        self.expect_ok(scan_code(DELIVERED_ITEM)).await;
+        self.expect_ok(scan(DELIVERED_ITEM)).await;
         self.finish().await;
     }
 
@@ -211,7 +205,11 @@ impl SimCashier {
         self.finish().await;
     }
 
-    async fn tender_unless(&mut self, tender: Command, is_expected: fn(&Refusal) -> bool) -> bool {
+    pub(in crate::cashier) async fn tender_unless(
+        &mut self,
+        tender: Command,
+        is_expected: fn(&Refusal) -> bool,
+    ) -> bool {
         let TenderOutcome::Refused(refusal) =
             self.submit_tender(&tender, &self.journal_heads()).await
         else {
@@ -232,8 +230,7 @@ impl SimCashier {
             return;
         };
         let is_answered = |it: &Refusal| *it == Refusal::NoCardRequest;
-        self.try_unless(command("cancel-card", json!({})), is_answered)
-            .await;
+        self.try_unless(bare("cancel-card"), is_answered).await;
         let mut is_deferred = false;
         if self
             .is_outcome_unknown(card_request_number(&requested))
@@ -268,7 +265,7 @@ impl SimCashier {
     }
 
     pub(super) async fn race_takeover(&mut self) {
-        self.expect_ok(scan_code(CONTESTED_ITEM)).await;
+        self.expect_ok(scan(CONTESTED_ITEM)).await;
         let take_over = self.slot.process().and_then(|process| {
             let lane = process.lane.identity().number;
             let cart = process.lane.working_register().cart?.id;

@@ -18,7 +18,8 @@ use std::time::Duration;
 use anyhow::{Result, bail, ensure};
 use catalog::{Gtin, ItemCode, Record, Role};
 use futures::future::LocalBoxFuture;
-use model::{Event, Line, Receipt, SaleEvent, Tender, Terms};
+use itertools::Itertools;
+use model::{Line, Receipt, Terms};
 use simulations::executor::{Executor, spawn_in_world};
 use simulations::scenario::Cents;
 use simulations::store::{CrashKind, Store};
@@ -29,7 +30,7 @@ use ui::commands::{Action, ScreenState};
 use ui::message::Message;
 use ui::panel::Panel;
 use ui::state::{Model, NoticeKind};
-use window::Window;
+use window::{SharedScreen, Window};
 
 const SALES_PER_SHIFT: usize = 50;
 const LOOKS_MAX: usize = 100 * SALES_PER_SHIFT;
@@ -215,7 +216,7 @@ impl World {
             .flat_map(|it| &it.tenders)
             .chain(cart.iter().flat_map(|it| &it.tenders));
         let mut recorded =
-            Vec::from_iter(tenders.map(|it: &Tender| (it.kind().to_owned(), it.amount().minor())));
+            Vec::from_iter(tenders.map(|it| (it.kind().to_owned(), it.amount().minor())));
         recorded.retain(|(_, cents)| *cents != 0);
         let offer = self.offer.take();
         if let Some(((kind, cents), _)) = offer.clone().filter(|_| recorded != self.paid) {
@@ -280,10 +281,9 @@ impl World {
 
         for label in sold {
             take(&mut self.bagged, label);
-            let card = label
-                .strip_prefix("GIFT")
-                .map(|number| (number.to_owned(), 237 * 11));
-            self.gift_cards.extend(card);
+            if let Some(number) = label.strip_prefix("GIFT") {
+                self.gift_cards.push((number.to_owned(), 237 * 11));
+            }
         }
         if has("SHIRT") && !has("RETURN") && matches!(&paid[..], [(kind, _)] if kind != "gift-card")
         {
@@ -295,8 +295,10 @@ impl World {
 }
 
 fn check_secrets(place: &str, text: &str) -> Result<()> {
-    let secret = SECRETS.iter().find(|secret| text.contains(*secret));
-    secret.map_or(Ok(()), |secret| bail!("{secret} is in the {place}"))
+    for secret in SECRETS {
+        ensure!(!text.contains(secret), "{secret} is in the {place}");
+    }
+    Ok(())
 }
 
 struct Cashier {
@@ -353,9 +355,10 @@ impl Cashier {
         let place = touches.then(|| self.window.find(label));
 
         for is_second in [false, true] {
-            if is_second && !self.chance(20) {
-                return;
-            } else if is_second {
+            if is_second {
+                if !self.chance(20) {
+                    return;
+                }
                 self.window.wait(self.rng.between(30, 400)).await;
             }
 
@@ -705,7 +708,7 @@ impl Cashier {
             if !text.contains("pin_hash") {
                 check_secrets("journal", &text)?;
             }
-            if let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = entry.event() {
+            if let Some(receipt) = entry.receipt() {
                 receipts.push(*receipt);
             }
         }
@@ -717,7 +720,7 @@ impl Cashier {
     }
 }
 
-async fn shift(seed: u64, executor: Executor, context: egui::Context) {
+async fn shift(seed: u64, executor: Executor, screen: SharedScreen) {
     let log = tempfile::NamedTempFile::new().unwrap();
     let filter: Targets = "debug,openraft=warn".parse().unwrap();
     let layer = fmt::layer().with_writer(log.reopen().unwrap());
@@ -748,7 +751,7 @@ async fn shift(seed: u64, executor: Executor, context: egui::Context) {
     }
 
     let mut cashier = Cashier {
-        window: Window::open(store.clone(), slot, context),
+        window: Window::open(store.clone(), slot, screen),
         rng: rng.fork("cashier"),
         world: World::default(),
         uses_touch: false,
@@ -758,37 +761,33 @@ async fn shift(seed: u64, executor: Executor, context: egui::Context) {
     let result = cashier.work_shift().await;
     if let Err(why) = result.and_then(|()| check_secrets("log", &std::fs::read_to_string(log)?)) {
         let events = store.timeline.events();
-        let trace = events[events.len().saturating_sub(55)..].iter();
-        let trace = String::from_iter(trace.map(|event| format!("{event}\n")));
+        let trace = events.iter().tail(55).join("\n");
         let screen = cashier.window.text();
         panic!(
-            "LANEMESH_SEEDS={seed}..{}: {why}\n{trace}The screen shows: {screen}",
+            "LANEMESH_SEEDS={seed}..{}: {why}\n{trace}\nThe screen shows: {screen}",
             seed + 1
         );
     }
 }
 
-fn run_shift(seed: u64, context: egui::Context) {
+fn run_shift(seed: u64, screen: SharedScreen) {
     thread_local! {
         /// The executor takes only futures that are `Send`, and a window is not.
         static SHIFT: RefCell<Option<LocalBoxFuture<'static, ()>>> = const { RefCell::new(None) };
     }
 
     let executor = Executor::new(&SimRng::new(seed));
-    SHIFT.set(Some(Box::pin(shift(seed, executor.clone(), context))));
+    SHIFT.set(Some(Box::pin(shift(seed, executor.clone(), screen))));
     let poll =
         |cx: &mut Context<'_>| SHIFT.with_borrow_mut(|it| it.as_mut().unwrap().as_mut().poll(cx));
     executor.run(poll_fn(poll));
 }
 
 fn check_shifts(seeds: impl IntoIterator<Item = u64>) {
-    // Shifts share the context, because loading its fonts takes as long as several sales.
-    let context = egui::Context::default();
-    ui::theme::install(&context);
-    context.enable_accesskit();
+    let screen = SharedScreen::new(ui::headless::HeadlessScreen::open().into());
 
     let fails =
-        |seed: &u64| catch_unwind(AssertUnwindSafe(|| run_shift(*seed, context.clone()))).is_err();
+        |seed: &u64| catch_unwind(AssertUnwindSafe(|| run_shift(*seed, screen.clone()))).is_err();
     let failed = Vec::from_iter(seeds.into_iter().filter(fails));
     assert!(failed.is_empty(), "these seeds failed: {failed:?}");
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use api::link::{HEARTBEAT_INTERVAL, SILENCE_MAX};
 use api::{CommandRequest, LanePort, LaneProblem, Query, RequestId, Update};
-use egui::{Context, Event, PointerButton, Pos2, RawInput, Rect, pos2};
+use egui::{Event, Pos2, pos2};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use lane::Lane;
@@ -18,7 +18,8 @@ use simulations::store::{LaneSlot, Store};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 use ui::checkout::Checkout;
-use ui::contents::{ScreenElement, elements, find_target};
+use ui::contents::{ScreenElement, find_target};
+use ui::headless::{HeadlessScreen, touch_events};
 use ui::message::Message;
 use ui::state::Model;
 
@@ -122,11 +123,14 @@ async fn serve(
     }
 }
 
+/// Shifts share a screen, because loading its fonts takes as long as several sales.
+pub type SharedScreen = Rc<RefCell<HeadlessScreen>>;
+
 pub struct Window {
     pub store: Arc<Store>,
     pub slot: Arc<LaneSlot>,
     checkout: Checkout,
-    context: Context,
+    screen: SharedScreen,
     port: Port,
     updates: Option<UnboundedReceiver<Update>>,
     heard_at: Instant,
@@ -135,15 +139,16 @@ pub struct Window {
 }
 
 impl Window {
-    pub fn open(store: Arc<Store>, slot: Arc<LaneSlot>, context: Context) -> Window {
+    pub fn open(store: Arc<Store>, slot: Arc<LaneSlot>, screen: SharedScreen) -> Window {
         let port = Port::default();
+        let opened_ms = screen.borrow().context.input(|input| input.time as u64 + 1) * 1000;
         Window {
             store,
             slot,
             checkout: Checkout::new(Box::new(port.clone()), ui::sound::Speaker::silent()),
-            opened_ms: context.input(|input| input.time as u64 + 1) * 1000,
+            opened_ms,
             heard_at: Instant::now(),
-            context,
+            screen,
             port,
             updates: None,
         }
@@ -163,7 +168,8 @@ impl Window {
 
     fn deliver(&mut self, message: Message) {
         for message in [Message::Clock(self.now_ms()), message] {
-            self.checkout.handle_message(&self.context, message);
+            self.checkout
+                .handle_message(&self.screen.borrow().context, message);
         }
     }
 
@@ -175,17 +181,11 @@ impl Window {
 
     /// Draws a frame and returns its contents.
     fn draw(&mut self, events: Vec<Event>) -> Vec<ScreenElement> {
-        let input = RawInput {
-            screen_rect: Some(Rect::from_min_max(Pos2::ZERO, pos2(1280.0, 800.0))),
-            // The extra half millisecond survives the window's rounding.
-            time: Some((self.now_ms() as f64 + 0.5) / 1000.0),
-            events,
-            ..RawInput::default()
-        };
-        let mut output = self.context.run_ui(input, |ui| self.checkout.show(ui));
-        output.textures_delta.clear();
-        let tree = output.platform_output.accesskit_update;
-        elements(&tree.expect("AccessKit is enabled"), 1.0)
+        let mut screen = self.screen.borrow_mut();
+        // The extra half millisecond survives the window's rounding.
+        screen.input.time = Some((self.now_ms() as f64 + 0.5) / 1000.0);
+        screen.draw(events, |ui| self.checkout.show(ui));
+        screen.elements()
     }
 
     pub fn text(&mut self) -> String {
@@ -207,13 +207,7 @@ impl Window {
             self.draw(Vec::new());
         }
 
-        let button = |pressed| Event::PointerButton {
-            pos,
-            button: PointerButton::Primary,
-            pressed,
-            modifiers: egui::Modifiers::NONE,
-        };
-        self.draw(vec![Event::PointerMoved(pos), button(true), button(false)]);
+        self.draw(touch_events(pos).into());
     }
 
     /// Lets time pass, and applies the lane's updates as they arrive.

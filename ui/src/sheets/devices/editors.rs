@@ -16,6 +16,8 @@ pub const SAVE: &str = "save";
 pub const SECRET: &str = "secret";
 /// The prefix that turns a discovered address into the id of its tile.
 pub const CANDIDATE: &str = "found:";
+/// The option for a Star printer.
+pub const STAR: &str = "devices-printer-star";
 const REMOVE: &str = "remove";
 
 const ENCRYPTIONS: [(&str, MailSecurity); 3] = [
@@ -28,13 +30,8 @@ const ENCRYPTIONS: [(&str, MailSecurity); 3] = [
 const PRINTER_KINDS: [(&str, PrinterKind); 3] = [
     ("devices-printer-escpos", PrinterKind::Escpos),
     ("devices-printer-image", PrinterKind::Image),
-    ("devices-printer-star", PrinterKind::Star),
+    (STAR, PrinterKind::Star),
 ];
-
-pub fn set_printer_kind(kind: PrinterKind, cx: &mut SheetContext<'_>) {
-    let option = PRINTER_KINDS.iter().find(|(_, of)| *of == kind);
-    cx.set("kind", option.map_or("", |(id, _)| id));
-}
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Editor {
@@ -55,7 +52,7 @@ impl Editor {
             DeviceKind::Printer => {
                 let printer = setup.printer.clone().unwrap_or_default();
                 cx.set("paper", if printer.narrow_paper { "58" } else { "80" });
-                set_printer_kind(printer.kind, cx);
+                cx.choose("kind", &PRINTER_KINDS, printer.kind);
                 Editor::Printer
             }
             DeviceKind::Scale => {
@@ -79,8 +76,7 @@ impl Editor {
             }
             DeviceKind::Mail => {
                 let mail = &setup.mail;
-                let encryption = ENCRYPTIONS.iter().find(|(_, of)| *of == mail.security);
-                cx.set("encryption", encryption.map_or("", |(id, _)| id));
+                cx.choose("encryption", &ENCRYPTIONS, mail.security);
                 cx.set(
                     "port",
                     if mail.port == 0 {
@@ -107,18 +103,17 @@ impl Editor {
 
     /// Returns the change that a button asks for, or `None` after marking an invalid field.
     pub fn change(self, button: &str, cx: &mut SheetContext<'_>) -> Option<DeviceChange> {
-        let values = cx.values().clone();
-        let text = |id| values.text(id).to_owned();
+        let values = cx.values();
+        let text = |id| values.string(id);
         let address = text(ADDRESS);
         let is_kept = button != REMOVE;
         Some(match self {
             Editor::Printer => {
                 let narrow_paper = text("paper") == "58";
-                let kind = PRINTER_KINDS.iter().find(|(id, _)| *id == text("kind"));
                 DeviceChange::Printer(is_kept.then_some(PrinterSetup {
                     address,
                     narrow_paper,
-                    kind: kind.map(|(_, kind)| *kind).unwrap_or_default(),
+                    kind: values.chosen("kind", &PRINTER_KINDS).unwrap_or_default(),
                 }))
             }
             Editor::Scale => {
@@ -139,16 +134,14 @@ impl Editor {
             }),
             Editor::Mail if is_kept => {
                 let Ok(port) = u16::try_from(values.count("port").unwrap_or(0)) else {
-                    let message = cx.model.localize("devices-port-invalid");
-                    cx.set_error("port", message);
+                    cx.reject("port", "devices-port-invalid");
                     return None;
                 };
-                let encryption = ENCRYPTIONS.iter().find(|(id, _)| *id == text("encryption"));
                 let server = MailServer {
                     server: address,
                     port,
-                    security: encryption
-                        .map(|(_, security)| *security)
+                    security: values
+                        .chosen("encryption", &ENCRYPTIONS)
                         .unwrap_or_default(),
                     from: text("from"),
                     user: text("user"),
@@ -173,10 +166,17 @@ impl Editor {
         found: Option<&DiscoveredDevices>,
     ) -> Page {
         let t = |id| model.localize(id);
-        let address = |label, example| address_field(model, label, example);
+        let address = |label, example: &str| {
+            let example = t!(model, "devices-example", value = example);
+            model
+                .text_field(ADDRESS, label)
+                .placeholder(example)
+                .required()
+        };
         let mut page = match self {
             Editor::TerminalKind => return terminal_kinds(model, &setup.terminal),
-            Editor::Printer => Page::new(t("devices-printer"))
+            Editor::Printer => model
+                .page("devices-printer")
                 .block(candidates(model, values, found.map(|it| &*it.printers)))
                 .field_row([
                     address("devices-address", "192.168.1.50")
@@ -195,7 +195,8 @@ impl Editor {
                     )
                     .hint(t("devices-printer-kind-help")),
                 ),
-            Editor::Scale => Page::new(t("devices-scale"))
+            Editor::Scale => model
+                .page("devices-scale")
                 .block(candidates(model, values, found.map(|it| &*it.scales)))
                 .field_row([
                     address("devices-address", "192.168.1.60:4001").hint(t("devices-scale-help")),
@@ -212,9 +213,9 @@ impl Editor {
                 } else {
                     "devices-adyen"
                 };
-                Page::new(t(title)).field_row([
+                model.page(title).field_row([
                     address("devices-address", "192.168.1.20").hint(t("devices-terminal-help")),
-                    SheetField::text("name", t("devices-terminal-id")).required(),
+                    model.text_field("name", "devices-terminal-id").required(),
                 ])
             }
             Editor::Mail => mail_page(
@@ -224,7 +225,7 @@ impl Editor {
             ),
         };
         if self == Editor::Adyen {
-            page = page.blocks(adyen_fields(model, setup, found));
+            page = with_adyen_fields(page, model, setup, found);
         }
         if matches!(self, Editor::Printer | Editor::Scale | Editor::Adyen) {
             let search = model.button("search", "devices-search");
@@ -233,7 +234,7 @@ impl Editor {
         if super::address(setup, self.kind()).is_some() && self.kind() != DeviceKind::Terminal {
             page = page.button(model.button(REMOVE, "devices-remove"));
         }
-        page.button(model.button(SAVE, "devices-save").primary())
+        page.button(model.primary_button(SAVE, "devices-save"))
     }
 }
 
@@ -265,49 +266,41 @@ fn terminal_kinds(model: &Model, current: &TerminalSetup) -> Page {
         TerminalSetup::Integrated { adyen: None, .. } => "nexo",
         TerminalSetup::Integrated { .. } => "adyen",
     };
-    let tiles = [
-        (
+    let tile = |id, icon, label, detail| {
+        model
+            .tile_button(id, icon, label, detail)
+            .selected(id == current)
+    };
+    let tiles = vec![
+        tile(
             "standalone",
             Icon::Calculator,
             "devices-standalone",
             "devices-standalone-help",
         ),
-        (
+        tile(
             "nexo",
             Icon::Network,
             "devices-nexo",
             "devices-integrated-help",
         ),
-        (
+        tile(
             "adyen",
             Icon::CreditCard,
             "devices-adyen",
             "devices-integrated-help",
         ),
-        (
+        tile(
             REMOVE,
             Icon::Ban,
             "devices-terminal-none",
             "devices-terminal-none-help",
         ),
     ];
-    let tiles = tiles.map(|(id, icon, label, detail)| {
-        model
-            .tile_button(id, icon, label, detail)
-            .selected(id == current)
-    });
     model
         .page("devices-terminal")
-        .block(PageBlock::Tiles(tiles.into()))
+        .block(PageBlock::Tiles(tiles))
         .block(model.note("devices-terminal-kinds-help", Tone::Info))
-}
-
-fn address_field(model: &Model, label: &'static str, example: &str) -> SheetField {
-    let example = t!(model, "devices-example", value = example);
-    model
-        .text_field(ADDRESS, label)
-        .placeholder(example)
-        .required()
 }
 
 fn secret_field(model: &Model, label: &'static str, is_stored: bool) -> SheetField {
@@ -322,11 +315,12 @@ fn secret_field(model: &Model, label: &'static str, is_stored: bool) -> SheetFie
         .placeholder(placeholder)
 }
 
-fn adyen_fields(
+fn with_adyen_fields(
+    page: Page,
     model: &Model,
     setup: &DeviceSetup,
     found: Option<&DiscoveredDevices>,
-) -> [PageBlock; 2] {
+) -> Page {
     let is_stored = matches!(
         setup.terminal,
         TerminalSetup::Integrated { adyen: Some(_), .. }
@@ -339,40 +333,42 @@ fn adyen_fields(
         model.localize("devices-certificate"),
         kept.into_iter().chain(files),
     );
-    [
-        PageBlock::Fields(vec![
-            model.text_field("key", "devices-key-id").required(),
-            SheetField::count("version", model.localize("devices-key-version")).required(),
-        ]),
-        PageBlock::Fields(vec![
-            secret_field(model, "devices-passphrase", is_stored),
-            certificate
-                .hint(model.localize("devices-certificate-help"))
-                .required(),
-        ]),
-    ]
+    page.field_row([
+        model.text_field("key", "devices-key-id").required(),
+        SheetField::count("version", model.localize("devices-key-version")).required(),
+    ])
+    .field_row([
+        secret_field(model, "devices-passphrase", is_stored),
+        certificate
+            .hint(model.localize("devices-certificate-help"))
+            .required(),
+    ])
 }
 
 fn mail_page(model: &Model, setup: &DeviceSetup, server: SheetField) -> Page {
-    let t = |id| model.localize(id);
     let encryptions = [
         ("starttls", "STARTTLS"),
         ("tls", "TLS"),
-        ("none", t("devices-unencrypted")),
+        ("none", model.localize("devices-unencrypted")),
     ];
-    Page::new(t("devices-mail"))
+    model
+        .page("devices-mail")
         .field_row([
-            SheetField::text("from", t("devices-mail-from")).required(),
+            model.text_field("from", "devices-mail-from").required(),
             server,
         ])
         .field_row([
-            SheetField::text("user", t("devices-mail-user")),
+            model.text_field("user", "devices-mail-user"),
             secret_field(model, "devices-mail-password", setup.has_mail_password),
         ])
         .field_row([
-            SheetField::choice("encryption", t("devices-mail-encryption"), encryptions),
-            SheetField::count("port", t("devices-mail-port"))
-                .placeholder(t("devices-port-standard")),
+            SheetField::choice(
+                "encryption",
+                model.localize("devices-mail-encryption"),
+                encryptions,
+            ),
+            SheetField::count("port", model.localize("devices-mail-port"))
+                .placeholder(model.localize("devices-port-standard")),
         ])
         .block(model.note("devices-mail-help", Tone::Muted))
 }

@@ -2,6 +2,7 @@
 
 use api::CardTerminalKind;
 use catalog::{Country, fold_text};
+use itertools::Itertools;
 use lucide_icons::Icon;
 use money::Unit;
 
@@ -33,20 +34,24 @@ const JOIN_STEPS: &[(Step, &str)] = &[
 ];
 
 pub(super) fn page(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> Page {
-    let key = sheet.recovery_key.as_ref();
-    let (page, next) = match sheet.step {
-        Step::Welcome => (welcome(sheet, model), None),
-        Step::Country => (country_and_taxes(model, values), Some("setup-next")),
-        Step::Store => (store(model, values), Some("setup-next")),
-        Step::Owner => (owner(model), Some("setup-next")),
-        Step::Items => (items(sheet, model, values), Some("setup-create")),
-        Step::Devices => (devices(model), Some("setup-next")),
-        Step::RecoveryKey if sheet.items == ItemSource::File => {
-            (key_page(model, key), Some("action-import"))
-        }
-        Step::RecoveryKey => (key_page(model, key), Some("setup-start-selling")),
-        Step::Join => (join(model), Some("join-submit")),
+    let page = match sheet.step {
+        Step::Welcome => welcome(sheet, model),
+        Step::Country => country_and_taxes(model, values),
+        Step::Store => store(model, values),
+        Step::Owner => owner(model),
+        Step::Items => items(sheet, model, values),
+        Step::Devices => devices(model),
+        Step::RecoveryKey => key_page(model, sheet.recovery_key.as_ref()),
+        Step::Join => join(model),
     };
+    let next = match sheet.step {
+        Step::Items => "setup-create",
+        Step::RecoveryKey if sheet.items == ItemSource::File => "action-import",
+        Step::RecoveryKey => "setup-start-selling",
+        Step::Join => "join-submit",
+        _ => "setup-next",
+    };
+
     let (steps, waiting) = match sheet.step {
         Step::Join => (JOIN_STEPS, "join-waiting"),
         _ => (NEW_STORE_STEPS, "setup-waiting"),
@@ -54,8 +59,8 @@ pub(super) fn page(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> P
     let current = steps.iter().position(|(step, _)| *step == sheet.step);
     let names = steps.iter().map(|(_, name)| model.localize(name));
     let mut page = page.logo().steps(names, current.unwrap_or_default());
-    if let Some(next) = next {
-        page = page.button(model.button(NEXT, next).primary());
+    if sheet.step != Step::Welcome {
+        page = page.button(model.primary_button(NEXT, next));
     }
     if sheet.is_waiting {
         page.summary(model.localize(waiting)).without_back()
@@ -75,10 +80,11 @@ fn welcome(sheet: &SetupSheet, model: &Model) -> Page {
         "restore-title",
         "restore-detail",
     );
-    let tiles = [create.primary()]
-        .into_iter()
-        .chain(sheet.can_join.then_some(join))
-        .chain(sheet.can_join.then_some(restore));
+    let mut tiles = vec![create.primary()];
+    if sheet.can_join {
+        tiles.extend([join, restore]);
+    }
+
     model
         .page("setup-welcome")
         .block(model.hero(
@@ -88,7 +94,7 @@ fn welcome(sheet: &SetupSheet, model: &Model) -> Page {
             "setup-register-text",
         ))
         .block(fields::language_field(model))
-        .block(PageBlock::Tiles(tiles.collect()))
+        .block(PageBlock::Tiles(tiles))
         .button(model.button(SHUT_DOWN, "closed-shut-down"))
         .button(model.button(WIFI, "action-wifi"))
         .button(model.button(CALIBRATE, "action-calibrate"))
@@ -96,8 +102,9 @@ fn welcome(sheet: &SetupSheet, model: &Model) -> Page {
 
 fn country_and_taxes(model: &Model, values: &FieldValues) -> Page {
     let language = model.language();
-    let mut options = Vec::from_iter(Country::all().map(|of| (of.code, of.name(language))));
-    options.sort_by_cached_key(|(_, name)| fold_text(name));
+    let options = Country::all()
+        .map(|of| (of.code, of.name(language)))
+        .sorted_by_cached_key(|(_, name)| fold_text(name));
     let list = SheetField::list(COUNTRY, model.localize("setup-country"), options).required();
     let page = model.page("setup-country-title");
     let Some(country) = country(values) else {
@@ -117,37 +124,39 @@ fn country_and_taxes(model: &Model, values: &FieldValues) -> Page {
     };
     let zone = fields::time_zone_field(model, country);
     let included = SheetField::toggle(TAX_INCLUDED, model.localize("setup-tax-included"));
+
+    let unit = match country.weight_unit() {
+        Unit::Pound => "setup-pounds",
+        _ => "setup-kilograms",
+    };
+    let facts = vec![
+        Figure::new(model.localize("setup-currency"), country.currency.code()),
+        Figure::new(model.localize("setup-weight"), model.localize(unit)),
+    ];
+
     page.field_row([list, zone])
         .field_row(rates)
         .block(model.note(rates_note, Tone::Muted))
         .block(included)
         .block(fields::fiscal_notice(model, country))
-        .side(PageBlock::Facts(country_facts(model, country)))
-}
-
-fn country_facts(model: &Model, country: Country) -> Vec<Figure> {
-    let unit = match country.weight_unit() {
-        Unit::Pound => "setup-pounds",
-        _ => "setup-kilograms",
-    };
-    vec![
-        Figure::new(model.localize("setup-currency"), country.currency.code()),
-        Figure::new(model.localize("setup-weight"), model.localize(unit)),
-    ]
+        .side(PageBlock::Facts(facts))
 }
 
 fn store(model: &Model, values: &FieldValues) -> Page {
-    let field = |id, label| model.text_field(id, label);
-    let optional = |id, label| field(id, label).placeholder(model.localize("setup-optional"));
+    let optional = |id, label| {
+        model
+            .text_field(id, label)
+            .placeholder(model.localize("setup-optional"))
+    };
     model
         .page("setup-store-title")
-        .block(field(NAME, "setup-store-name").required())
+        .block(model.text_field(NAME, "setup-store-name").required())
         .field_row([
             optional(STREET, "setup-street"),
             optional(CITY, "setup-city"),
         ])
         .block(optional(TAX_NUMBER, "setup-tax-number"))
-        .side(PageBlock::heading(model.localize("setup-receipt-preview")))
+        .side(model.heading("setup-receipt-preview"))
         .side(fields::header_preview(model, values))
 }
 
@@ -161,28 +170,32 @@ fn owner(model: &Model) -> Page {
 }
 
 fn items(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> Page {
-    let tiles = ItemSource::ALL.map(|source| {
-        let (icon, label, detail) = match source {
-            ItemSource::None => (
-                Icon::ScanBarcode,
-                "setup-items-none",
-                "setup-items-none-detail",
-            ),
-            ItemSource::Sample => (
-                Icon::Apple,
-                "setup-items-sample",
-                "setup-items-sample-detail",
-            ),
-            ItemSource::File => (
-                Icon::FileInput,
-                "setup-items-file",
-                "setup-items-file-detail",
-            ),
-        };
+    let tile = |source: ItemSource, icon, label, detail| {
         model
-            .tile_button(source.button_id(), icon, label, detail)
+            .tile_button(source.as_ref(), icon, label, detail)
             .selected(source == sheet.items)
-    });
+    };
+    let tiles = vec![
+        tile(
+            ItemSource::None,
+            Icon::ScanBarcode,
+            "setup-items-none",
+            "setup-items-none-detail",
+        ),
+        tile(
+            ItemSource::Sample,
+            Icon::Apple,
+            "setup-items-sample",
+            "setup-items-sample-detail",
+        ),
+        tile(
+            ItemSource::File,
+            Icon::FileInput,
+            "setup-items-file",
+            "setup-items-file-detail",
+        ),
+    ];
+
     let fact = |label, value: &str| Figure::new(model.localize(label), value);
     let mut facts = vec![
         fact("setup-step-store", values.text(NAME)),
@@ -194,8 +207,8 @@ fn items(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> Page {
     }
     model
         .page("setup-items-title")
-        .block(PageBlock::Tiles(tiles.into()))
-        .side(PageBlock::heading(model.localize("setup-review")))
+        .block(PageBlock::Tiles(tiles))
+        .side(model.heading("setup-review"))
         .side(PageBlock::Facts(facts))
         .side(model.note("setup-review-note", Tone::Muted))
 }

@@ -13,7 +13,7 @@ use crate::message::Message;
 use crate::sheet::{ButtonEmphasis, OpenSheet, SheetButton, SheetInput, Tone};
 use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S};
 use crate::view::canvas::{ButtonKind, Canvas, breaks_word};
-use crate::view::layout::{left_square, pad_sides, top_strip};
+use crate::view::layout::{left_square, pad_sides};
 
 /// The height of a field or a button.
 pub const CONTROL_HEIGHT: f32 = 52.0;
@@ -23,21 +23,12 @@ const BUTTON_FONT_SIZE: f32 = 18.0;
 pub struct Pen<'a, 'c> {
     pub c: &'a mut Canvas<'c>,
     pub open: &'a OpenSheet,
-    focus: Option<&'a str>,
+    pub focus: Option<&'a str>,
     /// Where the focused control was drawn.
     pub focus_rect: Option<Rect>,
 }
 
-impl<'a, 'c> Pen<'a, 'c> {
-    pub fn new(c: &'a mut Canvas<'c>, open: &'a OpenSheet, focus: Option<&'a str>) -> Self {
-        Pen {
-            c,
-            open,
-            focus,
-            focus_rect: None,
-        }
-    }
-
+impl Pen<'_, '_> {
     /// Returns whether a control has the focus, and if so, records where it is.
     pub fn track_focus(&mut self, id: &str, rect: Rect) -> bool {
         let is_focused = self.focus == Some(id);
@@ -66,6 +57,15 @@ impl<'a, 'c> Pen<'a, 'c> {
         let response = self.c.ui.interact(rect, id, Sense::CLICK);
         response.widget_info(|| info.clone());
         response
+    }
+
+    /// Registers a target that reports a touch of the control `id` while it is enabled. Returns whether it is held down.
+    pub fn touch_target(&mut self, rect: Rect, id: &str, info: &WidgetInfo) -> bool {
+        let response = self.target(rect, (id, ""), info);
+        if response.clicked() && info.enabled {
+            self.emit(SheetInput::Touch(id.to_owned()));
+        }
+        response.is_pointer_button_down_on()
     }
 
     pub fn emit(&mut self, input: SheetInput) {
@@ -108,9 +108,9 @@ impl<'a, 'c> Pen<'a, 'c> {
     }
 
     /// Draws wrapped, left-aligned text at the top of `area` and returns its height.
-    pub fn write(&mut self, area: Rect, text: &str, font: &FontId, color: Color32) -> f32 {
+    pub fn write(&mut self, area: Rect, text: &str, font: &FontId, tone: Tone) -> f32 {
         let galley = self.layout(text, font, area.width(), Align::Min);
-        self.paint(area, galley, color)
+        self.paint(area, galley, self.ink(tone))
     }
 
     /// Returns the color of a tone's text on a plain surface.
@@ -146,10 +146,7 @@ impl<'a, 'c> Pen<'a, 'c> {
         let is_waiting = self.open.is_busy() && !self.open.state.is_confirming_discard;
         let is_enabled = button.is_enabled && !is_waiting;
         let info = WidgetInfo::labeled(Role::Button, is_enabled, &button.label);
-        let response = self.target(rect, (&button.id, ""), &info);
-        if response.clicked() && is_enabled {
-            self.emit(SheetInput::Touch(button.id.clone()));
-        }
+        let is_down = self.touch_target(rect, &button.id, &info);
         let kind = match button.emphasis {
             _ if !is_enabled => ButtonKind::Disabled,
             ButtonEmphasis::Plain => ButtonKind::Plain,
@@ -157,9 +154,7 @@ impl<'a, 'c> Pen<'a, 'c> {
             ButtonEmphasis::Danger => ButtonKind::Danger,
             ButtonEmphasis::Selected => ButtonKind::Selected,
         };
-        let ink = self
-            .c
-            .draw_button_frame(rect, kind, response.is_pointer_button_down_on());
+        let ink = self.c.draw_button_frame(rect, kind, is_down);
         self.ring(&button.id, rect);
         ink
     }
@@ -192,11 +187,6 @@ impl<'a, 'c> Pen<'a, 'c> {
 /// Returns the part of `area` that starts `offset` below its top.
 pub fn below(area: Rect, offset: f32) -> Rect {
     area.translate(vec2(0.0, offset))
-}
-
-/// Returns the top of `area` with the given height.
-pub fn top(area: Rect, height: f32) -> Rect {
-    top_strip(area, height)
 }
 
 /// Places items of the given widths in a row, or else in a grid of equal cells. Returns their places and the total height.

@@ -3,7 +3,6 @@
 
 use egui::{Id, Rect, Sense, vec2};
 
-use super::blocks;
 use super::pen::{Pen, below};
 use crate::sheet::PageBlock;
 use crate::theme::{SPACE_L, SPACE_S};
@@ -23,59 +22,61 @@ struct Position {
     revealed: (u32, u32),
 }
 
-/// Draws the groups of blocks one after the other on a card.
-pub fn show_column(pen: &mut Pen<'_, '_>, rect: Rect, name: &str, groups: &[&[PageBlock]]) {
-    let state = &pen.open.state;
-    let id = Id::unique((name, state.serial, &state.page_key));
-    let before: Position = pen.c.ui.data(|data| data.get_temp(id)).unwrap_or_default();
-    let mut position = before;
-    let viewport = rect.shrink(2.0);
-    let response = pen.c.ui.interact(rect, id, Sense::DRAG);
-    position.offset -= response.drag_delta().y;
-    if pen.c.ui.rect_contains_pointer(rect) {
-        position.offset -= pen.c.ui.input(|input| input.smooth_scroll_delta().y);
-    }
-    let steps = state
-        .scroll_steps
-        .wrapping_sub(position.steps.unwrap_or(state.scroll_steps));
-    position.steps = Some(state.scroll_steps);
-    let hidden = |position: Position| (position.content_height - viewport.height()).max(0.0);
-    position.offset = (position.offset + steps as f32 * STEP).clamp(0.0, hidden(position));
-    let drawn_offset = position.offset;
+impl Pen<'_, '_> {
+    /// Draws the groups of blocks one after the other on a card.
+    pub fn show_column(&mut self, rect: Rect, name: &str, groups: &[&[PageBlock]]) {
+        let state = &self.open.state;
+        let id = Id::unique((name, state.serial, &state.page_key));
+        let before: Position = self.c.ui.data(|data| data.get_temp(id)).unwrap_or_default();
+        let mut position = before;
+        let viewport = rect.shrink(2.0);
+        let response = self.c.ui.interact(rect, id, Sense::DRAG);
+        position.offset -= response.drag_delta().y;
+        if self.c.ui.rect_contains_pointer(rect) {
+            position.offset -= self.c.ui.input(|input| input.smooth_scroll_delta().y);
+        }
+        let steps = state
+            .scroll_steps
+            .wrapping_sub(position.steps.unwrap_or(state.scroll_steps));
+        position.steps = Some(state.scroll_steps);
+        let hidden = |position: Position| (position.content_height - viewport.height()).max(0.0);
+        position.offset = (position.offset + steps as f32 * STEP).clamp(0.0, hidden(position));
+        let drawn_offset = position.offset;
 
-    pen.c.draw_surface(rect);
-    let clip = pen.c.ui.clip_rect();
-    pen.c.ui.set_clip_rect(viewport);
-    pen.focus_rect = None;
-    let margin = ((rect.width() - CONTENT_WIDTH_MAX) / 2.0).max(SPACE_L);
-    let area = Rect::from_x_y_ranges(rect.x_range().shrink(margin), viewport.y_range());
-    let area = below(area, SPACE_L - drawn_offset.round());
-    let all = groups.iter().copied().flatten();
-    position.content_height = blocks::show_all(pen, area, all) + 2.0 * SPACE_L;
-    pen.c.ui.set_clip_rect(clip);
+        self.c.draw_surface(rect);
+        let clip = self.c.ui.clip_rect();
+        self.c.ui.set_clip_rect(viewport);
+        self.focus_rect = None;
+        let margin = ((rect.width() - CONTENT_WIDTH_MAX) / 2.0).max(SPACE_L);
+        let area = Rect::from_x_y_ranges(rect.x_range().shrink(margin), viewport.y_range());
+        let area = below(area, SPACE_L - drawn_offset.round());
+        let all = groups.iter().copied().flatten();
+        position.content_height = self.show_blocks(area, all) + 2.0 * SPACE_L;
+        self.c.ui.set_clip_rect(clip);
 
-    let reveal = (state.focus_moves, viewport.height() as u32);
-    if state.focus.is_some()
-        && position.revealed != reveal
-        && let Some(focus) = pen.focus_rect
-    {
-        let focus = focus.expand(SPACE_L);
-        let down = (focus.bottom() - viewport.bottom()).max(0.0);
-        position.offset += down.min(focus.top() - viewport.top());
-    }
-    position.revealed = reveal;
-    position.offset = position.offset.clamp(0.0, hidden(position));
-    let track = viewport.shrink2(vec2(SPACE_S + 2.0, SPACE_S));
-    crate::view::scroll::indicator(
-        pen.c,
-        track,
-        position.offset,
-        position.content_height - 2.0 * SPACE_S,
-    );
-    if (position.offset - drawn_offset).abs() > 0.5 {
-        pen.c.ui.ctx().request_repaint();
-    }
-    if position != before {
-        pen.c.ui.data_mut(|data| data.insert_temp(id, position));
+        let reveal = (state.focus_moves, viewport.height() as u32);
+        if state.focus.is_some()
+            && position.revealed != reveal
+            && let Some(focus) = self.focus_rect
+        {
+            let focus = focus.expand(SPACE_L);
+            let down = (focus.bottom() - viewport.bottom()).max(0.0);
+            position.offset += down.min(focus.top() - viewport.top());
+        }
+        position.revealed = reveal;
+        position.offset = position.offset.clamp(0.0, hidden(position));
+        let track = viewport.shrink2(vec2(SPACE_S + 2.0, SPACE_S));
+        crate::view::scroll::indicator(
+            self.c,
+            track,
+            position.offset,
+            position.content_height - 2.0 * SPACE_S,
+        );
+        if (position.offset - drawn_offset).abs() > 0.5 {
+            self.c.ui.ctx().request_repaint();
+        }
+        if position != before {
+            self.c.ui.data_mut(|data| data.insert_temp(id, position));
+        }
     }
 }

@@ -8,28 +8,29 @@ const COUNT: &str = "[20.00=2] [review] [commit]";
 #[test]
 fn a_count_is_one_form_with_a_running_total_and_a_blind_review() {
     let mut checkout = as_cashier(&format!("!OpenDrawer 100.00 <Enter> {SALE}"));
-    checkout.check_texts(
-        "!CountDrawer",
-        &["$100 ×", "$0.01 ×", "Vouchers", "Cash counted: $0.00"],
-    );
-    checkout.then(
-        "[20.00=5] [0.25=3] [other-cash=200]",
-        "Cash counted: $102.75",
-    );
-    checkout.check_texts(
-        "[review]",
-        &[
-            "$20 | 5 | $100.00",
-            "$0.25 | 3 | $0.75",
-            "!102.85",
-            "!Starting cash",
-        ],
-    );
-    checkout.then(
-        "[edit] [0.25=2] [voucher=500] [review]",
-        "Cash counted: $102.50",
-    );
-    checkout.assert_received("count-drawer", 0);
+    checkout
+        .check_texts(
+            "!CountDrawer",
+            &["$100 ×", "$0.01 ×", "Vouchers", "Cash counted: $0.00"],
+        )
+        .then(
+            "[20.00=5] [0.25=3] [other-cash=200]",
+            "Cash counted: $102.75",
+        )
+        .check_texts(
+            "[review]",
+            &[
+                "$20 | 5 | $100.00",
+                "$0.25 | 3 | $0.75",
+                "!102.85",
+                "!Starting cash",
+            ],
+        )
+        .then(
+            "[edit] [0.25=2] [voucher=500] [review]",
+            "Cash counted: $102.50",
+        )
+        .assert_received("count-drawer", 0);
     checkout.check_texts(
         "[commit]",
         &[
@@ -42,45 +43,46 @@ fn a_count_is_one_form_with_a_running_total_and_a_blind_review() {
 
 #[test]
 fn pressing_enter_repeatedly_never_commits_a_count() {
-    let checkout = as_cashier(&format!("!CountDrawer 1{}", " <Enter>".repeat(30)));
-    checkout.assert_received("count-drawer", 0);
+    as_cashier(&format!("!CountDrawer 1{}", " <Enter>".repeat(30)))
+        .assert_received("count-drawer", 0);
 }
 
 #[test]
 fn an_implausible_count_is_pointed_out() {
-    let mut checkout = as_cashier("");
-    checkout.then("!CountDrawer [5.00=4000000] [review]", "Check this number.");
-    checkout.then(
-        "[5.00=4] [other-cash=1.2345] [review]",
-        "Check this number.",
-    );
+    as_cashier("")
+        .then("!CountDrawer [5.00=4000000] [review]", "Check this number.")
+        .then(
+            "[5.00=4] [other-cash=1.2345] [review]",
+            "Check this number.",
+        );
 }
 
 #[test]
 fn a_new_store_ends_its_day_without_having_opened_it() {
     let mut checkout = as_manager("");
-    checkout.then(&format!("{SALE} !EndOfDay"), "No open sales");
-    checkout.then(
-        "[continue] [20.00=2] [other-cash=2.85] [review]",
-        "Starting cash",
-    );
-    checkout.check_texts(
-        "[float=40.00] [commit]",
-        &["The drawer is balanced.", "sales are synced"],
-    );
-    checkout.check_texts(
-        "[close-day]",
-        &["Z report 1", "Net sales: $2.79", "Cash | 1 | $2.85"],
-    );
-    checkout.check_texts(
-        "[continue]",
-        &["No other register is still open", "Net sales: $2.79"],
-    );
-    checkout.check_texts(
-        "[close-store]",
-        &["The store's day is closed.", "Net sales: $2.79"],
-    );
-    checkout.check_texts("[done]", &["Closed", "Shut down", "any register first"]);
+    checkout
+        .then(&format!("{SALE} !EndOfDay"), "No open sales")
+        .then(
+            "[continue] [20.00=2] [other-cash=2.85] [review]",
+            "Starting cash",
+        )
+        .check_texts(
+            "[float=40.00] [commit]",
+            &["The drawer is balanced.", "sales are synced"],
+        )
+        .check_texts(
+            "[close-day]",
+            &["Z report 1", "Net sales: $2.79", "Cash | 1 | $2.85"],
+        )
+        .check_texts(
+            "[continue]",
+            &["No other register is still open", "Net sales: $2.79"],
+        )
+        .check_texts(
+            "[close-store]",
+            &["The store's day is closed.", "Net sales: $2.79"],
+        )
+        .check_texts("[done]", &["Closed", "Shut down", "any register first"]);
     assert!(!checkout.model.is_signed_in());
     checkout.run_script("<Enter>");
     assert!(checkout.model.is_asking_for_pin());
@@ -89,8 +91,9 @@ fn a_new_store_ends_its_day_without_having_opened_it() {
 #[test]
 fn an_interrupted_end_of_day_repeats_nothing() {
     let mut checkout = as_manager(&format!("{SALE} !EndOfDay [continue] {COUNT} <Esc>"));
-    checkout.then("!EndOfDay [continue]", "The cash is $37.15 over.");
-    checkout.then("[close-day] <Esc> !EndOfDay", "Z report 1");
+    checkout
+        .then("!EndOfDay [continue]", "The cash is $37.15 over.")
+        .then("[close-day] <Esc> !EndOfDay", "Z report 1");
     for name in ["count-drawer", "close-day", "report-z"] {
         checkout.assert_received(name, 1);
     }
@@ -100,28 +103,29 @@ fn an_interrupted_end_of_day_repeats_nothing() {
 fn the_end_of_day_lists_what_is_unfinished() {
     let mut checkout = as_manager("@missing-register");
     checkout.set(|lane| lane.day.unreplicated_receipts = 1);
-    checkout.check_texts(
-        "{10001} <Enter> !EndOfDay",
-        &["A sale is open at this register", "![Continue]"],
-    );
-    checkout.check_texts("[done] <F7> !EndOfDay", &["On hold", "Whole wheat"]);
-    checkout.then(&format!("[continue] {COUNT}"), "1 sale has not synced");
-    checkout.check_texts(
-        "[close-day] [continue]",
-        &["Register 2 is not reporting", "[Close store's day anyway]"],
-    );
+    checkout
+        .check_texts(
+            "{10001} <Enter> !EndOfDay",
+            &["A sale is open at this register", "![Continue]"],
+        )
+        .check_texts("[done] <F7> !EndOfDay", &["On hold", "Whole wheat"])
+        .then(&format!("[continue] {COUNT}"), "1 sale has not synced")
+        .check_texts(
+            "[close-day] [continue]",
+            &["Register 2 is not reporting", "[Close store's day anyway]"],
+        );
 }
 
 #[test]
 fn a_manager_recounts_and_sees_the_deposit() {
-    let mut checkout = as_manager(&format!(
+    as_manager(&format!(
         "!OpenDrawer 200.00 <Enter> {SALE} !EndOfDay [continue]"
-    ));
-    checkout.then(
+    ))
+    .then(
         "[20.00=100] [other-cash=2.85] [review] [commit]",
         "The cash is $1800.00 over.",
-    );
-    checkout.check_texts(
+    )
+    .check_texts(
         "[recount] [20.00=10] [review] [stays=150.00] [commit]",
         &["The drawer is balanced.", "Bank deposit: $52.85"],
     );
@@ -131,11 +135,12 @@ fn a_manager_recounts_and_sees_the_deposit() {
 fn a_later_drawer_is_never_asked_for_its_starting_cash_at_the_count() {
     let first = "!OpenDrawer 100.00 <Enter> !CountDrawer [20.00=5] [review] [commit] [done]";
     let mut checkout = as_cashier(&format!("{first} {SALE}"));
-    checkout.check_texts(
-        "!CountDrawer [20.00=3] [review]",
-        &["Stays in the drawer", "!Starting cash"],
-    );
-    checkout.then("[commit]", "The cash is $42.85 short.");
+    checkout
+        .check_texts(
+            "!CountDrawer [20.00=3] [review]",
+            &["Stays in the drawer", "!Starting cash"],
+        )
+        .then("[commit]", "The cash is $42.85 short.");
 
     let recount = "[recount] [20.00=4] [review] [commit]";
     as_manager(first.trim_end_matches(" [done]"))

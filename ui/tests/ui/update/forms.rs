@@ -2,10 +2,7 @@
 
 use ui::message::Message;
 
-use super::harness::{TestCheckout, as_cashier, as_manager};
-
-/// Bread and coffee, for a total of 12.05.
-const SALE: &str = "{10001} <Enter> {10010} <Enter>";
+use super::harness::{SALE, TestCheckout, as_cashier, as_manager};
 
 /// The script that opens each form, and whether Enter alone may confirm it.
 const FORMS: &[(&str, bool)] = &[

@@ -1,11 +1,15 @@
 //! Describes the state after a [script](crate::support::script) as text, and checks it.
 
 use expect_test::Expect;
+use itertools::Itertools;
 use model::{Command, ItemCommand};
 use ui::panel::Panel;
 use ui::payment::PaymentPanel;
 
 pub use crate::support::script::{TestCheckout, expand_token};
+
+/// Bread and coffee, for a total of 12.05.
+pub const SALE: &str = "{10001} <Enter> {10010} <Enter>";
 
 impl TestCheckout {
     #[track_caller]
@@ -27,16 +31,16 @@ impl TestCheckout {
 
     /// Runs a script, then checks the screen as `assert_texts` does.
     #[track_caller]
-    pub fn check_texts(&mut self, script: &str, texts: &[&str]) {
+    pub fn check_texts(&mut self, script: &str, texts: &[&str]) -> &mut TestCheckout {
         self.run_script(script);
         self.assert_texts(texts);
+        self
     }
 
     /// Runs a script and checks that the screen contains `expected`.
     #[track_caller]
     pub fn then(&mut self, script: &str, expected: &str) -> &mut TestCheckout {
-        self.check_texts(script, &[expected]);
-        self
+        self.check_texts(script, &[expected])
     }
 
     /// Asserts how many requests with this name the lane has received.
@@ -64,13 +68,13 @@ impl TestCheckout {
     fn describe_screen(&self) -> String {
         match self.model.panels.last() {
             Some(Panel::List(list)) => {
-                let rows: Vec<&str> = list.rows.iter().map(|row| row.title.as_str()).collect();
+                let mut rows = list.rows.iter().map(|row| &row.title);
                 format!("{:?}: {}", list.kind, rows.join(", "))
             }
             Some(Panel::Payment(panel)) => match panel {
                 PaymentPanel::Methods { entries, .. } => {
-                    let labels = entries.iter().map(|entry| entry.label(&self.model));
-                    format!("methods: {}", Vec::from_iter(labels).join(", "))
+                    let mut labels = entries.iter().map(|entry| entry.label(&self.model));
+                    format!("methods: {}", labels.join(", "))
                 }
                 PaymentPanel::Confirm { warning, attempt } => {
                     format!("{warning:?}: {} {}?", attempt.kind(), attempt.money())

@@ -46,8 +46,9 @@ fn a_manager_edits_an_item_at_a_cashiers_register() {
 #[test]
 fn an_implausible_price_is_not_saved_by_pressing_enter_twice() {
     let mut checkout = as_manager("77000071 <Enter> !AddItem Evrything <Enter> 2.79 <Enter>");
-    checkout.then("!EditItem 349.00 <Enter>", "Is this correct?");
-    checkout.then("<Enter>", "Price: <349.00>");
+    checkout
+        .then("!EditItem 349.00 <Enter>", "Is this correct?")
+        .then("<Enter>", "Price: <349.00>");
     checkout.run_script("<Enter> [confirm]");
     assert_eq!(checkout.model.lines()[0].unit_price.to_string(), "349.00");
     assert!(checkout.model.refused_scans().is_empty());
@@ -111,18 +112,18 @@ fn a_delivery_is_entered_as_a_list_and_reviewed() {
         [Update stock]
     "#]]);
     assert!(stock_commands(&checkout).is_empty());
-    checkout.run_script("[commit]");
+    checkout.then("[commit]", "Stock was updated for 3 items.");
     assert_eq!(
         stock_commands(&checkout),
         ["10002 1", "10001 2", "4011 2.5"]
     );
-    checkout.assert_shows("Stock was updated for 3 items.");
 }
 
 #[test]
 fn a_refused_row_stays_and_no_row_is_recorded_twice() {
-    let mut checkout = as_supervisor("!Stock {10001} <Enter> 3 <Enter> {10002} <Enter> 7 <Enter>");
-    checkout.run_script("{10004} <Enter> [review]");
+    let mut checkout = as_supervisor(
+        "!Stock {10001} <Enter> 3 <Enter> {10002} <Enter> 7 <Enter> {10004} <Enter> [review]",
+    );
     checkout.set(|lane| lane.turn_into_fee("10002"));
     checkout.run_script("[commit]");
     expect![[r#"
@@ -164,8 +165,9 @@ fn a_fraction_of_a_cent_is_saved_and_shown() {
 fn a_transfer_is_received_from_its_delivery_note_with_a_corrected_quantity() {
     let mut checkout = as_supervisor("!Stock @delivery-note");
     checkout.assert_texts(&["Harbor Road (T-K7QF-1-0007)", "Milk 1 l | 24 | <12>"]);
-    checkout.then("[quantity-1=10] [review]", "Milk 1 l | 24 | +10 | 34");
-    checkout.then("[commit]", "The transfer was recorded.");
+    checkout
+        .then("[quantity-1=10] [review]", "Milk 1 l | 24 | +10 | 34")
+        .then("[commit]", "The transfer was recorded.");
 }
 
 #[test]

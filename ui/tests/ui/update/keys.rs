@@ -4,10 +4,8 @@ use ui::commands::Action;
 use ui::double_tap::DOUBLE_TAP_MS;
 use ui::message::{Message, VoidTarget};
 
-use super::harness::{as_cashier, as_manager, as_supervisor};
+use super::harness::{SALE, as_cashier, as_manager, as_supervisor};
 
-/// Bread and coffee, for a total of 12.05.
-const SALE: &str = "{10001} <Enter> {10010} <Enter>";
 /// Sells bread, starts a sale of coffee, and opens the receipt of the bread.
 const EXCHANGE: &str = "{10001} <Enter> <F12> <F12> {10010} <Enter> 1-000001 <F8>";
 
@@ -113,8 +111,7 @@ fn an_item_number_after_a_failed_card_is_not_cash() {
 fn an_exchange_is_never_charged_in_full() {
     let mut checkout = as_supervisor(EXCHANGE);
     checkout.then("", "due 6.34").run_script("<F11>");
-    let request = checkout.model.pending_card_request().unwrap();
-    assert_eq!(request.request.operation.amount().to_string(), "6.34");
+    assert_eq!(checkout.card_amount(), "6.34");
 
     as_supervisor(EXCHANGE).then("5.00 <F12>", "due 1.34");
 
@@ -130,9 +127,10 @@ fn an_exchange_is_never_charged_in_full() {
 #[test]
 fn a_selected_line_can_be_deselected_or_given_another_reason() {
     let mut checkout = as_supervisor(EXCHANGE);
-    checkout.then("1 <Enter>", "due 9.19");
-    checkout.then("<F11>", "Select the items");
-    checkout.then("1 <Enter> <Right> <Right> <Enter>", "due 6.34");
+    checkout
+        .then("1 <Enter>", "due 9.19")
+        .then("<F11>", "Select the items")
+        .then("1 <Enter> <Right> <Right> <Enter>", "due 6.34");
 
     let lines = checkout.model.lines();
     let origin = lines[1].detail.returned.as_ref().unwrap();

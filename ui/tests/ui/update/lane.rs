@@ -1,10 +1,11 @@
 //! Tests for a lane that is slow, unavailable or stopped.
 
 use api::{LaneProblem, Mode, QueryReply, Update};
+use itertools::Itertools;
 use ui::commands::Action;
 use ui::entry::EntryText;
 use ui::message::{Message, Sound};
-use ui::state::{ItemPrompt, Model, NoticeKind, OUTBOX_JOBS_MAX};
+use ui::state::{Model, NoticeKind, OUTBOX_JOBS_MAX};
 use ui::update::update;
 
 use super::harness::{TestCheckout, as_cashier, sold_codes};
@@ -57,9 +58,8 @@ fn debug_output_never_contains_a_pin() {
 fn a_badge_signs_in_unlocks_and_approves() {
     let [cashier, supervisor, stranger] =
         [101, 201, 999].map(|number| model::Pin::new_badge(number).0);
-    let mut checkout = as_cashier("@nobody");
-    checkout.run_script(&format!(
-        "{cashier} <Enter> {{10001}} <Enter> !Lock {stranger} <Enter>"
+    let mut checkout = as_cashier(&format!(
+        "@nobody {cashier} <Enter> {{10001}} <Enter> !Lock {stranger} <Enter>"
     ));
     assert!(checkout.model.is_locked());
     checkout.then(
@@ -71,35 +71,33 @@ fn a_badge_signs_in_unlocks_and_approves() {
 #[test]
 fn a_burst_arrives_in_order_and_complete() {
     let items = ["10001", "10002", "10003", "10004", "10012", "10014"];
-    let burst: Vec<String> = (0..60).map(|i| items[i % items.len()].to_owned()).collect();
-    let script: Vec<String> = burst.iter().map(|i| format!("{{{i}}} <Enter>")).collect();
-    let checkout = as_cashier(&format!("@hold {} @release", script.join(" ")));
-    let expected: Vec<String> = burst.iter().map(|item| support::barcode(item)).collect();
+    let burst = items.repeat(10);
+    let script = burst
+        .iter()
+        .map(|item| format!("{{{item}}} <Enter>"))
+        .join(" ");
+    let checkout = as_cashier(&format!("@hold {script} @release"));
+
+    let expected = burst.into_iter().map(support::barcode).collect_vec();
     assert_eq!(sold_codes(&checkout), expected);
     checkout.assert_lines(60);
 }
 
 #[test]
 fn a_full_queue_shows_an_error() {
-    let mut checkout = as_cashier("");
     let many = "4011 <Enter> ".repeat(OUTBOX_JOBS_MAX + 2);
-    checkout.run_script(&format!("@hold {many}"));
+    let checkout = as_cashier("@hold").after(&many);
     assert_eq!(checkout.model.queued_codes().len(), OUTBOX_JOBS_MAX);
-    assert_eq!(
-        checkout.model.notice.map(|notice| notice.kind),
-        Some(NoticeKind::Failed)
-    );
+    assert_eq!(checkout.model.notice.unwrap().kind, NoticeKind::Failed);
 }
 
 #[test]
 fn scans_stay_queued_while_the_lane_is_unavailable() {
     let unavailable = || {
-        let mut checkout = as_cashier("");
+        let checkout = as_cashier("");
         let message = "The lane is starting.".to_owned();
-        let problem = LaneProblem::Unavailable { message };
-        checkout.lane().problem = Some(problem);
-        checkout.run_script("{10001} <Enter> {10002} <Enter>");
-        checkout
+        checkout.lane().problem = Some(LaneProblem::Unavailable { message });
+        checkout.after("{10001} <Enter> {10002} <Enter>")
     };
     let mut checkout = unavailable();
     assert_eq!(checkout.model.queued_codes().len(), 2);
@@ -119,8 +117,7 @@ fn scans_stay_queued_while_the_lane_is_unavailable() {
     checkout.assert_lines(2);
 
     // The cashier can also discard the queued scans.
-    let mut checkout = unavailable();
-    checkout.run_script("<Esc>");
+    let checkout = unavailable().after("<Esc>");
     assert!(
         checkout.model.queued_codes().is_empty(),
         "{}",
@@ -141,10 +138,7 @@ fn a_lane_that_has_stopped_sells_nothing() {
     checkout.run_script("{10001} <Enter>");
     assert!(checkout.model.is_stopped());
     assert!(checkout.sounds.contains(&Sound::Stop));
-    assert_eq!(
-        checkout.model.notice.map(|notice| notice.kind),
-        Some(NoticeKind::Failed)
-    );
+    assert_eq!(checkout.model.notice.unwrap().kind, NoticeKind::Failed);
 }
 
 #[test]
@@ -176,13 +170,13 @@ fn a_response_with_an_unknown_ticket_is_ignored() {
 #[test]
 fn the_clock_advances_between_views() {
     let mut checkout = as_cashier("@nobody");
-    let time = |checkout: &TestCheckout| checkout.model.now().map(|now| now.format_time());
-    assert_eq!(time(&checkout).as_deref(), Some("07:47"));
+    let time = |checkout: &TestCheckout| checkout.model.now().unwrap().format_time();
+    assert_eq!(time(&checkout), "07:47");
     assert_eq!(checkout.model.ms_to_next_minute(), Some(60_000));
     checkout.dispatch(Message::Clock(59_999));
     assert_eq!(checkout.model.ms_to_next_minute(), Some(1));
     checkout.dispatch(Message::Clock(60_000));
-    assert_eq!(time(&checkout).as_deref(), Some("07:48"));
+    assert_eq!(time(&checkout), "07:48");
 }
 
 #[test]
@@ -196,7 +190,7 @@ fn input_is_ignored_before_the_first_view() {
         assert_eq!(update(&mut model, message), Vec::new());
     }
     assert_eq!(model.entry, EntryText::default());
-    assert_eq!(model.prompt, None::<ItemPrompt>);
+    assert_eq!(model.prompt, None);
 }
 
 #[test]

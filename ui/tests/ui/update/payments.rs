@@ -1,12 +1,10 @@
 //! Tests that a payment is taken only for the sale and the amount that the cashier intended.
 
+use itertools::Itertools;
 use ui::message::Message;
 use ui::state::NoticeKind;
 
-use super::harness::{TestCheckout, as_cashier};
-
-/// Bread and coffee, for a total of 12.05.
-const SALE: &str = "{10001} <Enter> {10010} <Enter>";
+use super::harness::{SALE, TestCheckout, as_cashier};
 
 fn after(script: &str) -> TestCheckout {
     as_cashier(SALE).after(script)
@@ -18,9 +16,9 @@ impl TestCheckout {
         received.iter().any(|name| name.starts_with("tender"))
     }
 
-    fn card_amount(&self) -> Option<String> {
-        let open = self.model.pending_card_request()?;
-        Some(open.request.operation.amount().to_string())
+    pub fn card_amount(&self) -> String {
+        let open = self.model.pending_card_request().unwrap();
+        open.request.operation.amount().to_string()
     }
 
     /// Returns the tenders of the open sale, or else of the receipt.
@@ -28,7 +26,8 @@ impl TestCheckout {
         let open = self.model.cart().map(|cart| &cart.tenders);
         let tenders = open.or(self.model.receipt.as_ref().map(|receipt| &receipt.tenders));
         let tenders = tenders.into_iter().flatten();
-        Vec::from_iter(tenders.map(|tender| format!("{} {}", tender.kind(), tender.amount())))
+        tenders
+            .map(|tender| format!("{} {}", tender.kind(), tender.amount()))
             .join(", ")
     }
 }
@@ -45,8 +44,7 @@ fn only_scans_wait_for_a_lane_that_is_down() {
     ] {
         let mut checkout = after("1.00 <F12> <Ctrl+Del>");
         checkout.lane().received.clear();
-        checkout.run_script("@down");
-        checkout.run_script(&format!("{{10002}} <Enter> {payment}"));
+        checkout.run_script(&format!("@down {{10002}} <Enter> {payment}"));
         checkout.dispatch(Message::Cash(None));
         let notice = checkout.model.notice.as_ref().map(|notice| notice.kind);
         assert_eq!(notice, Some(NoticeKind::Failed), "{payment}");
@@ -60,8 +58,7 @@ fn only_scans_wait_for_a_lane_that_is_down() {
 fn a_queued_payment_is_dropped_if_the_lane_dies_or_stalls() {
     for failure in ["@down", "@later"] {
         // The note does not change the total, so nothing else would stop the payment.
-        let mut checkout = after("@hold !Note ripe <Enter> 20.00 <F12>");
-        checkout.run_script(failure);
+        let mut checkout = after("@hold !Note ripe <Enter> 20.00 <F12>").after(failure);
         checkout.then("@release @show", "was not recorded");
         assert!(!checkout.has_sent_a_tender());
     }
@@ -73,7 +70,7 @@ fn a_payment_applies_only_to_the_total_on_screen() {
     checkout.then("", "TotalChanged: card 13.16?");
     assert!(!checkout.has_sent_a_tender());
     checkout.run_script("<F11>");
-    assert_eq!(checkout.card_amount().as_deref(), Some("13.16"));
+    assert_eq!(checkout.card_amount(), "13.16");
 }
 
 #[test]
@@ -82,7 +79,7 @@ fn a_typed_amount_survives_every_warning() {
     checkout
         .then("5.00 <F11>", "RefusedScans: card 5.00?")
         .run_script("<F11>");
-    assert_eq!(checkout.card_amount().as_deref(), Some("5.00"));
+    assert_eq!(checkout.card_amount(), "5.00");
 
     // The soap costs less in cash.
     let mut checkout = after("{10014} <Enter> 77000071 <Enter>");
@@ -118,29 +115,31 @@ fn text_that_is_not_an_amount_never_pays_the_total() {
 #[test]
 fn an_implausible_weight_or_price_must_be_confirmed() {
     let mut checkout = as_cashier("");
-    checkout.then("4011 <Enter> 4046 <Enter>", "That entry is not valid here");
-    checkout.assert_lines(0);
-    checkout.then("1.5 <Enter>", "> 1.500 kg Bananas");
     checkout
+        .then("4011 <Enter> 4046 <Enter>", "That entry is not valid here")
+        .assert_lines(0);
+    checkout
+        .then("1.5 <Enter>", "> 1.500 kg Bananas")
         .then("4131 <Enter> 30 <Enter>", "30 kg for")
-        .then("<Enter>", "> 30.000 kg Apples");
-    checkout.then(
-        "{10016} <Enter> 4046.00 <Enter>",
-        "046.00 for Bunch of flowers?",
-    );
-    checkout.assert_lines(2);
+        .then("<Enter>", "> 30.000 kg Apples")
+        .then(
+            "{10016} <Enter> 4046.00 <Enter>",
+            "046.00 for Bunch of flowers?",
+        )
+        .assert_lines(2);
 }
 
 #[test]
 fn paying_during_an_approval_asks_first() {
     let mut checkout = after("10% <F6> <Enter>");
-    checkout.then("<F11>", "UnfinishedChange: card 12.05?");
-    checkout.then("<Esc> 201 <Enter> 2222 <Enter>", "due 11.12");
+    checkout
+        .then("<F11>", "UnfinishedChange: card 12.05?")
+        .then("<Esc> 201 <Enter> 2222 <Enter>", "due 11.12");
     assert!(!checkout.has_sent_a_tender());
 
     // Part of a PIN is not an amount.
     let mut checkout = after("10% <F6> <Enter> 201 <Enter> 22.00 <F11> <Enter>");
-    assert_eq!(checkout.card_amount().as_deref(), Some("12.05"));
+    assert_eq!(checkout.card_amount(), "12.05");
     assert!(
         checkout
             .then("", "Paying")
@@ -198,8 +197,8 @@ fn an_item_scanned_after_a_partial_payment_is_not_forgotten() {
 #[test]
 fn a_standalone_terminal_is_paid_only_when_the_cashier_confirms() {
     let mut checkout = after("@standalone");
-    checkout.then("20.00 <F11>", "No more than");
     checkout
+        .then("20.00 <F11>", "No more than")
         .then("5.00 <F11> <F11> <F12>", "terminal 5.00?")
         .then("2 <Enter>", "declined 5.00");
     assert_eq!(checkout.tenders(), "");
@@ -223,10 +222,7 @@ fn a_standalone_charge_that_cannot_be_recorded_is_not_charged_again() {
 
 #[test]
 fn a_manager_approves_a_refund_above_the_limit_on_unverified_value() {
-    let mut checkout = as_cashier("");
-    for _ in 0..9 {
-        checkout.run_script("!BottleReturn 99*cola <Enter>");
-    }
+    let mut checkout = as_cashier(&"!BottleReturn 99*cola <Enter> ".repeat(9));
     checkout.then("<F12> <Enter>", "PIN of a Manager?");
 
     checkout.run_script("401 <Enter> 4444 <Enter>");
@@ -235,8 +231,7 @@ fn a_manager_approves_a_refund_above_the_limit_on_unverified_value() {
 
 #[test]
 fn a_scan_waits_for_the_standalone_terminal() {
-    let mut checkout = after("@standalone");
-    checkout
+    after("@standalone")
         .then("<F11> {10002} <Enter>", "terminal 12.05?")
         .then("<Enter>", "due 1.11");
 }

@@ -90,7 +90,7 @@ fn every_command_and_query_is_reachable() {
 
 #[test]
 fn the_command_table_lists_exactly_the_lane_commands_and_queries() {
-    let known: Vec<&str> = Command::NAMES.iter().chain(Query::NAMES).copied().collect();
+    let known = [Command::NAMES, Query::NAMES].concat();
     for row in COMMANDS {
         for name in row.sends {
             assert!(
@@ -100,10 +100,11 @@ fn the_command_table_lists_exactly_the_lane_commands_and_queries() {
             );
         }
     }
-    let sent: Vec<&str> = COMMANDS.iter().flat_map(|row| row.sends).copied().collect();
+
     for name in Command::NAMES {
         assert!(
-            sent.contains(name) || API_ONLY.iter().any(|(only, _)| only == name),
+            COMMANDS.iter().any(|row| row.sends.contains(name))
+                || API_ONLY.iter().any(|(only, _)| only == name),
             "no row of the command table sends {name}"
         );
     }

@@ -3,7 +3,7 @@
 use ui::commands::{Action, ScreenState as Screen};
 use ui::keys::decode_event;
 use ui::message::Message;
-use ui::panel::{ListKind, ListPanel, Panel};
+use ui::panel::{ListKind, Panel};
 use ui::payment::PaymentPanel as Pay;
 use ui::sheet::{PageControl, SheetFieldKind as Kind};
 use ui::staff::PinPrompt;
@@ -32,7 +32,11 @@ const SCANS: [(&str, &[&str]); 10] = [
 enum Place<'a> {
     Screen(Screen),
     Prompt(&'a Missing),
-    Panel(&'a Panel),
+    List(&'a ListKind),
+    Pin(&'a PinPrompt),
+    Payment(&'a Pay),
+    Menu,
+    Receipt,
     /// The focused field of a sheet, if there is one.
     Sheet(Option<Kind>),
     /// The same, on a form beside the sale.
@@ -42,7 +46,13 @@ enum Place<'a> {
 fn place(model: &Model) -> Place<'_> {
     match (model.screen_state(), &model.prompt, model.panels.last()) {
         (Screen::Prompt, Some(prompt), _) => Place::Prompt(&prompt.missing),
-        (Screen::Panel, _, Some(panel)) => Place::Panel(panel),
+        (Screen::Panel, _, Some(panel)) => match panel {
+            Panel::List(list) => Place::List(&list.kind),
+            Panel::Pin(prompt) => Place::Pin(prompt),
+            Panel::Payment(payment) => Place::Payment(payment),
+            Panel::Menu(_) => Place::Menu,
+            Panel::Receipt(_) => Place::Receipt,
+        },
         (Screen::Sheet, ..) => {
             let page = model.sheet_page().unwrap();
             let focused = model.sheet().unwrap().focused(&page);
@@ -90,23 +100,23 @@ places! {
     "WURUUURWRU" "20161 <Enter>" Place::Prompt(Missing::Lot),
     "WWWWWWRWRW" "{10018} <Enter>" Place::Prompt(Missing::KitComponent { .. }),
     "WWWWWWRWRW" "@clash 900017 <Enter>" Place::Prompt(Missing::ItemOrCustomer),
-    "URUUTRRURR" "<F9>" Place::Panel(Panel::Menu(_)),
-    "URUUTRRRRR" "@cashier !Devices" Place::Panel(Panel::Pin(PinPrompt::Manager { .. })),
-    "URUUTRURRT" "@cashier 2.00 <F6> <Enter>" Place::Panel(Panel::Pin(PinPrompt::OwnApproval)),
-    "URUUTRTRRT" "@cashier @request !Approvals" Place::Panel(Panel::Pin(PinPrompt::OtherApproval(_))),
-    "URUUTRRURR" "<F2>" Place::Panel(Panel::List(ListPanel { kind: ListKind::Items { .. }, .. })),
-    "URUUTRRURR" "@cardigan cardigan <Enter>" Place::Panel(Panel::List(ListPanel { kind: ListKind::Variants { .. }, .. })),
-    "URUUTRRURT" "<F5>" Place::Panel(Panel::List(ListPanel { kind: ListKind::Customers, .. })),
-    "URUUTRRURR" "<F7> {10001} <Enter> <F7> <F7>" Place::Panel(Panel::List(ListPanel { kind: ListKind::SuspendedSales, .. })),
-    "URUUTRRURR" "<F7> !TakeOver" Place::Panel(Panel::List(ListPanel { kind: ListKind::OpenSales, .. })),
-    "URUUTRRURR" "eva <F5> !Purchases" Place::Panel(Panel::List(ListPanel { kind: ListKind::Purchases, .. })),
-    "URUUTRRURR" "4053 <F10>" Place::Panel(Panel::List(ListPanel { kind: ListKind::Price, .. })),
-    "URUUTRRURR" "!ExplainPrice" Place::Panel(Panel::List(ListPanel { kind: ListKind::PriceExplanation, .. })),
-    "RRRRRRRURR" "20.00 <F12> 1-000001 <F8>" Place::Panel(Panel::Receipt(_)),
-    "URUUTRRURR" "<Ins>" Place::Panel(Panel::Payment(Pay::Methods { .. })),
-    "URUUTRRURR" "3000.00 <F12>" Place::Panel(Panel::Payment(Pay::Confirm { .. })),
-    "WWRWWWRURR" "@standalone <F11>" Place::Panel(Panel::Payment(Pay::Standalone { .. })),
-    "URUUTRRURR" "@standalone <F11> 2 <Enter>" Place::Panel(Panel::Payment(Pay::Declined { .. })),
+    "URUUTRRURR" "<F9>" Place::Menu,
+    "URUUTRRRRR" "@cashier !Devices" Place::Pin(PinPrompt::Manager { .. }),
+    "URUUTRURRT" "@cashier 2.00 <F6> <Enter>" Place::Pin(PinPrompt::OwnApproval),
+    "URUUTRTRRT" "@cashier @request !Approvals" Place::Pin(PinPrompt::OtherApproval(_)),
+    "URUUTRRURR" "<F2>" Place::List(ListKind::Items { .. }),
+    "URUUTRRURR" "@cardigan cardigan <Enter>" Place::List(ListKind::Variants { .. }),
+    "URUUTRRURT" "<F5>" Place::List(ListKind::Customers),
+    "URUUTRRURR" "<F7> {10001} <Enter> <F7> <F7>" Place::List(ListKind::SuspendedSales),
+    "URUUTRRURR" "<F7> !TakeOver" Place::List(ListKind::OpenSales),
+    "URUUTRRURR" "eva <F5> !Purchases" Place::List(ListKind::Purchases),
+    "URUUTRRURR" "4053 <F10>" Place::List(ListKind::Price),
+    "URUUTRRURR" "!ExplainPrice" Place::List(ListKind::PriceExplanation),
+    "RRRRRRRURR" "20.00 <F12> 1-000001 <F8>" Place::Receipt,
+    "URUUTRRURR" "<Ins>" Place::Payment(Pay::Methods { .. }),
+    "URUUTRRURR" "3000.00 <F12>" Place::Payment(Pay::Confirm { .. }),
+    "WWRWWWRURR" "@standalone <F11>" Place::Payment(Pay::Standalone { .. }),
+    "URUUTRRURR" "@standalone <F11> 2 <Enter>" Place::Payment(Pay::Declined { .. }),
     "URUUTRRRRT" "<F3>" Place::Form(Some(Kind::Amount | Kind::Number | Kind::Count)),
     "RRRRTRRRRR" "!GiftCard" Place::Form(Some(Kind::Text | Kind::Digits | Kind::Search | Kind::Pin)),
     "URUUTRRRRR" "!VoidSale" Place::Form(Some(Kind::Choice(_) | Kind::List(_) | Kind::Toggle) | None),

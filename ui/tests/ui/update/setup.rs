@@ -1,6 +1,6 @@
 //! First-time setup and joining.
 
-use api::{FirstRun, NewStore, Update};
+use api::{FirstRun, Update};
 use catalog::{Country, Language};
 use expect_test::expect;
 use ui::message::Message;
@@ -19,10 +19,6 @@ fn focused(checkout: &TestCheckout) -> String {
     let sheet = checkout.model.sheet().unwrap();
     let page = checkout.model.sheet_page().unwrap();
     sheet.focused(&page).unwrap().id().to_owned()
-}
-
-fn submitted(checkout: &TestCheckout) -> Option<NewStore> {
-    checkout.lane().new_store.clone()
 }
 
 #[test]
@@ -53,12 +49,18 @@ fn the_machines_time_zone_suggests_the_country_and_unknown_rates_are_asked_for()
         "Enter your local tax rate",
     ]);
     assert_eq!(focused(&checkout), "rate-1");
-    checkout.then("825 [next]", "<825> ! Enter a rate from 0 to 100.");
-    checkout.check_texts(
-        "[country=JP]",
-        &["<Asia/Tokyo>", "JPY", "Kilograms", "Standard tax: <>"],
-    );
-    assert!(!checkout.describe().contains("requires"));
+    checkout
+        .then("825 [next]", "<825> ! Enter a rate from 0 to 100.")
+        .check_texts(
+            "[country=JP]",
+            &[
+                "<Asia/Tokyo>",
+                "JPY",
+                "Kilograms",
+                "Standard tax: <>",
+                "!requires",
+            ],
+        );
 }
 
 #[test]
@@ -99,7 +101,7 @@ fn a_store_can_be_set_up_by_keyboard() {
          Ada <Enter> 2580 <Enter> 2580 <Enter> <Shift+Tab> <Shift+Tab> <Enter> <Enter>",
     );
     checkout.assert_shows("(Devices)");
-    let new = submitted(&checkout).unwrap();
+    let new = checkout.lane().new_store.clone().unwrap();
     assert_eq!((&*new.country, &*new.time_zone), ("DE", "Europe/Berlin"));
     assert!(new.with_sample_data && new.tax_included);
     checkout.then("<Enter>", "W3RF-7KQ2-M9XD-4HBT-ZC6N-8MWA-G5QE");
@@ -117,7 +119,7 @@ fn setup_cannot_be_closed_and_keeps_its_input_after_a_failure() {
         "[new-store] [next] [name=Corner] [next] [next] [next]",
         "(Devices)",
     );
-    assert_eq!(submitted(&checkout).unwrap().owner_name, "Ada");
+    assert_eq!(checkout.lane().new_store.clone().unwrap().owner_name, "Ada");
 }
 
 #[test]

@@ -44,9 +44,10 @@ fn a_scan_neither_becomes_an_amount_nor_presses_a_button() {
         "@supervisor",
         "!PayIn [reason=reason-making-change] [amount=5.00] <End>",
     );
-    checkout.then("{10001} <Enter> {10001} <Tab>", "Amount: <5.00>\n");
-    checkout.then("<Shift+Tab> {10001} <Enter>", "That code was not used");
-    checkout.assert_received("pay-in", 0);
+    checkout
+        .then("{10001} <Enter> {10001} <Tab>", "Amount: <5.00>\n")
+        .then("<Shift+Tab> {10001} <Enter>", "That code was not used")
+        .assert_received("pay-in", 0);
     assert_eq!(sold_codes(&checkout), [""; 0]);
     checkout.run_script("<Enter>");
     checkout.assert_received("pay-in", 1);
@@ -66,8 +67,9 @@ fn a_busy_sheet_is_not_submitted_twice() {
 fn escape_asks_before_discarding_input() {
     let mut checkout = run("@cashier", "!PayIn <Esc>");
     checkout.assert_no_sheet();
-    checkout.then("!PayIn 5.00 <Esc>", "Discard what you entered?");
-    checkout.then("<Enter>", "Amount: <5.00>");
+    checkout
+        .then("!PayIn 5.00 <Esc>", "Discard what you entered?")
+        .then("<Enter>", "Amount: <5.00>");
     checkout.run_script("<Esc> [discard]");
     checkout.assert_no_sheet();
 }
@@ -90,10 +92,10 @@ fn a_sheet_resumes_after_its_approval() {
         "!PayOut [amount=80.00] [reason=reason-bill] [submit]",
     );
     assert_ne!(checkout.model.screen_state(), ScreenState::Sheet);
-    checkout.then("<Esc>", "Amount: <80.00>");
-    checkout.run_script("[submit] 201 <Enter> 2222 <Enter>");
+    checkout
+        .then("<Esc>", "Amount: <80.00>")
+        .then("[submit] 201 <Enter> 2222 <Enter>", "$80.00");
     assert_eq!(checkout.model.screen_state(), ScreenState::Sale);
-    checkout.assert_shows("$80.00");
 }
 
 #[test]

@@ -17,8 +17,7 @@ fn notice(checkout: &TestCheckout) -> String {
 }
 
 fn signed_in(checkout: &TestCheckout) -> String {
-    let cashier = checkout.lane().register.cashier.clone();
-    cashier.map(|cashier| cashier.name).unwrap_or_default()
+    checkout.lane().register.cashier.clone().unwrap().name
 }
 
 #[test]
@@ -38,7 +37,7 @@ fn employees_sign_in_by_name() {
     checkout.run_script("2223 <Enter> 2222 <Enter>");
     assert_eq!(signed_in(&checkout), "Sam Ortega");
     assert_eq!(
-        signed_in(&as_cashier("@nobody").after("<Down> <Down> 4444 <Enter>")),
+        signed_in(&as_cashier("@nobody <Down> <Down> 4444 <Enter>")),
         "Mia Novak"
     );
 }
@@ -135,11 +134,11 @@ fn the_cashier_is_told_what_was_approved_or_declined() {
 
 #[test]
 fn a_request_for_the_sale_survives_further_scans_until_escape() {
-    let mut approved = as_cashier(&format!("{OVERRIDE} {{10002}} <Enter>"));
+    let mut approved = as_cashier(OVERRIDE).after("{10002} <Enter>");
     assert!(approved.set(|lane| lane.answer_remotely(true)));
     assert!(approved.model.lines()[0].price_override.is_some());
 
-    let mut checkout = as_cashier(&format!("{OVERRIDE} {{10002}} <Enter>"));
+    let mut checkout = as_cashier(OVERRIDE).after("{10002} <Enter>");
     assert_eq!(checkout.model.approval_requests().len(), 1);
     checkout.run_script("<Esc>");
     assert_eq!(checkout.model.approval_requests().len(), 0);
@@ -148,8 +147,7 @@ fn a_request_for_the_sale_survives_further_scans_until_escape() {
 #[test]
 fn a_request_from_another_register_is_answered_even_while_locked() {
     for (keys, expected) in [("", "Approved for"), ("!DeclineApproval", "Declined for")] {
-        let mut checkout = as_cashier("!Lock");
-        checkout.run_script("@request");
+        let mut checkout = as_cashier("!Lock @request");
         checkout.run_script(&format!("!Approvals {keys} 101 <Enter> 1234 <Enter>"));
         assert!(
             notice(&checkout).contains("needs a supervisor"),
@@ -183,15 +181,16 @@ fn a_notice_disappears_when_it_no_longer_applies() {
 fn a_manager_adds_an_employee_at_a_cashiers_register() {
     let mut checkout = as_cashier("!Employees 201 <Enter> 2222 <Enter>");
     assert!(checkout.model.sheet().is_none() && notice(&checkout).contains("needs a manager"));
-    checkout.then(
-        &format!("{MANAGER_PIN} [add] [name=Lee~Park] [pin=0000] [pin-again=0000] [save]"),
-        "too easy to guess",
-    );
-    checkout.then("[pin=7391] [pin-again=7392] [save]", "do not match");
-    checkout.then(
-        "[pin=7391] [pin-again=7391] [save]",
-        "Lee Park | Cashier | 102 | Active",
-    );
+    checkout
+        .then(
+            &format!("{MANAGER_PIN} [add] [name=Lee~Park] [pin=0000] [pin-again=0000] [save]"),
+            "too easy to guess",
+        )
+        .then("[pin=7391] [pin-again=7392] [save]", "do not match")
+        .then(
+            "[pin=7391] [pin-again=7391] [save]",
+            "Lee Park | Cashier | 102 | Active",
+        );
     checkout.run_script("<Esc> <Esc> <Esc>");
     assert_eq!(checkout.lane().register.manager, None);
     assert_eq!(signed_in(&checkout), "Ann Miller");

@@ -4,10 +4,12 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use catalog::Language;
-use egui::{Context, Event, Modifiers, PointerButton, Pos2, RawInput, Rect, pos2, vec2};
+use egui::{Event, pos2};
+use itertools::Itertools;
 use testkit::wording::{assert_plain, technical_detail};
-use ui::commands::{Action, COMMANDS, Key, command_info};
-use ui::contents::{ScreenElement, elements};
+use ui::commands::{Action, COMMANDS, command_info};
+use ui::contents::ScreenElement;
+use ui::headless::{HeadlessScreen, key_events, scan_events, touch_events};
 use ui::keys::decode_event;
 use ui::message::{Effect, Message};
 use ui::panel::Panel;
@@ -51,128 +53,65 @@ const KEYBOARD_NAVIGATION: &[Action] = &[
 /// Actions whose command a control or key sends directly, such as the × next to a tender.
 const SENT_DIRECTLY: [Action; 3] = [Action::VoidLast, Action::CancelCard, Action::ReturnItems];
 
-fn context() -> Context {
-    let context = Context::default();
-    ui::theme::install(&context);
-    context.enable_accesskit();
-    // New fonts take effect in the next frame.
-    context
-        .run_ui(frame_input(Vec::new()), |_| {})
-        .textures_delta
-        .clear();
-    context
-}
-
-fn frame_input(events: Vec<Event>) -> RawInput {
-    RawInput {
-        screen_rect: Some(Rect::from_min_size(Pos2::ZERO, vec2(1280.0, 800.0))),
-        time: Some(0.0),
-        events,
-        ..RawInput::default()
-    }
-}
-
-fn key_event(key: Key) -> Event {
-    let name = key.name();
-    let (modifiers, name) = match name.split_once('+') {
-        Some(("Ctrl", name)) => (Modifiers::COMMAND, name),
-        Some((_, name)) => (Modifiers::SHIFT, name),
-        None => (Modifiers::NONE, &*name),
-    };
-    let name = match name {
-        "Del" => "Delete",
-        "Ins" => "Insert",
-        "PgUp" => "PageUp",
-        "PgDn" => "PageDown",
-        name => name,
-    };
-    let key = egui::Key::from_name(name).unwrap_or_else(|| panic!("egui has no key {name}"));
-    Event::Key {
-        key,
-        physical_key: None,
-        pressed: true,
-        repeat: false,
-        modifiers,
-    }
-}
-
-/// Draws a frame with these events. Returns what is on screen, and the messages of the touched controls.
-fn draw(
-    context: &Context,
-    model: &Model,
-    events: Vec<Event>,
-) -> (Vec<ScreenElement>, Vec<Message>) {
+/// Draws a frame with these events, and returns the messages of the touched controls.
+fn draw(screen: &mut HeadlessScreen, model: &Model, events: Vec<Event>) -> Vec<Message> {
     let mut touched = Vec::new();
-    let mut output = context.run_ui(frame_input(events), |ui| {
-        drop(ui::view::view(model, ui, &mut touched))
+    screen.input.time = Some(0.0);
+    screen.draw(events, |ui| {
+        ui::view::view(model, ui, &mut touched);
     });
-    output.textures_delta.clear();
-    let tree = output
-        .platform_output
-        .accesskit_update
-        .expect("AccessKit is enabled");
-    (elements(&tree, 1.0), touched)
+    touched
 }
 
 /// Returns the messages of each input that a screen offers, leaving out the inputs for which `is_new` fails.
-type Inputs = fn(&Context, &Model, &mut dyn FnMut(&str) -> bool) -> Vec<Vec<Message>>;
+type Inputs = fn(&mut HeadlessScreen, &Model, &mut dyn FnMut(&str) -> bool) -> Vec<Vec<Message>>;
 
 /// Touches the center of every touch target that is drawn.
 fn touches(
-    context: &Context,
+    screen: &mut HeadlessScreen,
     model: &Model,
     is_new: &mut dyn FnMut(&str) -> bool,
 ) -> Vec<Vec<Message>> {
-    let (mut targets, _) = draw(context, model, Vec::new());
+    draw(screen, model, Vec::new());
+    let mut targets = screen.elements();
     // One letter stands for all the characters of the keypad and keyboard.
     let is_distinct = |label: &str| label.chars().count() > 1 || label == "z";
     targets
         .retain(|target| target.touchable && is_distinct(&target.label) && is_new(&target.label));
+
     let touch = |target: &ScreenElement| {
-        let pos = pos2(target.x, target.y);
-        let button = PointerButton::Primary;
-        let modifiers = Modifiers::NONE;
-        let press = |pressed| Event::PointerButton {
-            pos,
-            button,
-            pressed,
-            modifiers,
-        };
-        draw(
-            context,
-            model,
-            vec![Event::PointerMoved(pos), press(true), press(false)],
-        )
-        .1
+        // A search needs two letters.
+        let times = if target.label == "z" { 2 } else { 1 };
+        let events = touch_events(pos2(target.x, target.y));
+        (0..times)
+            .flat_map(|_| draw(screen, model, events.to_vec()))
+            .collect()
     };
-    // A search needs two letters.
-    let times = |target: &ScreenElement| if target.label == "z" { 2 } else { 1 };
-    let touches = |target| (0..times(target)).flat_map(|_| touch(target)).collect();
-    targets.iter().map(touches).collect()
+    targets.iter().map(touch).collect()
 }
 
 /// Presses every key. In a panel, also enters the numbers of its entries, types a word, and chooses
 /// the last row.
 fn keystrokes(
-    context: &Context,
+    screen: &mut HeadlessScreen,
     model: &Model,
     is_new: &mut dyn FnMut(&str) -> bool,
 ) -> Vec<Vec<Message>> {
     let keys = COMMANDS.iter().filter_map(|row| row.key);
     let mut inputs = Vec::from_iter(
         keys.filter(|key| is_new(&key.name()))
-            .map(|key| vec![key_event(key)]),
+            .map(|key| key_events(&key.name())),
     );
     if !model.panels.is_empty() {
-        let (shown, _) = draw(context, model, Vec::new());
-        let last_row = vec![key_event(Key::End), key_event(Key::Enter)];
+        draw(screen, model, Vec::new());
+        let shown = screen.elements();
+        let last_row = ["End", "Enter"].map(key_events).concat();
         let numbers = 1..=shown
             .iter()
             .filter(|element| element.touchable)
             .count()
             .min(MENU_ENTRIES_MAX);
-        let numbers =
-            numbers.map(|number| vec![Event::Text(number.to_string()), key_event(Key::Enter)]);
+        let numbers = numbers.map(|number| scan_events(number.to_string()));
         inputs.extend(
             numbers
                 .chain([last_row, vec![Event::Text("zz".to_owned())]])
@@ -234,7 +173,7 @@ fn apply(model: &mut Model, messages: &[Message]) -> Vec<Action> {
 
 /// Searches the panels that the inputs lead to, and returns the actions that no input triggered.
 fn unreached_actions(inputs: Inputs, unneeded: &[Action]) -> Vec<Action> {
-    let context = context();
+    let mut screen = HeadlessScreen::open();
     let mut unreached = Vec::from_iter(
         COMMANDS
             .iter()
@@ -250,7 +189,7 @@ fn unreached_actions(inputs: Inputs, unneeded: &[Action]) -> Vec<Action> {
             let before = replay(situation, &path);
             let here = place(&before);
             let mut names = Vec::new();
-            let offered = inputs(&context, &before, &mut |name| {
+            let offered = inputs(&mut screen, &before, &mut |name| {
                 let is_new = !dead_ends.contains(&(here.clone(), name.to_owned()));
                 names.extend(is_new.then(|| name.to_owned()));
                 is_new
@@ -292,12 +231,12 @@ fn every_action_is_reachable_by_keyboard_alone() {
 
 #[test]
 fn no_scene_shows_technical_details() {
-    let context = context();
+    let mut screen = HeadlessScreen::open();
     for (_, steps) in all_scenes() {
-        let (shown, _) = draw(&context, &replay(&steps, &[]), Vec::new());
-        shown
-            .iter()
-            .for_each(|element| assert_plain(&element.label));
+        draw(&mut screen, &replay(&steps, &[]), Vec::new());
+        for element in screen.elements() {
+            assert_plain(&element.label);
+        }
     }
 }
 
@@ -312,14 +251,10 @@ fn no_message_contains_technical_details() {
                 continue;
             }
             let value = line.split_once(" = ").map_or(line, |(_, value)| value);
-            let words = value
+            let mut words = value
                 .split_whitespace()
                 .filter(|word| !word.starts_with('$'));
-            assert_eq!(
-                technical_detail(&Vec::from_iter(words).join(" ")),
-                None,
-                "{line}"
-            );
+            assert_eq!(technical_detail(&words.join(" ")), None, "{line}");
         }
     }
 }

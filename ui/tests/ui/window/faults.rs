@@ -27,7 +27,7 @@ impl TestWindow {
                 None
             };
             match (step.split_at(1), key) {
-                (("+", text), _) => self.assert_shows(&[text]),
+                (("+", text), _) => self.assert_shows(text),
                 (("-", text), _) => {
                     assert!(
                         !self.visible_text().contains(text),
@@ -36,20 +36,28 @@ impl TestWindow {
                     )
                 }
                 (("@", _), _) => _ = self.set(|lane| lane.change(step)),
-                (("{", item), _) => _ = self.scan_item(item.trim_end_matches('}')),
-                (("[", label), _) => _ = self.touch(label.trim_end_matches(']')),
-                (_, Some(key)) => _ = self.press(key),
-                _ => _ = self.type_text(step),
+                (("{", item), _) => {
+                    let code = support::barcode(item.trim_end_matches('}'));
+                    self.play(&format!("{code}, Enter"));
+                }
+                (("[", label), _) => self.touch(label.trim_end_matches(']')),
+                (_, Some(key)) => {
+                    self.screen.key_press(key);
+                    self.screen.run();
+                }
+                _ => {
+                    for c in step.chars() {
+                        self.screen.event(Event::Text(c.to_string()));
+                    }
+                    self.screen.run();
+                }
             }
         }
     }
 
     fn dispatch(&mut self, message: Message) {
         let context = self.screen.ctx.clone();
-        self.screen
-            .state_mut()
-            .checkout
-            .handle_message(&context, message);
+        self.screen.state_mut().handle_message(&context, message);
         self.screen.run();
     }
 }
@@ -97,7 +105,7 @@ plays! {
 
 #[test]
 fn a_store_without_employees_starts_setup() {
-    let mut window = TestWindow::new(SCREENS[0], Language::English, "@nobody");
+    let mut window = TestWindow::scene("@nobody");
     window.dispatch(Message::Lane(api::Update::FirstRun(
         api::FirstRun::NoEmployees,
     )));
@@ -108,8 +116,7 @@ fn a_store_without_employees_starts_setup() {
 
 #[test]
 fn approvals_and_head_office_lag_do_not_shift_the_layout() {
-    let mut window = TestWindow::signed_in();
-    window.play("{10001}, [1 2 3]");
+    let mut window = TestWindow::after("{10001}, [1 2 3]");
     let before = button_bounds(&window);
     window.play("2.00, F6, Enter, [Keep selling], +Approve");
     assert!(before.is_subset(&button_bounds(&window)));
@@ -122,8 +129,7 @@ fn approvals_and_head_office_lag_do_not_shift_the_layout() {
 
 #[test]
 fn an_open_exception_is_indicated_without_shifting_the_layout() {
-    let mut window = TestWindow::signed_in();
-    window.play("-Manager review needed");
+    let mut window = TestWindow::after("-Manager review needed");
     let before = button_bounds(&window);
     window.set(|state| state.exceptions = 1);
     assert!(before.is_subset(&button_bounds(&window)));
@@ -138,11 +144,9 @@ fn an_open_exception_is_indicated_without_shifting_the_layout() {
 
 #[test]
 fn input_and_notices_are_visible_on_the_change_screen() {
-    let mut window = TestWindow::signed_in();
-    window.play("{10001}, 50.00, F12, +Change due, -No approvals");
+    let mut window = TestWindow::after("{10001}, 50.00, F12, +Change due, -No approvals");
     window.dispatch(Message::Do(Action::Approvals));
-    window.play("+No approvals, +Change due");
-    window.play("37*, +37*, +Change due");
+    window.play("+No approvals, +Change due, 37*, +37*, +Change due");
 }
 
 #[test]
@@ -154,8 +158,7 @@ fn closing_requires_confirmation() {
 
 #[test]
 fn a_promotion_on_many_lines_is_shown_once() {
-    let mut window = TestWindow::signed_in();
-    window.play("4225, Enter, 4053, Enter, 4430, Enter");
+    let window = TestWindow::after("4225, Enter, 4053, Enter, 4430, Enter");
     assert_eq!(window.visible_text().matches("Fruit Friday").count(), 1);
 }
 
@@ -164,8 +167,7 @@ fn a_promotion_on_many_lines_is_shown_once() {
 fn a_calibrated_screen_has_correct_physical_sizes() {
     let screen = vec2(1920.0, 1080.0);
     let mm_per_pixel = 345.0 / 1920.0;
-    let mut window = TestWindow::signed_in();
-    window.play(&format!(
+    let window = TestWindow::after(&format!(
         "F9, [Display settings], [Calibrate screen], {}[+], [+], [+], [+], [Confirm]",
         "[+ +], ".repeat(12)
     ));
@@ -217,21 +219,14 @@ fn the_fonts_cover_every_text() {
         .map(|language| TEXTS.fluent_source(language))
         .concat()
         + items;
-    let letters: BTreeSet<char> = texts
-        .chars()
-        .filter(|letter| !letter.is_whitespace())
-        .collect();
     let font = theme::text(theme::FONT_SIZE_NAME);
-    let missing: String = letters
-        .into_iter()
-        .filter(|letter| {
-            !window
-                .screen
-                .ctx
-                .fonts_mut(|fonts| fonts.has_glyph(&font, *letter))
-        })
-        .collect();
-    assert_eq!(missing, "");
+    let context = &window.screen.ctx;
+    for letter in BTreeSet::from_iter(texts.chars()) {
+        assert!(
+            letter.is_whitespace() || context.fonts_mut(|fonts| fonts.has_glyph(&font, letter)),
+            "{letter}"
+        );
+    }
 }
 
 #[test]
@@ -257,8 +252,7 @@ fn the_status_bar_says_what_to_do() {
 
 #[test]
 fn a_new_line_and_the_total_appear_in_the_same_frame() {
-    let mut window = TestWindow::signed_in();
-    window.play(&("{10001}, {10002}, ".repeat(6) + "4225"));
+    let mut window = TestWindow::after(&("{10001}, {10002}, ".repeat(6) + "4225"));
     window.screen.key_down(egui::Key::Enter);
     window.screen.step();
     window.play("+13 items");
@@ -269,8 +263,7 @@ fn a_new_line_and_the_total_appear_in_the_same_frame() {
 
 #[test]
 fn a_screen_reader_hears_the_total_and_refusals() {
-    let mut window = TestWindow::signed_in();
-    window.play("{10001}, 77000071, Enter");
+    let window = TestWindow::after("{10001}, 77000071, Enter");
     for (live, expected) in [(Live::Polite, "$2.85"), (Live::Assertive, "77000071")] {
         let mut nodes = window
             .screen
@@ -291,5 +284,5 @@ fn the_title_follows_the_store_name() {
     let mut view = window.model().view.clone().unwrap();
     std::sync::Arc::make_mut(&mut view).store_name = "Quayside".to_owned();
     window.dispatch(Message::Lane(api::Update::View(view)));
-    assert!(window.screen.state().checkout.title().ends_with("Quayside"));
+    assert!(window.screen.state().title().ends_with("Quayside"));
 }

@@ -2,16 +2,15 @@
 //! The checks read the shapes that egui
 //! paints, so they apply to every screen, however it draws its text.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Language;
 use egui::epaint::ClippedShape;
-use egui::{Context, Pos2, RawInput, Rect, Shape, Vec2, vec2};
+use egui::{Pos2, Rect, Shape, Vec2, vec2};
 use ui::checkout::Checkout;
 use ui::fit::zoom_for_size;
+use ui::headless::HeadlessScreen;
 use ui::state::{Appearance, TextScale};
-use ui::theme;
 
 use crate::scenes::{SIZES, all_scenes, open_scene};
 
@@ -28,38 +27,36 @@ struct TextRow {
     is_clipped: bool,
 }
 
-/// A context, and the place of the keypad's middle key for each screen width.
-struct Layouter(Context, RefCell<BTreeMap<u32, Rect>>);
+/// A screen, and the place of the keypad's middle key for each screen width.
+struct Layouter(HeadlessScreen, BTreeMap<u32, Rect>);
 
 impl Layouter {
     fn new() -> Layouter {
-        let context = Context::default();
-        theme::install(&context);
+        let mut screen = HeadlessScreen::open();
+        screen.input.max_texture_side = Some(8192);
+        screen.context.disable_accesskit();
         // Rasterizing glyphs takes most of the time, so do it once for each glyph.
-        context.global_style_mut(|style| style.visuals.text_options.subpixel_binning = false);
-        Layouter(context, RefCell::default())
+        screen
+            .context
+            .global_style_mut(|style| style.visuals.text_options.subpixel_binning = false);
+        Layouter(screen, BTreeMap::new())
     }
 
-    /// Lays out a frame for a screen of `pixels`, and returns the visible rows of text and the screen.
-    fn rows(&self, checkout: &mut Checkout, pixels: Vec2) -> (Vec<TextRow>, Rect) {
-        let size = pixels / zoom_for_size(pixels, checkout.model().appearance);
-        let screen = Rect::from_min_size(Pos2::ZERO, size);
-        let input = RawInput {
-            screen_rect: Some(screen),
-            max_texture_side: Some(8192),
-            ..RawInput::default()
-        };
-        let mut output = self.0.run_ui(input, |ui| checkout.show(ui));
-        output.textures_delta.clear();
+    /// Lays out a frame for a screen of `pixels`, and returns the visible rows of text.
+    fn rows(&mut self, checkout: &mut Checkout, pixels: Vec2) -> Vec<TextRow> {
+        self.0.size = pixels / zoom_for_size(pixels, checkout.model().appearance);
+        self.0.draw(Vec::new(), |ui| checkout.show(ui));
+
         let mut rows = Vec::new();
-        for shape in &output.shapes {
+        for shape in &self.0.last_frame.shapes {
             collect_rows(shape, &mut rows);
         }
-        (rows, screen)
+        rows
     }
 
-    fn problems(&self, checkout: &mut Checkout, pixels: Vec2) -> Vec<String> {
-        let (rows, screen) = self.rows(checkout, pixels);
+    fn problems(&mut self, checkout: &mut Checkout, pixels: Vec2) -> Vec<String> {
+        let rows = self.rows(checkout, pixels);
+        let screen = Rect::from_min_size(Pos2::ZERO, self.0.size);
         let truncated = checkout.truncated_texts().iter();
         let mut problems: Vec<String> =
             truncated.map(|text| format!("truncated: {text}")).collect();
@@ -71,8 +68,7 @@ impl Layouter {
                 problems.push(format!("too small: {}", row.text));
             }
             if row.text == "5" && row.font_size >= KEYPAD_FONT_SIZE {
-                let mut keypads = self.1.borrow_mut();
-                let first = keypads.entry(pixels.x as u32).or_insert(row.rect);
+                let first = self.1.entry(pixels.x as u32).or_insert(row.rect);
                 if !first.contains(row.rect.center()) {
                     problems.push("the keypad has moved".to_owned());
                 }
@@ -117,7 +113,7 @@ fn collect_rows(clipped: &ClippedShape, rows: &mut Vec<TextRow>) {
     }
 }
 
-fn scene_problems(layouter: &Layouter, language: Language) -> Vec<String> {
+fn scene_problems(layouter: &mut Layouter, language: Language) -> Vec<String> {
     let open = |(name, steps): (_, String)| (name, open_scene(0, language, &steps).into_window());
     let mut scenes = Vec::from_iter(all_scenes().into_iter().map(open));
     let mut problems = BTreeSet::new();
@@ -140,16 +136,16 @@ fn scene_problems(layouter: &Layouter, language: Language) -> Vec<String> {
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn every_scene_fits_every_size_in_every_language() {
-    let layouter = Layouter::new();
+    let mut layouter = Layouter::new();
     let problems = Language::ALL
-        .map(|language| scene_problems(&layouter, language))
+        .map(|language| scene_problems(&mut layouter, language))
         .concat();
     assert!(problems.is_empty(), "{}", problems.join("\n"));
 }
 
 #[test]
 fn larger_text_is_larger_on_the_smallest_screen() {
-    let layouter = Layouter::new();
+    let mut layouter = Layouter::new();
     let pixels = vec2(1024.0, 600.0);
     for steps in ["", "<F1>"] {
         let mut checkout = open_scene(0, Language::English, steps).into_window();
@@ -159,7 +155,7 @@ fn larger_text_is_larger_on_the_smallest_screen() {
                 ..Appearance::default()
             };
             checkout.set_appearance(appearance);
-            let (rows, _) = layouter.rows(&mut checkout, pixels);
+            let rows = layouter.rows(&mut checkout, pixels);
             let mean = rows.iter().map(|row| row.font_size).sum::<f32>() / rows.len() as f32;
             mean * zoom_for_size(pixels, appearance)
         });
@@ -172,7 +168,7 @@ fn larger_text_is_larger_on_the_smallest_screen() {
 
 #[test]
 fn a_long_message_keeps_its_advice_and_leaves_the_input_line_alone() {
-    let layouter = Layouter::new();
+    let mut layouter = Layouter::new();
     for repeats in [1, 3, 5, 12] {
         let mut checkout = open_scene(0, Language::German, "");
         checkout.set(|state| {
@@ -189,7 +185,7 @@ fn a_long_message_keeps_its_advice_and_leaves_the_input_line_alone() {
         let mut checkout = checkout.after("!Reprice").into_window();
         let pixels = vec2(1024.0, 600.0);
         assert_eq!(layouter.problems(&mut checkout, pixels), [""; 0]);
-        let (rows, _) = layouter.rows(&mut checkout, pixels);
+        let rows = layouter.rows(&mut checkout, pixels);
         for end in ["Bonnummer.", checkout.model().localize("prompt-code")] {
             assert!(
                 rows.iter().any(|row| row.text.ends_with(end)),

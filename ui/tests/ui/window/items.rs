@@ -24,10 +24,7 @@ plays! {
 #[test]
 fn touching_the_input_line_opens_the_search() {
     let mut window = small_window();
-    window
-        .screen
-        .get_by_role(egui::accesskit::Role::TextInput)
-        .click();
+    window.screen.get_by_role(Role::TextInput).click();
     window.screen.run();
     assert!(window.model().is_searching_items());
 }

@@ -12,9 +12,7 @@ fn text_height(window: &TestWindow, text: &str) -> f32 {
 
 #[test]
 fn only_cash_to_hand_over_is_huge() {
-    let mut window = TestWindow::signed_in();
-
-    window.play("{10001}, 10.00, F12, +Change due, -No change");
+    let mut window = TestWindow::after("{10001}, 10.00, F12, +Change due, -No change");
     assert!(text_height(&window, "$7.15") > 150.0);
     for payment in ["[Exact cash]", "F11, @approved"] {
         window.play(&format!(
@@ -53,8 +51,7 @@ plays! {
 
 #[test]
 fn every_refused_scan_can_be_seen() {
-    let mut window = TestWindow::signed_in();
-    window.play("{10001}");
+    let mut window = TestWindow::after("{10001}");
     for digits in 7_700_001..=7_700_006 {
         let code = digits * 10 + u64::from(catalog::Gtin::check_digit(digits));
         window.play(&format!("{code}, Enter"));
@@ -65,8 +62,7 @@ fn every_refused_scan_can_be_seen() {
 #[test]
 fn a_tender_that_waits_for_the_store_shows_progress() {
     for payment in ["5.00, F12", "F11"] {
-        let mut window = TestWindow::signed_in();
-        window.play(&format!("{{10001}}, @hold, {payment}"));
+        let mut window = TestWindow::after(&format!("{{10001}}, @hold, {payment}"));
         // Each step advances the window's clock by a quarter of a second.
         window.screen.run_steps(3);
         window.play("+Waiting for confirmation");

@@ -1,7 +1,6 @@
 //! The registers in the status bar, the offer to take over a sale, and the devices of a register.
 
 use api::{PrinterSetup, TerminalSetup};
-use egui::Key;
 use model::CartCommand;
 use ui::receipt_code::{TEXT_BYTES_MAX, receipt_code_text};
 use ui::registers::choose_dots;
@@ -19,17 +18,15 @@ impl TestWindow {
         self.visible_text().contains(OFFER)
     }
 
-    fn takeovers(&self) -> usize {
-        self.lane()
-            .received
-            .iter()
-            .filter(|name| **name == "take-over")
-            .count()
+    fn with_offer() -> TestWindow {
+        let mut window = TestWindow::signed_in();
+        assert!(window.set(FakeLaneState::fail_lane_2).offers_takeover());
+        window
     }
 
     fn with_devices_sheet() -> TestWindow {
-        let mut window = TestWindow::new(SCREENS[0], Language::English, "@manager");
-        window.touch("Registers").touch("Devices");
+        let mut window = TestWindow::scene("@manager");
+        window.play("[Registers], [Devices]");
         window
     }
 }
@@ -37,53 +34,51 @@ impl TestWindow {
 #[test]
 fn an_idle_register_takes_over_with_one_touch_or_one_key() {
     for input in ["[Take over]", "F7"] {
-        let mut window = TestWindow::signed_in();
-        assert!(window.set(FakeLaneState::fail_lane_2).offers_takeover());
+        let mut window = TestWindow::with_offer();
         window.play(&format!("+Lane 2 is down., @hold, {input}"));
-        let state = window.lane();
-        let is_takeover = |command: &Command| {
-            matches!(
-                command,
+        assert!(matches!(
+            window.lane().deferred[..],
+            [(
+                _,
                 Command::Cart(CartCommand::TakeOver {
                     lane: 2,
                     cart: Some(_)
                 })
-            )
-        };
-        assert!(matches!(state.deferred.as_slice(), [(_, command)] if is_takeover(command)));
+            )]
+        ));
     }
 }
 
 #[test]
 fn the_offer_never_interrupts_a_sale_or_takes_a_scan() {
-    let mut window = TestWindow::signed_in();
-    assert!(window.set(FakeLaneState::fail_lane_2).offers_takeover());
-    window.scan_item("10001");
+    let mut window = TestWindow::with_offer();
+    window.play("{10001}");
     window.lane().received.clear();
-    assert!(!window.scan_item("10002").offers_takeover());
+    window.play("{10002}");
+    assert!(!window.offers_takeover());
     assert!(!window.lane().received.contains(&"open-sales"));
     // The offer returns once the sale is paid, and leaves the change in view.
-    assert!(window.type_text("10.00").press(Key::F12).offers_takeover());
-    window.assert_shows(&["Change due"]);
-    assert_eq!(window.takeovers(), 0);
+    window.play("10.00, F12");
+    assert!(window.offers_takeover());
+    window.assert_shows("Change due");
+    assert!(!window.lane().received.contains(&"take-over"));
 }
 
 #[test]
 fn the_offer_ends_when_it_is_dismissed_taken_or_outdated() {
     let endings: [fn(&mut TestWindow); 5] = [
-        |it| _ = it.touch("Not now"),
-        |it| _ = it.press(Key::Escape),
+        |it| it.touch("Not now"),
+        |it| it.play("Escape"),
         |it| it.lane().open_sales.clear(),
         |it| _ = it.set(|state| state.down_lanes.clear()),
         // This register is the one that lost its connection.
         |it| _ = it.set(|state| state.down_lanes = vec![2, 3]),
     ];
     for (index, end) in endings.into_iter().enumerate() {
-        let mut window = TestWindow::signed_in();
-        assert!(window.set(FakeLaneState::fail_lane_2).offers_takeover());
+        let mut window = TestWindow::with_offer();
         end(&mut window);
         assert!(!window.offers_takeover(), "ending {index}");
-        assert_eq!(window.takeovers(), 0);
+        assert!(!window.lane().received.contains(&"take-over"));
     }
 }
 
@@ -94,7 +89,7 @@ fn a_register_that_is_down_has_a_dot_however_many_there_are() {
         state.lane_count = 24;
         state.down_lanes = vec![9, 23];
     });
-    window.assert_shows(&["2 Kassen sind ausgefallen."]);
+    window.assert_shows("2 Kassen sind ausgefallen.");
     assert!(window.truncated_texts().is_empty());
     let (dots, rest) = choose_dots(&window.model().view.as_ref().unwrap().status, 6);
     assert_eq!(
@@ -106,9 +101,7 @@ fn a_register_that_is_down_has_a_dot_however_many_there_are() {
 
 #[test]
 fn a_scan_closes_the_list_of_registers_and_is_sold() {
-    let mut window = TestWindow::signed_in();
-    window.play("[Registers], +This register");
-    window.play("{10001}, +Whole wheat bread");
+    TestWindow::after("[Registers], +This register, {10001}, +Whole wheat bread");
 }
 
 #[test]
@@ -131,21 +124,17 @@ fn a_discovered_printer_is_saved_and_tested_by_touch() {
 #[test]
 fn a_failed_test_says_what_to_do() {
     let mut window = TestWindow::with_devices_sheet();
-    window
-        .touch("Set up printer")
-        .type_text(BROKEN_PRINTER)
-        .touch("Save and test");
-    window.assert_shows(&["The printer cannot be reached: check that it is on and plugged in."]);
+    window.play(&format!(
+        "[Set up printer], {BROKEN_PRINTER}, [Save and test]"
+    ));
+    window.assert_shows("The printer cannot be reached: check that it is on and plugged in.");
 }
 
 #[test]
 fn the_mail_password_is_never_on_screen() {
     let mut window = TestWindow::with_devices_sheet();
     window.play("[Set up email], store@example.com");
-    for text in ["smtp.example.com", "store", "hunter"] {
-        window.press(Key::Tab).type_text(text);
-    }
-    window.play("-hunter");
+    window.play("Tab, smtp.example.com, Tab, store, Tab, hunter, -hunter");
     window.play("[Save and test], +A test message was sent to store@example.com.");
     assert!(window.lane().devices.has_mail_password);
 }
@@ -155,7 +144,7 @@ fn without_a_printer_the_receipt_itself_is_offered_as_a_qr_code() {
     let mut window = TestWindow::signed_in();
     let code = |window: &mut TestWindow, lines: usize| {
         let context = window.screen.ctx.clone();
-        let checkout = &mut window.screen.state_mut().checkout;
+        let checkout = window.screen.state_mut();
         // Weighed items never share a row.
         let bananas = std::iter::repeat_n("0.5*4011".to_owned(), lines - 1);
         for item in [support::barcode("10002")].into_iter().chain(bananas) {
@@ -163,8 +152,7 @@ fn without_a_printer_the_receipt_itself_is_offered_as_a_qr_code() {
             checkout.handle_message(&context, Message::Do(Action::Submit));
             checkout.poll(&context);
         }
-        window.press(Key::F12).press(Key::F12);
-        window.assert_shows(&["Scan for your receipt"]);
+        window.play("F12, F12, +Scan for your receipt");
         let model = window.model();
         let receipt = model.receipt.as_ref().unwrap();
         let text = receipt_code_text(model, receipt);
@@ -206,7 +194,7 @@ fn the_start_of_day_confirms_what_stayed_and_never_takes_a_scan() {
                 at,
             }));
         });
-        window.assert_shows(&["$109.23 stayed in the drawer."]);
+        window.assert_shows("$109.23 stayed in the drawer.");
         window
     };
 
@@ -215,7 +203,7 @@ fn the_start_of_day_confirms_what_stayed_and_never_takes_a_scan() {
     assert_eq!(window.lane().register.float_minor, 10_923);
 
     let mut window = morning();
-    window.scan("10001");
+    window.play("10001, Enter");
     let register = &window.lane().register;
     assert!(register.cart.is_some() && register.drawer.is_none());
 }

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, bail, ensure};
 use catalog::Settings;
 use hq::StoreLiabilities;
 use ledger::{StoreBooks, StoreId, StoreView};
-use model::{BookSettings, BusinessDay};
+use model::BusinessDay;
 use reports::accounting::{AccountingFormat, entries, write_entries, write_liabilities};
 use serde_json::{Value, json};
 use storage::OfflineState;
@@ -41,7 +41,7 @@ impl Source {
                 let books = StoreView::new(state.tables()).books(from, to)?;
                 Ok(vec![books.context("this lane has not joined a store yet")?])
             }
-            Source::HeadOffice(hq) => (select_stores(hq, store)?.into_iter())
+            Source::HeadOffice(hq) => select_stores(hq, store)?
                 .map(|store| hq.read_books(store, from, to))
                 .collect(),
         }
@@ -52,20 +52,20 @@ impl Source {
         store: Option<&str>,
         to: Option<BusinessDay>,
     ) -> Result<Vec<StoreLiabilities>> {
-        let state = match self {
-            Source::Lane(state) => state,
-            Source::HeadOffice(hq) => {
-                let stores = select_stores(hq, store)?.into_iter();
-                return stores.map(|store| hq.read_liabilities(store, to)).collect();
+        match self {
+            Source::Lane(state) => {
+                let owed = StoreView::new(state.tables()).store_liabilities(to)?;
+                Ok(vec![owed.context("this lane has not joined a store yet")?])
             }
-        };
-        let owed = StoreView::new(state.tables()).store_liabilities(to)?;
-        Ok(vec![owed.context("this lane has not joined a store yet")?])
+            Source::HeadOffice(hq) => select_stores(hq, store)?
+                .map(|store| hq.read_liabilities(store, to))
+                .collect(),
+        }
     }
 }
 
 /// Returns the store with this id, mark or name, or else all stores, in order of name.
-fn select_stores(hq: &HqReader, wanted: Option<&str>) -> Result<Vec<StoreId>> {
+fn select_stores(hq: &HqReader, wanted: Option<&str>) -> Result<impl Iterator<Item = StoreId>> {
     let mut stores = hq.read_stores()?;
     stores.sort_by(|one, other| one.name.cmp(&other.name));
     if let Some(wanted) = wanted {
@@ -79,15 +79,7 @@ fn select_stores(hq: &HqReader, wanted: Option<&str>) -> Result<Vec<StoreId>> {
             "{count} stores match '{wanted}': run `lanemesh hq status` to list their ids"
         );
     }
-    Ok(stores.into_iter().map(|one| one.store).collect())
-}
-
-/// Replaces a store's mapping of accounts with the one in a settings file.
-fn apply_settings(file: Option<&Settings>, own: &mut BookSettings) {
-    if let Some(file) = file {
-        own.accounting = (*file.accounting).clone();
-        own.is_day_first = own.accounting.day_first.unwrap_or(own.is_day_first);
-    }
+    Ok(stores.into_iter().map(|one| one.store))
 }
 
 fn read_settings(file: &Path) -> Result<Settings> {
@@ -99,7 +91,9 @@ fn read_settings(file: &Path) -> Result<Settings> {
 pub fn export_books(args: &ExportArgs) -> Result<Value> {
     let from = args.day.or(args.from);
     let to = args.day.or(args.to);
-    if let Some((from, to)) = from.zip(to).filter(|(from, to)| from > to) {
+    if let Some((from, to)) = from.zip(to)
+        && from > to
+    {
         bail!("the date range ends on {to}, before it starts on {from}: swap the dates");
     }
     ensure!(
@@ -126,9 +120,14 @@ pub fn export_books(args: &ExportArgs) -> Result<Value> {
         })?
     } else {
         let mut stores = source.books(store, from, to)?;
-        for books in &mut stores {
-            apply_settings(settings.as_ref(), &mut books.settings);
+        // A settings file replaces each store's mapping of accounts.
+        if let Some(file) = &settings {
+            for StoreBooks { settings: own, .. } in &mut stores {
+                own.accounting = (*file.accounting).clone();
+                own.is_day_first = own.accounting.day_first.unwrap_or(own.is_day_first);
+            }
         }
+
         let include_open = args.include_open || args.day.is_some();
         let all = Vec::from_iter(
             stores

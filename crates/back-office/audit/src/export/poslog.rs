@@ -15,42 +15,37 @@ use model::{
     CashMovement, DrawerEvent, Event, Line, LineTotal, LocalTime, Receipt, SaleEvent, SessionEvent,
     TaxTotal, Tender, TenderKind, TenderProperties, Totals,
 };
-use money::{Currency, Money, Unit};
+use money::{Money, Unit};
 use quick_xml::Writer;
 use quick_xml::events::{BytesDecl, BytesEnd, BytesStart, BytesText, Event as Xml};
 
-use super::{RegisterEvent, TenderCount, UnpaidSale, quantity_without_unit};
+use super::{RegisterEvent, Store, TenderCount, UnpaidSale, quantity_without_unit};
 
 const NAMESPACE: &str = "http://www.nrf-arts.org/IXRetail/namespace/";
 
 type Attributes<'a> = &'a [(&'a str, &'a str)];
 
-/// The store, lane and journal position of an event.
-pub struct Workstation<'a> {
-    /// The store number assigned by head office, or else the store id.
-    pub store: &'a str,
-    pub store_name: &'a str,
-    pub lane: u32,
-    pub seq: Seq,
-}
-
-/// Where, when and by whom a non-sale transaction was performed.
+/// Where, when and by whom a transaction was performed.
 #[derive(Clone, Copy)]
-struct ControlHeader<'a> {
-    place: &'a Workstation<'a>,
+struct Header<'a> {
+    store: &'a Store,
+    lane: u32,
+    seq: Seq,
     at: LocalTime,
     by: Option<&'a EmployeeId>,
 }
 
 /// A streaming POSLog writer.
-pub struct PosLog<W: Write> {
-    out: W,
-    document: Document,
+pub struct PosLog {
+    /// The XML that has not been written to the output yet.
+    xml: Writer<Vec<u8>>,
+    /// The names of the open elements.
+    ancestors: Vec<String>,
 }
 
-impl<W: Write> PosLog<W> {
-    pub fn begin(out: W) -> PosLog<W> {
-        let mut document = Document {
+impl PosLog {
+    pub fn begin() -> PosLog {
+        let mut document = PosLog {
             xml: Writer::new_with_indent(Vec::new(), b' ', 1),
             ancestors: Vec::new(),
         };
@@ -63,58 +58,52 @@ impl<W: Write> PosLog<W> {
             ("FixVersion", "0"),
         ];
         document.open_with("POSLog", &version);
-        PosLog { out, document }
+        document
+    }
+
+    /// Moves the pending XML to the output.
+    pub fn drain(&mut self, out: &mut dyn Write) -> io::Result<()> {
+        out.write_all(&std::mem::take(self.xml.get_mut()))
+    }
+
+    pub fn finish(mut self, out: &mut dyn Write) -> io::Result<()> {
+        self.close();
+        self.drain(out)?;
+        writeln!(out)?;
+        out.flush()
     }
 
     /// Writes a register event if the standard can represent it, and returns whether it was written.
-    pub fn write_event(
-        &mut self,
-        place: &Workstation<'_>,
-        event: &RegisterEvent<'_>,
-    ) -> io::Result<bool> {
-        let is_written = self.document.write_event(place, event);
-        self.out
-            .write_all(&std::mem::take(self.document.xml.get_mut()))?;
-        Ok(is_written)
-    }
-
-    pub fn finish(mut self) -> io::Result<W> {
-        self.document.close();
-        self.out.write_all(self.document.xml.get_ref())?;
-        self.out.write_all(b"\n")?;
-        Ok(self.out)
-    }
-}
-
-/// The XML that has not been written to the output yet.
-struct Document {
-    xml: Writer<Vec<u8>>,
-    /// The names of the open elements.
-    ancestors: Vec<String>,
-}
-
-impl Document {
-    fn write_event(&mut self, place: &Workstation<'_>, register_event: &RegisterEvent<'_>) -> bool {
+    pub fn write_event(&mut self, store: &Store, register_event: &RegisterEvent<'_>) -> bool {
         let Some((at, by)) = register_event.time_and_employee() else {
             return false;
         };
-        let head = ControlHeader { place, at, by };
+        let head = Header {
+            store,
+            lane: register_event.lane,
+            seq: register_event.seq,
+            at,
+            by,
+        };
+
         match register_event.event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => self.write_receipt(place, receipt),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => self.write_receipt(head, receipt),
             Event::Sale(SaleEvent::Suspended { .. } | SaleEvent::CartVoided { .. }) => {
                 let Some(unpaid) = register_event.unpaid_sale() else {
                     return false;
                 };
-                self.write_unpaid(place, &unpaid, at, by);
+                self.write_unpaid(head, &unpaid);
             }
             Event::Session(SessionEvent::SignedIn { .. }) => {
-                self.write_control(head, None, |log| log.session("OperatorSignOn", at));
+                self.session(head, "OperatorSignOn", "StartDateTimestamp");
             }
             Event::Session(SessionEvent::SignedOut { .. }) => {
-                self.write_control(head, None, |log| log.session("OperatorSignOff", at));
+                self.session(head, "OperatorSignOff", "EndDateTimestamp");
             }
             Event::Drawer(DrawerEvent::NoSale { reason, .. }) => {
-                self.write_control(head, None, |log| log.no_sale(reason, at));
+                self.open_control(head, None);
+                self.text("ReasonCode", reason);
+                self.text("NoSale", at.to_iso_string());
             }
             Event::Drawer(DrawerEvent::CashMoved {
                 movement,
@@ -122,93 +111,56 @@ impl Document {
                 reason,
                 ..
             }) => {
-                self.tender_control(head, *amount, |log| log.cash(*movement, *amount, reason));
+                self.open_control(head, Some(amount));
+                self.cash(*movement, *amount, reason);
             }
             Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
-                self.tender_control(head, *float, |log| log.loan(*float));
+                self.open_control(head, Some(float));
+                self.open_as("TenderLoan", "TenderType", "Cash");
+                self.open("Totals");
+                self.amount("Amount", *float);
             }
             Event::Drawer(DrawerEvent::TenderDropped { kind, amount, .. }) => {
                 let kind = TenderKind::of_drawer_key(kind).0.properties().poslog_type;
-                self.tender_control(head, *amount, |log| log.pickup(kind, *amount));
+                self.open_control(head, Some(amount));
+                self.open_as("TenderPickup", "TenderType", kind);
+                self.tender_amount("Totals", kind, *amount);
             }
             Event::Drawer(DrawerEvent::DrawerCounted { counted, .. }) => {
-                self.tender_control(head, *counted, |log| {
-                    log.open("TillSettle");
-                    for count in register_event.tender_counts() {
-                        log.write_count(&count);
-                    }
-                    log.close()
-                });
+                self.open_control(head, Some(counted));
+                self.open("TillSettle");
+                for count in register_event.tender_counts() {
+                    self.write_count(&count);
+                }
             }
             // The standard has no element for other events.
             _ => return false,
         }
+
+        // Close the transaction and everything in it. Only the root stays open.
+        while self.ancestors.len() > 1 {
+            self.close();
+        }
         true
     }
 
-    /// Writes a transaction that is not a sale.
-    fn write_control(
-        &mut self,
-        head: ControlHeader<'_>,
-        currency: Option<Currency>,
-        body: impl FnOnce(&mut Self),
-    ) {
+    /// Opens a transaction that is not a sale. With an `amount`, it is a drawer operation in that currency.
+    fn open_control(&mut self, head: Header<'_>, amount: Option<&Money>) {
         self.open("Transaction");
-        self.write_header(head.place, None);
+        self.write_header(head, None);
         self.optional_text("OperatorID", head.by);
-        if let Some(currency) = currency {
-            self.text("CurrencyCode", currency.code());
-        }
+        self.optional_text("CurrencyCode", amount.map(|amount| amount.currency()));
         self.text("BeginDateTime", head.at.to_iso_string());
-        body(self);
-        self.close()
+        self.open(match amount {
+            Some(_) => "TenderControlTransaction",
+            None => "ControlTransaction",
+        });
     }
 
-    /// Writes a drawer operation in the currency of `amount`.
-    fn tender_control(
-        &mut self,
-        head: ControlHeader<'_>,
-        amount: Money,
-        body: impl FnOnce(&mut Self),
-    ) {
-        self.write_control(head, Some(amount.currency()), |log| {
-            log.open("TenderControlTransaction");
-            body(log);
-            log.close()
-        })
-    }
-
-    fn no_sale(&mut self, reason: &str, at: LocalTime) {
-        self.open("ControlTransaction");
-        self.text("ReasonCode", reason);
-        self.text("NoSale", at.to_iso_string());
-        self.close()
-    }
-
-    fn loan(&mut self, float: Money) {
-        self.open_as("TenderLoan", "TenderType", "Cash");
-        self.open("Totals");
-        self.amount("Amount", float);
-        self.close();
-        self.close()
-    }
-
-    fn pickup(&mut self, kind: &str, amount: Money) {
-        self.open_as("TenderPickup", "TenderType", kind);
-        self.tender_amount("Totals", kind, amount);
-        self.close()
-    }
-
-    fn session(&mut self, name: &str, at: LocalTime) {
-        self.open("ControlTransaction");
+    fn session(&mut self, head: Header<'_>, name: &str, time_name: &str) {
+        self.open_control(head, None);
         self.open(name);
-        let word = match name {
-            "OperatorSignOn" => "StartDateTimestamp",
-            _ => "EndDateTimestamp",
-        };
-        self.text(word, at.to_iso_string());
-        self.close();
-        self.close()
+        self.text(time_name, head.at.to_iso_string());
     }
 
     fn cash(&mut self, movement: CashMovement, amount: Money, reason: &str) {
@@ -225,10 +177,6 @@ impl Document {
         if !reason.is_empty() {
             self.text("Reason", reason);
         }
-        if movement == CashMovement::Drop {
-            self.close();
-        }
-        self.close()
     }
 
     /// Writes the drawer count for one tender, either by denomination or as a total.
@@ -270,20 +218,13 @@ impl Document {
     }
 
     /// Writes a suspended or voided sale.
-    fn write_unpaid(
-        &mut self,
-        place: &Workstation<'_>,
-        unpaid: &UnpaidSale<'_>,
-        at: LocalTime,
-        by: Option<&EmployeeId>,
-    ) {
+    fn write_unpaid(&mut self, head: Header<'_>, unpaid: &UnpaidSale<'_>) {
         let cart = unpaid.cart;
         self.open_as("Transaction", "TypeCode", "SaleTransaction");
-        self.write_header(place, unpaid.ticket);
-        self.optional_text("OperatorID", by);
+        self.write_header(head, unpaid.ticket);
+        self.optional_text("OperatorID", head.by);
         if let Some(line) = cart.lines.first() {
-            let currency = line.unit_price.currency();
-            self.text("CurrencyCode", currency.code());
+            self.text("CurrencyCode", line.unit_price.currency());
         }
         // In POSLog, a sale abandoned before payment is "canceled". Only a paid sale is "voided".
         let status = match unpaid.ticket {
@@ -295,9 +236,7 @@ impl Document {
         for line in cart.live_lines() {
             lines.item_line(line, unpaid.line_total(line.number));
         }
-        for tender in &cart.tenders {
-            lines.line_item(None, |log| log.tender(tender));
-        }
+        lines.tenders(&cart.tenders);
         if let Some(kept) = &cart.document {
             self.totals(&kept.totals);
         }
@@ -308,8 +247,7 @@ impl Document {
         self.close();
         self.text("BusinessDayDate", cart.day);
         self.text("BeginDateTime", cart.opened_at.to_iso_string());
-        self.text("EndDateTime", at.to_iso_string());
-        self.close()
+        self.text("EndDateTime", head.at.to_iso_string());
     }
 
     fn customer(&mut self, customer: &CustomerId) {
@@ -319,27 +257,28 @@ impl Document {
     }
 
     /// Writes the store, lane and sequence number that start every transaction.
-    fn write_header(&mut self, place: &Workstation<'_>, id: Option<&str>) {
+    fn write_header(&mut self, head: Header<'_>, id: Option<&str>) {
         self.open("BusinessUnit");
-        let unit = [("Name", place.store_name), ("TypeCode", "RetailStore")];
-        self.text_with("UnitID", &unit, place.store);
+        let unit = [
+            ("Name", head.store.name.as_str()),
+            ("TypeCode", "RetailStore"),
+        ];
+        self.text_with("UnitID", &unit, &head.store.number);
         self.close();
-        self.text_with("WorkstationID", &[("TypeCode", "POS")], place.lane);
-        self.text("SequenceNumber", place.seq);
+        self.text_with("WorkstationID", &[("TypeCode", "POS")], head.lane);
+        self.text("SequenceNumber", head.seq);
         self.optional_text("TransactionID", id);
     }
 
-    fn write_receipt(&mut self, place: &Workstation<'_>, receipt: &Receipt) {
-        let kind = kind(receipt);
-        self.open_as("Transaction", "TypeCode", kind);
-        self.write_header(place, Some(&receipt.id));
+    fn write_receipt(&mut self, head: Header<'_>, receipt: &Receipt) {
+        self.open_as("Transaction", "TypeCode", kind(receipt));
+        self.write_header(head, Some(&receipt.id));
         let operator = [
             ("OperatorName", receipt.cashier_name.as_str()),
             ("OperatorType", "Cashier"),
         ];
         self.text_with("OperatorID", &operator, &receipt.cashier);
-        let currency = receipt.totals.total.currency();
-        self.text("CurrencyCode", currency.code());
+        self.text("CurrencyCode", receipt.totals.total.currency());
         self.text("ReceiptDateTime", receipt.priced_at.to_iso_string());
         self.text("ReceiptNumber", &receipt.id);
         let voids = receipt.detail.voids.as_deref();
@@ -349,8 +288,18 @@ impl Document {
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
             lines.item_line(line, Some(total));
         }
-        lines.taxes(&receipt.totals.taxes);
-        lines.tenders(receipt);
+        for tax in &receipt.totals.taxes {
+            if !tax.amount.is_zero() {
+                lines.line_item(None, |log| log.tax_group(tax));
+            }
+        }
+        lines.tenders(&receipt.tenders);
+        if !receipt.change.is_zero() {
+            lines.line_item(None, |log| {
+                log.tender_amount("TenderChange", "Cash", receipt.change)
+            });
+        }
+
         self.totals(&receipt.totals);
         if let Some(customer) = &receipt.customer {
             self.customer(customer);
@@ -365,7 +314,6 @@ impl Document {
         self.text("BusinessDayDate", receipt.day);
         self.text("BeginDateTime", receipt.opened_at.to_iso_string());
         self.text("EndDateTime", receipt.priced_at.to_iso_string());
-        self.close()
     }
 
     fn totals(&mut self, totals: &Totals) {
@@ -439,19 +387,19 @@ impl Document {
     fn amount_with(&mut self, name: &str, amount: Money, more: Attributes<'_>) {
         let currency = amount.currency();
         let attributes = [&[("Currency", currency.code())], more].concat();
-        self.text_with(name, &attributes, absolute(amount))
+        self.text_with(name, &attributes, amount.abs())
     }
 }
 
 /// Writes the line items of a receipt. Items keep their line numbers. Deposits, taxes and tenders are
 /// numbered after them.
 struct LineItemWriter<'l> {
-    log: &'l mut Document,
+    log: &'l mut PosLog,
     number: u32,
 }
 
 impl<'l> LineItemWriter<'l> {
-    fn new(log: &'l mut Document, lines: &[Line]) -> LineItemWriter<'l> {
+    fn new(log: &'l mut PosLog, lines: &[Line]) -> LineItemWriter<'l> {
         let last = lines.iter().map(|line| line.number).max();
         LineItemWriter {
             log,
@@ -459,7 +407,7 @@ impl<'l> LineItemWriter<'l> {
         }
     }
 
-    fn line_item(&mut self, number: Option<u32>, write: impl FnOnce(&mut Document)) {
+    fn line_item(&mut self, number: Option<u32>, write: impl FnOnce(&mut PosLog)) {
         let number = number.unwrap_or_else(|| {
             self.number += 1;
             self.number
@@ -480,26 +428,14 @@ impl<'l> LineItemWriter<'l> {
         }
     }
 
-    fn taxes(&mut self, taxes: &[TaxTotal]) {
-        for tax in taxes.iter().filter(|tax| !tax.amount.is_zero()) {
-            self.line_item(None, |log| log.tax_group(tax));
-        }
-    }
-
-    fn tenders(&mut self, receipt: &Receipt) {
-        for tender in &receipt.tenders {
+    fn tenders(&mut self, tenders: &[Tender]) {
+        for tender in tenders {
             self.line_item(None, |log| log.tender(tender));
         }
-        if receipt.change.is_zero() {
-            return;
-        }
-        self.line_item(None, |log| {
-            log.tender_amount("TenderChange", "Cash", receipt.change)
-        })
     }
 }
 
-impl Document {
+impl PosLog {
     fn sale_or_return(&mut self, line: &Line, total: Option<&LineTotal>) {
         let returned = line.detail.returned.as_deref();
         let name = if returned.is_some() { "Return" } else { "Sale" };
@@ -557,14 +493,11 @@ impl Document {
 
     /// Writes a line's price override and promotion discounts.
     fn write_modifiers(&mut self, line: &Line, total: Option<&LineTotal>) {
-        let mut number = 0;
-        let mut next = || {
-            number += 1;
-            number
-        };
+        let mut number = 1;
         if let Some(set) = &line.price_override {
             self.open_as("RetailPriceModifier", "MethodCode", "PriceOverride");
-            self.text("SequenceNumber", next());
+            self.text("SequenceNumber", number);
+            number += 1;
             self.unit_price("NewPrice", line.exact_price(), unit(line));
             self.text("ReasonCode", &set.reason);
             self.close();
@@ -572,7 +505,8 @@ impl Document {
         let promotions = total.iter().flat_map(|total| &total.promotions);
         for part in promotions.filter(|part| !part.amount.is_zero()) {
             self.open_as("RetailPriceModifier", "MethodCode", "Promotion");
-            self.text("SequenceNumber", next());
+            self.text("SequenceNumber", number);
+            number += 1;
             self.amount_with("Amount", part.amount, &[("Action", "Subtract")]);
             self.text("PromotionID", &part.promotion);
             self.text("Description", &part.name);
@@ -666,7 +600,7 @@ impl Document {
         match tender {
             Tender::ForeignCash { given, rate, .. } => {
                 self.open("ForeignCurrency");
-                self.text("CurrencyCode", given.currency().code());
+                self.text("CurrencyCode", given.currency());
                 self.amount("OriginalFaceAmount", *given);
                 self.text("ExchangeRate", rate);
                 self.close();
@@ -748,14 +682,6 @@ fn unit(line: &Line) -> &'static str {
         Unit::Meter => "MTR",
         Unit::Liter => "LTR",
         Unit::Hour => "Hours",
-    }
-}
-
-fn absolute(amount: Money) -> Money {
-    if amount.is_negative() {
-        -amount
-    } else {
-        amount
     }
 }
 

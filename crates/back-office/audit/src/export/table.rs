@@ -7,10 +7,11 @@
 //! - A drawer count has a `count` row for each denomination, or a single `count` row for the total. It also
 //!   has an `over` or `short` row.
 
-use std::io::Write;
+use std::io::{self, Write};
 
 use catalog::CustomerId;
-use model::{DrawerEvent, Event, Line, LineTotal, Receipt, SaleEvent};
+use itertools::{Itertools, chain};
+use model::{DrawerEvent, Event, Line, LineTotal, Receipt};
 use money::{Currency, Money};
 use reports::accounting::escape_formula;
 
@@ -49,81 +50,98 @@ const COLUMNS: [&str; 25] = [
 /// Tells spreadsheets that the file is UTF-8.
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
-pub struct CsvTable<W: Write> {
-    out: csv::Writer<W>,
+pub fn begin<W: Write>(mut out: W) -> io::Result<csv::Writer<W>> {
+    out.write_all(BYTE_ORDER_MARK).map_err(csv::Error::from)?;
+    let mut table = csv::Writer::from_writer(out);
+    table.write_record(COLUMNS)?;
+    Ok(table)
 }
 
-impl<W: Write> CsvTable<W> {
-    pub fn begin(mut out: W) -> csv::Result<CsvTable<W>> {
-        out.write_all(BYTE_ORDER_MARK)?;
-        let mut out = csv::Writer::from_writer(out);
-        out.write_record(COLUMNS)?;
-        Ok(CsvTable { out })
+/// Writes the rows for an event. Returns `false` if the CSV does not include this kind of event.
+pub fn write_event(
+    out: &mut csv::Writer<impl Write>,
+    event: &RegisterEvent<'_>,
+) -> io::Result<bool> {
+    if let Some(receipt) = event.event.receipt() {
+        RowWriter::new(out, event, &receipt.id, receipt.customer.as_ref())
+            .write_receipt(receipt)?;
+    } else if let Some(unpaid) = event.unpaid_sale() {
+        let customer = unpaid.cart.customer.as_ref().map(|(id, _)| id);
+        RowWriter::new(out, event, unpaid.ticket.unwrap_or_default(), customer)
+            .write_unpaid(&unpaid)?;
+    } else if let Event::Drawer(DrawerEvent::DrawerCounted { .. }) = event.event {
+        RowWriter::new(out, event, "", None).write_count(event)?;
+    } else {
+        return Ok(false);
     }
+    Ok(true)
+}
 
-    pub fn finish(mut self) -> std::io::Result<()> {
-        self.out.flush()
-    }
+fn optional_cell(value: Option<impl ToString>) -> String {
+    value.map_or(String::new(), |value| value.to_string())
+}
 
-    /// Writes the rows for an event. Returns `false` if the CSV does not include this kind of event.
-    pub fn write_event(&mut self, register_event: &RegisterEvent<'_>) -> csv::Result<bool> {
-        match register_event.event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                self.write_receipt(register_event, receipt)?
-            }
-            Event::Drawer(DrawerEvent::DrawerCounted { .. }) => self.write_count(register_event)?,
-            _ => match register_event.unpaid_sale() {
-                Some(unpaid) => self.write_unpaid(register_event, &unpaid)?,
-                None => return Ok(false),
-            },
+/// Writes the rows for one event.
+struct RowWriter<'r, W: Write> {
+    out: &'r mut csv::Writer<W>,
+    common_cells: [String; 6],
+    /// The currency of the item lines.
+    currency: Option<Currency>,
+}
+
+impl<'r, W: Write> RowWriter<'r, W> {
+    fn new(
+        out: &'r mut csv::Writer<W>,
+        event: &RegisterEvent<'_>,
+        receipt: &str,
+        customer: Option<&CustomerId>,
+    ) -> Self {
+        let (at, by) = event.time_and_employee().unzip();
+        RowWriter {
+            out,
+            common_cells: [
+                receipt.to_owned(),
+                event.lane.to_string(),
+                optional_cell(event.business_day()),
+                optional_cell(at.map(|at| at.to_iso_string())),
+                optional_cell(by.flatten()),
+                optional_cell(customer),
+            ],
+            currency: None,
         }
-        Ok(true)
     }
 
-    fn write_receipt(
-        &mut self,
-        register_event: &RegisterEvent<'_>,
-        receipt: &Receipt,
-    ) -> csv::Result<()> {
-        let customer = receipt.customer.as_ref();
-        let mut rows = self.rows(register_event, &receipt.id, customer);
+    fn write_receipt(&mut self, receipt: &Receipt) -> csv::Result<()> {
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
             let kind = match (&line.detail.returned, &receipt.detail.voids) {
                 (None, _) => "sale",
                 (Some(_), None) => "return",
                 (Some(_), Some(_)) => "void",
             };
-            rows.line(kind, line, Some(total))?;
+            self.line(kind, line, Some(total))?;
         }
         for tender in &receipt.tenders {
-            rows.amount_row("tender", tender.kind(), tender.amount())?;
+            self.amount_row("tender", tender.kind(), tender.amount())?;
         }
         if receipt.change.is_zero() {
             Ok(())
         } else {
-            rows.amount_row("change", "cash", -receipt.change)
+            self.amount_row("change", "cash", -receipt.change)
         }
     }
 
-    fn write_unpaid(
-        &mut self,
-        register_event: &RegisterEvent<'_>,
-        unpaid: &UnpaidSale<'_>,
-    ) -> csv::Result<()> {
+    fn write_unpaid(&mut self, unpaid: &UnpaidSale<'_>) -> csv::Result<()> {
         let kind = match unpaid.ticket {
             Some(_) => "suspended",
             None => "voided",
         };
-        let customer = unpaid.cart.customer.as_ref().map(|(id, _)| id);
-        let mut rows = self.rows(register_event, unpaid.ticket.unwrap_or_default(), customer);
         for line in unpaid.cart.live_lines() {
-            rows.line(kind, line, unpaid.line_total(line.number))?;
+            self.line(kind, line, unpaid.line_total(line.number))?;
         }
         Ok(())
     }
 
     fn write_count(&mut self, register_event: &RegisterEvent<'_>) -> csv::Result<()> {
-        let mut rows = self.rows(register_event, "", None);
         for TenderCount {
             tender,
             pieces,
@@ -136,55 +154,20 @@ impl<W: Write> CsvTable<W> {
                 let mut cells = <[String; 15]>::default();
                 cells[QUANTITY] = count.to_string();
                 cells[UNIT_PRICE] = denomination.to_string();
-                rows.row("count", cells, Some((tender, amount)))?;
+                self.row("count", cells, Some((tender, amount)))?;
             }
             if pieces.is_empty() {
-                rows.amount_row("count", tender, counted)?;
+                self.amount_row("count", tender, counted)?;
             }
             let over = counted - expected;
-            match (over.is_zero(), over.is_negative()) {
-                (true, _) => {}
-                (false, false) => rows.amount_row("over", tender, over)?,
-                (false, true) => rows.amount_row("short", tender, over)?,
+            if !over.is_zero() {
+                let kind = if over.is_negative() { "short" } else { "over" };
+                self.amount_row(kind, tender, over)?;
             }
         }
         Ok(())
     }
 
-    fn rows<'r>(
-        &'r mut self,
-        register_event: &RegisterEvent<'_>,
-        receipt: &str,
-        customer: Option<&CustomerId>,
-    ) -> RowWriter<'r, W> {
-        let at = register_event.time_and_employee();
-        let by = at.and_then(|(_, by)| by);
-        RowWriter {
-            out: &mut self.out,
-            common_cells: [
-                receipt.to_owned(),
-                register_event.lane.to_string(),
-                register_event
-                    .business_day()
-                    .map_or(String::new(), |day| day.to_string()),
-                at.map_or(String::new(), |(at, _)| at.to_iso_string()),
-                by.map_or(String::new(), ToString::to_string),
-                customer.map_or(String::new(), ToString::to_string),
-            ],
-            currency: None,
-        }
-    }
-}
-
-/// Writes the rows for one event.
-struct RowWriter<'r, W: Write> {
-    out: &'r mut csv::Writer<W>,
-    common_cells: [String; 6],
-    /// The currency of the item lines.
-    currency: Option<Currency>,
-}
-
-impl<W: Write> RowWriter<'_, W> {
     /// Writes a row that has a tender and an amount but no item line.
     fn amount_row(&mut self, kind: &str, tender: &str, amount: Money) -> csv::Result<()> {
         self.row(kind, Default::default(), Some((tender, amount)))
@@ -202,18 +185,15 @@ impl<W: Write> RowWriter<'_, W> {
         paid: Option<(&str, Money)>,
     ) -> csv::Result<()> {
         let kind = [kind.to_owned()];
-        let currency = paid.map(|(_, amount)| amount.currency()).or(self.currency);
+        let (tender, amount) = paid.unzip();
+        let currency = amount.map(Money::currency).or(self.currency);
         let paid = [
-            paid.map_or("", |(tender, _)| tender).to_owned(),
-            paid.map_or(String::new(), |(_, amount)| amount.to_string()),
-            currency.map_or(String::new(), |currency| currency.code().to_owned()),
+            optional_cell(tender),
+            optional_cell(amount),
+            optional_cell(currency),
         ];
-        let row = self
-            .common_cells
-            .iter()
-            .chain(&kind)
-            .chain(&line)
-            .chain(&paid);
+
+        let row = chain!(&self.common_cells, &kind, &line, &paid);
         self.out.write_record(row.map(|cell| escape_formula(cell)))
     }
 }
@@ -224,10 +204,7 @@ const UNIT_PRICE: usize = 7;
 
 fn line_cells(line: &Line, total: Option<&LineTotal>) -> [String; 15] {
     let promotions = total.iter().flat_map(|total| &total.promotions);
-    let promotions: Vec<&str> = promotions.map(|p| p.promotion.as_str()).collect();
-    let amount = |of: &dyn Fn(&LineTotal) -> Money| {
-        total.map_or(String::new(), |total| of(total).to_string())
-    };
+    let amount = |of: fn(&LineTotal) -> Money| optional_cell(total.map(of));
     [
         line.number.to_string(),
         line.item.to_string(),
@@ -241,12 +218,12 @@ fn line_cells(line: &Line, total: Option<&LineTotal>) -> [String; 15] {
         }
         .to_owned(),
         line.exact_price().to_string(),
-        amount(&|total| total.extended),
-        amount(&|total| total.discount),
-        promotions.join(" "),
-        amount(&|total| total.deposit),
+        amount(|total| total.extended),
+        amount(|total| total.discount),
+        promotions.map(|part| &part.promotion).join(" "),
+        amount(|total| total.deposit),
         line.tax.id.to_string(),
-        amount(&|total| total.tax),
+        amount(|total| total.tax),
         line.tax.included.to_string(),
     ]
 }

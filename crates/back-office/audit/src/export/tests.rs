@@ -1,6 +1,5 @@
 //! Tests the CSV and POSLog exports with every kind of register event.
 
-use std::path::PathBuf;
 use std::process::Command;
 
 use expect_test::expect_file;
@@ -11,15 +10,18 @@ use model::{
 use money::{Currency, Money, Rounding};
 use sale::evolve;
 
-use super::{CsvTable, PosLog, RegisterEvent, Workstation};
+use super::{PosLog, RegisterEvent, Store, table};
 use crate::golden;
 
+fn usd(minor: i64) -> Money {
+    Money::from_minor(minor, Currency::USD)
+}
+
 fn events() -> Vec<Event> {
-    let events = golden::events().map(|(_, event)| event);
     let moved = |movement| {
         Event::Drawer(DrawerEvent::CashMoved {
             movement,
-            amount: Money::from_minor(5_000, Currency::USD),
+            amount: usd(5_000),
             reason: "stamps".to_owned(),
             day: "2026-11-27".parse().unwrap(),
             by: "102".into(),
@@ -30,7 +32,7 @@ fn events() -> Vec<Event> {
         })
     };
     let moved = [CashMovement::PayIn, CashMovement::PayOut].map(moved);
-    let mut events: Vec<Event> = events.map(with_totals).chain(moved).collect();
+    let mut events: Vec<Event> = golden::events().map(with_totals).chain(moved).collect();
     let mut receipts = events.iter_mut().filter_map(|event| match event {
         Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt),
         _ => None,
@@ -45,21 +47,21 @@ fn events() -> Vec<Event> {
             .rfind(has_return)
             .expect("one receipt has a return"),
     );
-    let more = voided_sale(&events).chain([refund_receipt(&events)]);
-    let more: Vec<Event> = more.collect();
-    events.extend(more);
+
+    events.extend(voided_sale(&events));
+    events.push(refund_receipt(&events));
     events
 }
 
 /// Returns the events of a sale that is started and then voided.
-fn voided_sale(events: &[Event]) -> impl Iterator<Item = Event> {
+fn voided_sale(events: &[Event]) -> Vec<Event> {
     let is_part: [fn(&Event) -> bool; 3] = [
         |event| matches!(event, Event::Sale(SaleEvent::CartOpened { .. })),
         |event| matches!(event, Event::Cart(CartEvent::LineAdded { .. })),
         |event| matches!(event, Event::Sale(SaleEvent::CartVoided { .. })),
     ];
     let part = |is_it: fn(&Event) -> bool| events.iter().find(|event| is_it(event)).cloned();
-    is_part.map(part).into_iter().flatten()
+    is_part.into_iter().filter_map(part).collect()
 }
 
 /// Returns a receipt that has only returned items and a cash refund.
@@ -70,8 +72,7 @@ fn refund_receipt(events: &[Event]) -> Event {
     });
     let (cart, mut receipt) = receipts.next_back().expect("there are receipts");
     receipt.lines.retain(|line| line.detail.returned.is_some());
-    let amount = Money::from_minor(-400, Currency::USD);
-    receipt.tenders = vec![Tender::Cash { amount }];
+    receipt.tenders = vec![Tender::Cash { amount: usd(-400) }];
     receipt.detail.voids = None;
     Event::Sale(SaleEvent::Completed { cart, receipt })
 }
@@ -106,7 +107,6 @@ fn with_totals(mut event: Event) -> Event {
 
 /// Adds rarely used line details to a receipt.
 fn add_rare_details(receipt: &mut Receipt) {
-    let usd = |minor| Money::from_minor(minor, Currency::USD);
     let line = &mut receipt.lines[0];
     let total = &mut receipt.totals.lines[0];
     line.detail.marks.lot = Some("L7".to_owned());
@@ -161,17 +161,18 @@ fn for_each_event(mut take: impl FnMut(&RegisterEvent<'_>)) {
 }
 
 fn poslog() -> String {
-    let mut log = PosLog::begin(Vec::new());
-    for_each_event(|register_event| {
-        let place = Workstation {
-            store: "0042",
-            store_name: "Müller & Söhne\u{1}",
-            lane: register_event.lane,
-            seq: register_event.seq,
-        };
-        log.write_event(&place, register_event).unwrap();
+    let store = Store {
+        number: "0042".into(),
+        name: "Müller & Söhne\u{1}".into(),
+    };
+    let mut log = PosLog::begin();
+    let mut bytes = Vec::new();
+    for_each_event(|event| {
+        log.write_event(&store, event);
+        log.drain(&mut bytes).unwrap();
     });
-    String::from_utf8(log.finish().unwrap()).unwrap()
+    log.finish(&mut bytes).unwrap();
+    String::from_utf8(bytes).unwrap()
 }
 
 #[test]
@@ -181,13 +182,11 @@ fn exports_receipts_and_cash_as_poslog() {
 
 #[test]
 fn exports_receipts_as_csv() {
-    let mut bytes = Vec::new();
-    let mut table = CsvTable::begin(&mut bytes).unwrap();
+    let mut table = table::begin(Vec::new()).unwrap();
     for_each_event(|register_event| {
-        table.write_event(register_event).unwrap();
+        table::write_event(&mut table, register_event).unwrap();
     });
-    table.finish().unwrap();
-    let text = String::from_utf8(bytes).unwrap();
+    let text = String::from_utf8(table.into_inner().unwrap()).unwrap();
     expect_file!["golden/receipts.csv"].assert_eq(&text);
 }
 
@@ -204,10 +203,7 @@ fn poslog_conforms_to_its_schema() {
     let file = dir.path().join("poslog.xml");
     std::fs::write(&file, poslog()).unwrap();
     let mut xmllint = Command::new("xmllint");
-    xmllint
-        .args(["--noout", "--schema"])
-        .arg(PathBuf::from(schema))
-        .arg(&file);
+    xmllint.args(["--noout", "--schema"]).arg(schema).arg(&file);
     let Ok(output) = xmllint.output() else {
         testkit::skip("xmllint");
         return;

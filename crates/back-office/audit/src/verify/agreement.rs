@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use ledger::{StateHash, Table, TableError, Tables};
+use itertools::Itertools;
+use ledger::{StateHash, TableError, Tables};
 
 use super::applied::StateSummary;
 use super::audit::{Audit, STATE_REMEDY};
@@ -30,14 +31,11 @@ pub fn check_agreement(audit: &mut Audit, states: &[(StateSummary, &dyn Tables)]
             ));
             continue;
         }
-        let same = groups
-            .iter()
-            .map(|group| latest_common_hash(state, &states[group[0]].0));
-        match same.enumerate().find(|(_, common)| match common {
-            Some((_, left, right)) => left == right,
-            None => false,
-        }) {
-            Some((agreeing, _)) => groups[agreeing].push(i),
+        let agreeing = groups.iter_mut().find(|group| {
+            latest_common_hash(state, &states[group[0]].0).is_some_and(|(_, is_same)| is_same)
+        });
+        match agreeing {
+            Some(group) => group.push(i),
             None => groups.push(vec![i]),
         }
     }
@@ -55,13 +53,10 @@ pub fn check_agreement(audit: &mut Audit, states: &[(StateSummary, &dyn Tables)]
     }
 }
 
-/// Finds the latest log index for which both states have a hash. Returns that index and the two hashes.
-fn latest_common_hash(
-    left: &StateSummary,
-    right: &StateSummary,
-) -> Option<(u64, StateHash, StateHash)> {
+/// Finds the latest log index for which both states have a hash. Returns that index and whether the hashes match.
+fn latest_common_hash(left: &StateSummary, right: &StateSummary) -> Option<(u64, bool)> {
     let mut newest_first = left.hashes.iter().rev();
-    newest_first.find_map(|(index, hash)| Some((*index, *hash, *right.hashes.get(index)?)))
+    newest_first.find_map(|(index, hash)| Some((*index, hash == right.hashes.get(index)?)))
 }
 
 fn report_disagreement(
@@ -70,13 +65,10 @@ fn report_disagreement(
     majority: &Group,
     other: &Group,
 ) {
-    let names = |group: &Group| {
-        let places = group.iter().map(|i| states[*i].0.location.as_str());
-        places.collect::<Vec<_>>().join(", ")
-    };
+    let names = |group: &Group| group.iter().map(|i| &states[*i].0.location).join(", ");
     let (left, left_tables) = &states[majority[0]];
     let (right, right_tables) = &states[other[0]];
-    let Some((index, _, _)) = latest_common_hash(left, right) else {
+    let Some((index, _)) = latest_common_hash(left, right) else {
         audit.findings.add_note(format!(
             "{} and {} are too far apart in the log to be compared.",
             names(other),
@@ -87,7 +79,7 @@ fn report_disagreement(
     let is_newest = |hashes: &BTreeMap<u64, StateHash>| hashes.keys().next_back() == Some(&index);
     let detail = if is_newest(&left.hashes) && is_newest(&right.hashes) {
         match differing_tables(*left_tables, *right_tables) {
-            Ok(tables) => format!(" {}.", describe_tables(&tables)),
+            Ok(tables) => format!(" Rows that differ: {}.", tables.join(", ")),
             Err(TableError { reason, .. }) => {
                 format!(" The differences could not be read ({reason}).")
             }
@@ -103,12 +95,4 @@ fn report_disagreement(
     audit
         .findings
         .report_problem(AuditCheck::Agreement, &names(other), message);
-}
-
-fn describe_tables(tables: &[(Table, u64)]) -> String {
-    let words: Vec<String> = tables
-        .iter()
-        .map(|(table, rows)| format!("{table:?} {rows}"))
-        .collect();
-    format!("Rows that differ: {}", words.join(", "))
 }

@@ -4,9 +4,10 @@
 use std::collections::BTreeMap;
 
 use catalog::ItemId;
+use itertools::Itertools;
 use ledger::{
-    Entry, Epoch, ExceptionKind, LaneId, LaneKeys, LaneRecord, ReservationTotals, Rows, StateHash,
-    StoreView, Table, TableError, Tables, compute_hash, recent_hashes, stored_hash,
+    Entry, Epoch, ExceptionKind, LaneId, LaneKeys, LaneRecord, Rows, StateHash, StoreView, Table,
+    TableError, Tables, compute_hash, recent_hashes, stored_hash,
 };
 
 use storage::SegmentId;
@@ -72,8 +73,9 @@ pub fn check_state(
         audit.set_lane_number(lane.lane, lane.number);
         audit.authorship.learn_lane(lane);
     }
-    let tally = EntryTally::in_currency(view.fixed_currency()?)
-        .with_duplicate_lanes(audit.duplicate_lanes());
+    let mut tally = EntryTally::new(audit.duplicate_lanes());
+    tally.currency = view.fixed_currency()?;
+    tally.books = Some(Default::default());
     let mut state_check = StateCheck {
         tables,
         view: &view,
@@ -121,7 +123,7 @@ struct StateCheck<'a> {
 }
 
 impl StateCheck<'_> {
-    fn report_problem(&mut self, check: AuditCheck, message: &str) {
+    fn report_problem(&mut self, check: AuditCheck, message: String) {
         let message = format!("{message} {STATE_REMEDY}");
         self.audit
             .findings
@@ -130,15 +132,14 @@ impl StateCheck<'_> {
 
     /// Checks the entries of every sealed segment, one segment at a time.
     fn check_segments(&mut self, lanes: &[LaneRecord], sources: &SealedSources<'_>) -> Result<()> {
-        let store = self.audit.store;
         let mut absent = Vec::new();
         for &LaneRecord { lane, head, .. } in lanes {
-            let ids = Vec::from_iter(
-                self.view
-                    .segments_from(lane, 1, usize::MAX)?
-                    .iter()
-                    .map(SegmentId::from),
-            );
+            let ids = self
+                .view
+                .segments_from(lane, 1, usize::MAX)?
+                .iter()
+                .map(SegmentId::from)
+                .collect_vec();
             if let Some(last) = ids.last() {
                 self.sealed.insert(lane, last.end.next_seq);
                 self.audit.seen.mark_sealed(lane, last.end.next_seq - 1);
@@ -146,16 +147,13 @@ impl StateCheck<'_> {
             for id in ids {
                 self.audit
                     .report_progress(self.location, lane, id.first_seq, head.next_seq - 1);
-                if let Some(entries) = sources.entries(store, &id) {
+                if let Some(entries) = sources.entries(self.audit.store, &id) {
                     entries.iter().for_each(|entry| self.count_entry(entry));
                     self.audit
                         .findings
                         .record_checked(AuditCheck::AppliedEntries, entries.len() as u64);
                 } else {
-                    self.chains
-                        .entry(lane)
-                        .or_insert_with(|| Chain::new(store))
-                        .skip_segment(id.end);
+                    self.chains.entry(lane).or_default().skip_segment(id.end);
                     absent.push(id);
                 }
             }
@@ -188,8 +186,7 @@ impl StateCheck<'_> {
                 Ok(page) if page.is_empty() => break,
                 Ok(page) => {
                     read += page.len() as u64;
-                    page.iter()
-                        .for_each(|(global, entry)| self.check_entry(*global, entry));
+                    self.check_page(&page);
                 }
                 Err(_) => {
                     read += 1;
@@ -212,8 +209,7 @@ impl StateCheck<'_> {
     fn check_next_entry(&mut self) -> Result<()> {
         let error = match self.view.entries_after(self.last, 1) {
             Ok(page) => {
-                page.iter()
-                    .for_each(|(global, entry)| self.check_entry(*global, entry));
+                self.check_page(&page);
                 return Ok(());
             }
             Err(error) => error,
@@ -227,7 +223,7 @@ impl StateCheck<'_> {
         self.gaps = true;
         self.report_problem(
             AuditCheck::AppliedEntries,
-            &format!("Applied entry {global} cannot be read ({error})."),
+            format!("Applied entry {global} cannot be read ({error})."),
         );
         Ok(())
     }
@@ -250,25 +246,25 @@ impl StateCheck<'_> {
             "{} in the store's order: missing, although later entries were applied.",
             format_entry_range(from, to)
         );
-        self.report_problem(AuditCheck::AppliedEntries, &message);
+        self.report_problem(AuditCheck::AppliedEntries, message);
     }
 
-    fn check_entry(&mut self, global: u64, entry: &Entry) {
-        self.advance_to(global);
-        if self
-            .sealed
-            .get(&entry.lane)
-            .is_none_or(|first| entry.seq >= *first)
-        {
-            self.count_entry(entry);
+    fn check_page(&mut self, page: &[(u64, Entry)]) {
+        for (global, entry) in page {
+            self.advance_to(*global);
+            if self
+                .sealed
+                .get(&entry.lane)
+                .is_none_or(|first| entry.seq >= *first)
+            {
+                self.count_entry(entry);
+            }
         }
     }
 
     fn count_entry(&mut self, entry: &Entry) {
-        let store = self.audit.store;
-        let chain = self.chains.entry(entry.lane);
-        let chain = chain.or_insert_with(|| Chain::new(store));
-        for broken in chain.verify_next(entry) {
+        let chain = self.chains.entry(entry.lane).or_default();
+        for broken in chain.verify_next(self.audit.store, entry) {
             let already_reported = self.gaps && matches!(broken, ChainFault::Missing { .. });
             if !already_reported {
                 self.audit.report_chain_fault(
@@ -280,10 +276,10 @@ impl StateCheck<'_> {
             }
         }
         let counted = self.tally.add_entry(entry, &self.keys);
-        let is_sale = !matches!(counted, TallyEffect::NoSale);
+        let is_sale = counted != TallyEffect::NoSale;
         if let TallyEffect::Duplicate(id) = counted {
             let message = format!("Receipt {id} is counted twice.");
-            self.report_problem(AuditCheck::Receipts, &message);
+            self.report_problem(AuditCheck::Receipts, message);
         }
         self.audit.seen.record(self.location, entry, is_sale);
     }
@@ -298,18 +294,17 @@ impl StateCheck<'_> {
                 "There are {} applied entries, but the store has counted {counted}.",
                 self.last
             );
-            self.report_problem(AuditCheck::AppliedEntries, &message);
+            self.report_problem(AuditCheck::AppliedEntries, message);
         }
-        let store = self.audit.store;
+
         for lane in lanes {
-            let chain = self.chains.remove(&lane.lane);
-            let chain = chain.unwrap_or_else(|| Chain::new(store));
+            let chain = self.chains.remove(&lane.lane).unwrap_or_default();
             self.audit
                 .record_applied(self.location, lane.lane, chain.last_seq());
             self.audit
                 .check_copy(self.location, Some(self.holder), lane.lane, &chain);
-            let may_differ = self.gaps || !chain.is_intact();
-            if chain.head() != lane.head && !may_differ {
+            let may_differ = self.gaps || chain.is_broken;
+            if chain.head != lane.head && !may_differ {
                 let message = format!(
                     "The applied entries of {} end with {}; the store's record of the lane says \
                      {}.",
@@ -317,7 +312,7 @@ impl StateCheck<'_> {
                     chain.last_seq(),
                     lane.head.next_seq.saturating_sub(1),
                 );
-                self.report_problem(AuditCheck::AppliedEntries, &message);
+                self.report_problem(AuditCheck::AppliedEntries, message);
             }
         }
         for lane in std::mem::take(&mut self.chains).into_keys() {
@@ -325,7 +320,7 @@ impl StateCheck<'_> {
                 "Entries of {} were applied, but it is not a lane of this store.",
                 self.audit.lane_name(lane)
             );
-            self.report_problem(AuditCheck::AppliedEntries, &message);
+            self.report_problem(AuditCheck::AppliedEntries, message);
         }
         Ok(())
     }
@@ -339,12 +334,12 @@ impl StateCheck<'_> {
             .into_iter()
             .map(|(day, lane, total)| ((day, lane), total.figures()))
             .collect();
-        for (day, lane, difference) in mismatched_totals(&stored, &self.tally.totals.figures()) {
-            let message = format!("{}, {day}: {difference}.", self.audit.lane_name(lane));
-            self.report_problem(AuditCheck::Totals, &message);
+        for message in mismatched_totals(self.audit, &stored, &self.tally.totals.figures()) {
+            self.report_problem(AuditCheck::Totals, message);
         }
-        let findings = &mut self.audit.findings;
-        findings.record_checked(AuditCheck::Totals, stored.len() as u64);
+        self.audit
+            .findings
+            .record_checked(AuditCheck::Totals, stored.len() as u64);
         Ok(())
     }
 
@@ -369,7 +364,7 @@ impl StateCheck<'_> {
             let message = format!(
                 "The stock is worth {value}, but its daily changes add up to {booked} (in minor units)."
             );
-            self.report_problem(AuditCheck::Stock, &message);
+            self.report_problem(AuditCheck::Stock, message);
         }
         for (item, stock_milli) in counted {
             self.check_item_stock(&item, 0, stock_milli);
@@ -387,7 +382,7 @@ impl StateCheck<'_> {
             problems.extend(mismatched_balances(self.view, &self.tally.totals)?);
         }
         for message in problems {
-            self.report_problem(AuditCheck::Books, &message);
+            self.report_problem(AuditCheck::Books, message);
         }
         let findings = &mut self.audit.findings;
         // The receipts themselves are wrong, so rebuilding the state would not help.
@@ -410,19 +405,12 @@ impl StateCheck<'_> {
                 .findings
                 .record_checked(AuditCheck::Reservations, 1);
             if !sum.is_balanced() {
-                let ReservationTotals {
-                    granted,
-                    spent,
-                    held,
-                    returned,
-                    reclaimed,
-                    ..
-                } = sum;
                 let message = format!(
-                    "Reservations ({kind:?}): {granted} were granted, but {spent} spent, \
-                     {held} held, {returned} returned and {reclaimed} reclaimed."
+                    "Reservations ({kind:?}): {} were granted, but {} spent, \
+                     {} held, {} returned and {} reclaimed.",
+                    sum.granted, sum.spent, sum.held, sum.returned, sum.reclaimed
                 );
-                self.report_problem(AuditCheck::Reservations, &message);
+                self.report_problem(AuditCheck::Reservations, message);
             }
         }
         Ok(())
@@ -434,7 +422,7 @@ impl StateCheck<'_> {
                 "Item {item}: the stored movements add up to {stored_milli}, but the journals to \
                  {counted_milli} (in thousandths of its unit)."
             );
-            self.report_problem(AuditCheck::Stock, &message);
+            self.report_problem(AuditCheck::Stock, message);
         }
     }
 
@@ -448,15 +436,17 @@ impl StateCheck<'_> {
         if stored != computed {
             self.report_problem(
                 AuditCheck::StateHashes,
-                &format!(
+                format!(
                     "The rows hash to {computed}, but the stored hash is {stored}: a row \
                      was modified outside the store's rules."
                 ),
             );
-        } else if let Some((index, newest)) = newest.filter(|(_, newest)| **newest != stored) {
+        } else if let Some((index, newest)) = newest
+            && *newest != stored
+        {
             self.report_problem(
                 AuditCheck::StateHashes,
-                &format!(
+                format!(
                     "The hash recorded at log index {index} is {newest}, but the state's hash \
                  is {stored}."
                 ),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use itertools::Itertools;
 use ledger::{EntryError, LaneId, Seq, StoreId};
 
 use super::authorship::Authorship;
@@ -202,19 +203,18 @@ impl Audit {
     /// Reports the entries whose copies differ between databases.
     pub fn check_replicas_match(&mut self) {
         self.findings
-            .record_checked(AuditCheck::ReplicasMatch, self.seen.compared_count());
-        for difference in self.seen.differences() {
-            let versions = difference.versions.iter().map(|(hash, places)| {
+            .record_checked(AuditCheck::ReplicasMatch, self.seen.compared);
+        for ((lane, seq), versions) in &self.seen.differences {
+            let mut versions = versions.iter().map(|(hash, places)| {
                 format!("{} ({})", places.join(", "), &hash.to_string()[..12])
             });
             let message = format!(
-                "Entry {} of {} differs between replicas. The replica with a broken hash \
+                "Entry {seq} of {} differs between replicas. The replica with a broken hash \
                  chain has the altered entry. If no chain is broken, the lane wrote two \
                  entries with the same number: call support before selling on it again.",
-                difference.seq,
-                self.lane_name(difference.lane),
+                self.lane_name(*lane),
             );
-            let places = versions.collect::<Vec<_>>().join(" and ");
+            let places = versions.join(" and ");
             self.findings
                 .report_problem(AuditCheck::ReplicasMatch, &places, message);
         }
@@ -222,8 +222,7 @@ impl Audit {
 
     /// Adds a note for the entries that are in a journal but not yet in any copy of the store state.
     pub fn note_unreplicated(&mut self) {
-        let lanes: Vec<LaneId> = self.seen.lanes().collect();
-        for lane in lanes {
+        for lane in self.seen.lanes() {
             let (entries, sales) = self.seen.count_after(lane, self.last_applied_seq(lane));
             if entries > 0 {
                 let note = format!(

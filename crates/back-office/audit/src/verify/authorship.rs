@@ -100,7 +100,7 @@ impl Audit {
             let last = last.or_default();
             *last = chain.last_seq().max(*last);
         }
-        let (Some(record), Some(entry)) = (known.records.get(&lane), chain.last_signed()) else {
+        let (Some(record), Some(entry)) = (known.records.get(&lane), &chain.last_signed) else {
             return;
         };
         if entry.is_signed_by(self.store, &record.peer, &Ed25519Verifier) {
@@ -108,7 +108,7 @@ impl Audit {
             *confirmed = entry.seq.max(*confirmed);
             self.findings
                 .record_checked(AuditCheck::SignedJournals, entry.seq);
-        } else if chain.is_intact() {
+        } else if !chain.is_broken {
             let message = format!(
                 "The signature on entry {} of {} is not that lane's: this copy of its journal was \
                  changed or forged. Keep the data directory as evidence.",
@@ -122,7 +122,7 @@ impl Audit {
 
     /// Reports the entries that no signature covers, and lists the holders of each journal.
     pub fn check_authorship(&mut self) {
-        for lane in Vec::from_iter(self.seen.lanes()) {
+        for lane in self.seen.lanes() {
             let name = self.lane_name(lane);
             let last = self.seen.last_seq(lane);
             let known = &self.authorship;

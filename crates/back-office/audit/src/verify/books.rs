@@ -3,9 +3,7 @@
 use std::collections::BTreeMap;
 
 use ledger::{DayTotals, ExceptionKind, StoreView, TableError};
-use model::{
-    AccountClass, AccountUnit, Event, Portion, PostingSums, Receipt, ReceiptId, SaleEvent,
-};
+use model::{AccountClass, AccountUnit, Portion, PostingSums, Receipt, ReceiptId};
 
 /// The classes that also change without a register event: through transfers between stores, opening balances,
 /// and erasures of customers.
@@ -27,14 +25,7 @@ pub struct BookCheck {
 }
 
 impl BookCheck {
-    pub fn add_event(&mut self, event: &Event) {
-        if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
-            self.check_receipt(receipt);
-            self.follow_funds(receipt);
-        }
-    }
-
-    fn check_receipt(&mut self, receipt: &Receipt) {
+    pub fn check_receipt(&mut self, receipt: &Receipt) {
         let mut sums = PostingSums::default();
         receipt.postings().iter().for_each(|one| sums.add(one));
         let id = &receipt.id;
@@ -60,7 +51,7 @@ impl BookCheck {
         }
     }
 
-    fn follow_funds(&mut self, receipt: &Receipt) {
+    pub fn follow_funds(&mut self, receipt: &Receipt) {
         let funds_of = |portion: Portion| Portion {
             lines: Vec::new(),
             ..portion

@@ -2,61 +2,51 @@
 //!
 //! A problem makes the verification fail. A note is only informational.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use serde_json::{Value, json};
 
 /// The maximum number of problems listed for each check. Any more are only counted.
 const PROBLEMS_LISTED_MAX: usize = 100;
 
-/// The checks, in the order in which they are printed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// The checks, in the order in which they are printed. Their descriptions appear in both text and JSON output.
+#[derive(Clone, Copy, derive_more::Display, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AuditCheck {
+    #[display("lane data directories of one store")]
     DataDirs,
+    #[display("database files without damage")]
     Files,
+    #[display("journal entries in unbroken hash chains")]
     Chains,
+    #[display("copies of entries signed by their lane")]
     SignedJournals,
+    #[display("printed heads found in their journals")]
     PrintedHeads,
+    #[display("entries compared with another replica")]
     ReplicasMatch,
+    #[display("journals at least as long as their replicas")]
     JournalsComplete,
+    #[display("applied entries without a gap")]
     AppliedEntries,
+    #[display("receipts counted once")]
     Receipts,
+    #[display("day totals equal to their receipts")]
     Totals,
+    #[display("sets of books in balance")]
     Books,
+    #[display("stock levels consistent with sales")]
     Stock,
+    #[display("kinds of reservations with granted = spent + held + returned + reclaimed")]
     Reservations,
+    #[display("state hashes that match the rows")]
     StateHashes,
+    #[display("lanes in agreement on the store's state")]
     Agreement,
+    #[display("entries at head office")]
     HeadOffice,
+    #[display("day totals at head office equal to their receipts")]
     HeadOfficeTotals,
-}
-
-impl AuditCheck {
-    /// Returns the check's description, which appears in both text and JSON output.
-    pub fn description(self) -> &'static str {
-        match self {
-            AuditCheck::DataDirs => "lane data directories of one store",
-            AuditCheck::Files => "database files without damage",
-            AuditCheck::Chains => "journal entries in unbroken hash chains",
-            AuditCheck::SignedJournals => "copies of entries signed by their lane",
-            AuditCheck::PrintedHeads => "printed heads found in their journals",
-            AuditCheck::ReplicasMatch => "entries compared with another replica",
-            AuditCheck::JournalsComplete => "journals at least as long as their replicas",
-            AuditCheck::AppliedEntries => "applied entries without a gap",
-            AuditCheck::Receipts => "receipts counted once",
-            AuditCheck::Totals => "day totals equal to their receipts",
-            AuditCheck::Books => "sets of books in balance",
-            AuditCheck::Stock => "stock levels consistent with sales",
-            AuditCheck::Reservations => {
-                "kinds of reservations with granted = spent + held + returned + reclaimed"
-            }
-            AuditCheck::StateHashes => "state hashes that match the rows",
-            AuditCheck::Agreement => "lanes in agreement on the store's state",
-            AuditCheck::HeadOffice => "entries at head office",
-            AuditCheck::HeadOfficeTotals => "day totals at head office equal to their receipts",
-        }
-    }
 }
 
 #[derive(Clone)]
@@ -84,12 +74,7 @@ impl Findings {
         *self.counts.entry(check).or_default() += n;
     }
 
-    pub fn report_problem(
-        &mut self,
-        check: AuditCheck,
-        location: &str,
-        message: impl Into<String>,
-    ) {
+    pub fn report_problem(&mut self, check: AuditCheck, location: &str, message: String) {
         // Make sure that a check with a problem appears in the list of checks.
         self.counts.entry(check).or_default();
         let found = self.found.entry(check).or_default();
@@ -98,13 +83,13 @@ impl Findings {
             self.problems.push(Problem {
                 check,
                 location: location.to_owned(),
-                message: message.into(),
+                message,
             });
         }
     }
 
-    pub fn add_note(&mut self, text: impl Into<String>) {
-        self.notes.push(text.into());
+    pub fn add_note(&mut self, text: String) {
+        self.notes.push(text);
     }
 
     pub(super) fn add_journal(&mut self, text: String) {
@@ -119,18 +104,19 @@ impl Findings {
 
     /// Returns the problems to print. If a check found more than `PROBLEMS_LISTED_MAX` problems, an extra
     /// item says how many were omitted.
-    fn listed(&self) -> impl Iterator<Item = Cow<'_, Problem>> {
-        let more = self.found.iter().filter_map(|(check, found)| {
-            let more = found
-                .checked_sub(PROBLEMS_LISTED_MAX)
-                .filter(|more| *more > 0)?;
-            Some(Cow::Owned(Problem {
-                check: *check,
-                location: String::new(),
-                message: format!("{more} more problems of this kind are not listed."),
-            }))
-        });
-        self.problems.iter().map(Cow::Borrowed).chain(more)
+    fn listed(&self) -> Vec<Problem> {
+        let mut problems = self.problems.clone();
+        for (&check, &found) in &self.found {
+            if found > PROBLEMS_LISTED_MAX {
+                let more = found - PROBLEMS_LISTED_MAX;
+                problems.push(Problem {
+                    check,
+                    location: String::new(),
+                    message: format!("{more} more problems of this kind are not listed."),
+                });
+            }
+        }
+        problems
     }
 
     pub fn to_json(&self) -> Value {
@@ -138,15 +124,15 @@ impl Findings {
         json!({
             "ok": self.is_ok(),
             "checked": checked
-                .map(|(check, count)| json!({ "what": check.description(), "count": count }))
-                .collect::<Vec<_>>(),
-            "problems": self.listed()
+                .map(|(check, count)| json!({ "what": check.to_string(), "count": count }))
+                .collect_vec(),
+            "problems": self.listed().iter()
                 .map(|p| json!({
-                    "what": p.check.description(),
+                    "what": p.check.to_string(),
                     "where": p.location,
                     "message": p.message,
                 }))
-                .collect::<Vec<_>>(),
+                .collect_vec(),
             "journals": self.journals,
             "notes": self.notes,
         })
@@ -159,7 +145,7 @@ impl Findings {
                 None => "ok",
                 Some(_) => "NO",
             };
-            format!("  {mark} {count:>9}  {}", check.description())
+            format!("  {mark} {count:>9}  {check}")
         }));
         lines.extend(
             self.journals
@@ -168,7 +154,7 @@ impl Findings {
         );
         lines.extend(self.notes.iter().map(|note| format!("Note: {note}")));
         for problem in self.listed() {
-            lines.push(format!("Problem: {}", problem.check.description()));
+            lines.push(format!("Problem: {}", problem.check));
             if !problem.location.is_empty() {
                 lines.push(format!("  in {}", problem.location));
             }

@@ -22,7 +22,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// A read-only client for head office.
 pub struct HqReader {
-    name: String,
+    pub name: String,
     source: Source,
 }
 
@@ -59,10 +59,6 @@ impl HqReader {
             name: format!("head office ({location})"),
             source,
         })
-    }
-
-    pub fn name(&self) -> &str {
-        &self.name
     }
 
     /// Checks the integrity of head office's database file, if it is local.
@@ -134,17 +130,14 @@ impl HqReader {
 
     /// Returns a page of a lane's entries.
     pub fn read_entries(&self, store: StoreId, lane: LaneId, from: Seq) -> Result<EntryPage> {
-        match &self.source {
+        let path =
+            format!("/v1/lanes/{lane}/entries?store={store}&from={from}&limit={PAGE_ENTRIES_MAX}");
+        Ok(match &self.source {
             Source::Dir(dir) => {
-                Ok(OfflineHq::open(dir)?.lane_entries(store, lane, from, PAGE_ENTRIES_MAX)?)
+                OfflineHq::open(dir)?.lane_entries(store, lane, from, PAGE_ENTRIES_MAX)?
             }
-            Source::Address(address) => {
-                let path = format!(
-                    "/v1/lanes/{lane}/entries?store={store}&from={from}&limit={PAGE_ENTRIES_MAX}"
-                );
-                Ok(address.runtime.block_on(address.client.get(&path))?)
-            }
-        }
+            Source::Address(at) => at.runtime.block_on(at.client.get(&path))?,
+        })
     }
 }
 

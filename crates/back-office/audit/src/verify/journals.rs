@@ -9,7 +9,6 @@ use super::audit::Audit;
 use super::chain::Chain;
 use super::findings::AuditCheck;
 use super::lane_dirs::LaneDataDir;
-use super::tally::decode_receipt;
 
 /// The maximum number of entries to read at a time.
 const PAGE_ENTRIES: usize = 1_000;
@@ -17,32 +16,18 @@ const PAGE_BYTES: usize = 4 * 1024 * 1024;
 /// The time that a running lane gets to record that it has deleted an expired segment.
 const DROP_WAIT: Duration = Duration::from_secs(2);
 
-/// Records the last entry that a journal holds for each lane. This must run before any journal is read in
-/// full. Otherwise, a replica that grew during verification could appear to be ahead of the lane's own
-/// journal.
-pub fn record_heads(
-    audit: &mut Audit,
-    location: &str,
-    journal: &OfflineJournal,
-) -> Result<(), StorageError> {
-    for (lane, head) in journal.heads()? {
-        audit.record_held(location, lane, head.next_seq - 1);
-    }
-    Ok(())
-}
-
 /// Verifies the hash chain of every lane in the journal of `dir`.
 pub fn check_journal(
     audit: &mut Audit,
     location: &str,
     dir: &LaneDataDir,
-    journal: &OfflineJournal,
 ) -> Result<(), StorageError> {
+    let journal = &OfflineJournal::open(&dir.path)?;
     let own = dir.identity.lane;
     let absent = absent_segments(audit, location, dir, journal)?;
     let mut own_last = 0;
     for lane in journal.heads()?.into_keys() {
-        let last = chain(audit, location, (lane, own), journal, &absent)?;
+        let last = chain(audit, location, lane, own, journal, &absent)?;
         if lane == own {
             own_last = last;
         }
@@ -97,15 +82,16 @@ fn absent_segments(
 fn chain(
     audit: &mut Audit,
     location: &str,
-    (lane, own): (LaneId, LaneId),
+    lane: LaneId,
+    own: LaneId,
     journal: &OfflineJournal,
     absent: &[SegmentId],
 ) -> Result<u64, StorageError> {
-    let mut chain = Chain::new(audit.store);
+    let mut chain = Chain::default();
     let applied = audit.last_applied_seq(lane);
     let mut read = 0;
     loop {
-        let from = chain.head().next_seq;
+        let from = chain.head.next_seq;
         let page = match journal.read(lane, from, PAGE_ENTRIES, PAGE_BYTES) {
             Ok(page) => page,
             // Either `absent` lists the segment, or the lane has dropped it since its file was checked.
@@ -127,12 +113,13 @@ fn chain(
         read += page.len() as u64;
         audit.report_progress(location, lane, from, applied);
         for entry in &page {
-            for broken in chain.verify_next(entry) {
+            for broken in chain.verify_next(audit.store, entry) {
                 audit.report_chain_fault(AuditCheck::Chains, location, lane, &broken);
             }
             audit.check_certificate(location, entry);
             // Sales up to `applied` were already identified when the state was read.
-            let is_sale = entry.seq > applied && matches!(decode_receipt(entry), Ok(Some(_)));
+            let is_sale =
+                entry.seq > applied && entry.body().is_ok_and(|body| body.receipt().is_some());
             audit.seen.record(location, entry, is_sale);
         }
     }

@@ -1,10 +1,11 @@
 //! Checks the lane data directories given on the command line: which store they belong to, and whether their
 //! files are intact.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 
 use api::API_ADDRESS_FILE;
+use itertools::Itertools;
 use lane::{Identity, LANE_FILE};
 use ledger::StoreId;
 use storage::check_databases;
@@ -43,7 +44,7 @@ impl LaneDataDir {
 pub fn select_store(
     dirs: &[PathBuf],
     findings: &mut Findings,
-) -> (Option<StoreId>, Vec<(PathBuf, Identity)>) {
+) -> Option<(StoreId, Vec<(PathBuf, Identity)>)> {
     let mut identities = Vec::new();
     for dir in dirs {
         findings.record_checked(AuditCheck::DataDirs, 1);
@@ -54,12 +55,12 @@ pub fn select_store(
             }
         }
     }
-    let store = majority_store(&identities);
+    let store = majority_store(&identities)?;
     let mut kept: Vec<(PathBuf, Identity)> = Vec::new();
     for (path, identity) in identities {
         let location = path.display().to_string();
         let duplicate = kept.iter().find(|(_, known)| known.lane == identity.lane);
-        if Some(identity.store) != store {
+        if identity.store != store {
             let message = format!(
                 "This lane belongs to a different store, {} ({}), and was skipped. Verify \
                  one store at a time.",
@@ -77,7 +78,7 @@ pub fn select_store(
             kept.push((path, identity));
         }
     }
-    (store, kept)
+    Some((store, kept))
 }
 
 fn identity(dir: &Path) -> Result<Identity, String> {
@@ -92,15 +93,14 @@ fn identity(dir: &Path) -> Result<Identity, String> {
 
 /// Returns the store that the most directories belong to. Ties go to the smaller id.
 fn majority_store(identities: &[(PathBuf, Identity)]) -> Option<StoreId> {
-    let mut named: BTreeMap<StoreId, usize> = BTreeMap::new();
-    for (_, identity) in identities {
-        *named.entry(identity.store).or_default() += 1;
-    }
-    let most = named.values().max().copied();
-    let mut named = named.into_iter();
-    named
-        .find(|(_, n)| Some(*n) == most)
-        .map(|(store, _)| store)
+    let stores = identities
+        .iter()
+        .map(|(_, identity)| identity.store)
+        .sorted();
+    let (_, store) = stores
+        .dedup_with_count()
+        .min_by_key(|(count, _)| Reverse(*count))?;
+    Some(store)
 }
 
 /// Checks a directory's database files. Returns `None` if the lane was never started.

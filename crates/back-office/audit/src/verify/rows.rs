@@ -4,12 +4,9 @@ use std::cmp::Ordering;
 
 use ledger::{Rows, Table, TableError, Tables, stored_hash};
 
-/// Compares two states and counts the rows that differ in each table. Rows that store state hashes are
+/// Compares two states and describes how many rows differ in each table. Rows that store state hashes are
 /// ignored.
-pub fn differing_tables(
-    left: &dyn Tables,
-    right: &dyn Tables,
-) -> Result<Vec<(Table, u64)>, TableError> {
+pub fn differing_tables(left: &dyn Tables, right: &dyn Tables) -> Result<Vec<String>, TableError> {
     let hash_rows = u64::from(stored_hash(left)? != stored_hash(right)?);
     let mut differing = Vec::new();
     for table in Table::ALL.into_iter().filter(|t| *t != Table::HashAt) {
@@ -20,7 +17,7 @@ pub fn differing_tables(
             _ => rows,
         };
         if rows > 0 {
-            differing.push((table, rows));
+            differing.push(format!("{table:?} {rows}"));
         }
     }
     Ok(differing)

@@ -17,21 +17,18 @@ struct SeenEntry {
     location: u16,
 }
 
-/// An entry whose copies differ between databases.
-pub struct Difference {
-    pub lane: LaneId,
-    pub seq: Seq,
-    /// The databases that hold each version of the entry, keyed by the version's hash.
-    pub versions: BTreeMap<EntryHash, Vec<String>>,
-}
+/// The databases that hold each version of an entry, keyed by the version's hash.
+type Versions = BTreeMap<EntryHash, Vec<String>>;
 
 /// The hashes of all entries seen in any database.
 #[derive(Default)]
 pub struct SeenEntries {
     locations: Vec<String>,
     lanes: BTreeMap<LaneId, BTreeMap<Seq, SeenEntry>>,
-    differences: BTreeMap<(LaneId, Seq), Difference>,
-    compared: u64,
+    /// The entries whose copies differ between databases.
+    pub differences: BTreeMap<(LaneId, Seq), Versions>,
+    /// The number of entries that were compared with a copy in another database.
+    pub compared: u64,
     sales: BTreeMap<LaneId, BTreeSet<Seq>>,
     /// The last sealed entry of each lane.
     sealed: BTreeMap<LaneId, Seq>,
@@ -82,12 +79,11 @@ impl SeenEntries {
             return;
         }
         let first = self.locations[usize::from(held.location)].clone();
-        let difference = self.differences.entry(key).or_insert_with(|| Difference {
-            lane: entry.lane,
-            seq: entry.seq,
-            versions: BTreeMap::from([(held.hash, vec![first])]),
-        });
-        let holders = difference.versions.entry(hash).or_default();
+        let versions = self
+            .differences
+            .entry(key)
+            .or_insert_with(|| [(held.hash, vec![first])].into());
+        let holders = versions.entry(hash).or_default();
         holders.push(self.locations[usize::from(location)].clone());
     }
 
@@ -126,14 +122,5 @@ impl SeenEntries {
             .get(&lane)
             .map_or(0, |sales| sales.range(seq.saturating_add(1)..).count());
         (self.last_seq(lane).saturating_sub(seq), sales as u64)
-    }
-
-    /// Returns the number of entries that were compared with a copy in another database.
-    pub fn compared_count(&self) -> u64 {
-        self.compared
-    }
-
-    pub fn differences(&self) -> impl Iterator<Item = &Difference> {
-        self.differences.values()
     }
 }

@@ -3,22 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::ItemId;
+use itertools::Itertools;
 use ledger::{
-    CountedReceipts, DayFigures, DayTotals, Ed25519Verifier, Entry, EntryError, Fact, LaneId,
-    LaneKeys,
+    CountedReceipts, DayFigures, DayTotals, Ed25519Verifier, Entry, Fact, LaneId, LaneKeys,
 };
-use model::{BusinessDay, Event, Receipt, ReceiptId, SaleEvent};
+use model::{BusinessDay, Event, ReceiptId};
 use money::{Currency, Money};
 
+use super::audit::Audit;
 use super::books::BookCheck;
 
 /// Totals by business day and lane.
 pub type TotalsByDay = BTreeMap<(BusinessDay, LaneId), DayFigures>;
-
-/// Returns the receipt in an entry, if the entry completes a sale.
-pub fn decode_receipt(entry: &Entry) -> Result<Option<Box<Receipt>>, EntryError> {
-    Ok(entry.body()?.receipt().cloned().map(Box::new))
-}
 
 /// Sales totals and stock movements, recomputed from journal entries.
 #[derive(Default)]
@@ -34,7 +30,7 @@ pub struct EntryTally {
     receipts: BTreeSet<(ReceiptId, Option<LaneId>)>,
     counted: CountedReceipts,
     /// The store's currency, if it is known. The store quarantines a receipt in any other.
-    currency: Option<Currency>,
+    pub currency: Option<Currency>,
     /// Receipts whose amounts could not be added to their day's total.
     pub uncountable: Vec<String>,
     /// Entries that are invalid or that this release cannot read.
@@ -42,6 +38,7 @@ pub struct EntryTally {
 }
 
 /// The effect of an entry on the tally.
+#[derive(PartialEq)]
 pub enum TallyEffect {
     NoSale,
     Sale,
@@ -50,18 +47,10 @@ pub enum TallyEffect {
 }
 
 impl EntryTally {
-    pub fn in_currency(currency: Option<Currency>) -> EntryTally {
-        EntryTally {
-            currency,
-            books: Some(BookCheck::default()),
-            ..EntryTally::default()
-        }
-    }
-
-    pub fn with_duplicate_lanes(self, duplicate_lanes: BTreeSet<LaneId>) -> EntryTally {
+    pub fn new(duplicate_lanes: BTreeSet<LaneId>) -> EntryTally {
         EntryTally {
             duplicate_lanes,
-            ..self
+            ..EntryTally::default()
         }
     }
 
@@ -92,13 +81,14 @@ impl EntryTally {
         }
 
         self.move_stock(event);
-        if let Some(books) = &mut self.books {
-            books.add_event(event);
-        }
         let is_counted = self.totals.add_event(counted.lane, event).is_ok();
-        let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
+        let Some(receipt) = event.receipt() else {
             return TallyEffect::NoSale;
         };
+        if let Some(books) = &mut self.books {
+            books.check_receipt(receipt);
+            books.follow_funds(receipt);
+        }
         if !is_counted {
             self.uncountable.push(receipt.id.to_string());
         }
@@ -127,23 +117,22 @@ impl EntryTally {
     }
 }
 
-/// Compares stored totals with recomputed ones. For each mismatch, returns the day, the lane and a
-/// description.
+/// Compares stored totals with recomputed ones, and describes each mismatch.
 pub fn mismatched_totals(
+    audit: &Audit,
     stored: &TotalsByDay,
     counted: &TotalsByDay,
-) -> Vec<(BusinessDay, LaneId, String)> {
-    let keys: BTreeSet<_> = stored.keys().chain(counted.keys()).collect();
-    keys.into_iter()
-        .filter(|key| stored.get(key) != counted.get(key))
+) -> Vec<String> {
+    let keys = stored.keys().merge(counted.keys()).dedup();
+    keys.filter(|key| stored.get(key) != counted.get(key))
         .map(|key| {
             let (day, lane) = *key;
-            let message = format!(
-                "the stored total is {}, but the receipts add up to {}",
+            format!(
+                "{}, {day}: the stored total is {}, but the receipts add up to {}.",
+                audit.lane_name(lane),
                 describe_total(stored.get(key)),
-                describe_total(counted.get(key)),
-            );
-            (day, lane, message)
+                describe_total(counted.get(key))
+            )
         })
         .collect()
 }

@@ -25,7 +25,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 pub fn record_heads(audit: &mut Audit, hq: &HqReader) -> Result<()> {
     hq.check_file()?;
     for (lane, summary) in hq.read_snapshot(audit.store)?.lanes {
-        audit.record_held(hq.name(), lane, summary.entries);
+        audit.record_held(&hq.name, lane, summary.entries);
     }
     Ok(())
 }
@@ -34,7 +34,7 @@ pub fn record_heads(audit: &mut Audit, hq: &HqReader) -> Result<()> {
 pub fn check_head_office(audit: &mut Audit, hq: &HqReader, is_running: bool) -> Result<()> {
     let mut hq_check = HeadOfficeCheck {
         keys: audit.lane_keys(),
-        tally: EntryTally::default().with_duplicate_lanes(audit.duplicate_lanes()),
+        tally: EntryTally::new(audit.duplicate_lanes()),
         audit,
         hq,
         chains: BTreeMap::new(),
@@ -58,7 +58,7 @@ impl HeadOfficeCheck<'_> {
     fn report_problem(&mut self, check: AuditCheck, message: String) {
         self.audit
             .findings
-            .report_problem(check, self.hq.name(), message);
+            .report_problem(check, &self.hq.name, message);
     }
 
     /// Keeps reading until no entries are missing, or until the wait for a running store times out.
@@ -87,14 +87,14 @@ impl HeadOfficeCheck<'_> {
     fn read_lane(&mut self, lane: LaneId, last: Seq) -> Result<()> {
         let store = self.audit.store;
         loop {
-            let chain = self.chains.entry(lane).or_insert_with(|| Chain::new(store));
-            let next = chain.head().next_seq;
+            let chain = self.chains.entry(lane).or_default();
+            let next = chain.head.next_seq;
             if next > last {
                 return Ok(());
             }
-            self.audit.report_progress(self.hq.name(), lane, next, last);
-            let page = self.hq.read_entries(store, lane, next)?.entries;
-            let held: Vec<StoredEntry> = page.into_iter().filter(|e| e.seq <= last).collect();
+            self.audit.report_progress(&self.hq.name, lane, next, last);
+            let mut held = self.hq.read_entries(store, lane, next)?.entries;
+            held.retain(|entry| entry.seq <= last);
             if held.is_empty() {
                 // Report the gap once and do not look for these entries again.
                 if let Some(broken) = chain.skip_missing(last) {
@@ -108,26 +108,24 @@ impl HeadOfficeCheck<'_> {
 
     fn report_chain_fault(&mut self, lane: LaneId, broken: &ChainFault) {
         self.audit
-            .report_chain_fault(AuditCheck::HeadOffice, self.hq.name(), lane, broken);
+            .report_chain_fault(AuditCheck::HeadOffice, &self.hq.name, lane, broken);
     }
 
     fn check_entry(&mut self, lane: LaneId, held: &StoredEntry) {
         let entry = held.to_entry(lane);
         self.read += 1;
-        let Some(chain) = self.chains.get_mut(&lane) else {
-            return;
-        };
-        for broken in chain.verify_next(&entry) {
+        let chain = self.chains.entry(lane).or_default();
+        for broken in chain.verify_next(self.audit.store, &entry) {
             self.report_chain_fault(lane, &broken);
         }
-        self.audit.check_certificate(self.hq.name(), &entry);
+        self.audit.check_certificate(&self.hq.name, &entry);
         let counted = self.tally.add_entry(&entry, &self.keys);
-        let is_sale = !matches!(counted, TallyEffect::NoSale);
+        let is_sale = counted != TallyEffect::NoSale;
         if let TallyEffect::Duplicate(id) = counted {
             let message = format!("Receipt {id} is duplicated. {HEAD_OFFICE_REMEDY}");
             self.report_problem(AuditCheck::Receipts, message);
         }
-        self.audit.seen.record(self.hq.name(), &entry, is_sale);
+        self.audit.seen.record(&self.hq.name, &entry, is_sale);
     }
 
     /// Returns the lanes for which head office is missing entries. Each lane is paired with the last entry
@@ -163,7 +161,7 @@ impl HeadOfficeCheck<'_> {
             self.report_problem(AuditCheck::HeadOffice, message);
         }
         for (lane, chain) in &self.chains {
-            self.audit.check_copy(self.hq.name(), None, *lane, chain);
+            self.audit.check_copy(&self.hq.name, None, *lane, chain);
         }
         self.check_heads(snapshot);
         self.check_totals(snapshot);
@@ -175,13 +173,11 @@ impl HeadOfficeCheck<'_> {
     fn check_heads(&mut self, snapshot: &HqSnapshot) {
         for (lane, summary) in &snapshot.lanes {
             self.audit.set_lane_number(*lane, summary.number);
-            let chain = self.chains.get(lane);
-            let differs = chain.is_some_and(|chain| {
-                chain.is_intact()
-                    && summary.entries > 0
-                    && !chain.ends_at(summary.entries + 1, summary.hash)
-            });
-            if differs {
+            if let Some(chain) = self.chains.get(lane)
+                && !chain.is_broken
+                && summary.entries > 0
+                && (chain.last_seq(), chain.head.hash) != (summary.entries, summary.hash)
+            {
                 let message = format!(
                     "The entries of {} do not end with the one that head office last \
                      received. {HEAD_OFFICE_REMEDY}",
@@ -193,15 +189,13 @@ impl HeadOfficeCheck<'_> {
     }
 
     fn check_totals(&mut self, snapshot: &HqSnapshot) {
-        let findings = &mut self.audit.findings;
-        findings.record_checked(AuditCheck::HeadOfficeTotals, snapshot.totals.len() as u64);
-        for (day, lane, description) in
-            mismatched_totals(&snapshot.totals, &self.tally.totals.figures())
+        self.audit
+            .findings
+            .record_checked(AuditCheck::HeadOfficeTotals, snapshot.totals.len() as u64);
+        for mismatch in
+            mismatched_totals(self.audit, &snapshot.totals, &self.tally.totals.figures())
         {
-            let message = format!(
-                "{}, {day}: {description}. {HEAD_OFFICE_REMEDY}",
-                self.audit.lane_name(lane)
-            );
+            let message = format!("{mismatch} {HEAD_OFFICE_REMEDY}");
             self.report_problem(AuditCheck::HeadOfficeTotals, message);
         }
     }
@@ -214,7 +208,7 @@ impl HeadOfficeCheck<'_> {
                 let note = format!(
                     "{}: The journal of {} forked at entry {}. The other branch is kept as \
                      evidence, and its sales count once a lane has salvaged them: {} entries, {} sales.",
-                    self.hq.name(),
+                    self.hq.name,
                     self.audit.lane_name(*lane),
                     fork.from,
                     fork.entries,
@@ -236,7 +230,7 @@ impl HeadOfficeCheck<'_> {
             if quarantined.stored {
                 self.audit
                     .findings
-                    .add_note(format!("{}: {description}", self.hq.name()))
+                    .add_note(format!("{}: {description}", self.hq.name))
             } else {
                 let message = format!(
                     "{description} It is kept at head office and is not included in any total."

@@ -35,7 +35,7 @@ pub(crate) struct StoreCertificates {
 }
 
 /// Returns a name such as `lantern-street-3f9a.local`.
-pub(super) fn host_name(store_name: &str, store_id: &str) -> String {
+pub fn host_name(store_name: &str, store_id: &str) -> String {
     let letters = store_name.replace(|c: char| !c.is_ascii_alphanumeric() && c != ' ', "");
     let words = letters.split_whitespace().take(NAME_WORDS_MAX);
     let words: String = words
@@ -53,7 +53,7 @@ fn valid_during(mut params: CertificateParams, first: i32, last: i32) -> Certifi
 }
 
 impl StoreCertificates {
-    pub(super) fn generate(
+    pub fn generate(
         name: String,
         first_year: i32,
         retired_lanes: usize,
@@ -100,11 +100,11 @@ impl StoreCertificates {
     }
 
     /// Returns false if no certificate covers this year, or if a retired lane may hold the key.
-    pub(super) fn is_usable(&self, year: i32, retired_lanes: usize) -> bool {
+    pub fn is_usable(&self, year: i32, retired_lanes: usize) -> bool {
         self.of_year(year).is_some() && retired_lanes <= self.retired_lanes
     }
 
-    pub(super) fn acceptor(&self, year: i32) -> Result<TlsAcceptor, Box<dyn Error + Send + Sync>> {
+    pub fn acceptor(&self, year: i32) -> Result<TlsAcceptor, Box<dyn Error + Send + Sync>> {
         let certificate = self
             .of_year(year)
             .ok_or("no certificate covers this year")?;

@@ -84,24 +84,22 @@ pub(super) async fn accept(listener: TcpListener, router: Router, tls: Option<Tl
 }
 
 impl Server {
-    /// Takes a turn, or returns how long the address must wait for one.
-    fn take_turn(&self, address: IpAddr) -> Result<(), Duration> {
+    /// Takes a turn, or returns false if the address must wait for one.
+    fn take_turn(&self, address: IpAddr) -> bool {
         let mut paced = self.paced.lock();
         let now = Instant::now();
         paced.retain(|_, until| *until > now);
         let until = paced.get(&address).copied().unwrap_or(now);
         if until > now + BURST || paced.len() >= PACED_ADDRESSES_MAX {
-            return Err(PACE * 10);
+            return false;
         }
         paced.insert(address, until + PACE);
-        Ok(())
+        true
     }
 
     async fn pace(&self, address: IpAddr) {
-        while self.tls.is_some()
-            && let Err(wait) = self.take_turn(address)
-        {
-            sleep(wait).await;
+        while self.tls.is_some() && !self.take_turn(address) {
+            sleep(PACE * 10).await;
         }
     }
 

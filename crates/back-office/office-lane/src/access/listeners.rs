@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::Router;
-use lane::office::access::{AccessCall, AccessReply, PhoneAccessPlan};
+use lane::office::access::{AccessCall, AccessReply};
 use office::{OfficeError, OfficeResult, STORE_PORTS};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
@@ -72,7 +72,7 @@ async fn serve_phones(office: Arc<LaneOffice>, router: Router, local_url: String
                 polled.await
             }
         };
-        let duty = duty.map_err(OfficeError::unavailable).and_then(|duty| duty);
+        let duty = duty.map_err(OfficeError::unavailable).flatten();
         if !matches!(duty, Ok(Duty::AwaitCertificates)) {
             complete_at = Instant::now();
         }
@@ -89,7 +89,7 @@ async fn serve_phones(office: Arc<LaneOffice>, router: Router, local_url: String
                 other.map(drop)
             }
         };
-        if let (Err(error), false) = (&result, has_failed) {
+        if !has_failed && let Err(error) = &result {
             tracing::warn!(%error, "the back office cannot serve phones");
         }
         has_failed = result.is_err();
@@ -114,11 +114,6 @@ fn poll(office: &LaneOffice, call: AccessCall, is_overdue: bool) -> OfficeResult
     let AccessReply::Plan(plan) = ask(office, call)? else {
         return Ok(Duty::Closed);
     };
-    let PhoneAccessPlan {
-        is_responder,
-        retired_lanes,
-        ..
-    } = plan;
     let view = office.view()?;
     let now = jiff::Timestamp::from_millisecond(view.now.unix_ms.cast_signed()).unwrap_or_default();
     let year = i32::from(now.to_zoned(jiff::tz::TimeZone::UTC).year());
@@ -126,13 +121,13 @@ fn poll(office: &LaneOffice, call: AccessCall, is_overdue: bool) -> OfficeResult
         .certificates
         .and_then(|text| serde_json::from_str::<StoreCertificates>(&text).ok());
     let certificates = match held {
-        Some(held) if held.is_usable(year, retired_lanes) => held,
-        old if is_responder && (old.is_some() || !plan.has_certificates || is_overdue) => {
-            let name = old.map(|old| old.name);
-            let name =
-                name.unwrap_or_else(|| host_name(&view.store_name, &office.store.to_string()));
-            let new = StoreCertificates::generate(name, year, retired_lanes);
-            let new = new.map_err(OfficeError::unavailable)?;
+        Some(held) if held.is_usable(year, plan.retired_lanes) => held,
+        old if plan.is_responder && (old.is_some() || !plan.has_certificates || is_overdue) => {
+            let name = old
+                .map(|old| old.name)
+                .unwrap_or_else(|| host_name(&view.store_name, &office.store.to_string()));
+            let new = StoreCertificates::generate(name, year, plan.retired_lanes)
+                .map_err(OfficeError::unavailable)?;
             let text = serde_json::to_string(&new).map_err(OfficeError::unavailable)?;
             ask(office, AccessCall::ReplaceCertificates(text))?;
             new
@@ -141,7 +136,7 @@ fn poll(office: &LaneOffice, call: AccessCall, is_overdue: bool) -> OfficeResult
     };
     Ok(Duty::Serve {
         identity: (certificates, year),
-        is_responder,
+        is_responder: plan.is_responder,
     })
 }
 
@@ -183,9 +178,7 @@ impl Network {
             }
         }
         if self.ports.is_empty() {
-            self.listen(router, 0)
-                .await
-                .map_err(OfficeError::unavailable)?;
+            self.listen(router, 0).await?;
         }
         let ended = self.responder.try_join_next();
         if !is_responder {

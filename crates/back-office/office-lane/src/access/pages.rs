@@ -3,7 +3,7 @@
 use lane::office::access::{AccessCall, AccessReply, ApprovalStop, OFFICE_SESSION_MS};
 use maud::{Markup, html};
 use office::table::{DataCell, DataTable};
-use office::widgets::{self, Tint};
+use office::widgets::Tint;
 use office::{
     Cx, Icon, KIOSK_COOKIE, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit, t,
 };
@@ -116,9 +116,10 @@ fn sign_in(cx: &Cx) -> PageResult {
         return cx.redirect(&cx.back("/"));
     }
     let cookie = pairing_cookie(cx);
-    let mut random = [0; 16];
-    getrandom::fill(&mut random).map_err(OfficeError::unavailable)?;
-    let random = format!("{:032x}", u128::from_be_bytes(random));
+    let random = format!(
+        "{:032x}",
+        u128::from_be_bytes(office::form::random_bytes()?)
+    );
     let secret = cx
         .cookie(&cookie)
         .filter(|it| it.len() == random.len())
@@ -170,7 +171,7 @@ fn show_failure(cx: &Cx, stop: ApprovalStop) -> PageResult {
     };
     let body = html! {
         (cx.notice(Tint::Warn, &reason))
-        a.btn.go href=(cx.url("/sign-in", &[("back", cx.param("back"))])) { (t!(cx, "access-new-code")) }
+        a.btn.go href=(cx.link_with("/sign-in", "back", cx.param("back"))) { (t!(cx, "access-new-code")) }
     };
     Ok(pairing_page(cx, body)?.with_status(status))
 }
@@ -223,10 +224,10 @@ fn devices(cx: &Cx) -> PageResult {
             DataCell::new(cx.action_button(&revoke, "nav-sign-out"), ""),
         ]);
     }
-    let (tint, state) = if status.has_phone_access {
-        (Tint::Good, t!(cx, "access-on"))
+    let state = if status.has_phone_access {
+        cx.tag(Tint::Good, "access-on")
     } else {
-        (Tint::Plain, t!(cx, "access-off"))
+        cx.tag(Tint::Plain, "access-off")
     };
     let name = match certificates(cx) {
         Ok(all) if status.has_phone_access => Some(format!("https://{}:{STORE_PORT}", all.name)),
@@ -238,7 +239,7 @@ fn devices(cx: &Cx) -> PageResult {
     } };
     let body = html! {
         .card { (table) }
-        (cx.card_with_aside("access-phones", widgets::tag(tint, &state), access))
+        (cx.card_with_aside("access-phones", state, access))
         @if name.is_some() { (trust_card(cx)) }
     };
     cx.page("nav-devices", body)

@@ -4,15 +4,16 @@
 mod accounts;
 mod liabilities;
 
+use itertools::Itertools;
 use jiff::civil::Date;
 use ledger::{StoreBooks, StoreLiabilities};
 use maud::{Markup, html};
 use model::BusinessDay;
 use money::Money;
+use reports::RowRange;
 use reports::accounting::{
     AccountingFormat, GeneralLedgerEntry, GeneralLedgerKind, entries, write_entries,
 };
-use reports::{ReportScope, RowRange};
 
 use super::stock::sum;
 use crate::form::{self, field};
@@ -88,7 +89,7 @@ fn section(cx: &Cx, actions: Markup, body: Markup) -> PageResult {
 
 /// Formats a day's month as `2026-11`.
 fn month_of(day: BusinessDay) -> String {
-    day.to_string().chars().take("2026-11".len()).collect()
+    format!("{:.7}", day.to_string())
 }
 
 /// Returns the first and the last day of the selected month, or of this one.
@@ -140,7 +141,7 @@ fn page(cx: &Cx) -> PageResult {
         store_table(cx, &stores)?
     };
     let step = |day, symbol| {
-        html! { a.btn href=(cx.url("/accounting", &[("month", &month_of(day))])) aria-label=(cx.month(day)) { (icon(symbol)) } }
+        html! { a.btn href=(cx.link_with("/accounting", "month", &month_of(day))) aria-label=(cx.month(day)) { (icon(symbol)) } }
     };
     let months = html! {
         .row { (step(first.previous(), Icon::ChevronLeft)) b { (cx.month(first)) } @if last < cx.site.today { (step(last.next(), Icon::ChevronRight)) } }
@@ -177,8 +178,11 @@ fn entry_table<'a>(cx: &'a Cx, entries: &[GeneralLedgerEntry<'_>]) -> OfficeResu
     for entry in entries.iter().rev() {
         let (tint, status) = status(cx, entry);
         table.row([
-            DataCell::day(cx, entry.day)
-                .link(&cx.url("/accounting/day", &[("day", &entry.day.to_string())])),
+            DataCell::day(cx, entry.day).link(&cx.link_with(
+                "/accounting/day",
+                "day",
+                &entry.day.to_string(),
+            )),
             DataCell::text(entry.id()),
             DataCell::tag(tint, &status),
             DataCell::money(
@@ -199,24 +203,23 @@ fn store_table<'a>(cx: &'a Cx, stores: &[StoreBooks]) -> OfficeResult<DataTable<
         .numeric("accounting-balanced");
     for books in stores {
         let entries = entries(books, true, &mut Vec::new());
-        let totals: OfficeResult<Vec<i64>> = entries.iter().map(total_minor).collect();
+        let totals: Vec<_> = entries.iter().map(total_minor).try_collect()?;
         table.row([
             DataCell::text(&books.name).link(&cx.here_in_store(books.store)),
             DataCell::number(cx, entries.len()),
             DataCell::number(cx, open_count(&entries)),
-            DataCell::money(
-                cx,
-                Money::from_minor(sum(totals?.into_iter()), books.currency),
-            ),
+            DataCell::money(cx, Money::from_minor(sum(totals), books.currency)),
         ]);
     }
     Ok(table)
 }
 
 fn day_page(cx: &Cx) -> PageResult {
-    let (Ok(day), ReportScope::Store(_)) = (cx.param("day").parse(), &cx.site.scope) else {
+    let day = cx.parse_param("day")?;
+    if !cx.is_one_store() {
         return Err(OfficeError::NotFound);
-    };
+    }
+
     let stores = cx.host.books(cx, day, day, RowRange::ALL)?;
     let mut cards = Vec::new();
     for entry in all_entries(&stores, true) {
@@ -237,31 +240,20 @@ fn day_page(cx: &Cx) -> PageResult {
             ));
             if cx.may(Permit::Settings) {
                 account =
-                    account.link(&cx.url("/accounting/account", &[("key", &line.description)]));
+                    account.link(&cx.link_with("/accounting/account", "key", &line.description));
             }
+            let blank = DataCell::default();
             table.row(if line.amount.is_negative() {
-                vec![
-                    account,
-                    DataCell::default(),
-                    DataCell::money(cx, -line.amount),
-                ]
+                [account, blank, DataCell::money(cx, -line.amount)]
             } else {
-                vec![
-                    account,
-                    DataCell::money(cx, line.amount),
-                    DataCell::default(),
-                ]
+                [account, DataCell::money(cx, line.amount), blank]
             });
         }
         let total = DataCell::money(
             cx,
             Money::from_minor(total_minor(&entry)?, entry.books.currency),
         );
-        table.total(vec![
-            DataCell::label(cx, "accounting-total"),
-            total.clone(),
-            total,
-        ]);
+        table.total("accounting-total", [total.clone(), total]);
         let (tint, status) = status(cx, &entry);
         cards.push(cx.card_with_aside(entry.id(), widgets::tag(tint, &status), table));
     }
@@ -280,9 +272,7 @@ fn export(cx: &Cx) -> PageResult {
     let stores = cx.host.books(cx, first, last, RowRange::ALL)?;
     let entries = all_entries(&stores, cx.has("open"));
     let mut file = Vec::new();
-    let is_mixed = entries
-        .iter()
-        .any(|it| it.books.currency != entries[0].books.currency);
+    let is_mixed = !entries.iter().map(|it| it.books.currency).all_equal();
     if is_mixed && format != AccountingFormat::Journal {
         return Err(cx.invalid("accounting-currencies"));
     }

@@ -74,7 +74,7 @@ impl AttentionItem {
             id: record.number.to_string(),
             icon: Icon::TriangleAlert,
             is_urgent: false,
-            title: record.kind.headline().localize(cx.locale).to_owned(),
+            title: record.kind.headline(cx.locale),
             detail,
             at_stake: amount.and_then(|text| Money::parse(text, currency).ok()),
             link: None,
@@ -215,7 +215,7 @@ fn low_stock(cx: &Cx, records: &SiteRecords, stock: &SiteStock) -> Option<Attent
             .map(|it| t!(cx, "attention-low-detail", sales = cx.money(it)))
             .unwrap_or_default(),
         at_stake,
-        link: Some(cx.url("/stock", &[("show", "low")])),
+        link: Some(cx.link_with("/stock", "show", "low")),
         decisions: Vec::new(),
     })
 }
@@ -250,7 +250,7 @@ fn cost_increases(cx: &Cx, stock: &SiteStock, reviewed_ms: u64) -> Option<Attent
             .map(|it| t!(cx, "attention-costs-detail", loss = cx.money(it)))
             .unwrap_or_default(),
         at_stake,
-        link: Some(cx.url("/items", &[("tab", "cost-up")])),
+        link: Some(cx.link_with("/items", "tab", "cost-up")),
         decisions: cx.options(&[("reviewed", "attention-reviewed")]),
     })
 }

@@ -9,6 +9,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerField, CustomerId, Tier};
+use itertools::Itertools;
 use ledger::CustomerRecord;
 use maud::{Markup, html};
 use model::{BearerCode, StoreId};
@@ -128,14 +129,6 @@ fn tier_name(cx: &Cx, tier: Tier) -> String {
     }
 }
 
-fn contact(customer: &Customer) -> &str {
-    customer
-        .phone
-        .as_ref()
-        .or(customer.detail.email.as_ref())
-        .map_or("", String::as_str)
-}
-
 /// Returns a range of the matching customers by number, and audits the view.
 pub(super) fn search(
     cx: &Cx,
@@ -166,7 +159,7 @@ pub(super) fn search(
                 .map(|it| it.customer),
         ));
     }
-    let found = Vec::from_iter(found.into_iter().skip(offset).take(limit));
+    let found = found.into_iter().skip(offset).take(limit).collect_vec();
     cx.host
         .audit_customers(cx, found.iter().map(|it| it.id.clone()).collect())?;
     Ok(found)
@@ -175,7 +168,7 @@ pub(super) fn search(
 fn list(cx: &Cx) -> PageResult {
     if cx.has("csv") {
         // Unlike other tables, this one needs approval.
-        return cx.redirect(&cx.url("/customers/export", &[("q", cx.param("q"))]));
+        return cx.redirect(&cx.link_with("/customers/export", "q", cx.param("q")));
     }
     let title = "nav-customers";
     let mut table = DataTable::new(cx, "customers", title)
@@ -186,19 +179,15 @@ fn list(cx: &Cx) -> PageResult {
         .when_empty("customers-none")
         .paged();
     for one in search(cx, cx.param("q"), cx.paging())? {
-        let name = DataCell::text(&one.name)
-            .link(&view_url(cx, &one.id))
-            .note(&one.id.0);
-        let rest = [
-            CustomerField::Phone,
-            CustomerField::Email,
-            CustomerField::Groups,
-        ];
-        table.row(
-            [name]
-                .into_iter()
-                .chain(rest.map(|it| DataCell::text(one.field_text(it)))),
-        );
+        let cell = |field| DataCell::text(one.field_text(field));
+        table.row([
+            DataCell::text(&one.name)
+                .link(&view_url(cx, &one.id))
+                .note(&one.id.0),
+            cell(CustomerField::Phone),
+            cell(CustomerField::Email),
+            cell(CustomerField::Groups),
+        ]);
     }
     let actions = html! {
         (cx.page_button("/customers/gift-card", Icon::Gift, "customers-gift-card"))
@@ -231,8 +220,7 @@ fn purchases(cx: &Cx, file: &CustomerFile, limit: usize) -> OfficeResult<Vec<Rec
 
 fn details(cx: &Cx, file: &CustomerFile) -> Markup {
     let customer = &file.customer;
-    let numbers = Vec::from_iter(file.numbers.iter().map(|it| it.0.as_str()));
-    let mut facts = vec![(t!(cx, "customers-number"), numbers.join(", "))];
+    let mut facts = vec![(t!(cx, "customers-number"), file.numbers.iter().join(", "))];
     for (field, label) in &FIELDS[1..] {
         let text = match (field, customer.field_text(*field)) {
             (CustomerField::Tier, _) => tier_name(cx, customer.tier),
@@ -261,8 +249,8 @@ fn details(cx: &Cx, file: &CustomerFile) -> Markup {
 fn view(cx: &Cx) -> PageResult {
     let file = requested(cx, "id")?;
     let (offset, limit) = cx.paging();
-    let heading = t!(cx, "customers-purchases");
-    let mut table = DataTable::new(cx, "purchases", &heading)
+    let heading = "customers-purchases";
+    let mut table = DataTable::new(cx, "purchases", heading)
         .column("customers-receipt")
         .column("customers-date")
         .numeric("customers-amount")
@@ -271,7 +259,7 @@ fn view(cx: &Cx) -> PageResult {
         .into_iter()
         .skip(offset)
     {
-        let url = receipt_url(cx, &hit.number.to_string(), hit.source.store);
+        let url = receipt_url(cx, &hit.number, hit.source.store);
         table.row([
             DataCell::text(&hit.number).link(&url),
             DataCell::time(cx, hit.source.at.unix_ms),
@@ -286,12 +274,12 @@ fn view(cx: &Cx) -> PageResult {
     let body = html! {
         (cx.missing_notices(cx.site.today, cx.site.today)?)
         .card.figures {
-            (cx.figure("customers-spent", &cx.money(file.spent), ""))
-            (cx.figure(&heading, &cx.number(file.receipts), ""))
-            (cx.figure("setting-points", &cx.number(file.points), ""))
-            (cx.figure("customers-owed", &cx.money(file.owed), &link("/customers/statement")))
+            (cx.figure("customers-spent", cx.money(file.spent), ""))
+            (cx.figure(heading, cx.number(file.receipts), ""))
+            (cx.figure("setting-points", cx.number(file.points), ""))
+            (cx.figure("customers-owed", cx.money(file.owed), &link("/customers/statement")))
         }
-        .cols { (cx.card("customers-details", details(cx, &file))) (cx.card(&heading, table)) }
+        .cols { (cx.card("customers-details", details(cx, &file))) (cx.card(heading, table)) }
     };
     cx.page_with_actions(&file.customer.name, actions, body)
 }

@@ -62,7 +62,7 @@ fn contents(cx: &Cx) -> Markup {
         .card.pad.cols.manual lang="en" {
             @for (path, content) in manual() {
                 @if let Some((title, _)) = split_title(content) {
-                    a href=(cx.url("/help", &[("file", path)])) { (title) }
+                    a href=(cx.link_with("/help", "file", path)) { (title) }
                 }
             }
         }
@@ -125,5 +125,5 @@ fn resolve(cx: &Cx, page: &str, link: &str) -> Option<String> {
 
     let path = parts.join("/");
     find(&path)?;
-    Some(cx.url("/help", &[("file", &path)]) + fragment)
+    Some(cx.link_with("/help", "file", &path) + fragment)
 }

@@ -15,15 +15,15 @@ mod view;
 
 use std::sync::Arc;
 
-use catalog::{Item, ItemCode, ItemId, Record};
+use catalog::{Item, ItemCode, ItemId};
+use itertools::Itertools;
 use maud::{Markup, html};
-use model::BusinessDay;
 
 pub use find::{look_up, picked, picker, search};
 pub use photos::picture;
 pub use price::price_form;
 
-use crate::{Cx, OfficeError, OfficeResult, PageRoute, Permit, SavedChange, SiteRecords};
+use crate::{Cx, OfficeError, OfficeResult, PageRoute, Permit, SiteRecords};
 
 /// The host's part of the Items pages.
 pub trait ItemHost {
@@ -115,23 +115,12 @@ fn requested(cx: &Cx, name: &str) -> OfficeResult<Arc<Item>> {
     item.ok_or(OfficeError::NotFound)
 }
 
-/// Submits a change. A refusal becomes an error at the top of the page.
-fn submit(
-    cx: &Cx,
-    records: Vec<Record>,
-    starts: Option<BusinessDay>,
-) -> OfficeResult<Option<SavedChange>> {
-    cx.attempt(
-        "",
-        cx.submit(admin::AdminCommand::SaveRecords(records), starts),
-    )
-}
-
 fn department_options(records: &SiteRecords) -> Vec<(String, String)> {
     let current = records.departments.values().filter(|it| !it.is_removed());
-    let mut options = Vec::from_iter(current.map(|it| (it.id.0.clone(), it.name.clone())));
-    options.sort_by_cached_key(|(_, name)| catalog::fold_text(name));
-    options
+    current
+        .map(|it| (it.id.0.clone(), it.name.clone()))
+        .sorted_by_cached_key(|(_, name)| catalog::fold_text(name))
+        .collect()
 }
 
 fn tax_options(cx: &Cx, records: &SiteRecords) -> Vec<(String, String)> {

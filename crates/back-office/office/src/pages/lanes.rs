@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use catalog::Settings;
+use itertools::Itertools;
 use maud::{Markup, Render, html};
-use model::{BusinessDay, LaneId};
-use reports::{OutageReportRow, OutageSubject, ReportScope, RowRange};
+use model::{BusinessDay, LaneContactState, LaneId};
+use reports::{OutageReportRow, OutageSubject, RowRange};
 use wire::LaneFault;
 
 use crate::form::{hidden, post};
@@ -29,22 +30,13 @@ pub trait LanesHost {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LaneAvailability {
-    Running,
-    SwitchedOff,
-    Unreachable,
-    /// Head office has no recent news from the store.
-    Unknown,
-}
-
 /// A lane's state and its latest report about itself.
 #[derive(Clone, Debug)]
 pub struct LaneOverview {
     pub lane: LaneId,
     pub number: u32,
     pub name: String,
-    pub state: LaneAvailability,
+    pub state: LaneContactState,
     /// Whether this lane is serving the page.
     pub is_serving: bool,
     /// This is empty if the lane has not reported, in which case its faults are unknown too.
@@ -57,9 +49,9 @@ pub struct LaneOverview {
 impl LaneOverview {
     pub fn has_problem(&self) -> bool {
         match self.state {
-            LaneAvailability::Running => !self.faults.is_empty(),
-            LaneAvailability::SwitchedOff => false,
-            LaneAvailability::Unreachable | LaneAvailability::Unknown => true,
+            LaneContactState::Running => !self.faults.is_empty(),
+            LaneContactState::SwitchedOff => false,
+            LaneContactState::Unreachable | LaneContactState::Unknown => true,
         }
     }
 
@@ -72,18 +64,18 @@ impl LaneOverview {
             LaneFault::Printer => t!(cx, "lanes-fault-printer"),
         };
         match self.state {
-            LaneAvailability::Running if self.faults.is_empty() => t!(cx, "lanes-running"),
-            LaneAvailability::Running => Vec::from_iter(self.faults.iter().map(fault)).join(" · "),
-            LaneAvailability::SwitchedOff => t!(cx, "lanes-off"),
-            LaneAvailability::Unreachable => t!(cx, "lanes-unreachable"),
-            LaneAvailability::Unknown => t!(cx, "lanes-unknown"),
+            LaneContactState::Running if self.faults.is_empty() => t!(cx, "lanes-running"),
+            LaneContactState::Running => self.faults.iter().map(fault).join(" · "),
+            LaneContactState::SwitchedOff => t!(cx, "lanes-off"),
+            LaneContactState::Unreachable => t!(cx, "lanes-unreachable"),
+            LaneContactState::Unknown => t!(cx, "lanes-unknown"),
         }
     }
 
     pub fn status_tag(&self, cx: &Cx) -> Markup {
         let tint = match self.state {
             _ if self.has_problem() => Tint::Warn,
-            LaneAvailability::Running => Tint::Good,
+            LaneContactState::Running => Tint::Good,
             _ => Tint::Plain,
         };
         tag(tint, &self.describe(cx))
@@ -150,7 +142,7 @@ fn release_card(cx: &Cx, lanes: &[LaneOverview]) -> Markup {
         ),
     };
 
-    let url = cx.url("/settings/edit", &[("group", "updates")]);
+    let url = cx.link_with("/settings/edit", "group", "updates");
     let fields = html! { (hidden("seen-release", "any")) (hidden("release", release)) div { button.btn { (label) } } };
     html! { section.card.pad.stack { p { (text) } @if cx.may(Permit::Settings) { (post(&url, fields)) } } }
 }
@@ -178,7 +170,7 @@ fn lane_row(cx: &Cx, lane: &LaneOverview) -> Markup {
         (lane.unreplicated_sales > 0)
             .then(|| t!(cx, "lanes-unreplicated", count = lane.unreplicated_sales)),
     ];
-    let note = Vec::from_iter(notes.into_iter().flatten()).join(" · ");
+    let note = notes.iter().flatten().join(" · ");
     let url = (!cx.site.is_head_office).then(|| format!("/lanes/view?number={}", lane.number));
     let number = html! { span.mark { b { (api::lane_badge(lane.number, &lane.name)) } } };
     list_row(
@@ -232,7 +224,7 @@ struct Completeness(BTreeMap<(BusinessDay, BusinessDay), bool>);
 
 impl Completeness {
     fn covers(&mut self, cx: &Cx, outage: &OutageReportRow) -> OfficeResult<bool> {
-        let (Some(until_ms), ReportScope::Store(_)) = (outage.until_ms, &cx.site.scope) else {
+        let (Some(until_ms), true) = (outage.until_ms, cx.is_one_store()) else {
             return Ok(false);
         };
         let days = (cx.day_at(outage.from_ms), cx.day_at(until_ms));

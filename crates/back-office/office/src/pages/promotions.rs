@@ -69,19 +69,13 @@ fn shelf_selector(promotion: &Promotion) -> Option<&promotions::Selector> {
         && promotion.place == promotions::LocationFilter::default()
         && promotion.needs.is_empty()
         && promotion.limits.stamp_card.is_none()
-        && promotion
-            .coupon
-            .as_ref()
-            .or(promotion.tender.as_ref())
-            .is_none();
+        && promotion.coupon.is_none()
+        && promotion.tender.is_none();
     let is_plain = !selector.all
         && selector.except.is_none()
         && selector.attributes.is_empty()
-        && selector
-            .price_from
-            .as_ref()
-            .or(selector.price_to.as_ref())
-            .is_none();
+        && selector.price_from.is_none()
+        && selector.price_to.is_none();
     (is_open && is_plain).then_some(selector)
 }
 
@@ -108,7 +102,7 @@ fn parsed(records: &SiteRecords) -> Arc<Offers> {
             .iter()
             .map(|it| ("brand", it.to_lowercase()));
         let products = selector.products.iter().map(|it| ("product", it.clone()));
-        for key in items.chain(products).chain(departments).chain(brands) {
+        for key in itertools::chain!(items, products, departments, brands) {
             shelf.entry(key).or_default().push(position);
         }
     }

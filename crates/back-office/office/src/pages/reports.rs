@@ -7,7 +7,7 @@ pub(crate) mod sales;
 
 use maud::{Markup, html};
 use money::{Currency, Money};
-use reports::ReportFilter;
+use reports::{ReportDb, ReportError, ReportFilter};
 
 use crate::table::{DataCell, DataTable};
 use crate::{Cx, Icon, Label, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
@@ -46,6 +46,14 @@ pub(crate) struct Selection<'a> {
 impl<'a> Selection<'a> {
     pub fn filter(&self) -> ReportFilter {
         self.span.filter(self.cx).in_currency(self.currency)
+    }
+
+    /// Runs a report query with this selection's filter.
+    pub fn report<T>(
+        &self,
+        query: impl FnOnce(&dyn ReportDb, &ReportFilter) -> Result<T, ReportError>,
+    ) -> OfficeResult<T> {
+        self.cx.report(|db| query(db, &self.filter()))
     }
 
     /// Returns the same selection for other days.

@@ -39,7 +39,7 @@ pub(crate) struct FoundCode {
     pub lot: Option<String>,
 }
 
-pub(crate) fn find(cx: &Cx, records: &Arc<SiteRecords>) -> Option<FoundCode> {
+pub(crate) fn find(cx: &Cx, records: &SiteRecords) -> Option<FoundCode> {
     let (item, scanned) = items::look_up(cx, records, cx.param("code"))?;
     let lot = scanned.and_then(|scanned| scanned.marks.lot);
     Some(FoundCode { item, lot })
@@ -75,7 +75,7 @@ fn shown_code(cx: &Cx) -> &str {
 }
 
 /// Lists the items whose names match the parameter `code`, or offers to create one.
-pub(crate) fn matches(cx: &Cx, records: &Arc<SiteRecords>) -> Markup {
+pub(crate) fn matches(cx: &Cx, records: &SiteRecords) -> Markup {
     let code = shown_code(cx);
     if code.is_empty() {
         return Markup::default();
@@ -151,19 +151,19 @@ fn page(cx: &Cx) -> PageResult {
 }
 
 fn figures(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
-    let stock = cx.host.stock(cx)?.of(&item.id);
+    let stock = cx.stock_of(item)?;
     let on_hand = cx.level_of(item, stock.milli);
     let movements = cx
         .may(Permit::Reports)
-        .then(|| cx.url("/stock/movements", &[("item", &item.id.0)]));
+        .then(|| cx.link_with("/stock/movements", "item", &item.id.0));
     let cost = stock
         .cost
         .map(|cost| cx.money(stock::amount(cx, cost.value_minor(1000))));
     Ok(html! {
         .figures {
-            (cx.figure("scan-price", &cx.money(item.price), ""))
+            (cx.figure("scan-price", cx.money(item.price), ""))
             @if cx.may(Permit::Costs) { (cx.figure("stock-unit-cost", cost.as_deref().unwrap_or("–"), "")) }
-            (cx.figure("stock-on-hand", &on_hand, &movements.unwrap_or_default()))
+            (cx.figure("stock-on-hand", on_hand, &movements.unwrap_or_default()))
         }
     })
 }
@@ -176,7 +176,7 @@ fn stock_form(cx: &Cx, found: &FoundCode, action: &str) -> OfficeResult<Markup> 
     };
     let reasons = cx.options(&entry::REASONS);
     let fields = html! {
-        (entry::fields(cx, found, t!(cx, label), action == "receive")?)
+        (entry::fields(cx, found, label, action == "receive")?)
         @if action == "write-off" {
             .pair {
                 (field(cx, "reason", "scan-reason").select(reasons))
@@ -189,7 +189,7 @@ fn stock_form(cx: &Cx, found: &FoundCode, action: &str) -> OfficeResult<Markup> 
 }
 
 fn move_stock(cx: &Cx) -> PageResult {
-    let item = find(cx, &cx.records()?).ok_or(OfficeError::NotFound)?.item;
+    let item = find(cx, &*cx.records()?).ok_or(OfficeError::NotFound)?.item;
     let needs_note = cx.has("note") || cx.param("reason") == "other";
     let note = if needs_note {
         cx.read_text("note", NOTE_CHARS_MAX)

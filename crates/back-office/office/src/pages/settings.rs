@@ -8,6 +8,7 @@ mod taxes;
 
 use catalog::{Record, Settings};
 use devices::{Bitmap, PrintKind, QR_BYTES_MAX};
+use itertools::Itertools;
 use maud::{Markup, html};
 use serde_json::{Value, json};
 
@@ -141,13 +142,16 @@ fn index(cx: &Cx) -> PageResult {
     let row = |url: String, icon, [title, about]: [&str; 2]| {
         icon_row(&url, Tint::Plain, icon, &t!(cx, title), &t!(cx, about))
     };
-    let mut rows = Vec::from_iter(GROUPS.iter().map(|it| {
-        row(
-            cx.url("/settings/edit", &[("group", it.key)]),
-            it.icon,
-            it.texts,
-        )
-    }));
+    let mut rows = GROUPS
+        .iter()
+        .map(|it| {
+            row(
+                cx.link_with("/settings/edit", "group", it.key),
+                it.icon,
+                it.texts,
+            )
+        })
+        .collect_vec();
     if cx.may(Permit::Staff) {
         rows.push(row(
             cx.link("/staff/permissions"),
@@ -238,11 +242,11 @@ fn edit(cx: &Cx) -> PageResult {
     let effective = effective_settings(&records.settings);
     let has_preview = matches!(group.key, "store" | "receipts") && cx.may(Permit::Customers);
     let fields = html! {
-        .stack hx-post=[has_preview.then(|| cx.url("/settings/preview", &[("group", group.key)]))]
+        .stack hx-post=[has_preview.then(|| cx.link_with("/settings/preview", "group", group.key))]
             hx-trigger=[has_preview.then_some("input delay:300ms")] hx-target="#preview" hx-params="not logo" {
             @for node in group.nodes(cx) {
                 @let name = &node.name;
-                @let seen = format!("seen-{}", node.name);
+                @let seen = format!("seen-{name}");
                 (hidden(&seen, cx.posted(&seen).unwrap_or(&digest(&effective[name]))))
                 (node.render(cx, name, &stored[name], &defaults[name]))
             }
@@ -385,8 +389,12 @@ fn save(cx: &Cx) -> PageResult {
         return cx.done("/settings", "settings-sample-removed");
     }
 
-    let change = admin::AdminCommand::SaveRecords(vec![Record::Settings(read(cx)?)]);
-    cx.save_form(change, &cx.own_url(), "settings-saved", edit)
+    cx.save_record(
+        Record::Settings(read(cx)?),
+        &cx.own_url(),
+        "settings-saved",
+        edit,
+    )
 }
 
 #[cfg(test)]
@@ -397,7 +405,7 @@ mod tests {
         assert!(node.label.is_some(), "{} has no label", node.name);
         // Free text is only for names that the store chooses, and each list has its own sentence.
         let allowed = match node.shape {
-            schema::Shape::Pairs { .. } => "attributes",
+            schema::Shape::Pairs => "attributes",
             schema::Shape::Rows => {
                 "embedded_codes foreign_cash return_periods not_sold saved_discounts"
             }
@@ -417,13 +425,15 @@ mod tests {
 
     #[test]
     fn every_setting_has_a_group_and_labels() {
-        let grouped = Vec::from_iter(GROUPS.iter().flat_map(|it| it.names.split(' ')));
+        let grouped = GROUPS
+            .iter()
+            .flat_map(|it| it.names.split(' '))
+            .collect_vec();
         for name in &grouped {
             check_labels(SETTINGS.child(name).unwrap());
         }
         let all = SETTINGS.children.iter().map(|it| it.name.as_str());
-        let mut elsewhere = Vec::from_iter(all.filter(|name| !grouped.contains(name)));
-        elsewhere.sort_unstable();
+        let mut elsewhere = all.filter(|name| !grouped.contains(name)).sorted();
         assert_eq!(
             elsewhere.join(" "),
             "accounting currency permissions receipt_logo role_limits tiles"

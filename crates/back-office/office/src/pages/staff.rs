@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use admin::NO_PIN;
 use api::EmployeeEdit;
 use catalog::{Employee, EmployeeId, Reference, Role, fold_text};
+use itertools::Itertools;
 use maud::{Markup, html};
 
 pub(crate) use trail::{field_label, trail_table};
@@ -60,28 +61,18 @@ pub fn requested(cx: &Cx) -> OfficeResult<Employee> {
         .ok_or(OfficeError::NotFound)
 }
 
-fn role_key(role: Role) -> String {
-    format!("{role:?}").to_lowercase()
-}
-
 fn role_name(cx: &Cx, role: Role) -> String {
-    match role {
-        Role::Cashier => t!(cx, "role-cashier"),
-        Role::Supervisor => t!(cx, "role-supervisor"),
-        Role::Manager => t!(cx, "role-manager"),
-    }
+    t!(cx, format!("role-{role}"))
 }
 
 fn role_options(cx: &Cx) -> Vec<(String, String)> {
     ROLES
-        .map(|role| (role_key(role), role_name(cx, role)))
+        .map(|role| (role.to_string(), role_name(cx, role)))
         .into()
 }
 
 fn read_role(cx: &Cx, name: &str) -> Option<Role> {
-    cx.read(name, "items-bad-choice", |text| {
-        ROLES.into_iter().find(|role| role_key(*role) == text)
-    })
+    cx.read(name, "items-bad-choice", |text| text.parse().ok())
 }
 
 fn tabs(cx: &Cx) -> Markup {
@@ -91,7 +82,7 @@ fn tabs(cx: &Cx) -> Markup {
             (cx.page_tab("/staff/permissions", "staff-permissions"))
             (cx.page_tab("/staff/audit", "staff-audit"))
             @if !cx.site.is_head_office { (cx.page_tab("/devices", "staff-devices")) }
-            (cx.tab(&cx.url("/reports", &[("by", "loss")]), "staff-loss", None, false))
+            (cx.tab(&cx.link_with("/reports", "by", "loss"), "staff-loss", None, false))
         }
     }
 }
@@ -102,8 +93,11 @@ fn list(cx: &Cx) -> PageResult {
     let wanted = fold_text(cx.param("q"));
     let matches =
         |one: &&Employee| fold_text(&one.name).contains(&wanted) || one.id.0 == cx.param("q");
-    let mut employees = Vec::from_iter(records.employees.values().filter(matches));
-    employees.sort_by_cached_key(|one| (one.left, fold_text(&one.name)));
+    let employees = records
+        .employees
+        .values()
+        .filter(matches)
+        .sorted_by_cached_key(|one| (one.left, fold_text(&one.name)));
     let mut table = DataTable::new(cx, "employees", "staff-employees")
         .column("items-name")
         .optional_column("staff-number")
@@ -149,7 +143,7 @@ fn edit_page(cx: &Cx) -> PageResult {
         .map_or(("", Role::Cashier), |one| (&one.name, one.role));
     let fields = html! {
         (field(cx, "name", "items-name").value(name))
-        (field(cx, "role", "staff-role").choice(role_options(cx)).value(role_key(role)).hint("staff-role-hint"))
+        (field(cx, "role", "staff-role").choice(role_options(cx)).value(role).hint("staff-role-hint"))
         p.soft { (t!(cx, if cx.site.is_head_office { "staff-pin-in-store" } else { "staff-approval-hint" })) }
         (form::buttons(cx, "form-save", &cx.link("/staff")))
     };
@@ -161,7 +155,7 @@ fn edit_page(cx: &Cx) -> PageResult {
     };
     let activity = html! {
         @if let Some(one) = &old {
-            (cx.button(&cx.url("/staff/audit", &[("by", &one.id.0)]), Icon::ScrollText, "staff-audit"))
+            (cx.button(&cx.link_with("/staff/audit", "by", &one.id.0), Icon::ScrollText, "staff-audit"))
         }
     };
     cx.page_with_actions(
@@ -251,7 +245,7 @@ fn save(cx: &Cx) -> PageResult {
     if !cx.has_errors()
         && let Some(saved) = cx.attempt("", cx.host.save_employee(cx, edit, sets_pin, summary))?
     {
-        return cx.saved(&cx.link("/staff"), &message, &saved);
+        return cx.saved(&cx.link("/staff"), message, &saved);
     }
     edit_page(cx)
 }

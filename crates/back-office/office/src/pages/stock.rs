@@ -168,6 +168,12 @@ impl SiteStock {
     }
 }
 
+impl Cx {
+    pub(crate) fn stock_of(&self, item: &Item) -> OfficeResult<ItemStock> {
+        Ok(self.host.stock(self)?.of(&item.id))
+    }
+}
+
 pub(crate) fn routes() -> Vec<PageRoute> {
     use Permit::{Costs, Manage, Reports, Stock, View};
 
@@ -223,7 +229,7 @@ pub(crate) fn confirm(
         .undo
         .as_ref()
         .and_then(|task| serde_json::to_string(task).ok());
-    let undo_url = task.map(|task| cx.url("/stock/undo", &[("task", &task)]));
+    let undo_url = task.map(|task| cx.link_with("/stock/undo", "task", &task));
     cx.done_with_undo(url, message, &undo_url.unwrap_or_default())
 }
 
@@ -253,7 +259,7 @@ fn section(cx: &Cx, records: &SiteRecords, body: Markup) -> PageResult {
                 (cx.page_button("/stock/allocate", Icon::Truck, "stock-allocate"))
             }
             @if may(cx, records, Permission::AdjustStock) {
-                (cx.button(&cx.url("/scan", &[("do", "write-off")]), Icon::Trash2, "stock-write-off"))
+                (cx.button(&cx.link_with("/scan", "do", "write-off"), Icon::Trash2, "stock-write-off"))
             }
             @if may(cx, records, Permission::CountStock) {
                 (cx.page_button("/stock/count", Icon::ClipboardList, "stock-count"))
@@ -311,8 +317,8 @@ pub(crate) fn amount(cx: &Cx, minor: i64) -> Money {
     cx.amount(minor.max(-i64::MAX))
 }
 
-pub(crate) fn sum(minors: impl Iterator<Item = i64>) -> i64 {
-    minors.fold(0, i64::saturating_add)
+pub(crate) fn sum(minors: impl IntoIterator<Item = i64>) -> i64 {
+    minors.into_iter().fold(0, i64::saturating_add)
 }
 
 /// Formats a cost with two decimal places, or with four if it needs them.
@@ -323,17 +329,4 @@ fn cost_text(cx: &Cx, cost: UnitCost) -> String {
 
 fn employee_name<'a>(records: &'a SiteRecords, id: &'a EmployeeId) -> &'a str {
     records.employees.get(id).map_or(&id.0, |it| &it.name)
-}
-
-/// Returns the choices of a department filter, starting with all departments.
-fn departments(cx: &Cx, records: &SiteRecords) -> Vec<(String, String)> {
-    let mut all = Vec::from_iter(
-        records
-            .departments
-            .values()
-            .map(|it| (it.id.0.clone(), it.name.clone())),
-    );
-    all.sort_by(|one, other| one.1.cmp(&other.1));
-    all.insert(0, (String::new(), t!(cx, "stock-all-departments")));
-    all
 }

@@ -45,7 +45,7 @@ pub fn page(cx: &Cx) -> PageResult {
         .presets {
             @for day in (0..6).map(|ago| days_before(cx.site.today, ago)) {
                 @let value = if day == cx.site.today { String::new() } else { day.to_string() };
-                a href=(cx.url("/", &[("day", &value)])) { (day_name(cx, day)) }
+                a href=(cx.link_with("/", "day", &value)) { (day_name(cx, day)) }
             }
         }
         (form::filters(cx, &[], date_field(cx, "day", "reports-day", Some(day))))
@@ -88,17 +88,13 @@ fn amount_row(url: &str, start: Markup, title: &str, note: Markup, net: String) 
 /// Renders a day's net sales by hour, with its transactions, average sale and margin.
 pub fn sales_card(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     let selection = select(cx, day);
-    let (hours, totals, total) = cx.report(|db| {
+    let (hours, totals, total) = selection.report(|db, filter| {
         let totals = reports::sales(db, &selection.span.filter(cx), SalesGroup::Total)?;
         let total = match totals.iter().find(|row| row.currency() == cx.currency()) {
             Some(total) => total.clone(),
-            None => reports::sales_total(db, &selection.filter(), cx.currency())?,
+            None => reports::sales_total(db, filter, cx.currency())?,
         };
-        Ok((
-            reports::sales(db, &selection.filter(), SalesGroup::Hour)?,
-            totals,
-            total,
-        ))
+        Ok((reports::sales(db, filter, SalesGroup::Hour)?, totals, total))
     })?;
     let past = selection.past_sales(SalesGroup::Hour)?;
     let (heading, past_name) = if day == cx.site.today {
@@ -169,7 +165,7 @@ fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     let selection = select(cx, day);
     let range = RowRange::first(BEST_SELLERS);
     let rows =
-        cx.report(|db| reports::item_sales(db, &selection.filter(), SalesRanking::Net, range))?;
+        selection.report(|db, filter| reports::item_sales(db, filter, SalesRanking::Net, range))?;
     if rows.is_empty() {
         return Ok(html! {});
     }
@@ -208,7 +204,7 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     } else {
         Vec::new()
     };
-    let sold = cx.report(|db| reports::sales(db, &selection.filter(), SalesGroup::Lane))?;
+    let sold = selection.report(|db, filter| reports::sales(db, filter, SalesGroup::Lane))?;
     let mut numbers = BTreeSet::from_iter(states.iter().map(|lane| lane.number));
     numbers.extend(sold.iter().filter_map(|row| row.key.parse::<u32>().ok()));
     let mut rows = Vec::new();
@@ -217,8 +213,8 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
             lane: Some(number),
             ..ReceiptCriteria::default()
         };
-        let last = cx
-            .report(|db| reports::receipts(db, &selection.filter(), &criteria, RowRange::first(1)))?
+        let last = selection
+            .report(|db, filter| reports::receipts(db, filter, &criteria, RowRange::first(1)))?
             .pop();
         let key = number.to_string();
         let state = states.iter().find(|lane| lane.number == number);
@@ -257,12 +253,9 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
 /// Renders whether a day was closed, and whether its receipts add up to the store's Z report.
 fn closing(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     let selection = select(cx, day);
-    let (total, close) = cx.report(|db| {
+    let (total, close) = selection.report(|db, filter| {
         let close = reports::day_closes(db, &selection.span.filter(cx), RowRange::ALL)?.pop();
-        Ok((
-            reports::sales_total(db, &selection.filter(), cx.currency())?,
-            close,
-        ))
+        Ok((reports::sales_total(db, filter, cx.currency())?, close))
     })?;
     let warning = |title, note| (mark(Tint::Warn, Icon::TriangleAlert), title, note);
     let (symbol, title, note) = match close {
@@ -302,5 +295,5 @@ fn closing(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
         cx.number(total.net),
     );
     let report = report_link(cx, day, "day", "today-day-report");
-    Ok(cx.card_with_aside(day_name(cx, day), report, html! { .list { (row) } }))
+    Ok(cx.card_with_aside(day_name(cx, day), report, widgets::list([row])))
 }

@@ -60,16 +60,13 @@ impl ImportedBalance {
 fn balance_minor(cells: &RowPatch) -> Result<i64, ImportProblem> {
     let text = cells.get("balance");
     // Three decimal places are left unnormalized only if the point may mark thousands.
-    let is_ambiguous = text
-        .split_once('.')
-        .is_some_and(|(_, decimals)| decimals.len() == 3)
-        && cells.currency.minor_digits() < 3;
+    let is_ambiguous = super::text::has_three_decimals(text) && cells.currency.minor_digits() < 3;
     match Money::parse(text, cells.currency).map(Money::minor) {
         _ if text.is_empty() => Ok(0),
         Ok(minor) if minor.abs() <= OPENING_BALANCE_MAX && !is_ambiguous => Ok(minor),
         _ => {
             let hint = format!("write an amount in {}, such as 35.00", cells.currency);
-            Err(cells.field_problem("balance", hint))
+            cells.refuse("balance", hint)
         }
     }
 }
@@ -80,10 +77,10 @@ fn points(cells: &RowPatch) -> Result<i64, ImportProblem> {
     match text.strip_suffix(".00").unwrap_or(text).parse() {
         _ if text.is_empty() => Ok(0),
         Ok(points @ 0..=OPENING_BALANCE_MAX) => Ok(points),
-        _ => Err(cells.field_problem(
+        _ => cells.refuse(
             "points",
             "write a whole number such as 1200, without separators",
-        )),
+        ),
     }
 }
 
@@ -110,7 +107,7 @@ pub(super) fn of_gift_card(
         .ok_or_else(|| cells.field_problem(field, hint));
     let (number, minor) = both(number, balance_minor(cells))?;
     if minor < 0 {
-        return Err(cells.field_problem("balance", "it is below zero").into());
+        return cells.refuse("balance", "it is below zero");
     }
     seen.insert_unique(cells, &[(field, number.clone())])?;
     Ok(ImportedBalance::unless_zero(

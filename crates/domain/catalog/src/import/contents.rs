@@ -3,7 +3,7 @@
 //! A wrong guess could charge a wrong amount, so a field is assigned only if exactly one column fits it. The report
 //! lists every guess.
 
-use std::collections::BTreeSet;
+use itertools::Itertools;
 
 use super::header::Header;
 use super::rows::Row;
@@ -39,22 +39,22 @@ impl Header {
             ImportKind::Customers => &["email", "phone"],
             ImportKind::Items if !self.is_foreign => &[],
             // An amount may also be a weight or a cost, so it never changes the prices of numbered items.
-            ImportKind::Items
-                if self.column_index("item_id").is_none() && self.missing_field().is_some() =>
-            {
+            ImportKind::Items if !self.has("item_id") && self.missing_field().is_some() => {
                 &["gtin", "sold_by", "price", "description"]
             }
             ImportKind::Items => &["gtin", "sold_by"],
             _ => &[],
         };
         for &field in wanted {
-            let fitting = Vec::from_iter((0..columns.len()).filter(|&place| {
-                self.fields[place].is_none()
-                    && !map.contains_key(&self.names[place])
-                    && fits(field, &columns[place])
-            }));
+            let fitting = (0..columns.len())
+                .filter(|&place| {
+                    self.fields[place].is_none()
+                        && !map.contains_key(&self.names[place])
+                        && fits(field, &columns[place])
+                })
+                .collect_vec();
             if let [place] = fitting[..]
-                && self.column_index(field).is_none()
+                && !self.has(field)
             {
                 self.fields[place] = Some(field);
                 self.guesses.push(format!(
@@ -64,9 +64,7 @@ impl Header {
             }
         }
 
-        let has_other_key = ["other_id", "gtin"]
-            .iter()
-            .all(|it| self.column_index(it).is_some());
+        let has_other_key = self.has("other_id") && self.has("gtin");
         if let Some(place) = self.column_index("item_id")
             && columns[place].is_empty()
             && sample.len() < SAMPLE_ROWS
@@ -97,7 +95,7 @@ fn fits(field: &str, cells: &[String]) -> bool {
 
     // A column with only measures is more likely a shipping weight's unit, or the sizes M and L.
     let units = cells.iter().filter_map(|text| parse_unit(text));
-    if field == "sold_by" && BTreeSet::from_iter(units.map(|it| it.is_measured())).len() < 2 {
+    if field == "sold_by" && units.map(|it| it.is_measured()).all_equal() {
         return false;
     }
     cells.iter().filter(is_value).count() * 5 > cells.len() * 3

@@ -1,6 +1,9 @@
 //! Parses a file's header row and maps its columns to fields.
 
+use std::collections::BTreeSet;
 use std::io::Read;
+
+use itertools::Itertools;
 
 use super::contents::SAMPLE_ROWS;
 use super::rows::{Row, Rows};
@@ -182,11 +185,11 @@ impl Header {
         let row = rows
             .next()
             .unwrap_or_else(|| Err(header_problem(1, "the file is empty", kind)));
-        let names: Vec<String> = row
+        let names = row
             .iter()
             .flat_map(|row| &row.cells)
             .map(|cell| decode_cell(cell))
-            .collect();
+            .collect_vec();
         let ahead = Vec::from_iter(rows.by_ref().take(SAMPLE_ROWS));
         let sample = Vec::from_iter(ahead.iter().flatten());
         let recognize = |kind| {
@@ -199,7 +202,7 @@ impl Header {
         let fitting = ImportKind::ALL.into_iter().find(|kind| {
             let header = Header::guess(*kind, &names, map);
             header.missing_field().is_none()
-                && (*kind != ImportKind::Customers || header.column_index("customer_id").is_some())
+                && (*kind != ImportKind::Customers || header.has("customer_id"))
         });
         let kind = kind.or(fitting).or_else(|| {
             let has_pins = names.iter().any(|name| name.eq_ignore_ascii_case("pin"));
@@ -219,23 +222,19 @@ impl Header {
 
     fn guess(kind: ImportKind, names: &[String], map: &ColumnMap) -> Header {
         let english = super::languages::english_names(names);
-        let mut plain: Vec<String> = english
+        let plain = english
             .iter()
             .map(|name| normalize_column_name(name))
-            .collect();
-        let has = |wanted: &str| plain.iter().any(|name| name == wanted);
+            .collect_vec();
+        let present: BTreeSet<&str> = plain.iter().map(String::as_str).collect();
+        let has = |wanted: &str| present.contains(wanted);
         let is_square = has("token");
         let is_clover = has("clover_id");
         let is_lightspeed_r = has("system_id");
-        let has_default_price = has("default_price");
-        let has_category = has("category");
         let is_foreign = is_lightspeed_r || (!has("item_id") && !has("department"));
         let has_name = ["name", "item_name", "product_name", "title"]
             .into_iter()
             .any(has);
-        let has_parents = has("parent");
-        let has_handle = has("handle") || has("url_handle");
-        let has_description = has("description");
         let has_options = plain
             .iter()
             .any(|name| name.contains("value") || name == "variation_name");
@@ -247,41 +246,39 @@ impl Header {
             "style_code"
         };
 
-        for ((plain, name), original) in plain.iter_mut().zip(&english).zip(names) {
-            match plain.as_str() {
-                _ if map.contains_key(original) => plain.clear(),
+        let mut meanings = Vec::new();
+        for (plain, name, original) in itertools::izip!(&plain, &english, names) {
+            let meaning = match plain.as_str() {
+                _ if map.contains_key(original) => "",
                 // If there is also a name column, the description is long-form text for a web page.
-                "description" if has_name => plain.clear(),
-                "item" if has_description && !has_name && !is_lightspeed_r => {
-                    *plain = "item_code".to_owned()
-                }
-                option if !has_options && OPTION_COLUMNS.contains(&option) => {
-                    *plain = "option".to_owned()
-                }
-                "style" if name.contains('#') => *plain = style.to_owned(),
-                "style_no" | "style_number" | "style_code" => *plain = style.to_owned(),
-                "product_code" if is_clover => *plain = "gtin".to_owned(),
-                "status" if has_handle => *plain = "active".to_owned(),
-                "type" if has_parents => *plain = "row_type".to_owned(),
-                "in_stock" if name.ends_with('?') => plain.clear(),
-                "inventory_tracker" | "inventory_policy" => plain.clear(),
-                _ if name.starts_with("Tax - ") => *plain = "tax_flag".to_owned(),
-                "department" if is_lightspeed_r && has_category => plain.clear(),
-                "tax" if is_lightspeed_r => *plain = "taxable".to_owned(),
+                "description" if has_name => "",
+                "item" if has("description") && !has_name && !is_lightspeed_r => "item_code",
+                option if !has_options && OPTION_COLUMNS.contains(&option) => "option",
+                "style" if name.contains('#') => style,
+                "style_no" | "style_number" | "style_code" => style,
+                "product_code" if is_clover => "gtin",
+                "status" if has("handle") || has("url_handle") => "active",
+                "type" if has("parent") => "row_type",
+                "in_stock" if name.ends_with('?') => "",
+                "inventory_tracker" | "inventory_policy" => "",
+                _ if name.starts_with("Tax - ") => "tax_flag",
+                "department" if is_lightspeed_r && has("category") => "",
+                "tax" if is_lightspeed_r => "taxable",
                 // Square and Loyverse append the location to the name of the price column.
-                _ if (is_square || has_default_price) && name.starts_with("Price ") => {
-                    *plain = "local_price".to_owned()
+                _ if (is_square || has("default_price")) && name.starts_with("Price ") => {
+                    "local_price"
                 }
-                _ if name.starts_with("Price [") => *plain = "selling_price".to_owned(),
-                _ => {}
-            }
+                _ if name.starts_with("Price [") => "selling_price",
+                other => other,
+            };
+            meanings.push(meaning);
         }
-        let mapped = Self::map_columns(kind, names, &plain, map);
+
         Header {
             kind,
             names: names.to_vec(),
             english,
-            fields: mapped,
+            fields: Self::map_columns(kind, names, &meanings, map),
             is_foreign,
             problem: None,
             guesses: Vec::new(),
@@ -293,7 +290,7 @@ impl Header {
     fn map_columns(
         kind: ImportKind,
         names: &[String],
-        plain: &[String],
+        plain: &[&str],
         map: &ColumnMap,
     ) -> Vec<Option<&'static str>> {
         let mut mapped: Vec<_> = names
@@ -305,7 +302,7 @@ impl Header {
             .collect();
         for (field, aliases) in fields(kind).zip(columns(kind)) {
             for alias in aliases.split(' ') {
-                for (place, name) in plain.iter().enumerate() {
+                for (place, &name) in plain.iter().enumerate() {
                     let fits = alias
                         .strip_suffix('*')
                         .map_or(name == alias, |start| name.starts_with(start));
@@ -319,6 +316,10 @@ impl Header {
             }
         }
         mapped
+    }
+
+    pub fn has(&self, field: &str) -> bool {
+        self.column_index(field).is_some()
     }
 
     pub fn column_index(&self, field: &str) -> Option<usize> {
@@ -340,14 +341,12 @@ impl Header {
         let columns = self.fields.iter().zip(&self.english);
         let flags = columns.filter(|(field, _)| **field == Some("tax_flag"));
         let mut names = flags.map(|(_, name)| name.replace(|c: char| !c.is_alphabetic(), ""));
-        names
-            .next()
-            .is_some_and(|first| names.any(|name| name != first))
+        !names.all_equal()
     }
 
     /// Returns the first required field that has no column.
     pub fn missing_field(&self) -> Option<&'static str> {
-        let has = |field| self.column_index(field).is_some();
+        let has = |field| self.has(field);
         let needed: &[&str] = match self.kind {
             ImportKind::Items if self.fields.iter().flatten().count() < 2 => {
                 return Some("item_id, description or price");
@@ -441,10 +440,9 @@ fn header_problem(row: u64, reason: &str, kind: Option<ImportKind>) -> ImportPro
     let kinds = ImportKind::ALL
         .into_iter()
         .filter(|of| kind.is_none_or(|kind| kind == *of));
-    let known: Vec<String> = kinds
-        .map(|kind| format!("for {kind}: {}", Vec::from_iter(fields(kind)).join(", ")))
-        .collect();
-    let known = known.join("; ");
+    let known = kinds
+        .map(|kind| format!("for {kind}: {}", fields(kind).join(", ")))
+        .join("; ");
     ImportProblem::for_row(
         row,
         format!(

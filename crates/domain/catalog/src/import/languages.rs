@@ -171,17 +171,10 @@ const LOCATED: [(&str, &str); 2] = [
 /// Returns the English names of a file's columns. A name without a translation is returned unchanged.
 pub(super) fn english_names(names: &[String]) -> Vec<String> {
     let is_square = names.iter().any(|name| name.eq_ignore_ascii_case("token"));
-    let english = names.iter().map(|name| {
-        let located = || {
-            if is_square {
-                translate_located(name)
-            } else {
-                None
-            }
-        };
-        translate(name)
-            .or_else(located)
-            .unwrap_or_else(|| name.clone())
+    let english = names.iter().map(|name| match translate(name) {
+        Some(english) => english,
+        None if is_square && let Some(english) = translate_located(name) => english,
+        None => name.clone(),
     });
     english.collect()
 }
@@ -198,7 +191,7 @@ fn translate(name: &str) -> Option<String> {
     }
     let (name, location) = name.split_at(name.find(" [").unwrap_or(name.len()));
     let plain = normalize_column_name(name);
-    let number = plain.replace(|c: char| !c.is_ascii_digit(), "");
+    let number = crate::matching::digits_of(&plain);
     let pattern = plain.replace(|c: char| c.is_ascii_digit(), "#");
     let (english, _) = TRANSLATIONS
         .iter()

@@ -8,6 +8,7 @@ mod tax_names;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
 use money::{Currency, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -45,7 +46,7 @@ pub struct ImportSummary {
 /// Turns the rows of one file into records.
 #[derive(Default)]
 pub struct Merger {
-    seen: SeenKeys,
+    pub(super) seen: SeenKeys,
     taxes: Vec<TaxCategory>,
     /// The store's standard (or only) tax category, as it was before this file added any.
     default_tax: Option<String>,
@@ -69,7 +70,7 @@ impl Merger {
     /// Creates a merger for a store with these tax categories.
     pub fn new(taxes: Vec<TaxCategory>) -> Merger {
         Merger {
-            default_tax: tax_names::default_tax(&taxes),
+            default_tax: default_tax(&taxes),
             taxes,
             ..Merger::default()
         }
@@ -85,11 +86,6 @@ impl Merger {
             notes: notes.collect(),
             ..self.summary.clone()
         }
-    }
-
-    /// Forgets the ids and codes seen so far, because a record may have one row for each start time.
-    pub(super) fn start_next_group(&mut self) {
-        self.seen = SeenKeys::default();
     }
 
     pub(super) fn add_note(&mut self, line: u64, note: &str) {
@@ -113,9 +109,7 @@ impl Merger {
     /// already have values for them.
     pub(super) fn validate(&mut self, patch: &RowPatch) -> Result<(), Vec<ImportProblem>> {
         let mut whole = patch.clone();
-        if !whole.has_field("description") {
-            whole.set("description", "");
-        }
+        whole.set("description", patch.get("description"));
         // Discard the notes from this check, because notes depend on the store's data.
         let notes = std::mem::take(&mut self.notes);
         let mut problems = self.merge_row(whole, None).err().unwrap_or_default();
@@ -137,7 +131,7 @@ impl Merger {
     pub fn merge_row(
         &mut self,
         mut patch: RowPatch,
-        store: Option<&dyn Reference>,
+        store: Store<'_>,
     ) -> Result<Vec<Record>, Vec<ImportProblem>> {
         if patch.kind == ImportKind::Items {
             self.repair(&mut patch, store);
@@ -185,9 +179,8 @@ impl Merger {
     /// Archives the row's item and changes nothing else, so that an invalid cell cannot keep it on sale. An item
     /// that the store lacks, or that another row of the file sells, is skipped.
     fn archive(&mut self, patch: &RowPatch, old: Option<Record>) -> Vec<Record> {
-        let key = ItemCode::Internal(patch.get("item_id").to_owned()).key();
         match old {
-            Some(Record::Item(old)) if !self.seen.rows.contains_key(&super::hash(&key)) => {
+            Some(Record::Item(old)) if !self.seen.has_item(patch.get("item_id")) => {
                 let new = Record::Item(Item {
                     archived: true,
                     ..old.clone()
@@ -258,12 +251,10 @@ impl Merger {
         let mut records = self.merge_tax(patch)?;
         if let [Record::Tax(tax)] = &mut records[..] {
             if tax.rate != old.rate && !old.parts.is_empty() {
-                return Err(patch
-                    .field_problem(
-                        "rate",
-                        "this tax has parts: give their new rates in the column parts",
-                    )
-                    .into());
+                return patch.refuse(
+                    "rate",
+                    "this tax has parts: give their new rates in the column parts",
+                );
             }
             tax.parts.clone_from(&old.parts);
         }
@@ -276,7 +267,7 @@ impl Merger {
             self.add_note(patch.row, "Stock on hand is set to the file's number");
         }
         let cost = money::UnitCost::parse(patch.get("cost"), patch.currency);
-        if cost.is_none() && !patch.get("cost").is_empty() {
+        if cost.is_none() && patch.has_value("cost") {
             self.leave_out(patch.row, "cost", "write a number such as 0.85");
         }
         // Other systems export a missing cost as zero.
@@ -303,7 +294,7 @@ impl Merger {
 
     /// Fills in defaults for an item row, and adds a note for each assumption.
     fn fill_defaults(&mut self, patch: &mut RowPatch) -> Result<(), ImportProblem> {
-        if patch.get("department").is_empty() {
+        if !patch.has_value("department") {
             patch.set("department", OTHER_DEPARTMENT);
         }
         if let Some((end, _)) = patch.get("description").char_indices().nth(TEXT_CHARS_MAX) {
@@ -329,13 +320,13 @@ impl Merger {
         {
             self.add_note(patch.row, "Stock is ignored in a row with valid_from");
         }
-        if !patch.get("sale_price").is_empty() {
+        if patch.has_value("sale_price") {
             self.add_note(
                 patch.row,
                 "Has a sale price and is sold at its regular price: write a promotion for the sale",
             );
         }
-        if patch.parse_flag("alcohol")? && patch.get("age_min").is_empty() {
+        if patch.parse_flag("alcohol")? && !patch.has_value("age_min") {
             self.add_note(
                 patch.row,
                 "Contains alcohol and is sold without an age check: add a column age_min",
@@ -351,12 +342,10 @@ impl Merger {
         store: Store<'_>,
     ) -> Result<Vec<Record>, Problems> {
         if !patch.has_field("description") && !patch.has_field("product_type") {
-            return Err(patch
-                .field_problem(
-                    "item_id",
-                    "the store has no such item, and a new one needs a description",
-                )
-                .into());
+            return patch.refuse(
+                "item_id",
+                "the store has no such item, and a new one needs a description",
+            );
         }
         self.fill_defaults(patch)?;
         if old.is_none() {
@@ -438,22 +427,21 @@ impl Merger {
 
 impl ImportSummary {
     fn count(&mut self, before: &Fields, after: &Fields) {
-        *(if before == after {
-            &mut self.unchanged
+        if before == after {
+            self.unchanged += 1;
         } else {
-            &mut self.changed
-        }) += 1;
-        for (_, (field, now)) in before
-            .iter()
-            .zip(after)
-            .filter(|(before, after)| before != after)
-        {
-            let counts = if now.is_empty() {
-                &mut self.cleared
-            } else {
-                &mut self.changes
-            };
-            *counts.entry((*field).to_owned()).or_default() += 1;
+            self.changed += 1;
+        }
+
+        for ((_, was), (field, now)) in before.iter().zip(after) {
+            if was != now {
+                let counts = if now.is_empty() {
+                    &mut self.cleared
+                } else {
+                    &mut self.changes
+                };
+                *counts.entry(field.to_string()).or_default() += 1;
+            }
         }
     }
 }
@@ -466,9 +454,8 @@ fn keep_unstated_fields(patch: &mut RowPatch, before: &Fields) {
         let is_replaced = match *field {
             "price" => PRICE_FIELDS.into_iter().any(is_stated),
             "sold_by" => {
-                PRICE_FIELDS[1..]
-                    .iter()
-                    .any(|field| !patch.get(field).is_empty())
+                patch.has_value("price_per_kg")
+                    || patch.has_value("price_per_lb")
                     || (is_stated("weighed")
                         && patch.parse_flag("weighed") == Ok(false)
                         && matches!(text.as_str(), "kg" | "lb"))
@@ -478,7 +465,7 @@ fn keep_unstated_fields(patch: &mut RowPatch, before: &Fields) {
             "open_price" => {
                 patch.is_foreign && !matches!(patch.get("price"), "" | "0") && is_stated("price")
             }
-            "rate" => !patch.get("parts").is_empty(),
+            "rate" => patch.has_value("parts"),
             "description" => is_stated("product_type") && !patch.is_foreign,
             _ => false,
         };
@@ -491,7 +478,7 @@ fn keep_unstated_fields(patch: &mut RowPatch, before: &Fields) {
 /// Assigns an item number to a row that has none. If an existing item has the same barcode, its number is
 /// reused. Otherwise, the number comes from the row's `other_id`, barcode or name, in that order.
 fn assign_item_id(patch: &mut RowPatch, store: Store<'_>) {
-    if !patch.get("item_id").is_empty() || (patch.has_field("item_id") && !patch.is_foreign) {
+    if patch.has_value("item_id") || (patch.has_field("item_id") && !patch.is_foreign) {
         return;
     }
     let barcode = patch.get("gtin").split(';').next().unwrap_or_default();
@@ -550,8 +537,9 @@ fn format_bool(value: bool) -> String {
     if value { "yes" } else { "" }.to_owned()
 }
 
-fn joined<T: ToString>(parts: impl IntoIterator<Item = T>, between: &str) -> String {
-    Vec::from_iter(parts.into_iter().map(|part| part.to_string())).join(between)
+/// Returns the cell for an optional value.
+fn cell(value: Option<impl ToString>) -> String {
+    value.map(|it| it.to_string()).unwrap_or_default()
 }
 
 /// Converts a record to the field values of an equivalent row.
@@ -626,10 +614,9 @@ fn codes_text(item: &Item, field: &str) -> String {
         ItemCode::Plu(plu) => ("plu", plu.to_string()),
         other => ("codes", other.key()),
     });
-    joined(
-        all.filter(|(of, _)| *of == field).map(|(_, text)| text),
-        ";",
-    )
+    all.filter(|(of, _)| *of == field)
+        .map(|(_, text)| text)
+        .join(";")
 }
 
 impl Item {
@@ -638,18 +625,14 @@ impl Item {
         let how = &self.selling;
         let variant = how.variant.as_deref();
         let codes = |field| (field, codes_text(self, field));
-        let kit = how
+        let mut kit = how
             .kit
             .iter()
             .map(|part| format!("{} x {}", part.item, format_milli(part.milli)));
-        let choices = how
+        let mut choices = how
             .choices
             .iter()
-            .map(|choice| format!("{} of {}", choice.pieces, joined(&choice.of, " ")));
-        let attributes = how
-            .attributes
-            .iter()
-            .map(|(name, is)| format!("{name}={is}"));
+            .map(|choice| format!("{} of {}", choice.pieces, choice.of.iter().join(" ")));
         let unit = match self.sold_by {
             Unit::Each => "each",
             unit => unit.symbol(),
@@ -658,43 +641,37 @@ impl Item {
         vec![
             ("description", self.description.clone()),
             ("department", self.department.0.clone()),
-            ("brand", joined(&self.brand, "")),
+            ("brand", cell(self.brand.as_ref())),
             ("price", unambiguous_price(self.exact_price().to_string())),
             (
                 "archived",
                 if self.archived { "yes" } else { "no" }.to_owned(),
             ),
             ("sold_by", unit.to_owned()),
-            ("tax", joined(tax, "")),
-            ("age_min", joined(self.age_min, "")),
-            ("deposit", joined(self.deposit, "")),
+            ("tax", cell(tax)),
+            ("age_min", cell(self.age_min)),
+            ("deposit", cell(self.deposit)),
             codes("gtin"),
             codes("plu"),
             codes("codes"),
             ("open_price", format_bool(how.open_price)),
             ("ask_serial", format_bool(how.ask_serial)),
             ("not_returnable", format_bool(how.not_returnable)),
-            ("linked", joined(&how.linked, ";")),
-            ("kit", joined(kit, ";")),
-            ("choose", joined(choices, ";")),
+            ("linked", how.linked.iter().join(";")),
+            ("kit", kit.join(";")),
+            ("choose", choices.join(";")),
             ("tare", how.tare_grams.to_string()),
-            (
-                "min_stock",
-                joined(how.min_stock_milli.map(format_milli), ""),
-            ),
-            ("floor", joined(how.floor, "")),
+            ("min_stock", cell(how.min_stock_milli.map(format_milli))),
+            ("floor", cell(how.floor)),
             ("gift_card", format_bool(how.gift_card)),
-            ("attributes", joined(attributes, " ")),
+            ("attributes", how.attributes.to_text()),
             ("fee", format_bool(how.fee)),
             ("is_deposit", format_bool(how.is_deposit)),
             ("by_lot", format_bool(how.by_lot)),
-            ("variant_of", joined(variant.map(|it| &it.name), "")),
-            ("variant_group", joined(variant.map(|it| &it.product), "")),
-            (
-                "variant_options",
-                joined(variant.map(variants::options_text), ""),
-            ),
-            ("variant_order", joined(variant.map(|it| it.position), "")),
+            ("variant_of", cell(variant.map(|it| &it.name))),
+            ("variant_group", cell(variant.map(|it| &it.product))),
+            ("variant_options", cell(variant.map(variants::options_text))),
+            ("variant_order", cell(variant.map(|it| it.position))),
         ]
     }
 }
@@ -728,31 +705,22 @@ pub fn merge_settings(
     merge(&mut merged, named);
     let settings: Settings = serde_json::from_value(merged)?;
     let after = json!(settings);
-    let cleared = names
-        .iter()
-        .map(|name| {
-            (
-                name.clone(),
-                count_removed_rules(&before[name], &after[name]),
-            )
-        })
-        .filter(|(_, lost)| *lost > 0)
-        .collect();
-    let changes = names
-        .into_iter()
-        .filter(|name| before[name] != after[name])
-        .map(|name| (name, 1))
-        .collect();
-    Ok((
-        settings,
-        ImportSummary {
-            changes,
-            cleared,
-            changed: u64::from(before != after),
-            unchanged: u64::from(before == after),
-            ..ImportSummary::default()
-        },
-    ))
+
+    let mut summary = ImportSummary {
+        changed: u64::from(before != after),
+        unchanged: u64::from(before == after),
+        ..ImportSummary::default()
+    };
+    for name in names {
+        let lost = count_removed_rules(&before[&name], &after[&name]);
+        if lost > 0 {
+            summary.cleared.insert(name.clone(), lost);
+        }
+        if before[&name] != after[&name] {
+            summary.changes.insert(name, 1);
+        }
+    }
+    Ok((settings, summary))
 }
 
 /// Counts the rules that were removed from a list or table, such as a sales ban that the new list omits.
@@ -767,8 +735,7 @@ fn count_removed_rules(before: &Value, after: &Value) -> u64 {
         }
         Value::Object(rules) => rules
             .keys()
-            .filter(|name| after[name].is_null())
-            .filter(|name| !before[name].is_null())
+            .filter(|name| after[name].is_null() && !before[name].is_null())
             .count(),
         _ => 0,
     };

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use money::Currency;
 use serde::{Deserialize, Serialize};
 
@@ -47,7 +48,7 @@ pub struct RowPatch {
     /// Whether the row was exported by another system.
     pub is_foreign: bool,
     /// The cell values by field. PINs are already hashed.
-    pub cells: BTreeMap<Cow<'static, str>, String>,
+    pub cells: CellTexts,
 }
 
 impl RowPatch {
@@ -72,6 +73,11 @@ impl RowPatch {
         self.cells.contains_key(field)
     }
 
+    /// Returns whether the row has this field and it is not empty.
+    pub(super) fn has_value(&self, field: &str) -> bool {
+        !self.get(field).is_empty()
+    }
+
     pub(super) fn set(&mut self, field: &'static str, text: impl Into<String>) {
         self.cells.insert(field.into(), text.into());
     }
@@ -79,10 +85,10 @@ impl RowPatch {
     /// Returns the value of a free-text field, checking its length.
     pub(super) fn text(&self, field: &str) -> Result<&str, ImportProblem> {
         match self.get(field) {
-            text if text.chars().count() > TEXT_CHARS_MAX => Err(self.field_problem(
+            text if text.chars().count() > TEXT_CHARS_MAX => self.refuse(
                 field,
                 format!("it is longer than {TEXT_CHARS_MAX} characters"),
-            )),
+            ),
             text => Ok(text),
         }
     }
@@ -90,7 +96,7 @@ impl RowPatch {
     /// Like [`Self::text`], but fails if the field is empty.
     pub(super) fn required_text(&self, field: &str) -> Result<&str, ImportProblem> {
         match self.text(field)? {
-            "" => Err(self.field_problem(field, "it is empty")),
+            "" => self.refuse(field, "it is empty"),
             text => Ok(text),
         }
     }
@@ -112,9 +118,18 @@ impl RowPatch {
         let read: Option<Vec<T>> = texts.filter(|text| !text.is_empty()).map(read).collect();
         match read {
             Some(list) if list.len() <= max => Ok(list),
-            Some(_) => Err(self.field_problem(field, format!("write at most {max}"))),
-            None => Err(self.field_problem(field, hint)),
+            Some(_) => self.refuse(field, format!("write at most {max}")),
+            None => self.refuse(field, hint),
         }
+    }
+
+    /// Fails with a [`Self::field_problem`].
+    pub(super) fn refuse<T, E: From<ImportProblem>>(
+        &self,
+        field: &str,
+        message: impl Into<String>,
+    ) -> Result<T, E> {
+        Err(self.field_problem(field, message).into())
     }
 
     /// Builds an error for a field. For employee files, the error omits any cell that contains a digit,
@@ -180,7 +195,7 @@ impl Translator {
             is_foreign: header.is_foreign,
             cells: CellTexts::new(),
         };
-        for ((field, name), cell) in header.fields.iter().zip(&header.english).zip(&row.cells) {
+        for (field, name, cell) in itertools::izip!(&header.fields, &header.english, &row.cells) {
             let Some(field) = *field else { continue };
             let text = self.normalize(field, name, decode_cell(cell));
             let contains_card = if CODE_FIELDS.contains(&field) || field == "gift_card_number" {
@@ -189,10 +204,10 @@ impl Translator {
                 contains_card_data
             };
             if contains_card(&text) {
-                return Err(patch.field_problem(
+                return patch.refuse(
                     field,
                     "it looks like a payment card number, which is never stored: remove it",
-                ));
+                );
             }
             let all = patch.cells.entry(field.into()).or_default();
             if !all.is_empty() && !text.is_empty() {
@@ -208,7 +223,7 @@ impl Translator {
         let is_image = patch.has_field("group")
             && ["description", "item_id", "gtin", "price", "option"]
                 .iter()
-                .all(|field| patch.get(field).is_empty());
+                .all(|field| !patch.has_value(field));
         self.inherit(&mut patch);
         patch.cells.remove("option_name");
         self.link_variant(header, row, &mut patch);
@@ -229,12 +244,7 @@ impl Translator {
 
     /// Returns whether the row is a variant whose parent product has not been read yet.
     pub fn is_missing_parent(&self, header: &Header, row: &Row) -> bool {
-        let cell = |field| {
-            header
-                .column_index(field)
-                .and_then(|place| row.cells.get(place))
-                .map(|cell| decode_cell(cell))
-        };
+        let cell = |field| Some(decode_cell(row.cells.get(header.column_index(field)?)?));
         cell("row_type").is_some_and(|kind| kind.starts_with("variation"))
             && cell("parent").is_some_and(|parent| !self.products.contains_key(&parent))
     }
@@ -287,7 +297,7 @@ impl Translator {
     }
 
     fn inherit(&mut self, patch: &mut RowPatch) {
-        let is_variation = patch.get("description").is_empty() || !patch.get("parent").is_empty();
+        let is_variation = !patch.has_value("description") || patch.has_value("parent");
         let product = ["parent", "group"]
             .iter()
             .find_map(|field| self.products.get(patch.get(field)));
@@ -302,13 +312,13 @@ impl Translator {
         }
         if is_variation && let Some(product) = product {
             for field in INHERITED_FIELDS {
-                if patch.get(field).is_empty()
+                if !patch.has_value(field)
                     && let Some(text) = product.get(field)
                 {
                     patch.set(field, text);
                 }
             }
-        } else if !patch.get("group").is_empty() {
+        } else if patch.has_value("group") {
             // Rows with a `group` immediately follow their parent product, so only the latest parent is kept.
             self.products = [(patch.get("group").to_owned(), patch.cells.clone())].into();
         } else if patch.get("row_type") == "variable" {
@@ -316,12 +326,11 @@ impl Translator {
                 patch.get("item_id").to_owned(),
                 format!("id:{}", patch.get("other_id")),
             ];
-            self.products.extend(
-                names
-                    .into_iter()
-                    .filter(|name| !name.is_empty())
-                    .map(|name| (name, patch.cells.clone())),
-            );
+            for name in names {
+                if !name.is_empty() {
+                    self.products.insert(name, patch.cells.clone());
+                }
+            }
         }
     }
 }
@@ -341,7 +350,7 @@ fn normalize_start(patch: &mut RowPatch) -> Result<(), ImportProblem> {
         Ok(time) if text.len() <= "2027-03-01T00:00:00".len() => time,
         _ => {
             let hint = "write a local date such as 2027-03-01, or a time such as 2027-03-01T06:00";
-            return Err(patch.field_problem(RowPatch::VALID_FROM, hint));
+            return patch.refuse(RowPatch::VALID_FROM, hint);
         }
     };
     let text = format!("{}T{:02}:{:02}", time.date(), time.hour(), time.minute());
@@ -360,10 +369,7 @@ fn join_names(patch: &mut RowPatch) {
         return;
     }
     let parts = [first, Some(name), last].into_iter().flatten();
-    patch.set(
-        "name",
-        Vec::from_iter(parts.filter(|part| !part.is_empty())).join(" "),
-    );
+    patch.set("name", parts.filter(|part| !part.is_empty()).join(" "));
 }
 
 fn is_inactive(status: &str) -> bool {
@@ -375,7 +381,7 @@ fn is_inactive(status: &str) -> bool {
 
 /// Converts the fields that only other systems have into Lanemesh's fields.
 fn convert_foreign_fields(patch: &mut RowPatch) -> Result<(), ImportProblem> {
-    if !patch.get("option").is_empty() && !patch.get("description").is_empty() {
+    if patch.has_value("option") && patch.has_value("description") {
         patch.set(
             "description",
             format!(
@@ -385,10 +391,8 @@ fn convert_foreign_fields(patch: &mut RowPatch) -> Result<(), ImportProblem> {
             ),
         );
     }
-    if let Some(local) = patch
-        .cells
-        .remove("local_price")
-        .filter(|price| !price.is_empty())
+    if let Some(local) = patch.cells.remove("local_price")
+        && !local.is_empty()
     {
         patch.set("price", local);
     }
@@ -402,7 +406,7 @@ fn convert_foreign_fields(patch: &mut RowPatch) -> Result<(), ImportProblem> {
     if let Some(flags) = patch.cells.remove("tax_flag") {
         patch.set(
             "tax",
-            Vec::from_iter(flags.split(';').filter(|tax| *tax != "none")).join(";"),
+            flags.split(';').filter(|tax| *tax != "none").join(";"),
         );
     }
     let taxable = match patch.get("taxable") {
@@ -413,7 +417,7 @@ fn convert_foreign_fields(patch: &mut RowPatch) -> Result<(), ImportProblem> {
     };
     match taxable {
         Some(false) => patch.set("tax", ""),
-        Some(true) if patch.get("tax").is_empty() => patch.set("tax", "yes"),
+        Some(true) if !patch.has_value("tax") => patch.set("tax", "yes"),
         _ => {}
     }
     if patch.is_foreign && patch.has_field("department") {

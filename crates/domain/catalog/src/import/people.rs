@@ -1,21 +1,16 @@
 //! Imports employee and customer rows.
 
-use super::RowPatch;
-use super::{ImportProblem, Problems, SeenKeys, both};
+use super::{ImportProblem, Problems, RowPatch, SeenKeys, both};
 use crate::{Customer, CustomerField, CustomerId, Employee, EmployeeId, ItemCode, Record, Role};
 
 pub(super) fn parse_employee(
     cells: &RowPatch,
     seen: &mut SeenKeys,
 ) -> Result<Vec<Record>, Problems> {
-    let role = cells
-        .required_text("role")
-        .and_then(|role| match role.to_lowercase().as_str() {
-            "cashier" => Ok(Role::Cashier),
-            "supervisor" => Ok(Role::Supervisor),
-            "manager" => Ok(Role::Manager),
-            _ => Err(cells.field_problem("role", "write cashier, supervisor or manager")),
-        });
+    let role = cells.required_text("role").and_then(|role| {
+        let known = role.to_lowercase().parse::<Role>();
+        known.or_else(|_| cells.refuse("role", "write cashier, supervisor or manager"))
+    });
     let pin = cells.required_text("pin").map_err(|_| {
         cells.field_problem(
             "pin",
@@ -53,7 +48,7 @@ pub(super) fn complete_customer(patch: &mut RowPatch, merger: &mut super::Merger
         }
     }
 
-    if patch.get("customer_id").is_empty() {
+    if !patch.has_value("customer_id") {
         name_after_contact(patch);
 
         // The number is an FNV-1a hash, so that importing the file again, in any release, adds nobody.
@@ -105,6 +100,6 @@ fn id(cells: &RowPatch, field: &str) -> Result<String, ImportProblem> {
     let text = cells.required_text(field)?;
     match ItemCode::parse_internal(text) {
         Ok(_) => Ok(text.to_owned()),
-        Err(_) => Err(cells.field_problem(field, "write at most 48 letters, digits and dashes")),
+        Err(_) => cells.refuse(field, "write at most 48 letters, digits and dashes"),
     }
 }

@@ -1,15 +1,16 @@
 //! Imports item, department and recall rows.
 
+use itertools::Itertools;
 use money::{Money, Rate, Unit, UnitPrice};
 
-use super::RowPatch;
 use super::selling::selling;
+use super::text::has_three_decimals;
 use super::units::parse_unit;
 use super::words::{display_name, format_package_size, slugify};
-use super::{ImportProblem, Problems, SeenKeys, both};
+use super::{ImportProblem, Problems, RowPatch, SeenKeys, both};
 use crate::{
     CodeError, Department, DepartmentId, Item, ItemCode, ItemId, Recall, Record, SellingOptions,
-    TaxCategory, TaxId,
+    TaxCategory,
 };
 
 /// The tax category for items that do not specify one.
@@ -28,19 +29,19 @@ pub(super) fn item(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>,
         let floor = floor(cells, priced.price.ceiling)?;
         if selling.gift_card && priced.sold_by.is_measured() {
             let hint = "a gift card must be sold by the piece";
-            return Err(cells.field_problem("gift_card", hint).into());
+            return cells.refuse("gift_card", hint);
         }
         if selling.is_deposit && (priced.sold_by.is_measured() || priced.deposit.is_some()) {
             let hint = "a deposit must be sold by the piece and cannot have a deposit itself";
-            return Err(cells.field_problem("is_deposit", hint).into());
+            return cells.refuse("is_deposit", hint);
         }
         Ok((priced, SellingOptions { floor, ..selling }))
     });
     let ((own, (department, description)), ((brand, (tax, age_min)), (priced, selling))) =
         both(named, both(details, sold))?;
-    let tax = match slugify(tax) {
-        none if none.is_empty() => TaxId::from(NO_TAX),
-        tax => TaxId(tax),
+    let tax = match slugify(tax).as_str() {
+        "" => NO_TAX.into(),
+        tax => tax.into(),
     };
     let item = Item {
         id: ItemId::from(own),
@@ -59,17 +60,30 @@ pub(super) fn item(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>,
     };
     if !item.has_valid_price() {
         let hint = "a gift card or a deposit cannot cost a fraction of a cent";
-        return Err(cells.field_problem("price", hint).into());
+        return cells.refuse("price", hint);
     }
-    let mut keys = vec![("item_id", ItemCode::Internal(own.to_owned()).key())];
-    keys.extend(
-        priced
-            .codes
-            .iter()
-            .map(|(field, code)| (*field, code.key())),
-    );
+    let mut keys = vec![("item_id", ItemCode::internal(own).key())];
+    for (field, code) in &priced.codes {
+        keys.push((field, code.key()));
+    }
     seen.insert_unique(cells, &keys)?;
-    Ok(with_dependencies(item, department, seen))
+
+    let mut records = Vec::new();
+    if item.tax.0 == NO_TAX && !seen.no_tax {
+        seen.no_tax = true;
+        records.push(Record::Tax(TaxCategory {
+            id: item.tax.clone(),
+            name: "No tax".to_owned(),
+            rate: Rate::ZERO,
+            included: false,
+            parts: Vec::new(),
+        }));
+    }
+    if seen.departments.insert(department.id.clone()) {
+        records.push(Record::Department(department));
+    }
+    records.push(Record::Item(item));
+    Ok(records)
 }
 
 /// Returns whether `text` is a valid item number. Any characters are allowed, because a scan is first looked
@@ -89,15 +103,15 @@ pub(super) const ROUNDED_HINT: &str =
 fn item_number(cells: &RowPatch) -> Result<&str, ImportProblem> {
     match cells.required_text("item_id")? {
         text if is_item_number(text) => Ok(text),
-        text if is_rounded(text) => Err(cells.field_problem("item_id", ROUNDED_HINT)),
-        _ => Err(cells.field_problem("item_id", "write at most 48 characters")),
+        text if is_rounded(text) => cells.refuse("item_id", ROUNDED_HINT),
+        _ => cells.refuse("item_id", "write at most 48 characters"),
     }
 }
 
 /// Parses a code in its stored form, in which `i:` marks an internal code.
 pub(super) fn parse_code(text: &str) -> Result<ItemCode, CodeError> {
     match text.strip_prefix("i:").filter(|own| is_item_number(own)) {
-        Some(own) => Ok(ItemCode::Internal(own.to_owned())),
+        Some(own) => Ok(ItemCode::internal(own)),
         None => ItemCode::parse(text),
     }
 }
@@ -116,11 +130,11 @@ fn priced(cells: &RowPatch, open_price: bool) -> Result<PricedFields, Problems> 
     let is_embedded = |(_, code): &(_, ItemCode)| matches!(code, ItemCode::Embedded(_));
     if price.ceiling.is_zero() && !open_price && !codes.iter().any(is_embedded) {
         let hint = "a price of 0 would give it away; only items with an e: code or an open price may have it";
-        return Err(cells.field_problem(field, hint).into());
+        return cells.refuse(field, hint);
     }
     if deposit.is_some() && sold_by.is_measured() {
         let hint = "an item sold by weight cannot have a deposit";
-        return Err(cells.field_problem("deposit", hint).into());
+        return cells.refuse("deposit", hint);
     }
     Ok(PricedFields {
         codes,
@@ -132,35 +146,15 @@ fn priced(cells: &RowPatch, open_price: bool) -> Result<PricedFields, Problems> 
 
 /// Reads the item's minimum price.
 fn floor(cells: &RowPatch, price: Money) -> Result<Option<Money>, Problems> {
-    let floor = match cells.text("floor")? {
-        "" => return Ok(None),
-        text => Money::parse(text, cells.currency).ok(),
-    };
-    let hint = "write an amount such as 2.49, above zero and at most the price";
-    let valid = floor.filter(|floor| !floor.is_zero() && !floor.is_negative() && *floor <= price);
-    match valid {
-        Some(floor) => Ok(Some(floor)),
-        None => Err(cells.field_problem("floor", hint).into()),
+    let text = cells.text("floor")?;
+    match Money::parse(text, cells.currency) {
+        _ if text.is_empty() => Ok(None),
+        Ok(floor) if floor.minor() > 0 && floor <= price => Ok(Some(floor)),
+        _ => cells.refuse(
+            "floor",
+            "write an amount such as 2.49, above zero and at most the price",
+        ),
     }
-}
-
-fn with_dependencies(item: Item, department: Department, seen: &mut SeenKeys) -> Vec<Record> {
-    let mut records = Vec::new();
-    if item.tax.0 == NO_TAX && !seen.no_tax {
-        seen.no_tax = true;
-        records.push(Record::Tax(TaxCategory {
-            id: item.tax.clone(),
-            name: "No tax".to_owned(),
-            rate: Rate::ZERO,
-            included: false,
-            parts: Vec::new(),
-        }));
-    }
-    if seen.departments.insert(department.id.clone()) {
-        records.push(Record::Department(department));
-    }
-    records.push(Record::Item(item));
-    records
 }
 
 fn department_named(cells: &RowPatch, field: &str) -> Result<Department, ImportProblem> {
@@ -179,7 +173,7 @@ pub(super) fn id_and_name(
     let text = cells.required_text(field)?;
     let id = slugify(text);
     if id.is_empty() {
-        return Err(cells.field_problem(field, "it has no letter or digit"));
+        return cells.refuse(field, "it has no letter or digit");
     }
     Ok((id, display_name(text)))
 }
@@ -203,21 +197,19 @@ fn description(cells: &RowPatch) -> Result<String, ImportProblem> {
         display_name(cells.text("brand")?),
         format_package_size(cells.text("package_size")?),
     ];
-    let filled: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
-    Ok(filled.join(", "))
+    Ok(parts.iter().filter(|part| !part.is_empty()).join(", "))
 }
 
 /// Returns every code in the row, with the column it came from.
 fn codes(cells: &RowPatch) -> Result<Vec<(&'static str, ItemCode)>, Problems> {
-    type Parse = fn(&str) -> Result<ItemCode, CodeError>;
-    let columns: [(&'static str, Parse); 3] = [
-        ("gtin", parse_code),
-        ("plu", ItemCode::parse_plu),
-        ("codes", parse_code),
-    ];
     let mut problems = Problems::default();
     let mut codes = Vec::new();
-    for (field, parse) in columns {
+    for field in ["gtin", "plu", "codes"] {
+        let parse = if field == "plu" {
+            ItemCode::parse_plu
+        } else {
+            parse_code
+        };
         let texts = cells
             .get(field)
             .split(';')
@@ -261,12 +253,13 @@ fn code_error_hint(error: &CodeError) -> String {
 fn price(cells: &RowPatch) -> Result<(&'static str, UnitPrice, Unit), ImportProblem> {
     let stated = match cells.text("sold_by")? {
         "" => None,
-        text => Some(parse_unit(text).ok_or_else(|| {
-            cells.field_problem(
+        text if let Some(unit) = parse_unit(text) => Some(unit),
+        _ => {
+            return cells.refuse(
                 "sold_by",
                 "write each, kg, lb, m, l or h, and give the price per that unit",
-            )
-        })?),
+            );
+        }
     };
     let mut found = None;
     for (field, unit) in [
@@ -278,16 +271,16 @@ fn price(cells: &RowPatch) -> Result<(&'static str, UnitPrice, Unit), ImportProb
             continue;
         }
         if found.replace((field, unit)).is_some() {
-            return Err(cells.field_problem(field, "there are two prices: leave one out"));
+            return cells.refuse(field, "there are two prices: leave one out");
         }
     }
     let Some((field, sold_by)) = found else {
-        return Err(cells.field_problem("price", "there is no price"));
+        return cells.refuse("price", "there is no price");
     };
     if stated.is_some_and(|stated| stated != sold_by) {
         let message =
             format!("the price is in {field}: leave sold_by out, or write the price there");
-        return Err(cells.field_problem("sold_by", message));
+        return cells.refuse("sold_by", message);
     }
     Ok((field, unit_price(cells, field, sold_by)?, sold_by))
 }
@@ -302,13 +295,9 @@ fn unit_price(cells: &RowPatch, field: &str, sold_by: Unit) -> Result<UnitPrice,
         return amount(cells, field).map(UnitPrice::from);
     };
     // A liter of fuel costs 1.759, but a sofa costs 1,759.
-    if text
-        .split_once('.')
-        .is_some_and(|(_, decimals)| decimals.len() == 3)
-        && !sold_by.is_measured()
-    {
+    if has_three_decimals(&text) && !sold_by.is_measured() {
         let hint = "the separator may mark thousands: write it without one, or with four decimals";
-        return Err(cells.field_problem(field, hint));
+        return cells.refuse(field, hint);
     }
     Ok(price)
 }
@@ -320,18 +309,14 @@ fn amount(cells: &RowPatch, field: &str) -> Result<Money, ImportProblem> {
         cells.field_problem(field, message)
     };
     let amount = Money::parse(cells.text(field)?, cells.currency).map_err(wrong)?;
-    let decimals = cells
-        .get(field)
-        .split_once('.')
-        .map(|(_, decimals)| decimals.len());
-    if decimals == Some(3) && cells.currency.minor_digits() < 3 {
-        return Err(cells.field_problem(
+    if has_three_decimals(cells.get(field)) && cells.currency.minor_digits() < 3 {
+        return cells.refuse(
             field,
             "the point may mark thousands: write it without one, or with two decimals",
-        ));
+        );
     }
     if amount.is_negative() {
-        return Err(cells.field_problem(field, "it is below zero"));
+        return cells.refuse(field, "it is below zero");
     }
     Ok(amount)
 }
@@ -339,10 +324,8 @@ fn amount(cells: &RowPatch, field: &str) -> Result<Money, ImportProblem> {
 fn age_min(cells: &RowPatch) -> Result<Option<u8>, ImportProblem> {
     match cells.text("age_min")? {
         "" | "0" => Ok(None),
-        text => match text.parse() {
-            Ok(age @ 1..=99) => Ok(Some(age)),
-            _ => Err(cells.field_problem("age_min", "write whole years from 1 to 99, or nothing")),
-        },
+        text if let Ok(age @ 1..=99) = text.parse() => Ok(Some(age)),
+        _ => cells.refuse("age_min", "write whole years from 1 to 99, or nothing"),
     }
 }
 
@@ -351,7 +334,7 @@ fn deposit(cells: &RowPatch) -> Result<Option<Money>, ImportProblem> {
         return Ok(None);
     }
     let deposit = amount(cells, "deposit")?;
-    Ok(Some(deposit).filter(|deposit| !deposit.is_zero()))
+    Ok((!deposit.is_zero()).then_some(deposit))
 }
 
 pub(super) fn department(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>, Problems> {
@@ -374,9 +357,7 @@ pub(super) fn recall(
     let field = "recalled_lots";
     let (id, reason) = both(item_number(cells), cells.text("reason"))?;
     if !cells.has_field(field) {
-        return Err(cells
-            .field_problem(field, "write the lots, or * for all")
-            .into());
+        return cells.refuse(field, "write the lots, or * for all");
     }
     let text = cells.get(field);
     let before = if text.is_empty() {
@@ -384,26 +365,21 @@ pub(super) fn recall(
     } else {
         seen.recalls.get(id).cloned().or(existing)
     };
-    let (mut all_lots, mut lots) = before
-        .map(|old| (old.all_lots, old.lots))
-        .unwrap_or_default();
+    let mut recall = before.unwrap_or_else(|| Recall::lifted(id.into()));
+    recall.reason = reason.to_owned();
+
     // A comma may be part of a lot number or may separate two lot numbers, so recall the lots under both
     // interpretations.
     for lot in text.split(';').chain(text.split([';', ','])).map(str::trim) {
-        all_lots |= lot == "*";
-        if !matches!(lot, "" | "*") && !lots.iter().any(|known| known == lot) {
-            lots.push(lot.to_owned());
+        recall.all_lots |= lot == "*";
+        if !matches!(lot, "" | "*") && !recall.lots.iter().any(|known| known == lot) {
+            recall.lots.push(lot.to_owned());
         }
-        if lots.len() > Recall::LOTS_MAX {
-            return Err(cells.field_problem(field, "recall all lots with *").into());
+        if recall.lots.len() > Recall::LOTS_MAX {
+            return cells.refuse(field, "recall all lots with *");
         }
     }
-    let recall = Recall {
-        item: ItemId::from(id),
-        all_lots,
-        lots,
-        reason: reason.to_owned(),
-    };
+
     seen.recalls.insert(id.to_owned(), recall.clone());
     Ok(vec![Record::Recall(recall)])
 }

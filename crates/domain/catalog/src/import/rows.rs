@@ -7,6 +7,8 @@
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read};
 
+use itertools::Itertools;
+
 use super::ImportProblem;
 
 /// The maximum length of a line, in bytes.
@@ -15,7 +17,7 @@ const LINE_BYTES_MAX: usize = 64 * 1024;
 const ROW_LINES_MAX: usize = 500;
 
 /// A row of raw cells, which are not necessarily UTF-8.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(super) struct Row {
     /// The 1-based line number at which the row starts.
     pub line: u64,
@@ -25,8 +27,9 @@ pub(super) struct Row {
 impl Row {
     /// Returns whether the cell at `index` is the only non-empty one.
     pub fn has_only_cell(&self, index: usize) -> bool {
-        (0..self.cells.len())
-            .filter(|at| !self.cells[*at].is_empty())
+        self.cells
+            .iter()
+            .positions(|cell| !cell.is_empty())
             .eq([index])
     }
 
@@ -80,11 +83,8 @@ impl<R: Read> Rows<R> {
 
     /// Returns the next raw line without consuming it, so that the delimiter can be detected.
     pub fn peek_line(&mut self) -> Option<&[u8]> {
-        if self.ahead.is_empty()
-            && let Some(line) = self.next_line()
-        {
-            self.ahead.push_front(line);
-        }
+        let line = self.next_line()?;
+        self.ahead.push_front(line);
         self.ahead.front()?.text.as_deref().ok()
     }
 
@@ -124,9 +124,7 @@ impl<R: Read> Rows<R> {
             }
             Ok(_) => {
                 for end in [b'\n', b'\r'] {
-                    if text.last() == Some(&end) {
-                        text.pop();
-                    }
+                    text.pop_if(|last| *last == end);
                 }
                 Ok(text)
             }
@@ -135,9 +133,8 @@ impl<R: Read> Rows<R> {
         Some(Line { number, text })
     }
 
-    /// Reads the row that starts with the line `first`, consuming more lines until all quotes are closed.
-    fn row(&mut self, number: u64, first: Vec<u8>) -> Result<Row, ImportProblem> {
-        let mut text = first;
+    /// Reads the row that starts with the line `text`, consuming more lines until all quotes are closed.
+    fn row(&mut self, number: u64, mut text: Vec<u8>) -> Result<Row, ImportProblem> {
         let mut taken = Vec::new();
         let reason = loop {
             match split(&text, self.delimiter) {
@@ -184,11 +181,8 @@ impl<R: Read> Iterator for Rows<R> {
     fn next(&mut self) -> Option<Self::Item> {
         loop {
             let Line { number, text } = self.next_line()?;
-            let first = match text {
-                Ok(first) => first,
-                Err(message) => return Some(Err(ImportProblem::for_row(number, message))),
-            };
-            match self.row(number, first) {
+            let first = text.map_err(|message| ImportProblem::for_row(number, message));
+            match first.and_then(|first| self.row(number, first)) {
                 Ok(row) if row.cells.iter().all(|cell| cell.trim_ascii().is_empty()) => {}
                 result => return Some(result),
             }
@@ -197,7 +191,6 @@ impl<R: Read> Iterator for Rows<R> {
 }
 
 /// The reason why text cannot be parsed as a complete row.
-#[derive(Debug, PartialEq, Eq)]
 enum QuoteError {
     /// A quoted cell is not closed.
     Open,
@@ -220,10 +213,10 @@ fn split(text: &[u8], delimiter: u8) -> Result<Vec<Vec<u8>>, QuoteError> {
             }
         };
         cells.push(cell);
-        match after.split_first() {
-            None => return Ok(cells),
-            Some((first, after)) if *first == delimiter => rest = after,
-            Some(_) => return Err(QuoteError::Stray),
+        match after {
+            [] => return Ok(cells),
+            [first, after @ ..] if *first == delimiter => rest = after,
+            _ => return Err(QuoteError::Stray),
         }
     }
 }
@@ -258,8 +251,8 @@ mod tests {
         Rows::new(text)
             .map(|row| match row {
                 Ok(row) => {
-                    let cells = row.cells.iter().map(|c| String::from_utf8_lossy(c));
-                    format!("{}: {}", row.line, cells.collect::<Vec<_>>().join("|"))
+                    let mut cells = row.cells.iter().map(|c| String::from_utf8_lossy(c));
+                    format!("{}: {}", row.line, cells.join("|"))
                 }
                 Err(problem) => problem.to_string(),
             })
@@ -320,7 +313,7 @@ mod tests {
                 Err(std::io::Error::other("unplugged"))
             }
         }
-        let rows: Vec<_> = Rows::new(b"a,b\n".chain(Fails)).collect();
+        let rows = Rows::new(b"a,b\n".chain(Fails)).collect_vec();
         assert!(rows[0].is_ok());
         assert!(rows[1].as_ref().unwrap_err().message.contains("unplugged"));
         assert_eq!(rows.len(), 2);
@@ -347,7 +340,7 @@ mod tests {
                     cells.map(|cell| String::from_utf8(cell).unwrap()).collect()
                 })
                 .collect();
-            prop_assert_eq!(got.iter().collect::<Vec<_>>(), expected);
+            prop_assert_eq!(got.iter().collect_vec(), expected);
         }
     }
 }

@@ -7,12 +7,10 @@
 //! - `tare`: a weight in grams;
 //! - `attributes`: pairs such as `organic=yes size=xl`.
 
-use std::collections::BTreeSet;
-
+use itertools::Itertools;
 use money::{Quantity, Unit};
 
-use super::RowPatch;
-use super::{ImportProblem, Problems};
+use super::{ImportProblem, Problems, RowPatch};
 use crate::{Attributes, ItemId, KitChoice, KitPart, SellingOptions};
 
 const TARE_GRAMS_MAX: i64 = 100_000;
@@ -74,10 +72,9 @@ fn choices(cells: &RowPatch) -> Result<Vec<KitChoice>, ImportProblem> {
         let is_valid = (1..=SellingOptions::PARTS_MAX).contains(&of.len());
         is_valid.then_some(KitChoice { pieces, of })
     })?;
-    let mut seen = BTreeSet::new();
-    let mut items = choices.iter().flat_map(|choice| &choice.of);
-    match items.find(|id| !seen.insert(*id)) {
-        Some(twice) => Err(cells.field_problem("choose", format!("{twice} appears twice"))),
+    let items = choices.iter().flat_map(|choice| &choice.of);
+    match items.duplicates().next() {
+        Some(twice) => cells.refuse("choose", format!("{twice} appears twice")),
         None => Ok(choices),
     }
 }
@@ -88,7 +85,7 @@ pub(super) fn min_stock_milli(cells: &RowPatch) -> Result<Option<i64>, ImportPro
         "0" => Ok(Some(0)),
         text => match Quantity::parse(text, Unit::Kilogram) {
             Ok(quantity) => Ok(Some(quantity.milli())),
-            Err(_) => Err(cells.field_problem("min_stock", "write a number such as 12 or 2.5")),
+            Err(_) => cells.refuse("min_stock", "write a number such as 12 or 2.5"),
         },
     }
 }
@@ -97,8 +94,8 @@ fn tare(cells: &RowPatch) -> Result<i64, ImportProblem> {
     match cells.text("tare")? {
         "" => Ok(0),
         text => match text.parse() {
-            Ok(grams) if (0..=TARE_GRAMS_MAX).contains(&grams) => Ok(grams),
-            _ => Err(cells.field_problem("tare", "write whole grams")),
+            Ok(grams @ 0..=TARE_GRAMS_MAX) => Ok(grams),
+            _ => cells.refuse("tare", "write whole grams"),
         },
     }
 }

@@ -11,19 +11,15 @@
 
 use money::{Currency, Money, Rate};
 
-use super::RowPatch;
 use super::reference::{NO_TAX, id_and_name};
-use super::{ImportProblem, Problems, SeenKeys};
+use super::{ImportProblem, Problems, RowPatch, SeenKeys};
 use crate::dates::is_date;
 use crate::{Record, TaxCategory, TaxHoliday, TaxId, TaxPart, TaxThreshold};
-
-const PARTS_MAX: usize = TaxCategory::PARTS_MAX;
-const HOLIDAYS_MAX: usize = TaxPart::HOLIDAYS_MAX;
 
 pub(super) fn tax(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>, Problems> {
     let field = "tax_id";
     let rate = match cells.get("rate") {
-        "" if !cells.get("parts").is_empty() => Ok(None),
+        "" if cells.has_value("parts") => Ok(None),
         _ => cells.required_text("rate").and_then(|text| {
             let hint = "write a percentage from 0 to 100, such as 8.25";
             rate(text)
@@ -49,7 +45,7 @@ pub(super) fn tax(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>, 
     };
     if id == NO_TAX && rate != Rate::ZERO {
         let hint = "'none' is reserved for untaxed items: its rate must be 0";
-        return Err(cells.field_problem(field, hint).into());
+        return cells.refuse(field, hint);
     }
     seen.insert_unique(cells, &[(field, id.clone())])?;
     Ok(vec![Record::Tax(TaxCategory {
@@ -70,10 +66,8 @@ fn combined_rate(
     let sum: i64 = parts.iter().map(|part| part.rate.millionths()).sum();
     match TaxPart::combined_rate(parts) {
         Some(rate) if stated.is_none_or(|it| it == rate || it.millionths() == sum) => Ok(rate),
-        Some(_) => {
-            Err(cells.field_problem("parts", "the rates of the parts do not add up to the rate"))
-        }
-        None => Err(cells.field_problem("parts", "the parts add up to more than 100%")),
+        Some(_) => cells.refuse("parts", "the rates of the parts do not add up to the rate"),
+        None => cells.refuse("parts", "the parts add up to more than 100%"),
     }
 }
 
@@ -83,7 +77,9 @@ fn rate(text: &str) -> Option<Rate> {
 
 fn parts(cells: &RowPatch) -> Result<Vec<TaxPart>, ImportProblem> {
     let hint = "write parts like: State 4; City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100";
-    cells.parse_list("parts", PARTS_MAX, hint, |text| part(text, cells.currency))
+    cells.parse_list("parts", TaxCategory::PARTS_MAX, hint, |text| {
+        part(text, cells.currency)
+    })
 }
 
 fn part(text: &str, currency: Currency) -> Option<TaxPart> {
@@ -96,60 +92,46 @@ fn part(text: &str, currency: Currency) -> Option<TaxPart> {
         .unwrap_or(words.len())
         .checked_sub(1)
         .filter(|at| *at > 0)?;
-    let mut part = TaxPart {
-        name: words[..at].join(" "),
-        rate: rate(words[at])?,
-        threshold: None,
-        holidays: Vec::new(),
-        compound: false,
-    };
-    let mut rest = &words[at + 1..];
-    while !rest.is_empty() {
-        rest = clause(&mut part, rest, currency)?;
-    }
-    Some(part)
-}
+    let mut part = TaxPart::new(words[..at].join(" "), rate(words[at])?);
 
-/// Parses one clause and returns the remaining words.
-fn clause<'w, 't>(
-    part: &mut TaxPart,
-    words: &'w [&'t str],
-    currency: Currency,
-) -> Option<&'w [&'t str]> {
     let price = |text: &str| {
         let price = Money::parse(text, currency).ok()?;
         (price.minor() > 0).then_some(price)
     };
-    match words {
-        ["compound", rest @ ..] => {
-            part.compound = true;
-            Some(rest)
-        }
-        ["exempt-below", text, rest @ ..] if part.threshold.is_none() => {
-            part.threshold = Some(TaxThreshold::ExemptBelow(price(text)?));
-            Some(rest)
-        }
-        ["only-above", text, rest @ ..] if part.threshold.is_none() => {
-            part.threshold = Some(TaxThreshold::OnlyAbove(price(text)?));
-            Some(rest)
-        }
-        ["holiday", first, last, rest @ ..] if part.holidays.len() < HOLIDAYS_MAX => {
-            if !(is_date(first) && is_date(last) && first <= last) {
-                return None;
+    let mut rest = &words[at + 1..];
+    while !rest.is_empty() {
+        rest = match rest {
+            ["compound", rest @ ..] => {
+                part.compound = true;
+                rest
             }
-            let (price_max, rest) = match rest {
-                ["up-to", text, rest @ ..] => (Some(price(text)?), rest),
-                rest => (None, rest),
-            };
-            part.holidays.push(TaxHoliday {
-                first_day: (*first).to_owned(),
-                last_day: (*last).to_owned(),
-                price_max,
-            });
-            Some(rest)
-        }
-        _ => None,
+            ["exempt-below", text, rest @ ..] if part.threshold.is_none() => {
+                part.threshold = Some(TaxThreshold::ExemptBelow(price(text)?));
+                rest
+            }
+            ["only-above", text, rest @ ..] if part.threshold.is_none() => {
+                part.threshold = Some(TaxThreshold::OnlyAbove(price(text)?));
+                rest
+            }
+            ["holiday", first, last, rest @ ..] if part.holidays.len() < TaxPart::HOLIDAYS_MAX => {
+                if !(is_date(first) && is_date(last) && first <= last) {
+                    return None;
+                }
+                let (price_max, rest) = match rest {
+                    ["up-to", text, rest @ ..] => (Some(price(text)?), rest),
+                    rest => (None, rest),
+                };
+                part.holidays.push(TaxHoliday {
+                    first_day: first.to_string(),
+                    last_day: last.to_string(),
+                    price_max,
+                });
+                rest
+            }
+            _ => return None,
+        };
     }
+    Some(part)
 }
 
 #[cfg(test)]

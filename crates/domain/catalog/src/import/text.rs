@@ -148,11 +148,9 @@ pub(super) fn normalize_amount(
         .unwrap_or(bare);
     match bare.split_once(['.', ',']) {
         Some((whole, rest)) if rest.len() == 3 && whole.len() <= 3 && whole != "0" => {
+            let is_grouped = bare.contains(',') && !comma_is_decimal && groups_by_comma(currency);
             match currency.minor_digits() {
-                0 => normalize_number(&format!("{whole}{rest}")),
-                _ if bare.contains(',') && !comma_is_decimal && groups_by_comma(currency) => {
-                    normalize_number(&format!("{whole}{rest}"))
-                }
+                digits if digits == 0 || is_grouped => normalize_number(&format!("{whole}{rest}")),
                 3 => normalize_number(bare),
                 _ => None,
             }
@@ -185,10 +183,17 @@ pub(super) fn normalize_price(text: String, currency: Currency, comma_is_decimal
 
 /// Appends a zero to a price with three decimal places, so that its point cannot be taken to mark thousands.
 pub(super) fn unambiguous_price(price: String) -> String {
-    match price.split_once('.') {
-        Some((_, decimals)) if decimals.len() == 3 => price + "0",
-        _ => price,
+    if has_three_decimals(&price) {
+        price + "0"
+    } else {
+        price
     }
+}
+
+pub(super) fn has_three_decimals(number: &str) -> bool {
+    number
+        .split_once('.')
+        .is_some_and(|(_, decimals)| decimals.len() == 3)
 }
 
 /// Returns whether the countries that use this currency usually separate thousands with a comma.

@@ -1,5 +1,7 @@
 //! Reads the columns that make an item a variant of a product.
 
+use itertools::Itertools;
+
 use super::RowPatch;
 use super::header::Header;
 use super::patch::{INHERITED_FIELDS, Translator};
@@ -15,8 +17,7 @@ impl Translator {
     /// Completes a row that has an option but no name from the row above. A spreadsheet states a merged cell
     /// only in its first row. Prices, codes and stock are never shared.
     pub(super) fn fill_merged_cells(&mut self, header: &Header, row: &mut Row) {
-        let has_column = |field| header.column_index(field).is_some();
-        if !has_column("option") || !has_column("description") || has_column("parent") {
+        if !header.has("option") || !header.has("description") || header.has("parent") {
             return;
         }
 
@@ -108,12 +109,9 @@ pub(super) fn read(cells: &RowPatch) -> Option<Box<Variant>> {
 }
 
 pub(super) fn options_text(variant: &Variant) -> String {
-    let options = variant
+    let mut options = variant
         .options
         .iter()
         .map(|(name, value)| format!("{name}={value}"));
-    Vec::from_iter(options)
-        .join(";")
-        .trim_start_matches('=')
-        .replace(";=", ";")
+    options.join(";").trim_start_matches('=').replace(";=", ";")
 }

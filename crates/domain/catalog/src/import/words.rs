@@ -1,5 +1,7 @@
 //! Derives ids and display names from the text in other systems' files.
 
+use itertools::Itertools;
+
 /// Converts a name to an id: `DRUG GM` becomes `drug-gm`. Returns an empty string if the name has no letters
 /// or digits.
 pub fn slugify(text: &str) -> String {
@@ -33,24 +35,18 @@ pub(super) fn format_package_size(text: &str) -> String {
             "L" => word.to_owned(),
             _ => word.to_lowercase(),
         })
-        .collect::<Vec<_>>()
         .join(" ")
 }
 
 fn to_title_case(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    let mut word = String::new();
-    for c in text.chars() {
-        if c.is_alphanumeric() || c == '\'' {
-            word.push(c);
-        } else {
-            out.push_str(&title_word(&word));
-            word.clear();
-            out.push(c);
-        }
+    let is_separator = |c: char| !c.is_alphanumeric() && c != '\'';
+    let mut out = String::new();
+    for piece in text.split_inclusive(is_separator) {
+        let word = piece.trim_end_matches(is_separator);
+        out += &title_word(word);
+        out += &piece[word.len()..];
     }
-    out.push_str(&title_word(&word));
-    out.split_whitespace().collect::<Vec<_>>().join(" ")
+    out.split_whitespace().join(" ")
 }
 
 /// Capitalizes a word: `GROCERY` becomes `Grocery`. A two-letter word with no vowel, such as `GM`, is treated

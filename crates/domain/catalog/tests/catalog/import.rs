@@ -6,6 +6,7 @@ use std::io::{BufReader, Read};
 use catalog::{
     Import, ImportKind, ImportProblem, PinHasher, Record, SellingOptions, TaxPart, TaxThreshold,
 };
+use itertools::Itertools;
 use money::Currency;
 use proptest::prelude::*;
 
@@ -17,14 +18,21 @@ fn import<R: Read>(file: R, kind: Option<ImportKind>) -> Import<R> {
     Import::new(file, kind, Currency::USD, pin_hasher())
 }
 
+fn labeled(label: &str, value: Option<impl std::fmt::Display>) -> String {
+    value.map_or(String::new(), |value| format!("{label} {value}"))
+}
+
 fn render_selling_options(options: &SellingOptions) -> String {
-    let linked: Vec<&str> = options.linked.iter().map(|id| id.0.as_str()).collect();
-    let parts = options.kit.iter();
-    let parts: Vec<String> = parts.map(|p| format!("{} {}", p.item, p.milli)).collect();
-    let choices = options.choices.iter().map(|choice| {
-        let of = choice.of.iter().map(|id| format!(" {id}"));
-        format!(" {} of{}", choice.pieces, of.collect::<String>())
-    });
+    let linked = options.linked.iter().map(|id| &id.0).collect_vec();
+    let parts = options
+        .kit
+        .iter()
+        .map(|p| format!("{} {}", p.item, p.milli))
+        .collect_vec();
+    let choices = options
+        .choices
+        .iter()
+        .map(|choice| format!(" {} of {}", choice.pieces, choice.of.iter().join(" ")));
     let known = options.attributes.iter();
     let known = known.map(|(name, is)| format!(" {name}={is}"));
     let known: String = choices.chain(known).collect();
@@ -34,9 +42,7 @@ fn render_selling_options(options: &SellingOptions) -> String {
         options.ask_serial,
         options.not_returnable,
         options.tare_grams,
-        options
-            .floor
-            .map_or(String::new(), |floor| format!(" floor {floor}")),
+        labeled(" floor", options.floor),
         match (options.fee, options.is_deposit) {
             (true, true) => " fee deposit",
             (true, false) => " fee",
@@ -52,8 +58,7 @@ fn part(part: &TaxPart) -> String {
         Some(TaxThreshold::OnlyAbove(price)) => format!(" above {price}"),
     };
     let holidays = part.holidays.iter().map(|holiday| {
-        let price = holiday.price_max;
-        let price = price.map_or(String::new(), |price| format!(" up to {price}"));
+        let price = labeled(" up to", holiday.price_max);
         format!(" not {}..{}{price}", holiday.first_day, holiday.last_day)
     });
     let holidays: String = holidays.collect();
@@ -65,26 +70,21 @@ fn render(result: Result<Record, ImportProblem>) -> String {
     match result {
         Err(problem) => problem.to_string(),
         Ok(Record::Item(item)) => {
-            let codes: Vec<String> = item.codes.iter().map(|code| code.key()).collect();
-            let mut text = format!(
-                "item {} '{}' in {}, {} per {:?}, tax {}",
-                item.id, item.description, item.department, item.price, item.sold_by, item.tax
-            );
-            for (word, value) in [
-                ("brand", item.brand),
-                ("age", item.age_min.map(|age| age.to_string())),
-                ("deposit", item.deposit.map(|deposit| deposit.to_string())),
-                (
-                    "sold so:",
-                    (!item.selling.is_default()).then(|| render_selling_options(&item.selling)),
+            let codes = item.codes.iter().map(|code| code.key()).join(" ");
+            let selling =
+                (!item.selling.is_default()).then(|| render_selling_options(&item.selling));
+            [
+                format!(
+                    "item {} '{}' in {}, {} per {:?}, tax {}",
+                    item.id, item.description, item.department, item.price, item.sold_by, item.tax
                 ),
-                ("codes", Some(codes.join(" ")).filter(|c| !c.is_empty())),
-            ] {
-                if let Some(value) = value {
-                    text += &format!(", {word} {value}");
-                }
-            }
-            text
+                labeled(", brand", item.brand),
+                labeled(", age", item.age_min),
+                labeled(", deposit", item.deposit),
+                labeled(", sold so:", selling),
+                labeled(", codes", (!codes.is_empty()).then_some(codes)),
+            ]
+            .concat()
         }
         Ok(Record::Department(d)) => format!("department {} '{}'", d.id, d.name),
         Ok(Record::Tax(t)) => {
@@ -96,17 +96,11 @@ fn render(result: Result<Record, ImportProblem>) -> String {
         }
         Ok(Record::Customer(c)) => {
             let d = &c.detail;
-            let groups: Vec<&str> = d
-                .groups
-                .iter()
-                .chain(&d.contracts)
-                .map(String::as_str)
-                .collect();
+            let groups = d.groups.iter().chain(&d.contracts).collect_vec();
             let detail = if d.is_empty() {
                 String::new()
             } else {
-                let certificate = d.exemption.as_ref().map(|own| format!(" {own}"));
-                let certificate = certificate.unwrap_or_default();
+                let certificate = labeled("", d.exemption.as_ref());
                 let email = d.email.as_ref().map(|email| format!(" <{email}>"));
                 let email = email.unwrap_or_default();
                 let account = if d.on_account { " on account" } else { "" };
@@ -131,7 +125,7 @@ fn render(result: Result<Record, ImportProblem>) -> String {
 }
 
 fn check(file: impl AsRef<[u8]>, expected: &[&str]) {
-    let got: Vec<String> = import(file.as_ref(), None).map(render).collect();
+    let got = import(file.as_ref(), None).map(render).collect_vec();
     assert_eq!(got, expected, "{}", String::from_utf8_lossy(file.as_ref()));
 }
 
@@ -230,7 +224,7 @@ fn reports_an_invalid_row_and_keeps_the_others() {
         "sku,gtin,plu,codes,description,department,price,price_per_kg,sold_by,age_min,deposit";
     let check = |row: &str, expected: &str| {
         let file = format!("{header}\n1,,,,A,x,1,,,,\n{row}\n9,,,,Z,x,1,,,,\n");
-        let got: Vec<String> = import(file.as_bytes(), None).map(render).collect();
+        let got = import(file.as_bytes(), None).map(render).collect_vec();
         assert_eq!(got.len(), 5, "{row}: {got:?}");
         assert_eq!(got[3], expected, "{row}");
         assert!(got[4].starts_with("item 9"), "{row}: {got:?}");
@@ -506,9 +500,9 @@ fn errors_never_contain_a_pin() {
         "48213,Ann,cashier,7391\n48213,Bo,cashier,7391",
     ] {
         let file = format!("employee_id,name,role,pin\n{row}\n");
-        let problems: Vec<_> = import(file.as_bytes(), None)
+        let problems = import(file.as_bytes(), None)
             .filter_map(Result::err)
-            .collect();
+            .collect_vec();
         assert!(!problems.is_empty(), "{row}");
         for problem in problems {
             let message = format!("{problem:?} {problem}");
@@ -520,7 +514,7 @@ fn errors_never_contain_a_pin() {
 #[test]
 fn an_invalid_header_lists_the_valid_fields() {
     let check = |file: &[u8], kind, parts: &[&str]| {
-        let results: Vec<_> = import(file, kind).collect();
+        let results = import(file, kind).collect_vec();
         let [Err(problem)] = results.as_slice() else {
             panic!("{results:?}");
         };
@@ -670,7 +664,9 @@ fn cells(file: &str) -> Vec<String> {
     let rows = std::iter::from_fn(|| rows.next_row_record()).map(|row| match row {
         Ok(Record::Row(row)) => {
             let cells = row.cells.iter().filter(|(_, text)| !text.is_empty());
-            Vec::from_iter(cells.map(|(field, text)| format!("{field}={text}"))).join(" ")
+            cells
+                .map(|(field, text)| format!("{field}={text}"))
+                .join(" ")
         }
         other => render(other),
     });

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use catalog::{
-    CodeRules, CustomerDetail, EmbeddedLayout, Import, Item, ItemCode, ItemId, Record, Role,
-    ScannedCode, Settings, Tier,
+    CodeRules, CustomerDetail, EmbeddedLayout, Import, Item, ItemCode, Record, Role, ScannedCode,
+    Settings, Tier,
 };
+use itertools::Itertools;
 use money::{Currency, Unit};
 
 fn file(name: &str) -> String {
@@ -47,8 +48,7 @@ fn has_many_items_of_every_kind() {
         .filter_map(|i| Some(i.deposit?.minor()))
         .collect();
     assert!(deposits.contains(&5) && deposits.contains(&10));
-    let descriptions: BTreeSet<&str> = items.iter().map(|i| i.description.as_str()).collect();
-    assert_eq!(descriptions.len(), items.len());
+    assert!(items.iter().map(|item| &item.description).all_unique());
 }
 
 #[test]
@@ -65,20 +65,16 @@ fn gtins_use_in_store_prefixes_and_match_no_embedded_layout() {
                 digits.starts_with("0041") || digits.starts_with("029"),
                 "{digits}"
             );
-            let layouts = EmbeddedLayout::defaults();
-            assert_eq!(scanned(&digits[1..], &layouts), *code);
+            assert_eq!(scanned(&digits[1..]), *code);
         }
     }
     assert!(gtins >= 1800, "{gtins}");
 }
 
 /// Returns the item code that a scan resolves to.
-fn scanned(text: &str, layouts: &[EmbeddedLayout]) -> ItemCode {
-    let rules = CodeRules {
-        layouts,
-        currency: Currency::USD,
-        this_year: 2026,
-    };
+fn scanned(text: &str) -> ItemCode {
+    let layouts = &EmbeddedLayout::defaults();
+    let rules = CodeRules::in_dollars(layouts, 2026);
     match ScannedCode::parse(text, &rules).unwrap() {
         ScannedCode::Item(item) => item.code,
         ScannedCode::Coupon(coupon) => panic!("{text} is coupon {coupon:?}"),
@@ -100,9 +96,9 @@ fn departments_and_taxes_match_the_items() {
         let Record::Tax(tax) = record else {
             panic!("{record:?}");
         };
-        rates.insert(tax.id.clone(), tax.rate.to_string());
+        rates.insert(tax.id, tax.rate.to_string());
     }
-    let rates: Vec<String> = rates.into_values().collect();
+    let rates = rates.into_values().collect_vec();
     // The rates for the `clothing`, `none`, `reduced` and `standard` categories, in that order.
     assert_eq!(rates, ["8.25%", "0%", "2%", "8.25%"]);
     let mut used = BTreeSet::new();
@@ -111,14 +107,14 @@ fn departments_and_taxes_match_the_items() {
             // The item file must use exactly the same department names as the department file.
             Record::Department(named) => assert_eq!(departments[&named.id], named),
             Record::Item(item) => {
-                used.insert(item.tax.0.clone());
+                used.insert(item.tax.0);
                 assert!(departments.contains_key(&item.department));
             }
             _ => {}
         }
     }
     assert_eq!(
-        used.into_iter().collect::<Vec<_>>(),
+        Vec::from_iter(used),
         ["clothing", "none", "reduced", "standard"]
     );
 }
@@ -150,11 +146,9 @@ fn people_have_roles_and_tiers() {
     }
     let expected = [(Tier::Basic, 129), (Tier::Silver, 50), (Tier::Gold, 26)];
     assert_eq!(tiers, BTreeMap::from(expected));
-    let has = |predicate: &dyn Fn(&CustomerDetail) -> bool| known.iter().any(predicate);
-    assert!(has(&|detail| detail.on_account) && has(&|detail| detail.employee));
-    assert!(
-        has(&|detail| !detail.contracts.is_empty()) && has(&|detail| !detail.groups.is_empty())
-    );
+    let has = |predicate: fn(&CustomerDetail) -> bool| known.iter().any(predicate);
+    assert!(has(|detail| detail.on_account) && has(|detail| detail.employee));
+    assert!(has(|detail| !detail.contracts.is_empty()) && has(|detail| !detail.groups.is_empty()));
     let [before, after] = ["2025-06-30", "2025-07-01"].map(|day| {
         known
             .iter()
@@ -176,7 +170,7 @@ fn settings_parse() {
 #[test]
 fn every_suggested_scan_finds_its_item() {
     let items = items();
-    let mut by_code: BTreeMap<ItemCode, &ItemId> = BTreeMap::new();
+    let mut by_code = BTreeMap::new();
     for item in &items {
         by_code.insert(ItemCode::Internal(item.id.0.clone()), &item.id);
         for code in &item.codes {
@@ -189,12 +183,11 @@ fn every_suggested_scan_finds_its_item() {
     for row in rows.records() {
         let row = row.unwrap();
         let scan = &row[0];
-        let layouts = EmbeddedLayout::defaults();
-        let internal = ItemCode::Internal(scan.to_owned());
+        let internal = ItemCode::internal(scan);
         let code = if by_code.contains_key(&internal) {
             internal
         } else {
-            scanned(scan, &layouts)
+            scanned(scan)
         };
         assert_eq!(
             by_code.get(&code).map(|id| id.0.as_str()),

@@ -1,15 +1,12 @@
 //! Checks that the settings reference lists every setting with its default.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use boon::{Compiler, Schemas};
-use catalog::{Permission, Role, Settings};
+use catalog::Settings;
 use serde_json::Value;
 
-const REFERENCE: &str = include_str!(concat!(
-    env!("CARGO_MANIFEST_DIR"),
-    "/../../../node/docs/reference/settings.md"
-));
+const REFERENCE: &str = include_str!("../../../../../node/docs/reference/settings.md");
 
 fn block() -> &'static str {
     let (_, rest) = REFERENCE.split_once("```toml\n").unwrap();
@@ -29,10 +26,9 @@ fn reference_shows_the_defaults() {
     let mut documented: Settings = toml::from_str(block()).unwrap();
     let roles = std::mem::take(&mut documented.permissions);
     assert_eq!(documented, Settings::default());
-    let defaults = roles
-        .keys()
-        .map(|action: &Permission| (*action, action.default_role()));
-    assert_eq!(roles, defaults.collect::<BTreeMap<Permission, Role>>());
+    for (action, role) in roles {
+        assert_eq!(role, action.default_role(), "{action:?}");
+    }
 }
 
 #[test]

@@ -25,11 +25,8 @@ fn layouts() -> Vec<EmbeddedLayout> {
 /// Parses bytes as a scan. The result must be a coupon, an error, or a sellable item whose code round-trips.
 pub fn scan(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
-    let rules = CodeRules {
-        layouts: &layouts(),
-        currency: Currency::USD,
-        this_year: 2026,
-    };
+    let layouts = layouts();
+    let rules = CodeRules::in_dollars(&layouts, 2026);
     let scanned = ScannedCode::parse(&text, &rules);
     assert_eq!(
         ScannedCode::parse(&text, &rules),

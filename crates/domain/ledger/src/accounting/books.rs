@@ -14,7 +14,7 @@ use money::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::state::store::{LISTING_ROWS_MAX, decode, parse_day_key};
+use crate::state::store::{LISTING_ROWS_MAX, day_key, decode, parse_day_key};
 use crate::{DayTotal, Result, StoreView, Table};
 
 /// One store's books for a range of business days.
@@ -133,7 +133,7 @@ pub struct StoreLiabilities {
 impl StoreView<'_> {
     /// Returns whether any lane has posted to a business day.
     pub fn has_traded_on(&self, day: BusinessDay) -> Result<bool> {
-        let from = crate::state::store::day_key(&day, LaneId([0; 16]));
+        let from = day_key(&day, LaneId([0; 16]));
         let rows = self.tables.scan(Table::Total, &from, 1)?;
         let first = rows.first().and_then(|(key, _)| parse_day_key(key));
         Ok(first.is_some_and(|(found, _)| found == day))
@@ -165,7 +165,7 @@ impl StoreView<'_> {
     pub fn day_books(&self, day: &BusinessDay) -> Result<DayBooks> {
         let mut books = DayBooks::new(*day);
 
-        let first = crate::state::store::day_key(day, LaneId([0; 16]));
+        let first = day_key(day, LaneId([0; 16]));
         for (key, value) in self
             .tables
             .scan(Table::Total, &first, self.lanes()?.len())?
@@ -202,7 +202,7 @@ impl StoreView<'_> {
             name: name.unwrap_or(record.name),
             currency: settings.currency,
             settings: BookSettings::of(&settings),
-            days: days.collect::<Result<_, _>>()?,
+            days: days.collect::<Result<_>>()?,
             next: None,
         }))
     }

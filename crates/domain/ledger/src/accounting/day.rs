@@ -6,14 +6,14 @@ use catalog::Reference;
 use i18n::exception;
 use model::{
     BusinessDay, CardEvent, Cart, CartEvent, CustomerEvent, DrawerEvent, Event, LaneId, LocalTime,
-    SaleEvent, SessionEvent, StockEvent, Sum, Tally, TrainingEvent,
+    SaleEvent, SessionEvent, Sum, Tally, TrainingEvent,
 };
 
 use crate::exceptions::with_amount_at_stake;
 use crate::log::apply::Rules;
 use crate::state::store::day_key;
 use crate::{
-    Entry, ExceptionKind, Holder, LaneDayRecord, Result, StoreDayRecord, StoreView, Subject,
+    Entry, ExceptionKind, Holder, LaneDayRecord, Result, StoreDayRecord, StoreView,
     SuspendedRecord, Table,
 };
 
@@ -95,15 +95,10 @@ impl Rules<'_> {
                 first: self.lane_number(first.closed_on)?,
                 second: self.lane_number(entry.lane)?,
             };
-            return self.raise_conflict(
-                ExceptionKind::LateReceipts,
-                Subject::of(day),
-                entry.id(),
-                twice.note(),
-            );
+            return self.raise_conflict(ExceptionKind::LateReceipts, day, entry.id(), twice.note());
         }
 
-        self.put_row(Table::StoreDay, day.to_string().as_bytes(), record)?;
+        self.put_row(Table::StoreDay, day.to_string(), record)?;
         self.report_late_receipts(entry, day)
     }
 
@@ -115,7 +110,7 @@ impl Rules<'_> {
         };
 
         for (lane, tally) in self.view().tallies(day)? {
-            let Some(lane) = self.view().lane(lane)? else {
+            let Some(lane) = self.lane(lane)? else {
                 continue;
             };
             let lane = lane.number;
@@ -123,11 +118,11 @@ impl Rules<'_> {
                 let message = exception::ClosedWithout { day, lane }.note();
                 self.raise_conflict(
                     ExceptionKind::LateReceipts,
-                    Subject::of((day, lane)),
+                    (day, lane),
                     entry.id(),
                     message,
                 )?;
-                self.put_row(Table::StoreDay, day.to_string().as_bytes(), &record)?;
+                self.put_row(Table::StoreDay, day.to_string(), &record)?;
             }
         }
         Ok(())
@@ -139,23 +134,20 @@ impl Rules<'_> {
         lane: LaneId,
         event: &Event,
     ) -> Result<Option<BusinessDay>> {
-        let before: LaneDayRecord = self.row_or_default(Table::LaneDay, &lane.0)?;
+        let before = self.view().lane_day(lane)?;
         let mut after = before.clone();
         let cutoff = || self.view().settings().day_starts_at_hour;
         let day = after.advance_with(event, cutoff);
 
         if after != before {
-            self.put_row(Table::LaneDay, &lane.0, &after)?;
+            self.put_row(Table::LaneDay, lane.0, &after)?;
         }
         Ok(day)
     }
 
     fn suspend_sale(&mut self, ticket: &str, open: &Cart) -> Result<()> {
         // Another lane may have resumed the sale from a replica before this entry was applied.
-        if self
-            .row::<SuspendedRecord>(Table::Suspended, ticket.as_bytes())?
-            .is_some()
-        {
+        if self.view().suspended_record(ticket)?.is_some() {
             return Ok(());
         }
 
@@ -164,11 +156,11 @@ impl Rules<'_> {
             open: Some(open.clone()),
             resumed_on: None,
         };
-        self.put_row(Table::Suspended, ticket.as_bytes(), &record)
+        self.put_row(Table::Suspended, ticket, &record)
     }
 
     fn resume_sale(&mut self, entry: &Entry, ticket: &str, cart: &Cart) -> Result<()> {
-        let known: SuspendedRecord = self.row_or_default(Table::Suspended, ticket.as_bytes())?;
+        let known: SuspendedRecord = self.row_or_default(Table::Suspended, ticket)?;
         if let Some(first) = known.resumed_on {
             let twice = exception::ResumedTwice {
                 slip: ticket,
@@ -177,12 +169,7 @@ impl Rules<'_> {
             };
             // Both sales count the payments that were made before the sale was suspended.
             let message = with_amount_at_stake(twice.note(), cart.amount_paid());
-            return self.raise_conflict(
-                ExceptionKind::ResumedTwice,
-                Subject::of(ticket),
-                entry.id(),
-                message,
-            );
+            return self.raise_conflict(ExceptionKind::ResumedTwice, ticket, entry.id(), message);
         }
 
         if let Some(open) = known.open {
@@ -193,7 +180,7 @@ impl Rules<'_> {
             open: failpoints::is("ticket-not-used-up").then(|| cart.clone()),
             resumed_on: Some(entry.lane),
         };
-        self.put_row(Table::Suspended, ticket.as_bytes(), &record)
+        self.put_row(Table::Suspended, ticket, &record)
     }
 }
 
@@ -279,7 +266,7 @@ impl StoreView<'_> {
 
     /// Returns the closing record of a business day, if the store has closed it.
     pub fn store_day(&self, day: &BusinessDay) -> Result<Option<StoreDayRecord>> {
-        self.row(Table::StoreDay, day.to_string().as_bytes())
+        self.row(Table::StoreDay, day.to_string())
     }
 }
 
@@ -314,11 +301,6 @@ pub fn event_time(event: &Event) -> Option<LocalTime> {
             | DrawerEvent::ReportedZ { at, .. }
             | DrawerEvent::BalancesOpened { at, .. },
         )
-        | Event::Stock(
-            StockEvent::StockMoved { at, .. }
-            | StockEvent::StockCounted { at, .. }
-            | StockEvent::TransferRecorded { at, .. },
-        )
         | Event::Customer(
             CustomerEvent::CustomerSaved { at, .. }
             | CustomerEvent::CustomersMerged { at, .. }
@@ -335,6 +317,7 @@ pub fn event_time(event: &Event) -> Option<LocalTime> {
             | CardEvent::CardDeferred { at, .. },
         ) => Some(*at),
         Event::Card(CardEvent::CardRequested { request }) => Some(request.at),
+        Event::Stock(event) => Some(event.at()),
         _ => None,
     }
 }

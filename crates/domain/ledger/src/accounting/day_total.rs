@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use model::{
-    AccountUnit, BusinessDay, DatedPostings, Event, Figures, LaneId, PostingSums, SaleEvent,
-};
+use model::{AccountUnit, BusinessDay, DatedPostings, Event, Figures, LaneId, PostingSums};
 use money::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+use crate::accumulate;
 
 /// A lane's postings for one business day.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,7 +89,7 @@ impl DayTotal {
         self.add_turnover(dated.currency.unwrap_or(self.currency), turnover)?;
 
         postings.for_each(|posting| self.postings.add(posting));
-        if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
+        if let Some(receipt) = event.receipt() {
             self.receipts = self.receipts.saturating_add(1);
             self.lines = self.lines.saturating_add(receipt.lines.len() as u64);
         }
@@ -127,14 +127,13 @@ impl DayTotal {
             sales.add(sum.from.class, sum.to.class, sum.amount);
         }
 
-        let mut tenders: BTreeMap<String, i64> = BTreeMap::new();
+        let mut tenders = BTreeMap::new();
         for sum in postings
             .iter()
             .filter(|sum| sum.from.class.holds_payments())
         {
             if let Some(kind) = sum.to.class.tender_kind(sum.to.name) {
-                let total = tenders.entry(kind.to_owned()).or_default();
-                *total = total.saturating_add(sum.amount);
+                accumulate(tenders.entry(kind.to_owned()).or_default(), sum.amount);
             }
         }
 

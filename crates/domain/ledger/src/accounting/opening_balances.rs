@@ -25,7 +25,7 @@ impl StoreView<'_> {
     /// Returns the opening balance that an account has received, in minor units or points.
     pub fn opening_balance(&self, account: &Account) -> Result<Option<i64>> {
         match account.balance_key() {
-            Some(key) => self.row(Table::OpeningBalance, key.as_bytes()),
+            Some(key) => self.row(Table::OpeningBalance, &key),
             None => Ok(None),
         }
     }
@@ -52,7 +52,7 @@ impl Rules<'_> {
                 if self.view().opening_balance(&account)?.is_some() {
                     count += 1;
                 } else {
-                    self.put_row(Table::OpeningBalance, key.as_bytes(), &balance.amount())?;
+                    self.put_row(Table::OpeningBalance, &key, &balance.amount())?;
                     balances.push(balance);
                 }
             }

@@ -1,4 +1,4 @@
-//! Applies postings. [`write_postings`] is the only function that changes a balance.
+//! Applies postings. [`Rules::write_postings`] is the only function that changes a balance.
 //!
 //! The store keeps two sets of books. The trial balance has one amount for each class of accounts. Gift cards,
 //! store credit, points, customer accounts and prepayments also have a row each, and those rows must add up to
@@ -9,15 +9,12 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerId, Reference};
 use i18n::exception;
-use model::{
-    Account, AccountClass, DatedPostings, Event, LimitedResource, Posting, Receipt, SaleEvent,
-};
+use model::{Account, AccountClass, DatedPostings, Event, LimitedResource, Posting, Receipt};
 use money::Money;
 
-use crate::customers::attributed_customer;
 use crate::log::apply::Rules;
-use crate::state::store::{day_key, encode, row};
-use crate::{DayTotal, Entry, ExceptionKind, Result, StoreView, Table, Tables};
+use crate::state::store::day_key;
+use crate::{DayTotal, Entry, ExceptionKind, Result, StoreView, Table, accumulate};
 
 const TRIAL_BALANCE_KEY: &[u8] = b"trial-balance";
 
@@ -29,77 +26,12 @@ fn balance_row(account: &Account) -> Option<(Table, String)> {
     }
 }
 
-fn write_postings(tables: &mut dyn Tables, postings: &[Posting]) -> Result<()> {
-    let mut classes = StoreView::new(tables).trial_balance()?;
-
-    for (account, debit) in postings.iter().flat_map(Posting::debits) {
-        let class = account.class();
-        if debit == 0 {
-            continue;
-        }
-
-        if !(class == AccountClass::GiftCard && failpoints::is("post-skips-control-account")) {
-            let sum = classes.entry(class).or_default();
-            // Wrapping keeps the books in balance even if forged amounts overflow.
-            *sum = sum.wrapping_add(debit);
-        }
-
-        let Some((table, key)) = balance_row(account) else {
-            continue;
-        };
-        if debit > 0 && class != AccountClass::Prepaid && failpoints::is("spent-credit-stays") {
-            continue;
-        }
-
-        let before: i64 = row(tables, table, key.as_bytes())?.unwrap_or(0);
-        let after = before.saturating_add(class.balance_of(debit));
-        // An empty gift card keeps its row, so that it is not mistaken for an unknown one.
-        let value = (after != 0 || table == Table::Credit).then(|| encode(&after));
-        tables.set(table, key.as_bytes(), value.as_deref())?;
-    }
-
-    classes.retain(|_, debit| *debit != 0);
-    tables.set(Table::Meta, TRIAL_BALANCE_KEY, Some(&encode(&classes)))
-}
-
 /// Returns a customer's points and account. Without a customer, returns the accounts that absorb them.
 fn customer_accounts(customer: Option<&CustomerId>) -> [Account; 2] {
     match customer {
         Some(id) => [Account::Points(id.clone()), Account::Receivable(id.clone())],
         None => [Account::PointsIssued, Account::WriteOffs],
     }
-}
-
-/// Returns the account that takes the place of `account` after merges and erasures of customers.
-fn resolve(tables: &dyn Tables, account: &Account) -> Result<Account> {
-    let (Account::Points(id) | Account::Receivable(id)) = account else {
-        return Ok(account.clone());
-    };
-    let [points, debt] = customer_accounts(attributed_customer(tables, id)?.as_ref());
-    Ok(match account {
-        Account::Points(_) => points,
-        _ => debt,
-    })
-}
-
-/// Closes a customer's accounts. Their points and debt move to `into`, or are written off.
-pub(crate) fn move_balances(
-    tables: &mut dyn Tables,
-    from: &CustomerId,
-    into: Option<&CustomerId>,
-) -> Result<()> {
-    for (old, new) in std::iter::zip(customer_accounts(Some(from)), customer_accounts(into)) {
-        let balance = StoreView::new(tables).balance(&old)?;
-        let debit = old.class().balance_of(balance);
-        let closed = balance_row(&old);
-        if debit != 0 {
-            write_postings(tables, &[Posting::new(old, new, debit)])?;
-        }
-        if let Some((table, key)) = closed {
-            tables.set(table, key.as_bytes(), None)?;
-        }
-    }
-    Ok(())
 }
 
 impl StoreView<'_> {
@@ -113,27 +45,91 @@ impl StoreView<'_> {
         let Some((table, key)) = balance_row(account) else {
             return Ok(0);
         };
-        self.row_or_default(table, key.as_bytes())
+        self.row_or_default(table, &key)
     }
 }
 
 impl Rules<'_> {
+    fn write_postings(&mut self, postings: &[Posting]) -> Result<()> {
+        let mut classes = self.view().trial_balance()?;
+
+        for (account, debit) in postings.iter().flat_map(Posting::debits) {
+            let class = account.class();
+            if debit == 0 {
+                continue;
+            }
+
+            if !(class == AccountClass::GiftCard && failpoints::is("post-skips-control-account")) {
+                let sum = classes.entry(class).or_default();
+                // Wrapping keeps the books in balance even if forged amounts overflow.
+                *sum = sum.wrapping_add(debit);
+            }
+
+            let Some((table, key)) = balance_row(account) else {
+                continue;
+            };
+            if debit > 0 && class != AccountClass::Prepaid && failpoints::is("spent-credit-stays") {
+                continue;
+            }
+
+            let before: i64 = self.row_or_default(table, &key)?;
+            let after = before.saturating_add(class.balance_of(debit));
+            // An empty gift card keeps its row, so that it is not mistaken for an unknown one.
+            self.put_or_remove_row(table, key, &after, after != 0 || table == Table::Credit)?;
+        }
+
+        classes.retain(|_, debit| *debit != 0);
+        self.put_row(Table::Meta, TRIAL_BALANCE_KEY, &classes)
+    }
+
+    /// Returns the account that takes the place of `account` after merges and erasures of customers.
+    fn resolve_account(&self, account: &Account) -> Result<Account> {
+        let (Account::Points(id) | Account::Receivable(id)) = account else {
+            return Ok(account.clone());
+        };
+        let [points, debt] = customer_accounts(self.view().attributed_customer(id)?.as_ref());
+        Ok(match account {
+            Account::Points(_) => points,
+            _ => debt,
+        })
+    }
+
+    /// Closes a customer's accounts. Their points and debt move to `into`, or are written off.
+    pub(crate) fn move_balances(
+        &mut self,
+        from: &CustomerId,
+        into: Option<&CustomerId>,
+    ) -> Result<()> {
+        for (old, new) in std::iter::zip(customer_accounts(Some(from)), customer_accounts(into)) {
+            let balance = self.view().balance(&old)?;
+            let debit = old.class().balance_of(balance);
+            let closed = balance_row(&old);
+            if debit != 0 {
+                self.write_postings(&[Posting::new(old, new, debit)])?;
+            }
+            if let Some((table, key)) = closed {
+                self.remove_row(table, key)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Applies postings to the store's balances.
     pub fn post(&mut self, postings: &[Posting]) -> Result<()> {
         let is_personal = |(account, _): (&Account, i64)| {
             matches!(account, Account::Points(_) | Account::Receivable(_))
         };
         if !postings.iter().flat_map(Posting::debits).any(is_personal) {
-            return write_postings(self.tables, postings);
+            return self.write_postings(postings);
         }
 
         let mut resolved = Vec::with_capacity(postings.len());
         for Posting { from, to, amount } in postings {
-            let from = resolve(self.tables, from)?;
-            let to = resolve(self.tables, to)?;
+            let from = self.resolve_account(from)?;
+            let to = self.resolve_account(to)?;
             resolved.push(Posting::new(from, to, *amount));
         }
-        write_postings(self.tables, &resolved)
+        self.write_postings(&resolved)
     }
 
     /// Applies an event's postings, adds them to its lane's total for the day, and reports exceeded limits.
@@ -146,12 +142,10 @@ impl Rules<'_> {
         self.exempt_new_balances(entry.lane, &dated.postings)?;
         self.post(&dated.postings)?;
 
-        match event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                self.check_limits(entry, receipt, &dated.postings)
-            }
-            _ => Ok(()),
+        if let Some(receipt) = event.receipt() {
+            self.check_limits(entry, receipt, &dated.postings)?;
         }
+        Ok(())
     }
 
     fn add_to_day_total(
@@ -161,22 +155,22 @@ impl Rules<'_> {
         dated: &DatedPostings,
     ) -> Result<()> {
         let key = day_key(&dated.day, entry.lane);
-        let mut total: Option<DayTotal> = self.row(Table::Total, &key)?;
+        let mut total = self.row(Table::Total, &key)?;
         let Err(reason) = DayTotal::add_to(&mut total, event, dated) else {
             return total.map_or(Ok(()), |total| self.put_row(Table::Total, &key, &total));
         };
 
         let lane = self.lane_number(entry.lane)?;
         let day = &dated.day;
-        let message = match event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => exception::NotCounted {
+        let message = match event.receipt() {
+            Some(receipt) => exception::NotCounted {
                 receipt: &receipt.id,
                 lane,
                 day,
                 reason,
             }
             .note(),
-            _ => exception::Unreadable { lane, reason }.note(),
+            None => exception::Unreadable { lane, reason }.note(),
         };
         self.raise_for_entry(ExceptionKind::NotCounted, entry, message)
     }
@@ -188,25 +182,24 @@ impl Rules<'_> {
         receipt: &Receipt,
         postings: &[Posting],
     ) -> Result<()> {
-        let mut debits: BTreeMap<Account, i64> = BTreeMap::new();
+        let mut debits = BTreeMap::new();
         let legs = postings.iter().flat_map(Posting::debits);
         for (account, debit) in legs.filter(|(account, _)| account.limit().is_some()) {
-            let sum = debits.entry(resolve(self.tables, account)?).or_default();
-            *sum = sum.saturating_add(debit);
+            accumulate(
+                debits.entry(self.resolve_account(account)?).or_default(),
+                debit,
+            );
         }
 
         // A return takes points back even if they were spent or reserved. That is not overspending, and
         // neither is completing a sale that had reserved them.
-        let mut taken_back: BTreeMap<Account, i64> = BTreeMap::new();
+        let mut taken_back = BTreeMap::new();
         for (customer, points) in &receipt.detail.points_lost {
-            let account = resolve(self.tables, &Account::Points(customer.clone()))?;
+            let account = self.resolve_account(&Account::Points(customer.clone()))?;
             if let Some(resource) = account.limit() {
-                let mut escrow = self.view().escrow(&resource)?;
-                escrow.has_shrunk = true;
-                self.put_escrow(escrow)?;
+                self.mark_shrunk(&resource)?;
             }
-            let sum = taken_back.entry(account).or_default();
-            *sum = sum.saturating_add(*points);
+            accumulate(taken_back.entry(account).or_default(), *points);
         }
 
         for (account, debit) in debits {

@@ -7,11 +7,11 @@ use model::{LaneId, LocalTime};
 
 use crate::log::apply::{Rules, refused};
 use crate::state::overlay::Overlay;
-use crate::state::store::{LANE_COUNT_KEY, STORE_KEY, counter};
+use crate::state::store::{LANE_COUNT_KEY, STORE_KEY};
 use crate::{
     AccessGrant, Admission, Certificate, Departure, DepartureReason, Entry, Epoch, EpochCause,
     ExceptionKind, Head, InvitationId, InvitationRecord, LaneRecord, Outcome, Result, Settlement,
-    StoreRecord, StoreView, Subject, Table, short_lane_number,
+    StoreView, Subject, Table, short_lane_number,
 };
 
 /// The rule name recorded when a machine replaces its previous lane.
@@ -107,14 +107,13 @@ impl Rules<'_> {
         peer: &str,
         now_ms: u64,
     ) -> Result<Outcome> {
-        let key = invitation.to_be_bytes();
-        let Some(record) = self.row::<InvitationRecord>(Table::Invitation, &key)? else {
+        let Some(record) = self.view().invitation(invitation)? else {
             return refused("There is no such invitation. Ask for a new code.");
         };
 
-        let known = self.view().lane(lane)?;
+        let known = self.lane(lane)?;
         let used_by = match record.used_by {
-            Some(user) => self.view().lane(user)?,
+            Some(user) => self.lane(user)?,
             None => None,
         };
         // The same machine may retry after a lost response, possibly with a new lane id.
@@ -146,13 +145,13 @@ impl Rules<'_> {
             used_by: Some(lane),
             ..record
         };
-        self.put_row(Table::Invitation, &key, &used)?;
+        self.put_row(Table::Invitation, invitation.to_be_bytes(), &used)?;
 
         let outcome = self.admit(lane, lane_name, peer, now_ms)?;
         // The new lane has granted nothing in an earlier epoch.
         self.join_provisional(lane, Epoch::of(self.index))?;
 
-        if let Some(LaneRecord { name, .. }) = self.view().lane(lane)? {
+        if let Some(LaneRecord { name, .. }) = self.lane(lane)? {
             self.report_access(vec![AccessGrant::Lane { name }], lane, "", now_ms)?;
         }
         Ok(outcome)
@@ -204,7 +203,7 @@ impl Rules<'_> {
             other.peer == admission.peer && other.admitted_ms > admission.at_ms
         };
         let replaced = store.lanes()?.iter().find(is_later).map(replaced_by);
-        let retired: Option<Departure> = self.row(Table::Meta, &early_departure_key(lane))?;
+        let retired = self.row(Table::Meta, early_departure_key(lane))?;
         record.departure = retired.or(replaced);
         self.add_lane(&record)?;
 
@@ -241,10 +240,13 @@ impl Rules<'_> {
             self.end_provisional()?;
         }
         if record.number <= COUNTED_NUMBER_MAX {
-            let count = counter(self.tables, LANE_COUNT_KEY)?.max(record.number.into());
+            let count = self
+                .view()
+                .counter(LANE_COUNT_KEY)?
+                .max(record.number.into());
             self.put_row(Table::Meta, LANE_COUNT_KEY, &count)?;
         }
-        self.put_row(Table::Lane, &record.lane.0, record)?;
+        self.put_lane(record)?;
 
         for other in others {
             if other.peer == record.peer && record.is_member() {
@@ -264,15 +266,16 @@ impl Rules<'_> {
         let others = self.view().lanes_with_same_number(new.lane)?;
         if others.iter().any(|other| other.head != Head::default()) {
             let note = exception::DuplicateNumber { number: new.number }.note();
-            let subject = Subject::of(new.number);
-            self.raise_conflict(ExceptionKind::DuplicateNumber, subject, (new.lane, 1), note)?;
+            self.raise_conflict(
+                ExceptionKind::DuplicateNumber,
+                new.number,
+                (new.lane, 1),
+                note,
+            )?;
         }
 
-        let Some(predecessor) = new.predecessor else {
-            return Ok(());
-        };
-        let old = self.view().lane(predecessor)?;
-        if let Some(old) = old
+        if let Some(predecessor) = new.predecessor
+            && let Some(old) = self.lane(predecessor)?
             && old.is_member()
             && new.is_member()
         {
@@ -297,41 +300,32 @@ impl Rules<'_> {
     pub fn retire(&mut self, lane: LaneId, departure: &Departure) -> Result<()> {
         let store = self.view();
         let Some(mut record) = store.lane(lane)? else {
-            return self.put_row(Table::Meta, &early_departure_key(lane), departure);
+            return self.put_row(Table::Meta, early_departure_key(lane), departure);
         };
         if store.departure_outcome(lane, departure)?.is_some() {
             return Ok(());
         }
 
         let at = LocalTime::utc(departure.at_ms);
-        for raised in store.exception_list()? {
+        self.settle_matching(&Settlement::by_rule(at, "retired"), |raised| {
             let is_about_lane = raised.lane == Some(lane) || raised.subject == Subject::of(lane);
-            if raised.kind == ExceptionKind::LaneCloned && is_about_lane {
-                self.record_settlement(raised.number, &Settlement::by_rule(at, "retired"))?;
-            }
-        }
+            raised.kind == ExceptionKind::LaneCloned && is_about_lane
+        })?;
 
         record.departure = Some(departure.clone());
-        self.put_row(Table::Lane, &lane.0, &record)?;
+        self.put_lane(&record)?;
         self.raise_cluster_version()
     }
 
     /// Raises the cluster version to the highest version that all members support.
     pub fn raise_cluster_version(&mut self) -> Result<()> {
-        let Some(store) = self.store()? else {
-            return Ok(());
-        };
-        let lanes = self.view().lanes()?.into_iter();
-        let members = lanes.filter(LaneRecord::is_member);
-        match members.map(|lane| lane.supports).min() {
-            Some(cluster_version) if cluster_version > store.cluster_version => {
-                let raised = StoreRecord {
-                    cluster_version,
-                    ..store
-                };
-                self.put_row(Table::Meta, STORE_KEY, &raised)
-            }
-            _ => Ok(()),
+        if let Some(mut store) = self.store()?
+            && let Some(supported) = self.view().members()?.map(|lane| lane.supports).min()
+            && supported > store.cluster_version
+        {
+            store.cluster_version = supported;
+            self.put_row(Table::Meta, STORE_KEY, &store)?;
         }
+        Ok(())
     }
 }

@@ -5,7 +5,6 @@
 //! Every other lane replaces its state with a snapshot from the new epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 use i18n::exception;
 use model::{LaneId, LocalTime, Share};
@@ -37,8 +36,20 @@ pub fn short_lane_number(number: u32) -> u32 {
 /// The epoch is the high bits of every Raft log index and term. To Raft, a lane from an earlier epoch is
 /// therefore just a follower that is far behind.
 #[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    derive_more::Display,
 )]
+#[display("{}.{}", self.number(), self.founder())]
 pub struct Epoch(u32);
 
 impl Epoch {
@@ -77,12 +88,6 @@ impl Epoch {
     /// Returns the epoch that the lane with the number `founder` would start after this one.
     pub fn next(self, founder: u32) -> Epoch {
         Epoch(self.number() << FOUNDER_BITS | short_lane_number(founder))
-    }
-}
-
-impl fmt::Display for Epoch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}", self.number(), self.founder())
     }
 }
 
@@ -320,7 +325,7 @@ impl Rules<'_> {
         if let Some(number) = known.and_then(|known| known.exception) {
             let settlement = Settlement {
                 by: format!("lane {}", self.lane_number(entry.lane)?),
-                at: LocalTime::utc(entry.timestamp().unwrap_or_default().wall_ms),
+                at: LocalTime::utc(entry.written_ms()),
                 decision: "reconnected".to_owned(),
             };
             self.record_settlement(number, &settlement)?;

@@ -64,7 +64,7 @@ fn resting_key(lane: LaneId) -> Vec<u8> {
 impl StoreView<'_> {
     /// Whether a lane has closed its day, and has been neither started nor used since.
     pub fn is_resting(&self, lane: LaneId) -> Result<bool> {
-        self.has_row(Table::Meta, &resting_key(lane))
+        self.has_row(Table::Meta, resting_key(lane))
     }
 
     fn provisional(&self) -> Result<Option<Provisional>> {
@@ -77,9 +77,8 @@ impl StoreView<'_> {
             return Ok(BTreeSet::new());
         };
 
-        let mut lanes = self.lanes()?;
-        lanes.retain(|lane| lane.is_member() && !joined.contains(&lane.lane));
-        Ok(lanes.iter().map(|lane| lane.lane).collect())
+        let members = self.members()?.map(|lane| lane.lane);
+        Ok(members.filter(|lane| !joined.contains(lane)).collect())
     }
 
     /// Whether the epoch is provisional, and every lane in it has closed its day or shut down.
@@ -88,9 +87,8 @@ impl StoreView<'_> {
             return Ok(false);
         };
 
-        for lane in self.lanes()? {
-            let is_on = joined.contains(&lane.lane) && lane.is_member() && !lane.closed;
-            if is_on && !self.is_resting(lane.lane)? {
+        for lane in self.active_lanes()? {
+            if joined.contains(&lane.lane) && !self.is_resting(lane.lane)? {
                 return Ok(false);
             }
         }
@@ -114,10 +112,10 @@ impl StoreView<'_> {
             Some(EndOfDay::Lane) => {}
         }
 
-        for lane in self.lanes()? {
+        for lane in self.active_lanes()? {
             let day = self.lane_day(lane.lane)?;
             let is_trading = day.open.or(day.unclosed).or(day.sale).is_some();
-            if is_trading && lane.is_member() && !lane.closed {
+            if is_trading {
                 return Ok(false);
             }
         }
@@ -155,7 +153,7 @@ impl Rules<'_> {
                 self.put_row(Table::Meta, END_OF_DAY_KEY, &EndOfDay::Store)
             }
             Event::Drawer(DrawerEvent::DayClosed { .. }) => {
-                self.put_row(Table::Meta, &resting_key(lane), &true)?;
+                self.put_row(Table::Meta, resting_key(lane), &true)?;
                 if self.view().is_day_over()? {
                     return Ok(());
                 }

@@ -10,7 +10,6 @@ use model::LaneId;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::counter;
 use crate::{Result, Seq, StoreView, Table};
 
 const LAST_PAGE_KEY: &[u8] = b"order-page";
@@ -114,7 +113,7 @@ impl ReplayOrder {
 
 impl StoreView<'_> {
     fn order_page(&self, number: u64) -> Result<AppliedOrder> {
-        self.row_or_default(Table::Meta, &page_key(number))
+        self.row_or_default(Table::Meta, page_key(number))
     }
 
     /// Returns the applied order since the earliest of the entries in `from`, or as much of it as is kept.
@@ -122,7 +121,7 @@ impl StoreView<'_> {
         let lanes = self.lanes()?;
         let mut starts = BTreeMap::from_iter(lanes.iter().map(|it| (it.lane, it.head.next_seq)));
 
-        let last = counter(self.tables, LAST_PAGE_KEY)?;
+        let last = self.counter(LAST_PAGE_KEY)?;
         let mut pages = Vec::new();
         let mut margin = 0;
         for number in (last.saturating_sub(PAGES_KEPT - 1)..=last).rev() {
@@ -142,10 +141,8 @@ impl StoreView<'_> {
             starts: Vec::from_iter(starts),
             runs: Vec::new(),
         };
-        for page in pages.iter().rev() {
-            for (lane, seqs) in page.runs() {
-                order.push(lane, seqs);
-            }
+        for (lane, seqs) in pages.iter().rev().flat_map(AppliedOrder::runs) {
+            order.push(lane, seqs);
         }
         Ok(order)
     }
@@ -154,11 +151,11 @@ impl StoreView<'_> {
 impl Rules<'_> {
     /// Records that the store has just applied these entries.
     pub fn record_order(&mut self, lane: LaneId, seqs: Range<Seq>) -> Result<()> {
-        if self.is_tentative() {
+        if self.is_tentative {
             return Ok(());
         }
 
-        let mut number = counter(self.tables, LAST_PAGE_KEY)?;
+        let mut number = self.view().counter(LAST_PAGE_KEY)?;
         let mut page = self.view().order_page(number)?;
         page.push(lane, seqs.clone());
 
@@ -167,6 +164,6 @@ impl Rules<'_> {
             page = AppliedOrder::default();
             page.push(lane, seqs);
         }
-        self.put_row(Table::Meta, &page_key(number), &page)
+        self.put_row(Table::Meta, page_key(number), &page)
     }
 }

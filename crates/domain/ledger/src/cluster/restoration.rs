@@ -8,7 +8,7 @@ use model::{LaneId, LimitedResource, LocalTime, Posting, gift_card_key, points_k
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::{LANE_COUNT_KEY, counter};
+use crate::state::store::LANE_COUNT_KEY;
 use crate::{
     Departure, DepartureReason, ExceptionKind, Head, LaneRecord, Result, Settlement, StoreView,
     Table,
@@ -43,7 +43,7 @@ impl Doubt {
 impl StoreView<'_> {
     /// Returns the last number that the store gave to a lane.
     pub fn lane_count(&self) -> Result<u32> {
-        let count = counter(self.tables, LANE_COUNT_KEY)?;
+        let count = self.counter(LANE_COUNT_KEY)?;
         Ok(u32::try_from(count).unwrap_or(u32::MAX))
     }
 
@@ -61,7 +61,7 @@ impl StoreView<'_> {
         };
 
         let is_old = |balance: &str| {
-            Ok(!self.has_row(Table::OpenedSinceRestore, &doubt.exemption_key(balance))?)
+            Ok(!self.has_row(Table::OpenedSinceRestore, doubt.exemption_key(balance))?)
         };
         match resource {
             LimitedResource::GiftCard(number) => is_old(&gift_card_key(number)),
@@ -73,8 +73,7 @@ impl StoreView<'_> {
                     .split_once('-')
                     .and_then(|(lane, _)| lane.parse::<u32>().ok());
                 // Every lane from before the restore has left the store.
-                let is_new = |it: &LaneRecord| it.is_member() && Some(it.number) == lane;
-                Ok(!self.lanes()?.iter().any(is_new))
+                Ok(!self.members()?.any(|it| Some(it.number) == lane))
             }
             _ => Ok(false),
         }
@@ -83,15 +82,9 @@ impl StoreView<'_> {
 
 impl Rules<'_> {
     pub fn begin_restoration(&mut self, restoration: &Restoration) -> Result<()> {
-        let Restoration {
-            founder,
-            lane_count,
-            later_lanes,
-            copied_at,
-        } = restoration;
-
-        for record in later_lanes.iter().chain([founder]) {
-            if self.view().lane(record.lane)?.is_none() {
+        let founder = &restoration.founder;
+        for record in restoration.later_lanes.iter().chain([founder]) {
+            if self.lane(record.lane)?.is_none() {
                 self.add_lane(&LaneRecord {
                     head: Head::default(),
                     ..record.clone()
@@ -99,7 +92,11 @@ impl Rules<'_> {
             }
         }
 
-        self.put_row(Table::Meta, LANE_COUNT_KEY, &u64::from(*lane_count))?;
+        self.put_row(
+            Table::Meta,
+            LANE_COUNT_KEY,
+            &u64::from(restoration.lane_count),
+        )?;
 
         let lost = Departure::new(
             DepartureReason::Lost,
@@ -112,11 +109,9 @@ impl Rules<'_> {
             }
         }
 
-        let day = copied_at.business_day();
-        let time = copied_at.format_time();
         let note = exception::Restored {
-            day: &day,
-            time,
+            day: &restoration.copied_at.business_day(),
+            time: restoration.copied_at.format_time(),
             lane: founder.number,
         }
         .note();
@@ -138,7 +133,7 @@ impl Rules<'_> {
                 && store.credit_minor(&key)?.is_none()
                 && store.lane(lane)?.is_some_and(|lane| lane.is_member())
             {
-                self.put_row(Table::OpenedSinceRestore, &doubt.exemption_key(&key), &true)?;
+                self.put_row(Table::OpenedSinceRestore, doubt.exemption_key(&key), &true)?;
             }
         }
         Ok(())

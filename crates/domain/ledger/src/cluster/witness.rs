@@ -129,7 +129,7 @@ impl Promises {
     /// Records that `epoch` exists. A vote from an earlier epoch is worthless.
     pub fn learn(&mut self, epoch: Epoch) {
         self.newest = self.newest.max(epoch);
-        let newest = self.newest;
-        self.deposited.take_if(|index| Epoch::of(*index) < newest);
+        self.deposited
+            .take_if(|index| Epoch::of(*index) < self.newest);
     }
 }

@@ -17,7 +17,6 @@ use catalog::{Customer, CustomerField, CustomerId, Record, Reference};
 use model::{CustomerEvent, PurchaseHistory};
 use serde::{Deserialize, Serialize};
 
-use crate::customers::resolve_merged;
 use crate::state::store::{decode, encode};
 use crate::state::tables::key_after;
 use crate::{Edit, Result, StoreId, StoreView, Table};
@@ -264,7 +263,7 @@ impl CustomerRecord {
 impl StoreView<'_> {
     /// Returns the directory's record for exactly this number.
     pub fn customer_record(&self, id: &CustomerId) -> Result<Option<CustomerRecord>> {
-        self.row(Table::Customer, id.0.as_bytes())
+        self.row(Table::Customer, &id.0)
     }
 
     /// Looks up a customer by number, following merges. The tier includes upgrades by spend.
@@ -277,7 +276,7 @@ impl StoreView<'_> {
         };
 
         let tiers = &self.settings().tiers;
-        if !tiers.is_default() {
+        if *tiers != catalog::TierThresholds::default() {
             let earned = tiers.tier_for(self.chain_history(&id)?.spent_minor);
             customer.tier = customer.tier.max(earned);
         }
@@ -375,7 +374,7 @@ impl StoreView<'_> {
                 let reason = "Customers cannot be scheduled. Import them without a start time.";
                 return Ok(Err(reason.to_owned()));
             }
-            if self.is_erased(&new.id)? || resolve_merged(self.tables, &new.id)? != new.id {
+            if self.is_erased(&new.id)? || self.resolve_merged(&new.id)? != new.id {
                 continue;
             }
 

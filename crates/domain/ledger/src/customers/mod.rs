@@ -17,12 +17,11 @@ use model::{CustomerConcern, CustomerEvent, Event, LaneId, PurchaseHistory, Rece
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::accounting::post::move_balances;
 use crate::customers::purchases::{SealedPurchases, customer_prefix};
 use crate::log::apply::Rules;
 use crate::reservations::limits::redemption_key;
-use crate::state::store::{decode, encode, row};
-use crate::{Entry, ExceptionKind, Hlc, RedemptionRecord, Result, Rows, StoreView, Table, Tables};
+use crate::state::store::{decode, encode};
+use crate::{Entry, ExceptionKind, Hlc, RedemptionRecord, Result, Rows, StoreView, Table};
 
 /// The state of a customer number according to the journals.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,69 +43,24 @@ pub(crate) struct CustomerMetadata {
     erased_early_by: Option<LaneId>,
 }
 
-/// Follows merges and returns the current id of `customer`.
-pub(crate) fn resolve_merged(tables: &dyn Tables, customer: &CustomerId) -> Result<CustomerId> {
-    let mut id = customer.clone();
-    // This terminates because a merge never creates a cycle.
-    while let Some(other) = notes(tables, &id)?.merged_into {
-        id = other;
-    }
-    Ok(id)
-}
-
-/// Returns the customer who is credited with activity under this id, or `None` if that customer was erased.
-pub(crate) fn attributed_customer(
-    tables: &dyn Tables,
-    customer: &CustomerId,
-) -> Result<Option<CustomerId>> {
-    let id = resolve_merged(tables, customer)?;
-    let erased = notes(tables, &id)?.erased.is_some();
-    Ok((!erased).then_some(id))
-}
-
-fn notes(tables: &dyn Tables, id: &CustomerId) -> Result<CustomerMetadata> {
-    Ok(row(tables, Table::CustomerMetadata, id.0.as_bytes())?.unwrap_or_default())
-}
-
-struct Customers<'a>(&'a mut dyn Tables);
-
 /// The message of an exception to raise, if any.
 type Conflict = Option<Note>;
 
-impl Customers<'_> {
-    fn put<T: Serialize>(&mut self, table: Table, key: &[u8], value: &T) -> Result<()> {
-        self.0.set(table, key, Some(&encode(value)))
-    }
-
-    fn apply(&mut self, event: &CustomerEvent, lane: LaneId, at: Hlc) -> Result<Conflict> {
-        match event {
-            CustomerEvent::CustomerSaved {
-                customer,
-                created,
-                base,
-                ..
-            } => self.save(customer, *created, base, (lane, at)),
-            CustomerEvent::CustomersMerged { from, into, .. } => self.merge(from, into, at),
-            CustomerEvent::CustomerErased { customer, .. } => {
-                self.erase(customer, at, Some(lane)).map(|()| None)
-            }
-            CustomerEvent::CustomerFlagged { customer, concern } => self.flag(customer, concern),
-        }
-    }
-
-    fn save(
+impl Rules<'_> {
+    fn save_customer(
         &mut self,
         customer: &CustomerId,
         created: bool,
         base: &BTreeMap<CustomerField, u64>,
-        (lane, at): (LaneId, Hlc),
+        lane: LaneId,
+        at: Hlc,
     ) -> Result<Conflict> {
-        let id = resolve_merged(self.0, customer)?;
-        let mut notes = notes(self.0, &id)?;
+        let id = self.view().resolve_merged(customer)?;
+        let mut notes = self.view().notes(&id)?;
 
         if let Some(erased) = notes.erased {
             if created && notes.erased_early_by.take().is_some_and(|by| by != lane) {
-                self.put(Table::CustomerMetadata, id.0.as_bytes(), &notes)?;
+                self.put_row(Table::CustomerMetadata, &id.0, &notes)?;
                 return Ok(None);
             }
             return Ok((at > erased).then(|| exception::CustomerErased { customer: id }.note()));
@@ -122,13 +76,9 @@ impl Customers<'_> {
                 && other != lane
                 && also_replaced == *replaced
             {
-                let number = |lane| {
-                    let record = StoreView::new(self.0).lane(lane);
-                    record.map(|lane| lane.map_or(0, |lane| lane.number))
-                };
                 let twice = exception::CustomerChangedTwice {
-                    first: number(other)?,
-                    second: number(lane)?,
+                    first: self.view().number_of(other)?,
+                    second: self.view().number_of(lane)?,
                     field: field.name(),
                     customer: &id,
                 };
@@ -136,21 +86,27 @@ impl Customers<'_> {
             }
         }
 
-        self.put(Table::CustomerMetadata, id.0.as_bytes(), &notes)?;
+        self.put_row(Table::CustomerMetadata, &id.0, &notes)?;
         Ok(conflict)
     }
 
-    fn merge(&mut self, from: &CustomerId, into: &CustomerId, at: Hlc) -> Result<Conflict> {
-        let from = resolve_merged(self.0, from)?;
-        let into = resolve_merged(self.0, into)?;
+    fn merge_customer(
+        &mut self,
+        from: &CustomerId,
+        into: &CustomerId,
+        at: Hlc,
+    ) -> Result<Conflict> {
+        let from = self.view().resolve_merged(from)?;
+        let into = self.view().resolve_merged(into)?;
         if from == into {
             return Ok(None);
         }
 
-        if notes(self.0, &into)?.erased.is_some() || notes(self.0, &from)?.erased.is_some() {
+        if self.view().notes(&into)?.erased.is_some() || self.view().notes(&from)?.erased.is_some()
+        {
             // Both numbers belong to the person who asked to be erased.
-            self.erase(&from, at, None)?;
-            self.erase(&into, at, None)?;
+            self.erase_customer(&from, at, None)?;
+            self.erase_customer(&into, at, None)?;
             return Ok(Some(exception::MergedErased { from, into }.note()));
         }
 
@@ -158,17 +114,17 @@ impl Customers<'_> {
             merged_into: Some(into.clone()),
             ..CustomerMetadata::default()
         };
-        self.put(Table::CustomerMetadata, from.0.as_bytes(), &alias)?;
+        self.put_row(Table::CustomerMetadata, &from.0, &alias)?;
 
-        move_balances(self.0, &from, Some(&into))?;
+        self.move_balances(&from, Some(&into))?;
         let taken = self.take_history(&from)?;
         self.add_history(&into, taken)?;
         Ok(None)
     }
 
-    fn erase(&mut self, customer: &CustomerId, at: Hlc, by: Option<LaneId>) -> Result<()> {
-        let id = resolve_merged(self.0, customer)?;
-        let before = notes(self.0, &id)?;
+    fn erase_customer(&mut self, customer: &CustomerId, at: Hlc, by: Option<LaneId>) -> Result<()> {
+        let id = self.view().resolve_merged(customer)?;
+        let before = self.view().notes(&id)?;
 
         let is_early = !before.is_created && before.erased.is_none();
         let by = if is_early { by } else { None };
@@ -177,18 +133,22 @@ impl Customers<'_> {
             erased_early_by: before.erased_early_by.or(by),
             ..CustomerMetadata::default()
         };
-        self.put(Table::CustomerMetadata, id.0.as_bytes(), &erased)?;
+        self.put_row(Table::CustomerMetadata, &id.0, &erased)?;
 
-        move_balances(self.0, &id, None)?;
+        self.move_balances(&id, None)?;
         self.take_history(&id).map(drop)
     }
 
-    fn flag(&mut self, customer: &CustomerId, concern: &CustomerConcern) -> Result<Conflict> {
-        if StoreView::new(self.0).is_flagged(customer, concern)? {
+    fn flag_customer(
+        &mut self,
+        customer: &CustomerId,
+        concern: &CustomerConcern,
+    ) -> Result<Conflict> {
+        if self.view().is_flagged(customer, concern)? {
             return Ok(None);
         }
 
-        self.put(Table::CustomerFlag, &flag_key(customer, concern), &true)?;
+        self.put_row(Table::CustomerFlag, flag_key(customer, concern), &true)?;
         Ok(Some(match concern {
             CustomerConcern::DuplicateOf(other) => {
                 exception::CustomerDuplicate { customer, other }.note()
@@ -199,14 +159,14 @@ impl Customers<'_> {
 
     /// Removes and returns a customer's purchase history.
     fn take_history(&mut self, id: &CustomerId) -> Result<CustomerActivity> {
-        let history = StoreView::new(self.0).history(id)?;
-        put_history(self.0, id, &PurchaseHistory::default())?;
+        let history = self.view().history(id)?;
+        self.put_purchase_history(id, &PurchaseHistory::default())?;
 
         let mut redemptions = BTreeMap::new();
         for promotion in history.redemptions.keys() {
             let key = redemption_key(promotion, Some(id));
-            if let Some(record) = row::<RedemptionRecord>(self.0, Table::Redemptions, &key)? {
-                self.0.set(Table::Redemptions, &key, None)?;
+            if let Some(record) = self.row::<RedemptionRecord>(Table::Redemptions, &key)? {
+                self.remove_row(Table::Redemptions, &key)?;
                 redemptions.insert(promotion.clone(), record);
             }
         }
@@ -228,46 +188,42 @@ impl Customers<'_> {
         id: &CustomerId,
     ) -> Result<BTreeMap<Vec<u8>, T>> {
         let prefix = customer_prefix(id);
-        let rows: Result<Vec<_>, _> = Rows::with_prefix(self.0, table, &prefix).collect();
+        let rows: Result<Vec<_>> = Rows::with_prefix(self.tables, table, &prefix).collect();
 
         let mut taken = BTreeMap::new();
         for (key, value) in rows? {
-            self.0.set(table, &key, None)?;
+            self.remove_row(table, &key)?;
             taken.insert(key[prefix.len()..].to_vec(), decode(&value)?);
         }
         Ok(taken)
     }
 
     fn add_history(&mut self, id: &CustomerId, more: CustomerActivity) -> Result<()> {
-        let mut history = StoreView::new(self.0).history(id)?;
+        let mut history = self.view().history(id)?;
         history.merge(more.history);
-        put_history(self.0, id, &history)?;
+        self.put_purchase_history(id, &history)?;
 
         for (promotion, record) in more.redemptions {
             let key = redemption_key(&promotion, Some(id));
-            let sum = row::<RedemptionRecord>(self.0, Table::Redemptions, &key)?;
-            let mut sum = sum.unwrap_or_default();
+            let mut sum = self.view().redemptions(&promotion, Some(id))?;
             sum.merge(record);
-            self.put(Table::Redemptions, &key, &sum)?;
+            self.put_row(Table::Redemptions, &key, &sum)?;
         }
 
         for (item, pieces) in more.bought {
             let key = [customer_prefix(id), item].concat();
-            let before: i64 = row(self.0, Table::Bought, &key)?.unwrap_or(0);
-            self.put(Table::Bought, &key, &before.saturating_add(pieces))?;
+            self.add_to_row(Table::Bought, &key, pieces)?;
         }
 
         for (period, mut purchases) in more.sealed {
             let key = [customer_prefix(id), period].concat();
-            purchases.extend(
-                row::<SealedPurchases>(self.0, Table::SealedPurchases, &key)?.unwrap_or_default(),
-            );
-            self.put(Table::SealedPurchases, &key, &purchases)?;
+            purchases.extend(self.row_or_default::<SealedPurchases>(Table::SealedPurchases, &key)?);
+            self.put_row(Table::SealedPurchases, &key, &purchases)?;
         }
 
         for (place, global) in more.purchases {
             let key = [customer_prefix(id), place].concat();
-            self.put(Table::Purchase, &key, &global)?;
+            self.put_row(Table::Purchase, &key, &global)?;
         }
 
         Ok(())
@@ -280,28 +236,6 @@ fn flag_key(customer: &CustomerId, concern: &CustomerConcern) -> Vec<u8> {
         CustomerConcern::DuplicateOf(other) => encode(&(customer.min(other), customer.max(other))),
         CustomerConcern::NumberTaken => encode(customer),
     }
-}
-
-/// Replaces a customer's purchase history, and moves the customer to the end of the list of changes.
-pub(crate) fn put_history(
-    tables: &mut dyn Tables,
-    id: &CustomerId,
-    history: &PurchaseHistory,
-) -> Result<()> {
-    let value = (*history != PurchaseHistory::default()).then(|| encode(history));
-    tables.set(Table::History, id.0.as_bytes(), value.as_deref())?;
-
-    let key = customer_prefix(id);
-    if let Some(old) = row::<u64>(tables, Table::HistoryPosition, &key)? {
-        tables.set(Table::HistoryChange, &old.to_be_bytes(), None)?;
-    }
-
-    let position = row::<u64>(tables, Table::HistoryPosition, LAST_POSITION_KEY)?.unwrap_or(0) + 1;
-    for key in [LAST_POSITION_KEY, &key] {
-        tables.set(Table::HistoryPosition, key, Some(&encode(&position)))?;
-    }
-    let change = encode(&(position, id));
-    tables.set(Table::HistoryChange, &position.to_be_bytes(), Some(&change))
 }
 
 /// The key of the last position in [`Table::HistoryPosition`]. Unlike a customer's, it does not end in zero.
@@ -327,10 +261,25 @@ impl Rules<'_> {
 
         // An entry with a readable body always has a timestamp.
         let at = entry.timestamp().unwrap_or_default();
-        let conflict = Customers(self.tables).apply(event, entry.lane, at)?;
-        if let CustomerEvent::CustomersMerged { .. } = event {
-            self.merge_escrows()?;
-        }
+        let conflict = match event {
+            CustomerEvent::CustomerSaved {
+                customer,
+                created,
+                base,
+                ..
+            } => self.save_customer(customer, *created, base, entry.lane, at)?,
+            CustomerEvent::CustomersMerged { from, into, .. } => {
+                let conflict = self.merge_customer(from, into, at)?;
+                self.merge_escrows()?;
+                conflict
+            }
+            CustomerEvent::CustomerErased { customer, .. } => {
+                return self.erase_customer(customer, at, Some(entry.lane));
+            }
+            CustomerEvent::CustomerFlagged { customer, concern } => {
+                self.flag_customer(customer, concern)?
+            }
+        };
 
         match conflict {
             Some(message) => self.raise_for_entry(ExceptionKind::CustomerConflict, entry, message),
@@ -338,19 +287,64 @@ impl Rules<'_> {
         }
     }
 
+    /// Replaces a customer's purchase history, and moves the customer to the end of the list of changes.
+    pub fn put_purchase_history(
+        &mut self,
+        id: &CustomerId,
+        history: &PurchaseHistory,
+    ) -> Result<()> {
+        self.put_or_remove_row(
+            Table::History,
+            &id.0,
+            history,
+            *history != PurchaseHistory::default(),
+        )?;
+
+        let key = customer_prefix(id);
+        if let Some(old) = self.row::<u64>(Table::HistoryPosition, &key)? {
+            self.remove_row(Table::HistoryChange, old.to_be_bytes())?;
+        }
+
+        let position = self.row_or_default::<u64>(Table::HistoryPosition, LAST_POSITION_KEY)? + 1;
+        for key in [LAST_POSITION_KEY, &key] {
+            self.put_row(Table::HistoryPosition, key, &position)?;
+        }
+        self.put_row(
+            Table::HistoryChange,
+            position.to_be_bytes(),
+            &(position, id),
+        )
+    }
+
     pub fn receipt_customer(&self, receipt: &Receipt) -> Result<Option<CustomerId>> {
         match &receipt.customer {
-            Some(customer) => attributed_customer(self.tables, customer),
+            Some(customer) => self.view().attributed_customer(customer),
             None => Ok(None),
         }
     }
 }
 
 impl StoreView<'_> {
+    fn notes(&self, id: &CustomerId) -> Result<CustomerMetadata> {
+        self.row_or_default(Table::CustomerMetadata, &id.0)
+    }
+
+    /// Follows merges and returns the current id of `customer`.
+    pub(crate) fn resolve_merged(&self, customer: &CustomerId) -> Result<CustomerId> {
+        let mut id = customer.clone();
+        // This terminates because a merge never creates a cycle.
+        while let Some(other) = self.notes(&id)?.merged_into {
+            id = other;
+        }
+        Ok(id)
+    }
+
     /// Returns the customer who is credited with activity under this number, or `None` if that customer was
     /// erased.
     pub fn attributed_customer(&self, number: &CustomerId) -> Result<Option<CustomerId>> {
-        attributed_customer(self.tables, number)
+        let id = self.resolve_merged(number)?;
+        let erased = self.notes(&id)?.erased.is_some();
+        Ok((!erased).then_some(id))
     }
 
     /// Returns whether this number stands for the same customer in all stores, and is not an alias.
@@ -361,7 +355,7 @@ impl StoreView<'_> {
 
     /// Returns whether this concern has raised an exception.
     pub fn is_flagged(&self, id: &CustomerId, concern: &CustomerConcern) -> Result<bool> {
-        self.has_row(Table::CustomerFlag, &flag_key(id, concern))
+        self.has_row(Table::CustomerFlag, flag_key(id, concern))
     }
 
     /// Returns up to `limit` customers whose purchase history last changed after `position`, each with the

@@ -80,11 +80,7 @@ impl Rules<'_> {
         self.remove_pointer(Table::Purchase, &key, global)
     }
 
-    pub fn add_sealed_purchase(
-        &mut self,
-        receipt: &Receipt,
-        (lane, number): (u32, u64),
-    ) -> Result<()> {
+    pub fn add_sealed_purchase(&mut self, receipt: &Receipt, lane: u32, number: u64) -> Result<()> {
         let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };

@@ -6,7 +6,7 @@
 //! [`crate::Proposal::Review`]. The result is the same as if the receipt had never been sealed.
 
 use i18n::{Note, exception};
-use model::{Event, LaneId, Portion, Receipt, ReceiptId, SaleEvent, Tender};
+use model::{LaneId, Portion, Receipt, ReceiptId, Tender};
 use money::Money;
 use serde::{Deserialize, Serialize};
 
@@ -78,7 +78,7 @@ impl Rules<'_> {
     /// Runs the reviews that wait for the receipt in `original`. Its contents are not verified, so a
     /// dishonest lane could hide an exception or change how a duplicate receipt is voided.
     pub fn review_sealed(&mut self, original: &Entry) -> Result<Outcome> {
-        let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = original.event() else {
+        let Some(receipt) = original.receipt() else {
             return refused("This entry is not a receipt.");
         };
 
@@ -116,7 +116,7 @@ impl Rules<'_> {
             } => {
                 self.reverse_benefits(receipt, &before, &after)?;
                 if after.over_returned_lines(receipt).contains(&line) {
-                    self.report_over_return(by, (&receipt.id, line), Some(refund))?;
+                    self.report_over_return(by, &receipt.id, line, Some(refund))?;
                 }
                 Ok(())
             }
@@ -146,7 +146,7 @@ impl Rules<'_> {
                         amount,
                     }
                     .note();
-                    self.raise_exception(ExceptionKind::ReturnedTwice, None, None, message)?;
+                    self.raise_for_store(ExceptionKind::ReturnedTwice, message)?;
                 }
                 Ok(())
             }
@@ -154,7 +154,7 @@ impl Rules<'_> {
                 by,
                 second,
                 inherited,
-            } => self.report_duplicate(by, (receipt, &second), inherited),
+            } => self.report_duplicate(by, receipt, &second, inherited),
         }
     }
 }

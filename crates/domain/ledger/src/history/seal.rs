@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, btree_map};
 
 use catalog::Reference;
+use itertools::Itertools;
 use model::{LaneId, Receipt};
 
 use crate::history::sealed_receipts::{parse_receipt_id, receipts_in};
@@ -61,14 +62,6 @@ impl Candidate {
     }
 }
 
-fn written_ms(entry: &Entry) -> u64 {
-    entry.timestamp().unwrap_or_default().wall_ms
-}
-
-fn span<T: Ord>(values: impl Iterator<Item = T> + Clone) -> Option<(T, T)> {
-    values.clone().min().zip(values.max())
-}
-
 impl Proposal {
     /// Returns the lane and its new sealed head, if this is a seal.
     pub fn sealed_end(&self) -> Option<(LaneId, Head)> {
@@ -88,7 +81,7 @@ impl StoreView<'_> {
         let cutoff_ms = (now_ms / day_ms.max(1)).saturating_sub(days) * day_ms;
         let young_ms = cutoff_ms..now_ms.saturating_add(AHEAD_MS_MAX);
 
-        let mut lanes: BTreeMap<LaneId, Candidate> = BTreeMap::new();
+        let mut lanes = BTreeMap::new();
         let mut after = 0;
         let mut young = 0;
         let mut due = 0;
@@ -104,7 +97,7 @@ impl StoreView<'_> {
                     btree_map::Entry::Vacant(new) => new.insert(self.new_candidate(entry.lane)?),
                 };
 
-                if young_ms.contains(&written_ms(&entry)) {
+                if young_ms.contains(&entry.written_ms()) {
                     young += 1;
                     candidate.kept_from = candidate.kept_from.min(global);
                 } else if global < candidate.kept_from {
@@ -143,7 +136,7 @@ impl StoreView<'_> {
         let mut candidate = self.new_candidate(lane)?;
         let mut entries = Vec::new();
         for (seq, &global) in (self.sealed_head(lane)?.next_seq..).zip(globals) {
-            let entry: Option<Entry> = self.row(Table::Entry, &global.to_be_bytes())?;
+            let entry: Option<Entry> = self.row(Table::Entry, global.to_be_bytes())?;
             match entry.filter(|entry| entry.id() == (lane, seq)) {
                 Some(entry) if global < candidate.kept_from && candidate.push(global, &entry) => {
                     entries.push(entry)
@@ -182,8 +175,8 @@ impl Rules<'_> {
                 && prefix == record.number
                 && !self.view().is_receipt_sealed(&receipt.id)?
             {
-                self.add_sealed_purchase(&receipt, (prefix, number))?;
-                self.pack_finished_sale(&receipt, (prefix, number))?;
+                self.add_sealed_purchase(&receipt, prefix, number)?;
+                self.pack_finished_sale(&receipt, prefix, number)?;
                 sealed.insert(number, receipt);
             }
         }
@@ -193,20 +186,24 @@ impl Rules<'_> {
             first_seq: entries[0].seq,
             end,
             signature: entries.last().and_then(|last| last.signature),
-            last_ms: entries.last().map_or(0, written_ms),
-            days: span(sealed.values().map(|receipt| receipt.day)),
-            receipts: span(sealed.keys().copied()),
+            last_ms: entries.last().map_or(0, Entry::written_ms),
+            days: sealed
+                .values()
+                .map(|receipt| receipt.day)
+                .minmax()
+                .into_option(),
+            receipts: sealed.keys().copied().minmax().into_option(),
             order: SegmentRef::pack_order(globals),
         };
         debug_assert!(segment.signature.is_some(), "a segment ends at a signature");
 
         for global in globals {
-            self.remove_row(Table::Entry, &global.to_be_bytes())?;
+            self.remove_row(Table::Entry, global.to_be_bytes())?;
         }
         self.add_segment(&segment)?;
         self.index_sealed_receipts(&segment, record.number, &sealed)?;
 
-        self.prune_stock_history(written_ms(&entries[0]).min(segment.last_ms))?;
+        self.prune_stock_history(entries[0].written_ms().min(segment.last_ms))?;
         Ok(Outcome::Done)
     }
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{BusinessDay, Event, LaneId, Receipt, ReceiptId, SaleEvent};
+use model::{BusinessDay, LaneId, Receipt, ReceiptId};
 
 use crate::history::segments::segment_key;
 use crate::log::apply::Rules;
@@ -28,13 +28,11 @@ fn number_key(lane: u32, number: u64) -> Vec<u8> {
 
 /// Returns the receipts in `entries` with their positions.
 pub fn receipts_in(entries: &[Entry]) -> Vec<(usize, Receipt)> {
-    let mut receipts = Vec::new();
-    for (at, entry) in entries.iter().enumerate() {
-        if let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = entry.event() {
-            receipts.push((at, *receipt));
-        }
-    }
-    receipts
+    entries
+        .iter()
+        .enumerate()
+        .filter_map(|(at, entry)| Some((at, *entry.receipt()?)))
+        .collect()
 }
 
 /// The receipts of one business day in one segment.
@@ -111,11 +109,11 @@ impl StoreView<'_> {
     ) -> Result<Option<SealedDayPart>> {
         let from = after.map(|after| [after.key(), vec![0]].concat());
         let from = from.or(until.map(day_prefix)).unwrap_or_default();
-        let Some((_, value)) = self.tables.scan(Table::SealedDay, &from, 1)?.pop() else {
+        let found = self.values_from(Table::SealedDay, &from, 1)?.pop();
+        let Some((day, oldest_ms, newest_ms, lane, seq)) = found else {
             return Ok(None);
         };
 
-        let (day, oldest_ms, newest_ms, lane, seq) = decode(&value)?;
         let segment = self.segments_from(lane, seq, 1)?.pop();
         Ok(segment.map(|segment| SealedDayPart {
             day,
@@ -166,7 +164,7 @@ impl Rules<'_> {
             };
             self.put_row(
                 Table::SealedDay,
-                &part.key(),
+                part.key(),
                 &(day, oldest_ms, newest_ms, lane, seq),
             )?;
         }

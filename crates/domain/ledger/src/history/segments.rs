@@ -64,7 +64,7 @@ fn sealed_head_key(lane: LaneId) -> Vec<u8> {
 impl StoreView<'_> {
     /// Returns the end of a lane's sealed entries.
     pub fn sealed_head(&self, lane: LaneId) -> Result<Head> {
-        self.row_or_default(Table::Meta, &sealed_head_key(lane))
+        self.row_or_default(Table::Meta, sealed_head_key(lane))
     }
 
     /// Returns the latest time at which any lane's sealed entries end.
@@ -124,7 +124,7 @@ impl Rules<'_> {
             receipts,
             order,
         );
-        self.put_row(Table::Segment, &segment_key(lane, end.next_seq - 1), &value)?;
-        self.put_row(Table::Meta, &sealed_head_key(lane), &end)
+        self.put_row(Table::Segment, segment_key(lane, end.next_seq - 1), &value)?;
+        self.put_row(Table::Meta, sealed_head_key(lane), &end)
     }
 }

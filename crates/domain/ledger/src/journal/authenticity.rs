@@ -130,21 +130,15 @@ pub fn thin_signatures(entries: &mut [Entry]) {
 /// Removes and returns the entries that follow their lane's last signed entry.
 pub fn take_unsigned_tails(entries: &mut Vec<Entry>) -> Vec<Entry> {
     let mut signed_lanes = BTreeSet::new();
-    let mut kept = Vec::new();
-    let mut tails = Vec::new();
-
-    for entry in entries.drain(..).rev() {
+    entries.reverse();
+    let mut tails = Vec::from_iter(entries.extract_if(.., |entry| {
         if entry.signature.is_some() {
             signed_lanes.insert(entry.lane);
         }
-        if signed_lanes.contains(&entry.lane) {
-            kept.push(entry);
-        } else {
-            tails.push(entry);
-        }
-    }
+        !signed_lanes.contains(&entry.lane)
+    }));
 
-    entries.extend(kept.into_iter().rev());
+    entries.reverse();
     tails.reverse();
     debug_assert!(
         tails.iter().all(|entry| entry.signature.is_none()),

@@ -8,11 +8,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use model::{Event, LaneId, Receipt, SaleEvent};
+use model::{LaneId, Receipt};
 use serde::{Deserialize, Serialize};
 
 use crate::state::store::encode;
-use crate::{EntryBody, Fact};
+use crate::{EntryBody, short_digest};
 
 /// Identifies a sale and the value that it moved. It omits what differs when two machines finish one sale, such as
 /// the time, the barcode and the change. If they took different payments, both receipts count.
@@ -33,9 +33,8 @@ impl ReceiptHash {
         let tenders = receipt.tenders.iter();
         let noncash = tenders.filter(|tender| !tender.is_cash());
 
-        let hash = blake3::hash(&encode(&(sale, goods, Vec::from_iter(noncash))));
-        let prefix: [u8; 8] = std::array::from_fn(|at| hash.as_bytes()[at]);
-        ReceiptHash(i64::from_be_bytes(prefix))
+        let sale = encode(&(sale, goods, Vec::from_iter(noncash)));
+        ReceiptHash(short_digest(&sale).cast_signed())
     }
 
     /// Returns enough of the hash to tell apart two receipts with the same number.
@@ -47,13 +46,7 @@ impl ReceiptHash {
 impl EntryBody {
     /// Returns the receipt, if this entry completes a sale.
     pub fn receipt(&self) -> Option<&Receipt> {
-        match &self.fact {
-            Fact::Register {
-                event: Event::Sale(SaleEvent::Completed { receipt, .. }),
-                ..
-            } => Some(receipt),
-            _ => None,
-        }
+        self.fact.receipt()
     }
 
     pub fn receipt_hash(&self) -> Option<ReceiptHash> {

@@ -18,7 +18,10 @@ pub const ENTRY_BYTES_MAX: usize = 1024 * 1024;
 pub type Seq = u64;
 
 /// The BLAKE3 hash of an entry's bytes.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, derive_more::Display,
+)]
+#[display("{}", hex::encode(_0))]
 pub struct EntryHash(#[serde(with = "serde_bytes")] pub [u8; 32]);
 
 impl EntryHash {
@@ -27,12 +30,6 @@ impl EntryHash {
 
     pub fn compute(bytes: &[u8]) -> EntryHash {
         EntryHash(*blake3::hash(bytes).as_bytes())
-    }
-}
-
-impl fmt::Display for EntryHash {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&hex::encode(self.0))
     }
 }
 
@@ -64,14 +61,13 @@ impl Hlc {
     /// Returns the next timestamp, given the wall-clock time `wall_ms`. The result is never earlier than
     /// `self`.
     pub fn tick(self, wall_ms: u64) -> Hlc {
-        let counted = |counter| Hlc { counter, ..self };
         let clocked = |wall_ms| Hlc {
             wall_ms,
             counter: 0,
         };
         match self.counter.checked_add(1) {
             _ if wall_ms > self.wall_ms => clocked(wall_ms),
-            Some(counter) => counted(counter),
+            Some(counter) => Hlc { counter, ..self },
             // The counter overflowed, which only a forged timestamp from a peer can cause.
             None => clocked(self.wall_ms.saturating_add(1)),
         }
@@ -123,7 +119,7 @@ pub struct Entry {
 
 impl PartialEq for Entry {
     fn eq(&self, other: &Entry) -> bool {
-        (self.lane, self.seq, &self.bytes) == (other.lane, other.seq, &other.bytes)
+        self.id() == other.id() && self.bytes == other.bytes
     }
 }
 
@@ -245,6 +241,11 @@ impl Entry {
         }
     }
 
+    /// Returns the receipt, if this entry completes a sale.
+    pub fn receipt(&self) -> Option<Box<model::Receipt>> {
+        self.event()?.into_receipt()
+    }
+
     /// Decodes the header. The fact is parsed too only if the entry has an unusual layout.
     fn header(&self) -> Result<Header, EntryError> {
         if let Some(mut start @ [BODY_MAP, ..]) =
@@ -268,6 +269,11 @@ impl Entry {
         Ok(self.header()?.hlc)
     }
 
+    /// Returns the wall-clock part of the timestamp, or 0 if it cannot be read.
+    pub(crate) fn written_ms(&self) -> u64 {
+        self.timestamp().unwrap_or_default().wall_ms
+    }
+
     pub fn store_id(&self) -> Result<StoreId, EntryError> {
         Ok(self.header()?.store)
     }
@@ -285,7 +291,7 @@ impl Entry {
         if link.store != store {
             return Err(broken(format!("it belongs to store {:?}", link.store)));
         }
-        if (link.lane, link.seq) != (self.lane, self.seq) {
+        if (link.lane, link.seq) != self.id() {
             return Err(broken(format!(
                 "its contents identify it as {:?}/{}",
                 link.lane, link.seq
@@ -313,6 +319,24 @@ impl fmt::Debug for Entry {
 pub struct Head {
     pub next_seq: Seq,
     pub hash: EntryHash,
+}
+
+impl Head {
+    /// Returns the unsigned entry of version `v` that follows this head, and advances the head past it.
+    pub fn append(&mut self, v: u16, store: StoreId, lane: LaneId, hlc: Hlc, fact: Fact) -> Entry {
+        let entry = Entry::from_body(&EntryBody {
+            v,
+            store,
+            lane,
+            seq: self.next_seq,
+            prev: self.hash,
+            hlc,
+            fact,
+        });
+
+        *self = entry.head();
+        entry
+    }
 }
 
 impl Default for Head {

@@ -75,6 +75,14 @@ pub enum Fact {
 }
 
 impl Fact {
+    /// Returns the receipt, if this fact completes a sale.
+    pub(crate) fn receipt(&self) -> Option<&model::Receipt> {
+        match self {
+            Fact::Register { event, .. } => event.receipt(),
+            _ => None,
+        }
+    }
+
     /// Removes the contents of change sets, which include PIN hashes and credential hashes.
     /// Call this before showing a fact to anyone. The audit trail describes the same changes without them.
     pub fn redacted(mut self) -> Fact {

@@ -2,7 +2,6 @@
 //!
 //! A person with a lane's key can rewrite its journal and sign it again, but cannot change a printout.
 
-use std::fmt;
 use std::str::FromStr;
 
 use crate::{Entry, EntryHash, Seq};
@@ -11,7 +10,8 @@ use crate::{Entry, EntryHash, Seq};
 const HASH_BYTES: usize = 16;
 
 /// Identifies an entry, and through the hash chain, everything that its lane wrote before it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{}", self.lines().join("-"))]
 pub struct JournalMark {
     pub lane_number: u32,
     pub seq: Seq,
@@ -46,12 +46,6 @@ impl JournalMark {
         let (first, second) = self.hash.split_at(HASH_BYTES / 2);
         let position = format!("{}-{}", self.lane_number, self.seq);
         [position, groups(first), groups(second)]
-    }
-}
-
-impl fmt::Display for JournalMark {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.lines().join("-"))
     }
 }
 

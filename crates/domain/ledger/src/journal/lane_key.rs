@@ -87,8 +87,7 @@ impl Ed25519LaneKey {
 
     fn recall(&self, peer: &str, digest: &[u8; 32]) -> Option<LaneSignature> {
         let is_same = |known: &&ValidSignature| known.digest == *digest && known.peer == peer;
-        let found = self.recent().iter().find(is_same)?.signature;
-        Some(found)
+        Some(self.recent().iter().find(is_same)?.signature)
     }
 
     fn remember(&self, peer: &str, digest: &[u8; 32], signature: LaneSignature) {

@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 
 use i18n::exception;
-use model::{Event, SaleEvent, SessionEvent};
+use model::{Event, LaneId, SaleEvent, SessionEvent};
 use serde::de::DeserializeOwned;
 
-use crate::reference::book::RecordScope;
-use crate::state::store::{ENTRY_COUNT_KEY, STORE_KEY, counter, encode};
+use crate::state::store::{ENTRY_COUNT_KEY, STORE_KEY, encode};
 use crate::{
-    AuditAction, Decision, Entry, EntryError, ExceptionKind, Fact, HashedTables, Holder,
-    InvitationId, InvitationRecord, LaneRecord, LaneVerifier, Outcome, Proposal, RULE_FAILED,
-    Result, StoreRecord, StoreView, Table, Tables,
+    AuditAction, Decision, Entry, EntryBody, EntryError, ExceptionKind, Fact, HashedTables, Holder,
+    InvitationRecord, LaneRecord, LaneVerifier, Outcome, Proposal, RULE_FAILED, Result,
+    StoreRecord, StoreView, Table, Tables,
 };
 
 /// Applies the command at log position `index`, trusting its contents. Lanes use [`crate::apply_signed`].
@@ -42,7 +41,9 @@ pub(crate) fn apply_rule(
 pub(crate) struct Rules<'a> {
     pub tables: &'a mut dyn Tables,
     pub index: u64,
-    pub scope: RecordScope,
+    /// Whether the rules are applying pending entries to a [`crate::TentativeState`]. Change sets then apply only to
+    /// customers and stock, because the other records are in a [`crate::TentativeBook`].
+    pub is_tentative: bool,
     /// Checks salvaged entries. `None` trusts them.
     pub verifier: Option<&'a dyn LaneVerifier>,
 }
@@ -52,14 +53,9 @@ impl<'a> Rules<'a> {
         Rules {
             tables,
             index,
-            scope: RecordScope::All,
+            is_tentative: false,
             verifier: None,
         }
-    }
-
-    /// Whether the rules are applying pending entries to a [`crate::TentativeState`].
-    pub fn is_tentative(&self) -> bool {
-        self.scope == RecordScope::Shared
     }
 }
 
@@ -109,7 +105,15 @@ impl Rules<'_> {
                 code_hash,
                 expires_ms,
                 ..
-            } => self.invite(*invitation, *code_hash, *expires_ms),
+            } => {
+                let record = InvitationRecord {
+                    code_hash: *code_hash,
+                    expires_ms: expires_ms + failpoints::noise("clock-in-apply"),
+                    used_by: None,
+                };
+                self.put_row(Table::Invitation, invitation.to_be_bytes(), &record)?;
+                Ok(Outcome::Done)
+            }
             Proposal::Admit {
                 invitation,
                 lane,
@@ -138,33 +142,22 @@ impl Rules<'_> {
         }
     }
 
-    fn invite(
-        &mut self,
-        invitation: InvitationId,
-        code_hash: [u8; 32],
-        expires_ms: u64,
-    ) -> Result<Outcome> {
-        let record = InvitationRecord {
-            code_hash,
-            expires_ms: expires_ms + failpoints::noise("clock-in-apply"),
-            used_by: None,
-        };
-        self.put_row(Table::Invitation, &invitation.to_be_bytes(), &record)?;
-        Ok(Outcome::Done)
-    }
-
     pub fn view(&self) -> StoreView<'_> {
         StoreView::new(self.tables)
     }
 
-    pub fn row<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Result<Option<T>> {
+    pub fn row<T: DeserializeOwned>(
+        &self,
+        table: Table,
+        key: impl AsRef<[u8]>,
+    ) -> Result<Option<T>> {
         self.view().row(table, key)
     }
 
     pub fn row_or_default<T: DeserializeOwned + Default>(
         &self,
         table: Table,
-        key: &[u8],
+        key: impl AsRef<[u8]>,
     ) -> Result<T> {
         self.view().row_or_default(table, key)
     }
@@ -173,38 +166,56 @@ impl Rules<'_> {
     pub fn put_or_remove_row(
         &mut self,
         table: Table,
-        key: &[u8],
+        key: impl AsRef<[u8]>,
         value: &impl serde::Serialize,
         is_needed: bool,
     ) -> Result<()> {
-        self.tables
-            .set(table, key, is_needed.then(|| encode(value)).as_deref())
+        self.tables.set(
+            table,
+            key.as_ref(),
+            is_needed.then(|| encode(value)).as_deref(),
+        )
     }
 
-    pub(crate) fn has_row(&self, table: Table, key: &[u8]) -> Result<bool> {
+    pub fn has_row(&self, table: Table, key: impl AsRef<[u8]>) -> Result<bool> {
         self.view().has_row(table, key)
     }
 
-    pub(crate) fn remove_row(&mut self, table: Table, key: &[u8]) -> Result<()> {
-        self.tables.set(table, key, None)
+    pub fn remove_row(&mut self, table: Table, key: impl AsRef<[u8]>) -> Result<()> {
+        self.tables.set(table, key.as_ref(), None)
     }
 
-    pub(crate) fn put_row<T: serde::Serialize>(
+    pub fn put_row(
         &mut self,
         table: Table,
-        key: &[u8],
-        value: &T,
+        key: impl AsRef<[u8]>,
+        value: &impl serde::Serialize,
     ) -> Result<()> {
-        self.tables.set(table, key, Some(&encode(value)))
+        self.tables.set(table, key.as_ref(), Some(&encode(value)))
     }
 
-    pub(crate) fn increment_counter(&mut self, key: &[u8]) -> Result<u64> {
-        let next = counter(self.tables, key)? + 1;
+    pub fn increment_counter(&mut self, key: &[u8]) -> Result<u64> {
+        let next = self.view().counter(key)? + 1;
         self.put_row(Table::Meta, key, &next)?;
         Ok(next)
     }
 
-    pub(crate) fn store(&self) -> Result<Option<StoreRecord>> {
+    /// Adds to the sum in a row, and returns the previous sum.
+    pub fn add_to_row(&mut self, table: Table, key: &[u8], more: i64) -> Result<i64> {
+        let before: i64 = self.row_or_default(table, key)?;
+        self.put_row(table, key, &before.saturating_add(more))?;
+        Ok(before)
+    }
+
+    pub fn lane(&self, lane: LaneId) -> Result<Option<LaneRecord>> {
+        self.view().lane(lane)
+    }
+
+    pub fn put_lane(&mut self, record: &LaneRecord) -> Result<()> {
+        self.put_row(Table::Lane, record.lane.0, record)
+    }
+
+    pub fn store(&self) -> Result<Option<StoreRecord>> {
         self.view().store()
     }
 
@@ -221,7 +232,7 @@ impl Rules<'_> {
             if let Some(certificate) = run[0].certificate() {
                 self.admit_certified(&certificate)?;
             }
-            if let Some(mut lane) = self.view().lane(run[0].lane)? {
+            if let Some(mut lane) = self.lane(run[0].lane)? {
                 self.ingest_run(&store, &mut lane, run)?;
                 next.insert(lane.lane, lane.head.next_seq);
             }
@@ -260,7 +271,7 @@ impl Rules<'_> {
             }
 
             if self.view().has_suspected_overspends()? {
-                self.put_row(Table::Lane, &lane.lane.0, lane)?;
+                self.put_lane(lane)?;
                 // If the review fails, it is repeated after the next entry. It must not hold up this one.
                 self.isolate(|rules| rules.review_suspected_overspends())?;
             }
@@ -270,7 +281,7 @@ impl Rules<'_> {
             return Ok(());
         }
         self.record_order(lane.lane, first..lane.head.next_seq)?;
-        self.put_row(Table::Lane, &lane.lane.0, lane)
+        self.put_lane(lane)
     }
 
     fn refuse_entry(&mut self, entry: &Entry, error: &EntryError) -> Result<()> {
@@ -283,72 +294,67 @@ impl Rules<'_> {
     }
 
     pub(crate) fn apply_entry(&mut self, entry: &Entry, lane: &mut LaneRecord) -> Result<()> {
-        let global = self.increment_counter(ENTRY_COUNT_KEY)?;
-        self.put_row(Table::Entry, &global.to_be_bytes(), entry)?;
+        let global = self.store_entry(entry)?;
 
         let cluster_version = self.view().cluster_version()?;
-        let read = match entry.body() {
-            Ok(body) if body.v > cluster_version => Err(format!(
-                "it has version {}, but the cluster version is {cluster_version}",
-                body.v
-            )),
+        let body = match entry.body() {
+            Ok(EntryBody { v, .. }) if v > cluster_version => {
+                let reason =
+                    format!("it has version {v}, but the cluster version is {cluster_version}");
+                return self.report_unreadable(entry, reason);
+            }
+            Ok(body) => body,
             Err(EntryError::Invalid { reason, .. }) => return self.quarantine(entry, &reason),
-            read => read.map_err(|error| error.to_string()),
+            Err(error) => return self.report_unreadable(entry, error.to_string()),
         };
 
-        match read {
-            Ok(body) => {
-                if let Some(reason) = self.foreign_currency_reason(&body.fact)? {
-                    return self.quarantine(entry, &reason);
-                }
-                if self.adopt_salvaged(entry, global, &body)? {
-                    return Ok(());
-                }
-
-                match body.fact {
-                    Fact::LaneStarted { supports, node, .. } => {
-                        self.resume_trading(entry.lane)?;
-                        lane.closed = false;
-                        lane.supports = supports;
-                        lane.node = node;
-                        self.put_row(Table::Lane, &lane.lane.0, lane)?;
-                        self.raise_cluster_version()?;
-                    }
-                    Fact::Admitted(_) => self.report_admission(entry, lane)?,
-                    Fact::LaneClosed => lane.closed = true,
-                    Fact::Decided(ref decision) => self.apply_decision(lane, decision)?,
-                    Fact::Register { .. }
-                    | Fact::StatusChanged { .. }
-                    | Fact::ClockCorrected { .. }
-                    | Fact::UpdateFailed { .. }
-                    | Fact::StockNews(_)
-                    | Fact::Worksheet(_)
-                    | Fact::SharesReturned { .. }
-                    | Fact::Audit { .. }
-                    | Fact::ChangePart(_)
-                    | Fact::ChangeSet(_)
-                    | Fact::ChangeSetDue { .. }
-                    | Fact::SellingResumed { .. }
-                    | Fact::Rejoined { .. }
-                    | Fact::Salvaged { .. } => {}
-                }
-
-                self.apply_stock_fact(entry, body.hlc, &body.fact)?;
-                self.apply_fact(entry, global, &body.fact)
-            }
-            Err(reason) => {
-                let lane = self.lane_number(entry.lane)?;
-                let unreadable = exception::Unreadable { lane, reason }.note();
-                self.raise_for_entry(ExceptionKind::UnreadableFact, entry, unreadable)
-            }
+        if let Some(reason) = self.foreign_currency_reason(&body.fact)? {
+            return self.quarantine(entry, &reason);
         }
+        if self.adopt_salvaged(entry, global, &body)? {
+            return Ok(());
+        }
+
+        self.apply_fact(entry, global, &body, lane)
     }
 
-    fn apply_fact(&mut self, entry: &Entry, global: u64, fact: &Fact) -> Result<()> {
+    /// Stores an entry, and returns its global sequence number.
+    pub fn store_entry(&mut self, entry: &Entry) -> Result<u64> {
+        let global = self.increment_counter(ENTRY_COUNT_KEY)?;
+        self.put_row(Table::Entry, global.to_be_bytes(), entry)?;
+        Ok(global)
+    }
+
+    fn report_unreadable(&mut self, entry: &Entry, reason: String) -> Result<()> {
+        let lane = self.lane_number(entry.lane)?;
+        let unreadable = exception::Unreadable { lane, reason }.note();
+        self.raise_for_entry(ExceptionKind::UnreadableFact, entry, unreadable)
+    }
+
+    fn apply_fact(
+        &mut self,
+        entry: &Entry,
+        global: u64,
+        EntryBody { fact, hlc, .. }: &EntryBody,
+        lane: &mut LaneRecord,
+    ) -> Result<()> {
         match fact {
-            Fact::Register { event, .. } => self.apply_event(entry, global, event),
+            Fact::Register { event, .. } => {
+                self.apply_to_stock(entry, *hlc, event)?;
+                self.apply_event(entry, global, event)
+            }
+            Fact::LaneStarted { supports, node, .. } => {
+                self.resume_trading(entry.lane)?;
+                lane.closed = false;
+                lane.supports = *supports;
+                lane.node = *node;
+                self.put_lane(lane)?;
+                self.raise_cluster_version()?;
+                self.apply_change_fact(entry, fact)
+            }
             Fact::Salvaged { entry: wrapped, .. } => self.apply_salvaged(entry, wrapped, fact),
             Fact::ClockCorrected { machine_ms, now_ms } => {
+                self.doubt_counts(entry, *machine_ms, *now_ms)?;
                 self.report_wrong_clock(entry, *machine_ms, *now_ms)
             }
             Fact::UpdateFailed { release, problem } => {
@@ -356,10 +362,9 @@ impl Rules<'_> {
             }
             Fact::Rejoined { epoch } => self.record_rejoin(entry, *epoch),
             Fact::SharesReturned { shares } => self.return_shares(entry.lane, shares),
-            Fact::ChangePart(_)
-            | Fact::ChangeSet(_)
-            | Fact::ChangeSetDue { .. }
-            | Fact::LaneStarted { .. } => self.apply_change_fact(entry, fact),
+            Fact::ChangePart(_) | Fact::ChangeSet(_) | Fact::ChangeSetDue { .. } => {
+                self.apply_change_fact(entry, fact)
+            }
             Fact::Audit {
                 by,
                 action: AuditAction::ReviewedAccess(times_ms),
@@ -367,15 +372,16 @@ impl Rules<'_> {
             Fact::Audit {
                 action: AuditAction::SubmittedForm(form),
                 ..
-            } => self.put_row(Table::Form, form.as_bytes(), &true),
-            Fact::LaneClosed => self.return_shares_at_close(entry.lane, entry.seq),
-            Fact::Admitted(_)
-            | Fact::Decided(_)
-            | Fact::StockNews(_)
-            | Fact::Worksheet(_)
-            | Fact::StatusChanged { .. }
-            | Fact::Audit { .. }
-            | Fact::SellingResumed { .. } => Ok(()),
+            } => self.put_row(Table::Form, form, &true),
+            Fact::LaneClosed => {
+                lane.closed = true;
+                self.return_shares_at_close(entry.lane, entry.seq)
+            }
+            Fact::Admitted(_) => self.report_admission(entry, lane),
+            Fact::Decided(decision) => self.apply_decision(lane, decision),
+            Fact::StockNews(news) => self.apply_stock_news(news),
+            Fact::Worksheet(new) => self.apply_worksheet_row(entry, *hlc, new),
+            Fact::StatusChanged { .. } | Fact::Audit { .. } | Fact::SellingResumed { .. } => Ok(()),
         }
     }
 

@@ -15,7 +15,9 @@
 //!   by one and adds a gate: `impl Gate { pub const NAME: Gate = Gate { since: … }; }`.
 //! * Every release reads what all earlier ones wrote. `tests/releases` has data from each.
 
-use crate::{LaneRecord, Result, StoreView};
+use itertools::Itertools;
+
+use crate::{Result, StoreView};
 
 /// The newest version that this release supports.
 pub const CLUSTER_VERSION: u16 = 1;
@@ -40,11 +42,8 @@ impl StoreView<'_> {
         if gate.since <= self.cluster_version()? {
             return Ok(None);
         }
-        let is_behind = |lane: &LaneRecord| lane.is_member() && lane.supports < gate.since;
-        let lanes = self.lanes()?.into_iter().filter(is_behind);
-        let named: Vec<String> = lanes
-            .map(|lane| format!("lane {} ({})", lane.number, lane.name))
-            .collect();
+        let behind = self.members()?.filter(|lane| lane.supports < gate.since);
+        let mut named = behind.map(|lane| format!("lane {} ({})", lane.number, lane.name));
         Ok(Some(named.join(", ")))
     }
 }

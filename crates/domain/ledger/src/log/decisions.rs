@@ -118,7 +118,7 @@ impl Rules<'_> {
                 | Decision::Forged { .. }
                 | Decision::BrokenChain { .. }
         );
-        if is_about_exception && self.is_tentative() {
+        if is_about_exception && self.is_tentative {
             return Ok(());
         }
 
@@ -138,10 +138,10 @@ impl Rules<'_> {
         };
         if has_say {
             // The decision may change the author's own record.
-            self.put_row(Table::Lane, &author.lane.0, author)?;
+            self.put_lane(author)?;
             self.log_decision(author.lane, decision)?;
             self.restore(decision)?;
-            if let Some(changed) = self.view().lane(author.lane)? {
+            if let Some(changed) = self.lane(author.lane)? {
                 *author = changed;
             }
         }

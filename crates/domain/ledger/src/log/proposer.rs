@@ -144,7 +144,7 @@ impl Rules<'_> {
             return Ok(None);
         }
 
-        let known = self.view().lane(proposer)?;
+        let known = self.lane(proposer)?;
         let is_signed = match (command, self.store()?, &known) {
             (Proposal::CreateStore { store, peer, .. }, None, _) => {
                 signed.is_signed_by(*store, peer, verifier)
@@ -182,7 +182,7 @@ impl Rules<'_> {
         };
 
         let view = self.view();
-        let last_offered = BTreeMap::from_iter(entries.iter().map(|it| (it.lane, it.seq)));
+        let last_offered = BTreeMap::from_iter(entries.iter().map(Entry::id));
         let all = Vec::from_iter(std::mem::take(entries).into_iter().chain(proof));
 
         // Only a certificate needs the keys of other lanes.

@@ -13,13 +13,12 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use catalog::Reference;
 use i18n::exception;
-use model::{Event, SaleEvent, truncate_text};
+use model::truncate_text;
 use money::Currency;
 
 use crate::log::apply::Rules;
 use crate::state::overlay::Overlay;
-use crate::state::store::ENTRY_COUNT_KEY;
-use crate::{Entry, ExceptionKind, Fact, LaneRecord, Result, StoreView, Table};
+use crate::{Entry, ExceptionKind, Fact, LaneRecord, Result, StoreView};
 
 /// The reason given when a rule failed. It has no details, because they may differ between builds and the
 /// reason becomes part of the replicated state. The details are in the log.
@@ -51,9 +50,7 @@ impl Rules<'_> {
         let mut overlay = Overlay::new(self.tables);
         let mut rules = Rules {
             tables: &mut overlay,
-            index: self.index,
-            scope: self.scope,
-            verifier: self.verifier,
+            ..*self
         };
         let result = contain_panic(|| rule(&mut rules));
 
@@ -85,19 +82,15 @@ impl Rules<'_> {
             return Ok(());
         }
 
-        let global = self.increment_counter(ENTRY_COUNT_KEY)?;
-        self.put_row(Table::Entry, &global.to_be_bytes(), entry)?;
+        self.store_entry(entry)?;
         self.quarantine(entry, RULE_FAILED)
     }
 
     /// Raises the exception for an entry that is stored but not applied.
     pub fn quarantine(&mut self, entry: &Entry, reason: &str) -> Result<()> {
         // The sale has ended even if its receipt is invalid, so no lane may take it over and charge it again.
-        self.isolate(|rules| match entry.decode().map(|body| body.fact) {
-            Ok(Fact::Register {
-                event: Event::Sale(SaleEvent::Completed { .. }),
-                ..
-            }) => rules.discard_open_sale(entry.lane),
+        self.isolate(|rules| match entry.decode() {
+            Ok(body) if body.receipt().is_some() => rules.discard_open_sale(entry.lane),
             _ => Ok(()),
         })?;
 
@@ -122,11 +115,11 @@ impl Rules<'_> {
         let expected = self.view().fixed_currency()?;
         Ok(expected.filter(|it| *it != found).map(|expected| {
             let reason = format!("it is in {found}, not in {expected}");
-            match event {
-                Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+            match event.receipt() {
+                Some(receipt) => {
                     format!("receipt {}: {reason}", truncate_text(&receipt.id))
                 }
-                _ => reason,
+                None => reason,
             }
         }))
     }

@@ -16,7 +16,7 @@ use crate::log::apply::Rules;
 use crate::state::store::{LISTING_ROWS_MAX, decode, encode};
 use crate::{
     ChangeSet, ChangeSource, Edit, Entry, ExceptionKind, Fact, HashedTables, RecordChange, Result,
-    Revision, Seq, StoreId, StoreView, Table, Tables, short_digest,
+    Revision, Seq, StoreView, Table, Tables, short_digest,
 };
 
 /// The key of the [`BookHead`]. That row changes whenever any reference data changes.
@@ -29,14 +29,6 @@ const CHECKSUMS: u64 = 1_000_000_000;
 const RECENT_MAX: usize = 1000;
 /// The maximum number of steps in the search for a pinned version.
 const SEARCH_STEPS_MAX: u32 = 10_000;
-
-/// The records that change sets are applied to.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum RecordScope {
-    All,
-    /// Only customers and stock. The tentative state keeps the other records in a [`crate::TentativeBook`].
-    Shared,
-}
 
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct BookHead {
@@ -122,7 +114,7 @@ impl StoreView<'_> {
 
     /// Returns a change set that is waiting for its start time, including the changes in its parts.
     pub fn scheduled_change_set(&self, id: &Revision) -> Result<Option<ChangeSet>> {
-        let stored = self.row::<(LaneId, ChangeSet)>(Table::Book, &scheduled_key(id))?;
+        let stored = self.row::<(LaneId, ChangeSet)>(Table::Book, scheduled_key(id))?;
         let Some((lane, mut set)) = stored else {
             return Ok(None);
         };
@@ -138,12 +130,12 @@ impl StoreView<'_> {
     }
 
     fn is_canceled(&self, id: &Revision) -> Result<bool> {
-        Ok(id.step > 0 && self.has_row(Table::Undo, &canceled_key(id))?)
+        Ok(id.step > 0 && self.has_row(Table::Undo, canceled_key(id))?)
     }
 
     /// Returns the author of the change that has this revision, or an empty string if it is unknown.
     pub(crate) fn author_of(&self, revision: Revision) -> Result<String> {
-        self.row_or_default(Table::Meta, &author_key(revision))
+        self.row_or_default(Table::Meta, author_key(revision))
     }
 
     /// Returns an unused id. Ids with step 0 take effect immediately, and all others are scheduled.
@@ -224,27 +216,22 @@ pub fn apply_edit(
     edit: Edit,
     now_ms: u64,
 ) -> Result<Result<BookVersion, String>> {
-    let own = StoreView::new(tables)
-        .store()?
-        .map_or(StoreId([0; 16]), |it| it.store);
-    let customers = match StoreView::new(tables).records_for_edit(&edit, own, now_ms)? {
+    let store = StoreView::new(tables);
+    let customers = match store.records_for_edit(&edit, store.own_id()?, now_ms)? {
         Ok(customers) => customers,
         Err(reason) => return Ok(Err(reason)),
     };
-    let set = match StoreView::new(tables).prepare_change_set(edit, 1, now_ms)? {
+    let set = match store.prepare_change_set(edit, 1, now_ms)? {
         Ok(set) => set,
         Err(reason) => return Ok(Err(reason)),
     };
 
     let mut hashed = HashedTables::new(tables)?;
+    let mut rules = Rules::new(&mut hashed, index);
     for record in customers {
-        hashed.set(
-            Table::Customer,
-            record.id.0.as_bytes(),
-            Some(&record.to_bytes()),
-        )?;
+        rules.put_row(Table::Customer, &record.id.0, &record)?;
     }
-    Rules::new(&mut hashed, index).receive_change_set(LaneId([0; 16]), &set)?;
+    rules.receive_change_set(LaneId([0; 16]), &set)?;
     hashed.save_hash(index)?;
     Ok(Ok(StoreView::new(tables).version()))
 }
@@ -271,11 +258,6 @@ impl Rules<'_> {
         Ok(result)
     }
 
-    /// Records the author of the changes that were made at the time and lane of `id`.
-    pub fn record_author(&mut self, id: Revision, author: &str) -> Result<()> {
-        self.put_row(Table::Meta, &author_key(id), &author)
-    }
-
     fn receive_change_set(&mut self, lane: LaneId, set: &ChangeSet) -> Result<()> {
         if let Some(form) = &set.form {
             self.record_form(form, set.id)?;
@@ -290,7 +272,7 @@ impl Rules<'_> {
 
         if set.is_scheduled() && !self.update_head(|head| head.due.remove(&set.id))? {
             self.update_head(|head| head.scheduled.insert(set.id))?;
-            return self.put_row(Table::Book, &scheduled_key(&set.id), &(lane, set));
+            return self.put_row(Table::Book, scheduled_key(&set.id), &(lane, set));
         }
 
         if failpoints::is("change-set-applied-twice") && self.view().item_count()? > 0 {
@@ -310,7 +292,7 @@ impl Rules<'_> {
             head.scheduled.remove(id);
             head.due.remove(id);
         })?;
-        self.put_row(Table::Undo, &canceled_key(id), &true)
+        self.put_row(Table::Undo, canceled_key(id), &true)
     }
 
     fn start_change_set(&mut self, id: &Revision) -> Result<()> {
@@ -330,7 +312,7 @@ impl Rules<'_> {
     }
 
     fn take_effect(&mut self, lane: LaneId, set: &ChangeSet) -> Result<()> {
-        if self.scope == RecordScope::Shared && set.stock_import.is_none() {
+        if self.is_tentative && set.stock_import.is_none() {
             return Ok(());
         }
 
@@ -347,13 +329,13 @@ impl Rules<'_> {
             recent.pop_first();
         }
         self.put_row(Table::Book, RECENT_KEY, &recent)?;
-        self.record_author(set.id, &set.author)?;
+        self.put_row(Table::Meta, author_key(set.id), &set.author)?;
 
-        let scope = self.scope;
         let changes = set.changes.iter().chain(&from_parts);
-        let mut changes = Vec::from_iter(changes.filter(|change| {
-            scope == RecordScope::All || matches!(change.record, Record::Stock { .. })
-        }));
+        let mut changes =
+            Vec::from_iter(changes.filter(|change| {
+                !self.is_tentative || matches!(change.record, Record::Stock { .. })
+            }));
 
         // The author has validated the records, but a damaged or modified lane may not have.
         let mut invalid = None;
@@ -430,7 +412,7 @@ impl Rules<'_> {
         let mut abandoned = BTreeSet::from_iter(keys.filter(|key| key.starts_with(&lane.0)));
 
         for id in self.view().scheduled_change_sets()? {
-            let scheduled = self.row::<(LaneId, ChangeSet)>(Table::Book, &scheduled_key(&id))?;
+            let scheduled = self.row::<(LaneId, ChangeSet)>(Table::Book, scheduled_key(&id))?;
             if let Some((lane, set)) = scheduled {
                 for seq in set.parts {
                     abandoned.remove(&part_key(lane, seq));

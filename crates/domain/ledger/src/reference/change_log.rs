@@ -243,7 +243,7 @@ impl Rules<'_> {
             Proposal::Admit {
                 lane_name, lane, ..
             } => {
-                let record = self.view().lane(*lane)?;
+                let record = self.lane(*lane)?;
                 let name = record.map_or_else(|| lane_name.clone(), |record| record.name);
                 ("an invitation", format!("Admitted {name:.60}"))
             }
@@ -280,7 +280,7 @@ impl Rules<'_> {
         };
 
         let store = self.view();
-        if self.is_tentative() || store.decision_outcome(lane, decision)?.is_some() {
+        if self.is_tentative || store.decision_outcome(lane, decision)?.is_some() {
             return Ok(());
         }
 
@@ -383,7 +383,7 @@ impl Rules<'_> {
         manager: &str,
         times_ms: &[u64],
     ) -> Result<()> {
-        if !self.has_row(Table::Employee, manager.as_bytes())? {
+        if !self.has_row(Table::Employee, manager)? {
             return Ok(());
         }
 

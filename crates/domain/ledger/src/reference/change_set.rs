@@ -92,10 +92,6 @@ pub struct Revisions(
 );
 
 impl Revisions {
-    pub(crate) fn of_all_fields(revision: Revision) -> Revisions {
-        Revisions(revision, BTreeMap::new())
-    }
-
     pub fn of(&self, field: &str) -> Revision {
         self.1.get(field).copied().unwrap_or(self.0)
     }
@@ -305,7 +301,7 @@ impl StoreView<'_> {
         }
 
         let id = self.next_change_set_id(lane, now_ms, edit.starts_ms)?;
-        let (own, stock_import) = self.prepare_changes(records, &edit, (id, now_ms))?;
+        let (own, stock_import) = self.prepare_changes(records, &edit, id, now_ms)?;
         let mut changes = std::mem::take(&mut edit.published);
         changes.extend(own);
 
@@ -364,7 +360,8 @@ impl StoreView<'_> {
         &self,
         records: Vec<Record>,
         edit: &Edit,
-        (id, now_ms): (Revision, u64),
+        id: Revision,
+        now_ms: u64,
     ) -> Result<(Vec<RecordChange>, Option<StockImport>)> {
         let is_stock = |record: &Record| matches!(record, Record::Stock { .. });
         let import = if records.iter().any(is_stock) {
@@ -389,7 +386,7 @@ impl StoreView<'_> {
             if is_stock(&record)
                 && let Some(import) = &import
             {
-                changes.push(self.prepare_stock_change(record, edit.source, (import, id.lane))?);
+                changes.push(self.prepare_stock_change(record, edit.source, import, id.lane)?);
             } else {
                 changes.extend(self.prepare_change(record, edit, revision)?);
             }
@@ -458,12 +455,11 @@ impl StoreView<'_> {
             }
         }
 
-        let items = records.iter().filter_map(|record| match record {
-            Record::Item(item) => Some(item),
-            _ => None,
-        });
         let mut released: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for item in items {
+        for record in records.iter() {
+            let Record::Item(item) = record else {
+                continue;
+            };
             for code in &item.codes {
                 if let Some(holder) = self.code_holder(code)?.filter(|holder| *holder != item.id) {
                     released.entry(holder).or_default().push(code.clone());
@@ -480,7 +476,7 @@ impl StoreView<'_> {
         }
 
         for (holder, codes) in released {
-            if let Some(mut item) = self.row::<catalog::Item>(Table::Item, holder.0.as_bytes())? {
+            if let Some(mut item) = self.row::<catalog::Item>(Table::Item, &holder.0)? {
                 item.codes.retain(|code| !codes.contains(code));
                 records.push(Record::Item(item));
             }

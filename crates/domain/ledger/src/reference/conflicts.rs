@@ -37,15 +37,11 @@ impl Conflict {
         let by = &self.by;
         let name = match (&self.versions.theirs, &self.versions.ours) {
             (Record::Item(theirs), Record::Item(ours)) => {
-                let item = &theirs.id;
-                let description = &theirs.description;
-                let theirs = theirs.exact_price().to_string();
-                let ours = ours.exact_price().to_string();
                 return exception::PriceConflict {
-                    item,
-                    description,
-                    theirs,
-                    ours,
+                    item: &theirs.id,
+                    description: &theirs.description,
+                    theirs: theirs.exact_price().to_string(),
+                    ours: ours.exact_price().to_string(),
                     by,
                 }
                 .note()
@@ -108,7 +104,8 @@ impl StoreView<'_> {
     /// Returns the conflict to report for a published change that turned `old` into `new`, if any.
     pub(crate) fn find_conflict(
         &self,
-        (old, new): (&Record, &Record),
+        old: &Record,
+        new: &Record,
         history: &RecordHistory,
         change: &RecordChange,
         contests: Vec<Contest<'_>>,
@@ -144,7 +141,7 @@ impl StoreView<'_> {
     /// Returns the store's records with the head office values that are waiting for a manager's decision on
     /// `exception`. Fields that the store has changed again since the conflict are excluded.
     pub fn held_back_records(&self, exception: u64) -> Result<Vec<Record>> {
-        let held: Vec<Versions> = self.row_or_default(Table::Meta, &held_key(exception))?;
+        let held: Vec<Versions> = self.row_or_default(Table::Meta, held_key(exception))?;
         let mut records = Vec::new();
         for Versions { ours, theirs } in held {
             let Some(now) = self.stored_record(&theirs)? else {
@@ -196,11 +193,11 @@ impl Rules<'_> {
 
         let message = message.followed_by(exception::KEEP_OR_TAKE.note());
         let number = self.raise_exception(ExceptionKind::RecordConflict, None, None, message)?;
-        self.put_row(Table::Meta, &held_key(number), &held)
+        self.put_row(Table::Meta, held_key(number), &held)
     }
 
     /// Deletes the head office records that were waiting for a decision on `exception`.
     pub fn discard_held_back(&mut self, exception: u64) -> Result<()> {
-        self.remove_row(Table::Meta, &held_key(exception))
+        self.remove_row(Table::Meta, held_key(exception))
     }
 }

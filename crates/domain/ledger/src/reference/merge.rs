@@ -46,9 +46,9 @@ pub(crate) fn record_key(record: &Record) -> Option<(Table, Vec<u8>)> {
     Some((table, id.to_vec()))
 }
 
-fn history_key(record: &Record) -> (Table, Vec<u8>) {
+fn history_key(record: &Record) -> Vec<u8> {
     let key = record_key(record).map(|(table, id)| [&[table as u8], id.as_slice()].concat());
-    (Table::RecordHistory, key.unwrap_or_default())
+    key.unwrap_or_default()
 }
 
 fn codes_revision(history: &RecordHistory) -> Revision {
@@ -58,17 +58,14 @@ fn codes_revision(history: &RecordHistory) -> Revision {
 
 impl StoreView<'_> {
     pub(crate) fn record_history(&self, record: &Record) -> Result<RecordHistory> {
-        let (table, key) = history_key(record);
-        self.row_or_default(table, &key)
+        self.row_or_default(Table::RecordHistory, history_key(record))
     }
 
     /// Returns the version of a record that is in effect.
     pub fn stored_record(&self, record: &Record) -> Result<Option<Record>> {
         match record {
             Record::Employee(one) => Ok(self.employee_in_effect(&one.id)?.map(Record::Employee)),
-            Record::Recall(one) => Ok(self
-                .row(Table::Recall, one.item.0.as_bytes())?
-                .map(Record::Recall)),
+            Record::Recall(one) => Ok(self.row(Table::Recall, &one.item.0)?.map(Record::Recall)),
             other => self.merged_record(other),
         }
     }
@@ -110,7 +107,7 @@ impl StoreView<'_> {
 
     /// Returns an item's photo, which is empty if it has none.
     pub fn photo(&self, item: &ItemId) -> Result<ItemPhoto> {
-        let stored = self.row(Table::Photo, item.0.as_bytes())?;
+        let stored = self.row(Table::Photo, &item.0)?;
         Ok(stored.unwrap_or_else(|| ItemPhoto::removed(item.clone())))
     }
 
@@ -152,10 +149,8 @@ impl StoreView<'_> {
     }
 
     pub(crate) fn code_holder(&self, code: &ItemCode) -> Result<Option<ItemId>> {
-        let claims: Option<Claims> = self.row(Table::Code, code.key().as_bytes())?;
-        Ok(claims
-            .and_then(|mut claims| claims.pop())
-            .map(|(_, item)| item))
+        let mut claims: Claims = self.row_or_default(Table::Code, code.key())?;
+        Ok(claims.pop().map(|(_, item)| item))
     }
 
     /// Returns an item's price at a price book version. For a version older than the price history, returns
@@ -253,7 +248,7 @@ impl StoreView<'_> {
     }
 
     pub(crate) fn employee_in_effect(&self, id: &EmployeeId) -> Result<Option<Employee>> {
-        let stored: Option<Employee> = self.row(Table::Employee, id.0.as_bytes())?;
+        let stored = self.row(Table::Employee, &id.0)?;
         let removed: Option<(Revision, EmployeeId)> = self.row(Table::Book, REMOVED_MANAGER_KEY)?;
         if removed.is_none_or(|(_, manager)| manager != *id) {
             return Ok(stored);
@@ -306,7 +301,7 @@ impl Rules<'_> {
             if let (Some(old), Some(published)) = (&old, &change.published)
                 && (is_first_publication || published.slot.origin == published.number)
             {
-                conflicts.extend(store.find_conflict((old, &new), &history, change, contests)?);
+                conflicts.extend(store.find_conflict(old, &new, &history, change, contests)?);
             }
 
             if let Record::Item(item) = &new {
@@ -366,8 +361,7 @@ impl Rules<'_> {
     }
 
     fn put_history(&mut self, record: &Record, history: &RecordHistory) -> Result<()> {
-        let (table, key) = history_key(record);
-        self.put_row(table, &key, history)
+        self.put_row(Table::RecordHistory, history_key(record), history)
     }
 
     fn put_record(&mut self, record: &Record) -> Result<()> {
@@ -409,7 +403,7 @@ impl Rules<'_> {
         let dropped = old.iter().filter(|code| !new.codes.contains(code));
         for code in dropped.chain(&new.codes) {
             let key = code.key();
-            let mut claims: Claims = self.row_or_default(Table::Code, key.as_bytes())?;
+            let mut claims: Claims = self.row_or_default(Table::Code, &key)?;
             claims.retain(|(_, item)| *item != new.id);
             if new.codes.contains(code) {
                 claims.push((revision, new.id.clone()));
@@ -428,7 +422,7 @@ impl Rules<'_> {
                 self.raise_for_store(ExceptionKind::CodeMoved, moved)?;
             }
 
-            self.put_or_remove_row(Table::Code, key.as_bytes(), &claims, !claims.is_empty())?;
+            self.put_or_remove_row(Table::Code, &key, &claims, !claims.is_empty())?;
         }
         Ok(())
     }

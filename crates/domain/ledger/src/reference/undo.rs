@@ -57,12 +57,12 @@ fn records_key(id: Revision, number: usize) -> Vec<u8> {
 impl StoreView<'_> {
     /// Returns whether a form was journaled as [`crate::AuditAction::SubmittedForm`].
     pub fn is_form_submitted(&self, form: &str) -> Result<bool> {
-        self.has_row(Table::Form, form.as_bytes())
+        self.has_row(Table::Form, form)
     }
 
     /// Returns the id of the change set that a form produced.
     pub fn change_set_of_form(&self, form: &str) -> Result<Option<Revision>> {
-        self.row(Table::Undo, &form_key(form))
+        self.row(Table::Undo, form_key(form))
     }
 
     /// Returns the latest changes from the back office, oldest first.
@@ -74,7 +74,7 @@ impl StoreView<'_> {
     pub fn replaced_records(&self, id: Revision, limit: usize) -> Result<Vec<ReplacedRecord>> {
         let mut all = Vec::new();
         for number in 0..limit.div_ceil(RECORDS_PER_ROW) {
-            match self.row::<Vec<ReplacedRecord>>(Table::Undo, &records_key(id, number))? {
+            match self.row::<Vec<ReplacedRecord>>(Table::Undo, records_key(id, number))? {
                 Some(part) => all.extend(part),
                 None => break,
             }
@@ -173,12 +173,12 @@ impl Rules<'_> {
         while list.len() >= CHANGES_KEPT || total(&list) > RECORDS_KEPT {
             let oldest = list.remove(0);
             for number in 0..oldest.records.div_ceil(RECORDS_PER_ROW) {
-                self.remove_row(Table::Undo, &records_key(oldest.id, number))?;
+                self.remove_row(Table::Undo, records_key(oldest.id, number))?;
             }
         }
 
         for (number, part) in replaced.chunks(RECORDS_PER_ROW).enumerate() {
-            self.put_row(Table::Undo, &records_key(set.id, number), &part)?;
+            self.put_row(Table::Undo, records_key(set.id, number), &part)?;
         }
         list.push(UndoableChange {
             id: set.id,

@@ -1,28 +1,13 @@
 //! Barcodes that were sold as custom amounts, so that a manager can add their items later.
 
-use catalog::{DepartmentId, TaxId};
-use model::{LocalTime, Receipt};
-use money::Money;
-use serde::{Deserialize, Serialize};
+use model::{Receipt, UnknownBarcode};
 
 use crate::log::apply::Rules;
 use crate::{Result, StoreView, Table};
 
-/// The sales of one unknown barcode. The price, department and tax are those of the latest sale.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UnknownCodeRecord {
-    pub code: String,
-    /// The number of receipt lines.
-    pub sales: u64,
-    pub at: LocalTime,
-    pub price: Money,
-    pub department: DepartmentId,
-    pub tax: TaxId,
-}
-
 impl StoreView<'_> {
     /// Returns the barcodes that were sold as custom amounts, including those that have an item by now.
-    pub fn unknown_codes(&self) -> Result<Vec<UnknownCodeRecord>> {
+    pub fn unknown_codes(&self) -> Result<Vec<UnknownBarcode>> {
         self.list_rows(Table::UnknownCode)
     }
 }
@@ -35,10 +20,10 @@ impl Rules<'_> {
             }
 
             let key = line.code.as_bytes();
-            let old: Option<UnknownCodeRecord> = self.row(Table::UnknownCode, key)?;
+            let old: Option<UnknownBarcode> = self.row(Table::UnknownCode, key)?;
             let sales = old.as_ref().map_or(0, |old| old.sales).saturating_add(1);
             let newer = old.filter(|old| old.at.unix_ms > receipt.priced_at.unix_ms);
-            let latest = newer.unwrap_or_else(|| UnknownCodeRecord {
+            let latest = newer.unwrap_or_else(|| UnknownBarcode {
                 code: line.code.clone(),
                 sales,
                 at: receipt.priced_at,
@@ -47,11 +32,7 @@ impl Rules<'_> {
                 tax: line.tax.id.clone(),
             });
 
-            self.put_row(
-                Table::UnknownCode,
-                key,
-                &UnknownCodeRecord { sales, ..latest },
-            )?;
+            self.put_row(Table::UnknownCode, key, &UnknownBarcode { sales, ..latest })?;
         }
         Ok(())
     }

@@ -15,10 +15,9 @@ use model::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::customers::resolve_merged;
 use crate::log::apply::{Rules, refused};
 use crate::state::store::encode;
-use crate::{LaneRecord, Outcome, Result, Seq, StoreView, Table};
+use crate::{LaneRecord, Outcome, Result, Seq, StoreView, Table, accumulate};
 
 const TOTALS_KEY: &[u8] = b"reservation-totals";
 /// The supply of a receipt before any return. It does not depend on the quantities sold, because the state does
@@ -71,9 +70,7 @@ pub struct EscrowRecord {
 
 impl EscrowRecord {
     pub fn held_units(&self) -> i64 {
-        self.holdings
-            .values()
-            .fold(0, |sum, units| sum.saturating_add(*units))
+        self.holdings.values().copied().fold(0, i64::saturating_add)
     }
 }
 
@@ -121,7 +118,7 @@ impl StoreView<'_> {
         let unused = |key: &str| {
             Ok((self.coupon_receipt_id(key)?.is_none() && !self.is_handed_over(resource)?).into())
         };
-        let merged = |customer: &CustomerId| resolve_merged(self.tables, customer);
+        let merged = |customer: &CustomerId| self.resolve_merged(customer);
 
         match resource {
             LimitedResource::Offer {
@@ -220,10 +217,10 @@ impl StoreView<'_> {
             customer: Some(id), ..
         } = &mut resource
         {
-            *id = resolve_merged(self.tables, id)?;
+            *id = self.resolve_merged(id)?;
         }
 
-        let known: Option<EscrowRecord> = self.row(Table::Escrow, &resource_key(&resource))?;
+        let known: Option<EscrowRecord> = self.row(Table::Escrow, resource_key(&resource))?;
         let (holdings, has_shrunk) = known
             .map(|known| (known.holdings, known.has_shrunk))
             .unwrap_or_default();
@@ -270,12 +267,7 @@ impl StoreView<'_> {
 
     /// Returns the number of active lanes that compete for limited resources. The result is at least 1.
     pub fn active_lane_count(&self) -> Result<i64> {
-        Ok(self
-            .lanes()?
-            .iter()
-            .filter(|lane| lane.is_member() && !lane.closed)
-            .count()
-            .max(1) as i64)
+        Ok(self.active_lanes()?.count().max(1) as i64)
     }
 
     pub fn reservation_totals(&self) -> Result<BTreeMap<ResourceKind, ReservationTotals>> {
@@ -307,7 +299,7 @@ impl Rules<'_> {
     /// Applying the same proposal twice is safe. If the second attempt grants a new share, the lane does not
     /// expect that share and returns it.
     pub fn claim_shares(&mut self, lane: LaneId, requests: &[ShareRequest]) -> Result<Outcome> {
-        let record = self.view().lane(lane)?;
+        let record = self.lane(lane)?;
         let Some(record) = record.filter(LaneRecord::is_member) else {
             return refused("This lane does not belong to the store.");
         };
@@ -322,7 +314,7 @@ impl Rules<'_> {
         let grants = requests
             .iter()
             .map(|request| self.grant(lane, request))
-            .collect::<Result<_, _>>()?;
+            .collect::<Result<_>>()?;
         Ok(Outcome::Granted {
             index: self.index,
             grants,
@@ -359,9 +351,9 @@ impl Rules<'_> {
         let shortage = match other {
             _ if units >= needed => None,
             Some(Holder::Ticket(ticket)) => Some(Shortage::OnTicket(ticket.clone())),
-            Some(Holder::Share(lane, _) | Holder::Sale(lane)) => Some(Shortage::AtLane(
-                store.lane(*lane)?.map_or(0, |lane| lane.number),
-            )),
+            Some(Holder::Share(lane, _) | Holder::Sale(lane)) => {
+                Some(Shortage::AtLane(store.number_of(*lane)?))
+            }
             None => Some(Shortage::Unavailable),
         };
 
@@ -398,10 +390,9 @@ impl Rules<'_> {
         for old in self.view().escrows()? {
             let mut new = self.view().escrow(&old.resource)?;
             if new.resource != old.resource {
-                self.remove_row(Table::Escrow, &resource_key(&old.resource))?;
+                self.remove_row(Table::Escrow, resource_key(&old.resource))?;
                 for (holder, units) in old.holdings {
-                    let held = new.holdings.entry(holder).or_default();
-                    *held = held.saturating_add(units);
+                    accumulate(new.holdings.entry(holder).or_default(), units);
                 }
                 self.put_escrow(new)?;
             }
@@ -409,11 +400,18 @@ impl Rules<'_> {
         Ok(())
     }
 
-    pub fn put_escrow(&mut self, mut record: EscrowRecord) -> Result<()> {
+    /// See [`EscrowRecord::has_shrunk`].
+    pub fn mark_shrunk(&mut self, resource: &LimitedResource) -> Result<()> {
+        let mut escrow = self.view().escrow(resource)?;
+        escrow.has_shrunk = true;
+        self.put_escrow(escrow)
+    }
+
+    fn put_escrow(&mut self, mut record: EscrowRecord) -> Result<()> {
         record.holdings.retain(|_, units| *units > 0);
         self.put_or_remove_row(
             Table::Escrow,
-            &resource_key(&record.resource),
+            resource_key(&record.resource),
             &record,
             !record.holdings.is_empty(),
         )
@@ -427,8 +425,7 @@ impl Rules<'_> {
     ) -> Result<()> {
         let mut totals: BTreeMap<ResourceKind, ReservationTotals> =
             self.row_or_default(Table::Meta, TOTALS_KEY)?;
-        let sum = column(totals.entry(resource.kind()).or_default());
-        *sum = sum.saturating_add(units);
+        accumulate(column(totals.entry(resource.kind()).or_default()), units);
         self.put_row(Table::Meta, TOTALS_KEY, &totals)
     }
 
@@ -505,7 +502,7 @@ impl Rules<'_> {
                 &std::mem::take(&mut open.reservations),
                 &[],
             )?;
-            self.put_row(Table::OpenSale, &lane.0, &open)?;
+            self.put_row(Table::OpenSale, lane.0, &open)?;
         }
         self.end_shares(lane, |_| true, |sum| &mut sum.reclaimed)
     }

@@ -42,7 +42,7 @@ impl RedemptionRecord {
 
     /// Adds the redemptions of a merged customer.
     pub(crate) fn merge(&mut self, other: RedemptionRecord) {
-        let on_days: u64 = other.days.values().fold(0, |sum, n| sum.saturating_add(*n));
+        let on_days = other.days.values().copied().fold(0, u64::saturating_add);
         self.times = self
             .times
             .saturating_add(other.times.saturating_sub(on_days));
@@ -90,25 +90,23 @@ impl Rules<'_> {
             let sum = more.entry(promotion).or_default();
             *sum = sum.saturating_sub(times);
         }
-        self.release_redemptions(receipt, more)
-    }
 
-    fn release_redemptions(&mut self, receipt: &Receipt, times: BTreeMap<&str, u64>) -> Result<()> {
-        let times: BTreeMap<&str, u64> = times.into_iter().filter(|(_, n)| *n > 0).collect();
+        more.retain(|_, times| *times > 0);
+
         if let Some(customer) = self.receipt_customer(receipt)?
-            && !times.is_empty()
+            && !more.is_empty()
         {
             let mut history = self.view().history(&customer)?;
-            for (promotion, times) in &times {
+            for (promotion, times) in &more {
                 if let Some(given) = history.redemptions.get_mut(*promotion) {
                     let times = u32::try_from(*times).unwrap_or(u32::MAX);
                     *given = given.saturating_sub(times);
                 }
             }
-            crate::customers::put_history(self.tables, &customer, &history)?;
+            self.put_purchase_history(&customer, &history)?;
         }
 
-        self.update_redemptions(receipt, times, RedemptionRecord::subtract)
+        self.update_redemptions(receipt, more, RedemptionRecord::subtract)
     }
 
     /// Updates the redemption counts for a receipt. Only promotions for which the lane had a reservation are

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use i18n::{Note, exception};
 use model::{
     CartEvent, Event, LaneId, LimitedResource, Posting, Receipt, ReceiptCode, ReceiptId,
-    Reservation, SaleEvent,
+    Reservation,
 };
 use money::Money;
 use serde::{Deserialize, Serialize};
@@ -62,7 +62,7 @@ pub(crate) struct SerialRecord {
 
 impl StoreView<'_> {
     pub(crate) fn serial_record(&self, resource: &LimitedResource) -> Result<SerialRecord> {
-        self.row_or_default(Table::Serial, &resource_key(resource))
+        self.row_or_default(Table::Serial, resource_key(resource))
     }
 
     pub(crate) fn is_serial_returned(
@@ -70,7 +70,7 @@ impl StoreView<'_> {
         unit: &LimitedResource,
         receipt: Option<&str>,
     ) -> Result<bool> {
-        let known: Option<SerialRecord> = self.row(Table::Serial, &resource_key(unit))?;
+        let known: Option<SerialRecord> = self.row(Table::Serial, resource_key(unit))?;
         // If the unit was resold and has not been returned since, it can be returned only with the latest
         // receipt.
         let is_resold = |unit: &SerialRecord| {
@@ -134,7 +134,7 @@ impl Rules<'_> {
         if !store.is_salvaged(entry.hash())? {
             // A duplicate receipt spends the same resources as the original. Do not report it, because voiding
             // the duplicate will restore them.
-            if let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = entry.event()
+            if let Some(receipt) = entry.receipt()
                 && store.original_of_duplicate(&receipt)?.is_some()
             {
                 return Ok(());
@@ -161,7 +161,7 @@ impl Rules<'_> {
 
         seen.retain(|(lane, _)| *lane != entry.lane);
         if store.can_judge(&seen)? {
-            return self.raise_conflict(kind, subject, culprit, message);
+            return self.raise_conflict(kind, resource_key(&resource), culprit, message);
         }
 
         let mut all: Vec<SuspectedOverspend> =
@@ -169,7 +169,7 @@ impl Rules<'_> {
         all.push(SuspectedOverspend {
             resource,
             seen,
-            entry: entry.id(),
+            entry: culprit,
             kind,
             message,
         });
@@ -188,7 +188,12 @@ impl Rules<'_> {
             if !store.can_judge(&one.seen)? {
                 waiting.push(one);
             } else if store.supply(&one.resource)? < 0 {
-                self.raise_conflict(one.kind, subject_of(&one.resource), one.entry, one.message)?;
+                self.raise_conflict(
+                    one.kind,
+                    resource_key(&one.resource),
+                    one.entry,
+                    one.message,
+                )?;
             }
         }
 
@@ -226,13 +231,7 @@ impl Rules<'_> {
             return Ok(());
         }
 
-        let exceptions = self.view().exception_list()?;
-        for exception in exceptions {
-            if exception.subject == subject_of(resource) {
-                self.record_settlement(exception.number, settlement)?;
-            }
-        }
-        Ok(())
+        self.settle_matching(settlement, |raised| raised.subject == subject_of(resource))
     }
 
     fn was_written_off(&self, kind: catalog::ResourceKind) -> Result<bool> {
@@ -241,7 +240,7 @@ impl Rules<'_> {
     }
 
     fn offer_limits(&self, promotion: &str) -> Result<OfferLimits> {
-        self.row_or_default(Table::Meta, &offer_limits_key(promotion))
+        self.row_or_default(Table::Meta, offer_limits_key(promotion))
     }
 
     /// Remembers the limits of the offers that an event reserves. The ledger has no other source for them.
@@ -263,7 +262,7 @@ impl Rules<'_> {
                     &mut limits[usize::from(day.is_some())][usize::from(customer.is_some())];
                 if *highest < Some(*limit) {
                     *highest = Some(*limit);
-                    self.put_row(Table::Meta, &offer_limits_key(promotion), &limits)?;
+                    self.put_row(Table::Meta, offer_limits_key(promotion), &limits)?;
                 }
             }
         }
@@ -391,7 +390,7 @@ impl Rules<'_> {
                 }
             };
 
-            self.put_row(Table::Serial, &resource_key(&resource), &after)?;
+            self.put_row(Table::Serial, resource_key(&resource), &after)?;
             if let LimitedResource::Serial { serial, item } = &resource
                 && is_sold
                 && after.sold > 1

@@ -6,8 +6,8 @@
 
 use i18n::{Note, exception};
 use model::{
-    CardEvent, CardOutcome, CardPayment, CardRequest, CardResponse, Event, LocalTime, SaleEvent,
-    Tender,
+    CardEvent, CardOutcome, CardRequest, CardResponse, Event, LocalTime, OfflineCardPayment,
+    SaleEvent, Tender,
 };
 
 use crate::log::apply::Rules;
@@ -69,15 +69,31 @@ impl Rules<'_> {
             // The request may be from before the fork, so a response also raises the exception.
             Event::Card(
                 CardEvent::CardRequested { request } | CardEvent::CardResponded { request, .. },
-            ) => self.report_salvaged_request(entry, original, request),
+            ) => {
+                let key = salvaged_request_key(original, &request.terminal, request.number);
+                let details = request_note(request).followed_by(exception::CARD_LOOK_UP.note());
+                self.report_salvaged_card(entry, original, &key, details)
+            }
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 let decision = format!("it is on receipt {}", receipt.id);
                 for card in receipt.tenders.iter().filter_map(Tender::card) {
                     let key = salvaged_request_key(original, &card.terminal, card.number);
                     self.settle_salvaged_request(&key, receipt.priced_at, &decision)?;
                 }
-                (receipt.offline_card_payments())
-                    .try_for_each(|it| self.report_uncharged_card(entry, original, &it.card))
+
+                for OfflineCardPayment { card, .. } in receipt.offline_card_payments() {
+                    let key = salvaged_request_key(original, &card.terminal, card.number);
+                    let identified = exception::CardTransaction {
+                        amount: card.approval.amount,
+                        transaction: card.approval.transaction.original_id(),
+                        terminal: &card.terminal,
+                    };
+                    let details = identified
+                        .note()
+                        .followed_by(exception::CARD_UNCHARGED.note());
+                    self.report_salvaged_card(entry, original, &key, details)?;
+                }
+                Ok(())
             }
             Event::Card(CardEvent::CardSettled {
                 payment,
@@ -103,35 +119,6 @@ impl Rules<'_> {
         }
     }
 
-    fn report_uncharged_card(
-        &mut self,
-        entry: &Entry,
-        original: &Entry,
-        card: &CardPayment,
-    ) -> Result<()> {
-        let key = salvaged_request_key(original, &card.terminal, card.number);
-        let identified = exception::CardTransaction {
-            amount: card.approval.amount,
-            transaction: card.approval.transaction.original_id(),
-            terminal: &card.terminal,
-        };
-        let details = identified
-            .note()
-            .followed_by(exception::CARD_UNCHARGED.note());
-        self.report_salvaged_card(entry, original, &key, details)
-    }
-
-    fn report_salvaged_request(
-        &mut self,
-        entry: &Entry,
-        original: &Entry,
-        request: &CardRequest,
-    ) -> Result<()> {
-        let key = salvaged_request_key(original, &request.terminal, request.number);
-        let details = request_note(request).followed_by(exception::CARD_LOOK_UP.note());
-        self.report_salvaged_card(entry, original, &key, details)
-    }
-
     /// Raises an exception and stores its number under `key`, unless that key already has one.
     fn report_salvaged_card(
         &mut self,
@@ -146,9 +133,12 @@ impl Rules<'_> {
 
         let lane = self.lane_number(original.lane)?;
         let message = exception::CardOnCopy { lane }.note().followed_by(details);
-        let lane = Some(entry.lane);
-        let seq = Some(entry.seq);
-        let number = self.raise_exception(ExceptionKind::CardInDoubt, lane, seq, message)?;
+        let number = self.raise_exception(
+            ExceptionKind::CardInDoubt,
+            Some(entry.lane),
+            Some(entry.seq),
+            message,
+        )?;
         self.put_row(Table::Meta, key, &number)
     }
 

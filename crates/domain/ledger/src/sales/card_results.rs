@@ -88,7 +88,7 @@ impl StoreView<'_> {
 
     /// Returns the offline payment with this merchant reference, unless it has been approved.
     pub fn offline_card(&self, reference: &str) -> Result<Option<OfflineCardRecord>> {
-        self.row(Table::OfflineCard, reference.as_bytes())
+        self.row(Table::OfflineCard, reference)
     }
 
     /// Returns up to `limit` offline payments that have not been approved, in the order of their references.
@@ -182,7 +182,7 @@ impl Rules<'_> {
         };
         self.add_due_write_off(&due, 1)?;
 
-        self.put_row(Table::OfflineCard, card.reference.as_bytes(), record)
+        self.put_row(Table::OfflineCard, &card.reference, record)
     }
 
     /// Records an outcome, unless the store already has the same or a later one.
@@ -205,14 +205,18 @@ impl Rules<'_> {
         let subject = Subject::of(&payment.card.reference);
         if earlier.is_some() {
             let settlement = Settlement::by_rule(at, "the card processor responded");
-            for raised in self.view().exception_list()? {
-                if raised.kind == ExceptionKind::CardUnpaid && raised.subject == subject {
-                    self.record_settlement(raised.number, &settlement)?;
-                }
-            }
+            self.settle_matching(&settlement, |raised| {
+                raised.kind == ExceptionKind::CardUnpaid && raised.subject == subject
+            })?;
         }
+
         if let Some(message) = record.note(was_lost) {
-            self.raise_conflict(ExceptionKind::CardUnpaid, subject, entry.id(), message)?;
+            self.raise_conflict(
+                ExceptionKind::CardUnpaid,
+                &payment.card.reference,
+                entry.id(),
+                message,
+            )?;
         }
 
         match outcome {
@@ -239,7 +243,7 @@ impl Rules<'_> {
         sold.unapproved.remove(&source.tender);
         sold.charged.insert(source.tender, charge);
         self.put_receipt_record(&source.receipt, &sold)?;
-        self.remove_row(Table::OfflineCard, card.reference.as_bytes())
+        self.remove_row(Table::OfflineCard, &card.reference)
     }
 
     /// Adds `sign` times an amount to what is left to write off.
@@ -248,14 +252,11 @@ impl Rules<'_> {
         let before: Option<CardWriteOff> = self.row(Table::DueWriteOff, key)?;
         let before = before.map_or(0, |due| due.amount.minor());
         let minor = before.wrapping_add(change.amount.minor().wrapping_mul(sign));
-        if minor == 0 {
-            return self.remove_row(Table::DueWriteOff, key);
-        }
 
         let due = CardWriteOff {
             amount: Money::from_minor(minor, change.amount.currency()),
             ..change.clone()
         };
-        self.put_row(Table::DueWriteOff, key, &due)
+        self.put_or_remove_row(Table::DueWriteOff, key, &due, minor != 0)
     }
 }

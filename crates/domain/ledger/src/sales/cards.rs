@@ -143,34 +143,30 @@ fn resolution_note(
     response: &CardResponse,
     is_shared: bool,
 ) -> Option<Note> {
-    let done = exception::CARD_DONE.note();
-    Some(match (&request.operation, response) {
-        (_, CardResponse::Unknown { .. }) => return None,
-        (_, CardResponse::Approved { .. }) if is_shared => {
-            done.followed_by(exception::CARD_SHARED.note())
+    let is_reversal = matches!(
+        request.operation,
+        CardOperation::Reverse { .. } | CardOperation::Reject { .. }
+    );
+    Some(match response {
+        CardResponse::Unknown { .. } => return None,
+        CardResponse::Approved { .. } => {
+            let action = match request.operation {
+                _ if is_shared => exception::CARD_SHARED,
+                CardOperation::Pay { .. } => exception::CHARGE_NOT_COUNTED,
+                CardOperation::Refund { .. }
+                | CardOperation::Reverse {
+                    source: Some(_), ..
+                } => exception::REFUND_NOT_COUNTED,
+                CardOperation::Reverse { .. } | CardOperation::Reject { .. } => {
+                    exception::NOTHING_LEFT
+                }
+            };
+            exception::CARD_DONE.note().followed_by(action.note())
         }
-        (CardOperation::Pay { .. }, CardResponse::Approved { .. }) => {
-            done.followed_by(exception::CHARGE_NOT_COUNTED.note())
+        CardResponse::Declined { reason } if is_reversal => {
+            exception::NotReversed { reason }.note()
         }
-        (
-            CardOperation::Refund { .. }
-            | CardOperation::Reverse {
-                source: Some(_), ..
-            },
-            CardResponse::Approved { .. },
-        ) => done.followed_by(exception::REFUND_NOT_COUNTED.note()),
-        (
-            CardOperation::Reverse { .. } | CardOperation::Reject { .. },
-            CardResponse::Approved { .. },
-        ) => done.followed_by(exception::NOTHING_LEFT.note()),
-        (
-            CardOperation::Reverse { .. } | CardOperation::Reject { .. },
-            CardResponse::Declined { reason },
-        ) => exception::NotReversed { reason }.note(),
-        (
-            CardOperation::Pay { .. } | CardOperation::Refund { .. },
-            CardResponse::Declined { reason },
-        ) => {
+        CardResponse::Declined { reason } => {
             let not_done = exception::CardNotDone { reason }.note();
             not_done.followed_by(exception::NOTHING_LEFT.note())
         }

@@ -18,7 +18,7 @@ fn key(lane: LaneId) -> Vec<u8> {
 impl StoreView<'_> {
     /// Returns the duplicates that a lane still has to void, keyed by exception number.
     pub fn pending_duplicates(&self, lane: LaneId) -> Result<BTreeMap<u64, DuplicateReceipt>> {
-        let all: BTreeMap<u64, DuplicateReceipt> = self.row_or_default(Table::Meta, &key(lane))?;
+        let all: BTreeMap<u64, DuplicateReceipt> = self.row_or_default(Table::Meta, key(lane))?;
         let mut waiting = BTreeMap::new();
         for (number, duplicate) in all {
             if self.is_exception_open(number)? {
@@ -50,7 +50,8 @@ impl Rules<'_> {
     pub fn report_duplicate(
         &mut self,
         (lane, seq): Culprit,
-        (first, second): (&Receipt, &Receipt),
+        first: &Receipt,
+        second: &Receipt,
         mut inherited: Vec<Tender>,
     ) -> Result<()> {
         let store = self.view();
@@ -96,7 +97,7 @@ impl Rules<'_> {
             posted_twice,
         };
         waiting.insert(number, duplicate);
-        self.put_row(Table::Meta, &key(lane), &waiting)
+        self.put_row(Table::Meta, key(lane), &waiting)
     }
 
     /// Updates the duplicate receipt's exception to say that the receipt was voided. The note lists any store
@@ -104,16 +105,13 @@ impl Rules<'_> {
     pub fn record_duplicate_void(&mut self, lane: LaneId, void: &Receipt) -> Result<()> {
         let mut waiting = self.view().pending_duplicates(lane)?;
         let voided = void.detail.voids.as_ref().map(|voids| &voids.receipt);
-        let number = waiting
-            .iter()
-            .find(|(_, one)| Some(&one.receipt) == voided)
-            .map(|(number, _)| *number);
-        let Some(number) = number else {
+        let found = waiting.iter().find(|(_, one)| Some(&one.receipt) == voided);
+        let Some((&number, _)) = found else {
             return Ok(());
         };
 
         waiting.remove(&number);
-        self.put_row(Table::Meta, &key(lane), &waiting)?;
+        self.put_row(Table::Meta, key(lane), &waiting)?;
 
         self.add_to_exception(
             number,

@@ -48,18 +48,14 @@ impl StoreView<'_> {
 
 impl Rules<'_> {
     pub fn put_finished_sale(&mut self, cart: CartId, record: FinishedRecord) -> Result<()> {
-        self.put_row(Table::Finished, &key(cart), &FinishedRow::One(record))
+        self.put_row(Table::Finished, key(cart), &FinishedRow::One(record))
     }
 
     /// Joins a sealed sale to the run before it, or starts a new run.
-    pub fn pack_finished_sale(
-        &mut self,
-        receipt: &Receipt,
-        (lane, number): (u32, u64),
-    ) -> Result<()> {
+    pub fn pack_finished_sale(&mut self, receipt: &Receipt, lane: u32, number: u64) -> Result<()> {
         let cart = receipt.cart;
         let own = FinishedRecord::Receipt(receipt.id.clone());
-        if self.row(Table::Finished, &key(cart))? != Some(FinishedRow::One(own)) {
+        if self.row(Table::Finished, key(cart))? != Some(FinishedRow::One(own)) {
             return Ok(());
         }
 
@@ -77,7 +73,7 @@ impl Rules<'_> {
 
         self.put_row(
             Table::Finished,
-            &key(cart),
+            key(cart),
             &FinishedRow::Run(count, lane, number),
         )
     }

@@ -17,7 +17,7 @@ use crate::log::apply::Rules;
 use crate::sales::abandoned_cards::{request_note, transaction_note};
 use crate::sales::finished::FinishedRecord;
 use crate::state::store::encode;
-use crate::{Entry, ExceptionKind, Holder, LaneRecord, Result, Seq, StoreView, Subject, Table};
+use crate::{Entry, ExceptionKind, Holder, LaneRecord, Result, Seq, StoreView, Table};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct OpenSaleRecord {
@@ -108,11 +108,11 @@ fn paid_minor(tenders: &[Tender]) -> i64 {
 
 impl StoreView<'_> {
     pub(crate) fn open_sale_record(&self, lane: LaneId) -> Result<Option<OpenSaleRecord>> {
-        self.row(Table::OpenSale, &lane.0)
+        self.row(Table::OpenSale, lane.0)
     }
 
     fn handover(&self, name: &str) -> Result<Option<HandoverRecord>> {
-        self.row(Table::Handover, name.as_bytes())
+        self.row(Table::Handover, name)
     }
 
     /// Returns the number of the lane that took over a sale. `handover` is the takeover id.
@@ -346,7 +346,7 @@ impl Rules<'_> {
         from: &TakeoverSource,
     ) -> Result<()> {
         let store = self.view();
-        let to = store.lane(entry.lane)?.map_or(0, |lane| lane.number);
+        let to = store.number_of(entry.lane)?;
 
         if let Some(first) = store.takeover_lane(name)? {
             let twice = exception::TakenOverTwice {
@@ -356,12 +356,7 @@ impl Rules<'_> {
             };
             self.reconcile_payments(entry, name, |record| record.is_unclear = true)?;
             let message = with_amount_at_stake(twice.note(), cart.amount_paid());
-            return self.raise_conflict(
-                ExceptionKind::ResumedTwice,
-                Subject::of(name),
-                entry.id(),
-                message,
-            );
+            return self.raise_conflict(ExceptionKind::ResumedTwice, name, entry.id(), message);
         }
 
         if let Some(mut old) = store
@@ -374,7 +369,7 @@ impl Rules<'_> {
                 &[],
             )?;
             old.is_taken_over = true;
-            self.put_row(Table::OpenSale, &from.lane.0, &old)?;
+            self.put_row(Table::OpenSale, from.lane.0, &old)?;
             self.settle_stranded(from.lane, entry)?;
         }
 
@@ -399,7 +394,7 @@ impl Rules<'_> {
             is_unclear: false,
             old_tenders: None,
         };
-        self.put_row(Table::Handover, name.as_bytes(), &record)
+        self.put_row(Table::Handover, name, &record)
     }
 
     /// Records the outcome of a card request that moved with a sale. `response` is `None` if the request was
@@ -457,7 +452,7 @@ impl Rules<'_> {
             && let Some(mut old_tenders) = record.old_tenders.take()
         {
             for charge in record.take_stray_charges(&mut old_tenders) {
-                self.report_stray_charge(entry, (record.from.lane, record.to), charge)?;
+                self.report_stray_charge(entry, record.from.lane, record.to, charge)?;
             }
 
             let paid = Money::from_minor(paid_minor(&old_tenders), currency);
@@ -473,7 +468,7 @@ impl Rules<'_> {
             }
         }
 
-        self.put_row(Table::Handover, name.as_bytes(), &record)
+        self.put_row(Table::Handover, name, &record)
     }
 
     /// Records that a sale was voided after a takeover. The old lane may have completed it.

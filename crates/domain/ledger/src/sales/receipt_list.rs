@@ -20,7 +20,7 @@ fn key(receipt: &Receipt) -> Vec<u8> {
 impl Rules<'_> {
     /// Adds a receipt to the store's list. `global` is the global sequence number of its entry.
     pub fn list_receipt(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
-        self.put_row(Table::ReceiptList, &key(receipt), &global)
+        self.put_row(Table::ReceiptList, key(receipt), &global)
     }
 
     pub fn unlist_receipt(&mut self, receipt: &Receipt, global: u64) -> Result<()> {

@@ -13,7 +13,7 @@ use crate::exceptions::with_amount_at_stake;
 use crate::history::reviews::{Culprit, Review};
 use crate::log::apply::Rules;
 use crate::state::store::{daily_total_key, shared_receipt_key};
-use crate::{Entry, ExceptionKind, ReceiptRecord, Result, Subject, Table};
+use crate::{Entry, ExceptionKind, ReceiptRecord, Result, Table, accumulate};
 
 /// Returns the key for the row that counts how much of `item` a customer has bought.
 pub(crate) fn bought_key(customer: &CustomerId, item: &ItemId) -> Vec<u8> {
@@ -48,8 +48,7 @@ impl Rules<'_> {
         let unverified = receipt.unverified_minor();
         if unverified > 0 {
             let key = daily_total_key(&receipt.day, &unverified_key(&receipt.cashier));
-            let before: i64 = self.row_or_default(Table::Unreceipted, &key)?;
-            self.put_row(Table::Unreceipted, &key, &before.saturating_add(unverified))?;
+            self.add_to_row(Table::Unreceipted, &key, unverified)?;
         }
         Ok(())
     }
@@ -64,7 +63,7 @@ impl Rules<'_> {
         let mut record = self.receipt_record(&receipt.id)?;
         let store = self.view();
         if record.entry.is_some() && !store.lanes_with_same_number(entry.lane)?.is_empty() {
-            self.put_row(Table::Meta, &shared_receipt_key(&receipt.id), &true)?;
+            self.put_row(Table::Meta, shared_receipt_key(&receipt.id), &true)?;
         }
 
         // A lane must not replace a peer's receipt by reusing its number.
@@ -86,7 +85,7 @@ impl Rules<'_> {
         for line in over {
             let price = receipt.line_price(line);
             let sold_for = price.map(|amount| exception::LineSoldFor { amount }.note());
-            self.report_over_return(by, (&receipt.id, line), sold_for)?;
+            self.report_over_return(by, &receipt.id, line, sold_for)?;
         }
         self.check_funding(by, receipt, &Portion::default(), &record)?;
 
@@ -110,7 +109,7 @@ impl Rules<'_> {
                     receipt: &receipt.id,
                     amount: Money::from_minor(line.refund_minor(), receipt.change.currency()),
                 };
-                self.record_return(entry, (of, number), milli, refund.note())?;
+                self.record_return(entry, of, number, milli, refund.note())?;
             }
         }
 
@@ -141,9 +140,9 @@ impl Rules<'_> {
             return Ok(());
         };
         for key in &voids.released {
-            let used: Option<ReceiptId> = self.row(Table::Coupon, key.as_bytes())?;
+            let used: Option<ReceiptId> = self.row(Table::Coupon, key)?;
             if used.as_ref() == Some(&voids.receipt) {
-                self.remove_row(Table::Coupon, key.as_bytes())?;
+                self.remove_row(Table::Coupon, key)?;
             }
         }
         Ok(())
@@ -155,7 +154,7 @@ impl Rules<'_> {
         };
         let mut history = self.view().history(&customer)?;
         sale::add_to_history(&mut history, receipt);
-        crate::customers::put_history(self.tables, &customer, &history)?;
+        self.put_purchase_history(&customer, &history)?;
         self.update_units_bought(&customer, receipt.units_bought())
     }
 
@@ -178,7 +177,7 @@ impl Rules<'_> {
 
         let mut history = self.view().history(&customer)?;
         sale::deduct_returns(&mut history, receipt, before, after);
-        crate::customers::put_history(self.tables, &customer, &history)?;
+        self.put_purchase_history(&customer, &history)?;
         self.update_units_bought(&customer, receipt.units_bought_change(before, after))
     }
 
@@ -189,20 +188,15 @@ impl Rules<'_> {
         change: BTreeMap<&ItemId, i64>,
     ) -> Result<()> {
         for (item, pieces) in change {
-            let total = self
-                .view()
-                .units_bought(customer, item)?
-                .saturating_add(pieces);
-            self.put_row(Table::Bought, &bought_key(customer, item), &total)?;
+            self.add_to_row(Table::Bought, &bought_key(customer, item), pieces)?;
         }
         Ok(())
     }
 
     /// Records the use of a single-use coupon or voucher, and raises an exception if it was already used.
     fn record_single_use(&mut self, entry: &Entry, key: &str, receipt: &Receipt) -> Result<()> {
-        let first: Option<ReceiptId> = self.row(Table::Coupon, key.as_bytes())?;
-        let Some(first) = first else {
-            return self.put_row(Table::Coupon, key.as_bytes(), &receipt.id);
+        let Some(first) = self.row::<ReceiptId>(Table::Coupon, key)? else {
+            return self.put_row(Table::Coupon, key, &receipt.id);
         };
 
         // If a takeover produced two receipts for one sale, both list the same coupons and any vouchers
@@ -248,37 +242,31 @@ impl Rules<'_> {
                 (ExceptionKind::CouponUsedTwice, twice.note())
             }
         };
-        self.raise_conflict(
-            kind,
-            Subject::of(key),
-            entry.id(),
-            with_amount_at_stake(twice, amount),
-        )
+        self.raise_conflict(kind, key, entry.id(), with_amount_at_stake(twice, amount))
     }
 
     pub fn receipt_record(&self, id: &str) -> Result<ReceiptRecord> {
-        self.row_or_default(Table::Receipt, id.as_bytes())
+        self.row_or_default(Table::Receipt, id)
     }
 
     pub fn put_receipt_record(&mut self, id: &str, record: &ReceiptRecord) -> Result<()> {
-        self.put_row(Table::Receipt, id.as_bytes(), record)
+        self.put_row(Table::Receipt, id, record)
     }
 
     fn record_return(
         &mut self,
         entry: &Entry,
-        (id, line): (&str, u32),
+        id: &str,
+        line: u32,
         milli: i64,
         refund: Note,
     ) -> Result<()> {
         let before = self.receipt_record(id)?;
-        let mut record = before.clone();
-        let sum = record.returned_milli.entry(line).or_default();
-        *sum = sum.saturating_add(milli);
-        self.put_receipt_record(id, &record)?;
+        let mut after = before.clone();
+        accumulate(after.returned_milli.entry(line).or_default(), milli);
+        self.put_receipt_record(id, &after)?;
 
         let by = entry.id();
-        let after = record;
         self.review(
             id,
             Review::Line {
@@ -300,9 +288,8 @@ impl Rules<'_> {
         minor: i64,
     ) -> Result<()> {
         let key = daily_total_key(&receipt.day, person);
-        let before: i64 = self.row_or_default(Table::Unreceipted, &key)?;
+        let before = self.add_to_row(Table::Unreceipted, &key, minor)?;
         let sum = before.saturating_add(minor);
-        self.put_row(Table::Unreceipted, &key, &sum)?;
 
         let settings = self.view().settings();
         let limit = settings
@@ -322,7 +309,7 @@ impl Rules<'_> {
         };
         self.raise_conflict(
             ExceptionKind::ReturnedOverLimit,
-            Subject::of(key),
+            key,
             entry.id(),
             over.note(),
         )
@@ -330,12 +317,11 @@ impl Rules<'_> {
 
     /// Records the part of a receipt that a return took. The receipt itself may not have been applied yet.
     fn take_portion(&mut self, entry: &Entry, id: &str, taken: &Portion) -> Result<()> {
-        let mut record = self.receipt_record(id)?;
-        let before = record.taken.clone();
-        record.taken.add(taken);
-        self.put_receipt_record(id, &record)?;
+        let mut after = self.receipt_record(id)?;
+        let before = after.taken.clone();
+        after.taken.add(taken);
+        self.put_receipt_record(id, &after)?;
         let by = entry.id();
-        let after = record;
         self.review(id, Review::Funds { by, before, after })
     }
 
@@ -372,10 +358,9 @@ impl Rules<'_> {
             receipt: &receipt.id,
             lane: self.lane_number(lane)?,
         };
-        let subject = Subject::of(&receipt.id);
         self.raise_conflict(
             ExceptionKind::RefundedTwice,
-            subject,
+            &receipt.id,
             (lane, seq),
             twice.note(),
         )
@@ -384,7 +369,8 @@ impl Rules<'_> {
     pub fn report_over_return(
         &mut self,
         (lane, seq): Culprit,
-        (id, line): (&str, u32),
+        id: &str,
+        line: u32,
         amount: Option<Note>,
     ) -> Result<()> {
         if failpoints::is("conflict-unnoticed") {
@@ -398,7 +384,11 @@ impl Rules<'_> {
             lane: self.lane_number(lane)?,
         };
         let message = amount.into_iter().fold(twice.note(), Note::followed_by);
-        let subject = Subject::of((id, line));
-        self.raise_conflict(ExceptionKind::ReturnedTwice, subject, (lane, seq), message)
+        self.raise_conflict(
+            ExceptionKind::ReturnedTwice,
+            (id, line),
+            (lane, seq),
+            message,
+        )
     }
 }

@@ -13,7 +13,7 @@ use crate::log::apply::Rules;
 use crate::state::store::{cloned_receipt_key, salvaged_key};
 use crate::{
     CountedReceipts, Entry, EntryBody, ExceptionKind, Fact, Hlc, LaneKeys, ReceiptHash, Result,
-    Subject, Table,
+    Table,
 };
 
 /// The salvaged receipts with one number. Each lists the receipts of its own branch that it returns or voids. Those
@@ -22,7 +22,7 @@ type SalvagedReceipts = BTreeMap<ReceiptHash, BTreeSet<ReceiptId>>;
 
 impl Rules<'_> {
     fn salvaged_receipts(&self, id: &str) -> Result<SalvagedReceipts> {
-        self.row_or_default(Table::Meta, &cloned_receipt_key(id))
+        self.row_or_default(Table::Meta, cloned_receipt_key(id))
     }
 
     /// Marks an entry as salvaged, and returns whether that is new.
@@ -109,17 +109,12 @@ impl Rules<'_> {
             total: receipt.totals.total,
             lane,
         };
-        self.raise_conflict(
-            ExceptionKind::SoldOnClone,
-            Subject::of(hash),
-            entry.id(),
-            sold.note(),
-        )?;
+        self.raise_conflict(ExceptionKind::SoldOnClone, hash, entry.id(), sold.note())?;
 
         let unindexed = self.returned_on_same_branch(receipt)?;
         self.apply_returns(&original, receipt, &|id| !unindexed.contains(id))?;
         salvaged.insert(hash, unindexed);
-        self.put_row(Table::Meta, &cloned_receipt_key(&receipt.id), &salvaged)?;
+        self.put_row(Table::Meta, cloned_receipt_key(&receipt.id), &salvaged)?;
 
         self.count_salvaged(&original, body.hlc, event, receipt)
     }

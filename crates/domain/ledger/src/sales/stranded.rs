@@ -23,7 +23,7 @@ fn unreachable_key(lane: LaneId) -> Vec<u8> {
 impl StoreView<'_> {
     /// Returns the exceptions that were raised because this lane is unreachable.
     fn stranded_exceptions(&self, lane: LaneId) -> Result<BTreeMap<ExceptionKind, u64>> {
-        self.row_or_default(Table::Meta, &unreachable_key(lane))
+        self.row_or_default(Table::Meta, unreachable_key(lane))
     }
 
     /// Whether a manager has written off a lane's reservations since its last entry.
@@ -109,7 +109,7 @@ impl Rules<'_> {
         leases_expired: bool,
         shares: &[Share],
     ) -> Result<()> {
-        let record = self.view().lane(lane)?;
+        let record = self.lane(lane)?;
         let Some(record) = record.filter(|record| record.head.next_seq == next_seq) else {
             return Ok(());
         };
@@ -128,7 +128,7 @@ impl Rules<'_> {
         for (kind, message) in found {
             let number = self.raise_about(kind, subject, Some(lane), None, message)?;
             numbers.insert(kind, number);
-            self.put_row(Table::Meta, &unreachable_key(lane), &numbers)?;
+            self.put_row(Table::Meta, unreachable_key(lane), &numbers)?;
         }
         Ok(())
     }
@@ -141,7 +141,7 @@ impl Rules<'_> {
             return Ok(());
         }
 
-        let stamped = LocalTime::utc(entry.timestamp().unwrap_or_default().wall_ms);
+        let stamped = LocalTime::utc(entry.written_ms());
         let settlement = Settlement {
             by: format!("lane {}", self.lane_number(entry.lane)?),
             at: entry
@@ -160,6 +160,6 @@ impl Rules<'_> {
         for number in numbers.into_values() {
             self.record_settlement(number, &settlement)?;
         }
-        self.remove_row(Table::Meta, &unreachable_key(lane))
+        self.remove_row(Table::Meta, unreachable_key(lane))
     }
 }

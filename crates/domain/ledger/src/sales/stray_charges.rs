@@ -28,7 +28,7 @@ fn key(lane: LaneId) -> Vec<u8> {
 
 impl StoreView<'_> {
     fn stray_charges(&self, lane: LaneId) -> Result<Strays> {
-        self.row_or_default(Table::Meta, &key(lane))
+        self.row_or_default(Table::Meta, key(lane))
     }
 
     /// Returns the next charge that a lane has to reverse.
@@ -48,7 +48,8 @@ impl Rules<'_> {
     pub fn report_stray_charge(
         &mut self,
         entry: &Entry,
-        (lane, to): (LaneId, u32),
+        lane: LaneId,
+        to: u32,
         charge: StrayCharge,
     ) -> Result<()> {
         let message = exception::StrayCharge {
@@ -73,7 +74,7 @@ impl Rules<'_> {
                 request: None,
             },
         );
-        self.put_row(Table::Meta, &key(lane), &strays)
+        self.put_row(Table::Meta, key(lane), &strays)
     }
 
     /// Records a card request if it reverses a stray charge.
@@ -91,7 +92,7 @@ impl Rules<'_> {
         };
 
         stray.request = Some(request.number);
-        self.put_row(Table::Meta, &key(lane), &strays)
+        self.put_row(Table::Meta, key(lane), &strays)
     }
 
     /// Handles a card response if it answers a request to reverse a stray charge. Returns whether the
@@ -124,7 +125,7 @@ impl Rules<'_> {
         }
 
         strays.remove(&number);
-        self.put_row(Table::Meta, &key(lane), &strays)?;
+        self.put_row(Table::Meta, key(lane), &strays)?;
         Ok(true)
     }
 }

@@ -3,18 +3,23 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{CustomerId, ItemId, Reference};
+use catalog::{Customer, CustomerId, ItemId, Reference};
 use model::{
     BookSettings, BusinessDay, CardRequest, CardTransaction, Cart, ChainStore, ClosedBooks, Event,
     LaneAtClose, LaneDayStatus, LaneId, LimitedResource, OfflineExposure, OpenSale,
     PriorRedemptions, PromotionUses, PurchaseHistory, Receipt, ReceiptCode, ReceiptId,
-    ReplayedStock, SaleEvent, SoldReceipt, StockTransfer, StockValue, Tender,
+    ReplayedStock, SoldReceipt, StockTransfer, StockValue, Tender,
 };
 
 use crate::state::store::{cloned_receipt_key, shared_receipt_key};
 use crate::{Holder, LaneRecord, ReceiptPosition, Result, StoreView, Table};
 
 impl StoreView<'_> {
+    /// Like [`StoreView::defer_error`], but returns the default after an error.
+    fn or_default<T: Default>(&self, read: Result<T>) -> T {
+        self.defer_error(read).unwrap_or_default()
+    }
+
     /// Returns the register event in the entry with this global sequence number.
     pub(crate) fn event(&self, global: u64) -> Result<Option<Event>> {
         let Some(after) = global.checked_sub(1) else {
@@ -27,10 +32,10 @@ impl StoreView<'_> {
 
     /// Returns the receipt in the entry with this global sequence number.
     pub(crate) fn receipt_in_entry(&self, global: u64) -> Result<Option<Receipt>> {
-        Ok(match self.event(global)? {
-            Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => Some(*receipt),
-            _ => None,
-        })
+        Ok(self
+            .event(global)?
+            .and_then(Event::into_receipt)
+            .map(|receipt| *receipt))
     }
 
     /// Looks up a receipt, including its returns, refunds and void status. `name` is the id that this store
@@ -173,46 +178,48 @@ fn attach_charge(receipt: &mut Receipt, tender: u32, charge: CardTransaction) {
 
 /// Answers queries as if all of this store's sales were known and no other stores existed. Read errors are
 /// reported by [`StoreView::check_read_errors`].
-impl sale::StockQueries for StoreView<'_> {
-    fn stock_value(&self, item: &ItemId) -> StockValue {
-        let level = self.defer_error(self.stock_level(item)).flatten();
-        level.map(|level| level.stock).unwrap_or_default()
+impl sale::LiveQueries for StoreView<'_> {
+    fn recorded(&self) -> &dyn sale::StoreQueries {
+        self
     }
 
-    fn stock_without(&self, item: &ItemId, entries: &[(LaneId, u64)]) -> Option<ReplayedStock> {
-        self.defer_error(self.replay_stock(item, entries))?
+    fn open_sale(&self, number: u32) -> Option<OpenSale> {
+        let lanes = self.defer_error(self.lanes())?;
+        self.defer_error(self.open_sale_of(lanes.iter().find(|lane| lane.number == number)?))?
     }
 
-    fn was_cost_undone(&self, item: &ItemId, sold_ms: u64) -> bool {
-        let level = self.defer_error(self.stock_level(item)).flatten();
-        level.is_some_and(|level| level.was_cost_undone(sold_ms))
+    fn lane_day_statuses(&self, day: &BusinessDay) -> Vec<LaneAtClose> {
+        let lanes = self.lanes_at_close(day, |_| true);
+        self.or_default(lanes)
     }
 
-    fn latest_count_rank_ms(&self, item: &ItemId, lot: Option<&str>) -> u64 {
-        self.defer_error(self.count_rank_ms(item, lot)).unwrap_or(0)
+    fn receipt(&self, name: &str) -> Option<SoldReceipt> {
+        self.defer_error(self.sold_receipt(name, None))?
     }
 
-    fn chain_stores(&self) -> Vec<ChainStore> {
-        self.defer_error(self.other_stores()).unwrap_or_default()
-    }
-
-    fn transfer_by_number(&self, number: &str) -> Option<StockTransfer> {
-        self.defer_error(self.stock_transfer(number))?
+    fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
+        matches!(resource, LimitedResource::Refund(_))
+            && !self.or_default(self.has_custody(resource))
     }
 }
 
+// A real lane must never fall back to a default answer.
+#[deny(clippy::missing_trait_methods)]
 impl sale::StoreQueries for StoreView<'_> {
+    fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
+        reference.customer(id)
+    }
+
     fn offline_exposure(&self) -> OfflineExposure {
-        self.defer_error(self.exposure()).unwrap_or_default()
+        self.or_default(self.exposure())
     }
 
     fn unspent_units(&self, resource: &LimitedResource) -> i64 {
-        self.defer_error(self.supply(resource)).unwrap_or(0)
+        self.or_default(self.supply(resource))
     }
 
     fn is_serial_returned(&self, piece: &LimitedResource, receipt: Option<&str>) -> bool {
-        self.defer_error(self.is_serial_returned(piece, receipt))
-            .unwrap_or(false)
+        self.or_default(self.is_serial_returned(piece, receipt))
     }
 
     fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)> {
@@ -225,11 +232,6 @@ impl sale::StoreQueries for StoreView<'_> {
                 _ => None,
             });
         orders.reduce(|(ticket, sum), (_, milli)| (ticket, sum.saturating_add(milli)))
-    }
-
-    fn open_sale(&self, number: u32) -> Option<OpenSale> {
-        let lanes = self.defer_error(self.lanes())?;
-        self.defer_error(self.open_sale_of(lanes.iter().find(|lane| lane.number == number)?))?
     }
 
     fn taken_over_by(&self, cart: &Cart) -> Option<u32> {
@@ -255,21 +257,11 @@ impl sale::StoreQueries for StoreView<'_> {
     }
 
     fn unclosed_days(&self) -> Vec<(BusinessDay, u64)> {
-        self.defer_error(self.read_unclosed_days())
-            .unwrap_or_default()
+        self.or_default(self.read_unclosed_days())
     }
 
     fn is_store_closed(&self, day: &BusinessDay) -> bool {
-        self.defer_error(self.store_day(day)).flatten().is_some()
-    }
-
-    fn lane_day_statuses(&self, day: &BusinessDay) -> Vec<LaneAtClose> {
-        let lanes = self.lanes_at_close(day, |_| true);
-        self.defer_error(lanes).unwrap_or_default()
-    }
-
-    fn receipt(&self, name: &str) -> Option<SoldReceipt> {
-        self.defer_error(self.sold_receipt(name, None))?
+        self.or_default(self.store_day(day)).is_some()
     }
 
     fn credit_minor(&self, number: &str) -> Option<i64> {
@@ -299,30 +291,22 @@ impl sale::StoreQueries for StoreView<'_> {
         day: &BusinessDay,
         customer: Option<&CustomerId>,
     ) -> Vec<PromotionUses> {
-        let given =
-            |promotion: &&str| self.defer_error(self.promotion_uses(promotion, day, customer));
         promotions
             .iter()
-            .map(|promotion| given(promotion).unwrap_or_default())
+            .map(|promotion| self.or_default(self.promotion_uses(promotion, day, customer)))
             .collect()
     }
 
     fn purchase_history(&self, customer: &CustomerId) -> PurchaseHistory {
-        self.defer_error(self.chain_history(customer))
-            .unwrap_or_default()
+        self.or_default(self.chain_history(customer))
     }
 
     fn daily_total_minor(&self, day: &BusinessDay, key: &str) -> i64 {
-        self.defer_error(self.daily_total_minor(day, key))
-            .unwrap_or(0)
+        self.or_default(self.daily_total_minor(day, key))
     }
 
     fn stock_milli(&self, item: &ItemId) -> Option<i64> {
         self.defer_error(self.tracked_stock_milli(item))?
-    }
-
-    fn stock(&self) -> &dyn sale::StockQueries {
-        self
     }
 
     fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {
@@ -330,23 +314,42 @@ impl sale::StoreQueries for StoreView<'_> {
     }
 
     fn is_customer_erased(&self, id: &CustomerId) -> bool {
-        self.defer_error(self.is_erased(id)).unwrap_or(false)
-    }
-
-    fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
-        matches!(resource, LimitedResource::Refund(_))
-            && self.defer_error(self.has_custody(resource)) != Some(true)
+        self.or_default(self.is_erased(id))
     }
 
     fn is_issued_by_clone(&self, receipt: &str) -> bool {
         let keys = [cloned_receipt_key(receipt), shared_receipt_key(receipt)];
-        keys.iter().any(|key| {
-            let found = self.defer_error(self.tables.get(Table::Meta, key));
-            found.flatten().is_some()
-        })
+        keys.iter()
+            .any(|key| self.or_default(self.has_row(Table::Meta, key)))
     }
 
     fn may_be_spent(&self, resource: &LimitedResource) -> bool {
         self.defer_error(self.is_in_doubt(resource)).unwrap_or(true)
+    }
+
+    fn stock_value(&self, item: &ItemId) -> StockValue {
+        let level = self.or_default(self.stock_level(item));
+        level.map(|level| level.stock).unwrap_or_default()
+    }
+
+    fn stock_without(&self, item: &ItemId, entries: &[(LaneId, u64)]) -> Option<ReplayedStock> {
+        self.defer_error(self.replay_stock(item, entries))?
+    }
+
+    fn was_cost_undone(&self, item: &ItemId, sold_ms: u64) -> bool {
+        let level = self.or_default(self.stock_level(item));
+        level.is_some_and(|level| level.was_cost_undone(sold_ms))
+    }
+
+    fn latest_count_rank_ms(&self, item: &ItemId, lot: Option<&str>) -> u64 {
+        self.or_default(self.count_rank_ms(item, lot))
+    }
+
+    fn chain_stores(&self) -> Vec<ChainStore> {
+        self.or_default(self.other_stores())
+    }
+
+    fn transfer_by_number(&self, number: &str) -> Option<StockTransfer> {
+        self.defer_error(self.stock_transfer(number))?
     }
 }

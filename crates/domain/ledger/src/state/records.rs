@@ -6,7 +6,7 @@ use catalog::EmployeeId;
 use i18n::Note;
 use model::{
     BusinessDay, CardOutcome, CardTransaction, Cart, ClosedBooks, LaneAtClose, LaneId, LocalTime,
-    OfflineCardPayment, Portion, Receipt, ReceiptId, StoreId,
+    OfflineCardPayment, Portion, Receipt, ReceiptId, StoreId, is_default,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -22,10 +22,6 @@ pub struct StoreRecord {
     pub name: String,
     /// The highest version that all lanes support. See [`crate::CLUSTER_VERSION`].
     pub cluster_version: u16,
-}
-
-pub(crate) fn is_default<T: PartialEq + Default>(value: &T) -> bool {
-    *value == T::default()
 }
 
 /// A lane that was admitted, and how much of its journal the store has applied.
@@ -232,6 +228,7 @@ pub struct AppliedPublication {
     Serialize,
     Deserialize,
     JsonSchema,
+    strum::Display,
     strum::VariantNames,
 )]
 #[strum(serialize_all = "kebab-case")]
@@ -277,8 +274,7 @@ pub enum ExceptionKind {
     LaneCloned,
     /// Two lanes were admitted with the same number, in different epochs.
     DuplicateNumber,
-    /// A clone of a lane issued a receipt. The receipt is preserved in another lane's journal and is excluded
-    /// from all totals.
+    /// A clone of a lane issued a receipt. The receipt is preserved in another lane's journal.
     SoldOnClone,
     /// This store cannot use some of the records in a head office publication. The rest of the publication
     /// was applied.

@@ -1,6 +1,6 @@
 //! Typed read access to the replicated state.
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::sync::Arc;
 
 use catalog::{
@@ -36,21 +36,6 @@ pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     cbor4ii::serde::to_vec(Vec::with_capacity(ROW_BYTES_TYPICAL), value)
         .expect("plain data always encodes")
-}
-
-pub(crate) fn row<T: DeserializeOwned>(
-    tables: &dyn Tables,
-    table: Table,
-    key: &[u8],
-) -> Result<Option<T>> {
-    tables
-        .get(table, key)?
-        .map(|bytes| decode(&bytes))
-        .transpose()
-}
-
-pub(crate) fn counter(tables: &dyn Tables, key: &[u8]) -> Result<u64> {
-    Ok(row(tables, Table::Meta, key)?.unwrap_or(0))
 }
 
 pub(crate) fn day_key(day: &BusinessDay, lane: LaneId) -> Vec<u8> {
@@ -117,23 +102,31 @@ impl<'a> StoreView<'a> {
         self.error.take().map_or(Ok(()), Err)
     }
 
-    pub(crate) fn row<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Result<Option<T>> {
-        row(self.tables, table, key)
+    pub(crate) fn row<T: DeserializeOwned>(
+        &self,
+        table: Table,
+        key: impl AsRef<[u8]>,
+    ) -> Result<Option<T>> {
+        self.tables
+            .get(table, key.as_ref())?
+            .as_deref()
+            .map(decode)
+            .transpose()
     }
 
     pub(crate) fn row_or_default<T: DeserializeOwned + Default>(
         &self,
         table: Table,
-        key: &[u8],
+        key: impl AsRef<[u8]>,
     ) -> Result<T> {
         Ok(self.row(table, key)?.unwrap_or_default())
     }
 
-    pub(crate) fn has_row(&self, table: Table, key: &[u8]) -> Result<bool> {
-        Ok(self.tables.get(table, key)?.is_some())
+    pub(crate) fn has_row(&self, table: Table, key: impl AsRef<[u8]>) -> Result<bool> {
+        Ok(self.tables.get(table, key.as_ref())?.is_some())
     }
 
-    fn look_up<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Option<T> {
+    fn look_up<T: DeserializeOwned>(&self, table: Table, key: impl AsRef<[u8]>) -> Option<T> {
         self.defer_error(self.row(table, key))?
     }
 
@@ -177,7 +170,7 @@ impl<'a> StoreView<'a> {
     }
 
     pub fn lane(&self, lane: LaneId) -> Result<Option<LaneRecord>> {
-        self.row(Table::Lane, &lane.0)
+        self.row(Table::Lane, lane.0)
     }
 
     /// Returns every lane ever admitted, in order of lane number.
@@ -185,6 +178,24 @@ impl<'a> StoreView<'a> {
         let mut lanes: Vec<LaneRecord> = self.list_rows(Table::Lane)?;
         lanes.sort_by_key(|lane| lane.number);
         Ok(lanes)
+    }
+
+    pub(crate) fn members(&self) -> Result<impl Iterator<Item = LaneRecord> + use<>> {
+        Ok(self.lanes()?.into_iter().filter(LaneRecord::is_member))
+    }
+
+    /// Returns the members that have not shut down.
+    pub(crate) fn active_lanes(&self) -> Result<impl Iterator<Item = LaneRecord>> {
+        Ok(self.members()?.filter(|lane| !lane.closed))
+    }
+
+    /// Returns a lane's number, or 0 if the lane is unknown.
+    pub(crate) fn number_of(&self, lane: LaneId) -> Result<u32> {
+        Ok(self.lane(lane)?.map_or(0, |lane| lane.number))
+    }
+
+    pub(crate) fn counter(&self, key: &[u8]) -> Result<u64> {
+        self.row_or_default(Table::Meta, key)
     }
 
     pub fn departments(&self) -> Result<Vec<Department>> {
@@ -198,7 +209,7 @@ impl<'a> StoreView<'a> {
     }
 
     pub fn invitation(&self, id: InvitationId) -> Result<Option<InvitationRecord>> {
-        self.row(Table::Invitation, &id.to_be_bytes())
+        self.row(Table::Invitation, id.to_be_bytes())
     }
 
     /// Returns whether there is an unused invitation that has not expired.
@@ -210,12 +221,12 @@ impl<'a> StoreView<'a> {
 
     /// Returns the number of applied journal entries, which is also the latest global sequence number.
     pub fn entry_count(&self) -> Result<u64> {
-        counter(self.tables, ENTRY_COUNT_KEY)
+        self.counter(ENTRY_COUNT_KEY)
     }
 
     /// Returns whether the entry with this hash was salvaged. See [`crate::Fact::Salvaged`].
     pub fn is_salvaged(&self, hash: EntryHash) -> Result<bool> {
-        self.has_row(Table::Meta, &salvaged_key(hash))
+        self.has_row(Table::Meta, salvaged_key(hash))
     }
 
     pub fn applied_publications(&self) -> Result<PublishedRecord> {
@@ -227,7 +238,7 @@ impl<'a> StoreView<'a> {
     }
 
     pub fn exception_count(&self) -> Result<u64> {
-        counter(self.tables, EXCEPTION_COUNT_KEY)
+        self.counter(EXCEPTION_COUNT_KEY)
     }
 
     pub fn exception_list(&self) -> Result<Vec<ExceptionRecord>> {
@@ -262,7 +273,7 @@ impl<'a> StoreView<'a> {
 
     /// Looks up a suspended sale by its ticket, even if it has been resumed.
     pub fn suspended_record(&self, ticket: &str) -> Result<Option<SuspendedRecord>> {
-        self.row(Table::Suspended, ticket.as_bytes())
+        self.row(Table::Suspended, ticket)
     }
 
     /// Returns up to `limit` sales that are still suspended, in ticket order, starting after the ticket
@@ -290,12 +301,12 @@ impl<'a> StoreView<'a> {
     }
 
     pub fn receipt(&self, id: &str) -> Result<Option<ReceiptRecord>> {
-        self.row(Table::Receipt, id.as_bytes())
+        self.row(Table::Receipt, id)
     }
 
     /// Returns a store credit balance in minor units, or `None` if none was issued under this number.
     pub fn credit_minor(&self, number: &str) -> Result<Option<i64>> {
-        self.row(Table::Credit, number.as_bytes())
+        self.row(Table::Credit, number)
     }
 
     /// Returns a person's total for a business day. See [`sale::StoreQueries::daily_total_minor`].
@@ -307,17 +318,17 @@ impl<'a> StoreView<'a> {
     /// Returns the receipt on which a single-use coupon or a voucher was used. Vouchers are identified by
     /// [`model::voucher_key`].
     pub fn coupon_receipt_id(&self, single: &str) -> Result<Option<String>> {
-        self.row(Table::Coupon, single.as_bytes())
+        self.row(Table::Coupon, single)
     }
 
     pub fn history(&self, customer: &CustomerId) -> Result<PurchaseHistory> {
-        self.row_or_default(Table::History, customer.0.as_bytes())
+        self.row_or_default(Table::History, &customer.0)
     }
 
     /// Returns how many units of an item a customer bought, net of returns. The result is negative if more
     /// were returned than sold.
     pub fn units_bought(&self, customer: &CustomerId, item: &ItemId) -> Result<i64> {
-        self.row_or_default(Table::Bought, &bought_key(customer, item))
+        self.row_or_default(Table::Bought, bought_key(customer, item))
     }
 
     /// Returns the redemption counts of a limited promotion, for the whole store or for one customer.
@@ -326,7 +337,7 @@ impl<'a> StoreView<'a> {
         promotion: &str,
         customer: Option<&CustomerId>,
     ) -> Result<RedemptionRecord> {
-        self.row_or_default(Table::Redemptions, &redemption_key(promotion, customer))
+        self.row_or_default(Table::Redemptions, redemption_key(promotion, customer))
     }
 
     /// Returns each lane's report tally for a business day.
@@ -342,7 +353,7 @@ impl<'a> StoreView<'a> {
     }
 
     pub fn lane_day(&self, lane: LaneId) -> Result<LaneDayRecord> {
-        self.row_or_default(Table::LaneDay, &lane.0)
+        self.row_or_default(Table::LaneDay, lane.0)
     }
 
     /// Returns up to `limit` catalog items in id order, starting after the item `after`.
@@ -371,7 +382,7 @@ impl Reference for StoreView<'_> {
     fn item(&self, id: &ItemId) -> Option<Item> {
         // One lane may import items while another changes the currency of a new store. Such items cannot be
         // sold until they are imported again.
-        let stored = self.look_up(Table::Item, id.0.as_bytes())?;
+        let stored = self.look_up(Table::Item, &id.0)?;
         let Record::Item(item) = self.in_layer(Record::Item(stored)) else {
             return None;
         };
@@ -407,12 +418,12 @@ impl Reference for StoreView<'_> {
     }
 
     fn department(&self, id: &DepartmentId) -> Option<Department> {
-        self.look_up(Table::Department, id.0.as_bytes())
+        self.look_up(Table::Department, &id.0)
             .filter(|department: &Department| !department.is_removed())
     }
 
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
-        match self.in_layer(Record::Tax(self.look_up(Table::Tax, id.0.as_bytes())?)) {
+        match self.in_layer(Record::Tax(self.look_up(Table::Tax, &id.0)?)) {
             Record::Tax(tax) => Some(tax),
             _ => None,
         }
@@ -448,14 +459,14 @@ impl Reference for StoreView<'_> {
     }
 
     fn recall(&self, item: &ItemId) -> Option<Recall> {
-        self.look_up(Table::Recall, item.0.as_bytes())
+        self.look_up(Table::Recall, &item.0)
     }
 }
 
 /// Decodes the settings. Every command and most entries read them, so the last result is memoized.
 fn decode_settings(bytes: Vec<u8>) -> Result<Arc<Settings>> {
     thread_local! {
-        static LAST: std::cell::Cell<Option<(Vec<u8>, Arc<Settings>)>> = const { std::cell::Cell::new(None) };
+        static LAST: Cell<Option<(Vec<u8>, Arc<Settings>)>> = const { Cell::new(None) };
     }
     let settings = match LAST.take() {
         Some((known, settings)) if known == bytes => settings,

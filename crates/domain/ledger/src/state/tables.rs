@@ -367,11 +367,7 @@ impl StateHash {
     }
 
     pub fn to_bytes(self) -> [u8; 32] {
-        let mut bytes = [0; 32];
-        for (chunk, word) in bytes.chunks_exact_mut(8).zip(self.0) {
-            chunk.copy_from_slice(&word.to_be_bytes());
-        }
-        bytes
+        std::array::from_fn(|at| self.0[at / 8].to_be_bytes()[at % 8])
     }
 
     pub fn from_bytes(bytes: &[u8; 32]) -> StateHash {
@@ -494,15 +490,18 @@ impl Tables for HashedTables<'_> {
 pub fn stored_hash(tables: &dyn Tables) -> Result<StateHash> {
     Ok(tables
         .get(Table::Meta, HASH_KEY)?
-        .and_then(|bytes| <[u8; 32]>::try_from(bytes).ok())
-        .map(|bytes| StateHash::from_bytes(&bytes))
+        .and_then(parse_hash)
         .unwrap_or_default())
+}
+
+fn parse_hash(bytes: Vec<u8>) -> Option<StateHash> {
+    Some(StateHash::from_bytes(&bytes.try_into().ok()?))
 }
 
 /// Returns the state hash after the proposal at `index`, if that hash is still retained.
 pub fn hash_at(tables: &dyn Tables, index: u64) -> Result<Option<StateHash>> {
     let row = tables.get(Table::HashAt, &index.to_be_bytes())?;
-    Ok(row.and_then(|bytes| Some(StateHash::from_bytes(&bytes.try_into().ok()?))))
+    Ok(row.and_then(parse_hash))
 }
 
 /// Returns the retained state hashes by applied index.
@@ -512,7 +511,7 @@ pub fn recent_hashes(tables: &dyn Tables) -> Result<BTreeMap<u64, StateHash>> {
         .into_iter()
         .filter_map(|(key, value)| {
             let index = u64::from_be_bytes(key.try_into().ok()?);
-            Some((index, StateHash::from_bytes(&value.try_into().ok()?)))
+            Some((index, parse_hash(value)?))
         })
         .collect())
 }

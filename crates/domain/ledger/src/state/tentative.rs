@@ -12,11 +12,10 @@ use std::collections::BTreeMap;
 use model::{BusinessDay, LaneId};
 
 use crate::log::apply::Rules;
-use crate::reference::book::RecordScope;
 use crate::state::overlay::{ChangedRows, Overlay};
 use crate::state::store::{
     ENTRY_COUNT_KEY, EXCEPTION_COUNT_KEY, LISTING_ROWS_MAX, STORE_KEY, decode, encode,
-    parse_day_key, row,
+    parse_day_key,
 };
 use crate::{
     DayTotal, Entry, LaneRecord, LaneVerifier, Outcome, Result, Row, Seq, StoreView, Table, Tables,
@@ -120,7 +119,7 @@ impl TentativeState {
         let mut rules = Rules {
             tables: &mut over,
             index: 0,
-            scope: RecordScope::Shared,
+            is_tentative: true,
             verifier: Some(verifier),
         };
         let outcome = rules.ingest(entries)?;
@@ -204,17 +203,13 @@ impl TentativeTables<'_> {
         let mut receipts: u64 = 0;
         for (key, total) in self.state.rows.table_rows(Table::Total) {
             let is_counted = parse_day_key(key).is_some_and(|(day, lane)| counts(lane, &day));
-            if !is_counted {
-                continue;
+            if is_counted && let Some(total) = total {
+                let total: DayTotal = decode(total)?;
+                let applied: Option<DayTotal> =
+                    StoreView::new(self.applied).row(Table::Total, key)?;
+                let applied = applied.map_or(0, |applied| applied.receipts);
+                receipts += total.receipts.saturating_sub(applied);
             }
-            let Some(total) = total else {
-                continue;
-            };
-
-            let total: DayTotal = decode(total)?;
-            let applied: Option<DayTotal> = row(self.applied, Table::Total, key)?;
-            let applied = applied.map_or(0, |applied| applied.receipts);
-            receipts += total.receipts.saturating_sub(applied);
         }
         Ok(receipts)
     }

@@ -18,7 +18,7 @@ use super::position::{Baseline, Movement, Place, Position, Stamp, lane_tag};
 use super::value::{Books, Cause, Step};
 use crate::log::apply::Rules;
 use crate::state::store::{LISTING_ROWS_MAX, decode};
-use crate::{Entry, ExceptionKind, Hlc, Result, Seq, Settlement, StoreView, Table};
+use crate::{Entry, ExceptionKind, Hlc, Result, Seq, Settlement, StoreView, Table, accumulate};
 
 /// A movement this close to a count may be on the wrong side of it. Clocks may differ by half of this before
 /// lanes correct them, and a customer may carry an item around the store for a few minutes.
@@ -191,8 +191,7 @@ impl Counts {
                 Cause::Opening
             };
 
-            let stamp = count.stamp;
-            let day = count.day;
+            let Count { stamp, day, .. } = *count;
             let previous = std::mem::replace(&mut previous, count.offset);
             (
                 Variance { stamp, day, cause },
@@ -204,13 +203,12 @@ impl Counts {
 
     /// Returns how the variances differ from `before`.
     fn changes(&self, before: &[(Variance, i64)], baseline: Baseline) -> Vec<(Variance, i64)> {
-        let mut changes: BTreeMap<Variance, i64> = BTreeMap::new();
+        let mut changes = BTreeMap::new();
         let undone = before
             .iter()
             .map(|(of, milli)| (*of, milli.saturating_neg()));
         for (variance, milli) in undone.chain(self.variances(baseline)) {
-            let change = changes.entry(variance).or_default();
-            *change = change.saturating_add(milli);
+            accumulate(changes.entry(variance).or_default(), milli);
         }
         Vec::from_iter(changes.into_iter().filter(|(_, milli)| *milli != 0))
     }
@@ -247,7 +245,7 @@ impl Counts {
 
 impl StoreView<'_> {
     fn counts(&self, place: Place<'_>) -> Result<Counts> {
-        self.row_or_default(Table::StockCounts, &place.key())
+        self.row_or_default(Table::StockCounts, place.key())
     }
 
     fn clock_corrections(&self) -> Result<Vec<ClockCorrection>> {
@@ -294,7 +292,7 @@ impl StoreView<'_> {
             day: count.day,
             counted_milli: count.milli,
             variance_milli: (variance.cause != Cause::Opening).then_some(milli),
-            needs_recount: self.has_row(Table::Recount, &place.key())?,
+            needs_recount: self.has_row(Table::Recount, place.key())?,
         }))
     }
 
@@ -366,11 +364,15 @@ impl Rules<'_> {
             return Ok(());
         }
 
-        let start = (count.stamp, Cause::Opening);
         if place.lot.is_some() {
-            self.tracked_position(Place::new(place.item, None), start, books)?;
+            self.tracked_position(
+                Place::new(place.item, None),
+                count.stamp,
+                Cause::Opening,
+                books,
+            )?;
         }
-        let mut position = self.tracked_position(place, start, books)?;
+        let mut position = self.tracked_position(place, count.stamp, Cause::Opening, books)?;
 
         let store = self.view();
         store.compare_with_history(place, &position, &mut count)?;
@@ -394,7 +396,7 @@ impl Rules<'_> {
             counts.is_truncated = true;
         }
 
-        self.put_row(Table::StockCounts, &place.key(), &counts)?;
+        self.put_row(Table::StockCounts, place.key(), &counts)?;
         self.review_recount(place, &counts, position.baseline, books.at)?;
         self.save_position(place, &mut position, &changes, None, books)
     }
@@ -427,7 +429,7 @@ impl Rules<'_> {
             return Ok(Vec::new());
         }
 
-        self.put_row(Table::StockCounts, &place.key(), &counts)?;
+        self.put_row(Table::StockCounts, place.key(), &counts)?;
         self.review_recount(place, &counts, position.baseline, books.at)?;
         Ok(counts.changes(&before, position.baseline))
     }
@@ -455,17 +457,12 @@ impl Rules<'_> {
             self.add_to_stock_history(place, &mut position, (stamp, 0, Some(Step::Price(cost))))?;
         }
 
-        self.put_row(Table::StockCounts, &place.key(), &counts)?;
-        self.put_row(Table::Stock, &place.key(), &position)
+        self.put_row(Table::StockCounts, place.key(), &counts)?;
+        self.put_row(Table::Stock, place.key(), &position)
     }
 
     /// Records that a lane's clock was wrong, and reviews the counts that its timestamps may have affected.
-    pub(super) fn doubt_counts(
-        &mut self,
-        entry: &Entry,
-        machine_ms: u64,
-        now_ms: u64,
-    ) -> Result<()> {
+    pub fn doubt_counts(&mut self, entry: &Entry, machine_ms: u64, now_ms: u64) -> Result<()> {
         let stamp = Stamp::from((now_ms, 0, lane_tag(entry.lane), entry.seq));
         let mut corrections = self.view().clock_corrections()?;
         let own = (0..corrections.len()).filter(|at| corrections[*at].stamp.lane == stamp.lane);

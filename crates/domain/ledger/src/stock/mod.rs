@@ -26,8 +26,8 @@ use serde::{Deserialize, Serialize};
 use crate::log::apply::Rules;
 use crate::state::store::decode;
 use crate::{
-    ChangeSet, ChangeSource, Edit, Entry, ExceptionKind, Fact, Hlc, RecordChange, Result, Revision,
-    Revisions, Rows, Seq, StoreView, Subject, Table,
+    ChangeSet, ChangeSource, Edit, Entry, ExceptionKind, Hlc, RecordChange, Result, Revision,
+    Revisions, Rows, Seq, StoreView, Table,
 };
 use counts::Count;
 pub use counts::{RECOUNT_WINDOW_MS, StockVariance};
@@ -131,7 +131,8 @@ impl StoreView<'_> {
         &self,
         record: Record,
         source: ChangeSource,
-        (import, lane): (&StockImport, u32),
+        import: &StockImport,
+        lane: u32,
     ) -> Result<RecordChange> {
         let mut revision = Revision {
             ms: import.at.unix_ms,
@@ -145,7 +146,7 @@ impl StoreView<'_> {
             revision.lane = lane;
         }
 
-        let revisions = Revisions::of_all_fields(revision);
+        let revisions = Revisions(revision, BTreeMap::new());
         Ok(RecordChange {
             record,
             revisions,
@@ -155,29 +156,18 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_> {
-    /// Applies the part of a fact that concerns stock. Imports are applied with their change set instead.
-    pub fn apply_stock_fact(&mut self, entry: &Entry, hlc: Hlc, fact: &Fact) -> Result<()> {
-        match fact {
-            Fact::Register {
-                event: Event::Sale(SaleEvent::Completed { receipt, .. }),
-                ..
-            } => {
+    /// Applies the part of an event that concerns stock. Imports are applied with their change set instead.
+    pub fn apply_to_stock(&mut self, entry: &Entry, hlc: Hlc, event: &Event) -> Result<()> {
+        match event {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 let stamp = self.stamp(entry, hlc, receipt.priced_at)?;
                 self.deduct_receipt(entry, stamp, receipt)
             }
-            Fact::Register {
-                event: Event::Stock(event),
-                ..
-            } => {
+            Event::Stock(event) => {
                 let stamp = self.stamp(entry, hlc, event.at())?;
                 let mut books = self.open_books(event.at());
-                self.apply_stock_event((entry, stamp), event, &mut books)?;
+                self.apply_stock_event(entry, stamp, event, &mut books)?;
                 self.close_books(books)
-            }
-            Fact::Worksheet(new) => self.apply_worksheet_row(entry, hlc, new),
-            Fact::StockNews(news) => self.apply_stock_news(news),
-            Fact::ClockCorrected { machine_ms, now_ms } => {
-                self.doubt_counts(entry, *machine_ms, *now_ms)
             }
             _ => Ok(()),
         }
@@ -200,7 +190,7 @@ impl Rules<'_> {
         let mut books = Books::new(receipt.priced_at, receipt.day);
         let skipped = usize::from(failpoints::is("stock-skips-a-line"));
         for line in receipt.lines.iter().skip(skipped) {
-            self.deduct_sold_stock((entry, stamp), receipt, line, &mut books)?;
+            self.deduct_sold_stock(entry, stamp, receipt, line, &mut books)?;
         }
         self.close_books(books)
     }
@@ -212,7 +202,8 @@ impl Rules<'_> {
 
     fn apply_stock_event(
         &mut self,
-        (entry, stamp): (&Entry, Stamp),
+        entry: &Entry,
+        stamp: Stamp,
         event: &StockEvent,
         books: &mut Books,
     ) -> Result<()> {
@@ -281,12 +272,8 @@ impl Rules<'_> {
             cause,
             books.day,
         )
-        .with_amounts(booked.as_deref(), self.in_own_currency(*cost));
-        let movement = if is_reversed {
-            movement.reversed()
-        } else {
-            movement
-        };
+        .with_amounts(booked.as_deref(), self.in_own_currency(*cost))
+        .reversed_if(is_reversed);
         self.move_stock(&movement, books).map(drop)
     }
 
@@ -297,12 +284,12 @@ impl Rules<'_> {
         copy: (Stamp, Event),
     ) -> Result<Option<(Stamp, Event)>> {
         let key = format!("posted/{document}");
-        let known: Option<(Stamp, Event)> = self.row(Table::Worksheet, key.as_bytes())?;
+        let known: Option<(Stamp, Event)> = self.row(Table::Worksheet, &key)?;
         if known.as_ref().is_some_and(|(first, _)| *first < copy.0) {
             return Ok(Some(copy));
         }
 
-        self.put_row(Table::Worksheet, key.as_bytes(), &copy)?;
+        self.put_row(Table::Worksheet, &key, &copy)?;
         Ok(known)
     }
 
@@ -360,7 +347,7 @@ impl Rules<'_> {
     }
 
     fn clear_last_unit(&mut self, item: &ItemId) -> Result<()> {
-        self.remove_row(Table::Meta, &last_unit_key(item))
+        self.remove_row(Table::Meta, last_unit_key(item))
     }
 
     /// Deducts a sold line from stock.
@@ -369,7 +356,8 @@ impl Rules<'_> {
     /// day. An item that is not tracked stays at zero, so it raises none.
     fn deduct_sold_stock(
         &mut self,
-        (entry, stamp): (&Entry, Stamp),
+        entry: &Entry,
+        stamp: Stamp,
         receipt: &Receipt,
         line: &Line,
         books: &mut Books,
@@ -426,7 +414,7 @@ impl Rules<'_> {
                 };
                 self.raise_conflict(
                     ExceptionKind::StockBelowZero,
-                    Subject::of((moved.item, day)),
+                    (moved.item, day),
                     entry.id(),
                     message.note(),
                 )?;

@@ -8,14 +8,13 @@
 //! they came from stock that nobody had recorded, so they leave the quantity and the value at zero.
 
 use catalog::ItemId;
-use model::{BusinessDay, LaneId, StockBooking, StockValue};
+use model::{BusinessDay, LaneId, StockBooking, StockValue, is_default};
 use money::{UnitCost, pro_rata};
 use serde::{Deserialize, Serialize};
 
 use super::counts::{Count, Variance};
 use super::value::{Books, Cause, Step};
 use crate::log::apply::Rules;
-use crate::state::records::is_default;
 use crate::state::store::decode;
 use crate::{Result, Seq, StoreView, Table};
 
@@ -174,8 +173,12 @@ impl<'a> Movement<'a> {
         }
     }
 
-    /// Returns the movement that cancels this one, because it was a duplicate.
-    pub fn reversed(self) -> Movement<'a> {
+    /// Returns the movement that cancels this one if it was a duplicate, and otherwise this one.
+    pub fn reversed_if(self, is_duplicate: bool) -> Self {
+        if !is_duplicate {
+            return self;
+        }
+
         Movement {
             milli: self.milli.saturating_neg(),
             minor: self.minor.map(i64::saturating_neg),
@@ -363,7 +366,7 @@ impl Position {
 
 impl StoreView<'_> {
     pub(super) fn position(&self, place: Place<'_>) -> Result<Option<Position>> {
-        self.row(place.table(), &place.key())
+        self.row(place.table(), place.key())
     }
 
     /// Visits the pages from the newest one back, until `visit` returns `false`. It also gets the latest time on
@@ -380,7 +383,7 @@ impl StoreView<'_> {
                 break;
             }
 
-            match self.row(Table::StockHistory, &place.page_key(number))? {
+            match self.row(Table::StockHistory, place.page_key(number))? {
                 Some(Page(movements, older_ms)) if position.pages - number <= PAGES_KEPT => {
                     goes_on = visit(&movements, older_ms);
                 }
@@ -436,7 +439,8 @@ impl Rules<'_> {
     pub(super) fn tracked_position(
         &mut self,
         place: Place<'_>,
-        (stamp, cause): (Stamp, Cause),
+        stamp: Stamp,
+        cause: Cause,
         books: &mut Books,
     ) -> Result<Position> {
         let store = self.view();
@@ -523,7 +527,7 @@ impl Rules<'_> {
             day,
             ..
         } = *movement;
-        let mut position = self.tracked_position(place, (stamp, cause), books)?;
+        let mut position = self.tracked_position(place, stamp, cause, books)?;
         let before = position.stock();
         let baseline = position.baseline;
 
@@ -587,7 +591,7 @@ impl Rules<'_> {
                 .iter()
                 .fold(*older_ms, |ms, (one, ..)| ms.max(one.ms));
             let full = std::mem::replace(&mut position.page, Page(Vec::new(), latest_ms));
-            self.put_row(Table::StockHistory, &place.page_key(position.pages), &full)?;
+            self.put_row(Table::StockHistory, place.page_key(position.pages), &full)?;
             position.pages += 1;
         }
         debug_assert!(
@@ -624,6 +628,6 @@ impl Rules<'_> {
             position.offset = position.offset.saturating_add(*milli);
         }
 
-        self.put_row(place.table(), &place.key(), position)
+        self.put_row(place.table(), place.key(), position)
     }
 }

@@ -60,7 +60,7 @@ impl StoreView<'_> {
     }
 
     fn transfer_record(&self, number: &str) -> Result<Option<TransferRecord>> {
-        self.row(Table::StockTransfer, number.as_bytes())
+        self.row(Table::StockTransfer, number)
     }
 
     pub fn stock_transfer(&self, number: &str) -> Result<Option<StockTransfer>> {
@@ -106,7 +106,7 @@ impl Rules<'_> {
         Ok(own.map(|own| (own, record)))
     }
 
-    pub(super) fn apply_stock_news(&mut self, news: &StockNews) -> Result<()> {
+    pub fn apply_stock_news(&mut self, news: &StockNews) -> Result<()> {
         for (store, name) in &news.stores {
             match name.clone() {
                 Some(name) => {
@@ -114,9 +114,9 @@ impl Rules<'_> {
                         store: *store,
                         name,
                     };
-                    self.put_row(Table::ChainStore, &store.0, &known)?;
+                    self.put_row(Table::ChainStore, store.0, &known)?;
                 }
-                None => self.remove_row(Table::ChainStore, &store.0)?,
+                None => self.remove_row(Table::ChainStore, store.0)?,
             }
         }
 
@@ -219,12 +219,8 @@ impl Rules<'_> {
             };
             let place = Place::new(moved.item, moved.lot);
             let movement = Movement::new(place, *stamp, moved.milli, cause, books.day)
-                .with_amounts(booked.get(part), self.in_own_currency(moved.cost));
-            let movement = if is_reversed {
-                movement.reversed()
-            } else {
-                movement
-            };
+                .with_amounts(booked.get(part), self.in_own_currency(moved.cost))
+                .reversed_if(is_reversed);
 
             self.clear_last_unit(moved.item)?;
             self.move_stock(&movement, books)?;

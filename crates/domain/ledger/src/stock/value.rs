@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::position::{Movement, PastMovement, Place, lane_tag};
 use crate::log::apply::Rules;
 use crate::state::store::{LISTING_ROWS_MAX, decode};
-use crate::{Result, Seq, StoreView, Table};
+use crate::{Result, Seq, StoreView, Table, accumulate};
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Cause {
@@ -48,14 +48,10 @@ pub(super) enum Step {
 
 /// The changes in value that one entry makes, until [`Rules::close_books`] adds them to the days' totals.
 pub(super) struct Books {
-    pub(super) at: LocalTime,
-    pub(super) day: BusinessDay,
+    pub at: LocalTime,
+    pub day: BusinessDay,
     changes: BTreeMap<BusinessDay, StockDayTotals>,
     applied_ends: Option<BTreeMap<u64, Seq>>,
-}
-
-fn add(total: &mut i64, minor: i64) {
-    *total = total.saturating_add(minor);
 }
 
 fn subtract(total: &mut i64, minor: i64) {
@@ -63,7 +59,7 @@ fn subtract(total: &mut i64, minor: i64) {
 }
 
 impl Books {
-    pub(super) fn new(at: LocalTime, day: BusinessDay) -> Books {
+    pub fn new(at: LocalTime, day: BusinessDay) -> Books {
         Books {
             at,
             day,
@@ -74,7 +70,7 @@ impl Books {
 
     /// Returns a lower bound on each lane's next sequence number. It is read once, because an import counts
     /// thousands of items.
-    pub(super) fn applied_ends(&mut self, store: &StoreView<'_>) -> Result<&BTreeMap<u64, Seq>> {
+    pub fn applied_ends(&mut self, store: &StoreView<'_>) -> Result<&BTreeMap<u64, Seq>> {
         if self.applied_ends.is_none() {
             let lanes = store.lanes()?.into_iter();
             let ends = lanes.map(|lane| (lane_tag(lane.lane), lane.head.next_seq));
@@ -84,7 +80,7 @@ impl Books {
     }
 
     /// Books a movement of an item, and returns its value.
-    pub(super) fn record(&mut self, movement: &Movement<'_>, stock: &mut StockValue) -> i64 {
+    pub fn record(&mut self, movement: &Movement<'_>, stock: &mut StockValue) -> i64 {
         debug_assert!(
             movement.place.lot.is_none(),
             "stock is valued by item, so that a lot is not counted twice"
@@ -92,7 +88,7 @@ impl Books {
 
         let totals = self.changes.entry(movement.day).or_default();
         if let Some(cost) = movement.cost {
-            add(&mut totals.opening, stock.set_cost(cost));
+            accumulate(&mut totals.opening, stock.set_cost(cost));
         }
 
         let minor = match movement.minor {
@@ -107,12 +103,12 @@ impl Books {
 
         match movement.cause {
             Cause::Sale => subtract(&mut totals.cost_of_sales, minor),
-            Cause::Delivery => add(&mut totals.received, minor),
+            Cause::Delivery => accumulate(&mut totals.received, minor),
             Cause::Shrinkage => subtract(&mut totals.shrinkage, minor),
-            Cause::Opening => add(&mut totals.opening, minor),
-            Cause::TransferIn => add(&mut totals.transferred_in, minor),
+            Cause::Opening => accumulate(&mut totals.opening, minor),
+            Cause::TransferIn => accumulate(&mut totals.transferred_in, minor),
             Cause::TransferOut => subtract(&mut totals.transferred_out, minor),
-            Cause::Untracked => add(&mut totals.untracked, minor),
+            Cause::Untracked => accumulate(&mut totals.untracked, minor),
         }
 
         if let Some(booked) = movement.booked {
@@ -121,12 +117,12 @@ impl Books {
             let opening = booked
                 .undoes
                 .map_or(0, |it| it.opening.saturating_mul(sign));
-            add(&mut totals.cost_of_sales, correction);
-            add(&mut totals.opening, opening);
+            accumulate(&mut totals.cost_of_sales, correction);
+            accumulate(&mut totals.opening, opening);
             stock.add(0, opening.saturating_sub(correction));
             if let Some(undone) = booked.undoes {
                 let shrinkage = undone.shrinkage.saturating_mul(sign);
-                add(&mut totals.shrinkage, shrinkage);
+                accumulate(&mut totals.shrinkage, shrinkage);
                 stock.add(0, shrinkage.saturating_neg());
                 stock.cost = booked.cost;
             }
@@ -135,9 +131,9 @@ impl Books {
     }
 
     /// Records a supplier's price.
-    pub(super) fn set_cost(&mut self, stock: &mut StockValue, cost: UnitCost) {
+    pub fn set_cost(&mut self, stock: &mut StockValue, cost: UnitCost) {
         let totals = self.changes.entry(self.day).or_default();
-        add(&mut totals.opening, stock.set_cost(cost));
+        accumulate(&mut totals.opening, stock.set_cost(cost));
 
         if failpoints::is("new-price-revalues") {
             let gain = cost.value_minor(stock.milli) - stock.minor;
@@ -163,14 +159,14 @@ fn replay(
             Some(Step::Undo(.., corrected)) => subtract(&mut shrinkage, corrected),
             Some(Step::Loss(booked)) => {
                 let minor = stock.adjust(milli).unwrap_or(0);
-                add(&mut shrinkage, booked.saturating_sub(minor));
+                accumulate(&mut shrinkage, booked.saturating_sub(minor));
             }
             Some(Step::Delivery(..)) if left_out.contains(&entry) => {}
             Some(Step::Delivery(_, cost)) => {
-                add(&mut opening, cost.map_or(0, |cost| stock.set_cost(cost)));
+                accumulate(&mut opening, cost.map_or(0, |cost| stock.set_cost(cost)));
                 stock.receive(milli);
             }
-            Some(Step::Price(cost)) => add(&mut opening, stock.set_cost(cost)),
+            Some(Step::Price(cost)) => accumulate(&mut opening, stock.set_cost(cost)),
             Some(Step::Return(booked, sale)) => {
                 // A sale that was replayed has a new cost, which its return takes back.
                 let then = before_sales.get(&sale);
@@ -191,7 +187,7 @@ fn replay(
 }
 
 impl StoreView<'_> {
-    /// See [`sale::StockQueries::stock_without`].
+    /// See [`sale::StoreQueries::stock_without`].
     pub(crate) fn replay_stock(
         &self,
         item: &ItemId,
@@ -238,8 +234,7 @@ impl StoreView<'_> {
 
     /// Returns the changes in the value of stock on a business day. A late sale can still change them.
     pub fn stock_day(&self, day: &BusinessDay) -> Result<StockDayTotals> {
-        let key = day.to_string();
-        self.row_or_default(Table::StockDay, key.as_bytes())
+        self.row_or_default(Table::StockDay, day.to_string())
     }
 
     /// Returns every business day on which stock moved, oldest first.
@@ -272,7 +267,7 @@ impl Rules<'_> {
             }
             let mut totals = self.view().stock_day(&day)?;
             totals.add(&change);
-            self.put_row(Table::StockDay, day.to_string().as_bytes(), &totals)?;
+            self.put_row(Table::StockDay, day.to_string(), &totals)?;
         }
         Ok(())
     }

@@ -89,7 +89,7 @@ impl StoreView<'_> {
     }
 
     pub fn worksheet(&self, id: &str) -> Result<Option<Worksheet>> {
-        let found = self.row(Table::Worksheet, format!("sheet/{id}").as_bytes())?;
+        let found = self.row(Table::Worksheet, format!("sheet/{id}"))?;
         Ok(found.map(|(_, sheet): (Stamp, _)| sheet))
     }
 
@@ -100,7 +100,7 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_> {
-    pub(super) fn apply_worksheet_row(
+    pub fn apply_worksheet_row(
         &mut self,
         entry: &Entry,
         hlc: Hlc,
@@ -123,10 +123,10 @@ impl Rules<'_> {
         stamp: Stamp,
         value: &T,
     ) -> Result<()> {
-        let known: Option<(Stamp, T)> = self.row(Table::Worksheet, key.as_bytes())?;
+        let known: Option<(Stamp, T)> = self.row(Table::Worksheet, key)?;
         if known.is_some_and(|(latest, _)| latest > stamp) {
             return Ok(());
         }
-        self.put_row(Table::Worksheet, key.as_bytes(), &(stamp, value))
+        self.put_row(Table::Worksheet, key, &(stamp, value))
     }
 }

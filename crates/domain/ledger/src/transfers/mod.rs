@@ -104,7 +104,7 @@ impl StoreView<'_> {
         Ok(Some(name))
     }
 
-    fn own_id(&self) -> Result<StoreId> {
+    pub(crate) fn own_id(&self) -> Result<StoreId> {
         Ok(self.store()?.map_or(StoreId([0; 16]), |own| own.store))
     }
 
@@ -163,8 +163,7 @@ impl StoreView<'_> {
 
     /// Returns the postings of the transfers on a business day.
     pub fn transfer_postings(&self, day: &BusinessDay) -> Result<PostingSums> {
-        let key = day.to_string();
-        self.row_or_default(Table::TransferDay, key.as_bytes())
+        self.row_or_default(Table::TransferDay, day.to_string())
     }
 
     /// Returns how much of a balance no sale has reserved, which is the amount that this store can hand over.
@@ -206,7 +205,7 @@ impl Rules<'_> {
     ) -> Result<Outcome> {
         self.restore_transfers(day, incoming, &[])?;
         let sent = outgoing.iter().map(|one| self.send_balance(day, one));
-        let sent: Vec<Transfer> = sent.collect::<Result<_, _>>()?;
+        let sent: Vec<Transfer> = sent.collect::<Result<_>>()?;
 
         if incoming.iter().chain(&sent).any(|one| one.total > 0) {
             self.record_decision(Decision::Transferred {
@@ -298,20 +297,17 @@ impl Rules<'_> {
 
         // An open sale may have reserved points or credit that a debt from another store now takes away.
         if posting.amount < 0 && !is_gift_card {
-            let mut escrow = self.view().escrow(resource)?;
-            escrow.has_shrunk = true;
-            self.put_escrow(escrow)?;
+            self.mark_shrunk(resource)?;
         }
 
         let credit = posting.amount;
         let added = posting.from.class().balance_of(credit.saturating_neg());
-        let gained = self.view().gained_by_transfers(resource)?;
         let key = encode(&Key::Gained(resource));
-        self.put_row(Table::Transfer, &key, &gained.saturating_add(added))?;
+        self.add_to_row(Table::Transfer, &key, added)?;
 
         let mut sums = self.view().transfer_postings(&day)?;
         sums.add(&posting);
-        self.put_row(Table::TransferDay, day.to_string().as_bytes(), &sums)?;
+        self.put_row(Table::TransferDay, day.to_string(), &sums)?;
         self.post(&[posting])?;
 
         if is_gift_card {
@@ -347,13 +343,13 @@ impl Rules<'_> {
         *count = count.saturating_add(times);
 
         let LimitedResource::Refund(receipt) = resource else {
-            return self.put_row(Table::Transfer, &encode(&Key::Custody(resource)), &record);
+            return self.put_row(Table::Transfer, encode(&Key::Custody(resource)), &record);
         };
 
         if direction == Direction::In && !failpoints::is("returns-elsewhere-forgotten") {
             self.record_returns_elsewhere(receipt, &mut record.returns, &one.returns)?;
         }
-        self.put_row(Table::Transfer, &encode(&Key::Custody(resource)), &record)?;
+        self.put_row(Table::Transfer, encode(&Key::Custody(resource)), &record)?;
 
         let reported = match direction {
             Direction::In => None,

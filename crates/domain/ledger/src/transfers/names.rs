@@ -1,33 +1,34 @@
 //! The names under which balances move between stores.
 
-use std::fmt;
-
 use model::{Account, DatedPostings, Posting, StoreId};
 
-/// Something that lives in one store of a chain at a time. [`fmt::Display`] gives its name.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Something that lives in one store of a chain at a time. `Display` gives its name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, derive_more::Display)]
 pub enum ChainBalance<'a> {
-    GiftCard {
-        currency: &'a str,
-        number: &'a str,
-    },
+    #[display("{currency}/gift:{number}")]
+    GiftCard { currency: &'a str, number: &'a str },
+    #[display("{currency}/points:{customer}")]
     Points {
         currency: &'a str,
         customer: &'a str,
     },
     /// A negative points balance. Cumulative amounts only grow, so a debt moves under a name of its own.
+    #[display("{currency}/owed:{customer}")]
     PointsOwed {
         currency: &'a str,
         customer: &'a str,
     },
     /// The amount that a customer owes on account.
+    #[display("{currency}/account:{customer}")]
     Account {
         currency: &'a str,
         customer: &'a str,
     },
     /// The one use of a coupon or voucher. The key is one of [`model::Receipt::single_use_ids`].
+    #[display("once/{_0}")]
     SingleUse(&'a str),
     /// The right to refund the unreturned units of the receipt with this full code, from its remaining funding.
+    #[display("receipt/{_0}")]
     Receipt(&'a str),
 }
 
@@ -78,25 +79,6 @@ impl<'a> ChainBalance<'a> {
             ChainBalance::PointsOwed { customer, .. } => points(customer, units.saturating_neg()),
             ChainBalance::SingleUse(_) | ChainBalance::Receipt(_) => return None,
         })
-    }
-}
-
-impl fmt::Display for ChainBalance<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ChainBalance::GiftCard { currency, number } => write!(f, "{currency}/gift:{number}"),
-            ChainBalance::Points { currency, customer } => {
-                write!(f, "{currency}/points:{customer}")
-            }
-            ChainBalance::PointsOwed { currency, customer } => {
-                write!(f, "{currency}/owed:{customer}")
-            }
-            ChainBalance::Account { currency, customer } => {
-                write!(f, "{currency}/account:{customer}")
-            }
-            ChainBalance::SingleUse(key) => write!(f, "once/{key}"),
-            ChainBalance::Receipt(code) => write!(f, "receipt/{code}"),
-        }
     }
 }
 

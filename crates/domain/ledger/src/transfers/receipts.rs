@@ -10,7 +10,7 @@ use model::{LimitedResource, Line, Portion, ReceiptCode, ReceiptId, SoldReceipt,
 
 use crate::history::reviews::Review;
 use crate::log::apply::Rules;
-use crate::{Result, StoreView, Table};
+use crate::{Result, StoreView, Table, accumulate};
 
 /// Returns whether `later` is `earlier` plus further returns. Returns are never undone, so anything else is
 /// stale or forged.
@@ -42,8 +42,7 @@ fn merge_returns(
 
 fn add_returned(returned_milli: &mut BTreeMap<u32, i64>, portion: &Portion) {
     for line in &portion.lines {
-        let sum = returned_milli.entry(line.line).or_default();
-        *sum = sum.saturating_add(line.milli);
+        accumulate(returned_milli.entry(line.line).or_default(), line.milli);
     }
 }
 
@@ -112,13 +111,12 @@ impl Rules<'_> {
         }
 
         let before = self.receipt_record(receipt)?;
-        let mut record = before.clone();
-        record.taken.add(&more);
-        add_returned(&mut record.returned_milli, &more);
-        self.put_receipt_record(receipt, &record)?;
+        let mut after = before.clone();
+        after.taken.add(&more);
+        add_returned(&mut after.returned_milli, &more);
+        self.put_receipt_record(receipt, &after)?;
 
         let minor = more.value_minor();
-        let after = record;
         self.review(
             receipt,
             Review::Elsewhere {
@@ -143,9 +141,8 @@ impl Rules<'_> {
         let store = self.view();
         let own = store.own_returns(receipt)?;
         let is_reported = reported.map_or(own.is_empty(), |reported| *reported == own);
-        if is_reported && !store.has_custody(&LimitedResource::Refund(receipt.clone()))? {
-            return self.remove_row(Table::Borrowed, receipt.as_bytes());
-        }
-        self.put_row(Table::Borrowed, receipt.as_bytes(), receipt)
+        let is_borrowed =
+            !is_reported || store.has_custody(&LimitedResource::Refund(receipt.clone()))?;
+        self.put_or_remove_row(Table::Borrowed, receipt.as_str(), receipt, is_borrowed)
     }
 }

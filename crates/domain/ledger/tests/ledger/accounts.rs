@@ -3,34 +3,28 @@
 use ledger::{ExceptionKind, Fact};
 use model::{Tender, account_balance_key};
 
+use crate::common::{credit, paid_with, settings};
 use crate::customers::parse_fact;
 use crate::fixtures::{DAY, TestStore, cart_id, completed_fact, one_lane, receipt, two_lanes, usd};
 
 /// Returns a sale on account if `minor` is positive, or a payment to the account if it is negative.
 pub fn account_change(letter: char, customer: &str, minor: i64) -> Fact {
+    let customer = customer.into();
+    let amount = usd(minor.abs());
     let mut receipt = receipt(cart_id(letter, 1), DAY, &[("milk", 1000, minor.abs())]);
-    let customer = Some(customer.into());
-    receipt.change = usd(0);
-    if minor < 0 {
-        receipt.tenders = vec![Tender::Cash {
-            amount: usd(-minor),
-        }];
-        receipt.lines[0].detail.account = customer;
-        return completed_fact(receipt);
-    }
-    receipt.tenders = customer
-        .into_iter()
-        .map(|customer| Tender::Account {
-            customer,
-            amount: usd(minor),
-        })
-        .collect();
-    completed_fact(receipt)
+
+    let tender = if minor < 0 {
+        receipt.lines[0].detail.account = Some(customer);
+        Tender::Cash { amount }
+    } else {
+        Tender::Account { customer, amount }
+    };
+    completed_fact(paid_with(receipt, tender))
 }
 
-fn owed(store: &TestStore, customer: &str) -> Option<i64> {
-    let key = account_balance_key(&customer.into());
-    store.view().credit_minor(&key).unwrap()
+/// Returns the balances of customers 700 and 701.
+fn owed(store: &TestStore) -> [Option<i64>; 2] {
+    ["700", "701"].map(|id| credit(store, &account_balance_key(&id.into())))
 }
 
 #[test]
@@ -40,28 +34,18 @@ fn account_balance_is_purchases_minus_payments() {
     store.ingest_fact(&mut b, account_change('b', "700", 300));
     store.ingest_fact(&mut b, account_change('b', "701", 100));
     store.ingest_fact(&mut a, account_change('a', "700", -600));
-    assert_eq!(
-        (owed(&store, "700"), owed(&store, "701")),
-        (Some(200), Some(100))
-    );
+    assert_eq!(owed(&store), [Some(200), Some(100)]);
     store.ingest_fact(&mut a, parse_fact("701 is 700", 'a', 0));
     // Later activity under the old number is attributed to the surviving customer.
     store.ingest_fact(&mut b, account_change('b', "701", 50));
-    assert_eq!(
-        (owed(&store, "700"), owed(&store, "701")),
-        (Some(350), None)
-    );
+    assert_eq!(owed(&store), [Some(350), None]);
     assert_eq!(store.exceptions(), []);
 }
 
 #[test]
 fn exceeding_the_account_limit_raises_an_exception() {
     let (mut store, mut a, mut b) = two_lanes();
-    let settings = catalog::Settings {
-        account_limit_minor: Some(500),
-        ..catalog::Settings::default()
-    };
-    store.change_records(vec![catalog::Record::Settings(settings)]);
+    store.change_records(vec![settings(|it| it.account_limit_minor = Some(500))]);
     store.ingest_fact(&mut a, account_change('a', "700", 500));
     assert_eq!(store.exceptions(), []);
     store.ingest_fact(&mut b, account_change('b', "700", 100));

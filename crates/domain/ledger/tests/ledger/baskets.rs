@@ -6,25 +6,20 @@
 //! `LANEMESH_BASKETS` sets the sample size (a number or `all`). `LANEMESH_SEED` reproduces a run.
 
 use std::collections::BTreeMap;
-use std::io::Read;
 use std::path::Path;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use catalog::{Customer, Item, Record, Role, TaxCategory, TaxId};
-use ledger::{Entry, Proposal as StoreCommand, apply, compute_hash, stored_hash};
-use model::{Command, Event, LocalTime, Receipt, Refusal, Register};
+use itertools::Itertools;
+use model::{Event, LocalTime, Receipt, Refusal, Register};
 use money::{Currency, Money, Rate};
 use promotions::CompiledBook;
 use promotions::workload::{self, Product, SplitMix};
-use sale::{
-    Context, Reservations, decide_without_fetching, evolve, handle_card_response, price_cart,
-};
+use sale::{evolve, price_cart};
 use testkit::assert_refused;
-use testkit::syntax::{command, parse_terminal_response};
+use testkit::register::{decide_step, promotion_book};
 
-use crate::fixtures::{
-    Journal, STORE, TestStore, employee, fixed_time, item, moved_milli, register_fact, tax, usd,
-};
+use crate::common::{assert_hash_is_current, ingest_unchecked, person, sales_minor};
+use crate::fixtures::{Journal, TestStore, fixed_time, item, moved_milli, register_fact, tax, usd};
 
 /// The default number of baskets per run.
 const SAMPLE_SIZE: usize = 25;
@@ -40,10 +35,8 @@ pub type Basket = Vec<(Product, i64)>;
 
 fn read_rows(path: &Path) -> Vec<csv::StringRecord> {
     let packed = std::fs::File::open(path).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
-    let mut text = String::new();
-    let mut unpacked = flate2::read::MultiGzDecoder::new(packed);
-    unpacked.read_to_string(&mut text).expect("gzip text");
-    let mut reader = csv::Reader::from_reader(text.as_bytes());
+    let unpacked = flate2::read::MultiGzDecoder::new(packed);
+    let mut reader = csv::Reader::from_reader(unpacked);
     reader.records().map(|row| row.expect("a row")).collect()
 }
 
@@ -75,7 +68,7 @@ pub fn load_dated_baskets(dir: &Path, file: &str) -> Vec<(String, Basket)> {
 
 pub fn generate_baskets() -> Vec<Basket> {
     let (products, baskets) = workload::synthetic_store();
-    let by_id: BTreeMap<&str, &Product> = products.iter().map(|p| (p.id.as_str(), p)).collect();
+    let (by_id, _) = workload::index_products(&products);
     let baskets = baskets.iter().map(|lines| {
         let lines = lines.iter().map(|line| {
             let pieces = line.quantity.pieces().expect("pieces");
@@ -108,10 +101,7 @@ fn sample(mut baskets: Vec<Basket>, rng: &mut SplitMix) -> Vec<Basket> {
 fn seed() -> u64 {
     match std::env::var("LANEMESH_SEED") {
         Ok(seed) => seed.parse().expect("LANEMESH_SEED must be a number"),
-        Err(_) => {
-            let now = SystemTime::now().duration_since(UNIX_EPOCH);
-            now.expect("the clock is after 1970").subsec_nanos().into()
-        }
+        Err(_) => fastrand::u64(..),
     }
 }
 
@@ -140,12 +130,11 @@ pub struct Store {
 
 impl Store {
     pub fn for_baskets(baskets: &[Basket], seed: u64) -> Store {
-        let products: BTreeMap<&str, &Product> = baskets
-            .iter()
-            .flatten()
-            .map(|(product, _)| (product.id.as_str(), product))
-            .collect();
-        let products: Vec<&Product> = products.into_values().collect();
+        let products = baskets.iter().flatten().map(|(product, _)| product);
+        let products = products
+            .unique_by(|it| &it.id)
+            .sorted_by_key(|it| &it.id)
+            .collect_vec();
         let tax = |id: &str, percent, included| {
             Record::Tax(TaxCategory {
                 included,
@@ -154,89 +143,60 @@ impl Store {
         };
         let mut customer = Customer::new(CUSTOMER.into());
         customer.detail.on_account = true;
-        let mut manager = employee(MANAGER);
-        manager.role = Role::Manager;
         let mut records = vec![
             tax("none", 0, false),
             tax("added", 7, false),
             tax("contained", 19, true),
             Record::Customer(customer),
-            Record::Employee(manager),
+            person(MANAGER, Role::Manager),
         ];
         records.extend(products.iter().map(|p| Record::Item(catalog_item(p))));
         let mut ledger = TestStore::with_lanes("ab");
         ledger.change_records(records);
         let text = workload::random_book(&products, &[], PROMOTIONS, seed);
-        let book = testkit::register::promotion_book(&text);
+        let book = promotion_book(&text);
         Store { ledger, book }
-    }
-
-    /// Applies entries without verifying the state hash, which is checked once at the end.
-    fn ingest(&mut self, entries: Vec<Entry>) {
-        self.ledger.index += 1;
-        let command = StoreCommand::Ingest { entries };
-        apply(&mut self.ledger.tables, self.ledger.index, &command).unwrap();
     }
 }
 
 pub struct Lane {
-    number: u32,
     pub journal: Journal,
     pub register: Register,
     pub now: LocalTime,
 }
 
 impl Lane {
-    pub fn open(store: &mut Store, number: u32, letter: char) -> Lane {
+    pub fn open(store: &mut Store, letter: char) -> Lane {
         let mut lane = Lane {
-            number,
             journal: Journal::for_lane(letter),
             register: Register::default(),
             now: fixed_time(),
         };
-        lane.execute(store, &command(&format!("in {MANAGER} 7391")));
+        lane.execute(store, &format!("in {MANAGER} 7391"));
         lane
     }
 
-    pub fn with_context<T>(&self, store: &Store, f: impl FnOnce(&Context<'_>) -> T) -> T {
+    /// Decides a command or a terminal's response, and applies the resulting events to the ledger.
+    fn step(&mut self, store: &mut Store, text: &str) -> Result<(), Refusal> {
         let view = store.ledger.view();
-        f(&Context {
-            reference: &view,
-            book: &store.book,
-            latest_book: &store.book,
-            in_training: false,
-            now: self.now,
-            store: STORE,
-            lane: self.journal.lane,
-            lane_number: self.number,
-            lane_name: "Lane",
-            queries: &view,
-            lookups: None,
-            reservations: Reservations::UNCONTENDED,
-            terminal: Some("T1"),
-            keyed_hash: &|_| 0,
-            pin_matches: &|_, _| true,
-        })
+        let context = self.journal.context(&view, &store.book, self.now);
+        let events = decide_step(&self.register, text, &context)?;
+
+        self.record(store, events);
+        Ok(())
     }
 
-    /// Executes a command, approves any card request, and applies the resulting events to the ledger.
-    fn submit(&mut self, store: &mut Store, command: &Command) -> Result<(), Refusal> {
+    /// Executes a command, and approves any card request.
+    fn submit(&mut self, store: &mut Store, text: &str) -> Result<(), Refusal> {
         self.now.unix_ms += 1000;
-        let events = self.with_context(store, |context| {
-            decide_without_fetching(&self.register, command, context)
-        })?;
-        self.record(store, events);
+        self.step(store, text)?;
         self.approve_card(store)
     }
 
     /// Approves the card request in flight, if there is one.
     pub fn approve_card(&mut self, store: &mut Store) -> Result<(), Refusal> {
         if self.register.cards.in_flight.is_some() {
-            let (number, answer) = parse_terminal_response(&self.register, "approves");
-            let events = self.with_context(store, |context| {
-                handle_card_response(&self.register, number, &answer, context)
-            })?;
-            self.record(store, events);
+            self.step(store, "terminal approves")?;
         }
         Ok(())
     }
@@ -246,13 +206,15 @@ impl Lane {
             evolve(&mut self.register, &event);
             self.journal.write(register_fact(event))
         });
-        let entries = entries.collect();
-        store.ingest(entries);
+        // The state hash is checked once at the end.
+        ingest_unchecked(&mut store.ledger, entries.collect());
     }
 
-    pub fn execute(&mut self, store: &mut Store, command: &Command) {
-        let done = self.submit(store, command);
-        done.unwrap_or_else(|refusal| panic!("{command:?}: {refusal}"));
+    pub fn execute(&mut self, store: &mut Store, commands: &str) {
+        for text in commands.split(" / ") {
+            let done = self.submit(store, text);
+            done.unwrap_or_else(|refusal| panic!("{text}: {refusal}"));
+        }
     }
 
     pub fn last_receipt(&self) -> &Receipt {
@@ -263,35 +225,33 @@ impl Lane {
 /// Sells a basket and pays for it with a random mix of tenders.
 pub fn sell(store: &mut Store, lane: &mut Lane, basket: &Basket, rng: &mut SplitMix) -> Receipt {
     for (product, pieces) in basket {
-        lane.execute(store, &command(&format!("scan {} x {pieces}", product.id)));
+        lane.execute(store, &format!("scan {} x {pieces}", product.id));
     }
-    lane.execute(store, &command(&format!("customer {CUSTOMER}")));
+    lane.execute(store, &format!("customer {CUSTOMER}"));
     let voucher = format!("voucher V-{}", lane.register.receipts + 1);
     for tender in ["card", &voucher, "account"] {
         let cart = lane.register.cart.as_ref().expect("the cart is still open");
-        let totals = lane.with_context(store, |context| {
-            price_cart(cart, context.book, context.now, Currency::USD)
-        });
+        let totals = price_cart(cart, &store.book, lane.now, Currency::USD);
         // Limit each partial payment to less than a third of the total, so that some cash is still due.
-        let part = totals.total.minor() * i64::try_from(rng.next_below(4)).unwrap_or(0) / 10;
+        let part = totals.total.minor() * rng.next_below(4) as i64 / 10;
         if part > 0 {
-            lane.execute(store, &command(&format!("with {tender} {}", usd(part))));
+            lane.execute(store, &format!("with {tender} {}", usd(part)));
         }
     }
-    lane.execute(store, &command("cash"));
+    lane.execute(store, "cash");
     lane.last_receipt().clone()
 }
 
 /// Refunds the open return, using whichever tenders the register requires.
 fn refund(store: &mut Store, lane: &mut Lane) {
     while lane.register.cart.is_some() {
-        match lane.submit(store, &command("cash")) {
+        match lane.submit(store, "cash") {
             Ok(()) => {}
             Err(Refusal::RefundFirst { tender: kind, left }) => {
                 assert!(left.minor() > 0, "nothing is left to refund to {kind}");
                 lane.execute(
                     store,
-                    &command(&format!("with {}", kind.trim_start_matches("store-"))),
+                    &format!("with {}", kind.trim_start_matches("store-")),
                 );
             }
             Err(refusal) => panic!("{refusal}"),
@@ -315,13 +275,12 @@ fn totals_by_refund_method(receipt: &Receipt) -> BTreeMap<String, i64> {
 
 /// Refunds every item on a receipt and checks that the refunds equal the payments.
 pub fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut SplitMix) {
-    let mut left: Vec<(u32, i64)> = sold
+    let mut left = sold
         .lines
         .iter()
         .map(|line| (line.number, line.quantity.pieces().expect("pieces")))
-        .collect();
-    let back =
-        |line: u32, pieces: i64| command(&format!("return {} {line} x {pieces}", sold.full_code()));
+        .collect_vec();
+    let back = |line: u32, pieces: i64| format!("return {} {line} x {pieces}", sold.full_code());
     let mut given: BTreeMap<String, i64> = BTreeMap::new();
     while !left.is_empty() {
         for _ in 0..=rng.next_below(RETURN_LINES_MAX) {
@@ -332,8 +291,7 @@ pub fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut 
             let (line, pieces) = &mut left[place];
             let more = lane.submit(store, &back(*line, *pieces + 1));
             assert_refused!(more, AlreadyReturned);
-            let some =
-                1 + i64::try_from(rng.next_below(usize::try_from(*pieces).unwrap())).unwrap();
+            let some = 1 + rng.next_below(*pieces as usize) as i64;
             lane.execute(store, &back(*line, some));
             *pieces -= some;
             if *pieces == 0 {
@@ -372,18 +330,18 @@ fn returning_a_week_of_baskets_refunds_exactly_what_was_paid() {
     };
     let baskets = sample(baskets, &mut rng);
     let mut store = Store::for_baskets(&baskets, seed);
-    let mut seller = Lane::open(&mut store, 1, 'a');
-    let mut returns_lane = Lane::open(&mut store, 2, 'b');
+    let mut seller = Lane::open(&mut store, 'a');
+    let mut returns_lane = Lane::open(&mut store, 'b');
     let mut paid = 0;
     let mut off = 0;
-    let mut returns = 0;
+
     for basket in &baskets {
         let sold = sell(&mut store, &mut seller, basket, &mut rng);
         paid += sold.totals.total.minor();
         off += sold.totals.discount.minor();
         return_all(&mut store, &mut returns_lane, &sold, &mut rng);
-        returns = returns_lane.register.receipts;
     }
+    let returns = returns_lane.register.receipts;
     println!(
         "{} baskets sold for {} with {} in discounts were refunded in {returns} returns",
         baskets.len(),
@@ -391,19 +349,12 @@ fn returning_a_week_of_baskets_refunds_exactly_what_was_paid() {
         usd(off)
     );
     assert!(off > 0, "no promotion was applied");
-    let tables = &store.ledger.tables;
-    assert_eq!(stored_hash(tables).unwrap(), compute_hash(tables).unwrap());
+    assert_hash_is_current(&store.ledger);
     assert_eq!(store.ledger.exceptions(), []);
     // All items are back in stock, and net sales are zero.
     let view = store.ledger.view();
     let sold = baskets.iter().flatten();
     let missing = sold.filter(|(p, _)| moved_milli(&view, &p.id) != 0);
     assert_eq!(missing.count(), 0);
-    let taken: i64 = view
-        .daily_totals()
-        .unwrap()
-        .iter()
-        .map(|(_, _, day)| day.figures().sales.total)
-        .sum();
-    assert_eq!(taken, 0);
+    assert_eq!(sales_minor(&store.ledger), 0);
 }

@@ -1,5 +1,6 @@
 //! Admission by certificate, in a store that has the lanes `a`, `b` and `c`.
 
+use itertools::Itertools;
 use ledger::SuccessionCause::{Copied, DuplicateNumber, JournalLost, Overtaken};
 use ledger::{
     Admission, Certificate, Decision, Departure, DepartureReason, Entry, ExceptionKind, Fact,
@@ -7,9 +8,10 @@ use ledger::{
 };
 use sale::StoreQueries;
 
-use crate::fixtures::{DAY, Journal, admission, invite, lane, signing_key};
+use crate::common::open_count;
+use crate::fixtures::{DAY, Journal, admission, lane, signing_key};
 use crate::forgeries::{SignedStore, signed};
-use crate::membership::admit;
+use crate::membership::join;
 
 fn certify(admission: Admission, sponsor: Option<&Certificate>) -> Certificate {
     let key = signing_key(admission.sponsor.0[0].into());
@@ -59,8 +61,8 @@ fn check(journals: &[Vec<Entry>], members: &str) -> SignedStore {
     let mut batched = SignedStore::new();
     batched.ingest(journals.concat());
 
-    let mut lanes = store.0.view().lanes().unwrap();
-    assert_eq!(lanes, batched.0.view().lanes().unwrap());
+    let mut lanes = store.view().lanes().unwrap();
+    assert_eq!(lanes, batched.view().lanes().unwrap());
     lanes.retain(|it| it.is_member());
     assert_eq!(
         String::from_iter(lanes.iter().map(|it| char::from(it.lane.0[0]))),
@@ -97,7 +99,7 @@ fn a_forged_certificate_admits_nobody() {
         admission('b', 'y').sign(&signing_key('x'), Some(&certify(posing_as_b, None))),
     ] {
         let store = check(&[journal(&certificate)], "abc");
-        assert_eq!(store.0.view().entry_count().unwrap(), 0);
+        assert_eq!(store.view().entry_count().unwrap(), 0);
     }
 }
 
@@ -109,22 +111,11 @@ fn lanes_stay_valid_in_any_order_after_their_sponsor_is_retired() {
     // The journal of lane e never turns up.
     let journals = [journal(&invited), journal(&last), retirement('b', "acd")];
 
-    for order in [
-        [0, 1, 2],
-        [0, 2, 1],
-        [1, 0, 2],
-        [1, 2, 0],
-        [2, 0, 1],
-        [2, 1, 0],
-    ] {
-        let mut store = check(&order.map(|at| journals[at].clone()), "acf");
+    for order in journals.into_iter().permutations(3) {
+        let mut store = check(&order, "acf");
         assert_eq!((store.applied('d'), store.applied('f')), (2, 2));
 
-        store.0.apply(&invite(9, 1_000));
-        assert_eq!(
-            store.0.apply(&admit(9, 'g', 0)),
-            Outcome::Admitted { number: 5 }
-        );
+        assert_eq!(join(&mut store, 9, 'g'), Outcome::Admitted { number: 5 });
     }
 }
 
@@ -159,12 +150,12 @@ fn a_manager_is_asked_only_about_a_predecessor_that_may_be_running() {
         let certificate = certify(successor('b', 'd', cause), None);
         let mut store = check(&[journal(&certificate), journal(&certificate)], members);
         assert_eq!(
-            store.0.exceptions(),
+            store.exceptions(),
             vec![(ExceptionKind::LaneCloned, None); questions]
         );
 
         store.ingest(retirement('b', "acd"));
-        assert_eq!(store.0.view().open_exception_count().unwrap(), 0);
+        assert_eq!(open_count(&store), 0);
     }
 }
 
@@ -179,7 +170,7 @@ fn the_earlier_of_two_lanes_keeps_their_number_in_any_order() {
 
     for _ in 0..2 {
         journals.reverse();
-        let store = check(&journals, "abcde").0;
+        let store = check(&journals, "abcde");
         let view = store.view();
 
         let are_duplicates = ['a', 'd', 'e'].map(|it| view.has_duplicate_number(lane(it)).unwrap());

@@ -5,6 +5,7 @@ use ledger::{
 };
 use proptest::prelude::*;
 
+use crate::common::assert_contains;
 use crate::fixtures::{DAY, Journal, STORE, lane, lane_started};
 
 fn journal() -> Journal {
@@ -48,8 +49,8 @@ fn chain_errors_state_their_cause() {
     let check = |store: StoreId, head: Head, change: &dyn Fn(&mut Entry), expected: &str| {
         let mut entry = good.entries[1].clone();
         change(&mut entry);
-        let error = entry.check_follows(store, &head).unwrap_err().to_string();
-        assert!(error.contains(expected), "{error}");
+        let error = entry.check_follows(store, &head).unwrap_err();
+        assert_contains(error, expected);
     };
     let other = StoreId([9; 16]);
     check(other, before, &|_| {}, "belongs to store 5a5a5a5a");
@@ -93,7 +94,7 @@ fn hlc((wall_ms, counter): (u64, u32)) -> Hlc {
 
 #[test]
 fn timestamps_always_increase() {
-    let check = |before: (u64, u32), wall_ms: u64, after: (u64, u32)| {
+    let check = |before, wall_ms, after| {
         let next = hlc(before).tick(wall_ms);
         assert_eq!(next, hlc(after));
         assert!(next > hlc(before));
@@ -108,7 +109,7 @@ fn timestamps_always_increase() {
 #[test]
 fn merges_a_peer_timestamp_unless_it_is_too_far_ahead() {
     const AHEAD: u64 = Hlc::AHEAD_MS_MAX;
-    let check = |own: (u64, u32), seen: (u64, u32), wall_ms: u64, merged: (u64, u32)| {
+    let check = |own, seen, wall_ms, merged| {
         let after = hlc(own).merge(hlc(seen), wall_ms);
         assert_eq!(after, hlc(merged), "{own:?} saw {seen:?} at {wall_ms}");
         let next = after.tick(wall_ms);
@@ -157,13 +158,9 @@ proptest! {
     #[test]
     fn sealed_entries_round_trip(name in ".*", wall_ms: u64, counter: u32, seq in 1..u64::MAX) {
         let body = EntryBody {
-            v: 1,
-            store: STORE,
-            lane: lane('a'),
-            seq,
             prev: EntryHash::compute(name.as_bytes()),
             hlc: Hlc { wall_ms, counter },
-            fact: Fact::LaneStarted { name, release: String::new(), supports: CLUSTER_VERSION, incarnation: Incarnation(1), node: 7 },
+            ..crate::samples::body(seq, Fact::LaneStarted { name, release: String::new(), supports: CLUSTER_VERSION, incarnation: Incarnation(1), node: 7 })
         };
         let entry = Entry::from_body(&body);
         prop_assert_eq!(entry.timestamp().unwrap(), body.hlc);

@@ -1,11 +1,13 @@
 //! Tests that managers learn of new access to the store, whatever a stolen lane claims.
 
 use catalog::{Employee, Record, Reference, Role};
+use itertools::Itertools;
 use ledger::{
     AuditAction, BrowserSession, Credential, CredentialHolder, DepartureReason, Edit, Fact,
 };
 
-use crate::fixtures::{Journal, TestStore, employee, item, lane};
+use crate::common::{change_fact, priced};
+use crate::fixtures::{Journal, TestStore, employee, lane};
 
 fn manager(id: &str) -> Record {
     Record::Employee(Employee {
@@ -18,8 +20,13 @@ fn manager(id: &str) -> Record {
 fn review(store: &mut TestStore, journal: &mut Journal, by: &str) {
     let changes = store.view().access_changes().unwrap();
     let action = AuditAction::ReviewedAccess(changes.iter().map(|change| change.at_ms).collect());
-    let by = by.to_owned();
-    store.ingest_fact(journal, Fact::Audit { by, action });
+    store.ingest_fact(
+        journal,
+        Fact::Audit {
+            by: by.to_owned(),
+            action,
+        },
+    );
 }
 
 fn unread(store: &TestStore, manager: &str, at: char) -> Vec<String> {
@@ -41,17 +48,10 @@ fn a_stolen_lane_cannot_hide_a_new_manager_or_token() {
     let token = Credential::new("example", [].into());
     let edit = Edit {
         credentials: vec![(CredentialHolder::Program("shop".to_owned()), Some(token))],
-        ..Edit::new(
-            "103",
-            vec![manager("666"), Record::Item(item("tv", 1, &[]))],
-        )
+        ..Edit::new("103", vec![manager("666"), priced("tv", 1)])
     };
-    let set = store
-        .view()
-        .prepare_change_set(edit, 2, 1)
-        .unwrap()
-        .unwrap();
-    store.ingest_fact(&mut thief, Fact::ChangeSet(Box::new(set)));
+    let fact = change_fact(&store, edit, 2, 1);
+    store.ingest_fact(&mut thief, fact);
     review(&mut store, &mut thief, "103");
     let expected = [
         r#"Manager { name: "Manager 666" }"#,
@@ -99,17 +99,13 @@ fn store_with_issuer() -> (TestStore, Fact) {
     edit.credentials = holders.into_iter().zip(credentials).collect();
     store.view().name_issuer(&mut edit);
 
-    let set = store
-        .view()
-        .prepare_change_set(edit, 2, 1)
-        .unwrap()
-        .unwrap();
-    (store, Fact::ChangeSet(Box::new(set)))
+    let fact = change_fact(&store, edit, 2, 1);
+    (store, fact)
 }
 
 fn working_secrets(store: &TestStore) -> String {
     let works = |secret: &&str| store.view().credential(secret).unwrap().is_some();
-    Vec::from_iter(SECRETS.into_iter().filter(works)).join(" ")
+    SECRETS.into_iter().filter(works).join(" ")
 }
 
 #[test]
@@ -161,8 +157,7 @@ fn losing_a_manager_asks_even_the_author_to_replace_the_recovery_key() {
         change(&mut after);
 
         let edit = Edit::new("103", vec![Record::Employee(after.clone())]);
-        let set = store.view().prepare_change_set(edit, 2, 1).unwrap();
-        let fact = Fact::ChangeSet(Box::new(set.unwrap()));
+        let fact = change_fact(&store, edit, 2, 1);
         store.ingest_fact(&mut Journal::for_lane('b'), fact);
 
         let is_reported = unread(&store, "103", 'b')

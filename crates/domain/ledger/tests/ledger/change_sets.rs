@@ -1,17 +1,20 @@
 //! Tests that change sets are atomic, and that their result does not depend on the order of application.
 
 use catalog::{
-    BookVersion, ConflictRule, Department, Employee, Item, Layer, PromotionRecord, PublishedSlot,
-    Recall, Record, RecordKind, Reference, Role, Settings, SlotAction,
+    BookVersion, ConflictRule, Department, Item, Layer, PromotionRecord, PublishedSlot, Recall,
+    Record, RecordKind, Reference, Role, Settings, SlotAction,
 };
 use ledger::{
     Credential, CredentialHolder, Edit, Entry, ExceptionKind, Fact, FormOrigin, Journals, LaneId,
-    Revision, Row, Seq, StoreView, Table, TableError, Tables, TentativeBook,
+    Revision, Row, Seq, StoreView, Table, TableError, TentativeBook,
 };
 use proptest::prelude::*;
 
+use crate::common::{
+    assert_contains, contains_text, person, price_at, priced, settings, stock_record, stored_item,
+};
 use crate::fixtures::{DAY, Journal, TestStore, employee, item, lane_started};
-use crate::publish::{publication, to_slot};
+use crate::publish::{conflict_rule, last_publication, publication, to_slot};
 use crate::reference::{promotion, promotion_names};
 
 /// A lane with its own view of the store.
@@ -43,6 +46,12 @@ impl Editor {
 
     fn change(&mut self, now_ms: u64, records: Vec<Record>) -> BookVersion {
         self.edit(now_ms, Edit::new("101", records)).unwrap()
+    }
+
+    /// Schedules a change to start at time 50.
+    fn schedule(&mut self, now_ms: u64, mut edit: Edit) -> Option<BookVersion> {
+        edit.starts_ms = Some(50);
+        self.edit(now_ms, edit)
     }
 
     fn publish(&mut self, now_ms: u64, number: u64, at_ms: u64, records: Vec<Record>) {
@@ -82,7 +91,12 @@ fn lanes(records: Vec<Record>) -> [Editor; 3] {
 fn merge(a: &mut Editor, b: &mut Editor) {
     a.receive(b);
     b.receive(a);
-    assert_eq!(reference_rows(&a.store), reference_rows(&b.store));
+    assert_same_reference(&a.store, &b.store);
+}
+
+#[track_caller]
+fn assert_same_reference(one: &TestStore, other: &TestStore) {
+    assert_eq!(reference_rows(one), reference_rows(other));
 }
 
 fn reference_rows(store: &TestStore) -> Vec<(Table, Vec<Row>)> {
@@ -99,35 +113,19 @@ fn reference_rows(store: &TestStore) -> Vec<(Table, Vec<Row>)> {
     rows.chain([(Table::Stock, levels.collect())]).collect()
 }
 
-fn priced(id: &str, cents: i64) -> Record {
-    Record::Item(item(id, cents, &[]))
-}
-
 fn price(lane: &Editor, id: &str) -> i64 {
-    lane.view().item(&id.into()).unwrap().price.minor()
-}
-
-pub fn person(id: &str, role: Role) -> Record {
-    Record::Employee(Employee {
-        role,
-        ..employee(id)
-    })
+    stored_item(&lane.store, id).price.minor()
 }
 
 #[test]
 fn the_newer_edit_of_a_field_wins_and_other_fields_survive() {
     let [mut a, mut b, _] = lanes(vec![priced("milk", 100)]);
-    let description = "Whole milk".to_owned();
-    a.change(
-        10,
-        vec![Record::Item(Item {
-            description,
-            ..item("milk", 110, &[])
-        })],
-    );
+    let mut whole = item("milk", 110, &[]);
+    whole.description = "Whole milk".to_owned();
+    a.change(10, vec![Record::Item(whole)]);
     b.change(20, vec![priced("milk", 120)]);
     merge(&mut a, &mut b);
-    let milk = a.view().item(&"milk".into()).unwrap();
+    let milk = stored_item(&a.store, "milk");
     assert_eq!(
         (milk.description.as_str(), milk.price.minor()),
         ("Whole milk", 120)
@@ -171,24 +169,19 @@ fn disconnected_edits_of_different_promotions_both_survive() {
 
 #[test]
 fn a_pinned_version_ignores_older_change_sets_that_arrive_later() {
-    let promotions = |name: &str| promotion("p", name);
     let [mut a, mut b, _] = lanes(vec![
         priced("milk", 100),
         priced("tea", 200),
-        promotions("first"),
+        promotion("p", "first"),
     ]);
-    let at_a = a.change(10, vec![priced("milk", 110), promotions("second")]);
+    let at_a = a.change(10, vec![priced("milk", 110), promotion("p", "second")]);
     let at_b = b.change(20, vec![priced("tea", 220)]);
     assert_ne!(at_a, at_b);
     merge(&mut a, &mut b);
     for lane in [a, b] {
         let view = lane.view();
         let book = |version| {
-            let price = |id: &str| {
-                view.price_at(&view.item(&id.into()).unwrap(), version)
-                    .ceiling
-                    .minor()
-            };
+            let price = |id| price_at(&lane.store, id, version).minor();
             format!(
                 "{} {} {}",
                 price("milk"),
@@ -214,33 +207,27 @@ fn a_large_change_set_is_atomic_wherever_its_journal_ends() {
     for committed in 0..=parts.len() {
         let mut store = b.store.clone();
         store.ingest(&parts[..committed]);
-        assert_eq!(reference_rows(&store), reference_rows(&b.store));
+        assert_same_reference(&store, &b.store);
         // The tentative state takes the remaining parts from the journal.
         let book = TentativeBook::build(&store.tables, &a, std::slice::from_ref(marker)).unwrap();
         let items = book.scan(&store.tables, Table::Item, &[], 1000).unwrap();
-        assert_eq!(items, a.store.tables.scan(Table::Item, &[], 1000).unwrap());
+        assert_eq!(items, a.store.rows(Table::Item));
     }
     assert_eq!((price(&a, "0"), price(&a, "599")), (200, 200));
-    assert_eq!(a.store.tables.scan(Table::ChangePart, &[], 1).unwrap(), []);
+    assert_eq!(a.store.rows(Table::ChangePart), []);
 }
 
 #[test]
 fn a_restart_discards_the_parts_of_an_unfinished_change_set_only() {
     let list = || Vec::from_iter((0..300).map(|n| priced(&n.to_string(), 200)));
     let [mut a, ..] = lanes(vec![]);
-    a.edit(
-        10,
-        Edit {
-            starts_ms: Some(50),
-            ..Edit::new("101", list())
-        },
-    );
+    a.schedule(10, Edit::new("101", list()));
     a.write(Fact::ChangePart(vec![1, 2, 3]));
     a.write(lane_started(1));
     let id = *a.view().scheduled_change_sets().unwrap().first().unwrap();
     a.write(Fact::ChangeSetDue { id });
     assert_eq!(a.view().item_count().unwrap(), 300);
-    assert_eq!(a.store.tables.scan(Table::ChangePart, &[], 1).unwrap(), []);
+    assert_eq!(a.store.rows(Table::ChangePart), []);
 }
 
 fn from_form(id: &str, cancels: Option<Revision>, records: Vec<Record>) -> Edit {
@@ -266,13 +253,13 @@ fn another_lane_can_undo_a_change_and_later_changes_are_kept() {
     let inverse = b.view().inverse_records(id).unwrap();
     b.change(30, inverse);
     assert_eq!((price(&b, "milk"), price(&b, "tea")), (100, 300));
-    assert!(b.view().item(&"jam".into()).unwrap().archived);
+    assert!(stored_item(&b.store, "jam").archived);
     assert_eq!(b.view().inverse_records(id).unwrap(), []);
 }
 
 #[test]
 fn an_undo_does_not_restore_a_replaced_pin() {
-    let mut person = crate::fixtures::employee("301");
+    let mut person = employee("301");
     let [mut a, ..] = lanes(vec![Record::Employee(person.clone())]);
     person.pin_hash.push('x');
     a.edit(10, from_form("pin", None, vec![Record::Employee(person)]));
@@ -284,11 +271,8 @@ fn an_undo_does_not_restore_a_replaced_pin() {
 #[test]
 fn a_canceled_change_set_never_starts_even_if_it_arrives_later() {
     let [mut a, mut b, mut c] = lanes(vec![priced("milk", 100)]);
-    let scheduled = |form| Edit {
-        starts_ms: Some(50),
-        ..from_form(form, None, vec![priced("milk", 200)])
-    };
-    a.edit(10, scheduled("first"));
+    let raise = |form| from_form(form, None, vec![priced("milk", 200)]);
+    a.schedule(10, raise("first"));
     b.receive(&a);
     let id = b.change_set_of_form("first");
     b.edit(20, from_form("cancel", Some(id), vec![]));
@@ -300,7 +284,7 @@ fn a_canceled_change_set_never_starts_even_if_it_arrives_later() {
         assert_eq!(price(lane, "milk"), 100);
     }
     // The same start time can be used again.
-    a.edit(30, scheduled("second"));
+    a.schedule(30, raise("second"));
     let id = a.change_set_of_form("second");
     a.write(Fact::ChangeSetDue { id });
     assert_eq!(price(&a, "milk"), 200);
@@ -315,7 +299,7 @@ fn a_change_set_with_a_missing_part_changes_nothing() {
     let mut set = prepared.unwrap().unwrap();
     set.parts = vec![77];
     a.write(Fact::ChangeSet(Box::new(set)));
-    assert_eq!(reference_rows(&a.store), reference_rows(&b.store));
+    assert_same_reference(&a.store, &b.store);
     assert_eq!(
         a.store.exceptions(),
         [(ExceptionKind::UnreadableFact, None)]
@@ -326,13 +310,7 @@ fn a_change_set_with_a_missing_part_changes_nothing() {
 fn a_scheduled_change_set_starts_once_and_replaces_edits_made_before_its_start() {
     let [mut a, mut b, mut c] = lanes(vec![priced("milk", 100)]);
     let before = a.view().version();
-    let scheduled = a.edit(
-        10,
-        Edit {
-            starts_ms: Some(50),
-            ..Edit::new("101", vec![priced("milk", 80)])
-        },
-    );
+    let scheduled = a.schedule(10, Edit::new("101", vec![priced("milk", 80)]));
     assert_eq!((scheduled, price(&a, "milk")), (Some(before), 100));
     a.change(20, vec![priced("milk", 120)]);
     b.receive(&a);
@@ -345,23 +323,19 @@ fn a_scheduled_change_set_starts_once_and_replaces_edits_made_before_its_start()
     // The report that the change set is due arrives before the change set.
     c.receive(&b);
     c.receive(&a);
-    assert_eq!(reference_rows(&c.store), reference_rows(&a.store));
+    assert_same_reference(&c.store, &a.store);
     assert_eq!(price(&c, "milk"), 80);
 }
 
 #[test]
 fn a_second_copy_of_a_publication_does_not_undo_later_edits_or_sales() {
-    let stock = || Record::Stock {
-        item: "milk".into(),
-        milli: Some(9000),
-        cost: None,
-    };
+    let records = || vec![priced("milk", 110), stock_record("milk", 9000)];
     let [mut a, mut b, _] = lanes(vec![priced("milk", 100)]);
-    a.publish(10, 1, 5, vec![priced("milk", 110), stock()]);
+    a.publish(10, 1, 5, records());
     a.change(20, vec![priced("milk", 120)]);
     a.journal.sell(DAY, &[("milk", 1000, 120)]);
     a.write(Fact::LaneClosed);
-    b.publish(30, 1, 5, vec![priced("milk", 110), stock()]);
+    b.publish(30, 1, 5, records());
     merge(&mut a, &mut b);
     assert_eq!(price(&b, "milk"), 120);
     assert_eq!(b.view().stock_milli(&"milk".into()).unwrap(), 8000);
@@ -370,12 +344,7 @@ fn a_second_copy_of_a_publication_does_not_undo_later_edits_or_sales() {
 
 #[test]
 fn the_store_rule_also_protects_an_edit_that_the_downloading_lane_has_not_seen() {
-    let conflicts = [(RecordKind::Prices, ConflictRule::Store)].into();
-    let settings = Record::Settings(Settings {
-        conflicts,
-        ..Settings::default()
-    });
-    let [mut a, mut b, _] = lanes(vec![settings]);
+    let [mut a, mut b, _] = lanes(vec![conflict_rule(RecordKind::Prices, ConflictRule::Store)]);
     a.publish(2, 1, 2, vec![priced("milk", 100)]);
     b.receive(&a);
     b.change(10, vec![priced("milk", 120)]);
@@ -412,17 +381,12 @@ fn a_redacted_fact_contains_no_secrets() {
     let employee = |n: u32| person(&n.to_string(), Role::Cashier);
     a.change(10, vec![person("1", Role::Manager)]);
     a.change(20, (2..1000).map(employee).collect());
-    let has = |entry: &Entry, text: &str| {
-        entry
-            .bytes
-            .windows(text.len())
-            .any(|at| at == text.as_bytes())
-    };
-    assert!(has(&a.journal.entries[0], "argon2") && has(&a.journal.entries[1], "argon2"));
+    let has_pin = |entry: &Entry| contains_text(entry, "argon2");
+    assert!(a.journal.entries[..2].iter().all(has_pin));
     for entry in a.journal.entries.clone() {
         for fact in [entry.body().unwrap().fact, Fact::salvage(&[entry], None)] {
             let shown = a.journal.write(fact.redacted());
-            assert!(!has(&shown, "argon2"));
+            assert!(!has_pin(&shown));
         }
     }
 }
@@ -451,11 +415,7 @@ fn some_edit(kind: u8, n: u8, store: &TestStore) -> Edit {
                 .collect(),
             ..Settings::default()
         }),
-        6 => Record::Stock {
-            item: id.into(),
-            milli: Some(n.into()),
-            cost: None,
-        },
+        6 => stock_record(id, n.into()),
         7 => Record::Recall(Recall {
             item: id.into(),
             all_lots: n > 3,
@@ -472,7 +432,7 @@ fn some_edit(kind: u8, n: u8, store: &TestStore) -> Edit {
         }
         // Each lane downloads the publication after the last one that it knows.
         _ => {
-            let after = store.view().applied_publications().unwrap().last;
+            let after = last_publication(store);
             let actions = [
                 SlotAction::Set,
                 SlotAction::Reset,
@@ -516,29 +476,29 @@ proptest! {
         mixed.ingest(&Vec::from_iter(pending.into_iter().flatten()));
         for mut lane in all.clone() {
             all.iter().for_each(|other| lane.receive(other));
-            prop_assert_eq!(reference_rows(&lane.store), reference_rows(&mixed));
+            assert_same_reference(&lane.store, &mixed);
         }
     }
 }
 
 #[test]
 fn a_change_of_currency_cannot_be_scheduled() {
-    let settings = Settings {
-        currency: "EUR".parse().unwrap(),
-        ..Settings::default()
+    let edit = || {
+        Edit::new(
+            "101",
+            vec![settings(|it| it.currency = money::Currency::EUR)],
+        )
     };
-    let edit = || Edit::new("101", vec![Record::Settings(settings.clone())]);
     let mut store = TestStore::with_lanes("a");
-    let starts_ms = Some(50);
     let refusal = store
         .edit(
             10,
             Edit {
-                starts_ms,
+                starts_ms: Some(50),
                 ..edit()
             },
         )
         .unwrap_err();
-    assert!(refusal.contains("cannot be scheduled"), "{refusal}");
+    assert_contains(refusal, "cannot be scheduled");
     store.edit(10, edit()).unwrap();
 }

@@ -2,8 +2,9 @@
 
 use ledger::{CLUSTER_VERSION, DepartureReason, ExceptionKind, Fact, Gate};
 
-use crate::fixtures::{Journal, TestStore, invite, lane_started};
-use crate::membership::{admit, lane_record, retire};
+use crate::common::assert_first_exception_says;
+use crate::fixtures::{Journal, TestStore, lane_started};
+use crate::membership::{join, lane_record, retire};
 
 /// A gate that the next release might add.
 const LATER: Gate = Gate {
@@ -42,8 +43,7 @@ fn cluster_version_is_the_highest_that_all_lanes_support() {
     assert_eq!(start(&mut store, c, now), now + 1);
     assert_eq!(start(&mut store, a, now + 2), now + 1);
     // A new lane is assumed to support the current version. A retired lane no longer blocks an upgrade.
-    store.apply(&invite(9, 1_000));
-    store.apply(&admit(9, 'd', 0));
+    join(&mut store, 9, 'd');
     assert_eq!(lane_record(&store, 'd').supports, now + 1);
     store.decide('a', retire('c', DepartureReason::Retired));
     assert_eq!(store.view().cluster_version().unwrap(), now + 1);
@@ -62,6 +62,5 @@ fn an_entry_above_the_cluster_version_stays_uncounted_after_an_upgrade() {
     ]);
     assert_eq!(store.view().entry_count().unwrap(), 3);
     store.assert_raised(ExceptionKind::UnreadableFact, 'a', 1);
-    let message = store.first_exception_message();
-    assert!(message.contains("the cluster version is 0"), "{message}");
+    assert_first_exception_says(&store, "the cluster version is 0");
 }

@@ -1,15 +1,12 @@
 //! Tests that merges, erasures and conflicts of customers converge regardless of the order in which they reach the store.
 
-use std::collections::BTreeMap;
-
 use catalog::{Customer, CustomerId, ItemId, Record};
-use ledger::{
-    Edit, Entry, ExceptionKind, Fact, Hlc, ReceiptPosition, StoreView, compute_hash, stored_hash,
-};
+use ledger::{Edit, Entry, ExceptionKind, Fact, Hlc, ReceiptPosition, StoreView};
 use model::{CustomerEvent, Event, points_key};
 
 use testkit::syntax::fields;
 
+use crate::common::{assert_hash_is_current, raised_count};
 use crate::fixtures::{
     DAY, Journal, TestStore, business_day, cart_id, completed_fact, fixed_time, line_total,
     receipt, register_fact, usd,
@@ -23,7 +20,8 @@ use crate::limits::earned_points;
 pub fn parse_fact(text: &str, lane_letter: char, number: u64) -> Fact {
     let words: Vec<&str> = text.split(' ').collect();
     let by = "102".into();
-    let event = match words.as_slice() {
+    let at = fixed_time();
+    let event = match &words[..] {
         [how @ ("new" | "edit"), id, rest @ ..] => Event::Customer(CustomerEvent::CustomerSaved {
             // Every edit replaces the value that the customer was imported with.
             base: if *how == "edit" {
@@ -35,20 +33,20 @@ pub fn parse_fact(text: &str, lane_letter: char, number: u64) -> Fact {
             created: *how == "new",
             fields: fields(rest),
             by,
-            at: fixed_time(),
+            at,
         }),
         ["forget", id] => Event::Customer(CustomerEvent::CustomerErased {
             customer: (*id).into(),
             reason: "asked for it".to_owned(),
             by,
-            at: fixed_time(),
+            at,
         }),
         [from, "is", into] => Event::Customer(CustomerEvent::CustomersMerged {
             from: (*from).into(),
             into: (*into).into(),
             reason: "twice".to_owned(),
             by,
-            at: fixed_time(),
+            at,
         }),
         ["sell", id] => {
             let mut sold = receipt(cart_id(lane_letter, number), DAY, &[("tv", 2000, 2000)]);
@@ -66,34 +64,25 @@ pub fn parse_fact(text: &str, lane_letter: char, number: u64) -> Fact {
     register_fact(event)
 }
 
-/// Returns a store with lanes `a` and `b` and the imported customers 700 and 701.
-fn store() -> TestStore {
-    let mut store = TestStore::with_lanes("ab");
-    store.change_records(records());
-    store
+fn named(id: &str, name: &str) -> Record {
+    Record::Customer(Customer {
+        name: name.to_owned(),
+        ..Customer::new(id.into())
+    })
 }
 
 pub fn records() -> Vec<Record> {
-    let named = |id: &str| {
-        let name = "Grace".to_owned();
-        Record::Customer(Customer {
-            name,
-            ..Customer::new(id.into())
-        })
-    };
-    vec![named("700"), named("701")]
+    vec![named("700", "Grace"), named("701", "Grace")]
 }
 
 /// Converts steps such as `a 30: edit 700 name=Ada` (on lane `a`, at 30 seconds) to journal entries.
 fn entries(steps: &[&str]) -> Vec<Entry> {
-    let mut journals: BTreeMap<char, Journal> = BTreeMap::new();
+    let mut journals = ['a', 'b'].map(Journal::for_lane);
     let entry = |step: &&str| {
         let (when, text) = step.split_once(": ").unwrap();
         let (letter, second) = when.split_once(' ').unwrap();
         let letter = letter.chars().next().unwrap();
-        let journal = journals
-            .entry(letter)
-            .or_insert_with(|| Journal::for_lane(letter));
+        let journal = &mut journals[usize::from(letter == 'b')];
         let hlc = Hlc {
             wall_ms: second.parse::<u64>().unwrap() * 1000,
             counter: 0,
@@ -103,26 +92,19 @@ fn entries(steps: &[&str]) -> Vec<Entry> {
     steps.iter().map(entry).collect()
 }
 
-/// Returns the store after applying these steps in order.
+/// Returns a store with the imported customers 700 and 701, after applying these steps in order.
 fn store_after(steps: &[&str]) -> TestStore {
-    let mut test_store = store();
-    test_store.ingest(&entries(steps));
-    let hash = stored_hash(&test_store.tables).unwrap();
-    assert_eq!(compute_hash(&test_store.tables).unwrap(), hash);
-    test_store
+    let mut store = TestStore::with_lanes("ab");
+    store.change_records(records());
+    store.ingest(&entries(steps));
+    assert_hash_is_current(&store);
+    store
 }
 
 /// Returns the number that a number stands for.
 fn describe_customer(store: &TestStore, number: &str) -> String {
     let current = store.view().attributed_customer(&number.into()).unwrap();
     current.map_or("nobody".to_owned(), |id| id.0)
-}
-
-fn conflicts(store: &TestStore) -> usize {
-    let kinds = store.exception_kinds().into_iter();
-    kinds
-        .filter(|kind| *kind == ExceptionKind::CustomerConflict)
-        .count()
 }
 
 /// Checks that these steps produce the expected customers and number of conflicts, regardless of which lane's
@@ -150,7 +132,11 @@ fn check_order(order: &[&str], expected: &[(&str, &str)], expected_conflicts: us
             "{number} of {order:?}"
         );
     }
-    assert_eq!(conflicts(&store), expected_conflicts, "{order:?}");
+    assert_eq!(
+        raised_count(&store, ExceptionKind::CustomerConflict),
+        expected_conflicts,
+        "{order:?}"
+    );
 }
 
 #[test]
@@ -196,7 +182,7 @@ fn a_merged_number_is_a_permanent_alias() {
             describe_customer(&store, "800"),
             "{first}"
         );
-        assert_eq!(conflicts(&store), 0);
+        assert_eq!(raised_count(&store, ExceptionKind::CustomerConflict), 0);
     }
     // Merges are transitive.
     let store = store_after(&[
@@ -221,12 +207,12 @@ fn counts(view: &StoreView<'_>, number: &str) -> [i64; 6] {
             .map_or(0, |times| u64::from(*times)),
         given.times
     );
-    let small = |n: u64| i64::try_from(n).unwrap();
+
     [
-        small(history.receipts),
+        history.receipts as i64,
         history.spent_minor,
-        small(given.times),
-        small(given.count_on(&business_day())),
+        given.times as i64,
+        given.count_on(&business_day()) as i64,
         view.units_bought(&customer, &ItemId::from("tv")).unwrap(),
         view.credit_minor(&points_key(&customer))
             .unwrap()
@@ -236,7 +222,7 @@ fn counts(view: &StoreView<'_>, number: &str) -> [i64; 6] {
 
 #[test]
 fn merging_moves_the_purchase_history() {
-    let check = |steps: &[&str], of_700: [i64; 6], of_800: [i64; 6]| {
+    let check = |steps: &[&str], of_700, of_800| {
         let store = store_after(steps);
         let view = store.view();
         assert_eq!(
@@ -315,13 +301,7 @@ fn an_erased_customer_stays_erased() {
 #[test]
 fn an_import_undoes_neither_a_merge_nor_an_erasure() {
     let mut store = store_after(&["a 1: 800 is 700", "a 2: forget 701"]);
-    let customers = ["800", "701", "900"].map(|number| {
-        let name = "Of the file".to_owned();
-        Record::Customer(Customer {
-            name,
-            ..Customer::new(number.into())
-        })
-    });
+    let customers = ["800", "701", "900"].map(|number| named(number, "Of the file"));
     store
         .edit(51_000, Edit::new("test", customers.into()))
         .unwrap();
@@ -357,16 +337,17 @@ fn receipts_are_listed_with_their_customer() {
             .map(|(place, global)| (place, number_of(global)))
             .unzip::<_, _, Vec<_>, Vec<_>>()
     };
+    let all = |store: &TestStore, number| listed(store, number, None, 10).1;
     let store = store_after(&sold);
     let (places, numbers) = listed(&store, "700", None, 10);
     assert_eq!(numbers, [3, 1, 1], "the newest first");
     assert_eq!(listed(&store, "700", Some(&places[0]), 1).1, [1]);
     assert_eq!(listed(&store, "700", Some(&places[2]), 10).1, [0; 0]);
-    assert_eq!(listed(&store, "701", None, 10).1, [2]);
-    assert_eq!(listed(&store, "70", None, 10).1, [0; 0]);
+    assert_eq!(all(&store, "701"), [2]);
+    assert_eq!(all(&store, "70"), [0; 0]);
     let merged = store_after(&[&sold[..], &["b 50: 701 is 700"]].concat());
-    assert_eq!(listed(&merged, "700", None, 10).1, [3, 2, 1, 1]);
-    assert_eq!(listed(&merged, "701", None, 10).1, [0; 0]);
+    assert_eq!(all(&merged, "700"), [3, 2, 1, 1]);
+    assert_eq!(all(&merged, "701"), [0; 0]);
     let erased = store_after(&[&sold[..], &["b 50: forget 700"]].concat());
-    assert_eq!(listed(&erased, "700", None, 10).1, [0; 0]);
+    assert_eq!(all(&erased, "700"), [0; 0]);
 }

@@ -1,18 +1,18 @@
 //! Tests for business days, report tallies and suspended sales.
 
-use ledger::{ExceptionKind, Fact, LaneId};
+use ledger::{ExceptionKind, Fact};
 use model::{
-    BusinessDay, Cart, CartId, CashMovement, DrawerEvent, Event, LaneAtClose, LaneDayStatus,
-    SaleEvent,
+    BusinessDay, Cart, CashMovement, DrawerEvent, Event, LaneAtClose, LaneDayStatus, SaleEvent,
 };
 
+use crate::common::raised_count;
 use crate::fixtures::{
-    DAY, TestStore, business_day, fixed_time, lane, register_fact, two_lanes, usd,
+    DAY, TestStore, business_day, cart_id, fixed_time, lane, register_fact, two_lanes, usd,
 };
 
-fn cart(lane: LaneId) -> Cart {
+fn cart(letter: char) -> Cart {
     Cart::new(
-        CartId { lane, number: 1 },
+        cart_id(letter, 1),
         catalog::BookVersion(1),
         business_day(),
         fixed_time(),
@@ -22,7 +22,7 @@ fn cart(lane: LaneId) -> Cart {
 pub fn suspended_fact(letter: char) -> Fact {
     register_fact(Event::Sale(SaleEvent::Suspended {
         ticket: "S1-1".to_owned(),
-        open: Box::new(cart(lane(letter))),
+        open: Box::new(cart(letter)),
         by: "101".into(),
         at: fixed_time(),
     }))
@@ -32,7 +32,7 @@ pub fn resumed_fact(letter: char) -> Fact {
     register_fact(Event::Sale(SaleEvent::Resumed {
         from: None,
         ticket: "S1-1".to_owned(),
-        open: Box::new(cart(lane(letter))),
+        open: Box::new(cart(letter)),
         by: "101".into(),
         at: fixed_time(),
     }))
@@ -43,7 +43,7 @@ fn a_suspended_sale_is_available_until_it_is_resumed() {
     let (mut store, mut a, mut b) = two_lanes();
     store.ingest_fact(&mut a, suspended_fact('a'));
     let known = store.view().suspended_record("S1-1").unwrap().unwrap();
-    assert_eq!(known.open, Some(cart(lane('a'))));
+    assert_eq!(known.open, Some(cart('a')));
     store.ingest_fact(&mut b, resumed_fact('a'));
     let known = store.view().suspended_record("S1-1").unwrap().unwrap();
     assert_eq!((known.open, known.resumed_on), (None, Some(lane('b'))));
@@ -72,19 +72,19 @@ fn tracks_days_and_tallies_per_lane() {
     let (mut store, mut a, mut b) = two_lanes();
     let day = "2026-11-26".parse::<BusinessDay>().unwrap();
     let by = || "103".into();
-    let opened = a.write(drawer_fact(DrawerEvent::DayOpened {
+    a.write(drawer_fact(DrawerEvent::DayOpened {
         day,
         by: by(),
         at: fixed_time(),
     }));
-    let float = a.write(drawer_fact(DrawerEvent::DrawerOpened {
+    a.write(drawer_fact(DrawerEvent::DrawerOpened {
         expected: None,
         float: usd(10_000),
         day,
         by: by(),
         at: fixed_time(),
     }));
-    let dropped = a.write(drawer_fact(DrawerEvent::CashMoved {
+    a.write(drawer_fact(DrawerEvent::CashMoved {
         movement: CashMovement::Drop,
         amount: usd(2_000),
         reason: String::new(),
@@ -92,47 +92,44 @@ fn tracks_days_and_tallies_per_lane() {
         by: by(),
         at: fixed_time(),
     }));
-    let sold = a.sell("2026-11-26", &[("milk", 1000, 199)]);
-    store.ingest(&[opened, float, dropped, sold]);
+    a.sell("2026-11-26", &[("milk", 1000, 199)]);
+    store.ingest(&a.entries);
     // A lane with no open business day uses the calendar date.
-    let voided = b.write(drawer_fact(DrawerEvent::NoSale {
+    b.write(drawer_fact(DrawerEvent::NoSale {
         reason: "change".to_owned(),
         by: by(),
         at: fixed_time(),
     }));
-    store.ingest(&[voided]);
+    store.ingest(&b.entries);
     let tallies = store.view().tallies(&day).unwrap();
     assert_eq!(tallies.len(), 1);
     assert_eq!(tallies[0].0, lane('a'));
     assert_eq!(tallies[0].1.expected_cash_minor(), 10_000 - 2_000 + 199);
-    let today = business_day();
-    let tallies = store.view().tallies(&today).unwrap();
+    let tallies = store.view().tallies(&business_day()).unwrap();
     assert_eq!(tallies.len(), 1);
     assert_eq!((tallies[0].0, tallies[0].1.no_sales), (lane('b'), 1));
 
     let state = store.view().lane_day(lane('a')).unwrap();
     assert_eq!((state.open, state.closed), (Some(day), None));
-    let closed = a.write(drawer_fact(DrawerEvent::DayClosed {
-        day,
-        unreplicated_receipts: 1,
-        by: by(),
-        at: fixed_time(),
-    }));
-    store.ingest(&[closed]);
+    store.ingest_fact(&mut a, day_closed(day, 1));
     let state = store.view().lane_day(lane('a')).unwrap();
     assert_eq!((state.open, state.closed), (None, Some(day)));
 }
 
-pub fn store_closed_fact(by: &str) -> Fact {
+pub fn missing_lane() -> Vec<LaneAtClose> {
+    vec![LaneAtClose {
+        number: 2,
+        name: "Lane 2".to_owned(),
+        status: LaneDayStatus::Missing,
+        totals: None,
+    }]
+}
+
+pub fn store_closed_fact(by: &str, lanes: Vec<LaneAtClose>) -> Fact {
     drawer_fact(DrawerEvent::StoreClosed {
         books: None,
         day: business_day(),
-        lanes: vec![LaneAtClose {
-            number: 2,
-            name: "Lane 2".to_owned(),
-            status: LaneDayStatus::Missing,
-            totals: None,
-        }],
+        lanes,
         unreplicated_receipts: 0,
         by: by.into(),
         at: fixed_time(),
@@ -144,34 +141,21 @@ fn late_receipts_are_reported_and_leave_the_z_report_unchanged() {
     let (mut store, mut a, mut b) = two_lanes();
     let day = business_day();
     let known = |store: &TestStore| store.view().store_day(&day).unwrap();
-    let receipts = |store: &TestStore| -> Vec<u64> {
-        let tallies = store.view().tallies(&day).unwrap();
-        tallies.iter().map(|(_, t)| t.receipts.count).collect()
-    };
-    let sold = a.sell(DAY, &[("milk", 1000, 199)]);
-    store.ingest(&[sold]);
+    store.ingest(&[a.sell(DAY, &[("milk", 1000, 199)])]);
     assert_eq!(known(&store), None);
     let lanes = store.view().lanes_at_close(&day, |_| true).unwrap();
     // Lane a sells again, and the store applies that receipt before the close, which does not include it.
     let sold = a.sell(DAY, &[("milk", 3000, 597)]);
-    let closed = a.write(drawer_fact(DrawerEvent::StoreClosed {
-        books: None,
-        day,
-        lanes: lanes.clone(),
-        unreplicated_receipts: 0,
-        by: "103".into(),
-        at: fixed_time(),
-    }));
+    let closed = a.write(store_closed_fact("103", lanes.clone()));
     store.ingest(&[sold, closed]);
     assert_eq!(known(&store).unwrap().closed_on, lane('a'));
     // Lane b was unreachable when the day was closed, and another manager closed the same day on that lane.
     let sold = [
         b.sell(DAY, &[("milk", 2000, 398)]),
-        b.write(store_closed_fact("104")),
+        b.write(store_closed_fact("104", missing_lane())),
     ];
     store.ingest(&sold);
-    let other_day = b.sell("2026-11-28", &[("milk", 1000, 199)]);
-    store.ingest(&[other_day]);
+    store.ingest(&[b.sell("2026-11-28", &[("milk", 1000, 199)])]);
     let closed = known(&store).unwrap();
     assert_eq!(closed.by.0, "103");
     assert_eq!(
@@ -180,8 +164,9 @@ fn late_receipts_are_reported_and_leave_the_z_report_unchanged() {
     );
     assert_eq!(closed.lanes, lanes);
     assert_eq!(closed.totals_of(1).unwrap().receipts.amount, 199);
-    assert_eq!(receipts(&store), [2, 1]);
     let tallies = store.view().tallies(&day).unwrap();
+    let receipts = tallies.iter().map(|(_, tally)| tally.receipts.count);
+    itertools::assert_equal(receipts, [2, 1]);
     let late = (1..)
         .zip(&tallies)
         .map(|(number, (_, tally))| closed.late_receipts(number, tally).unwrap());
@@ -190,9 +175,7 @@ fn late_receipts_are_reported_and_leave_the_z_report_unchanged() {
         [(1, 597), (1, 398)]
     );
     // There is one exception for each lane's late receipts, and one for the second close.
-    let mut exceptions = store.exception_list();
-    exceptions.retain(|exception| exception.kind == ExceptionKind::LateReceipts);
-    assert_eq!(exceptions.len(), 3);
+    assert_eq!(raised_count(&store, ExceptionKind::LateReceipts), 3);
 }
 
 #[test]
@@ -208,14 +191,17 @@ fn a_lane_is_open_from_its_first_sale_until_it_closes_the_day() {
         statuses(&store),
         [LaneDayStatus::Open, LaneDayStatus::Closed]
     );
-    let closed = a.write(drawer_fact(DrawerEvent::DayClosed {
+    store.ingest_fact(&mut a, day_closed(day, 0));
+    assert_eq!(statuses(&store), [LaneDayStatus::Closed; 2]);
+}
+
+fn day_closed(day: BusinessDay, unreplicated_receipts: u64) -> Fact {
+    drawer_fact(DrawerEvent::DayClosed {
         day,
-        unreplicated_receipts: 0,
+        unreplicated_receipts,
         by: "103".into(),
         at: fixed_time(),
-    }));
-    store.ingest(&[closed]);
-    assert_eq!(statuses(&store), [LaneDayStatus::Closed; 2]);
+    })
 }
 
 fn drawer_fact(event: DrawerEvent) -> Fact {

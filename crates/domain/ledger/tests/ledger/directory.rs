@@ -1,10 +1,12 @@
 //! Tests that customer records converge in any order, and that journals hold no personal details.
 
-use catalog::{CustomerField, Record, Reference, Settings, Tier, TierThresholds};
+use catalog::CustomerField::{Email, Name, Note, Phone};
+use catalog::{Reference, Tier, TierThresholds};
 use ledger::{CustomerCursor, CustomerRecord, Edit, StoreId, Table, Tables};
 use model::PurchaseHistory;
 use proptest::prelude::*;
 
+use crate::common::{contains_text, settings};
 use crate::customers::{parse_fact, records};
 use crate::fixtures::{Journal, TestStore};
 
@@ -13,7 +15,7 @@ const B: Option<StoreId> = Some(StoreId([0xb; 16]));
 
 fn person(origin: Option<StoreId>, name: &str) -> CustomerRecord {
     let mut record = CustomerRecord::new("700".into(), origin);
-    assert!(record.write(CustomerField::Name, name, 10));
+    assert!(record.write(Name, name, 10));
     record
 }
 
@@ -31,8 +33,10 @@ fn spent(minor: i64) -> PurchaseHistory {
 }
 
 fn cursor(change: u64) -> CustomerCursor {
-    let generation = 1;
-    CustomerCursor { generation, change }
+    CustomerCursor {
+        generation: 1,
+        change,
+    }
 }
 
 /// Returns a copy of one record after a few changes.
@@ -43,8 +47,8 @@ fn any_copy() -> impl Strategy<Value = CustomerRecord> {
             let text = n.to_string();
             let at_ms = u64::from(n / 3) + 9;
             match kind {
-                0..3 => _ = record.write(CustomerField::Phone, &text, at_ms),
-                3..5 => _ = record.write(CustomerField::Note, &text, at_ms),
+                0..3 => _ = record.write(Phone, &text, at_ms),
+                3..5 => _ = record.write(Note, &text, at_ms),
                 5 | 6 => record.make_alias(text.as_str().into()),
                 7 => {
                     let shared = person(B, "Ada").for_store(cursor(n.into()), spent(n.into()));
@@ -72,15 +76,15 @@ proptest! {
 fn the_last_write_to_each_field_wins_even_with_a_slow_clock() {
     let mut one = person(A, "Ada");
     let mut other = person(A, "Ada");
-    one.write(CustomerField::Phone, "1", 20);
-    one.write(CustomerField::Email, "a@example.org", 20);
-    other.write(CustomerField::Phone, "2", 30);
+    one.write(Phone, "1", 20);
+    one.write(Email, "a@example.org", 20);
+    other.write(Phone, "2", 30);
     let mut both = merged(one, &other);
     let field = |record: &CustomerRecord, field| record.customer().unwrap().field_text(field);
-    assert_eq!(field(&both, CustomerField::Phone), "2");
-    assert_eq!(field(&both, CustomerField::Email), "a@example.org");
-    both.write(CustomerField::Phone, "", 5);
-    assert_eq!(field(&merged(other, &both), CustomerField::Phone), "");
+    assert_eq!(field(&both, Phone), "2");
+    assert_eq!(field(&both, Email), "a@example.org");
+    both.write(Phone, "", 5);
+    assert_eq!(field(&merged(other, &both), Phone), "");
 }
 
 #[test]
@@ -88,7 +92,7 @@ fn an_erasure_wins_over_later_edits() {
     let mut erased = person(A, "Ada");
     let mut edited = person(A, "Ada");
     erased.erase();
-    edited.write(CustomerField::Name, "Ada King", u64::MAX);
+    edited.write(Name, "Ada King", u64::MAX);
     assert_eq!(merged(edited, &erased), erased);
     assert_eq!(erased.customer(), None);
 }
@@ -101,7 +105,7 @@ fn one_number_for_two_people_in_different_stores_stays_separate() {
     assert!(!person(A, "Bo Lind").is_separate_from(&shared));
     // A store that has received the customer may rename or erase them.
     let mut received = shared.clone().for_store(cursor(1), spent(0));
-    received.write(CustomerField::Name, "Bo Lind", 20);
+    received.write(Name, "Bo Lind", 20);
     assert!(!received.is_separate_from(&shared));
     let mut erased = person(B, "Bo Lind");
     erased.erase();
@@ -113,11 +117,13 @@ fn no_journal_entry_has_personal_details() {
     let fields =
         "name=Quillon phone=5550199 email=q@example.org birthday=04-27 note=Vegan tier=gold";
     let entry = Journal::for_lane('a').write(parse_fact(&format!("new 800 {fields}"), 'a', 1));
-    let has = |text: &str| (entry.bytes.windows(text.len())).any(|at| at == text.as_bytes());
     for detail in ["Quillon", "5550199", "q@example.org", "04-27", "Vegan"] {
-        assert!(!has(detail), "{detail}");
+        assert!(!contains_text(&entry, detail), "{detail}");
     }
-    assert!(has("gold"), "changes to a customer's terms stay auditable");
+    assert!(
+        contains_text(&entry, "gold"),
+        "changes to a customer's terms stay auditable"
+    );
     let store = TestStore::with_lanes("a");
     let edit = Edit::new("101", records());
     let set = store
@@ -135,10 +141,7 @@ fn the_tier_follows_the_spend_in_all_stores() {
         silver_minor: 2000.try_into().ok(),
         gold_minor: 5000.try_into().ok(),
     };
-    store.change_records(vec![Record::Settings(Settings {
-        tiers,
-        ..Settings::default()
-    })]);
+    store.change_records(vec![settings(|it| it.tiers = tiers)]);
     let tier = |store: &TestStore, elsewhere_minor| {
         let record = person(A, "Ada").for_store(cursor(1), spent(elsewhere_minor));
         let mut store = store.clone();

@@ -3,17 +3,19 @@
 use std::collections::BTreeSet;
 
 use ledger::{
-    Decision, DepartureReason, Epoch, EpochCause, ExceptionKind, Fact, LaneId, Lineage, Outcome,
-    Proposal, StoreEnrollment, StoreId, Transfer,
+    Decision, DepartureReason, Entry, Epoch, EpochCause, ExceptionKind, Fact, LaneId, LaneRecord,
+    Lineage, Outcome, Proposal, Restoration, StoreEnrollment, StoreId, StoreView, Table, Tables,
+    Transfer,
 };
 use model::{CartId, LimitedResource};
 
+use crate::common::{open_count, raised_count};
 use crate::fixtures::{
     DAY, Journal, TestStore, admission, business_day, claim_of, completed_fact, fixed_time,
     gift_card_tender, invite, lane, line_total, receipt, sample_certificate, share, signing_key,
     two_lanes, usd,
 };
-use crate::membership::{admit, assert_refused, lane_record, retire};
+use crate::membership::{admit, assert_refused, join, lane_record, retire};
 
 fn lanes(letters: &str) -> BTreeSet<LaneId> {
     letters.chars().map(lane).collect()
@@ -23,6 +25,26 @@ pub fn without(letters: &str) -> EpochCause {
     EpochCause::Manager {
         by: "102".to_owned(),
         missing: lanes(letters),
+    }
+}
+
+/// Starts an epoch without the missing lanes, and with nothing to replay.
+pub fn continue_without(store: &mut TestStore, letters: &str) -> Epoch {
+    let epoch = store.begin_epoch(without(letters));
+    store.finish_replay(&[]);
+    epoch
+}
+
+/// Starts the epoch that follows that of `closed`, and replays `entries`.
+pub fn hand_over(closed: &TestStore, founder: &mut TestStore, entries: &[Entry]) {
+    founder.begin_epoch(EpochCause::Handover(closed.closing_record()));
+    founder.finish_replay(entries);
+}
+
+fn wrong_clock() -> Fact {
+    Fact::ClockCorrected {
+        machine_ms: 0,
+        now_ms: fixed_time().unix_ms,
     }
 }
 
@@ -75,9 +97,8 @@ pub fn transfer(total: Option<i64>) -> Proposal {
     } else {
         (Vec::new(), one)
     };
-    let day = business_day();
     Proposal::Transfer {
-        day,
+        day: business_day(),
         incoming,
         outgoing,
     }
@@ -105,11 +126,7 @@ pub fn store_with_decisions() -> (TestStore, Journal) {
     }
 
     let mut journal = Journal::for_lane('b');
-    let wrong_clock = Fact::ClockCorrected {
-        machine_ms: 0,
-        now_ms: fixed_time().unix_ms,
-    };
-    store.ingest_fact(&mut journal, wrong_clock);
+    store.ingest_fact(&mut journal, wrong_clock());
     for decision in [retire('c', DepartureReason::Retired), store.settlement(1)] {
         store.ingest_fact(&mut journal, Fact::Decided(decision));
     }
@@ -170,36 +187,24 @@ fn decisions_are_restored_from_a_journal_or_from_the_closing_record() {
                 assert_eq!(lane_record(&founder, letter), lane_record(&store, letter));
             }
             assert_eq!(founder.exceptions(), store.exceptions());
-            assert_eq!(founder.view().open_exception_count().unwrap(), 0);
+            assert_eq!(open_count(&founder), 0);
             // Head office repeats the transfer, which must not be credited again.
             founder.apply(&transfer(Some(700)));
             assert_eq!(free_balance(&founder), 200);
-            founder.apply(&invite(10, 1_000));
-            let admitted = founder.apply(&admit(10, 'e', 0));
-            assert!(
-                matches!(admitted, Outcome::Admitted { number: 5, .. }),
-                "{admitted:?}"
-            );
+            assert_eq!(join(&mut founder, 10, 'e'), Outcome::Admitted { number: 5 });
         }
     }
 }
 
 #[test]
 fn a_settlement_follows_its_exception_to_another_number() {
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
-    let wrong_clock = || Fact::ClockCorrected {
-        machine_ms: 0,
-        now_ms: fixed_time().unix_ms,
-    };
-    let mut store = TestStore::with_lanes("ab");
+    let (mut store, mut a, mut b) = two_lanes();
     let mut founder = store.clone();
     store.ingest_fact(&mut a, wrong_clock());
     store.ingest_fact(&mut b, wrong_clock());
     store.ingest_fact(&mut a, Fact::Decided(store.settlement(1)));
 
-    founder.begin_epoch(EpochCause::Handover(store.closing_record()));
-    founder.finish_replay(&[b.entries, a.entries].concat());
+    hand_over(&store, &mut founder, &[b.entries, a.entries].concat());
     let list = founder.exception_list();
     let settled = list
         .iter()
@@ -240,8 +245,11 @@ fn a_share_is_not_restored_if_its_lane_has_closed_since() {
     store.apply(&transfer(Some(1000)));
     let mut founder = store.clone();
     store.apply(&claim('b', 600));
-    founder.begin_epoch(EpochCause::Handover(store.closing_record()));
-    founder.finish_replay(&[Journal::for_lane('b').write(Fact::LaneClosed)]);
+    hand_over(
+        &store,
+        &mut founder,
+        &[Journal::for_lane('b').write(Fact::LaneClosed)],
+    );
     assert_eq!(free_balance(&founder), 1000);
 }
 
@@ -265,11 +273,7 @@ fn an_opening_is_provisional_until_every_member_or_the_vote_is_back() {
         );
         assert_eq!(store.missing(), lanes("bc"));
         store.ingest_fact(&mut b, Fact::Rejoined { epoch });
-        store.apply(&invite(9, 1_000));
-        assert_eq!(
-            store.apply(&admit(9, 'd', 0)),
-            Outcome::Admitted { number: 4 }
-        );
+        assert_eq!(join(&mut store, 9, 'd'), Outcome::Admitted { number: 4 });
         assert_eq!(store.missing(), lanes("c"));
         assert_eq!(store.view().lineage().unwrap(), lineage);
 
@@ -288,8 +292,7 @@ fn an_opening_is_provisional_until_every_member_or_the_vote_is_back() {
 fn a_lane_is_missing_until_it_rejoins_is_retired_or_is_settled() {
     let mut store = TestStore::with_lanes("abcd");
     store.apply(&transfer(Some(1000)));
-    let epoch = store.begin_epoch(without("bcd"));
-    store.finish_replay(&[]);
+    let epoch = continue_without(&mut store, "bcd");
     assert_eq!(store.exceptions(), [(ExceptionKind::LaneMissing, None); 3]);
     // Entries from an earlier epoch are applied, but the lane may still be running there.
     let mut b = Journal::for_lane('b');
@@ -302,7 +305,7 @@ fn a_lane_is_missing_until_it_rejoins_is_retired_or_is_settled() {
     assert_eq!(store.missing(), lanes("bcd"));
     store.ingest_fact(&mut b, Fact::Rejoined { epoch });
     assert_eq!(store.missing(), lanes("cd"));
-    assert_eq!(store.view().open_exception_count().unwrap(), 2);
+    assert_eq!(open_count(&store), 2);
     assert!(lane_record(&store, 'b').is_member());
     store.decide('a', retire('c', DepartureReason::Retired));
     assert_eq!(store.missing(), lanes("d"));
@@ -322,17 +325,17 @@ fn a_lane_is_missing_until_it_rejoins_is_retired_or_is_settled() {
 fn overspending_is_judged_once_the_missing_lanes_have_returned() {
     for (loaded, reports) in [(1000, 0), (999, 1)] {
         let mut store = TestStore::with_lanes("abc");
-        let epoch = store.begin_epoch(without("bc"));
-        store.finish_replay(&[]);
+        let epoch = continue_without(&mut store, "bc");
         // In the old epoch, lane c loaded the card and lane b spent it. Lane b returns first.
         for (letter, minor) in [('b', -1000), ('c', loaded)] {
             let mut journal = Journal::for_lane(letter);
             ingest_card_sale(&mut store, &mut journal, minor);
             store.ingest_fact(&mut journal, Fact::Rejoined { epoch });
         }
-        let mut raised = store.exceptions();
-        raised.retain(|(kind, _)| *kind == ExceptionKind::CreditOverspent);
-        assert_eq!(raised.len(), reports);
+        assert_eq!(
+            raised_count(&store, ExceptionKind::CreditOverspent),
+            reports
+        );
     }
 }
 
@@ -340,14 +343,13 @@ fn overspending_is_judged_once_the_missing_lanes_have_returned() {
 fn a_missing_lane_that_refunded_what_it_spent_has_not_overspent() {
     for (refunded, reports) in [(500, 0), (499, 1)] {
         let (mut store, _, mut b) = two_lanes();
-        let epoch = store.begin_epoch(without("b"));
-        store.finish_replay(&[]);
+        let epoch = continue_without(&mut store, "b");
 
         for minor in [-500, refunded] {
             ingest_card_sale(&mut store, &mut b, minor);
         }
         store.ingest_fact(&mut b, Fact::Rejoined { epoch });
-        assert_eq!(store.view().open_exception_count().unwrap(), reports);
+        assert_eq!(open_count(&store), reports);
     }
 }
 
@@ -371,18 +373,16 @@ fn a_missing_lane_stays_missing_in_later_epochs() {
         let mut founder = store.clone();
         let mut a = Journal::for_lane('a');
         let mut b = Journal::for_lane('b');
-        let epoch = store.begin_epoch(without("bc"));
-        store.finish_replay(&[]);
+        let epoch = continue_without(&mut store, "bc");
         if is_journaled {
             store.journal_decisions(&mut a);
         }
         store.ingest_fact(&mut b, Fact::Rejoined { epoch });
 
         founder.index = store.index;
-        founder.begin_epoch(EpochCause::Handover(store.closing_record()));
-        founder.finish_replay(&[a.entries, b.entries].concat());
+        hand_over(&store, &mut founder, &[a.entries, b.entries].concat());
         assert_eq!(founder.missing(), lanes("c"));
-        assert_eq!(founder.view().open_exception_count().unwrap(), 1);
+        assert_eq!(open_count(&founder), 1);
     }
 }
 
@@ -412,8 +412,6 @@ fn head_offices_latest_address_survives_a_new_epoch() {
 /// A lane sees a new gift card before the sale is committed, and must see its exemption just as early.
 #[test]
 fn a_card_that_is_sold_after_a_restore_is_never_in_doubt() {
-    use ledger::{LaneRecord, Restoration, StoreView, Table, Tables};
-
     let mut store = TestStore::with_lanes("a");
     let founder = LaneRecord {
         lane: lane('b'),

@@ -4,6 +4,7 @@ use catalog::ResourceKind;
 use ledger::{ExceptionKind, Fact, Grant, Outcome, Wallet, lease_expiry_ms};
 use model::{LimitedResource, Reservation, ShareId, Shortage};
 
+use crate::common::grant;
 use crate::customers::parse_fact;
 use crate::fixtures::{Journal, TestStore, claim_of, lane, share, two_lanes};
 
@@ -18,11 +19,10 @@ fn claim(
     resource: LimitedResource,
     (units, prefetch): (i64, i64),
 ) -> Grant {
-    let claim = claim_of(letter, share(number, resource, units), prefetch);
-    match store.apply(&claim) {
-        Outcome::Granted { mut grants, .. } => grants.remove(0),
-        other => panic!("{other:?}"),
-    }
+    grant(
+        store,
+        &claim_of(letter, share(number, resource, units), prefetch),
+    )
 }
 
 fn offer() -> LimitedResource {
@@ -138,16 +138,16 @@ fn a_late_top_up_is_returned_thirty_seconds_after_the_last_sale() {
         units: 1,
     };
     let request = wallet.start_request(one, 0);
-    let grant = claim(&mut store, 'a', 1, offer(), (1, 0));
-    wallet.finish_request(&request, Some(&grant), 0);
+    let granted = claim(&mut store, 'a', 1, offer(), (1, 0));
+    wallet.finish_request(&request, Some(&granted), 0);
     wallet.spend(&wallet.spendable_shares(1_000), 1_000);
 
     let request = wallet
         .start_top_ups(&store.view(), 29_000)
         .unwrap()
         .remove(0);
-    let grant = claim(&mut store, 'a', 2, offer(), (0, request.prefetch));
-    wallet.finish_request(&request, Some(&grant), 29_000);
+    let granted = claim(&mut store, 'a', 2, offer(), (0, request.prefetch));
+    wallet.finish_request(&request, Some(&granted), 29_000);
     let mut returned = |now_ms| {
         wallet
             .shares_to_return(&store.view(), lane('a'), now_ms)
@@ -160,10 +160,7 @@ fn a_late_top_up_is_returned_thirty_seconds_after_the_last_sale() {
 #[test]
 fn held_points_stay_held_after_a_customer_merge() {
     let (mut store, mut journal, _) = two_lanes();
-    let mut apply_step = |store: &mut TestStore, text| {
-        store.ingest_fact(&mut journal, parse_fact(text, 'a', 1));
-    };
-    apply_step(&mut store, "sell 700");
+    store.ingest_fact(&mut journal, parse_fact("sell 700", 'a', 1));
     assert_eq!(
         claim(
             &mut store,
@@ -175,13 +172,13 @@ fn held_points_stay_held_after_a_customer_merge() {
         .units,
         5
     );
-    apply_step(&mut store, "700 is 701");
-    let grant = claim(
+    store.ingest_fact(&mut journal, parse_fact("700 is 701", 'a', 1));
+    let granted = claim(
         &mut store,
         'b',
         1,
         LimitedResource::Points("701".into()),
         (5, 0),
     );
-    assert_eq!(grant.shortage, Some(Shortage::AtLane(1)));
+    assert_eq!(granted.shortage, Some(Shortage::AtLane(1)));
 }

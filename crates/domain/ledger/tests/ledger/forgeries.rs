@@ -1,17 +1,19 @@
 //! Attacks by a thief who holds the key of lane `c` and leads the store, while lane `b` is switched off.
 
 use catalog::{Reference, Role};
+use derive_more::{Deref, DerefMut};
 use ledger::{
     DepartureReason, Ed25519Verifier, Entry, EpochCause, ExceptionKind, Fact, JournalMark,
-    LaneKeys, LaneSignature, Outcome, Proposal, SalvageProof, SignedProposal, StoreId, StoreView,
-    Tables, apply_signed, authenticate_entries, end_at_signature, sign_entries, thin_signatures,
+    LaneKeys, LaneSignature, Outcome, Proposal, SalvageProof, SignedProposal, StoreId,
+    apply_signed, authenticate_entries, end_at_signature, sign_entries, thin_signatures,
 };
 
+use crate::common::{person, raised_count, receipt_count, replay};
 use crate::fixtures::{
     DAY, Journal, STORE, TestStore, admission, business_day, creation_commands, invite, lane,
     signing_key as key,
 };
-use crate::membership::assert_refused;
+use crate::membership::{assert_refused, lane_record};
 use crate::tentative::LocalJournals;
 
 /// Returns `entries`, which are from one journal, signed with the key of the lane `signer`.
@@ -26,14 +28,15 @@ fn signed_seqs(entries: &[Entry]) -> Vec<u64> {
     signed.map(|entry| entry.seq).collect()
 }
 
-fn sales(letter: char, count: usize) -> Journal {
+fn sales(letter: char, count: usize) -> Vec<Entry> {
     let mut journal = Journal::for_lane(letter);
     for _ in 0..count {
         journal.sell(DAY, &[("tv", 1000, 100)]);
     }
-    journal
+    journal.entries
 }
 
+#[derive(Deref, DerefMut)]
 pub struct SignedStore(pub TestStore);
 
 impl SignedStore {
@@ -66,15 +69,14 @@ impl SignedStore {
     }
 
     pub fn applied(&self, letter: char) -> u64 {
-        let record = self.0.view().lane(lane(letter)).unwrap().unwrap();
-        record.head.next_seq - 1
+        lane_record(self, letter).head.next_seq - 1
     }
 }
 
 #[test]
 fn a_leader_cannot_get_a_peers_receipt_counted_without_its_signature() {
     let journal = sales('b', 3);
-    let (genuine, forged) = journal.entries.split_at(2);
+    let (genuine, forged) = journal.split_at(2);
     let genuine = signed('b', genuine);
     let mut moved = forged.to_vec();
     moved[0].signature = genuine[1].signature;
@@ -82,10 +84,7 @@ fn a_leader_cannot_get_a_peers_receipt_counted_without_its_signature() {
     sign_entries(StoreId([1; 16]), lane('b'), &key('b'), &mut other_store);
     let commands: [fn(Vec<Entry>) -> Proposal; 3] = [
         |entries| Proposal::Ingest { entries },
-        |entries| Proposal::Replay {
-            entries,
-            proof: Vec::new(),
-        },
+        replay,
         |entries| Proposal::Claim {
             lane: lane('c'),
             entries,
@@ -99,8 +98,8 @@ fn a_leader_cannot_get_a_peers_receipt_counted_without_its_signature() {
                 store.propose('c', &command([&genuine[..], &forged].concat()));
             }
             assert_eq!(store.applied('b'), 2, "only the forwarded sales count");
-            assert_eq!(store.0.exceptions(), [(ExceptionKind::Forged, None)]);
-            store.ingest(signed('b', &journal.entries[2..]));
+            assert_eq!(store.exceptions(), [(ExceptionKind::Forged, None)]);
+            store.ingest(signed('b', &journal[2..]));
             assert_eq!(store.applied('b'), 3, "the lane itself is unaffected");
         }
     }
@@ -112,9 +111,9 @@ fn rejected_entries_stay_reported_in_the_next_epoch() {
     let stale = store.0.clone();
     let mut fork = Journal::for_lane('b');
     fork.write(Fact::LaneClosed);
-    let genuine = signed('b', &sales('b', 2).entries);
+    let genuine = signed('b', &sales('b', 2));
 
-    store.ingest(signed('c', &sales('b', 1).entries));
+    store.ingest(signed('c', &sales('b', 1)));
     store.ingest(signed('b', &fork.entries));
     store.ingest(genuine[1..].to_vec());
     let mut evening = store.0;
@@ -132,7 +131,7 @@ fn rejected_entries_stay_reported_in_the_next_epoch() {
 
 #[test]
 fn a_signature_does_not_cover_a_replaced_earlier_entry() {
-    let genuine = signed('b', &sales('b', 2).entries);
+    let genuine = signed('b', &sales('b', 2));
     let forged = Journal::for_lane('b').sell(DAY, &[("tv", 1000, 50_000)]);
     let mut store = SignedStore::new();
     store.ingest(vec![forged.clone(), genuine[1].clone()]);
@@ -145,7 +144,7 @@ fn a_signature_does_not_cover_a_replaced_earlier_entry() {
 #[test]
 fn a_receipt_with_a_peers_number_does_not_replace_the_peers_receipt() {
     // The fixture gives the first receipt of every lane the number 1-000001.
-    let genuine = signed('a', &sales('a', 1).entries);
+    let genuine = signed('a', &sales('a', 1));
     let posing = signed(
         'c',
         &[Journal::for_lane('c').sell(DAY, &[("tv", 1000, 50_000)])],
@@ -154,7 +153,6 @@ fn a_receipt_with_a_peers_number_does_not_replace_the_peers_receipt() {
         let mut store = SignedStore::new();
         entries.into_iter().for_each(|it| store.ingest(it.clone()));
         let sold = store
-            .0
             .view()
             .sold_receipt("1-000001", None)
             .unwrap()
@@ -166,9 +164,9 @@ fn a_receipt_with_a_peers_number_does_not_replace_the_peers_receipt() {
 #[test]
 fn a_leader_cannot_add_a_manager_in_a_peers_name() {
     let mut store = SignedStore::new();
-    let manager = crate::change_sets::person("666", Role::Manager);
+    let manager = person("666", Role::Manager);
     let change = [Journal::for_lane('b').change_records(&store.0, vec![manager])];
-    let exists = |store: &SignedStore| store.0.view().employee(&"666".into()).is_some();
+    let exists = |store: &SignedStore| store.view().employee(&"666".into()).is_some();
     store.ingest(signed('c', &change));
     assert!(!exists(&store));
     store.ingest(signed('b', &change));
@@ -177,12 +175,12 @@ fn a_leader_cannot_add_a_manager_in_a_peers_name() {
 
 #[test]
 fn a_replay_applies_entries_before_their_signature_but_not_the_proof() {
-    let mut entries = signed('b', &sales('b', 3).entries);
+    let mut entries = signed('b', &sales('b', 3));
     let proof = entries.split_off(1);
     let mut store = SignedStore::new();
     store.propose('a', &Proposal::Replay { entries, proof });
     assert_eq!(store.applied('b'), 1);
-    assert_eq!(store.0.exceptions(), []);
+    assert_eq!(store.exceptions(), []);
 }
 
 #[test]
@@ -223,9 +221,9 @@ fn a_lane_proposes_only_in_its_own_name_and_only_while_it_is_a_member() {
     store.ingest(signed('a', &[Journal::for_lane('a').write(retire('c'))]));
     let mut stolen = Journal::for_lane('c');
     store.ingest(signed('c', &[stolen.write(retire('a'))]));
-    assert!(crate::membership::lane_record(&store.0, 'a').is_member());
+    assert!(lane_record(&store.0, 'a').is_member());
     let changes = |letter| {
-        let logged = store.0.view().change_sets_of(lane(letter)).unwrap();
+        let logged = store.view().change_sets_of(lane(letter)).unwrap();
         Vec::from_iter(logged.into_iter().flat_map(|one| one.changed))
     };
     assert_eq!(
@@ -240,8 +238,9 @@ fn a_lane_proposes_only_in_its_own_name_and_only_while_it_is_a_member() {
 
 fn long_journal(count: usize) -> Vec<Entry> {
     let mut journal = Journal::for_lane('b');
-    (0..count).for_each(|_| drop(journal.write(Fact::LaneClosed)));
-    journal.entries
+    (0..count)
+        .map(|_| journal.write(Fact::LaneClosed))
+        .collect()
 }
 
 #[test]
@@ -312,11 +311,6 @@ fn a_journal_mark_is_read_as_it_is_printed() {
     }
 }
 
-fn receipts(tables: &dyn Tables) -> u64 {
-    let totals = StoreView::new(tables).daily_totals().unwrap();
-    totals.iter().map(|(_, _, total)| total.receipts).sum()
-}
-
 /// Checks how many of the sales that lane `c` salvages count, wherever they are counted.
 fn check_salvage(before: &TestStore, label: &str, facts: Vec<Fact>, expected: u64) {
     let mut journal = Journal::for_lane('c');
@@ -334,25 +328,28 @@ fn check_salvage(before: &TestStore, label: &str, facts: Vec<Fact>, expected: u6
     let held = LocalJournals::default();
     let pending = held.tentative_state(before, &entries);
     assert_eq!(
-        receipts(&pending.as_tables(&before.tables, &held)),
+        receipt_count(&pending.as_tables(&before.tables, &held)),
         expected,
         "{label}"
     );
 
     let count = entries.len() as u64;
-    let replay = Proposal::Replay {
-        entries: entries.clone(),
-        proof: Vec::new(),
-    };
-    for command in [Proposal::Ingest { entries }, replay] {
+    for command in [
+        Proposal::Ingest {
+            entries: entries.clone(),
+        },
+        replay(entries),
+    ] {
         let mut store = SignedStore(before.clone());
         store.propose('c', &command);
         assert_eq!(store.applied('c'), count, "{label}");
-        assert_eq!(receipts(&store.0.tables), expected, "{label}");
+        assert_eq!(receipt_count(&store.tables), expected, "{label}");
 
-        let mut raised = store.0.exceptions();
-        raised.retain(|(kind, _)| *kind == ExceptionKind::Quarantined);
-        assert_eq!(raised.len() as u64, count - expected, "{label}");
+        assert_eq!(
+            raised_count(&store, ExceptionKind::Quarantined) as u64,
+            count - expected,
+            "{label}"
+        );
     }
 }
 
@@ -361,7 +358,7 @@ fn a_salvaged_sale_counts_only_if_its_lane_signed_it() {
     let salvage = |branch: &[Entry]| Fact::salvage(branch, None);
     let nested = |fact| salvage(&[Journal::for_lane('a').write(fact)]);
 
-    let unsigned = sales('b', 2).entries;
+    let unsigned = sales('b', 2);
     let genuine = signed('b', &unsigned);
     let mut other_store = unsigned.clone();
     sign_entries(StoreId([1; 16]), lane('b'), &key('b'), &mut other_store);
@@ -382,7 +379,7 @@ fn a_salvaged_sale_counts_only_if_its_lane_signed_it() {
     other_key.peer = key('c').peer().to_owned();
     let other_key = other_key.sign(&key('c'), None);
 
-    let unknown = signed('d', &sales('d', 1).entries);
+    let unknown = signed('d', &sales('d', 1));
     let certified = |signer| {
         Fact::salvage(
             &unknown,

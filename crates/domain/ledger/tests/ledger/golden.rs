@@ -16,8 +16,9 @@ use ledger::{
 use money::Rate;
 use testkit::golden::{assert_all_variants, format_line, variant_name};
 
+use crate::common::{assert_contains, replay};
 use crate::fixtures::{
-    Journal, STORE, business_day, creation_commands, employee, invite, item, lane, usd,
+    Journal, STORE, business_day, creation_commands, employee, invite, item, lane, tax, usd,
 };
 use crate::samples;
 
@@ -64,14 +65,14 @@ fn commands() {
 
 fn all_commands() -> Vec<Proposal> {
     let mut commands = creation_commands("ab");
-    commands.extend([Proposal::Ingest {
+    commands.push(Proposal::Ingest {
         entries: vec![Entry {
             lane: lane('a'),
             seq: 1,
             bytes: vec![1, 2, 3],
             signature: Some(LaneSignature([4; 64])),
         }],
-    }]);
+    });
     commands.extend(reservation_commands());
     commands.extend(epoch_commands());
     commands.push(Proposal::Enroll(crate::epochs::enrollment(1, "a")));
@@ -79,8 +80,6 @@ fn all_commands() -> Vec<Proposal> {
 }
 
 fn epoch_commands() -> [Proposal; 6] {
-    let by = || "102".to_owned();
-    let missing = || [lane('b')].into();
     let (store, _) = crate::epochs::store_with_decisions();
     let mut closing = store.closing_record();
     closing.decisions.extend([
@@ -100,20 +99,14 @@ fn epoch_commands() -> [Proposal; 6] {
     closing.shares = vec![(lane('b'), samples::shares().remove(0))];
     closing.decisions.push(Decision::ContinuedWithout {
         epoch: Epoch::FIRST.next(1),
-        lanes: missing(),
-        by: by(),
+        lanes: [lane('b')].into(),
+        by: "102".to_owned(),
     });
     assert_all_variants(&closing.decisions);
     [
         Proposal::BeginEpoch(EpochCause::Handover(closing)),
-        Proposal::BeginEpoch(EpochCause::Manager {
-            by: by(),
-            missing: missing(),
-        }),
-        Proposal::Replay {
-            entries: Vec::new(),
-            proof: Vec::new(),
-        },
+        Proposal::BeginEpoch(crate::epochs::without("b")),
+        replay(Vec::new()),
         Proposal::EndReplay,
         Proposal::Seal {
             lane: lane('a'),
@@ -148,7 +141,6 @@ fn reservation_commands() -> [Proposal; 2] {
 
 /// Returns one record of each kind, with all fields set.
 pub fn records() -> Vec<Record> {
-    let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
     let mut ham = item("1", 100, &["4011", "4006381333931", "e:12345", "i:HAM-2"]);
     ham.age_min = Some(18);
     ham.deposit = Some(usd(25));
@@ -182,15 +174,13 @@ pub fn records() -> Vec<Record> {
         by_lot: true,
     };
     let part = |threshold| TaxPart {
-        name: "State".to_owned(),
-        rate: Rate::from_percent(4),
         threshold: Some(threshold),
         holidays: vec![TaxHoliday {
             first_day: "2026-08-01".to_owned(),
             last_day: "2026-08-07".to_owned(),
             price_max: Some(usd(10_000)),
         }],
-        compound: false,
+        ..samples::state_tax()
     };
     let mut grace = Customer::new("700".into());
     grace.name = "Grace".to_owned();
@@ -200,7 +190,7 @@ pub fn records() -> Vec<Record> {
         email: Some("grace@example.org".to_owned()),
         exemption: Some("EX-1".to_owned()),
         on_account: true,
-        groups: words(&["club"]),
+        groups: ["club".to_owned()].into(),
         employee: true,
         birthday: Some((2, 29)),
         ..Default::default()
@@ -212,14 +202,11 @@ pub fn records() -> Vec<Record> {
             name: "Grocery".to_owned(),
         }),
         Record::Tax(TaxCategory {
-            id: "clothing".into(),
-            name: "Sales tax".to_owned(),
-            rate: Rate::from_percent(8),
-            included: false,
             parts: vec![
                 part(TaxThreshold::ExemptBelow(usd(11_000))),
                 part(TaxThreshold::OnlyAbove(usd(17_500))),
             ],
+            ..tax("clothing", "Sales tax", Rate::from_percent(8))
         }),
         Record::Employee(employee("101")),
         Record::Customer(grace),
@@ -228,7 +215,7 @@ pub fn records() -> Vec<Record> {
         Record::Settings(Settings {
             store_name: "Lanemesh store".to_owned(),
             store_number: "12".to_owned(),
-            store_groups: words(&["north"]),
+            store_groups: ["north".to_owned()].into(),
             self_checkout_lanes: [4].into(),
             ..Settings::default()
         }),
@@ -261,8 +248,8 @@ pub fn records() -> Vec<Record> {
 fn rejects_malformed_commands() {
     let good = invite(1, 1).encode();
     let check = |bytes: &[u8], expected: &str| {
-        let message = Proposal::decode(bytes).unwrap_err().to_string();
-        assert!(message.contains(expected), "{message}");
+        let message = Proposal::decode(bytes).unwrap_err();
+        assert_contains(message, expected);
     };
     check(&[], "it is empty");
     check(&good[..good.len() - 1], "cannot be read");

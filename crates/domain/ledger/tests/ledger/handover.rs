@@ -2,21 +2,20 @@
 
 use ledger::{
     AppliedOrder, DepartureReason, Entry, Epoch, EpochCause, ExceptionKind, ExceptionRecord, Fact,
-    Lineage, Proposal, ReplayOrder, Table, WitnessRecord, WitnessRequest,
+    Lineage, ReplayOrder, Table, WitnessRecord, WitnessRequest,
 };
 use model::{CartEvent, CartId, Event, Risk, SaleEvent};
 
-use crate::epochs::{card_sale, claim, ingest_card_sale, transfer, without};
+use crate::common::replay;
+use crate::epochs::{card_sale, claim, continue_without, hand_over, ingest_card_sale, transfer};
 use crate::fixtures::{Journal, TestStore, business_day, fixed_time, register_fact, two_lanes};
 use crate::membership::retire;
 use crate::stock::{cost, delivered, sold};
 
 /// Returns the entries of `journals` in the order of a replay.
-fn in_order(journals: &[Journal], known: &[AppliedOrder]) -> Vec<Entry> {
+fn in_order(journals: &[Journal], applied: &AppliedOrder) -> Vec<Entry> {
     let mut order = ReplayOrder::default();
-    for applied in known {
-        order.follow(applied);
-    }
+    order.follow(applied);
 
     let mut entries = Vec::from_iter(journals.iter().flat_map(|it| it.entries.clone()));
     entries.sort_by_cached_key(|it| (order.rank(it.lane, it.seq), it.timestamp().unwrap()));
@@ -109,9 +108,7 @@ impl Day {
 
     /// Loads the gift card, and grants part of it to lane `d`.
     fn strand_share(&mut self) {
-        let load = card_sale(&self.journals[0], 300);
-        self.store.ingest_fact(&mut self.journals[0], load);
-
+        ingest_card_sale(&mut self.store, &mut self.journals[0], 300);
         self.store.apply(&claim('d', 200));
     }
 }
@@ -137,15 +134,12 @@ fn a_stale_state_and_a_replay_equal_the_evening() {
         }
         let closing = evening.closing_record();
         assert_eq!(closing.decisions, founders[0].closing_record().decisions);
-        let entries = in_order(&day.journals, std::slice::from_ref(&closing.order));
+        let entries = in_order(&day.journals, &closing.order);
 
         for mut morning in founders {
             morning.begin_epoch(EpochCause::Handover(closing.clone()));
             for batch in entries.chunks(day.rng.usize(3..30)) {
-                morning.apply(&Proposal::Replay {
-                    entries: batch.to_vec(),
-                    proof: Vec::new(),
-                });
+                morning.apply(&replay(batch.to_vec()));
             }
             morning.finish_replay(&[]);
 
@@ -177,8 +171,7 @@ fn a_balance_that_was_spent_before_its_transfer_was_journaled_is_not_overspent()
     ingest_card_sale(&mut store, &mut b, -500);
     store.journal_decisions(&mut a);
 
-    founder.begin_epoch(EpochCause::Handover(store.closing_record()));
-    founder.finish_replay(&[b.entries, a.entries].concat());
+    hand_over(&store, &mut founder, &[b.entries, a.entries].concat());
     assert_eq!(founder.exceptions(), []);
 }
 
@@ -190,8 +183,7 @@ fn a_settlement_covers_the_same_overspending_in_any_order_but_no_later_one() {
 
     let mut journals = ['a', 'b', 'c'].map(Journal::for_lane);
     for journal in &mut journals[..2] {
-        let spend = card_sale(journal, -500);
-        store.ingest_fact(journal, spend);
+        ingest_card_sale(&mut store, journal, -500);
     }
     journals[2].write(Fact::Decided(store.settlement(1)));
     let later = card_sale(&journals[0], -100);
@@ -206,8 +198,7 @@ fn a_settlement_covers_the_same_overspending_in_any_order_but_no_later_one() {
         [a, settled, later, b],
     ] {
         let mut founder = stale.clone();
-        founder.begin_epoch(without(""));
-        founder.finish_replay(&[]);
+        continue_without(&mut founder, "");
         founder.ingest(&order.map(Entry::clone));
 
         let mut all = exceptions(&founder);
@@ -227,15 +218,12 @@ fn the_order_reaches_back_to_the_lane_that_has_been_off_longest_across_seals() {
     store.ingest_signed(applied.clone());
     store.seal_all();
     assert_eq!(store.row_count(Table::Entry), 0);
-    assert_eq!(
-        in_order(&journals, &[store.closing_record().order]),
-        applied
-    );
+    assert_eq!(in_order(&journals, &store.closing_record().order), applied);
 
     // Once the lane is back, the order omits the oldest entries. They still come first, by timestamp.
     applied.push(journals[2].write(Fact::LaneClosed));
     store.ingest(&journals[2].entries);
-    let replayed = in_order(&journals, &[store.closing_record().order]);
+    let replayed = in_order(&journals, &store.closing_record().order);
     assert!(replayed[..200].is_sorted_by_key(|entry| entry.timestamp().unwrap()));
     assert_eq!(replayed[300..], applied[300..]);
 }

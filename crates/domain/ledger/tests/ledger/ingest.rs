@@ -2,17 +2,20 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use ledger::{
     DayFigures, DayTotal, Entry, ExceptionKind, Fact, LaneId, Outcome, Proposal, StoreId,
     TotalError,
 };
-use model::{BusinessDay, CartId, Event, Figures, Receipt, SaleEvent};
+use model::{BusinessDay, Figures};
 use money::{Currency, Money};
 use proptest::prelude::*;
 
+use crate::common::{assert_first_exception_says, receipt_count, sales_minor};
 use crate::fixtures::{
     DAY, Journal, TestStore, cart_id, lane, moved_milli, one_lane, receipt, two_lanes,
 };
+use crate::samples::completed;
 
 /// Returns a journal of nine sales on lane `letter`.
 fn journal(letter: char) -> Journal {
@@ -74,12 +77,12 @@ fn check(offers: &str, applied: &str, broken: &str) {
     }
     let name = |lane: LaneId, seq: u64| format!("{}{seq}", lane.0[0] as char);
     let entries = store.view().entries_after(0, 100).unwrap();
-    let got: Vec<String> = entries.iter().map(|(_, e)| name(e.lane, e.seq)).collect();
-    assert_eq!(got.join(" "), applied, "{offers}");
-    let globals: Vec<u64> = entries.iter().map(|(global, _)| *global).collect();
-    let expected: Vec<u64> = (1..=globals.len() as u64).collect();
-    assert_eq!(globals, expected, "numbered from 1 without a gap");
-    let got: Vec<String> = store
+    let got = entries.iter().map(|(_, e)| name(e.lane, e.seq)).join(" ");
+    assert_eq!(got, applied, "{offers}");
+    let count = entries.len() as u64;
+    let globals = entries.iter().map(|(global, _)| *global);
+    assert!(globals.eq(1..=count), "numbered from 1 without a gap");
+    let got = store
         .exceptions()
         .into_iter()
         .map(|(kind, entry)| {
@@ -87,16 +90,13 @@ fn check(offers: &str, applied: &str, broken: &str) {
             let (lane, seq) = entry.unwrap();
             name(lane, seq)
         })
-        .collect();
-    assert_eq!(got.join(" "), broken, "{offers}");
-    let receipts: u64 = store
-        .view()
-        .daily_totals()
-        .unwrap()
-        .iter()
-        .map(|t| t.2.receipts)
-        .sum();
-    assert_eq!(receipts, globals.len() as u64, "each receipt counts once");
+        .join(" ");
+    assert_eq!(got, broken, "{offers}");
+    assert_eq!(
+        receipt_count(&store.tables),
+        count,
+        "each receipt counts once"
+    );
 }
 
 #[test]
@@ -196,68 +196,45 @@ fn an_entry_of_a_later_release_is_kept_and_reported() {
     assert_eq!(store.view().entry_count().unwrap(), 2);
     store.assert_raised(ExceptionKind::UnreadableFact, 'a', 1);
     // The entry will never be counted, so the message asks for a manual correction.
-    let message = store.first_exception_message();
     for words in [
         "even after an upgrade",
         "the same version",
         "add it manually",
     ] {
-        assert!(message.contains(words), "{message}");
+        assert_first_exception_says(&store, words);
     }
     assert_eq!(store.view().daily_totals().unwrap()[0].2.receipts, 1);
 }
 
 #[test]
 fn an_uncountable_receipt_does_not_block_others() {
-    let check = |spoil: &dyn Fn(&mut Receipt), expected: &str| {
-        let (mut store, mut a) = one_lane();
-        let number = 2;
-        let mut spoiled = receipt(
-            CartId {
-                lane: a.lane,
-                number,
-            },
-            DAY,
-            &[("1", 1000, 7)],
-        );
-        spoil(&mut spoiled);
-        store.ingest(&[
-            a.sell(DAY, &[("1", 1000, 100)]),
-            a.complete(spoiled),
-            a.sell(DAY, &[("1", 1000, 100)]),
-        ]);
-        let exceptions = store.exception_list();
-        assert_eq!(exceptions.len(), 1);
-        assert_eq!(exceptions[0].kind, ExceptionKind::NotCounted);
-        assert!(
-            exceptions[0].message.to_string().contains(expected),
-            "{exceptions:?}"
-        );
-        let total = store.view().daily_totals().unwrap()[0].2.figures().sales;
-        assert_eq!((total.receipts, total.total), (2, 200));
-    };
+    let (mut store, mut a) = one_lane();
     // The store has no items, so its currency is not fixed yet.
-    let in_euros = |receipt: &mut Receipt| {
-        let totals = &mut receipt.totals;
-        let eur = Money::zero(Currency::EUR);
-        [totals.gross, totals.discount, totals.deposits] = [eur; 3];
-        [totals.tax_added, totals.tax_included, totals.total] = [eur; 3];
-        receipt.lines = Vec::new();
-        receipt.tenders = Vec::new();
-        receipt.change = eur;
-    };
-    check(&in_euros, "it is in EUR");
+    let mut in_euros = receipt(cart_id('a', 2), DAY, &[]);
+    let totals = &mut in_euros.totals;
+    let eur = Money::zero(Currency::EUR);
+    [totals.gross, totals.discount, totals.deposits] = [eur; 3];
+    [totals.tax_added, totals.tax_included, totals.total] = [eur; 3];
+    in_euros.tenders.clear();
+    in_euros.change = eur;
+
+    store.ingest(&[
+        a.sell(DAY, &[("1", 1000, 100)]),
+        a.complete(in_euros),
+        a.sell(DAY, &[("1", 1000, 100)]),
+    ]);
+    assert_eq!(store.exception_kinds(), [ExceptionKind::NotCounted]);
+    assert_first_exception_says(&store, "it is in EUR");
+    let total = store.view().daily_totals().unwrap()[0].2.figures().sales;
+    assert_eq!((total.receipts, total.total), (2, 200));
 }
 
 #[test]
 fn adding_totals_is_atomic() {
     let one = |minor| {
         let mut total = DayTotal::zero(Currency::USD);
-        let number = 1;
-        let cart = cart_id('a', number);
-        let receipt = Box::new(receipt(cart, DAY, &[("1", 1000, minor)]));
-        let completed = SaleEvent::Completed { cart, receipt };
-        total.add_event(&Event::Sale(completed)).unwrap();
+        let receipt = receipt(cart_id('a', 1), DAY, &[("1", 1000, minor)]);
+        total.add_event(&completed(receipt)).unwrap();
         total
     };
     let mut sum = one(100);
@@ -297,8 +274,7 @@ proptest! {
             let entries = &journals[who].entries;
             pending.extend_from_slice(&entries[from..(from + count).min(entries.len())]);
             if end_of_command {
-                let entries = std::mem::take(&mut pending);
-                store.ingest(&entries);
+                store.ingest(&std::mem::take(&mut pending));
             }
         }
         for journal in &journals {
@@ -313,7 +289,6 @@ proptest! {
             prop_assert_eq!(&applied[&journal.lane], &journal.entries);
         }
         prop_assert!(store.exceptions().is_empty());
-        let total: i64 = store.view().daily_totals().unwrap().iter().map(|t| t.2.figures().sales.total).sum();
-        prop_assert_eq!(total, 3 * (101..=109).sum::<i64>());
+        prop_assert_eq!(sales_minor(&store), 3 * (101..=109).sum::<i64>());
     }
 }

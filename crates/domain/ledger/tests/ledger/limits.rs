@@ -2,11 +2,12 @@
 //! that returns are subtracted.
 
 use ledger::REDEMPTION_DAYS_KEPT;
-use model::{BusinessDay, LinePortion, LineTotal, PointsTotal, PromotionTotal, Receipt};
+use model::{BusinessDay, LinePortion, PointsTotal, PromotionTotal, Receipt};
 use promotions::{PricedUnits, PromotionId};
 
+use crate::common::ingest_each;
 use crate::fixtures::{
-    self, Journal, TestStore, business_day, cart_id, receipt, return_origin, usd,
+    Journal, TestStore, business_day, cart_id, line_total, receipt, return_origin, usd,
 };
 
 pub fn part(promotion: &str, times: u32) -> PromotionTotal {
@@ -26,13 +27,6 @@ pub fn earned_points(promotion: &str, points: i64) -> PointsTotal {
         promotion: promotion.to_owned(),
         name: promotion.to_owned(),
         points,
-    }
-}
-
-fn line_total(line: u32, promotion: Option<&str>) -> LineTotal {
-    LineTotal {
-        promotions: promotion.map(|id| part(id, 0)).into_iter().collect(),
-        ..fixtures::line_total(line, usd(1000))
     }
 }
 
@@ -58,19 +52,23 @@ pub fn parse_receipt(id: &str, text: &str) -> Receipt {
     let mut receipt = receipt(cart, day, &[("tv", pieces * 1000, 1000)]);
     receipt.id = id.into();
     receipt.customer = after("for").map(Into::into);
+
+    let plain = line_total(1, usd(1000));
+    let mut discounted = plain.clone();
+    discounted.promotions = vec![part("tv", 0)];
+    receipt.totals.lines = vec![discounted.clone()];
     if let Some(source) = after("of") {
-        receipt.lines[0].detail.returned = Some(return_origin(source, line_total(1, Some("tv"))));
-        receipt.totals.lines = vec![line_total(1, Some("tv"))];
+        receipt.lines[0].detail.returned = Some(return_origin(source, discounted));
         receipt.totals.promotions = vec![part("tv", 0)];
         return receipt;
     }
-    let times = after("given").map_or(pieces, |times| times.parse().unwrap());
-    receipt.totals.lines = vec![line_total(1, Some("tv"))];
-    receipt.totals.promotions = vec![part("tv", u32::try_from(times).unwrap())];
+
+    let times = after("given").unwrap_or(words[first]).parse().unwrap();
     if text.contains(" points") {
-        receipt.totals.lines = vec![line_total(1, None)];
-        receipt.totals.promotions = Vec::new();
-        receipt.totals.gifts = [("tv".to_owned(), u32::try_from(times).unwrap())].into();
+        receipt.totals.lines = vec![plain];
+        receipt.totals.gifts = [("tv".to_owned(), times)].into();
+    } else {
+        receipt.totals.promotions = vec![part("tv", times)];
     }
     if !free {
         receipt.detail.terms.remaining_uses = [("tv".to_owned(), 50)].into();
@@ -151,14 +149,12 @@ fn a_return_releases_its_redemptions() {
     let sold = "a-1: 3 tv for 700";
     check(&[sold, "b-1: back 1 of a-1"], [2; 5]);
     check(&[sold, "b-1: back 3 of a-1"], [0; 5]);
-    let twice = ["b-1: back 1 of a-1", "b-2: back 2 of a-1"];
-    check(&[sold, twice[0], twice[1]], [0; 5]);
+    check(&[sold, "b-1: back 1 of a-1", "b-2: back 2 of a-1"], [0; 5]);
     // The redemption is released for the original customer and day, no matter who returns the item or when.
     let other = "b-1: back 1 of a-1 for 701 on 2026-11-28";
     check(&[sold, other], [2; 5]);
     // Two partitioned lanes both accepted the return, so more was returned than sold.
-    let again = ["b-1: back 3 of a-1", "a-2: back 3 of a-1"];
-    check(&[sold, again[0], again[1]], [0; 5]);
+    check(&[sold, "b-1: back 3 of a-1", "a-2: back 3 of a-1"], [0; 5]);
     // If all units share the discount equally, a return releases a proportional number, rounded down.
     let some = "a-1: 3 tv given 2 for 700";
     check(&[some, "b-1: back 1 of a-1"], [2; 5]);
@@ -203,9 +199,7 @@ fn a_return_releases_only_the_offers_on_the_units_that_it_refunded() {
             }
             entries.insert(sale_position, fixture.journals[0].complete(sale.clone()));
 
-            for entry in entries {
-                fixture.store.ingest(&[entry]);
-            }
+            ingest_each(&mut fixture.store, entries);
             assert_eq!(
                 fixture.counts(),
                 [expected; 5],

@@ -7,6 +7,7 @@ mod chain;
 mod change_log;
 mod change_sets;
 mod cluster_version;
+mod common;
 mod customers;
 mod day;
 mod directory;

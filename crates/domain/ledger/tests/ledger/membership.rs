@@ -1,10 +1,12 @@
 //! Tests for creating the store, managing its lanes, and advancing the head office cursor.
 
+use ledger::DepartureReason::{NeverStarted, Replaced, Retired};
 use ledger::{
     CLUSTER_VERSION, Decision, Departure, DepartureReason, Entry, ExceptionKind, Fact,
     InvitationId, LaneRecord, Outcome, Proposal,
 };
 
+use crate::common::assert_first_exception_says;
 use crate::fixtures::{
     DAY, Journal, STORE, TestStore, creation_commands, invite, lane, lane_started, one_lane,
     two_lanes,
@@ -18,6 +20,12 @@ pub fn admit(invitation: InvitationId, letter: char, now_ms: u64) -> Proposal {
         peer: format!("peer-{letter}"),
         now_ms,
     }
+}
+
+/// Invites a lane and admits it.
+pub fn join(store: &mut TestStore, invitation: InvitationId, letter: char) -> Outcome {
+    store.apply(&invite(invitation, 1_000));
+    store.apply(&admit(invitation, letter, 0))
 }
 
 #[track_caller]
@@ -75,8 +83,10 @@ fn an_invitation_admits_one_lane_until_it_expires() {
     let outcome = store.apply(&admit(8, 'c', 0));
     assert_eq!(outcome, Outcome::Admitted { number: 3 });
     let lanes = store.view().lanes().unwrap();
-    let names: Vec<&str> = lanes.iter().map(|lane| lane.name.as_str()).collect();
-    assert_eq!(names, ["Lane 1", "Lane b", "Lane c"]);
+    itertools::assert_equal(
+        lanes.iter().map(|lane| &lane.name),
+        ["Lane 1", "Lane b", "Lane c"],
+    );
     assert!(store.view().has_open_invitation(0).unwrap(), "9 is unused");
 }
 
@@ -114,14 +124,14 @@ fn a_rejoining_machine_replaces_its_previous_lane() {
     assert_ne!(first, second, "lane numbers are never reused");
     assert_eq!(
         departure_reason(&store, 'b'),
-        Some(DepartureReason::Replaced { by: lane('c') })
+        Some(Replaced { by: lane('c') })
     );
     // The machine starts over again with a different invitation.
     let third = store.apply(&begin('d', 8));
     assert_eq!(third, Outcome::Admitted { number: 4 });
     assert_eq!(
         departure_reason(&store, 'c'),
-        Some(DepartureReason::Replaced { by: lane('d') })
+        Some(Replaced { by: lane('d') })
     );
     assert_eq!(departure_reason(&store, 'd'), None);
     assert_refused(&store.apply(&begin('b', 8)), "has left the store");
@@ -131,37 +141,19 @@ fn a_rejoining_machine_replaces_its_previous_lane() {
 #[test]
 fn retirement_is_permanent_but_entries_are_still_ingested() {
     let mut store = TestStore::with_lanes("abc");
-    assert_refused(
-        &store.decide('a', retire('x', DepartureReason::Retired)),
-        "no such lane",
-    );
+    assert_refused(&store.decide('a', retire('x', Retired)), "no such lane");
     let mut journal = Journal::for_lane('b');
     store.ingest_fact(&mut journal, Fact::LaneClosed);
     assert_refused(
-        &store.decide('a', retire('b', DepartureReason::NeverStarted)),
+        &store.decide('a', retire('b', NeverStarted)),
         "already started",
     );
-    assert_eq!(
-        store.decide('a', retire('c', DepartureReason::NeverStarted)),
-        Outcome::Done
-    );
-    assert_eq!(
-        store.decide('a', retire('b', DepartureReason::Retired)),
-        Outcome::Done
-    );
+    assert_eq!(store.decide('a', retire('c', NeverStarted)), Outcome::Done);
+    assert_eq!(store.decide('a', retire('b', Retired)), Outcome::Done);
     // Retiring a lane again does not change the original reason.
-    assert_eq!(
-        store.decide('a', retire('c', DepartureReason::Retired)),
-        Outcome::Done
-    );
-    assert_eq!(
-        departure_reason(&store, 'c'),
-        Some(DepartureReason::NeverStarted)
-    );
-    assert_refused(
-        &store.decide('a', retire('a', DepartureReason::Retired)),
-        "last lane",
-    );
+    assert_eq!(store.decide('a', retire('c', Retired)), Outcome::Done);
+    assert_eq!(departure_reason(&store, 'c'), Some(NeverStarted));
+    assert_refused(&store.decide('a', retire('a', Retired)), "last lane");
     store.ingest_fact(&mut journal, Fact::LaneClosed);
     assert_eq!(lane_record(&store, 'b').head.next_seq, 3);
 }
@@ -199,15 +191,10 @@ fn a_sale_on_a_clone_raises_one_exception() {
         for entry in branch.cloned() {
             journal.write(Fact::salvage(&[entry], None));
         }
-        let entries = journal.entries;
-        store.ingest(&entries);
+        store.ingest(&journal.entries);
     }
     store.assert_raised(ExceptionKind::SoldOnClone, 'b', 2);
-    let message = store.first_exception_message();
-    assert!(
-        message.contains("Receipt 1-000003 for 7.00 was"),
-        "{message}"
-    );
+    assert_first_exception_says(&store, "Receipt 1-000003 for 7.00 was");
     let is_salvaged = |entry: &Entry| store.view().is_salvaged(entry.hash()).unwrap();
     assert!(copy.entries[1..].iter().all(is_salvaged));
     assert!(!original.entries.iter().any(is_salvaged));
@@ -215,11 +202,8 @@ fn a_sale_on_a_clone_raises_one_exception() {
 
 #[test]
 fn salvaging_a_sale_that_was_counted_raises_no_exception() {
-    let (mut store, mut original, _) = two_lanes();
-    original.sell(DAY, &[("1", 1000, 100)]);
-    let mut entries = original.entries;
-    let entry = entries[0].clone();
-    entries.push(Journal::for_lane('b').write(Fact::salvage(&[entry], None)));
-    store.ingest(&entries);
+    let (mut store, mut a, mut b) = two_lanes();
+    let sale = a.sell(DAY, &[("1", 1000, 100)]);
+    store.ingest(&[sale, b.write(Fact::salvage(&a.entries, None))]);
     assert!(store.exceptions().is_empty());
 }

@@ -332,8 +332,7 @@ fn deeply_nested_events_do_not_overflow_the_stack() {
     let inner = Event::Session(SessionEvent::SignedOut { at: fixed_time() });
     let event = Box::new(inner.clone());
     let wrapped = encode(&Event::Training(TrainingEvent::Training { event }));
-    let event = inner.clone();
-    let fact = encode(&register_fact(event));
+    let fact = encode(&register_fact(inner.clone()));
     let inner = encode(&inner);
     let [outer, wrapper] = [&fact, &wrapped].map(|bytes| bytes.strip_suffix(&inner[..]).unwrap());
     let nested = |depth| stage.exercise(&[outer, &wrapper.repeat(depth), &inner].concat());

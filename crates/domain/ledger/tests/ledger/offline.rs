@@ -5,10 +5,12 @@ use model::{
     OfflineCardPayment, Receipt, Tender,
 };
 
+use crate::common::{open_exceptions, paid_with};
 use crate::fixtures::{
-    DAY, card_approval, card_payment, cart_id, completed_fact, fixed_time, receipt, register_fact,
-    two_lanes, usd,
+    DAY, business_day, card_approval, card_payment, cart_id, completed_fact, fixed_time, receipt,
+    register_fact, two_lanes, usd,
 };
+use crate::returns::sold;
 
 pub fn approval(minor: i64, id: &str, offline: bool) -> CardApproval {
     CardApproval {
@@ -22,17 +24,17 @@ pub fn approval(minor: i64, id: &str, offline: bool) -> CardApproval {
 
 /// Returns a receipt for 1.98 paid with an offline card payment.
 pub fn offline_receipt() -> Receipt {
-    let mut receipt = receipt(cart_id('a', 1), DAY, &[("milk", 2000, 198)]);
-    receipt.id = "1-000001".into();
-    receipt.tenders = vec![Tender::Card {
-        amount: usd(198),
-        card: Box::new(CardPayment {
-            reference: "S1-R7".to_owned(),
-            ..card_payment(7, approval(198, "T7", true))
-        }),
-    }];
-    receipt.change = usd(0);
-    receipt
+    let card = Box::new(CardPayment {
+        reference: "S1-R7".to_owned(),
+        ..card_payment(7, approval(198, "T7", true))
+    });
+    paid_with(
+        sold("1-000001"),
+        Tender::Card {
+            amount: usd(198),
+            card,
+        },
+    )
 }
 
 /// Returns a receipt that refunds `minor` of a payment to its card.
@@ -77,12 +79,10 @@ pub fn declined() -> CardOutcome {
 }
 
 fn written_off(write_off: CardWriteOff) -> ledger::Fact {
-    let at = fixed_time();
-    let day = at.business_day();
     register_fact(Event::Card(CardEvent::CardWrittenOff {
         write_off,
-        day,
-        at,
+        day: business_day(),
+        at: fixed_time(),
     }))
 }
 
@@ -125,8 +125,7 @@ fn settle(outcomes: &[CardOutcome], refunded: i64) -> (i64, i64, String) {
             .unwrap()
             .remove(&AccountClass::WriteOffs);
 
-        let mut open = view.exception_list().unwrap();
-        open.retain(|it| it.settled.is_none());
+        let open = open_exceptions(&store);
         assert!(open.len() <= 1, "{open:?}");
         let message = String::from_iter(open.iter().map(|it| it.message.to_string()));
         ends.push((exposure.minor, lost.unwrap_or(0), message));

@@ -4,7 +4,7 @@ use ledger::ExceptionKind;
 use model::{DrawerEvent, Event, MaskCodes, OpeningBalance};
 use money::Currency;
 
-use crate::fixtures::{Journal, TestStore, business_day, fixed_time, lane, register_fact};
+use crate::fixtures::{Journal, TestStore, business_day, fixed_time, lane};
 
 fn opened(balances: &[OpeningBalance]) -> Event {
     Event::Drawer(DrawerEvent::BalancesOpened {
@@ -18,24 +18,10 @@ fn opened(balances: &[OpeningBalance]) -> Event {
 
 #[test]
 fn an_account_receives_one_opening_balance_whatever_lanes_journal() {
-    let balances = [
-        OpeningBalance::GiftCard {
-            number: "GC-SECRET-1234".into(),
-            minor: 2500,
-        },
-        OpeningBalance::Points {
-            customer: "77".into(),
-            points: 1200,
-        },
-        OpeningBalance::Account {
-            customer: "77".into(),
-            minor: 3500,
-        },
-    ];
+    let balances = crate::samples::opening_balances("GC-SECRET-1234");
     let mut store = TestStore::with_lanes("ab");
     for letter in ['b', 'a'] {
-        let event = opened(&balances);
-        store.ingest(&[Journal::for_lane(letter).write(register_fact(event))]);
+        store.ingest_event(&mut Journal::for_lane(letter), opened(&balances));
     }
     let view = store.view();
     let keys = balances
@@ -46,7 +32,7 @@ fn an_account_receives_one_opening_balance_whatever_lanes_journal() {
         [2500, 1200, 3500].map(Some)
     );
     assert_eq!(view.balance_importer().unwrap().unwrap().lane, lane('b'));
-    assert_eq!(view.check_invariants().unwrap(), Vec::<String>::new());
+    assert_eq!(view.check_invariants().unwrap(), [""; 0]);
     assert_eq!(store.exception_kinds(), [ExceptionKind::RecordConflict]);
     let masked = OpeningBalance::GiftCard {
         number: "1234".into(),

@@ -6,10 +6,10 @@
 use std::collections::BTreeMap;
 
 use catalog::{Item, Record, Reference};
-use ledger::{DayTotal, DayTotals, Outcome, Table, Tables};
+use ledger::{DayFigures, DayTotal, DayTotals, StoreView, Table, Tables};
 use model::{
-    AccountClass, AccountUnit, BusinessDay, CardEvent, CardOperation, CardResponse, Command,
-    DrawerEvent, Event, Refusal, Share, Tally,
+    AccountClass, AccountUnit, BusinessDay, CardEvent, CardOperation, CardResponse, DrawerEvent,
+    Event, Refusal, Share, Tally,
 };
 use money::Currency;
 use promotions::workload::{Product, SplitMix};
@@ -21,6 +21,7 @@ use testkit::syntax::command;
 use crate::baskets::{
     Basket, Lane, Store, generate_baskets, load_dated_baskets, return_all, sample_size, sell,
 };
+use crate::common::{assert_contains, grant};
 use crate::fixtures::{DAY_MS, claim_of, fixed_time, item, share, usd};
 
 /// One lane of a store, which reserves limited resources as a real lane does.
@@ -45,48 +46,51 @@ impl Shop {
             ("gum", 100),
             ("lamp", 5000),
             ("radio", 9900),
+            ("card", 5000),
         ];
         let mut records = Vec::from_iter(prices.map(|(id, minor)| {
-            Record::Item(Item {
-                tax: "none".into(),
-                ..item(id, minor, &[&format!("i:{id}")])
-            })
-        }));
-        records.push(Record::Item(Item {
-            tax: "none".into(),
-            ..gift_card()
+            let mut item = item(id, minor, &[&format!("i:{id}")]);
+            item.tax = "none".into();
+            item.selling.gift_card = id == "card";
+            Record::Item(item)
         }));
         let mut settings = store.ledger.view().settings().as_ref().clone();
         settings.account_limit_minor = Some(15_000);
         records.push(Record::Settings(settings));
         store.ledger.change_records(records);
         Shop {
-            lane: Lane::open(&mut store, 1, 'a'),
+            lane: Lane::open(&mut store, 'a'),
             store,
             shares_requested: 0,
         }
     }
 
+    fn view(&self) -> StoreView<'_> {
+        self.store.ledger.view()
+    }
+
     fn run(&mut self, commands: &str) {
         for text in commands.split(" / ") {
-            let done = self.submit(&command(text));
+            let done = self.submit(text);
             done.unwrap_or_else(|refusal| panic!("{text}: {refusal}"));
         }
     }
 
-    fn submit(&mut self, command: &Command) -> Result<(), Refusal> {
+    fn submit(&mut self, text: &str) -> Result<(), Refusal> {
         let mut lookups = Lookups::default();
         let events = loop {
             let shares = self.shares();
-            let decision = self.lane.with_context(&self.store, |ctx| {
-                let ctx = Context {
-                    lookups: Some(&lookups),
-                    reservations: Reservations::from_shares(&shares, false),
-                    ..*ctx
-                };
-                decide(&self.lane.register, command, &ctx)
-            });
-            match decision {
+            let view = self.view();
+            let context = Context {
+                lookups: Some(&lookups),
+                reservations: Reservations::from_shares(&shares, false),
+                ..self
+                    .lane
+                    .journal
+                    .context(&view, &self.store.book, self.lane.now)
+            };
+
+            match decide(&self.lane.register, &command(text), &context) {
                 Ok(events) => break events,
                 Err(DecideError::Refused(refusal)) => return Err(refusal),
                 Err(DecideError::Needs(needs)) => {
@@ -97,10 +101,7 @@ impl Shop {
         };
         self.lane.record(&mut self.store, events);
         self.lane.approve_card(&mut self.store)?;
-        assert_eq!(
-            self.store.ledger.view().check_invariants().unwrap(),
-            [""; 0]
-        );
+        assert_eq!(self.view().check_invariants().unwrap(), [""; 0]);
         Ok(())
     }
 
@@ -114,51 +115,40 @@ impl Shop {
             reservation.resource.clone(),
             reservation.units,
         );
-        let outcome = self.store.ledger.apply(&claim_of('a', share, 0));
-        let Outcome::Granted { mut grants, .. } = outcome else {
-            panic!("{outcome:?}");
-        };
-        if let Some(shortage) = grants.remove(0).shortage {
+        if let Some(shortage) = grant(&mut self.store.ledger, &claim_of('a', share, 0)).shortage {
             lookups.record_shortage(reservation.resource.clone(), shortage);
         }
     }
 
     fn shares(&self) -> Vec<Share> {
-        let shares = self.store.ledger.view().shares().unwrap();
+        let shares = self.view().shares().unwrap();
         shares.into_iter().map(|(_, share)| share).collect()
     }
 
     /// Returns the daily report and the day total, which is also what head office computes.
-    fn today(&self) -> (Tally, DayTotal) {
-        let view = self.store.ledger.view();
+    fn today(&self) -> (Tally, DayFigures) {
+        let view = self.view();
         let day = self.lane.now.business_day();
         let total = view.daily_totals().unwrap().pop().unwrap();
         assert_eq!(total.0, day);
-        (view.tallies(&day).unwrap().remove(0).1, total.2)
+        (view.tallies(&day).unwrap().remove(0).1, total.2.figures())
     }
 
     fn balance(&self, class: AccountClass) -> i64 {
-        let classes = self.store.ledger.view().trial_balance().unwrap();
+        let classes = self.view().trial_balance().unwrap();
         class.balance_of(classes.get(&class).copied().unwrap_or(0))
     }
-}
-
-fn gift_card() -> Item {
-    let mut card = item("card", 5000, &["i:card"]);
-    card.selling.gift_card = true;
-    card
 }
 
 #[test]
 fn a_card_deposit_is_a_payment_and_a_liability_on_the_day_it_is_made() {
     let mut shop = Shop::new("");
     shop.run("customer 700 / scan radio / with card 40 / keep order");
-    let (report, total) = shop.today();
+    let (report, figures) = shop.today();
     assert_eq!(
         (report.tenders["card"].amount, report.prepaid),
         (4000, 4000)
     );
-    let figures = total.figures();
     assert_eq!(
         (figures.tenders["card"], figures.sales.prepaid),
         (4000, 4000)
@@ -168,15 +158,12 @@ fn a_card_deposit_is_a_payment_and_a_liability_on_the_day_it_is_made() {
 
     shop.lane.now.unix_ms += DAY_MS;
     shop.run("resume S1-1 / with card");
-    let (report, total) = shop.today();
+    let (report, figures) = shop.today();
     assert_eq!(
         (report.tenders["card"].amount, report.prepaid),
         (5900, -4000)
     );
-    assert_eq!(
-        (total.figures().tenders["card"], total.figures().sales.gross),
-        (5900, 9900)
-    );
+    assert_eq!((figures.tenders["card"], figures.sales.gross), (5900, 9900));
     assert_eq!(shop.balance(AccountClass::Prepaid), 0);
     assert_eq!(shop.balance(AccountClass::CardClearing), 9900);
 }
@@ -186,7 +173,7 @@ fn a_deposit_that_is_handed_back_leaves_nothing_in_the_books() {
     let mut shop = Shop::new("");
     shop.run("customer 700 / scan radio / with card 40 / cash 5 / keep order");
     shop.run("resume S1-1 / untender 1 / take back / void sale");
-    let view = shop.store.ledger.view();
+    let view = shop.view();
     assert_eq!(view.trial_balance().unwrap(), BTreeMap::new());
     assert_eq!(shop.today().0.expected_cash_minor(), 0);
 }
@@ -197,9 +184,8 @@ fn a_gift_card_is_a_sale_only_when_it_is_spent() {
     shop.run("sell card no GC-100200 / cash");
     assert_eq!(shop.balance(AccountClass::GiftCard), 5000);
     shop.run("scan lamp / with gift-card GC-100200");
-    let (report, total) = shop.today();
+    let (report, figures) = shop.today();
     let sales = report.sales;
-    let figures = total.figures();
     assert_eq!((sales.gross, sales.gift_cards), (5000, 5000));
     assert_eq!(
         (figures.sales.gross, figures.sales.gift_cards),
@@ -215,16 +201,16 @@ fn an_account_payment_cannot_be_voided_beyond_the_credit_limit() {
     shop.run(charge);
     shop.run("customer 700 / pay account / cash");
     shop.run(charge);
-    let refusal = shop.submit(&command("void receipt 1-000002 mistake"));
-    let refusal = refusal.unwrap_err().to_string();
-    assert!(refusal.contains("would then owe 300.00"), "{refusal}");
+    let refusal = shop.submit("void receipt 1-000002 mistake");
+    let refusal = refusal.unwrap_err();
+    assert_contains(refusal, "would then owe 300.00");
     assert_eq!(shop.balance(AccountClass::Receivable), 15_000);
 
     // An open sale has reserved the credit that the void needs.
     shop.run("void receipt 1-000003 mistake");
     shop.run("customer 700 / scan radio / with account 50 / suspend");
     assert_refused!(
-        shop.submit(&command("void receipt 1-000002 mistake")),
+        shop.submit("void receipt 1-000002 mistake"),
         InUseBySuspendedSale
     );
     assert_eq!(shop.store.ledger.exceptions(), []);
@@ -266,7 +252,7 @@ fn a_changed_balance_violates_the_invariants() {
         let value = cbor4ii::serde::to_vec(Vec::new(), &1_i64).unwrap();
         let tables = &mut shop.store.ledger.tables;
         tables.set(table, key.as_bytes(), Some(&value)).unwrap();
-        let violations = shop.store.ledger.view().check_invariants().unwrap();
+        let violations = shop.view().check_invariants().unwrap();
         assert_eq!(violations.last().unwrap(), expected);
     };
     check(
@@ -295,12 +281,6 @@ fn days_of_baskets() -> Vec<Vec<Basket>> {
         .collect()
 }
 
-fn run(store: &mut Store, lane: &mut Lane, commands: &str) {
-    for text in commands.split(" / ") {
-        lane.execute(store, &command(text));
-    }
-}
-
 /// Sells a day's baskets and returns every fifth at the second lane. That lane also completes the previous
 /// day's order, for which the first lane took a deposit by card.
 fn trade(
@@ -309,10 +289,10 @@ fn trade(
     baskets: &[Basket],
     rng: &mut SplitMix,
 ) {
-    run(store, seller, "drawer 100 / pay out 3 stamps");
+    seller.execute(store, "drawer 100 / pay out 3 stamps");
     if seller.register.tickets > 0 {
         let resume = format!("resume S1-{} / with card", seller.register.tickets);
-        run(store, desk, &resume);
+        desk.execute(store, &resume);
     }
     for basket in baskets {
         let sold = sell(store, seller, basket, rng);
@@ -320,13 +300,12 @@ fn trade(
             return_all(store, desk, &sold, rng);
         }
     }
-    run(
+    seller.execute(
         store,
-        seller,
         "customer 700 / scan radio / with card 40 / keep order",
     );
-    run(store, seller, "drop 20 / count 50x2 / z");
-    run(store, desk, "z");
+    seller.execute(store, "drop 20 / count 50x2 / z");
+    desk.execute(store, "z");
 }
 
 /// Returns the net amount that the terminal approved, and the sum of each day's Z reports.
@@ -386,10 +365,7 @@ fn the_books_of_a_year_of_baskets_agree_to_the_cent() {
         ..item("radio", 9900, &["i:radio"])
     };
     store.ledger.change_records(vec![Record::Item(radio)]);
-    let mut lanes = [
-        Lane::open(&mut store, 1, 'a'),
-        Lane::open(&mut store, 2, 'b'),
-    ];
+    let mut lanes = [Lane::open(&mut store, 'a'), Lane::open(&mut store, 'b')];
     let mut rng = SplitMix(1);
     for (day, baskets) in (0..).zip(&days) {
         for lane in &mut lanes {

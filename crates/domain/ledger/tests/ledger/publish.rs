@@ -10,7 +10,9 @@ use ledger::{
 };
 use money::{Currency, Money};
 
-use crate::change_sets::person;
+use crate::common::{
+    assert_first_exception_says, open_count, person, priced, settings, stored_item,
+};
 use crate::fixtures::{TestStore, item};
 
 /// Returns a publication of complete records to the chain.
@@ -40,8 +42,16 @@ pub fn to_slot(store: &TestStore, slot: PublishedSlot, after: u64, records: Vec<
     staged.into_edits().unwrap().remove(0)
 }
 
+pub fn last_publication(store: &TestStore) -> u64 {
+    store.view().applied_publications().unwrap().last
+}
+
+pub fn conflict_rule(kind: RecordKind, rule: ConflictRule) -> Record {
+    settings(|it| it.conflicts = [(kind, rule)].into())
+}
+
 fn milk(cents: i64) -> Record {
-    Record::Item(item("milk", cents, &[]))
+    priced("milk", cents)
 }
 
 fn price(store: &TestStore, id: &str) -> Option<i64> {
@@ -55,11 +65,7 @@ fn applies_each_publication_once_and_in_order() {
     let mut check = |number, after, cents, last: u64| {
         let edit = publication(&store, (number, after), 0, vec![milk(cents)]);
         store.edit(0, edit).unwrap();
-        assert_eq!(
-            store.view().applied_publications().unwrap().last,
-            last,
-            "{number} after {after}"
-        );
+        assert_eq!(last_publication(&store), last, "{number} after {after}");
         price(&store, "milk")
     };
     assert_eq!(check(2, 1, 105, 0), Some(105), "the first is still missing");
@@ -88,9 +94,9 @@ fn unusable_records_raise_an_exception_and_block_nothing() {
     assert_eq!(price(&store, "milk"), Some(105));
     assert_eq!(price(&store, "wine"), None);
     assert_eq!(store.exceptions(), [(ExceptionKind::RecordsRejected, None)]);
-    let message = store.first_exception_message();
-    let parts = ["publication 1: 2 of its 4 records", "later release", "wine"];
-    assert!(parts.iter().all(|part| message.contains(part)), "{message}");
+    for words in ["publication 1: 2 of its 4 records", "later release", "wine"] {
+        assert_first_exception_says(&store, words);
+    }
     publish_at(&mut store, 0, vec![milk(110)]);
     assert_eq!(price(&store, "milk"), Some(110));
     assert_eq!(store.exceptions().len(), 1);
@@ -114,7 +120,7 @@ fn change_at(store: &mut TestStore, at_ms: u64, records: Vec<Record>) {
 }
 
 fn publish_at(store: &mut TestStore, at_ms: u64, records: Vec<Record>) {
-    let after = store.view().applied_publications().unwrap().last;
+    let after = last_publication(store);
     let edit = publication(store, (after + 1, after), at_ms, records);
     store.edit(at_ms, edit).unwrap();
 }
@@ -132,11 +138,7 @@ fn accept_published(store: &mut TestStore) -> Result<usize, String> {
 
 fn with_rule(kind: RecordKind, rule: ConflictRule) -> TestStore {
     let mut store = TestStore::with_lanes("a");
-    let conflicts = [(kind, rule)].into();
-    store.change_records(vec![Record::Settings(Settings {
-        conflicts,
-        ..Default::default()
-    })]);
+    store.change_records(vec![conflict_rule(kind, rule)]);
     store
 }
 
@@ -188,7 +190,7 @@ fn each_kind_of_record_follows_its_rule() {
             let found = (
                 version(&store),
                 store.exceptions().len(),
-                store.view().open_exception_count().unwrap(),
+                open_count(&store),
             );
             assert_eq!(
                 found,
@@ -226,7 +228,7 @@ fn a_manager_can_accept_a_held_back_record_unless_it_changed_again() {
 }
 
 fn write_slot(store: &mut TestStore, layer: Layer, action: SlotAction, record: Record) {
-    let after = store.view().applied_publications().unwrap().last;
+    let after = last_publication(store);
     let slot = PublishedSlot {
         layer,
         ms: 200 + after,
@@ -257,12 +259,11 @@ fn removing_a_layer_uncovers_the_next_and_carts_keep_their_prices() {
             (store.view().version(), expected)
         });
 
-        let conflicts = [(kind, ConflictRule::Store)].into();
-        let settings = Settings {
-            conflicts,
-            ..Default::default()
-        };
-        change_at(&mut store, 300, vec![Record::Settings(settings)]);
+        change_at(
+            &mut store,
+            300,
+            vec![conflict_rule(kind, ConflictRule::Store)],
+        );
         assert_eq!(version(&store), "1", "{kind:?} follows a new rule");
 
         let view = store.view();
@@ -277,7 +278,7 @@ fn removing_a_layer_uncovers_the_next_and_carts_keep_their_prices() {
 #[test]
 fn a_withdrawn_item_is_off_sale_until_someone_adds_it_again() {
     let mut store = TestStore::with_lanes("a");
-    let is_on_sale = |store: &TestStore| !store.view().item(&"milk".into()).unwrap().archived;
+    let is_on_sale = |store: &TestStore| !stored_item(store, "milk").archived;
     for action in [SlotAction::Set, SlotAction::Reset].repeat(2) {
         write_slot(&mut store, Layer::Chain, action, milk(100));
         assert_eq!(is_on_sale(&store), action == SlotAction::Set);
@@ -306,26 +307,26 @@ fn withdrawing_settings_restores_the_defaults_except_for_the_currency() {
 /// If the store had no manager, anyone could make changes.
 #[test]
 fn refuses_to_remove_the_last_manager() {
-    let manager = Role::Manager;
-    let cashier = Role::Cashier;
+    use Role::{Cashier, Manager};
+
     let managers = |store: &TestStore| {
         let all = store.view().employees().unwrap().into_iter();
         Vec::from_iter(all.filter(Employee::is_active_manager).map(|one| one.id.0))
     };
     let mut store = TestStore::with_lanes("a");
-    store.change_records(vec![person("1", manager)]);
+    store.change_records(vec![person("1", Manager)]);
     assert!(
         store
-            .edit(0, Edit::new("1", vec![person("1", cashier)]))
+            .edit(0, Edit::new("1", vec![person("1", Cashier)]))
             .is_err()
     );
-    publish_at(&mut store, 10, vec![person("1", cashier)]);
+    publish_at(&mut store, 10, vec![person("1", Cashier)]);
     assert_eq!(managers(&store), ["1"]);
     assert_eq!(store.exceptions(), [(ExceptionKind::RecordsRejected, None)]);
     publish_at(
         &mut store,
         20,
-        vec![person("1", cashier), person("2", manager)],
+        vec![person("1", Cashier), person("2", Manager)],
     );
     assert_eq!(managers(&store), ["2"]);
 }

@@ -1,16 +1,16 @@
 //! Tests that a bad entry or record is reported, has no effect, and blocks nothing else.
 
-use catalog::{Record, TaxCategory, TaxPart, TaxThreshold};
+use catalog::{Record, TaxThreshold};
 use ledger::{
-    ExceptionKind, Fact, MemoryTables, Proposal, RULE_FAILED, Row, Table, TableError, Tables,
-    apply, compute_hash, stored_hash,
+    ExceptionKind, Fact, MemoryTables, Proposal, RULE_FAILED, Row, Table, TableError, Tables, apply,
 };
-use model::{CartId, Receipt};
-use money::{Currency, Money, Rate};
+use model::Receipt;
+use money::{Currency, Money};
 
+use crate::common::{assert_first_exception_says, assert_hash_is_current, priced};
 use crate::fixtures::{
-    DAY, Journal, TestStore, completed_fact, employee, item, lane, line_total, moved_milli,
-    one_lane, receipt, register_fact, usd,
+    DAY, Journal, TestStore, cart_id, completed_fact, employee, item, line_total, moved_milli,
+    one_lane, receipt, register_fact, tax, usd,
 };
 use crate::samples;
 
@@ -41,19 +41,16 @@ impl Tables for Faulty<'_> {
 fn assert_first_quarantined(store: &TestStore, reason: &str) {
     let view = store.view();
     store.assert_raised(ExceptionKind::Quarantined, 'a', 1);
-    let message = view.exception_list().unwrap()[0].message.to_string();
-    assert!(message.contains(reason), "{message}");
+    assert_first_exception_says(store, reason);
     assert_eq!(view.entries_after(0, 9).unwrap().len(), 2, "both are kept");
     let total = view.daily_totals().unwrap()[0].2.figures().sales;
     assert_eq!((total.receipts, total.total), (1, 100));
     assert_eq!(moved_milli(&view, "1"), -1000);
-    let hashes = [stored_hash, compute_hash].map(|hash| hash(&store.tables).unwrap());
-    assert_eq!(hashes[0], hashes[1]);
+    assert_hash_is_current(store);
 }
 
 fn sale(number: u64, change: impl FnOnce(&mut Receipt)) -> Fact {
-    let lane = lane('a');
-    let mut sold = receipt(CartId { lane, number }, DAY, &[("1", 1000, 100)]);
+    let mut sold = receipt(cart_id('a', number), DAY, &[("1", 1000, 100)]);
     sold.totals.lines = vec![line_total(1, usd(100))];
     change(&mut sold);
     completed_fact(sold)
@@ -62,15 +59,16 @@ fn sale(number: u64, change: impl FnOnce(&mut Receipt)) -> Fact {
 fn two_sales(change: impl FnOnce(&mut Receipt)) -> Proposal {
     let mut journal = Journal::for_lane('a');
     let entries = [sale(1, change), sale(2, |_| ())].map(|fact| journal.write(fact));
-    let entries = entries.into();
-    Proposal::Ingest { entries }
+    Proposal::Ingest {
+        entries: entries.into(),
+    }
 }
 
 #[test]
 fn an_invalid_receipt_is_quarantined_and_later_ones_count() {
     let check = |change: &dyn Fn(&mut Receipt), reason: &str| {
         let mut store = TestStore::with_lanes("a");
-        store.change_records(vec![Record::Item(item("1", 100, &[]))]);
+        store.change_records(vec![priced("1", 100)]);
         store.apply(&two_sales(change));
         assert_first_quarantined(&store, reason);
     };
@@ -103,9 +101,10 @@ fn a_failing_rule_leaves_no_partial_writes() {
     assert_first_quarantined(&undecodable, RULE_FAILED);
     // A disk fails on one lane only, so that lane must not quarantine an entry that its peers apply.
     let disk_failure = run(|| {
-        let action = "read";
-        let reason = "the disk failed".to_owned();
-        Err(TableError { action, reason })
+        Err(TableError {
+            action: "read",
+            reason: "the disk failed".to_owned(),
+        })
     });
     assert!(disk_failure.is_err());
 }
@@ -115,7 +114,7 @@ fn a_sale_with_a_quarantined_receipt_cannot_be_taken_over() {
     let (mut store, mut journal) = one_lane();
     let mut is_open_after = |fact| {
         store.ingest_fact(&mut journal, fact);
-        sale::StoreQueries::open_sale(&store.view(), 1).is_some()
+        sale::LiveQueries::open_sale(&store.view(), 1).is_some()
     };
     let mut events = samples::events().into_iter();
     let event = events.find(|event| event.name() == "cart-opened").unwrap();
@@ -127,12 +126,11 @@ fn a_sale_with_a_quarantined_receipt_cannot_be_taken_over() {
 fn an_invalid_published_record_is_skipped_and_reported() {
     let check = |record: Record, reason: &str| {
         let mut store = TestStore::with_lanes("a");
-        let records = vec![record, Record::Item(item("good", 100, &[]))];
+        let records = vec![record, priced("good", 100)];
         let edit = crate::publish::publication(&store, (1, 0), 0, records);
         store.edit(0, edit).unwrap();
         let view = store.view();
-        let message = view.exception_list().unwrap()[0].message.to_string();
-        assert!(message.contains(reason), "{message}");
+        assert_first_exception_says(&store, reason);
         assert_eq!(view.item_count().unwrap(), 1);
         assert!(view.employees().unwrap().is_empty() && view.taxes().unwrap().is_empty());
     };
@@ -142,29 +140,14 @@ fn an_invalid_published_record_is_skipped_and_reported() {
         Record::Employee(slow),
         "Employee 101 cannot be used: the PIN",
     );
-    check(Record::Item(item("1", -1, &[])), "negative or too large");
-    check(
-        Record::Item(item("1", i64::MAX, &[])),
-        "negative or too large",
-    );
+    check(priced("1", -1), "negative or too large");
+    check(priced("1", i64::MAX), "negative or too large");
     let mut wordy = item("1", 100, &[]);
     wordy.description = "x".repeat(100_000);
     check(Record::Item(wordy), "too long");
-    let name = "State".to_owned();
-    let rate = Rate::from_percent(4);
-    let part = TaxPart {
-        name: name.clone(),
-        rate,
-        threshold: Some(TaxThreshold::OnlyAbove(Money::zero(Currency::EUR))),
-        holidays: Vec::new(),
-        compound: false,
-    };
-    let tax = TaxCategory {
-        id: "state".into(),
-        name,
-        rate,
-        included: false,
-        parts: vec![part],
-    };
+    let mut part = samples::state_tax();
+    part.threshold = Some(TaxThreshold::OnlyAbove(Money::zero(Currency::EUR)));
+    let mut tax = tax("state", "State", part.rate);
+    tax.parts.push(part);
     check(Record::Tax(tax), "Tax state is priced in EUR");
 }

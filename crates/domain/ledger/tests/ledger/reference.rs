@@ -1,12 +1,14 @@
 //! Tests for reference data: price book versions, pinned prices and item codes.
 
 use catalog::{
-    BookVersion, Customer, CustomerId, Department, Item, ItemCode, ItemId, PromotionRecord, Recall,
-    Record, Reference, Settings, Tier,
+    BookVersion, Customer, Department, ItemCode, ItemId, PromotionRecord, Recall, Record,
+    Reference, Settings, Tier,
 };
+use itertools::Itertools;
 use ledger::{Edit, ExceptionKind, PRICES_KEPT, StoreView};
 use money::{Currency, Money, Rate};
 
+use crate::common::{price_at, priced, settings, stored_item};
 use crate::fixtures::{TestStore, employee, item, tax, usd};
 
 fn fixture() -> TestStore {
@@ -22,11 +24,7 @@ pub fn promotion(id: &str, name: &str) -> Record {
 pub fn promotion_names(view: &StoreView<'_>, version: BookVersion) -> String {
     let file = view.promotions_at(version).unwrap().unwrap_or_default();
     let records = PromotionRecord::split(&file).unwrap();
-    Vec::from_iter(records.iter().map(PromotionRecord::name)).join(" ")
-}
-
-fn stored_item(fixture: &TestStore, id: &str) -> Item {
-    fixture.view().item(&ItemId::from(id)).unwrap()
+    records.iter().map(PromotionRecord::name).join(" ")
 }
 
 #[test]
@@ -34,11 +32,7 @@ fn each_change_creates_one_version() {
     let mut fixture = fixture();
     assert_eq!(fixture.view().version(), BookVersion(0));
     let first = fixture.change_records(vec![]);
-    let records = vec![
-        Record::Item(item("1", 100, &[])),
-        Record::Item(item("2", 100, &[])),
-        Record::Item(item("1", 110, &[])),
-    ];
+    let records = vec![priced("1", 100), priced("2", 100), priced("1", 110)];
     let second = fixture.change_records(records);
     assert!(BookVersion(0) < first && first < second);
     assert_eq!(fixture.view().version(), second);
@@ -55,25 +49,18 @@ fn the_store_name_defaults_to_the_name_at_creation() {
     let mut fixture = fixture();
     let named = |fixture: &TestStore| fixture.view().settings().store_name.clone();
     assert_eq!(named(&fixture), "Corner shop");
-    let settings = |name: &str| {
-        Record::Settings(Settings {
-            store_name: name.to_owned(),
-            ..Settings::default()
-        })
-    };
-    fixture.change_records(vec![settings("Corner Shop, Mill Lane")]);
-    assert_eq!(named(&fixture), "Corner Shop, Mill Lane");
-    fixture.change_records(vec![settings("")]);
-    assert_eq!(named(&fixture), "Corner shop");
+    for (name, shown) in [
+        ("Corner Shop, Mill Lane", "Corner Shop, Mill Lane"),
+        ("", "Corner shop"),
+    ] {
+        fixture.change_records(vec![settings(|it| it.store_name = name.to_owned())]);
+        assert_eq!(named(&fixture), shown);
+    }
 }
 
 #[test]
 fn each_kind_of_record_can_be_read_and_replaced() {
     let mut fixture = fixture();
-    let grocery = "grocery".into();
-    let standard = "standard".into();
-    let ada = "101".into();
-    let grace = CustomerId::from("700");
     for (name, rate, tier) in [("Old", 5, Tier::Basic), ("New", 8, Tier::Gold)] {
         let department = Department {
             id: "grocery".into(),
@@ -81,7 +68,7 @@ fn each_kind_of_record_can_be_read_and_replaced() {
         };
         let tax = tax("standard", name, Rate::from_percent(rate));
         let customer = Customer {
-            id: grace.clone(),
+            id: "700".into(),
             name: name.to_owned(),
             tier,
             phone: None,
@@ -99,11 +86,11 @@ fn each_kind_of_record_can_be_read_and_replaced() {
             Record::Settings(settings.clone()),
         ]);
         let view = fixture.view();
-        assert_eq!(view.department(&grocery), Some(department.clone()));
+        assert_eq!(view.department(&department.id), Some(department.clone()));
         assert_eq!(view.departments().unwrap(), [department]);
-        assert_eq!(view.tax(&standard), Some(tax));
-        assert_eq!(view.employee(&ada), Some(employee("101")));
-        assert_eq!(view.customer(&grace), Some(customer));
+        assert_eq!(view.tax(&tax.id), Some(tax));
+        assert_eq!(view.employee(&"101".into()), Some(employee("101")));
+        assert_eq!(view.customer(&customer.id), Some(customer));
         assert_eq!(*view.settings(), settings);
         view.check_read_errors().unwrap();
     }
@@ -113,41 +100,28 @@ fn each_kind_of_record_can_be_read_and_replaced() {
     view.check_read_errors().unwrap();
 }
 
-fn price_at(fixture: &TestStore, version: BookVersion) -> Money {
-    fixture
-        .view()
-        .price_at(&stored_item(fixture, "1"), version)
-        .ceiling
-}
-
 #[test]
 fn a_cart_keeps_the_price_of_its_version() {
     let mut fixture = fixture();
     let empty = fixture.change_records(vec![]);
     let prices = [100, 100, 120, 90];
-    let versions =
-        prices.map(|minor| fixture.change_records(vec![Record::Item(item("1", minor, &[]))]));
+    let versions = prices.map(|minor| fixture.change_records(vec![priced("1", minor)]));
     assert_eq!(
-        versions.map(|version| price_at(&fixture, version)),
+        versions.map(|version| price_at(&fixture, "1", version)),
         prices.map(usd)
     );
-    assert_eq!(price_at(&fixture, empty), usd(100));
-    assert_eq!(price_at(&fixture, BookVersion(u64::MAX)), usd(90));
+    assert_eq!(price_at(&fixture, "1", empty), usd(100));
+    assert_eq!(price_at(&fixture, "1", BookVersion(u64::MAX)), usd(90));
 }
 
 #[test]
 fn only_the_last_prices_are_kept() {
     let mut fixture = fixture();
-    let change = |minor| {
-        (
-            minor,
-            fixture.change_records(vec![Record::Item(item("1", minor, &[]))]),
-        )
-    };
+    let change = |minor| (minor, fixture.change_records(vec![priced("1", minor)]));
     for (minor, version) in Vec::from_iter((1..=20).map(change)) {
         // A cart older than the retained history gets the oldest known price.
         assert_eq!(
-            price_at(&fixture, version),
+            price_at(&fixture, "1", version),
             usd(minor.max(21 - PRICES_KEPT as i64))
         );
     }
@@ -233,13 +207,8 @@ fn a_store_has_one_currency() {
         item.deposit = Some(Money::from_minor(25, Currency::EUR));
         Record::Item(item)
     };
-    let settings = |currency| {
-        Record::Settings(Settings {
-            currency,
-            ..Settings::default()
-        })
-    };
-    let check = |before: Vec<Record>, records: Vec<Record>, refused: Option<&str>| {
+    let currency = |currency| settings(|it| it.currency = currency);
+    let check = |before, records, refused: Option<&str>| {
         let mut fixture = fixture();
         let before = fixture.change_records(before);
         let outcome = fixture.edit(0, Edit::new("test", records));
@@ -252,7 +221,7 @@ fn a_store_has_one_currency() {
             _ => panic!("{outcome:?}"),
         }
     };
-    let dollars = || Record::Item(item("1", 100, &[]));
+    let dollars = || priced("1", 100);
     check(vec![], vec![dollars()], None);
     check(
         vec![],
@@ -264,16 +233,16 @@ fn a_store_has_one_currency() {
         vec![deposit()],
         Some("Item 3 cannot be used: it has amounts in both USD and EUR"),
     );
-    check(vec![], vec![settings(Currency::EUR), euros()], None);
+    check(vec![], vec![currency(Currency::EUR), euros()], None);
     check(
-        vec![settings(Currency::EUR)],
+        vec![currency(Currency::EUR)],
         vec![dollars()],
         Some("currency is EUR"),
     );
-    check(vec![dollars()], vec![settings(Currency::USD)], None);
+    check(vec![dollars()], vec![currency(Currency::USD)], None);
     check(
         vec![dollars()],
-        vec![settings(Currency::EUR)],
+        vec![currency(Currency::EUR)],
         Some("only before the first item"),
     );
 }
@@ -281,7 +250,7 @@ fn a_store_has_one_currency() {
 #[test]
 fn the_catalog_is_read_page_by_page() {
     let mut fixture = fixture();
-    let records = (0..10).map(|n| Record::Item(item(&format!("{n}"), 100, &[])));
+    let records = (0..10).map(|n| priced(&format!("{n}"), 100));
     fixture.change_records(records.collect());
     let mut pages = Vec::new();
     let mut after: Option<ItemId> = None;
@@ -289,18 +258,14 @@ fn the_catalog_is_read_page_by_page() {
         let page = fixture.view().items_after(after.as_ref(), 4).unwrap();
         let Some(last) = page.last() else { break };
         after = Some(last.id.clone());
-        pages.push(
-            page.iter()
-                .map(|item| item.id.0.as_str())
-                .collect::<String>(),
-        );
+        pages.push(page.iter().map(|item| &item.id.0).join(""));
     }
     assert_eq!(pages, ["0123", "4567", "89"]);
 }
 
 #[test]
 fn recalls_can_be_issued_and_lifted() {
-    let mut fixture = TestStore::with_lanes("a");
+    let mut fixture = fixture();
     let recall = |all_lots: bool, lots: &[&str]| {
         Record::Recall(Recall {
             item: "1".into(),
@@ -309,7 +274,7 @@ fn recalls_can_be_issued_and_lifted() {
             reason: "glass".to_owned(),
         })
     };
-    let mut check = |record: Record, lot: Option<&str>, expected: Option<bool>| {
+    let mut check = |record, lot, expected| {
         fixture.change_records(vec![record]);
         let found = fixture.view().recall(&"1".into());
         assert_eq!(found.map(|recall| recall.covers_lot(lot)), expected);

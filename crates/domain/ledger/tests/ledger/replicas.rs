@@ -2,10 +2,10 @@
 
 use catalog::Record;
 use expect_test::expect;
-use ledger::{Entry, Fact, HASHES_KEPT, Outcome, Proposal, Row, Table, recent_hashes, stored_hash};
+use ledger::{Entry, Fact, HASHES_KEPT, Proposal, Table, recent_hashes, stored_hash};
 use proptest::prelude::*;
 
-use crate::fixtures::{DAY, Journal, TestStore, creation_commands, invite, item};
+use crate::fixtures::{DAY, Journal, TestStore, creation_commands, invite, item, two_lanes};
 
 /// Returns a sample log with a variety of commands.
 fn history() -> Vec<Proposal> {
@@ -41,21 +41,20 @@ fn refused_command() -> Proposal {
     crate::membership::admit(99, 'z', 0)
 }
 
-fn rows(store: &TestStore, excluded: &[Table]) -> Vec<(Table, Vec<Row>)> {
-    let kept = Table::ALL.iter().filter(|table| !excluded.contains(table));
-    kept.map(|table| (*table, store.rows(*table))).collect()
+fn final_hash() -> String {
+    let mut store = TestStore::default();
+    for command in history() {
+        store.apply(&command);
+    }
+    stored_hash(&store.tables).unwrap().to_string()
 }
 
 #[test]
 fn two_replicas_have_the_same_hash_at_every_index() {
     let mut one = TestStore::default();
     let mut two = TestStore::default();
-    let mut outcomes: Vec<Outcome> = Vec::new();
     for command in history() {
-        outcomes.push(one.apply(&command));
-    }
-    for (command, outcome) in history().iter().zip(outcomes) {
-        assert_eq!(two.apply(command), outcome);
+        assert_eq!(one.apply(&command), two.apply(&command));
     }
     assert_eq!(one.tables, two.tables);
     let hashes = recent_hashes(&one.tables).unwrap();
@@ -67,11 +66,7 @@ fn two_replicas_have_the_same_hash_at_every_index() {
 #[test]
 fn detects_a_replica_that_missed_a_command() {
     let history = history();
-    let mut whole = TestStore::default();
-    history.iter().for_each(|command| {
-        whole.apply(command);
-    });
-    let expected = stored_hash(&whole.tables).unwrap();
+    let expected = final_hash();
     for missed in 0..history.len() {
         let mut incomplete = TestStore::default();
         for (number, command) in history.iter().enumerate() {
@@ -81,7 +76,7 @@ fn detects_a_replica_that_missed_a_command() {
                 incomplete.apply(command);
             }
         }
-        let same = stored_hash(&incomplete.tables).unwrap() == expected;
+        let same = stored_hash(&incomplete.tables).unwrap().to_string() == expected;
         // A refused command has no effect, so a lane that skips it still reaches the same state.
         let refused = history[missed] == refused_command();
         assert_eq!(same, refused, "without {:?}", history[missed]);
@@ -93,12 +88,8 @@ fn detects_a_replica_that_missed_a_command() {
 /// if that is intended.
 #[test]
 fn the_state_hash_of_a_fixed_log_is_stable() {
-    let mut store = TestStore::default();
-    for command in history() {
-        store.apply(&command);
-    }
     expect!["483b9fa9570b4a372301e59cc344e7d90f897dd854414396fcddc42c6ff5c34c"]
-        .assert_eq(&stored_hash(&store.tables).unwrap().to_string());
+        .assert_eq(&final_hash());
 }
 
 #[test]
@@ -109,14 +100,9 @@ fn only_the_latest_hashes_are_kept() {
         store.apply(&refused_command());
     }
     let hashes = recent_hashes(&store.tables).unwrap();
-    let newest: Vec<u64> = hashes
-        .keys()
-        .rev()
-        .take(HASHES_KEPT as usize)
-        .copied()
-        .collect();
-    assert_eq!(newest.first(), Some(&store.index));
-    assert_eq!(newest.last(), Some(&(store.index - HASHES_KEPT + 1)));
+    let mut newest = hashes.keys().rev().take(HASHES_KEPT as usize);
+    assert_eq!(newest.next(), Some(&store.index));
+    assert_eq!(newest.next_back(), Some(&(store.index - HASHES_KEPT + 1)));
     // The hash for the first index is also still there, because this test skipped the index at which it would
     // have been removed.
     assert_eq!(hashes.len() as u64, HASHES_KEPT + 1);
@@ -126,25 +112,24 @@ proptest! {
     /// The way entries are split into commands affects only the hash history, not the rest of the state.
     #[test]
     fn batching_does_not_matter(cuts in prop::collection::vec(any::<bool>(), 12)) {
-        let mut a = Journal::for_lane('a');
-        let mut b = Journal::for_lane('b');
+        let (mut whole, mut a, mut b) = two_lanes();
+        let mut parts = whole.clone();
         let entries: Vec<Entry> = (0..6)
             .flat_map(|n| {
                 [a.sell(DAY, &[("1", 1000, 100 + n)]), b.sell(DAY, &[("2", 250, 30 + n)])]
             })
             .collect();
-        let mut whole = TestStore::with_lanes("ab");
-        whole.apply(&Proposal::Ingest { entries: entries.clone() });
-        let mut parts = TestStore::with_lanes("ab");
+        whole.ingest(&entries);
         let mut pending = Vec::new();
         for (entry, cut) in entries.into_iter().zip(cuts) {
             pending.push(entry);
             if cut {
-                let entries = std::mem::take(&mut pending);
-                parts.ingest(&entries);
+                parts.ingest(&std::mem::take(&mut pending));
             }
         }
-        parts.apply(&Proposal::Ingest { entries: pending });
-        prop_assert_eq!(rows(&whole, &[Table::HashAt]), rows(&parts, &[Table::HashAt]));
+        parts.ingest(&pending);
+        for table in Table::ALL.into_iter().filter(|table| *table != Table::HashAt) {
+            prop_assert_eq!(whole.rows(table), parts.rows(table));
+        }
     }
 }

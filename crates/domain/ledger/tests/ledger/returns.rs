@@ -6,6 +6,10 @@ use model::{
     Tender, gift_card_key, points_key, voucher_key,
 };
 
+use crate::common::{
+    assert_contains, assert_first_exception_says, card_requested, card_responded, credit,
+    paid_with, voucher,
+};
 use crate::fixtures::{
     DAY, Journal, TestStore, card_approval, card_payment, card_refund, card_request,
     card_transaction, cart_id, completed_fact, fixed_time, gift_card_tender, lane, line_total,
@@ -57,24 +61,25 @@ fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
         milli,
     };
     let kit = vec![part("milk", 2000), part("nuts", 500)];
-    let mut receipt = sold("1-000001");
-    receipt.lines[0].item = "hamper".into();
-    receipt.lines[0].detail.kit.clone_from(&kit);
-    let mut steps = vec![(a.complete(receipt), [0, -4000, -1000])];
-    for (id, restock, expected) in [
-        ("2-000001", true, [0, -2000, -500]),
-        ("2-000002", false, [0, -2000, -500]),
-    ] {
-        let mut receipt = return_receipt(id, 1000, restock);
+    let mut check = |journal: &mut Journal, mut receipt: Receipt, expected: [i64; 3]| {
         receipt.lines[0].item = "hamper".into();
         receipt.lines[0].detail.kit.clone_from(&kit);
-        steps.push((b.complete(receipt), expected));
-    }
-    for (entry, expected) in steps {
-        store.ingest(&[entry]);
+        store.ingest_receipt(journal, receipt);
         let stock = |item: &str| moved_milli(&store.view(), item);
         assert_eq!(["hamper", "milk", "nuts"].map(stock), expected);
-    }
+    };
+
+    check(&mut a, sold("1-000001"), [0, -4000, -1000]);
+    check(
+        &mut b,
+        return_receipt("2-000001", 1000, true),
+        [0, -2000, -500],
+    );
+    check(
+        &mut b,
+        return_receipt("2-000002", 1000, false),
+        [0, -2000, -500],
+    );
     assert_eq!(store.exceptions(), []);
 }
 
@@ -105,45 +110,43 @@ fn a_return_may_be_applied_before_its_sale() {
 #[test]
 fn store_credit_is_issued_and_spent() {
     let (mut store, mut a, _) = two_lanes();
-    let mut credit = |store: &mut TestStore, minor: i64| {
+    let mut pay = |store: &mut TestStore, minor: i64| {
         let mut receipt = sold("1-000001");
         receipt.tenders = vec![Tender::StoreCredit {
             number: "C1-1".into(),
             amount: usd(minor),
         }];
         store.ingest_receipt(&mut a, settled_in_cash(receipt));
-        store.view().credit_minor("C1-1").unwrap()
+        credit(store, "C1-1")
     };
-    assert_eq!(store.view().credit_minor("C1-1").unwrap(), None);
-    assert_eq!(credit(&mut store, -500), Some(500));
-    assert_eq!(credit(&mut store, 300), Some(200));
+    assert_eq!(credit(&store, "C1-1"), None);
+    assert_eq!(pay(&mut store, -500), Some(500));
+    assert_eq!(pay(&mut store, 300), Some(200));
     assert_eq!(store.exceptions(), []);
-    assert_eq!(credit(&mut store, 300), Some(-100));
+    assert_eq!(pay(&mut store, 300), Some(-100));
     store.assert_raised(ExceptionKind::CreditOverspent, 'a', 3);
     // Only a corrupt receipt could contain this amount, and it is quarantined.
-    assert_eq!(credit(&mut store, i64::MIN), Some(-100));
+    assert_eq!(pay(&mut store, i64::MIN), Some(-100));
 }
 
 #[test]
 fn gift_cards_are_loaded_and_spent() {
-    let (mut store, mut a, _) = two_lanes();
-    let mut pay = |store: &mut TestStore, number: &str, minor: i64| {
+    let (mut store, mut a, mut b) = two_lanes();
+    let mut pay = |store: &mut TestStore, minor| {
         let mut receipt = sold("1-000001");
-        receipt.tenders = vec![gift_card_tender(number, minor)];
+        receipt.tenders = vec![gift_card_tender("G-1", minor)];
         store.ingest_receipt(&mut a, settled_in_cash(receipt));
-        let key = gift_card_key(&number.into());
-        store.view().credit_minor(&key).unwrap()
+        credit(store, &gift_card_key(&"G-1".into()))
     };
     let mut receipt = sold("1-000001");
     receipt.lines[0].detail.gift_card = Some("G-1".into());
     let loaded = receipt.lines[0].unit_price.minor();
-    let mut b = Journal::for_lane('b');
     store.ingest_receipt(&mut b, receipt);
-    assert_eq!(pay(&mut store, "G-1", loaded - 1), Some(1));
-    assert_eq!(pay(&mut store, "G-1", -1), Some(2));
-    assert_eq!(store.view().credit_minor("G-1").unwrap(), None);
+    assert_eq!(pay(&mut store, loaded - 1), Some(1));
+    assert_eq!(pay(&mut store, -1), Some(2));
+    assert_eq!(credit(&store, "G-1"), None);
     assert_eq!(store.exceptions(), []);
-    assert_eq!(pay(&mut store, "G-1", 3), Some(-1));
+    assert_eq!(pay(&mut store, 3), Some(-1));
     store.assert_raised(ExceptionKind::CreditOverspent, 'a', 3);
     let told = store.first_exception_message();
     assert!(
@@ -191,12 +194,8 @@ fn a_refund_to_another_card_raises_an_exception() {
         let (mut store, mut a) = one_lane();
         let mut approval = Box::new(card_approval(1000, "t-2"));
         approval.last_four = last_four.map(str::to_owned);
-        let refunded = Event::Card(CardEvent::CardResponded {
-            request: Box::new(card_request(1, card_refund(1000, &card_transaction("t-1")))),
-            response: CardResponse::Approved { approval },
-            late: false,
-            at: fixed_time(),
-        });
+        let request = card_request(1, card_refund(1000, &card_transaction("t-1")));
+        let refunded = card_responded(&request, CardResponse::Approved { approval }, false);
         store.ingest_event(&mut a, refunded);
 
         let expected = is_raised.then_some((ExceptionKind::CardDiffers, Some((lane('a'), 1))));
@@ -208,14 +207,12 @@ fn a_refund_to_another_card_raises_an_exception() {
 fn an_offline_payment_that_stands_over_the_limit_raises_an_exception() {
     for over_limit in [false, true] {
         let (mut store, mut a) = one_lane();
-        let mut receipt = sold("1-000001");
+        let receipt = sold("1-000001");
         let amount = receipt.totals.total;
         let mut card = Box::new(card_payment(1, card_approval(amount.minor(), "t-1")));
         card.approval.offline = true;
         card.over_limit = over_limit;
-        receipt.tenders = vec![Tender::Card { amount, card }];
-        receipt.change = usd(0);
-        store.ingest_receipt(&mut a, receipt);
+        store.ingest_receipt(&mut a, paid_with(receipt, Tender::Card { amount, card }));
 
         let expected = over_limit.then_some((ExceptionKind::CardOverLimit, Some((lane('a'), 1))));
         assert_eq!(store.exceptions(), Vec::from_iter(expected));
@@ -241,73 +238,56 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
     };
     let reason = || "no answer".to_owned();
     let declined = || CardResponse::Declined { reason: reason() };
-    let check =
-        |operation: &CardOperation, left: &str, approved_text: &str, declined_text: &str| {
-            let (mut store, mut a) = one_lane();
-            let request_box = Box::new(card_request(7, operation.clone()));
-            let answered = |response, late| {
-                Event::Card(CardEvent::CardResponded {
-                    request: request_box.clone(),
-                    response,
-                    late,
-                    at: fixed_time(),
-                })
-            };
-            let doubtful = CardResponse::Unknown { reason: reason() };
-            let events = [
-                Event::Card(CardEvent::CardRequested {
-                    request: request_box.clone(),
-                }),
-                // A response that arrives in time raises no exception. An approved payment appears on the
-                // receipt, and any other response has no effect.
-                answered(approved(), false),
-                answered(declined(), false),
-                answered(doubtful.clone(), false),
-                Event::Card(CardEvent::CardDeferred {
-                    request: request_box.clone(),
-                    unknown_reason: reason(),
-                    reason: "closing time".to_owned(),
-                    by: "102".into(),
-                    at: fixed_time(),
-                }),
-                answered(doubtful, true),
-                answered(approved(), true),
-                answered(declined(), true),
-            ];
-            let entries = events
-                .into_iter()
-                .map(|event| a.write(register_fact(event)));
-            store.ingest(&Vec::from_iter(entries));
-            let told = |seq| Some((lane('a'), seq));
-            let expected = [
-                (ExceptionKind::CardInDoubt, told(5)),
-                (ExceptionKind::CardResolved, told(7)),
-                (ExceptionKind::CardResolved, told(8)),
-            ];
-            assert_eq!(store.exceptions(), expected);
-            let list = store.exception_list();
-            for (exception, words) in list.iter().zip([left, approved_text, declined_text]) {
-                assert!(
-                    exception.message.to_string().contains(words),
-                    "{}",
-                    exception.message
-                );
-            }
-        };
+    let check = |operation, left: &str, approved_text: &str, declined_text: &str| {
+        let (mut store, mut a) = one_lane();
+        let request = card_request(7, operation);
+        let answered = |response, late| card_responded(&request, response, late);
+        let doubtful = CardResponse::Unknown { reason: reason() };
+        let events = [
+            card_requested(&request),
+            // A response that arrives in time raises no exception. An approved payment appears on the
+            // receipt, and any other response has no effect.
+            answered(approved(), false),
+            answered(declined(), false),
+            answered(doubtful.clone(), false),
+            Event::Card(CardEvent::CardDeferred {
+                request: Box::new(request.clone()),
+                unknown_reason: reason(),
+                reason: "closing time".to_owned(),
+                by: "102".into(),
+                at: fixed_time(),
+            }),
+            answered(doubtful, true),
+            answered(approved(), true),
+            answered(declined(), true),
+        ];
+        store.ingest(&events.map(|event| a.write(register_fact(event))));
+        let told = |seq| Some((lane('a'), seq));
+        let expected = [
+            (ExceptionKind::CardInDoubt, told(5)),
+            (ExceptionKind::CardResolved, told(7)),
+            (ExceptionKind::CardResolved, told(8)),
+        ];
+        assert_eq!(store.exceptions(), expected);
+        let list = store.exception_list();
+        for (exception, words) in list.iter().zip([left, approved_text, declined_text]) {
+            assert_contains(&exception.message, words);
+        }
+    };
     check(
-        &pay,
+        pay,
         "whether a card was charged 12.00 and a tip of 1.00. Cause: no answer.",
         "It went through. It is not part of any sale, so the terminal is being asked to reverse it",
         "It did not go through (no answer). No action is needed",
     );
     check(
-        &refund,
+        refund,
         "whether 12.00 was refunded to the card on receipt 1-000001. Cause: no answer.",
         "check whether the customer was also refunded another way",
         "No action is needed",
     );
     check(
-        &reverse,
+        reverse,
         "whether a charge of 13.00 was reversed. Cause: no answer.",
         "It went through. No action is needed",
         "could not reverse the charge (no answer)",
@@ -333,7 +313,7 @@ fn a_serialized_coupon_can_be_used_only_once() {
     assert_eq!(store.exceptions(), []);
     store.ingest_fact(&mut b, used("2-000003", Some("7")));
     store.assert_raised(ExceptionKind::CouponUsedTwice, 'b', 3);
-    assert_last_exception_says(&store, "The amount at stake is 5.00.");
+    assert_first_exception_says(&store, "The amount at stake is 5.00.");
     let first = store.view().coupon_receipt_id("SPRING:7").unwrap();
     assert_eq!(first.as_deref(), Some("1-000001"));
 }
@@ -346,7 +326,7 @@ fn a_voucher_can_be_used_only_once() {
     assert_eq!(store.exceptions(), []);
     store.ingest_fact(&mut b, paid_by_voucher("2-000002", "V-1"));
     store.assert_raised(ExceptionKind::VoucherUsedTwice, 'b', 2);
-    assert_last_exception_says(&store, "The amount at stake is 1.98.");
+    assert_first_exception_says(&store, "The amount at stake is 1.98.");
     let first = store
         .view()
         .coupon_receipt_id(&voucher_key(&"V-1".into()))
@@ -354,21 +334,8 @@ fn a_voucher_can_be_used_only_once() {
     assert_eq!(first.as_deref(), Some("1-000001"));
 }
 
-#[track_caller]
-fn assert_last_exception_says(store: &TestStore, words: &str) {
-    let last = store.exception_list().pop().unwrap();
-    assert!(last.message.to_string().contains(words), "{}", last.message);
-}
-
 fn paid_by_voucher(id: &str, number: &str) -> Fact {
-    let mut receipt = sold(id);
-    receipt.tenders = vec![Tender::Voucher {
-        number: number.into(),
-        face: usd(500),
-        amount: usd(198),
-    }];
-    receipt.change = usd(0);
-    completed_fact(receipt)
+    completed_fact(paid_with(sold(id), voucher(number, 500, 198)))
 }
 
 #[test]
@@ -406,16 +373,6 @@ fn counts_purchases_by_item() {
     assert_eq!(store.exceptions(), []);
 }
 
-/// Returns the points of customer 700 after lane `a` writes these receipts.
-fn points_after(receipts: &[Receipt]) -> Option<i64> {
-    let (mut store, mut a) = one_lane();
-    for receipt in receipts {
-        store.ingest_receipt(&mut a, receipt.clone());
-    }
-    let key = points_key(&"700".into());
-    store.view().credit_minor(&key).unwrap()
-}
-
 #[test]
 fn points_are_earned_spent_and_reversed() {
     let total = |line| line_total(line, usd(1000));
@@ -442,12 +399,13 @@ fn points_are_earned_spent_and_reversed() {
         back.lines[0].detail.returned = Some(return_origin(earns.id.as_str(), total(1)));
         back
     };
-    let check = |receipts: &[&Receipt], expected: Option<i64>| {
-        let receipts: Vec<Receipt> = receipts
-            .iter()
-            .map(|r| settled_in_cash((*r).clone()))
-            .collect();
-        assert_eq!(points_after(&receipts), expected);
+    // Checks the points of customer 700 after lane `a` writes these receipts.
+    let check = |receipts: &[&Receipt], expected| {
+        let (mut store, mut a) = one_lane();
+        for &receipt in receipts {
+            store.ingest_receipt(&mut a, settled_in_cash(receipt.clone()));
+        }
+        assert_eq!(credit(&store, &points_key(&"700".into())), expected);
     };
     check(&[], None);
     check(&[&earns], Some(10));
@@ -470,7 +428,7 @@ fn points_are_refunded_to_the_customer_who_spent_them() {
     // The receipt refunds eight points to customer 700. It also awards five points to the receipt's customer,
     // who may be someone else.
     let points = |customer: Option<&str>| {
-        let mut store = TestStore::with_lanes("a");
+        let (mut store, mut a) = one_lane();
         let mut receipt = sold("1-000001");
         receipt.customer = customer.map(Into::into);
         receipt.totals.points = vec![earned_points("milk", 5)];
@@ -480,9 +438,8 @@ fn points_are_refunded_to_the_customer_who_spent_them() {
             amount: usd(-100),
             balance: 8,
         }];
-        store.ingest(&[Journal::for_lane('a').complete(settled_in_cash(receipt))]);
-        let held = |customer: &str| store.view().credit_minor(&points_key(&customer.into()));
-        ["700", "701"].map(|customer| held(customer).unwrap())
+        store.ingest_receipt(&mut a, settled_in_cash(receipt));
+        ["700", "701"].map(|customer| credit(&store, &points_key(&customer.into())))
     };
     assert_eq!(points(None), [Some(8), None]);
     assert_eq!(points(Some("700")), [Some(13), None]);
@@ -493,7 +450,7 @@ fn points_are_refunded_to_the_customer_who_spent_them() {
 fn m24_a_return_is_deducted_from_the_original_buyer_in_any_order() {
     for bearer in [None, Some("700"), Some("701")] {
         for order in [[0, 1], [1, 0]] {
-            let mut store = TestStore::with_lanes("ab");
+            let (mut store, mut a, mut b) = two_lanes();
             let mut sale = sold("1-000001");
             let mut refund = return_receipt("2-000001", 2000, true);
             sale.customer = Some("700".into());
@@ -501,10 +458,7 @@ fn m24_a_return_is_deducted_from_the_original_buyer_in_any_order() {
             sale.totals.lines = vec![line_total(1, usd(198))];
             refund.totals.lines = vec![line_total(1, usd(-198))];
             refund.totals.total = usd(-198);
-            let entries = [
-                Journal::for_lane('a').complete(sale),
-                Journal::for_lane('b').complete(refund),
-            ];
+            let entries = [a.complete(sale), b.complete(refund)];
             for at in order {
                 store.ingest(&entries[at..=at]);
             }

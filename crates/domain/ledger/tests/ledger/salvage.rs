@@ -3,9 +3,10 @@
 use ledger::{CountedReceipts, DayTotals, Entry, ExceptionKind, Fact, Table};
 use model::{CartEvent, Event, LimitedResource, Receipt, Reservation, Tender};
 
+use crate::common::{paid_with, voucher};
 use crate::fixtures::{
-    DAY, Journal, TestStore, cart_id, gift_card_tender, moved_milli, receipt, register_fact,
-    two_lanes, usd,
+    DAY, Journal, TestStore, cart_id, gift_card_tender, moved_milli, one_lane, receipt,
+    register_fact, two_lanes, usd,
 };
 use crate::returns::{return_receipt, sold};
 
@@ -25,8 +26,7 @@ fn salvaged_by(letter: char, entry: Entry) -> Entry {
 #[test]
 fn every_sale_counts_once_in_any_order_whether_or_not_it_is_sealed() {
     let check = |copy: Receipt, expected: &[i64]| {
-        let mut reference = TestStore::with_lanes("a");
-        let mut journal = Journal::for_lane('a');
+        let (mut reference, mut journal) = one_lane();
         for minor in expected {
             reference.ingest(&[journal.sell(DAY, &[("milk", 1000, *minor)])]);
         }
@@ -71,10 +71,8 @@ fn every_sale_counts_once_in_any_order_whether_or_not_it_is_sealed() {
     // The salvaged branch is the one that the store chooses.
     check(sale(100), &[100]);
 
-    let mut finished_on_both = sale(100);
+    let mut finished_on_both = paid_with(sale(100), Tender::Cash { amount: usd(100) });
     finished_on_both.priced_at.unix_ms += 1;
-    finished_on_both.tenders = vec![Tender::Cash { amount: usd(100) }];
-    finished_on_both.change = usd(0);
     check(finished_on_both, &[100]);
 
     let mut same_basket = sale(100);
@@ -84,22 +82,12 @@ fn every_sale_counts_once_in_any_order_whether_or_not_it_is_sealed() {
 
 #[test]
 fn a_salvaged_receipt_spends_balances_and_vouchers() {
-    let voucher = Tender::Voucher {
-        number: "7".into(),
-        face: usd(100),
-        amount: usd(100),
-    };
-    let gift_card = gift_card_tender("8", 100);
-    let paid = |minor, tenders| Receipt {
-        tenders,
-        change: usd(0),
-        ..sale(minor)
-    };
-
+    let voucher = voucher("7", 100, 100);
     let mut store = TestStore::with_lanes("ab");
-    let copy = paid(200, vec![voucher.clone(), gift_card]);
+    let mut copy = paid_with(sale(200), voucher.clone());
+    copy.tenders.push(gift_card_tender("8", 100));
     store.ingest(&[salvaged_by('b', printed(copy))]);
-    store.ingest(&[printed(paid(100, vec![voucher]))]);
+    store.ingest(&[printed(paid_with(sale(100), voucher))]);
 
     use ExceptionKind::{CreditOverspent, SoldOnClone, VoucherUsedTwice};
     assert_eq!(
@@ -133,9 +121,7 @@ fn a_salvaged_return_is_charged_only_to_the_sale_that_it_refunded() {
 #[test]
 fn a_gift_card_that_a_copy_loaded_is_not_overspent_once_that_sale_arrives() {
     for (loaded, stays_open) in [(100, false), (99, true)] {
-        let mut spent = sale(100);
-        spent.change = usd(0);
-        spent.tenders = vec![gift_card_tender("8", 100)];
+        let spent = paid_with(sale(100), gift_card_tender("8", 100));
         let mut load = sale(loaded);
         load.lines[0].detail.gift_card = Some("8".into());
 

@@ -4,6 +4,7 @@ use catalog::{
     Attributes, BookVersion, CustomerField, EmployeeId, KitPart, MinimumPurchase, PartialReturns,
     Purchase, PurchaseRule, Purchases, Role, TaxPart, TaxRounding, Tier, UnitDetails, WITHHELD,
 };
+use itertools::chain;
 use ledger::{
     AuditAction, ChangeSet, ChangeSource, Credential, CredentialHolder, Decision, Entry, EntryBody,
     EntryHash, Epoch, Fact, Hlc, PublishedFields, RecordChange, Revision, StockImport, StockNews,
@@ -14,21 +15,23 @@ use model::{
     CardResponse, CardTenderRef, CardWriteOff, Cart, CartDiscount, CartEvent, CartId, CartPhase,
     CashMovement, ClosedBooks, ClosingCount, CustomerConcern, CustomerEvent, CustomerSnapshot,
     Demand, DiscountValue, DocumentKind, DrawerCount, DrawerEvent, Event, Fund,
-    InheritedCardRequest, KeptPrices, KitTax, LaneAtClose, LaneDayStatus, Line, LineDetail,
-    LinePortion, LineTotal, LockReason, OfflineCardPayment, OpeningBalance, OverrideReason,
-    PointsTotal, Portion, PostVoid, PresentedCoupon, PromotionTotal, PurchaseHistory, Receipt,
-    RefusedScan, Reservation, ReturnBasis, ReturnFunding, ReturnOrigin, Returner, Risk, SaleEvent,
-    SaleSite, SavedDocument, SessionEvent, Share, ShareId, StockEvent, StockOperation,
-    TakeoverSource, Tally, TaxDetail, TaxPartTotal, TaxRules, TaxTotal, Tender, Terms,
-    TrainingEvent, UnreceiptedReturn, custom_tender_kind,
+    InheritedCardRequest, KeptPrices, KitTax, LaneCondition, LimitedResource, Line, LineDetail,
+    LinePortion, LineTotal, LockReason, ModeKind, OfflineCardPayment, OpeningBalance,
+    OverrideReason, PeerLink, PointsTotal, Portion, PostVoid, PresentedCoupon, PromotionTotal,
+    PurchaseHistory, Receipt, RefusedScan, Reservation, ReturnBasis, ReturnFunding, ReturnOrigin,
+    Returner, Risk, SaleEvent, SaleSite, SavedDocument, SessionEvent, Share, ShareId, StatusChange,
+    StockEvent, StockOperation, TakeoverSource, Tally, TaxDetail, TaxPartTotal, TaxRules, TaxTotal,
+    Tender, Terms, TrainingEvent, UnreceiptedReturn, custom_tender_kind,
 };
 use money::{Currency, Money, Quantity, Rate, Rounding, Unit};
 use promotions::PricedUnits;
 
+use crate::common::voucher;
 use crate::fixtures::{
-    DAY, STORE, business_day, card_transaction, cart_id, fixed_time, lane, lane_started, line,
-    line_total, receipt, sample_certificate, usd,
+    DAY, STORE, business_day, card_request, card_transaction, cart_id, fixed_time, lane,
+    lane_started, line, line_total, receipt, return_origin, sample_certificate, usd,
 };
+use crate::stock::{NORTH, cost, counted, recorded, shipment, worksheet_line};
 
 fn cart() -> CartId {
     cart_id('a', 3)
@@ -39,7 +42,7 @@ fn by() -> EmployeeId {
 }
 
 fn eur(minor: i64) -> Money {
-    Money::from_minor(minor, "EUR".parse().unwrap())
+    Money::from_minor(minor, Currency::EUR)
 }
 
 fn reason(text: &str) -> OverrideReason {
@@ -49,8 +52,7 @@ fn reason(text: &str) -> OverrideReason {
     }
 }
 
-pub fn limited_resources() -> Vec<model::LimitedResource> {
-    use model::LimitedResource;
+pub fn limited_resources() -> Vec<LimitedResource> {
     let text = str::to_owned;
     vec![
         LimitedResource::Offer {
@@ -156,7 +158,6 @@ fn funds() -> Vec<Fund> {
 
 /// Returns pricing terms with all fields set.
 fn terms() -> Terms {
-    let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
     let discount = |value| CartDiscount {
         line: Some(1),
         value,
@@ -179,7 +180,7 @@ fn terms() -> Terms {
         ebt_by_line: Vec::new(),
         place: SaleSite {
             store: "12".to_owned(),
-            store_groups: words(&["north"]),
+            store_groups: ["north".to_owned()].into(),
             lane: 3,
             self_checkout: true,
             tax: TaxRules {
@@ -192,9 +193,9 @@ fn terms() -> Terms {
             part_returns: PartialReturns::KeepBenefit,
         },
         customer_snapshot: CustomerSnapshot {
-            groups: words(&["club"]),
+            groups: ["club".to_owned()].into(),
             employee: true,
-            contracts: words(&["acme"]),
+            contracts: ["acme".to_owned()].into(),
             birthday_within_days: Some(7),
             history: PurchaseHistory {
                 receipts: 7,
@@ -234,28 +235,26 @@ fn coupons() -> Vec<PresentedCoupon> {
             others: others.iter().copied().map(purchase).collect(),
         }))
     };
-    let coupon = |requirements| PresentedCoupon {
+    let all = [
+        None,
+        requirements(PurchaseRule::Any, &[]),
+        requirements(
+            PurchaseRule::All,
+            &[MinimumPurchase::Grams(454), MinimumPurchase::Spend(500)],
+        ),
+        requirements(PurchaseRule::FirstAndOther, &[MinimumPurchase::Sale(2500)]),
+        requirements(PurchaseRule::Other, &[MinimumPurchase::CashierCheck]),
+    ];
+    Vec::from(all.map(|requirements| PresentedCoupon {
         code: "SPRING".to_owned(),
         serial: Some("1-000007".to_owned()),
         requirements,
         discount_minor: 0,
-    };
-    vec![
-        coupon(None),
-        coupon(requirements(PurchaseRule::Any, &[])),
-        coupon(requirements(
-            PurchaseRule::All,
-            &[MinimumPurchase::Grams(454), MinimumPurchase::Spend(500)],
-        )),
-        coupon(requirements(
-            PurchaseRule::FirstAndOther,
-            &[MinimumPurchase::Sale(2500)],
-        )),
-        coupon(requirements(
-            PurchaseRule::Other,
-            &[MinimumPurchase::CashierCheck],
-        )),
-    ]
+    }))
+}
+
+pub fn state_tax() -> TaxPart {
+    TaxPart::new("State".to_owned(), Rate::from_percent(4))
 }
 
 /// Returns a line with its optional fields set.
@@ -263,13 +262,7 @@ fn full_line() -> Line {
     let mut line = line(1, "ham", 455, usd(899));
     line.deposit = Some(usd(25));
     line.price_override = Some(reason("dented tin"));
-    line.tax.parts = vec![TaxPart {
-        name: "State".to_owned(),
-        rate: Rate::from_percent(4),
-        threshold: None,
-        holidays: Vec::new(),
-        compound: false,
-    }];
+    line.tax.parts = vec![state_tax()];
     line.detail = LineDetail {
         free_gift: true,
         variant: "Navy, XL".to_owned(),
@@ -383,11 +376,7 @@ pub fn tenders() -> Vec<Tender> {
             rate: "1.25".to_owned(),
             amount,
         },
-        Tender::Voucher {
-            number: number.into(),
-            face: usd(1000),
-            amount,
-        },
+        voucher(number, 1000, 500),
         Tender::Check {
             number: number.into(),
             amount,
@@ -431,11 +420,8 @@ fn card_payment() -> CardPayment {
     CardPayment {
         reference: "R1".to_owned(),
         over_limit: true,
-        route: None,
-        number: 7,
-        terminal: "POI-1".to_owned(),
-        approval: card_approval(),
         refund_of: Some(card_source()),
+        ..crate::fixtures::card_payment(7, card_approval())
     }
 }
 
@@ -513,12 +499,8 @@ fn card_events() -> Vec<Event> {
                 number: 5,
                 takeover_id: cart().takeover_id(0),
             }),
-            number: 7,
             cart: cart(),
-            terminal: "POI-1".to_owned(),
-            operation,
-            by: "101".into(),
-            at,
+            ..card_request(7, operation)
         })
     };
     let [pay, ..] = card_operations();
@@ -559,14 +541,11 @@ fn card_events() -> Vec<Event> {
                 terminal: "POI-1".to_owned(),
                 amount: usd(20),
             },
-            day: fixed_time().business_day(),
+            day: at.business_day(),
             at,
         },
     ];
-    requested
-        .into_iter()
-        .chain(responded)
-        .chain(others)
+    chain!(requested, responded, others)
         .map(Event::Card)
         .collect()
 }
@@ -687,7 +666,7 @@ fn full_receipt() -> Receipt {
     receipt
 }
 
-fn completed(receipt: Receipt) -> Event {
+pub fn completed(receipt: Receipt) -> Event {
     Event::Sale(SaleEvent::Completed {
         cart: receipt.cart,
         receipt: Box::new(receipt),
@@ -792,7 +771,7 @@ fn sale_events() -> Vec<Event> {
         }),
     ];
     let changes = events.into_iter().map(Event::Cart);
-    [opened].into_iter().chain(changes).chain(ends).collect()
+    chain!([opened], changes, ends).collect()
 }
 
 /// Returns the events that affect pricing without changing the lines.
@@ -840,11 +819,7 @@ fn price_events() -> Vec<CartEvent> {
                         receipt: "1-000001".into(),
                         line: 2,
                     },
-                    funding: Default::default(),
-                    cost: line_total(1, usd(-400)),
-                    reason: "does not fit".to_owned(),
-                    restock: true,
-                    gift: false,
+                    ..*return_origin("1-000001", line_total(1, usd(-400)))
                 },
             )],
         },
@@ -853,7 +828,7 @@ fn price_events() -> Vec<CartEvent> {
             reason: reason("the card is lost"),
         },
     ];
-    taken.chain(given).chain(others).collect()
+    chain!(taken, given, others).collect()
 }
 
 fn refused_scan() -> RefusedScan {
@@ -931,9 +906,31 @@ fn session_events() -> Vec<Event> {
     ]
 }
 
+pub fn opening_balances(gift_card: &str) -> [OpeningBalance; 3] {
+    [
+        OpeningBalance::GiftCard {
+            number: gift_card.into(),
+            minor: 2500,
+        },
+        OpeningBalance::Points {
+            customer: "77".into(),
+            points: 1200,
+        },
+        OpeningBalance::Account {
+            customer: "77".into(),
+            minor: 3500,
+        },
+    ]
+}
+
 /// Returns the events for business days, drawers and reports.
 fn day_events() -> Vec<Event> {
+    let day = business_day();
     let at = fixed_time();
+    let mut books = ClosedBooks::default();
+    books
+        .changes
+        .add_movement(AccountClass::Sales, AccountClass::Cash, 250);
     let mut report = Tally::default();
     report.add(&completed(full_receipt()));
     let moved = [
@@ -945,7 +942,7 @@ fn day_events() -> Vec<Event> {
         movement,
         amount: usd(5000),
         reason: "stamps".to_owned(),
-        day: business_day(),
+        day,
         by: by(),
         at,
     });
@@ -956,15 +953,11 @@ fn day_events() -> Vec<Event> {
         over_minor: -625,
     };
     let events = [
-        DrawerEvent::DayOpened {
-            day: business_day(),
-            by: by(),
-            at,
-        },
+        DrawerEvent::DayOpened { day, by: by(), at },
         DrawerEvent::DrawerOpened {
             float: usd(10_000),
             expected: Some(usd(9_900)),
-            day: business_day(),
+            day,
             by: by(),
             at,
         },
@@ -988,7 +981,7 @@ fn day_events() -> Vec<Event> {
         DrawerEvent::TenderDropped {
             kind: "EUR".to_owned(),
             amount: eur(1000),
-            day: business_day(),
+            day,
             by: by(),
             at,
         },
@@ -1005,30 +998,17 @@ fn day_events() -> Vec<Event> {
                 others: [("EUR".to_owned(), euros)].into(),
                 stays: usd(5000),
                 dropped: usd(2000),
-                day: business_day(),
+                day,
                 at,
             })),
-            day: business_day(),
+            day,
             by: by(),
             at,
         },
         DrawerEvent::BalancesOpened {
-            balances: vec![
-                OpeningBalance::GiftCard {
-                    number: "GC-1".into(),
-                    minor: 2500,
-                },
-                OpeningBalance::Points {
-                    customer: "77".into(),
-                    points: 1200,
-                },
-                OpeningBalance::Account {
-                    customer: "77".into(),
-                    minor: 3500,
-                },
-            ],
+            balances: opening_balances("GC-1").into(),
             currency: Currency::USD,
-            day: business_day(),
+            day,
             by: by(),
             at,
         },
@@ -1039,32 +1019,21 @@ fn day_events() -> Vec<Event> {
             at,
         },
         DrawerEvent::DayClosed {
-            day: business_day(),
+            day,
             unreplicated_receipts: 3,
             by: by(),
             at,
         },
         DrawerEvent::StoreClosed {
-            books: Some(Box::new({
-                let mut books = ClosedBooks::default();
-                let sales = AccountClass::Sales;
-                let cash = AccountClass::Cash;
-                books.changes.add_movement(sales, cash, 250);
-                books
-            })),
-            day: business_day(),
-            lanes: vec![LaneAtClose {
-                number: 2,
-                name: "Lane 2".to_owned(),
-                status: LaneDayStatus::Missing,
-                totals: None,
-            }],
+            books: Some(Box::new(books)),
+            day,
+            lanes: crate::day::missing_lane(),
             unreplicated_receipts: 3,
             by: by(),
             at,
         },
     ];
-    events.into_iter().chain(moved).map(Event::Drawer).collect()
+    chain(events, moved).map(Event::Drawer).collect()
 }
 
 pub fn stock_operations() -> [StockOperation; 3] {
@@ -1090,7 +1059,7 @@ fn other_events() -> Vec<Event> {
             before_milli: Some(2000),
             booked: None,
             lot: Some("L7".to_owned()),
-            cost: Some(crate::stock::cost("0.85")),
+            cost: Some(cost("0.85")),
             by: by(),
             at,
         })
@@ -1107,8 +1076,8 @@ fn other_events() -> Vec<Event> {
         )
     });
     let others = [
-        crate::stock::counted("milk", Some("L7"), 2000, vec![(lane('a'), 3)], at),
-        crate::stock::recorded(crate::stock::shipment(STORE, crate::stock::NORTH)),
+        counted("milk", Some("L7"), 2000, vec![(lane('a'), 3)], at),
+        recorded(shipment(STORE, NORTH)),
         Event::Customer(CustomerEvent::CustomerSaved {
             customer: "700".into(),
             created: true,
@@ -1145,18 +1114,20 @@ fn other_events() -> Vec<Event> {
         }),
         Event::Training(TrainingEvent::TrainingEnded { by: by(), at }),
     ];
-    moved.into_iter().chain(others).collect()
+    chain(moved, others).collect()
 }
 
 /// Returns a sample of every event variant, with extra samples for variants that have several forms.
 pub fn events() -> Vec<Event> {
-    let mut events = session_events();
-    events.extend(sale_events());
-    events.extend(card_events());
-    events.extend(day_events());
-    events.extend(other_events());
-    events.extend(access_events());
-    events
+    [
+        session_events(),
+        sale_events(),
+        card_events(),
+        day_events(),
+        other_events(),
+        access_events(),
+    ]
+    .concat()
 }
 
 pub fn facts() -> Vec<Fact> {
@@ -1169,10 +1140,10 @@ pub fn facts() -> Vec<Fact> {
         Fact::SharesReturned {
             shares: vec![shares()[0].id],
         },
-        crate::stock::worksheet_line(),
+        worksheet_line(),
         Fact::StockNews(StockNews {
-            stores: [(crate::stock::NORTH, Some("North".to_owned()))].into(),
-            transfers: vec![crate::stock::shipment(crate::stock::NORTH, STORE)],
+            stores: [(NORTH, Some("North".to_owned()))].into(),
+            transfers: vec![shipment(NORTH, STORE)],
         }),
         Fact::ClockCorrected {
             machine_ms: 1_577_836_800_000,
@@ -1203,7 +1174,7 @@ pub fn facts() -> Vec<Fact> {
     facts.push(Fact::Rejoined { epoch });
     facts.push(Fact::Decided(Decision::ContinuedWithout {
         epoch,
-        lanes: [crate::fixtures::lane('b')].into(),
+        lanes: [lane('b')].into(),
         by: "102".to_owned(),
     }));
     facts
@@ -1255,7 +1226,6 @@ fn change_facts() -> [Fact; 3] {
 }
 
 fn status_changed() -> Fact {
-    use model::{LaneCondition, ModeKind, PeerLink, StatusChange};
     let conditions = [
         LaneCondition::Mode {
             mode: ModeKind::Offline,
@@ -1330,5 +1300,5 @@ fn access_events() -> Vec<Event> {
             at,
         },
     ];
-    events.into_iter().map(Event::Session).collect()
+    events.map(Event::Session).into()
 }

@@ -2,10 +2,8 @@
 
 mod shelf;
 
-use catalog::Record;
 use ledger::{
-    Edit, ExceptionKind, ExceptionRecord, Fact, Hlc, LaneId, StockNews, StoreId, WorksheetLine,
-    WorksheetRow,
+    Edit, ExceptionKind, Fact, Hlc, LaneId, StockNews, StoreId, WorksheetLine, WorksheetRow,
 };
 use model::{
     CartId, ChainStore, Event, LocalTime, ShelfCount, StockDayTotals, StockEvent, StockOperation,
@@ -13,9 +11,10 @@ use model::{
 };
 use money::{Currency, Quantity, UnitCost};
 
+use crate::common::{change_fact, open_kinds, stock_record};
 use crate::fixtures::{
     DAY, Journal, STORE, TestStore, business_day, completed_fact, fixed_time, receipt,
-    register_fact,
+    register_fact, two_lanes,
 };
 
 pub const NORTH: StoreId = StoreId([0x4e; 16]);
@@ -169,20 +168,8 @@ fn journals(steps: &str) -> [Journal; 2] {
                 register_fact(event)
             }
             "import" => {
-                let item = "milk".into();
-                let milli = Some(milli);
-                let edit = Edit::new(
-                    "test",
-                    vec![Record::Stock {
-                        item,
-                        milli,
-                        cost: None,
-                    }],
-                );
-                let set = TestStore::with_lanes("ab")
-                    .view()
-                    .prepare_change_set(edit, 1, at.unix_ms);
-                Fact::ChangeSet(Box::new(set.unwrap().unwrap()))
+                let edit = Edit::new("test", vec![stock_record("milk", milli)]);
+                change_fact(&TestStore::with_lanes("ab"), edit, 1, at.unix_ms)
             }
             // The clock was this many minutes fast.
             "correct" => Fact::ClockCorrected {
@@ -191,9 +178,13 @@ fn journals(steps: &str) -> [Journal; 2] {
             },
             other => panic!("unknown action {other}"),
         };
-        let wall_ms = at.unix_ms;
-        let counter = 0;
-        journal.write_at(Hlc { wall_ms, counter }, written);
+        journal.write_at(
+            Hlc {
+                wall_ms: at.unix_ms,
+                counter: 0,
+            },
+            written,
+        );
     }
     journals
 }
@@ -219,11 +210,8 @@ fn check_lot(steps: &str, lot: Option<&str>, expected: (i64, Option<i64>, bool))
             expected,
             "order {order:b}"
         );
-        let list = view.exception_list().unwrap();
-        let is_open =
-            |it: &ExceptionRecord| it.kind == ExceptionKind::StockRecount && it.settled.is_none();
         assert_eq!(
-            list.iter().any(is_open),
+            open_kinds(&store).contains(&ExceptionKind::StockRecount),
             count.needs_recount,
             "order {order:b}"
         );
@@ -233,6 +221,11 @@ fn check_lot(steps: &str, lot: Option<&str>, expected: (i64, Option<i64>, bool))
 #[track_caller]
 fn check(steps: &str, units: i64, variance: Option<i64>, needs_recount: bool) {
     check_lot(steps, None, (units, variance, needs_recount));
+}
+
+#[track_caller]
+fn check_no_variance(steps: &str, units: i64) {
+    check(steps, units, Some(0), false);
 }
 
 #[test]
@@ -250,17 +243,10 @@ fn a_count_that_is_posted_later_counts_once_and_as_of_its_own_moment() {
 
 #[test]
 fn a_count_of_90_stays_90_when_a_disconnected_lane_has_sold_10_of_100() {
-    check(
-        "a 0 receive 100, b 20 sell 10, a 60 count 90",
-        90,
-        Some(0),
-        false,
-    );
-    check(
+    check_no_variance("a 0 receive 100, b 20 sell 10, a 60 count 90", 90);
+    check_no_variance(
         "a 0 receive 100, b 20 sell 10, a 60 count 90, b 80 count 90",
         90,
-        Some(0),
-        false,
     );
     check(
         "a 0 receive 100, b 20 sell 10, a 60 count 87, b 90 sell 5",
@@ -272,29 +258,14 @@ fn a_count_of_90_stays_90_when_a_disconnected_lane_has_sold_10_of_100() {
 
 #[test]
 fn a_count_or_an_import_of_14_already_reflects_an_isolated_sale_of_6_from_20() {
-    check(
-        "a 0 import 20, b 20 sell 6, a 60 count 14",
-        14,
-        Some(0),
-        false,
-    );
-    check(
-        "a 0 import 20, b 20 sell 6, a 21 import 14",
-        14,
-        Some(0),
-        false,
-    );
+    check_no_variance("a 0 import 20, b 20 sell 6, a 60 count 14", 14);
+    check_no_variance("a 0 import 20, b 20 sell 6, a 21 import 14", 14);
     check("b 0 sell 6, a 1 import 14, b 2 sell 1", 13, None, false);
 }
 
 #[test]
 fn a_sale_that_the_counting_lane_had_seen_precedes_the_count_whatever_its_timestamp() {
-    check(
-        "a 0 receive 100, b 900 sell 10, a 60 count 90 seen",
-        90,
-        Some(0),
-        false,
-    );
+    check_no_variance("a 0 receive 100, b 900 sell 10, a 60 count 90 seen", 90);
 }
 
 #[test]
@@ -306,12 +277,7 @@ fn lots_are_counted_like_items() {
 
 #[test]
 fn a_variance_near_a_sale_or_with_a_wrong_clock_requests_a_recount() {
-    check(
-        "a 0 receive 100, b 58 sell 10, a 60 count 90",
-        90,
-        Some(0),
-        false,
-    );
+    check_no_variance("a 0 receive 100, b 58 sell 10, a 60 count 90", 90);
     check(
         "a 0 receive 100, b 62 sell 10, a 60 count 90",
         80,
@@ -349,15 +315,15 @@ fn a_late_count_finds_later_sales_in_the_history_or_requests_a_recount() {
     }
 }
 
-/// Checks the average cost and the day's totals, and that the totals add up to the value of the stock.
+/// Checks the average cost of 0.50 and the day's totals, and that the totals add up to the value of the stock.
 #[track_caller]
-fn check_value(store: &TestStore, average: Option<&str>, expected: StockDayTotals) {
+fn check_value(store: &TestStore, expected: StockDayTotals) {
     let view = store.view();
     let day = business_day();
     let level = view.stock_level(&"milk".into()).unwrap().unwrap();
     assert_eq!(
         (level.stock.average(), view.stock_day(&day).unwrap()),
-        (average.map(cost), expected)
+        (Some(cost("0.50")), expected)
     );
     let value = view.inventory_value_minor(&day).unwrap();
     assert_eq!(value, level.stock.minor);
@@ -396,29 +362,21 @@ fn news(transfer: StockTransfer) -> Fact {
     })
 }
 
-fn open_exceptions(store: &TestStore) -> Vec<ExceptionKind> {
-    let list = store.exception_list().into_iter();
-    list.filter(|it| it.settled.is_none())
-        .map(|it| it.kind)
-        .collect()
-}
-
 #[test]
 fn a_short_transfer_is_received_once_at_the_senders_cost_and_raises_an_exception() {
-    let mut store = TestStore::with_lanes("ab");
-    let [mut a, mut b] = ['a', 'b'].map(Journal::for_lane);
+    let (mut store, mut a, mut b) = two_lanes();
     let shipped = shipment(NORTH, STORE);
     store.ingest(&[
         a.write(news(shipped.clone())),
         b.write(news(shipped.clone())),
     ]);
-    assert_eq!(open_exceptions(&store), [ExceptionKind::TransferWaiting]);
+    assert_eq!(open_kinds(&store), [ExceptionKind::TransferWaiting]);
     let received = StockTransfer {
         received: step(8, None),
         ..shipped
     };
     store.ingest_event(&mut a, recorded(received.clone()));
-    assert_eq!(open_exceptions(&store), [ExceptionKind::TransferDiffers]);
+    assert_eq!(open_kinds(&store), [ExceptionKind::TransferDiffers]);
     store.ingest_event(&mut b, recorded(received));
     assert_eq!(store.view().stock_milli(&"milk".into()).unwrap(), 8000);
     assert_eq!(store.view().open_stock_transfers(9).unwrap(), []);
@@ -427,7 +385,7 @@ fn a_short_transfer_is_received_once_at_the_senders_cost_and_raises_an_exception
         shrinkage: 100,
         ..StockDayTotals::default()
     };
-    check_value(&store, Some("0.50"), expected);
+    check_value(&store, expected);
 }
 
 #[test]
@@ -441,11 +399,11 @@ fn the_sender_learns_of_a_shortfall_and_accepts_no_shipment_in_its_name() {
         ..shipment(STORE, NORTH)
     }));
     store.ingest(&a.entries);
-    assert_eq!(open_exceptions(&store), [ExceptionKind::TransferDiffers]);
+    assert_eq!(open_kinds(&store), [ExceptionKind::TransferDiffers]);
     let expected = StockDayTotals {
         received: 1500,
         transferred_out: 500,
         ..StockDayTotals::default()
     };
-    check_value(&store, Some("0.50"), expected);
+    check_value(&store, expected);
 }

@@ -1,17 +1,21 @@
 //! Tests for reconciling payments between the two lanes of a takeover.
 
+use ledger::ExceptionKind::{CardInDoubt, CardUnpaid, SoldOnClone};
 use ledger::{ExceptionKind, Fact, Outcome, Proposal};
 use model::{
-    BearerCode, CardEvent, CardOperation, CardOutcome, CardRequest, CardResponse, Cart, CartId,
-    CartPhase, Event, InheritedCardRequest, Receipt, SaleEvent, TakeoverSource, Tender,
+    CardEvent, CardOperation, CardOutcome, CardRequest, CardResponse, Cart, CartId, CartPhase,
+    Event, InheritedCardRequest, Receipt, SaleEvent, TakeoverSource, Tender,
 };
 
+use crate::common::{
+    assert_contains, card_requested, card_responded, open_exceptions, open_kinds, voucher,
+};
 use crate::fixtures::{
-    DAY, Journal, TestStore, card_payment, cart_id, completed_fact, fixed_time, lane, receipt,
-    register_fact, usd,
+    DAY, Journal, TestStore, card_payment, cart_id, completed_fact, fixed_time, gift_card_tender,
+    lane, receipt, register_fact, usd,
 };
 use crate::offline::approval;
-use crate::samples::full_cart;
+use crate::samples::{completed, full_cart};
 
 /// A sale that starts on lane `a`.
 struct Sale {
@@ -54,6 +58,28 @@ fn cart(takeovers: u32, paid: &str) -> Box<Cart> {
     })
 }
 
+fn resumed(ticket: String, open: Box<Cart>, from: Option<TakeoverSource>) -> Event {
+    Event::Sale(SaleEvent::Resumed {
+        ticket,
+        open,
+        from,
+        by: "101".into(),
+        at: fixed_time(),
+    })
+}
+
+/// Returns the takeover of `open` from lane `a` if it is the sale's first, and otherwise from lane `b`.
+fn taken_over(open: Box<Cart>, has_card: bool) -> Event {
+    let earlier = open.takeovers - 1;
+    let from = TakeoverSource {
+        lane: lane(['a', 'b'][earlier as usize]),
+        number: open.takeovers,
+        steps: 1,
+        has_card,
+    };
+    resumed(cart(earlier, "").takeover_id(), open, Some(from))
+}
+
 fn card_request(
     operation: CardOperation,
     inherited: Option<InheritedCardRequest>,
@@ -92,27 +118,14 @@ impl Sale {
     }
 
     fn write(&mut self, lane: usize, event: Event) {
-        self.store
-            .ingest(&[self.journals[lane].write(register_fact(event))]);
+        self.store.ingest_event(&mut self.journals[lane], event);
     }
 
     /// Applies one step. A `?` among the tenders is a pending card request that moves with the sale.
     fn step(&mut self, step: &str) {
         let (action, paid) = step.split_once(':').unwrap_or((step, ""));
-        let takeover = |from: u32| {
-            Event::Sale(SaleEvent::Resumed {
-                ticket: cart(from, "").takeover_id(),
-                open: cart(from + 1, &paid.replace('?', "")),
-                from: Some(TakeoverSource {
-                    lane: lane(['a', 'b'][from as usize]),
-                    number: from + 1,
-                    steps: 1,
-                    has_card: paid.contains('?'),
-                }),
-                by: "101".into(),
-                at: fixed_time(),
-            })
-        };
+        let takeover =
+            |from: u32| taken_over(cart(from + 1, &paid.replace('?', "")), paid.contains('?'));
         let inherited = InheritedCardRequest {
             number: 7,
             takeover_id: cart(0, "").takeover_id(),
@@ -130,16 +143,7 @@ impl Sale {
             CardOperation::Pay { amount, tip: None }
         };
         let request = card_request(operation, Some(inherited));
-        let responded = |response| {
-            Event::Card(CardEvent::CardResponded {
-                request: request.clone(),
-                response,
-                late: false,
-                at: fixed_time(),
-            })
-        };
-        let unknown_reason = "no answer".to_owned();
-        let reason = "a queue".to_owned();
+        let responded = |response| card_responded(&request, response, false);
         let (lane, event) = match action {
             "a gives up" => (
                 0,
@@ -156,8 +160,8 @@ impl Sale {
                 1,
                 Event::Card(CardEvent::CardDeferred {
                     request,
-                    unknown_reason,
-                    reason,
+                    unknown_reason: "no answer".to_owned(),
+                    reason: "a queue".to_owned(),
                     by: "101".into(),
                     at: fixed_time(),
                 }),
@@ -190,21 +194,8 @@ impl Sale {
             },
             None,
         );
-        self.write(
-            0,
-            Event::Card(CardEvent::CardRequested {
-                request: request.clone(),
-            }),
-        );
-        self.write(
-            0,
-            Event::Card(CardEvent::CardResponded {
-                request,
-                response,
-                late: true,
-                at: fixed_time(),
-            }),
-        );
+        self.write(0, card_requested(&request));
+        self.write(0, card_responded(&request, response, true));
         Some(charge)
     }
 
@@ -214,17 +205,6 @@ impl Sale {
             let fact = Fact::salvage(&[entry], None);
             self.store.ingest_fact(&mut self.journals[2], fact);
         }
-    }
-
-    fn open_kinds(&self) -> Vec<ExceptionKind> {
-        Vec::from_iter(self.open_exceptions().into_iter().map(|(kind, _)| kind))
-    }
-
-    fn open_exceptions(&self) -> Vec<(ExceptionKind, String)> {
-        let list = self.store.exception_list().into_iter();
-        list.filter(|one| one.settled.is_none())
-            .map(|one| (one.kind, one.message.to_string()))
-            .collect()
     }
 }
 
@@ -270,8 +250,8 @@ fn reverses_a_charge_known_only_to_the_old_lane() {
         let all: String = std::iter::from_fn(|| sale.reverse_next_charge(approved("back")))
             .take(5)
             .collect();
-        let open = sale.open_exceptions();
-        let has = |kind| open.iter().any(|(open, _)| *open == kind);
+        let open = open_exceptions(&sale.store);
+        let has = |kind| open.iter().any(|it| it.kind == kind);
         assert_eq!(
             (all.as_str(), has(ExceptionKind::PaymentsDiffer)),
             (reversed, differs),
@@ -286,12 +266,9 @@ fn reverses_a_charge_known_only_to_the_old_lane() {
 
 #[test]
 fn a_stray_charge_stays_an_open_exception_until_it_is_reversed() {
-    let told = |sale: &Sale, words: &str| {
-        let open = sale.open_exceptions();
-        assert!(
-            matches!(&open[..], [(ExceptionKind::StrayCharge, told)] if told.contains(words)),
-            "{open:?}"
-        );
+    let told = |sale: &Sale, words| {
+        assert_eq!(open_kinds(&sale.store), [ExceptionKind::StrayCharge]);
+        assert_contains(&open_exceptions(&sale.store)[0].message, words);
     };
     let mut sale = Sale::from_steps("b takes / a gives up:x");
     told(
@@ -308,41 +285,36 @@ fn a_stray_charge_stays_an_open_exception_until_it_is_reversed() {
 }
 
 /// Returns the events for a request by lane `a` to charge 5.00, and for the terminal's response.
-fn card_events(response: Option<CardResponse>) -> Vec<Event> {
-    let amount = usd(500);
-    let tip = None;
-    let request = card_request(CardOperation::Pay { amount, tip }, None);
-    let responded = response.map(|response| CardEvent::CardResponded {
-        request: request.clone(),
-        response,
-        late: false,
-        at: fixed_time(),
-    });
-    let events = [CardEvent::CardRequested { request }].into_iter();
-    events.chain(responded).map(Event::Card).collect()
+fn card_events(response: CardResponse) -> [Event; 2] {
+    let request = card_request(
+        CardOperation::Pay {
+            amount: usd(500),
+            tip: None,
+        },
+        None,
+    );
+    [
+        card_requested(&request),
+        card_responded(&request, response, false),
+    ]
 }
 
 #[test]
 fn reports_the_card_payments_of_a_lane_that_never_returns() {
     let check = |paid: &str, is_requested: bool, takeover: Option<&str>, expected: &[&str]| {
         let mut sale = Sale::new();
-        let resumed = SaleEvent::Resumed {
-            ticket: "ticket".to_owned(),
-            open: cart(0, paid),
-            from: None,
-            by: "101".into(),
-            at: fixed_time(),
-        };
-        sale.write(0, Event::Sale(resumed));
+        sale.write(0, resumed("ticket".to_owned(), cart(0, paid), None));
         if is_requested {
-            sale.write(0, card_events(None).remove(0));
+            let [requested, _] = card_events(declined());
+            sale.write(0, requested);
         }
         takeover.into_iter().for_each(|step| sale.step(step));
         sale.store.decide('c', sale.store.unreachable('a', false));
-        let open = sale.open_exceptions();
+        let open = open_exceptions(&sale.store);
         assert_eq!(open.len(), usize::from(!expected.is_empty()), "{open:?}");
-        let is_stated = |words: &&str| open[0].1.contains(words);
-        assert!(expected.iter().all(is_stated), "{open:?}");
+        for words in expected {
+            assert_contains(&open[0].message, words);
+        }
     };
     let request = "request 8 at the card terminal POI-1";
     let charge = "5.00 is transaction x at the card terminal POI-1";
@@ -378,19 +350,18 @@ fn reports_a_card_request_in_a_forked_journal_unless_it_was_declined_or_is_on_a_
             fork.complete(paid);
         }
         sale.salvage(fork);
-        assert_eq!(sale.open_kinds(), expected, "{events:?}");
+        assert_eq!(open_kinds(&sale.store), expected, "{events:?}");
     };
-    let charged = card_events(Some(approved("x")));
-    check(&charged[..1], false, &[ExceptionKind::CardInDoubt]);
-    check(&charged, false, &[ExceptionKind::CardInDoubt]);
-    check(&charged[1..], false, &[ExceptionKind::CardInDoubt]);
-    check(&charged, true, &[ExceptionKind::SoldOnClone]);
-    check(&card_events(Some(declined())), false, &[]);
+    let charged = card_events(approved("x"));
+    check(&charged[..1], false, &[CardInDoubt]);
+    check(&charged, false, &[CardInDoubt]);
+    check(&charged[1..], false, &[CardInDoubt]);
+    check(&charged, true, &[SoldOnClone]);
+    check(&card_events(declined()), false, &[]);
 }
 
 #[test]
 fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
-    use ExceptionKind::{CardInDoubt, CardUnpaid, SoldOnClone};
     let check = |outcome: Option<CardOutcome>, expected: &[ExceptionKind]| {
         let mut sale = Sale::from_steps("b takes");
         let mut fork = Journal::for_lane('a');
@@ -401,7 +372,7 @@ fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
             fork.write(register_fact(crate::offline::settled(&payment, outcome)));
         }
         sale.salvage(fork);
-        assert_eq!(sale.open_kinds(), expected);
+        assert_eq!(open_kinds(&sale.store), expected);
     };
     check(None, &[CardInDoubt, SoldOnClone]);
     check(Some(crate::offline::approved(500)), &[SoldOnClone]);
@@ -410,54 +381,22 @@ fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
 
 #[test]
 fn a_sale_finished_twice_is_not_reported_as_overspending() {
-    let amount = usd(500);
-    let number = BearerCode::from("7");
-    let paid = vec![
-        Tender::GiftCard {
-            number: number.clone(),
-            amount,
-            balance: usd(0),
-        },
-        Tender::Voucher {
-            number: number.clone(),
-            face: amount,
-            amount,
-        },
-    ];
+    let paid = vec![gift_card_tender("7", 500), voucher("7", 500, 500)];
     let mut sale = Sale::new();
-    let finish = |sale: &mut Sale, lane: usize, receipt| {
-        sale.store.ingest(&[sale.journals[lane].complete(receipt)]);
-    };
     let mut loaded = receipt(cart_id('c', 99), DAY, &[("card", 1000, 500)]);
-    loaded.lines[0].detail.gift_card = Some(number);
-    finish(&mut sale, 2, loaded);
+    loaded.lines[0].detail.gift_card = Some("7".into());
+    sale.write(2, completed(loaded));
     let mut open = cart(1, "");
-    let from = TakeoverSource {
-        lane: lane('a'),
-        number: 1,
-        steps: 1,
-        has_card: false,
-    };
     open.tenders.clone_from(&paid);
-    let ticket = cart(0, "").takeover_id();
-    sale.write(
-        1,
-        Event::Sale(SaleEvent::Resumed {
-            ticket,
-            open,
-            from: Some(from),
-            by: "101".into(),
-            at: fixed_time(),
-        }),
-    );
+    sale.write(1, taken_over(open, false));
     for (lane, id) in [(1, "2-000001"), (0, "1-000001")] {
         let mut one = receipt(cart(0, "").id, DAY, &[("milk", 1000, 1000)]);
         one.id = id.into();
         one.tenders = paid.clone();
         one.change = usd(0);
-        finish(&mut sale, lane, one);
+        sale.write(lane, completed(one));
     }
-    assert_eq!(sale.open_kinds(), [ExceptionKind::FinishedTwice]);
+    assert_eq!(open_kinds(&sale.store), [ExceptionKind::FinishedTwice]);
 }
 
 #[test]

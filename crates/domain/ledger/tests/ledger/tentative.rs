@@ -9,11 +9,11 @@ use ledger::{
     TentativeTables,
 };
 use model::{
-    BusinessDay, CardOutcome, DrawerEvent, Event, PresentedCoupon, SaleEvent, StockEvent,
-    StockOperation, Tender, account_balance_key, gift_card_key, points_key, voucher_key,
+    BusinessDay, CardOutcome, DrawerEvent, Event, PresentedCoupon, StockEvent, StockOperation,
+    Tender, account_balance_key, gift_card_key, points_key, voucher_key,
 };
 use proptest::prelude::*;
-use sale::StoreQueries;
+use sale::{LiveQueries, StoreQueries};
 
 use crate::fixtures::{
     DAY, Journal, TestStore, completed_fact, fixed_time, gift_card_tender, lane, moved_milli,
@@ -59,31 +59,23 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
     let paid = |tender: Tender| {
         let mut receipt = limits::parse_receipt(&id, "1 tv");
         receipt.tenders = vec![tender];
-        settled_in_cash(receipt)
+        completed_fact(settled_in_cash(receipt))
     };
-    let event = match kind {
-        0 => return sell(&format!("{} tv for 70{which}", which + 1)),
-        1 => return sell(&format!("back 1 of {from}-{}", seq.div_ceil(2))),
-        2 => return customer(&format!("sell 70{which}")),
-        3 => return customer(&format!("new 70{which} name=Ada phone={seq}")),
-        4 => return customer(&format!("edit 70{which} email={id}")),
-        5 => return customer(&format!("70{which} is 70{}", (which + 1) % 3)),
-        6 => return customer(&format!("forget 70{which}")),
-        7 => {
-            return accounts::account_change(
-                letter,
-                &format!("70{which}"),
-                500 - 300 * which as i64,
-            );
-        }
+    match kind {
+        0 => sell(&format!("{} tv for 70{which}", which + 1)),
+        1 => sell(&format!("back 1 of {from}-{}", seq.div_ceil(2))),
+        2 => customer(&format!("sell 70{which}")),
+        3 => customer(&format!("new 70{which} name=Ada phone={seq}")),
+        4 => customer(&format!("edit 70{which} email={id}")),
+        5 => customer(&format!("70{which} is 70{}", (which + 1) % 3)),
+        6 => customer(&format!("forget 70{which}")),
+        7 => accounts::account_change(letter, &format!("70{which}"), 500 - 300 * which as i64),
         8 => {
             let number = format!("C1-{which}").into();
             let amount = usd(100 - 75 * (seq % 3) as i64);
-            return completed_fact(paid(Tender::StoreCredit { number, amount }));
+            paid(Tender::StoreCredit { number, amount })
         }
-        9 => {
-            return completed_fact(paid(gift_card_tender("G-1", 100 - 75 * which as i64)));
-        }
+        9 => paid(gift_card_tender("G-1", 100 - 75 * which as i64)),
         10 => {
             let mut receipt = limits::parse_receipt(&id, "1 tv");
             receipt.detail.coupons_used = vec![PresentedCoupon {
@@ -92,19 +84,17 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
                 requirements: None,
                 discount_minor: 0,
             }];
-            return completed_fact(receipt);
+            completed_fact(receipt)
         }
-        11 => return completed_fact(voids::sale_receipt()),
-        12 => return completed_fact(voids::void_receipt()),
-        13 => {
-            return completed_fact(goods::unreceipted_return(
-                seq,
-                DAY,
-                goods::customer_returner(),
-                4000,
-            ));
-        }
-        14 => return completed_fact(offline::offline_receipt()),
+        11 => completed_fact(voids::sale_receipt()),
+        12 => completed_fact(voids::void_receipt()),
+        13 => completed_fact(goods::unreceipted_return(
+            seq,
+            DAY,
+            goods::customer_returner(),
+            4000,
+        )),
+        14 => completed_fact(offline::offline_receipt()),
         15 => {
             let stored = offline::offline_receipt()
                 .offline_card_payments()
@@ -115,17 +105,17 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
                 offline::declined(),
                 CardOutcome::Overdue,
             ];
-            offline::settled(&stored, outcomes[which as usize].clone())
+            register_fact(offline::settled(&stored, outcomes[which as usize].clone()))
         }
-        16 => return day::suspended_fact(letter),
-        17 => return day::resumed_fact(letter),
-        18 => return day::store_closed_fact("103"),
-        19 => Event::Drawer(DrawerEvent::DayOpened {
+        16 => day::suspended_fact(letter),
+        17 => day::resumed_fact(letter),
+        18 => day::store_closed_fact("103", day::missing_lane()),
+        19 => register_fact(Event::Drawer(DrawerEvent::DayOpened {
             day: format!("2026-11-2{}", 6 + which).parse().unwrap(),
             by: "103".into(),
             at: fixed_time(),
-        }),
-        20 => Event::Stock(StockEvent::StockMoved {
+        })),
+        20 => register_fact(Event::Stock(StockEvent::StockMoved {
             item: "tv".into(),
             code: "tv".to_owned(),
             operation: StockOperation::Receive { reference: None },
@@ -136,10 +126,9 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
             lot: Some(format!("L{which}")),
             by: "103".into(),
             at: fixed_time(),
-        }),
-        _ => return Fact::LaneClosed,
-    };
-    register_fact(event)
+        })),
+        _ => Fact::LaneClosed,
+    }
 }
 
 /// Runs every query that a lane uses and formats the results.
@@ -156,12 +145,12 @@ fn query_results(store: &StoreView<'_>) -> String {
         of_lane.chain(["1-000001".to_owned(), "2-000001".to_owned()])
     });
     for id in receipts {
-        record(&id, &queries.receipt(&id));
+        record(&id, &LiveQueries::receipt(store, &id));
     }
     for day in &days {
         record("closed", &queries.is_store_closed(day));
         record("closed how", &store.store_day(day).unwrap());
-        record("lanes", &queries.lane_day_statuses(day));
+        record("lanes", &store.lane_day_statuses(day));
         record("sums", &store.tallies(day).unwrap());
         let given = queries.promotion_uses(&["tv", "other"], day, Some(&customers[0]));
         record("given", &given);
@@ -212,13 +201,7 @@ fn store() -> TestStore {
 }
 
 fn receipts(entries: &[Entry]) -> u64 {
-    let completed = |entry: &&Entry| {
-        matches!(
-            entry.event(),
-            Some(Event::Sale(SaleEvent::Completed { .. }))
-        )
-    };
-    entries.iter().filter(completed).count() as u64
+    entries.iter().filter_map(Entry::receipt).count() as u64
 }
 
 fn unreplicated(tables: &TentativeTables<'_>) -> u64 {
@@ -264,6 +247,13 @@ proptest! {
         let mut fixture = before.clone();
         fixture.ingest(&entries[..applied]);
 
+        let advanced_at = |cut| {
+            let (first, rest) = entries.split_at(cut);
+            let mut state = held.tentative_state(&before, first);
+            state.apply(&fixture.tables, &held, &Ed25519Verifier, rest).unwrap();
+            state
+        };
+
         // Pending entries on top of an up-to-date committed state.
         let state = held.tentative_state(&fixture, &entries[applied..]);
         let tables = state.as_tables(&fixture.tables, &held);
@@ -271,18 +261,14 @@ proptest! {
         prop_assert_eq!(unreplicated(&tables), pending);
 
         // The committed state advances, but every newly committed entry is already in the tentative state.
-        let (first, rest) = entries.split_at(applied.max(taken));
-        let mut state = held.tentative_state(&before, first);
-        state.apply(&fixture.tables, &held, &Ed25519Verifier, rest).unwrap();
+        let state = advanced_at(applied.max(taken));
         let tables = state.as_tables(&fixture.tables, &held);
         prop_assert_eq!(query_results(&StoreView::new(&tables)), expected);
         prop_assert_eq!(unreplicated(&tables), pending);
 
         // The committed state advances, and some newly committed entries may not be in the tentative state
         // yet.
-        let (first, rest) = entries.split_at(taken);
-        let mut state = held.tentative_state(&before, first);
-        state.apply(&fixture.tables, &held, &Ed25519Verifier, rest).unwrap();
+        let state = advanced_at(taken);
         let tables = state.as_tables(&fixture.tables, &held);
         prop_assert_eq!(totals(&StoreView::new(&tables)), totals(&after.view()));
         prop_assert_eq!(unreplicated(&tables), pending);
@@ -326,10 +312,7 @@ fn points_and_receipts_match_after_a_full_return_and_a_merge() {
 #[test]
 fn a_conflict_raises_an_exception_only_once_committed() {
     let mut a = Journal::for_lane('a');
-    let entries = [a.write(fact('a', 1, 9, 2)), a.write(fact('a', 2, 9, 2))];
-    let spent = [3, 4].map(|seq| fact('a', seq, 9, 0));
-    let mut spent = spent.map(|fact| a.write(fact)).to_vec();
-    spent.splice(..0, entries);
+    let spent = [2, 2, 0, 0].map(|which| a.write(fact('a', a.head.next_seq, 9, which)));
     let mut fixture = store();
     let held = LocalJournals::from_entries(&spent);
     let state = held.tentative_state(&fixture, &spent);

@@ -3,20 +3,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Customer, CustomerId, ItemId, Record, Role};
+use catalog::{Customer, Record, Role};
 use ledger::{
     CLUSTER_VERSION, ExceptionKind, Fact, Outcome, Proposal, StoreId, StoreView, Transfer, Wallet,
 };
 use model::*;
 use money::Rate;
-use sale::{BalanceElsewhere, Context, DecideError, Lookups, Need, Reservations, StoreQueries};
+use sale::{BalanceElsewhere, Context, DecideError, LiveQueries, Lookups, Need, Reservations};
 use testkit::assert_refused;
-use testkit::register::promotion_book;
-use testkit::syntax::{command, parse_terminal_response};
+use testkit::register::{decide_step, promotion_book};
+use testkit::syntax::command;
 
+use crate::common::{credit, grant, person};
 use crate::fixtures::{
-    Journal, TestStore, business_day, claim_of, employee, fixed_time, item, lane, register_fact,
-    tax,
+    Journal, TestStore, business_day, claim_of, fixed_time, item, lane, register_fact, tax,
 };
 
 const A: usize = 0;
@@ -41,38 +41,13 @@ struct Shop {
 /// Answers queries as a lane does: from the ledger and from head office's responses.
 struct Queries<'a>(&'a StoreView<'a>, &'a Shop);
 
-macro_rules! from_ledger {
-    ($($name:ident($($arg:ident: $kind:ty),*) -> $result:ty;)*) => {
-        $(fn $name(&self, $($arg: $kind),*) -> $result {
-            StoreQueries::$name(self.0, $($arg),*)
-        })*
-    };
-}
+impl LiveQueries for Queries<'_> {
+    fn recorded(&self) -> &dyn sale::StoreQueries {
+        self.0
+    }
 
-impl StoreQueries for Queries<'_> {
-    from_ledger! {
-        is_issued_by_clone(receipt: &str) -> bool;
-        unspent_units(resource: &LimitedResource) -> i64;
-        is_serial_returned(unit: &LimitedResource, receipt: Option<&str>) -> bool;
-        reserved_by_orders(item: &ItemId) -> Option<(String, i64)>;
-        open_sale(lane: u32) -> Option<OpenSale>;
-        taken_over_by(cart: &Cart) -> Option<u32>;
-        is_card_shared(request: &CardRequest) -> bool;
-        suspended_sale(ticket: &str) -> Option<Cart>;
-        offline_exposure() -> model::OfflineExposure;
-        stock() -> &dyn sale::StockQueries;
-        unclosed_days() -> Vec<(BusinessDay, u64)>;
-        is_store_closed(day: &BusinessDay) -> bool;
-        lane_day_statuses(day: &BusinessDay) -> Vec<LaneAtClose>;
-        books_at_close(day: &BusinessDay) -> Option<model::ClosedBooks>;
-        credit_minor(number: &str) -> Option<i64>;
-        coupon_redeemed_on(single: &str) -> Option<String>;
-        units_bought(customer: &CustomerId, items: &BTreeSet<ItemId>) -> BTreeMap<ItemId, u32>;
-        promotion_uses(promotions: &[&str], day: &BusinessDay, customer: Option<&CustomerId>) -> Vec<PromotionUses>;
-        purchase_history(customer: &CustomerId) -> PurchaseHistory;
-        daily_total_minor(day: &BusinessDay, key: &str) -> i64;
-        stock_milli(item: &ItemId) -> Option<i64>;
-        lot_milli(item: &ItemId, lot: &str) -> Option<i64>;
+    fn lane_day_statuses(&self, day: &BusinessDay) -> Vec<LaneAtClose> {
+        self.0.lane_day_statuses(day)
     }
 
     fn receipt(&self, name: &str) -> Option<SoldReceipt> {
@@ -112,13 +87,11 @@ impl Shop {
             peer: "peer-a".to_owned(),
             supports: CLUSTER_VERSION,
         });
-        let mut manager = employee("103");
-        manager.role = Role::Manager;
         let mut card = item("card", 10_000, &["i:card"]);
         card.selling.gift_card = true;
         ledger.change_records(vec![
             Record::Tax(tax("standard", "None", Rate::ZERO)),
-            Record::Employee(manager),
+            person("103", Role::Manager),
             Record::Customer(Customer::new(MEMBER.into())),
             Record::Item(item("lamp", 5_000, &["i:lamp"])),
             Record::Item(item("radio", 9_900, &["i:radio"])),
@@ -144,21 +117,10 @@ impl Shop {
         let view = self.ledger.view();
         let shares = self.wallet.spendable_shares(0);
         f(&Context {
-            reference: &view,
-            book: &book,
-            latest_book: &book,
-            in_training: false,
-            now: fixed_time(),
-            store: self.id,
-            lane: lane('a'),
-            lane_number: 1,
-            lane_name: "Lane",
-            queries: &Queries(&view, self),
+            live: &Queries(&view, self),
             lookups,
             reservations: Reservations::from_shares(&shares, false),
-            terminal: Some("T1"),
-            keyed_hash: &|_| 0,
-            pin_matches: &|_, _| true,
+            ..self.journal.context(&view, &book, fixed_time())
         })
     }
 
@@ -178,14 +140,12 @@ impl Shop {
 
     fn claim(&mut self, reservation: &Reservation, lookups: &mut Lookups) {
         let request = self.wallet.start_request(reservation.clone(), 0);
-        let Outcome::Granted { grants, .. } =
-            self.ledger
-                .apply(&claim_of('a', request.share.clone(), request.prefetch))
-        else {
-            panic!("a member's claim is answered");
-        };
-        self.wallet.finish_request(&request, grants.first(), 0);
-        if let Some(shortage) = grants[0].shortage.clone() {
+        let granted = grant(
+            &mut self.ledger,
+            &claim_of('a', request.share.clone(), request.prefetch),
+        );
+        self.wallet.finish_request(&request, Some(&granted), 0);
+        if let Some(shortage) = granted.shortage {
             lookups.record_shortage(reservation.resource.clone(), shortage);
         }
     }
@@ -203,7 +163,7 @@ impl Shop {
     }
 
     fn balance(&self, key: &str) -> i64 {
-        self.ledger.view().credit_minor(key).unwrap().unwrap_or(0)
+        credit(&self.ledger, key).unwrap_or(0)
     }
 }
 
@@ -238,6 +198,10 @@ impl Chain {
         chain
     }
 
+    fn view(&self, at: usize) -> StoreView<'_> {
+        self.shops[at].ledger.view()
+    }
+
     /// Moves a balance to the store `to`. Every transfer is delivered twice.
     fn pull(&mut self, to: usize, balance: &str) {
         let sender = self.shops[1 - to].id;
@@ -258,13 +222,12 @@ impl Chain {
             Need::Reservation(reservation) => self.shops[at].claim(reservation, lookups),
             Need::Receipt(code) => {
                 let other = &self.shops[1 - at];
-                let id = self.shops[1 - at].id;
-                let name = ReceiptCode::to_local_id(code, id);
+                let name = ReceiptCode::to_local_id(code, other.id);
                 let found = other.ledger.view().sold_receipt(&name, None).unwrap();
                 (self.shops[at].remote).extend(found.map(|sold| (code.clone(), sold.receipt)));
             }
             Need::ChainBalance(resource @ LimitedResource::GiftCard(_)) => {
-                let other = self.shops[1 - at].ledger.view();
+                let other = self.view(1 - at);
                 let gained = other.gained_by_transfers(resource).unwrap();
                 let posted = other.supply(resource).unwrap() - gained;
                 let looked_up = &mut self.shops[at].posted_elsewhere;
@@ -277,7 +240,7 @@ impl Chain {
                 self.shops[at].in_use.insert(card.clone());
             }
             Need::ChainResource { resource, .. } if !self.is_down => {
-                let name = self.shops[at].ledger.view().chain_wide_name(resource);
+                let name = self.view(at).chain_wide_name(resource);
                 self.pull(at, &name.unwrap().unwrap());
                 let shop = &mut self.shops[at];
                 shop.in_use.remove(resource);
@@ -301,7 +264,7 @@ impl Chain {
                 std::mem::replace(&mut shop.wallet, Wallet::new(shop.journal.head.next_seq))
                     .release_all();
             shop.write(Fact::SharesReturned { shares });
-            let view = self.shops[at].ledger.view();
+            let view = self.view(at);
             let borrowed = view.receipts_to_send_back(10).unwrap();
             if self.is_down {
                 continue;
@@ -337,9 +300,8 @@ impl Chain {
         let before = shop.register.last_receipt.clone();
         let result = decided.map(|events| shop.record(events));
         if shop.register.cards.in_flight.is_some() {
-            let (number, answer) = parse_terminal_response(&shop.register, "approves");
             let events = shop.with_context(None, |ctx| {
-                sale::handle_card_response(&shop.register, number, &answer, ctx)
+                decide_step(&shop.register, "terminal approves", ctx)
             });
             shop.record(events.unwrap());
         }
@@ -515,7 +477,7 @@ fn a_return_while_the_selling_store_is_unreachable_is_a_capped_and_recorded_risk
         "{refusal:?}"
     );
     chain.sell(B, "risk cash");
-    let totals = chain.shops[B].ledger.view().reservation_totals().unwrap();
+    let totals = chain.view(B).reservation_totals().unwrap();
     assert_eq!(totals[&catalog::ResourceKind::Refund].risked_minor, 99_000);
     // The daily limit is 1,000.00.
     chain.run(B, &format!("return {radios} 1 x 1"));
@@ -527,14 +489,7 @@ fn a_return_while_the_selling_store_is_unreachable_is_a_capped_and_recorded_risk
     chain.is_down = false;
     chain.settle();
     assert_eq!(chain.exceptions(A), [ExceptionKind::ReturnedTwice]);
-    assert!(
-        chain.shops[B]
-            .ledger
-            .view()
-            .receipts_to_send_back(10)
-            .unwrap()
-            .is_empty()
-    );
+    assert!(chain.view(B).receipts_to_send_back(10).unwrap().is_empty());
 }
 
 #[test]
@@ -552,7 +507,7 @@ fn a_closed_stores_gift_card_is_a_risk_that_stays_reported_unless_the_balance_ar
             InsufficientGiftCardBalance
         );
         chain.sell(B, "risk with gift-card G-1 30 / cash");
-        let totals = chain.shops[B].ledger.view().reservation_totals().unwrap();
+        let totals = chain.view(B).reservation_totals().unwrap();
         let risked_minor = totals[&catalog::ResourceKind::StoredValue].risked_minor;
         assert_eq!(risked_minor, 8_000);
 
@@ -620,7 +575,7 @@ fn transfers_of_gift_cards_and_negative_points_cancel_out() {
     chain.pull(A, "USD/owed:700");
     assert_eq!(points(&chain), [0, 0]);
 
-    let owed = [A, B].map(|at| chain.shops[at].ledger.view().liabilities().unwrap());
+    let owed = [A, B].map(|at| chain.view(at).liabilities().unwrap());
     assert_eq!(owed.each_ref().map(|owed| owed.gift_cards), [0, 5_000]);
     assert_eq!(
         owed.each_ref().map(|owed| owed.gift_cards_sent),
@@ -647,11 +602,7 @@ fn a_closed_day_keeps_its_books_when_more_is_posted_to_it() {
         "sell card no G-1 / cash / scan radio / cash / close store",
     );
     chain.pull(B, "USD/gift:G-1");
-    let books = chain.shops[A]
-        .ledger
-        .view()
-        .day_books(&business_day())
-        .unwrap();
+    let books = chain.view(A).day_books(&business_day()).unwrap();
     let lines = |changes: &AccountChanges| {
         Vec::from_iter(changes.iter().map(|one| (one.account.name(), one.debit)))
     };
@@ -698,14 +649,7 @@ fn a_number_that_a_clone_also_issued_needs_the_barcode_or_a_manager() {
     let number = chain.sell(A, "scan radio x 2 / cash");
     let shop = &mut chain.shops[A];
     let barcode = shop.register.last_receipt.as_ref().unwrap().barcode();
-    let mut events = shop.journal.entries.iter().filter_map(ledger::Entry::event);
-    let mut event = events
-        .find(|it| matches!(it, Event::Sale(SaleEvent::Completed { .. })))
-        .unwrap();
-    if let Event::Sale(SaleEvent::Completed { receipt, .. }) = &mut event {
-        **receipt = cloned.clone();
-    }
-    let entry = shop.journal.clone().write(register_fact(event));
+    let entry = shop.journal.clone().complete(cloned.clone());
     shop.write(Fact::salvage(&[entry], None));
 
     assert_refused!(

@@ -1,29 +1,19 @@
 //! Tests for voided receipts and how they appear in reports.
 
-use ledger::Entry;
-use model::{Figures, OverrideReason, PostVoid, Receipt, Tender, voucher_key};
+use itertools::Itertools;
+use model::{Figures, OverrideReason, PostVoid, Receipt, voucher_key};
 
+use crate::common::{ingest_each, paid_with, voucher};
 use crate::fixtures::{
-    DAY, Journal, TestStore, business_day, cart_id, lane, line_total, moved_milli, one_lane,
-    receipt, return_origin, usd,
+    business_day, lane, line_total, moved_milli, one_lane, return_origin, two_lanes, usd,
 };
+use crate::returns::sold;
 
 /// Returns a receipt for two milks totaling 1.98, paid with voucher V-1.
 pub fn sale_receipt() -> Receipt {
-    let mut receipt = receipt(cart_id('a', 1), DAY, &[("milk", 2000, 198)]);
-    receipt.id = "1-000001".into();
+    let mut receipt = sold("1-000001");
     receipt.totals.lines = vec![line_total(1, usd(198))];
-    receipt.tenders = vec![voucher(198)];
-    receipt.change = usd(0);
-    receipt
-}
-
-fn voucher(minor: i64) -> Tender {
-    Tender::Voucher {
-        number: "V-1".into(),
-        face: usd(minor),
-        amount: usd(minor),
-    }
+    paid_with(receipt, voucher("V-1", 198, 198))
 }
 
 /// Returns a receipt from another lane that voids [`sale_receipt`].
@@ -35,7 +25,7 @@ pub fn void_receipt() -> Receipt {
     void.totals.lines = vec![line_total(1, usd(-198))];
     void.totals.gross = usd(-198);
     void.totals.total = usd(-198);
-    void.tenders = vec![voucher(-198)];
+    void.tenders = vec![voucher("V-1", -198, -198)];
     void.detail.voids = Some(Box::new(PostVoid {
         duplicate_of: None,
         receipt: "1-000001".into(),
@@ -51,15 +41,12 @@ pub fn void_receipt() -> Receipt {
 
 #[test]
 fn a_void_fully_reverses_its_receipt_in_either_order() {
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
-    let sold = a.complete(sale_receipt());
-    let void = b.complete(void_receipt());
-    let check = |entries: [&Entry; 2]| {
-        let mut store = TestStore::with_lanes("ab");
-        for entry in entries {
-            store.ingest(std::slice::from_ref(entry));
-        }
+    let (empty, mut a, mut b) = two_lanes();
+    let entries = [a.complete(sale_receipt()), b.complete(void_receipt())];
+    for order in entries.into_iter().permutations(2) {
+        let mut store = empty.clone();
+        ingest_each(&mut store, order);
+
         let view = store.view();
         let record = view.receipt("1-000001").unwrap().unwrap();
         assert_eq!(record.voided_by.as_deref(), Some("2-000001"));
@@ -69,9 +56,7 @@ fn a_void_fully_reverses_its_receipt_in_either_order() {
             None
         );
         assert_eq!(store.exceptions(), []);
-    };
-    check([&sold, &void]);
-    check([&void, &sold]);
+    }
 }
 
 #[test]

@@ -26,6 +26,14 @@ fn request(text: &str) -> WitnessRequest {
     }
 }
 
+fn record_after(requests: &str) -> WitnessRecord {
+    let mut record = WitnessRecord::default();
+    for text in requests.split(", ") {
+        record.apply(request(text));
+    }
+    record
+}
+
 fn describe(record: &WitnessRecord) -> String {
     let epoch = Epoch::of(record.index);
     match (record.unclaimed(), record.claimed_for(epoch)) {
@@ -55,11 +63,7 @@ fn the_witness_gives_a_vote_to_one_lane() {
         ("deposit 5, claim 5 2, report new, claim 5 3", "at 1 of 2.2"),
         ("deposit 5, claim 5 2, deposit new", "offers 1"),
     ] {
-        let mut record = WitnessRecord::default();
-        requests
-            .split(", ")
-            .for_each(|text| record.apply(request(text)));
-        assert_eq!(describe(&record), expected, "{requests}");
+        assert_eq!(describe(&record_after(requests)), expected, "{requests}");
     }
 }
 
@@ -74,11 +78,11 @@ fn a_vote_is_returned_only_if_nothing_has_happened_since_the_deposit() {
         ("deposit 9, report 6", false),
         ("report 9, report 6", false),
     ] {
-        let mut record = WitnessRecord::default();
-        requests
-            .split(", ")
-            .for_each(|text| record.apply(request(text)));
-        assert_eq!(record.returns_vote(6), expected, "{requests}");
+        assert_eq!(
+            record_after(requests).returns_vote(6),
+            expected,
+            "{requests}"
+        );
     }
 }
 

@@ -52,10 +52,10 @@ impl Postings {
         }
     }
 
-    /// Adds a card tender's cash back, which `payer` provides.
-    fn add_cash_back(&mut self, payer: &Account, tender: &Tender) {
+    /// Adds a card tender's cash back, which the drawer provides.
+    fn add_cash_back(&mut self, tender: &Tender) {
         if let Some(cash) = tender.cash_back() {
-            self.add(payer.clone(), tender.account(), cash.minor());
+            self.add(Account::Cash, tender.account(), cash.minor());
         }
     }
 
@@ -127,7 +127,7 @@ impl Postings {
                 self.add(Account::Checkout, Account::TakenOver, minor);
             } else {
                 self.add_tender(&Account::Checkout, tender, minor);
-                self.add_cash_back(&Account::Cash, tender);
+                self.add_cash_back(tender);
             }
         }
         if last_cash.is_none() {
@@ -160,7 +160,7 @@ impl Tender {
     pub fn postings(&self) -> Vec<Posting> {
         let mut all = Postings::default();
         all.add_tender(&Account::Checkout, self, self.amount().minor());
-        all.add_cash_back(&Account::Cash, self);
+        all.add_cash_back(self);
         all.0
     }
 
@@ -194,10 +194,12 @@ impl Receipt {
     /// [`Account::Checkout`] and every tender from it, so they leave that account unchanged.
     pub fn postings(&self) -> Vec<Posting> {
         let mut all = Postings(Vec::with_capacity(self.lines.len() + 8));
-        let totals = &self.totals;
         all.add_charges(self);
         all.add_receipt_tenders(self);
-        let earned = self.customer.iter().map(|id| (id, totals.points_total()));
+        let earned = self
+            .customer
+            .iter()
+            .map(|id| (id, self.totals.points_total()));
         let lost = self.detail.points_lost.iter();
         let lost = lost.map(|(id, points)| (id, points.saturating_neg()));
         for (customer, points) in earned.chain(lost) {
@@ -252,9 +254,9 @@ impl Event {
 
     /// Returns the currency of this event's postings, if it has any in money.
     pub fn posting_currency(&self) -> Option<Currency> {
-        match self {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.change.currency()),
-            _ => self.postings()?.currency,
+        match self.receipt() {
+            Some(receipt) => Some(receipt.change.currency()),
+            None => self.postings()?.currency,
         }
     }
 

@@ -284,14 +284,11 @@ impl TaxRow {
 /// Appends a formatted rate to the name of a tax, unless the name already states it.
 pub fn tax_label(name: &str, rate: &str) -> String {
     let is_number = |c: char| c.is_ascii_digit() || c == '.' || c == ',';
-    let normalize = |number: &str| number.replace(',', ".");
+
     let stated = |text: &str| {
         let (before, _) = text.rsplit_once('%')?;
-        before
-            .trim_end()
-            .rsplit(|c| !is_number(c))
-            .next()
-            .map(normalize)
+        let number = before.trim_end().rsplit(|c| !is_number(c)).next()?;
+        Some(number.replace(',', "."))
     };
 
     if stated(name) == stated(rate) {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{AccountClass, AccountUnit, Posting};
+use crate::accumulate::Accumulate;
 
 /// A class of accounts and the [`super::Account::name`] that subdivides it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -63,7 +64,7 @@ impl PostingSums {
             (row.from, row.to).cmp(&(from, to))
         });
         match found {
-            Ok(at) => self.0[at].4 = self.0[at].4.saturating_add(amount),
+            Ok(at) => self.0[at].4.accumulate(&amount),
             Err(at) => {
                 let source = from.name.to_owned();
                 let target = to.name.to_owned();
@@ -80,14 +81,13 @@ impl PostingSums {
     /// Returns the net debit of each group of accounts in this unit. A net credit is negative, and groups
     /// without a net change are omitted. The amounts add up to zero.
     pub fn net_debits(&self, unit: AccountUnit) -> BTreeMap<AccountGroup<'_>, i64> {
-        let mut net: BTreeMap<AccountGroup<'_>, i64> = BTreeMap::new();
+        let mut net: BTreeMap<_, i64> = BTreeMap::new();
         for sum in self.iter() {
             for (group, debit) in [
                 (sum.from, sum.amount.saturating_neg()),
                 (sum.to, sum.amount),
             ] {
-                let total = net.entry(group).or_default();
-                *total = total.saturating_add(debit);
+                net.entry(group).or_default().accumulate(&debit);
             }
         }
         net.retain(|group, debit| group.class.unit() == unit && *debit != 0);

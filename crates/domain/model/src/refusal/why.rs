@@ -12,11 +12,14 @@ worded! {
     /// The reason an amount, quantity, code, note or field is invalid.
     // The API serializes a reason as text, and that text always deserializes as `Reason::Verbatim`. Reasons
     // are therefore compared by their text.
-    #[derive(Clone, Debug, Eq, Serialize, Deserialize, JsonSchema)]
+    #[derive(Clone, Debug, Eq, Serialize, Deserialize, JsonSchema, derive_more::From)]
     #[serde(into = "String", from = "String")]
     pub enum Reason in "why-" {
+        #[from]
         Money(error: MoneyError),
+        #[from]
         Quantity(error: QuantityError),
+        #[from]
         Code(error: CodeError),
         /// A customer's field has the wrong format.
         Field(form: CustomerField),
@@ -69,25 +72,8 @@ worded! {
         /// The sale would break a limit of [`crate::Event::validate`].
         InvalidSale(reason: String),
         /// Preformatted text received from a lane.
+        #[from]
         Verbatim(words: String),
-    }
-}
-
-impl From<MoneyError> for Reason {
-    fn from(error: MoneyError) -> Reason {
-        Reason::Money(error)
-    }
-}
-
-impl From<QuantityError> for Reason {
-    fn from(error: QuantityError) -> Reason {
-        Reason::Quantity(error)
-    }
-}
-
-impl From<CodeError> for Reason {
-    fn from(error: CodeError) -> Reason {
-        Reason::Code(error)
     }
 }
 
@@ -100,11 +86,5 @@ impl PartialEq for Reason {
 impl From<Reason> for String {
     fn from(why: Reason) -> String {
         why.to_string()
-    }
-}
-
-impl From<String> for Reason {
-    fn from(words: String) -> Reason {
-        Reason::Verbatim(words)
     }
 }

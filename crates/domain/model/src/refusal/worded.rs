@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use catalog::{CodeError, CustomerField, ItemId, Locale, Role};
-use i18n::{FluentValue, TEXTS, amount, code, quantity, role, with};
+use i18n::{FluentValue, TEXTS, amount, code, quantity, with};
+use itertools::Itertools;
 use money::{Money, MoneyError, Quantity, QuantityError, Unit};
 
 use super::Reason;
@@ -58,21 +59,21 @@ macro_rules! worded {
                 $crate::refusal::worded::id(self.parts().0)
             }
 
-            pub fn words(&self, locale: impl Into<::catalog::Locale>) -> String {
+            pub fn words(&self, locale: impl Into<catalog::Locale>) -> String {
                 let locale = locale.into();
                 let parts = self.parts().1.into_iter();
                 let with = parts.map(|(name, value)| (name, value.to_fluent(name, locale)));
-                ::i18n::TEXTS.format(locale, &self.id(), with)
+                i18n::TEXTS.format(locale, &self.id(), with)
             }
         }
 
-        impl ::std::fmt::Display for $name {
-            fn fmt(&self, f: &mut ::std::fmt::Formatter<'_>) -> ::std::fmt::Result {
-                f.write_str(&self.words(::catalog::Language::English))
+        impl std::fmt::Display for $name {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                f.write_str(&self.words(catalog::Language::English))
             }
         }
 
-        impl ::std::error::Error for $name {}
+        impl std::error::Error for $name {}
     };
 }
 
@@ -150,12 +151,7 @@ impl MessageArgument for BusinessDay {
 
 impl MessageArgument for Role {
     fn format_argument(&self, _: &str, locale: Locale) -> String {
-        let role = match self {
-            Role::Cashier => role::CASHIER,
-            Role::Supervisor => role::SUPERVISOR,
-            Role::Manager => role::MANAGER,
-        };
-        role.localize(locale).to_owned()
+        self.localize(locale)
     }
 }
 
@@ -175,8 +171,7 @@ impl MessageArgument for CustomerField {
 /// Formats kit choices as a comma-separated list.
 impl MessageArgument for BTreeMap<ItemId, String> {
     fn format_argument(&self, _: &str, _: Locale) -> String {
-        let names: Vec<&str> = self.values().map(String::as_str).collect();
-        names.join(", ")
+        self.values().join(", ")
     }
 }
 
@@ -226,14 +221,12 @@ impl MessageArgument for MoneyError {
                 text,
                 digits,
                 currency,
-            } => {
-                let too_precise = amount::TooPrecise {
-                    text,
-                    digits,
-                    currency,
-                };
-                too_precise.localize(locale)
+            } => amount::TooPrecise {
+                text,
+                digits,
+                currency,
             }
+            .localize(locale),
         }
     }
 }
@@ -266,21 +259,19 @@ impl MessageArgument for CodeError {
                 text,
                 found,
                 expected,
-            } => {
-                let wrong = code::WrongValueDigit {
-                    text,
-                    found,
-                    expected,
-                };
-                wrong.localize(locale)
+            } => code::WrongValueDigit {
+                text,
+                found,
+                expected,
             }
+            .localize(locale),
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::collections::{BTreeMap, BTreeSet};
+    use std::collections::BTreeSet;
 
     use catalog::Language;
 

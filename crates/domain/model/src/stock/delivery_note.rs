@@ -169,17 +169,11 @@ impl Writer {
 
 struct Reader<'a>(&'a [u8]);
 
-impl<'a> Reader<'a> {
-    fn bytes(&mut self, count: usize) -> Option<&'a [u8]> {
-        let (bytes, rest) = self.0.split_at_checked(count)?;
-        self.0 = rest;
-        Some(bytes)
-    }
-
+impl Reader<'_> {
     fn number<T: TryFrom<u64>>(&mut self) -> Option<T> {
         let mut number = 0;
         for shift in (0..u64::BITS).step_by(7) {
-            let byte = self.bytes(1)?[0];
+            let byte = *self.0.split_off_first()?;
             number |= u64::from(byte & 0x7f) << shift;
             if byte < 0x80 {
                 return number.try_into().ok();
@@ -190,11 +184,11 @@ impl<'a> Reader<'a> {
 
     fn text(&mut self) -> Option<String> {
         let length = self.number()?;
-        String::from_utf8(self.bytes(length)?.to_vec()).ok()
+        String::from_utf8(self.0.split_off(..length)?.to_vec()).ok()
     }
 
     fn store(&mut self) -> Option<ChainStore> {
-        let store = StoreId(self.bytes(16)?.try_into().ok()?);
+        let store = StoreId(self.0.split_off(..16)?.try_into().ok()?);
         let name = self.text()?;
         Some(ChainStore { store, name })
     }

@@ -201,13 +201,14 @@ impl StockTransfer {
             }
         }
         sums.retain(|_, [shipped, received]| shipped != received);
-        let differences =
-            sums.into_iter().map(
-                |((item, lot), [shipped, received])| StockTransferDifference {
+        let differences = sums
+            .into_iter()
+            .map(
+                |((item, lot), [shipped_milli, received_milli])| StockTransferDifference {
                     item,
                     lot,
-                    shipped_milli: shipped,
-                    received_milli: received,
+                    shipped_milli,
+                    received_milli,
                 },
             );
         differences.collect()

@@ -8,8 +8,7 @@ use money::{Money, UnitCost, pro_rata};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_default;
-use crate::{BusinessDay, LaneId};
+use crate::{BusinessDay, LaneId, is_default};
 
 /// An item's quantity and what it is worth.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -1,15 +1,15 @@
 //! Compiles the promotions of a file.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use catalog::ItemId;
+use itertools::Itertools;
 use money::{Currency, Money};
 
 use super::dominated::DominanceIndex;
 use super::{
-    Action, ActionKind, CompiledBook, CompiledPointsBasis, CompiledPromotion, CompiledRequirement,
-    CompiledSelector, PromotionSummary, SCHEDULES_MAX,
+    Action, ActionKind, CompiledBook, CompiledPromotion, CompiledRequirement, CompiledSelector,
+    PromotionSummary, SCHEDULES_MAX,
 };
 use crate::evaluate::{is_discount, stage_of};
 use crate::solver::{Part, Reward, SetOffer, Shape};
@@ -51,14 +51,14 @@ impl CompiledBook {
             list.push(group.within);
         }
 
-        let mixed = file.groups.iter().zip(&compiler.group_phases);
-        let mixed = mixed.filter(|(_, group_phases)| group_phases.is_mixed());
-        compiler.book.mixed = mixed.map(|(group, _)| group.within).collect();
+        for (group, phases) in file.groups.iter().zip(&compiler.group_phases) {
+            if phases.is_mixed() {
+                compiler.book.mixed.push(group.within);
+            }
+        }
 
-        let mut in_order: Vec<&Promotion> = file.promotions.iter().collect();
-        in_order.sort_by(|a, b| a.id.cmp(&b.id));
         let mut earlier = DominanceIndex::default();
-        for promotion in in_order {
+        for promotion in file.promotions.iter().sorted_by_key(|&it| &it.id) {
             let compiled = compiler.compile_promotion(promotion);
             compiler.book.record_properties(&compiled);
 
@@ -160,8 +160,10 @@ impl GroupPhases {
             return group_phases;
         }
 
-        let members = file.promotions.iter();
-        let members = members.filter(|promotion| promotion.group.as_ref() == Some(&group.id));
+        let members = file
+            .promotions
+            .iter()
+            .filter(|promotion| promotion.group.as_ref() == Some(&group.id));
         for promotion in members {
             for benefit in &promotion.benefits {
                 let first = match benefit.kind {
@@ -256,8 +258,11 @@ impl Compiler<'_> {
             Schedule::default()
         });
 
-        let allowance = promotion.limits.allowance.as_ref();
-        let allowance = allowance.map(|(amount, period)| (self.parse_amount(amount), *period));
+        let allowance = promotion
+            .limits
+            .allowance
+            .as_ref()
+            .map(|(amount, period)| (self.parse_amount(amount), *period));
         let cap = self.optional_amount(&promotion.cap);
 
         CompiledPromotion {
@@ -390,8 +395,8 @@ impl Compiler<'_> {
     }
 
     fn steps(&mut self, steps: &[(u32, RewardSpec)]) -> Vec<(u32, Reward)> {
-        let steps = steps.iter();
         steps
+            .iter()
             .map(|(from, reward)| (*from, self.reward(reward)))
             .collect()
     }
@@ -400,12 +405,10 @@ impl Compiler<'_> {
     /// applies the last step that the basket reaches.
     fn total_steps(&mut self, steps: &[(Option<FileAmount>, RewardSpec)]) -> Vec<(i64, Reward)> {
         let steps = steps.iter().map(|(from, reward)| {
-            let from = from.as_ref().map_or(0, |from| self.parse_amount(from));
+            let from = self.optional_amount(from).unwrap_or(0);
             (from, self.reward(reward))
         });
-        let mut steps: Vec<_> = steps.collect();
-        steps.sort_by_key(|(from, _)| *from);
-        steps
+        steps.sorted_by_key(|(from, _)| *from).collect()
     }
 
     fn action_kind(&mut self, kind: &BenefitKind) -> ActionKind {
@@ -421,7 +424,7 @@ impl Compiler<'_> {
             } => {
                 let whole = Reward::Price(self.parse_amount(price));
                 let parts = vec![(*units, Reward::Nothing, self.select(selector))];
-                set(parts, whole)
+                set(parts, whole, false)
             }
             BenefitKind::OfEvery {
                 selector,
@@ -431,11 +434,11 @@ impl Compiler<'_> {
                 rewarded,
             } => {
                 let reward = self.reward(reward);
-                self.of_every(selector, (*of, *units), reward, *rewarded)
+                self.of_every(selector, *of, *units, reward, *rewarded)
             }
             BenefitKind::Set { parts, reward } => self.bundle(parts, reward.as_ref()),
             BenefitKind::Different { selector, tiers } => ActionKind::Set {
-                offer: unlimited(Shape::Different {
+                offer: SetOffer::unlimited(Shape::Different {
                     tiers: self.steps(tiers),
                 }),
                 parts: vec![self.select(selector)],
@@ -462,10 +465,8 @@ impl Compiler<'_> {
                 select: self.select(selector),
                 points: *points,
                 every: match every {
-                    PointsBasis::Spend(spend) => {
-                        CompiledPointsBasis::Spend(self.parse_amount(spend))
-                    }
-                    PointsBasis::Units(units) => CompiledPointsBasis::Units(i64::from(*units)),
+                    PointsBasis::Spend(spend) => PointsBasis::Spend(self.parse_amount(spend)),
+                    PointsBasis::Units(units) => PointsBasis::Units(*units),
                 },
             },
             BenefitKind::PointsTimes { factor, selector } => ActionKind::PointsTimes {
@@ -490,7 +491,7 @@ impl Compiler<'_> {
         let prices = prices.iter().map(|(item, breaks)| {
             let breaks = breaks
                 .iter()
-                .map(|(units, p)| (*units, self.parse_amount(p)));
+                .map(|(units, p)| (*units, Reward::Price(self.parse_amount(p))));
             let breaks = breaks.collect();
             (self.book.names.intern_item(&item.0), breaks)
         });
@@ -500,11 +501,13 @@ impl Compiler<'_> {
     fn bundle(&mut self, parts: &[crate::SetPart], reward: Option<&RewardSpec>) -> ActionKind {
         let whole = reward.map_or(Reward::Nothing, |reward| self.reward(reward));
         let part = |part: &crate::SetPart| {
-            let reward = part.reward.as_ref();
-            let reward = reward.map_or(Reward::Nothing, |reward| self.reward(reward));
+            let reward = part
+                .reward
+                .as_ref()
+                .map_or(Reward::Nothing, |reward| self.reward(reward));
             (part.units, reward, self.select(&part.selector))
         };
-        set(parts.iter().map(part).collect(), whole)
+        set(parts.iter().map(part).collect(), whole, false)
     }
 
     /// Compiles an offer that gives a discount on some units in every set. `of` is the size of a set, and
@@ -515,14 +518,15 @@ impl Compiler<'_> {
     fn of_every(
         &mut self,
         selector: &Selector,
-        (of, units): (u32, u32),
+        of: u32,
+        units: u32,
         reward: Reward,
         rewarded: RewardedUnits,
     ) -> ActionKind {
         let select = self.select(selector);
         if rewarded == RewardedUnits::Cheapest && units < of {
             return ActionKind::Set {
-                offer: unlimited(Shape::Cheapest { of, units, reward }),
+                offer: SetOffer::unlimited(Shape::Cheapest { of, units, reward }),
                 parts: vec![select],
                 cheapest_of_all: false,
             };
@@ -533,42 +537,30 @@ impl Compiler<'_> {
             parts.push((of - units, Reward::Nothing, select));
         }
 
-        let mut kind = set(parts, Reward::Nothing);
-        if let ActionKind::Set {
-            cheapest_of_all, ..
-        } = &mut kind
-        {
-            *cheapest_of_all = rewarded == RewardedUnits::CheapestOfAll;
-        }
-
-        kind
+        set(
+            parts,
+            Reward::Nothing,
+            rewarded == RewardedUnits::CheapestOfAll,
+        )
     }
 }
 
-fn unlimited(shape: Shape) -> SetOffer {
-    SetOffer {
-        shape: Arc::new(shape),
-        sets_min: None,
-        sets_max: None,
-        cap: None,
-    }
-}
-
-fn set(parts: Vec<(u32, Reward, CompiledSelector)>, whole: Reward) -> ActionKind {
-    let mut shapes = Vec::new();
-    let mut selects = Vec::new();
-    for (units, reward, select) in parts {
-        shapes.push(Part { units, reward });
-        selects.push(select);
-    }
-
+fn set(
+    parts: Vec<(u32, Reward, CompiledSelector)>,
+    whole: Reward,
+    cheapest_of_all: bool,
+) -> ActionKind {
+    let (shapes, selects) = parts
+        .into_iter()
+        .map(|(units, reward, select)| (Part { units, reward }, select))
+        .unzip();
     ActionKind::Set {
-        offer: unlimited(Shape::Parts {
+        offer: SetOffer::unlimited(Shape::Parts {
             parts: shapes,
             whole,
         }),
         parts: selects,
-        cheapest_of_all: false,
+        cheapest_of_all,
     }
 }
 

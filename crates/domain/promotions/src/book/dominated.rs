@@ -48,14 +48,14 @@ impl DominanceIndex {
 
 /// Returns the selectors of an action.
 pub(crate) fn action_selectors(kind: &ActionKind) -> impl Iterator<Item = &CompiledSelector> {
-    let (one, parts) = match kind {
+    let selectors = match kind {
         ActionKind::Unit { select, .. }
         | ActionKind::Total { select, .. }
-        | ActionKind::PointsPer { select, .. } => (Some(select), &[][..]),
-        ActionKind::Set { parts, .. } => (None, parts.as_slice()),
-        _ => (None, &[][..]),
+        | ActionKind::PointsPer { select, .. } => std::slice::from_ref(select),
+        ActionKind::Set { parts, .. } => parts.as_slice(),
+        _ => &[],
     };
-    one.into_iter().chain(parts)
+    selectors.iter()
 }
 
 /// Whether the promotion can be checked for dominance. It must have a single action, have no limits, and not
@@ -67,7 +67,7 @@ fn is_comparable(book: &CompiledBook, promotion: &CompiledPromotion) -> bool {
 
     let within = match (promotion.layer, promotion.competing) {
         (0, Some(group)) => book.competing[group],
-        (0, None) if matches!(action.kind, ActionKind::Total { .. }) => GroupStacking::Chain,
+        (0, None) if action.kind.is_total() => GroupStacking::Chain,
         (0, None) => GroupStacking::Best,
         (layer, _) => book.layers[layer - 1],
     };
@@ -157,7 +157,7 @@ fn gives_as_much(kind: &ActionKind, other: &ActionKind) -> bool {
 /// Whether both lists have the same thresholds, and each reward in `steps` is at least as good as the
 /// corresponding reward in `others`.
 fn steps_give_as_much<T: PartialEq>(steps: &[(T, Reward)], others: &[(T, Reward)]) -> bool {
-    let as_much = |((from, own), (other_from, other)): (&(T, Reward), &(T, Reward))| {
+    all_pairs(steps, others, |(from, own), (other_from, other)| {
         let as_much = match (own, other) {
             (Reward::Percent(own), Reward::Percent(other)) => own >= other,
             (Reward::Amount(own), Reward::Amount(other)) => own >= other,
@@ -165,13 +165,12 @@ fn steps_give_as_much<T: PartialEq>(steps: &[(T, Reward)], others: &[(T, Reward)
             _ => false,
         };
         from == other_from && as_much
-    };
-    steps.len() == others.len() && steps.iter().zip(others).all(as_much)
+    })
 }
 
 /// Whether every basket that satisfies `others` also satisfies `needs`.
 fn requires_no_more(needs: &[CompiledRequirement], others: &[CompiledRequirement]) -> bool {
-    let no_more = |(own, other): (&CompiledRequirement, &CompiledRequirement)| {
+    all_pairs(needs, others, |own, other| {
         own.select == other.select
             && own.or == other.or
             && match (own.amount, other.amount) {
@@ -199,7 +198,10 @@ fn requires_no_more(needs: &[CompiledRequirement], others: &[CompiledRequirement
                 }
                 _ => false,
             }
-    };
+    })
+}
 
-    needs.len() == others.len() && needs.iter().zip(others).all(no_more)
+/// Whether the lists are equally long and `holds` is true at every position.
+fn all_pairs<T>(own: &[T], others: &[T], holds: impl Fn(&T, &T) -> bool) -> bool {
+    own.len() == others.len() && own.iter().zip(others).all(|(a, b)| holds(a, b))
 }

@@ -6,18 +6,18 @@ use super::{ActionKind, CompiledPromotion, CompiledRequirement, CompiledSelector
 
 /// Sorted lists of promotion indexes, by interned item, department and brand.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Index {
+pub(crate) struct Index {
     items: Vec<Vec<u32>>,
     departments: Vec<Vec<u32>>,
     brands: Vec<Vec<u32>>,
     /// Promotions that are not tied to an item, department or brand, and so are candidates for every basket.
-    anywhere: Vec<u32>,
+    pub anywhere: Vec<u32>,
 }
 
 impl Index {
     /// Adds the promotion at index `place`, which must be greater than all indexes added before. `names`
     /// holds the counts of interned items, departments and brands.
-    pub fn add(&mut self, place: u32, compiled: &CompiledPromotion, names: (usize, usize, usize)) {
+    pub fn add(&mut self, place: u32, compiled: &CompiledPromotion, names: [usize; 3]) {
         self.resize(names);
 
         for action in &compiled.actions {
@@ -29,8 +29,9 @@ impl Index {
                     parts.iter().for_each(|part| self.add_selector(place, part))
                 }
                 ActionKind::Prices(prices) => {
-                    let items = prices.keys();
-                    items.for_each(|name| push_unique(&mut self.items[*name as usize], place));
+                    for name in prices.keys() {
+                        push_unique(&mut self.items[*name as usize], place);
+                    }
                 }
                 ActionKind::Points(_)
                 | ActionKind::PointsTimes { .. }
@@ -49,13 +50,13 @@ impl Index {
         &mut self,
         place: u32,
         compiled: &CompiledPromotion,
-        names: (usize, usize, usize),
+        names: [usize; 3],
     ) {
         let mut selectors = compiled
             .actions
             .iter()
             .flat_map(|action| action_selectors(&action.kind));
-        if selectors.any(CompiledSelector::is_for_fees) {
+        if selectors.any(|select| select.fees) {
             return;
         }
 
@@ -74,7 +75,7 @@ impl Index {
             .for_each(|other| self.add_requirement(place, other));
     }
 
-    fn resize(&mut self, (items, departments, brands): (usize, usize, usize)) {
+    fn resize(&mut self, [items, departments, brands]: [usize; 3]) {
         self.items.resize(items, Vec::new());
         self.departments.resize(departments, Vec::new());
         self.brands.resize(brands, Vec::new());
@@ -90,11 +91,6 @@ impl Index {
                 push_unique(&mut lists[*name as usize], place);
             }
         }
-    }
-
-    /// Returns the promotions that are not tied to an item, department or brand.
-    pub fn global_candidates(&self) -> &[u32] {
-        &self.anywhere
     }
 
     /// Returns the promotions that may apply to a line, in ascending order.

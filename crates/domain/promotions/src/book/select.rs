@@ -4,6 +4,7 @@ use std::hash::{BuildHasherDefault, Hash, Hasher};
 
 use catalog::{Attributes, DepartmentId};
 use indexmap::IndexMap;
+use itertools::Itertools;
 
 use crate::{BasketLine, Selector};
 
@@ -81,7 +82,7 @@ pub(crate) struct CompiledSelector {
     price_from: Option<i64>,
     price_to: Option<i64>,
     everything: bool,
-    fees: bool,
+    pub fees: bool,
     /// Whether to match only full-priced units. This depends on the pricing state, so `State::matches` checks
     /// it.
     pub full_price: bool,
@@ -119,8 +120,8 @@ impl NameTable {
         id
     }
 
-    pub fn counts(&self) -> (usize, usize, usize) {
-        (self.items.len(), self.departments.len(), self.brands.len())
+    pub fn counts(&self) -> [usize; 3] {
+        [self.items.len(), self.departments.len(), self.brands.len()]
     }
 
     /// Compiles a selector, interning any new names.
@@ -129,12 +130,6 @@ impl NameTable {
         selector: &Selector,
         price: [Option<i64>; 2],
     ) -> CompiledSelector {
-        let list = |names: &mut dyn Iterator<Item = u32>| {
-            let mut list: Vec<u32> = names.collect();
-            list.sort_unstable();
-            list
-        };
-
         let items = selector.items.iter();
         let departments = selector.departments.iter();
         let brands = selector.brands.iter();
@@ -143,17 +138,32 @@ impl NameTable {
             .iter()
             .map(|id| (Attributes::PRODUCT.to_owned(), id.clone()));
         CompiledSelector {
-            items: list(&mut items.map(|item| intern(&mut self.items, item.0.clone()))),
-            departments: list(&mut departments.map(|name| self.intern_department(name))),
-            brands: list(&mut brands.map(|name| intern(&mut self.brands, name.clone()))),
-            products: list(&mut products.map(|pair| intern(&mut self.attributes, pair))),
+            items: items
+                .map(|item| intern(&mut self.items, item.0.clone()))
+                .sorted()
+                .collect(),
+            departments: departments
+                .map(|name| self.intern_department(name))
+                .sorted()
+                .collect(),
+            brands: brands
+                .map(|name| intern(&mut self.brands, name.clone()))
+                .sorted()
+                .collect(),
+            products: products
+                .map(|pair| intern(&mut self.attributes, pair))
+                .sorted()
+                .collect(),
             all: selector.all,
             attributes: selector
                 .attributes
                 .iter()
                 .map(|(key, values)| {
                     let pairs = values.iter().map(|value| (key.clone(), value.clone()));
-                    list(&mut pairs.map(|pair| intern(&mut self.attributes, pair)))
+                    pairs
+                        .map(|pair| intern(&mut self.attributes, pair))
+                        .sorted()
+                        .collect()
                 })
                 .collect(),
             price_from: price[0],
@@ -194,9 +204,12 @@ impl CompiledSelector {
         self
     }
 
+    fn name_lists(&self) -> [&[u32]; 3] {
+        [&self.items, &self.departments, &self.brands]
+    }
+
     fn single_criterion(&self) -> Option<SingleCriterion> {
-        let lists = [&self.items[..], &self.departments[..], &self.brands[..]];
-        match lists {
+        match self.name_lists() {
             _ if !self.is_plain() => None,
             _ if self.everything => Some(SingleCriterion::Anything),
             [[], [], []] => Some(SingleCriterion::Anything),
@@ -278,7 +291,7 @@ impl CompiledSelector {
     /// Whether this selector matches every non-fee line that the index returns it for. This is true if the
     /// selector only lists alternative items, departments or brands.
     pub fn is_plain(&self) -> bool {
-        let lists = [&self.items, &self.departments, &self.brands];
+        let lists = self.name_lists();
         let named = lists.iter().filter(|list| !list.is_empty()).count();
         !self.fees
             && !self.full_price
@@ -288,10 +301,6 @@ impl CompiledSelector {
             && self.price_from.is_none()
             && self.price_to.is_none()
             && self.except.is_none()
-    }
-
-    pub fn is_for_fees(&self) -> bool {
-        self.fees
     }
 
     pub fn depends_on_price(&self) -> bool {
@@ -304,20 +313,19 @@ impl CompiledSelector {
     /// Returns the item, department and brand ids to use as this selector's index keys. If a line must match
     /// all three lists, only the most specific nonempty list is needed.
     pub fn index_keys(&self) -> [&[u32]; 3] {
-        let lists = [&self.items[..], &self.departments[..], &self.brands[..]];
+        let mut lists = self.name_lists();
         let first = lists.iter().position(|list| !list.is_empty());
-        let mut found = lists;
-        for (at, list) in found.iter_mut().enumerate() {
+        for (at, list) in lists.iter_mut().enumerate() {
             if self.all && Some(at) != first {
                 *list = &[];
             }
         }
-        found
+        lists
     }
 
     /// Whether the selector can be indexed by item, department or brand.
     pub fn is_indexable(&self) -> bool {
-        let named = [&self.items, &self.departments, &self.brands];
+        let named = self.name_lists();
         !self.everything && self.products.is_empty() && named.iter().any(|list| !list.is_empty())
     }
 }

@@ -2,12 +2,14 @@
 
 use std::fmt;
 
+use itertools::Itertools;
 use money::{Currency, Money};
 
 use super::{CheckItem, matching_items, minor, off};
 use crate::{BenefitKind, Measure, Requirement, RewardSpec, Selector, SetPart};
 
 /// A bundle that sells for less than the cost of its items.
+#[derive(Default)]
 pub(super) struct WorstSet<'i> {
     /// An item for each part, and its number of units.
     units: Vec<(&'i CheckItem, i64)>,
@@ -18,12 +20,11 @@ pub(super) struct WorstSet<'i> {
 
 impl fmt::Display for WorstSet<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let one = |(item, units): &(&CheckItem, i64)| match units {
+        let mut parts = self.units.iter().map(|(item, units)| match units {
             1 => format!("'{}'", item.item),
             units => format!("{units} '{}'", item.item),
-        };
-        let all: Vec<String> = self.units.iter().map(one).collect();
-        f.write_str(&all.join(", "))
+        });
+        f.write_str(&parts.join(", "))
     }
 }
 
@@ -57,11 +58,7 @@ pub(super) fn worst_set<'i>(
     };
     let priced = matches!(reward, Some(RewardSpec::Price(_)));
 
-    let mut set = WorstSet {
-        units: Vec::with_capacity(parts.len()),
-        paid: 0,
-        cost: 0,
-    };
+    let mut set = WorstSet::default();
     let mut whole = 0;
     let mut floor = 0;
     for part in parts {
@@ -98,15 +95,16 @@ fn worst_distinct_set<'i>(
     items: impl Iterator<Item = &'i CheckItem>,
     currency: Currency,
 ) -> Option<WorstSet<'i>> {
-    let known = items.filter_map(|item| Some((item, item.cost?.minor())));
-    let mut known: Vec<(&CheckItem, i64)> = known.collect();
+    let mut known = items
+        .filter_map(|item| Some((item, item.cost?.minor())))
+        .collect_vec();
     known.sort_by_key(|(item, cost)| (-cost, &item.item));
 
     let sets = tiers.iter().filter_map(|(titles, reward)| {
         let RewardSpec::Price(price) = reward else {
             return None;
         };
-        let set = known.get(..usize::try_from(*titles).ok()?)?;
+        let set = known.get(..*titles as usize)?;
         let sum = |of: fn(&CheckItem) -> i64| set.iter().map(|(item, _)| of(item)).sum::<i64>();
         let whole = sum(|item| item.price.minor());
         let floor = sum(|item| item.floor.map_or(0, Money::minor));
@@ -175,9 +173,8 @@ pub(super) fn max_discount_ratio<'g>(
         let (off, spend) = match reward {
             RewardSpec::Percent(rate) => (rate.millionths(), 1_000_000),
             // A discount such as "5.00 off every 50.00" has the same ratio in any basket.
-            RewardSpec::Amount(off) if per.is_some() => {
-                let every = per.as_ref().map_or(0, |per| minor(per, currency));
-                (minor(off, currency), every)
+            RewardSpec::Amount(off) if let Some(per) = per => {
+                (minor(off, currency), minor(per, currency))
             }
             RewardSpec::Amount(off) => (minor(off, currency), spend),
             RewardSpec::Price(_) => return None,

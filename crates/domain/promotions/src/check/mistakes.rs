@@ -24,7 +24,9 @@ pub fn likely_mistakes(file: &PromotionFile, currency: Currency) -> Vec<Finding>
 
         findings.extend(
             numbers
-                .chain([zone, tender, funder].into_iter().flatten())
+                .chain(zone)
+                .chain(tender)
+                .chain(funder)
                 .map(|message| Finding::new(promotion, FindingKind::Suspicious, message)),
         );
     }

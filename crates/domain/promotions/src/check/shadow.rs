@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use catalog::{DepartmentId, ItemId};
+use itertools::Itertools;
 use money::Currency;
 
 use super::{CheckItem, matches_item, matching_items, minor, off};
@@ -105,11 +106,12 @@ impl<'f> Rivals<'f> {
         let [benefit] = promotion.benefits.as_slice() else {
             return None;
         };
-        if promotion.exclusive.is_some() || self.all.is_empty() {
+        let competes_for_units = benefit.kind.is_unit() || benefit.kind.is_multi_buy();
+        if !competes_for_units || promotion.exclusive.is_some() || self.all.is_empty() {
             return None;
         }
 
-        let selectors = part_items(&benefit.kind)?;
+        let selectors = super::selectors(&benefit.kind);
         let items_by_part: Vec<Vec<&CheckItem>> = selectors
             .iter()
             .map(|selector| matching_items(selector, items).collect())
@@ -125,14 +127,11 @@ impl<'f> Rivals<'f> {
         // A rival must cover all of the promotion's items, so it is enough to look up the rivals for the
         // first item.
         let first = items_by_part.iter().flatten().next();
-        let mut near: Vec<usize> = match first {
+        let near = match first {
             Some(item) => self.candidates_for(item),
             None => (0..self.all.len()).collect(),
         };
-        near.sort_unstable();
-        near.dedup();
-
-        let mut near = near.into_iter().map(|at| &self.all[at]);
+        let mut near = near.into_iter().sorted().dedup().map(|at| &self.all[at]);
         near.find(shadows).map(|rival| rival.promotion)
     }
 
@@ -154,16 +153,13 @@ impl<'f> Rivals<'f> {
     fn competes(&self, rival: &Promotion, promotion: &Promotion, kind: &BenefitKind) -> bool {
         let one_of = match (&rival.group, &promotion.group) {
             (None, None) => {
-                let of_rival = rival
-                    .benefits
-                    .first()
-                    .map(|benefit| phase(rival, &benefit.kind));
-                of_rival.map(stage_of) == Some(stage_of(phase(promotion, kind)))
+                stage_of(phase(rival, &rival.benefits[0].kind)) == stage_of(phase(promotion, kind))
             }
-            (Some(one), Some(other)) if one == other => {
-                let mut groups = self.file.groups.iter();
-                groups.any(|group| group.id == *one && group.within == GroupStacking::Best)
-            }
+            (Some(one), Some(other)) if one == other => self
+                .file
+                .groups
+                .iter()
+                .any(|group| group.id == *one && group.within == GroupStacking::Best),
             _ => false,
         };
 
@@ -203,7 +199,7 @@ impl<'f> Rivals<'f> {
 
         // Checks whether the rival's per-unit discount is at least as large as the promotion's average
         // discount per unit. The promotion rewards `units` out of every `of` units.
-        let each = |part: usize, own: &RewardSpec, (units, of): (u32, u32)| {
+        let each = |part: usize, own: &RewardSpec, units: u32, of: u32| {
             let units = i64::from(units);
             let of = i64::from(of);
             match (rival.reward, own) {
@@ -223,38 +219,36 @@ impl<'f> Rivals<'f> {
             left(0).unwrap_or(0).saturating_mul(i64::from(units)) <= amount(price)
         };
 
-        match promotion.benefits.first().map(|benefit| &benefit.kind) {
-            Some(BenefitKind::Unit { steps, .. }) => steps.iter().all(|(_, own)| {
+        match &promotion.benefits[0].kind {
+            BenefitKind::Unit { steps, .. } => steps.iter().all(|(_, own)| {
                 let earlier = rival.promotion.id < promotion.id;
                 let is_beaten = |price| rival_off(price) > off(own, price, self.currency);
-                each(0, own, (1, 1)) && (earlier || prices(0).all(is_beaten))
+                each(0, own, 1, 1) && (earlier || prices(0).all(is_beaten))
             }),
-            Some(BenefitKind::NFor { units, price, .. }) => costs_no_more(*units, price),
+            BenefitKind::NFor { units, price, .. } => costs_no_more(*units, price),
             // The rewarded units are the cheapest in the set, so the set's average price gives an upper bound
             // on their discount.
-            Some(BenefitKind::OfEvery {
+            BenefitKind::OfEvery {
                 of,
                 units,
                 reward: own @ RewardSpec::Percent(_),
                 rewarded,
                 ..
-            }) => {
+            } => {
                 (*rewarded != RewardedUnits::MostExpensive || units == of)
-                    && each(0, own, (*units, *of))
+                    && each(0, own, *units, *of)
             }
-            Some(BenefitKind::Different { tiers, .. }) => {
-                tiers.iter().all(|(titles, own)| match own {
-                    RewardSpec::Price(price) => costs_no_more(*titles, price),
-                    own => each(0, own, (1, 1)),
-                })
-            }
-            Some(BenefitKind::Set { parts, reward }) => match reward {
+            BenefitKind::Different { tiers, .. } => tiers.iter().all(|(titles, own)| match own {
+                RewardSpec::Price(price) => costs_no_more(*titles, price),
+                own => each(0, own, 1, 1),
+            }),
+            BenefitKind::Set { parts, reward } => match reward {
                 Some(RewardSpec::Price(price)) => set_sum(parts, &left) <= amount(price),
                 Some(RewardSpec::Amount(off)) => set_sum(parts, &least) >= amount(off),
-                Some(percent) => (0..parts.len()).all(|part| each(part, percent, (1, 1))),
+                Some(percent) => (0..parts.len()).all(|part| each(part, percent, 1, 1)),
                 None => parts.iter().enumerate().all(|(at, part)| {
                     let own = part.reward.as_ref();
-                    own.is_none_or(|own| each(at, own, (1, 1)))
+                    own.is_none_or(|own| each(at, own, 1, 1))
                 }),
             },
             _ => false,
@@ -265,35 +259,23 @@ impl<'f> Rivals<'f> {
 /// Sums a per-unit amount over all the units in a set. `of` returns the amount for one unit in the given
 /// part.
 fn set_sum(parts: &[crate::SetPart], of: &dyn Fn(usize) -> Option<i64>) -> i64 {
-    let parts = parts.iter().enumerate();
-    let units = parts.map(|(at, part)| of(at).unwrap_or(0).saturating_mul(i64::from(part.units)));
+    let units = parts
+        .iter()
+        .enumerate()
+        .map(|(at, part)| of(at).unwrap_or(0).saturating_mul(i64::from(part.units)));
     units.fold(0, i64::saturating_add)
-}
-
-/// Returns the selector for each part of a benefit, or `None` if the benefit does not compete for units.
-fn part_items(kind: &BenefitKind) -> Option<Vec<&Selector>> {
-    match kind {
-        BenefitKind::Unit { .. }
-        | BenefitKind::NFor { .. }
-        | BenefitKind::OfEvery { .. }
-        | BenefitKind::Different { .. }
-        | BenefitKind::Set { .. } => Some(super::selectors(kind)),
-        _ => None,
-    }
 }
 
 /// Returns the selector and reward of a promotion that is a plain per-unit discount with no minimum quantity.
 fn per_unit_discount(promotion: &Promotion) -> Option<(&Selector, &RewardSpec)> {
-    match promotion.benefits.as_slice() {
-        [benefit] if benefit.needs.is_empty() => match &benefit.kind {
-            BenefitKind::Unit { selector, steps } => match steps.as_slice() {
-                [(1, reward)] => Some((selector, reward)),
-                _ => None,
-            },
-            _ => None,
-        },
-        _ => None,
+    if let [benefit] = promotion.benefits.as_slice()
+        && benefit.needs.is_empty()
+        && let BenefitKind::Unit { selector, steps } = &benefit.kind
+        && let [(1, reward)] = steps.as_slice()
+    {
+        return Some((selector, reward));
     }
+    None
 }
 
 /// Whether the rival matches all of the promotion's items and takes at least as high a percentage off.
@@ -322,12 +304,13 @@ fn covers(outer: &Selector, selector: &Selector) -> bool {
             && selector.price_to.is_none()
     };
 
-    let everything = outer.everything && plain(outer) && outer.except.is_none() && !selector.fees;
-    everything
-        || plain(outer)
-            && plain(selector)
+    if !plain(outer) || outer.except.is_some() {
+        return false;
+    }
+
+    outer.everything && !selector.fees
+        || plain(selector)
             && !selector.everything
-            && outer.except.is_none()
             && selector.items.is_subset(&outer.items)
             && selector.departments.is_subset(&outer.departments)
             && selector.products.is_subset(&outer.products)

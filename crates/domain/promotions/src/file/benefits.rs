@@ -6,7 +6,6 @@ use catalog::ItemId;
 
 use super::promotion::{COUNT_MAX, ID_CHARS_MAX};
 use super::reader::{Keys, Reader};
-use super::selectors::EmptySelector;
 use crate::tree::{Node, Value};
 use crate::{Benefit, BenefitKind, PointsBasis, RewardSpec, RewardedUnits, Selector, SetPart};
 
@@ -44,12 +43,7 @@ pub(super) const AMONG: &[(&str, RewardedUnits)] = &[
 impl Reader<'_> {
     /// Finds the table's benefit key. Exactly one must be present.
     fn find_benefit_key<'v>(&mut self, keys: &mut Keys<'v>) -> Option<(&'static str, &'v Node)> {
-        let mut given: Vec<(&'static str, &Node)> = Vec::new();
-        for kind in BENEFIT_KEYS {
-            given.extend(keys.take(kind).map(|node| (kind, node)));
-        }
-
-        match given.as_slice() {
+        match keys.take_each(&BENEFIT_KEYS).as_slice() {
             [one] => Some(*one),
             [] if keys.has_typo_for(&BENEFIT_KEYS) => None,
             [] => {
@@ -94,20 +88,17 @@ impl Reader<'_> {
     fn benefit_kind(&mut self, keys: &mut Keys<'_>) -> Option<BenefitKind> {
         let Some((kind, node)) = self.find_benefit_key(keys) else {
             // Consume the selector keys so that they are not reported as unknown.
-            self.parse_selector(keys, EmptySelector::SelectsNothing);
+            self.parse_selector(keys);
             return None;
         };
 
         match kind {
-            "percent_off" | "amount_off" | "price" => {
+            "percent_off" | "amount_off" | "price" | "steps" => {
                 let selector = self.required_selector(keys);
-                let steps = vec![(1, self.reward(kind, node)?)];
-                let selector = selector?;
-                Some(BenefitKind::Unit { selector, steps })
-            }
-            "steps" => {
-                let selector = self.required_selector(keys);
-                let steps = self.steps(node);
+                let steps = match kind {
+                    "steps" => self.steps(node),
+                    _ => self.reward(kind, node).map(|reward| vec![(1, reward)]),
+                };
                 Some(BenefitKind::Unit {
                     selector: selector?,
                     steps: steps?,
@@ -135,11 +126,11 @@ impl Reader<'_> {
                 .parse_integer(node, "number of points", (1, 1_000_000_000))
                 .map(BenefitKind::Points),
             "points_per" => {
-                let selector = self.parse_selector(keys, EmptySelector::SelectsEverything);
+                let selector = self.selector_or_everything(keys);
                 self.points_per(node, selector)
             }
             "points_times" => Some(BenefitKind::PointsTimes {
-                selector: self.parse_selector(keys, EmptySelector::SelectsNothing),
+                selector: self.parse_selector(keys),
                 factor: self.parse_count(node, "factor", 1000)?,
             }),
             _ => self.next_coupon(keys, node),
@@ -147,7 +138,7 @@ impl Reader<'_> {
     }
 
     fn next_coupon(&mut self, keys: &mut Keys<'_>, node: &Node) -> Option<BenefitKind> {
-        let selector = self.parse_selector(keys, EmptySelector::SelectsEverything);
+        let selector = self.selector_or_everything(keys);
         let mut per = None;
         let mut valid_days = None;
         let code = if let Some(mut keys) = Keys::from_node(node) {
@@ -181,10 +172,8 @@ impl Reader<'_> {
     /// Parses the reward in a table, if there is one.
     fn reward_in(&mut self, keys: &mut Keys<'_>, at: usize) -> Option<RewardSpec> {
         let mut rewards = Vec::new();
-        for kind in ["percent_off", "amount_off", "price"] {
-            if let Some(node) = keys.take(kind) {
-                rewards.extend(self.reward(kind, node));
-            }
+        for (kind, node) in keys.take_each(&["percent_off", "amount_off", "price"]) {
+            rewards.extend(self.reward(kind, node));
         }
         if rewards.len() > 1 {
             let hint = "write one of percent_off, amount_off and price";
@@ -276,8 +265,8 @@ impl Reader<'_> {
             });
         }
 
-        let rewarded = parts.iter().filter(|part| part.reward.is_some()).count();
-        match (reward.is_some(), rewarded > 0) {
+        let has_rewarded_part = parts.iter().any(|part| part.reward.is_some());
+        match (reward.is_some(), has_rewarded_part) {
             (true, false) | (false, true) => Some(BenefitKind::Set { parts, reward }),
             (false, false) => {
                 let hint = "write a price for the set, or percent_off for one of its parts";
@@ -293,7 +282,7 @@ impl Reader<'_> {
     fn parse_distinct_tiers(&mut self, node: &Node) -> Option<Vec<(u32, RewardSpec)>> {
         let hint =
             "write different = [{ titles = 2, percent_off = 5 }], or price instead of percent_off";
-        let mut tiers: Vec<(u32, RewardSpec)> = Vec::new();
+        let mut tiers = Vec::new();
         for (entry, mut keys) in self.parse_tables(node, hint)? {
             let titles = keys
                 .take("titles")
@@ -342,7 +331,7 @@ impl Reader<'_> {
     }
 
     fn total(&mut self, keys: &mut Keys<'_>, kind: &str, node: &Node) -> Option<BenefitKind> {
-        let selector = self.parse_selector(keys, EmptySelector::SelectsEverything);
+        let selector = self.selector_or_everything(keys);
         let per = keys.take("per_spend").map(|node| self.parse_amount(node));
         let tax = self.tax_basis(keys);
         let steps = match kind {

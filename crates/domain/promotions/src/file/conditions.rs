@@ -1,6 +1,6 @@
 //! Parses a promotion's time, customer and location conditions.
 
-use catalog::{CustomerId, ItemId, Tier};
+use catalog::{ItemId, Tier};
 
 use super::promotion::{COUNT_MAX, ID_CHARS_MAX};
 use super::reader::{Keys, Reader};
@@ -31,10 +31,10 @@ impl Reader<'_> {
         tiers.extend(self.parse_tiers(&mut keys));
         let who = Audience {
             tiers,
-            groups: self.parse_names(&mut keys, "groups", |name| name),
-            customers: self.parse_names(&mut keys, "customers", CustomerId),
+            groups: self.parse_names(&mut keys, "groups"),
+            customers: self.parse_names(&mut keys, "customers"),
             employees: self.parse_bool(&mut keys, "employees"),
-            contracts: self.parse_names(&mut keys, "contracts", |name| name),
+            contracts: self.parse_names(&mut keys, "contracts"),
             first_purchase: self.parse_bool(&mut keys, "first_purchase"),
             every_purchases: keys
                 .take("every_purchases")
@@ -59,7 +59,7 @@ impl Reader<'_> {
         let hint = "write bought = { units = 3, items = [\"…\"] }";
         let mut keys = self.expect_table(node, "bought must be a table", hint)?;
         let units = self.parse_units(&mut keys, "units", COUNT_MAX);
-        let items = self.parse_names(&mut keys, "items", ItemId);
+        let items = self.parse_names(&mut keys, "items");
         keys.finish(self);
         if items.is_empty() {
             self.report_problem(node.at, "the items are missing", hint);
@@ -75,11 +75,11 @@ impl Reader<'_> {
 
         let lane = |text: &str| text.parse().ok();
         let place = LocationFilter {
-            stores: self.parse_names(&mut keys, "stores", |name| name),
-            store_groups: self.parse_names(&mut keys, "store_groups", |name| name),
-            except_stores: self.parse_names(&mut keys, "except_stores", |name| name),
-            except_store_groups: self.parse_names(&mut keys, "except_store_groups", |name| name),
-            channels: self.parse_names(&mut keys, "channels", |name| name),
+            stores: self.parse_names(&mut keys, "stores"),
+            store_groups: self.parse_names(&mut keys, "store_groups"),
+            except_stores: self.parse_names(&mut keys, "except_stores"),
+            except_store_groups: self.parse_names(&mut keys, "except_store_groups"),
+            channels: self.parse_names(&mut keys, "channels"),
             lanes: self
                 .parse_list(&mut keys, "lanes", "write lane numbers", lane)
                 .into_iter()
@@ -92,12 +92,11 @@ impl Reader<'_> {
     }
 
     pub(super) fn parse_validity(&mut self, keys: &mut Keys<'_>) -> Validity {
-        let start = keys.at;
         let from = keys.take("from").and_then(|node| self.day(node));
         let until = keys.take("until").and_then(|node| self.day(node));
         if from.zip(until).is_some_and(|(from, until)| until < from) {
             self.report_problem(
-                start,
+                keys.at,
                 "it ends before it begins",
                 "until must not be earlier than from",
             );
@@ -115,11 +114,7 @@ impl Reader<'_> {
             times,
             ..Validity::default()
         };
-        self.parse_recurrence(keys, &mut when);
-        when
-    }
 
-    fn parse_recurrence(&mut self, keys: &mut Keys<'_>, when: &mut Validity) {
         let within = |max: i8| {
             move |text: &str| {
                 let number: i8 = text.parse().ok()?;
@@ -146,23 +141,24 @@ impl Reader<'_> {
 
         if let Some(node) = keys.take("zone") {
             when.zone = self.parse_text(node, "time zone", ID_CHARS_MAX);
-            let known = |zone: &String| jiff::tz::TimeZone::get(zone).is_ok();
-            if when.zone.as_ref().is_some_and(|zone| !known(zone)) {
+            if let Some(zone) = &when.zone
+                && jiff::tz::TimeZone::get(zone).is_err()
+            {
                 let hint = "use a name such as Europe/Berlin";
                 self.report_problem(node.at, "this is not a time zone", hint);
             }
         }
+        when
     }
 
     fn day(&mut self, node: &Node) -> Option<Day> {
-        let day = match &node.value {
-            Value::Text(text) | Value::Date(text) => Day::parse(text),
-            _ => None,
-        };
-        if day.is_none() {
-            let hint = "write a date such as 2026-05-31, without a time";
-            self.report_problem(node.at, "this is not a date", hint);
+        if let Value::Text(text) | Value::Date(text) = &node.value
+            && let Some(day) = Day::parse(text)
+        {
+            return Some(day);
         }
-        day
+
+        let hint = "write a date such as 2026-05-31, without a time";
+        self.reject(node.at, "this is not a date", hint)
     }
 }

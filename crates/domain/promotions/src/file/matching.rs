@@ -62,7 +62,7 @@ impl Reader<'_> {
 fn supports_same_item(kind: &BenefitKind) -> bool {
     match kind {
         BenefitKind::OfEvery { rewarded, .. } => *rewarded != RewardedUnits::CheapestOfAll,
-        _ => matches!(kind, BenefitKind::Unit { .. } | BenefitKind::NFor { .. }),
+        _ => kind.is_unit() || kind.is_n_for(),
     }
 }
 

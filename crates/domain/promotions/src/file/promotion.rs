@@ -7,9 +7,8 @@ use super::reader::{Keys, Reader};
 use crate::tree::{Node, Value};
 use crate::{
     Audience, Benefit, BenefitKind, CrossGroupStacking, Exclusivity, FileAmount, Group,
-    GroupStacking, LocationFilter, MANUFACTURER, Period, PriceBasis, PricingPhase, Promotion,
-    PromotionFile, PromotionId, PromotionLimits, RemainderRule, RewardSpec, SelectionPolicy,
-    SpreadOver,
+    GroupStacking, MANUFACTURER, Period, PriceBasis, PricingPhase, Promotion, PromotionFile,
+    PromotionId, PromotionLimits, RemainderRule, RewardSpec, SelectionPolicy, SpreadOver,
 };
 
 /// The maximum length of an id, in characters.
@@ -61,39 +60,67 @@ impl Reader<'_> {
         }
 
         let name = self.required_text(&mut keys, "name", NAME_CHARS_MAX);
-        let benefits = self.parse_benefits(&mut keys);
+        let benefits = self.parse_benefits(&mut keys).unwrap_or_default();
         let when = self.parse_validity(&mut keys);
         let tiers = self.parse_tiers(&mut keys);
+
+        let needs = self.parse_requirements(&mut keys);
+        let audience = match keys.take("who") {
+            Some(node) => self.parse_audience(node, tiers),
+            None => Audience {
+                tiers,
+                ..Audience::default()
+            },
+        };
+        let place = keys.take("where").map(|node| self.parse_location(node));
+        let [coupon, tender, group] = ["coupon", "tender", "group"]
+            .map(|key| self.parse_text(keys.take(key)?, key, ID_CHARS_MAX));
+
+        let basket = (coupon.is_some() && benefits.iter().any(is_once_per_coupon)).then_some(1);
+        let default_spread = if benefits.iter().any(has_priced_part) {
+            SpreadOver::Reward
+        } else {
+            SpreadOver::Set
+        };
 
         let mut promotion = Promotion {
             id: PromotionId(String::new()),
             name: String::new(),
             line,
-            benefits: benefits.unwrap_or_default(),
-            needs: Vec::new(),
+            benefits,
+            needs,
             when,
-            audience: Audience {
-                tiers,
-                ..Audience::default()
+            audience,
+            place: place.unwrap_or_default(),
+            coupon,
+            // Normalize to the form used when a sale is priced: `Store Card` becomes `store-card`.
+            tender: tender.map(|name| name.to_lowercase().replace([' ', '_'], "-")),
+            group,
+            phase: self.parse_keyword(&mut keys, "phase", PHASES),
+            priority: keys
+                .take("priority")
+                .and_then(|node| self.parse_integer(node, "priority", (-9999, 9999)))
+                .unwrap_or(0) as i32,
+            exclusive: self.parse_keyword(&mut keys, "exclusive", EXCLUSIVE),
+            price_basis: self.price_basis(&mut keys),
+            limits: match keys.take("limit") {
+                Some(node) => self.parse_limits(node, basket),
+                None => PromotionLimits {
+                    basket,
+                    ..PromotionLimits::default()
+                },
             },
-            place: LocationFilter::default(),
-            coupon: None,
-            tender: None,
-            phase: None,
-            priority: 0,
-            group: None,
-            exclusive: None,
-            price_basis: None,
-            limits: PromotionLimits::default(),
-            cap: None,
-            remainder_rule: RemainderRule::default(),
-            spread_over: SpreadOver::default(),
+            cap: self.optional_amount(&mut keys, "cap"),
+            remainder_rule: self
+                .parse_keyword(&mut keys, "remainder", REMAINDERS)
+                .unwrap_or_default(),
+            spread_over: self
+                .parse_keyword(&mut keys, "spread_over", SPREAD_OVER)
+                .unwrap_or(default_spread),
             funded_by: None,
             printed_only: false,
             gift: None,
         };
-
-        self.parse_conditions(&mut keys, &mut promotion);
         self.parse_loyalty(&mut keys, &mut promotion);
         self.parse_funding(&mut keys, &mut promotion);
         keys.finish(self);
@@ -103,60 +130,11 @@ impl Reader<'_> {
         (!promotion.benefits.is_empty()).then_some(promotion)
     }
 
-    /// Parses a promotion's conditions, limits and stacking rules.
-    fn parse_conditions(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
-        promotion.needs = self.parse_requirements(keys);
-        if let Some(node) = keys.take("who") {
-            let tiers = std::mem::take(&mut promotion.audience.tiers);
-            promotion.audience = self.parse_audience(node, tiers);
-        }
-        if let Some(node) = keys.take("where") {
-            promotion.place = self.parse_location(node);
-        }
-
-        let mut code = |reader: &mut Self, key: &'static str| {
-            keys.take(key)
-                .and_then(|node| reader.parse_text(node, key, ID_CHARS_MAX))
-        };
-        promotion.coupon = code(self, "coupon");
-        // Normalize to the form used when a sale is priced: `Store Card` becomes `store-card`.
-        promotion.tender =
-            code(self, "tender").map(|name| name.trim().to_lowercase().replace([' ', '_'], "-"));
-        promotion.group = code(self, "group");
-
-        promotion.phase = self.parse_keyword(keys, "phase", PHASES);
-        let priority = keys.take("priority");
-        let priority =
-            priority.and_then(|node| self.parse_integer(node, "priority", (-9999, 9999)));
-        promotion.priority = priority.map_or(0, |priority| priority as i32);
-        promotion.exclusive = self.parse_keyword(keys, "exclusive", EXCLUSIVE);
-        promotion.price_basis = self.price_basis(keys);
-
-        if promotion.coupon.is_some() && promotion.benefits.iter().any(is_once_per_coupon) {
-            promotion.limits.basket = Some(1);
-        }
-        if let Some(node) = keys.take("limit") {
-            promotion.limits = self.parse_limits(node, promotion.limits.basket);
-        }
-        promotion.cap = self.optional_amount(keys, "cap");
-
-        promotion.remainder_rule = self
-            .parse_keyword(keys, "remainder", REMAINDERS)
-            .unwrap_or_default();
-        let over = self.parse_keyword(keys, "spread_over", SPREAD_OVER);
-        let priced = promotion.benefits.iter().any(has_priced_part);
-        promotion.spread_over = over.unwrap_or(if priced {
-            SpreadOver::Reward
-        } else {
-            SpreadOver::Set
-        });
-    }
-
     /// Parses stamp cards, allowances and gifts.
     fn parse_loyalty(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
         if let Some(node) = keys.take("stamp_card") {
             promotion.limits.stamp_card = self.parse_count(node, "number of stamps", 1000);
-            let per_unit = |benefit: &Benefit| matches!(benefit.kind, BenefitKind::Unit { .. });
+            let per_unit = |benefit: &Benefit| benefit.kind.is_unit();
             if promotion.benefits.len() > 1 || !promotion.benefits.iter().all(per_unit) {
                 self.report_problem(
                     node.at,
@@ -236,10 +214,7 @@ impl Reader<'_> {
                 _ => self.parse_count(node, "limit", COUNT_MAX),
             });
 
-        let mut limit = |key: &'static str| {
-            let node = keys.take(key)?;
-            self.parse_count(node, "limit", COUNT_MAX)
-        };
+        let mut limit = |key| self.parse_count(keys.take(key)?, "limit", COUNT_MAX);
         let limits = PromotionLimits {
             basket,
             customer: limit("customer"),
@@ -297,11 +272,7 @@ fn is_once_per_coupon(benefit: &Benefit) -> bool {
             [(1, _)] => true,
             _ => false,
         },
-        BenefitKind::NFor { .. }
-        | BenefitKind::OfEvery { .. }
-        | BenefitKind::Set { .. }
-        | BenefitKind::Different { .. } => true,
-        _ => false,
+        kind => kind.is_multi_buy(),
     }
 }
 

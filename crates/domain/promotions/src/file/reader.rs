@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
 use money::Rate;
 
 use crate::tree::{Node, Value};
@@ -28,7 +29,7 @@ pub(super) fn number_text(node: &Node) -> Option<&str> {
 
 impl<'i> Reader<'i> {
     pub fn new(text: &'i str) -> Reader<'i> {
-        let breaks = text.bytes().enumerate().filter(|(_, byte)| *byte == b'\n');
+        let breaks = text.match_indices('\n');
         let lines = std::iter::once(0)
             .chain(breaks.map(|(at, _)| at + 1))
             .collect();
@@ -135,13 +136,14 @@ impl<'i> Reader<'i> {
         description: &str,
         (min, max): (i64, i64),
     ) -> Option<i64> {
-        let number = number_text(node).and_then(|text| text.parse().ok());
-        let number = number.filter(|number| (min..=max).contains(number));
-        if number.is_none() {
-            let hint = format!("write a whole number from {min} to {max}");
-            self.report_problem(node.at, format!("this is not a {description}"), hint);
+        if let Some(Ok(number)) = number_text(node).map(str::parse)
+            && (min..=max).contains(&number)
+        {
+            return Some(number);
         }
-        number
+
+        let hint = format!("write a whole number from {min} to {max}");
+        self.reject(node.at, format!("this is not a {description}"), hint)
     }
 
     pub fn parse_count(&mut self, node: &Node, description: &str, max: u32) -> Option<u32> {
@@ -161,18 +163,19 @@ impl<'i> Reader<'i> {
     }
 
     pub fn parse_bool(&mut self, keys: &mut Keys<'_>, key: &'static str) -> bool {
-        match keys.take(key).map(|node| (node.at, &node.value)) {
-            None => false,
-            Some((_, Value::Bool(value))) => *value,
-            Some((at, _)) => {
-                self.report_problem(
-                    at,
-                    format!("{key} must be a boolean"),
-                    "write true or false",
-                );
-                false
-            }
+        let Some(node) = keys.take(key) else {
+            return false;
+        };
+        if let Value::Bool(value) = node.value {
+            return value;
         }
+
+        self.report_problem(
+            node.at,
+            format!("{key} must be a boolean"),
+            "write true or false",
+        );
+        false
     }
 
     pub fn parse_text(
@@ -181,22 +184,16 @@ impl<'i> Reader<'i> {
         description: &str,
         chars_max: usize,
     ) -> Option<String> {
-        let is_valid = |text: &&String| {
-            !text.trim().is_empty()
-                && text.chars().count() <= chars_max
-                && !text.chars().any(char::is_control)
-        };
-
-        let text = match &node.value {
-            Value::Text(text) => Some(text).filter(is_valid),
-            _ => None,
-        };
-        if text.is_none() {
-            let hint = format!("write 1 to {chars_max} characters in quotes");
-            self.report_problem(node.at, format!("this is not a {description}"), hint);
+        if let Value::Text(text) = &node.value
+            && !text.trim().is_empty()
+            && text.chars().count() <= chars_max
+            && !text.chars().any(char::is_control)
+        {
+            return Some(text.trim().to_owned());
         }
 
-        text.map(|text| text.trim().to_owned())
+        let hint = format!("write 1 to {chars_max} characters in quotes");
+        self.reject(node.at, format!("this is not a {description}"), hint)
     }
 
     pub fn required_text(
@@ -222,17 +219,15 @@ impl<'i> Reader<'i> {
         words: &[(&str, T)],
     ) -> Option<T> {
         let node = keys.take(key)?;
-        let found = match &node.value {
-            Value::Text(text) => words.iter().find(|(word, _)| word == text),
-            _ => None,
-        };
-
-        if found.is_none() {
-            let names: Vec<&str> = words.iter().map(|(word, _)| *word).collect();
-            let hint = format!("write one of {}", names.join(", "));
-            self.report_problem(node.at, format!("invalid value for {key}"), hint);
+        if let Value::Text(text) = &node.value
+            && let Some((_, value)) = words.iter().find(|(word, _)| word == text)
+        {
+            return Some(*value);
         }
-        found.map(|(_, value)| *value)
+
+        let names = words.iter().map(|(word, _)| word).join(", ");
+        let hint = format!("write one of {names}");
+        self.reject(node.at, format!("invalid value for {key}"), hint)
     }
 
     pub fn expect_array<'v>(&mut self, node: &'v Node, hint: &str) -> Option<&'v [Node]> {
@@ -275,27 +270,22 @@ impl<'i> Reader<'i> {
     ) -> Vec<T> {
         let mut entries = Vec::new();
         for entry in self.list_entries(keys, key, hint) {
-            let read = match &entry.value {
-                Value::Text(text) | Value::Number(text) => read(text),
-                _ => None,
-            };
-            match read {
-                Some(entry) => entries.push(entry),
-                None => {
-                    let message = format!("invalid entry in {key}");
-                    self.report_problem(entry.at, message, hint);
-                }
+            if let Value::Text(text) | Value::Number(text) = &entry.value
+                && let Some(value) = read(text)
+            {
+                entries.push(value);
+            } else {
+                self.report_problem(entry.at, format!("invalid entry in {key}"), hint);
             }
         }
 
         entries
     }
 
-    pub fn parse_names<T: Ord>(
+    pub fn parse_names<T: Ord + for<'t> From<&'t str>>(
         &mut self,
         keys: &mut Keys<'_>,
         key: &'static str,
-        make: impl Fn(String) -> T,
     ) -> BTreeSet<T> {
         let hint = "write each in quotes";
         let mut names = BTreeSet::new();
@@ -310,7 +300,7 @@ impl<'i> Reader<'i> {
                     );
                 }
                 Value::Text(text) => {
-                    names.insert(make(text.trim().to_owned()));
+                    names.insert(text.trim().into());
                 }
                 _ => self.report_problem(entry.at, format!("invalid entry in {key}"), hint),
             }
@@ -322,20 +312,17 @@ impl<'i> Reader<'i> {
     pub fn check_unique_ids(&mut self, entries: &[Node]) {
         let mut lines: BTreeMap<&str, u32> = BTreeMap::new();
         for entry in entries {
-            let Value::Table(table) = &entry.value else {
-                continue;
-            };
-            let id = table.iter().find(|entry| entry.key == "id");
-            let Some((at, Value::Text(id))) = id.map(|id| (id.node.at, &id.node.value)) else {
-                continue;
-            };
-
-            let id = id.trim();
-            if let Some(earlier) = lines.get(id) {
-                let message = format!("the id '{id}' is already used on line {earlier}");
-                self.report_problem(at, message, "give each promotion a unique id");
-            } else {
-                lines.insert(id, self.line_number_at(at));
+            if let Value::Table(table) = &entry.value
+                && let Some((_, node)) = table.get("id")
+                && let Value::Text(id) = &node.value
+            {
+                let id = id.trim();
+                if let Some(earlier) = lines.get(id) {
+                    let message = format!("the id '{id}' is already used on line {earlier}");
+                    self.report_problem(node.at, message, "give each promotion a unique id");
+                } else {
+                    lines.insert(id, self.line_number_at(node.at));
+                }
             }
         }
     }
@@ -357,7 +344,7 @@ impl<'v> Keys<'v> {
         };
         let left = table
             .iter()
-            .map(|entry| (entry.key.as_str(), (entry.at, &entry.node)))
+            .map(|(key, (at, node))| (key.as_str(), (*at, node)))
             .collect();
         Some(Keys {
             left,
@@ -369,6 +356,13 @@ impl<'v> Keys<'v> {
     pub fn take(&mut self, key: &'static str) -> Option<&'v Node> {
         self.known_keys.push(key);
         self.left.remove(key).map(|(_, node)| node)
+    }
+
+    /// Takes those of the given keys that are present, in that order.
+    pub fn take_each(&mut self, keys: &[&'static str]) -> Vec<(&'static str, &'v Node)> {
+        keys.iter()
+            .filter_map(|&key| Some((key, self.take(key)?)))
+            .collect()
     }
 
     pub fn has_empty_list(&self, key: &str) -> bool {
@@ -457,8 +451,8 @@ fn nearest(key: &str, known: &[&'static str]) -> Option<&'static str> {
 
 /// Returns the Levenshtein distance between two words.
 pub(crate) fn edit_distance(a: &str, b: &str) -> usize {
-    let b: Vec<char> = b.chars().collect();
-    let mut row: Vec<usize> = (0..=b.len()).collect();
+    let b = b.chars().collect_vec();
+    let mut row = (0..=b.len()).collect_vec();
     for (i, letter) in a.chars().take(64).enumerate() {
         let mut diagonal = row[0];
         row[0] = i + 1;

@@ -1,6 +1,5 @@
 //! Parses selectors (the items that a promotion applies to) and basket requirements.
 
-use catalog::{DepartmentId, ItemId};
 use money::{Quantity, Unit};
 
 use super::promotion::{COUNT_MAX, NAME_CHARS_MAX};
@@ -8,48 +7,50 @@ use super::reader::{Keys, Reader};
 use crate::tree::Node;
 use crate::{Measure, PriceBasis, Requirement, Selector, TaxBasis};
 
-/// Determines whether an empty selector matches everything.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum EmptySelector {
-    SelectsNothing,
-    SelectsEverything,
-}
-
 pub(super) const MATCH: &[(&str, bool)] = &[("any", false), ("all", true)];
 pub(super) const TAX_BASES: &[(&str, TaxBasis)] =
     &[("net", TaxBasis::Net), ("gross", TaxBasis::Gross)];
 
 impl Reader<'_> {
     pub(super) fn required_selector(&mut self, keys: &mut Keys<'_>) -> Option<Selector> {
-        let at = keys.at;
-        let selector = self.parse_selector(keys, EmptySelector::SelectsNothing);
+        let selector = self.parse_selector(keys);
         if selector.is_empty() {
             let hint = "name items, departments, brands or attributes, or write everything = true";
             if !keys.has_typo_for(&["items", "products", "departments", "brands", "everything"]) {
-                self.report_problem(at, "no items are selected", hint);
+                self.report_problem(keys.at, "no items are selected", hint);
             }
             return None;
         }
         Some(selector)
     }
 
-    pub(super) fn parse_selector(
-        &mut self,
-        keys: &mut Keys<'_>,
-        everything: EmptySelector,
-    ) -> Selector {
+    /// Parses a selector that matches everything if it has no criteria.
+    pub(super) fn selector_or_everything(&mut self, keys: &mut Keys<'_>) -> Selector {
         let has_empty_list = ["items", "products", "departments", "brands"]
             .iter()
             .any(|key| keys.has_empty_list(key));
+
+        let mut selector = self.parse_selector(keys);
+        if selector.is_empty() {
+            if has_empty_list {
+                let hint = "add at least one name, or omit the list to select everything";
+                self.report_problem(keys.at, "the selection list is empty", hint);
+            }
+            selector.everything = true;
+        }
+        selector
+    }
+
+    pub(super) fn parse_selector(&mut self, keys: &mut Keys<'_>) -> Selector {
         let mut selector = Selector {
-            items: self.parse_names(keys, "items", ItemId),
-            products: self.parse_names(keys, "products", |product| product),
-            departments: self.parse_names(keys, "departments", DepartmentId),
-            brands: self.parse_names(keys, "brands", |brand| brand),
+            items: self.parse_names(keys, "items"),
+            products: self.parse_names(keys, "products"),
+            departments: self.parse_names(keys, "departments"),
+            brands: self.parse_names(keys, "brands"),
             ..Selector::default()
         };
 
-        let excluded = self.parse_names(keys, "exclude_items", ItemId);
+        let excluded = self.parse_names(keys, "exclude_items");
         if !excluded.is_empty() {
             selector.except = Some(Box::new(Selector {
                 items: excluded,
@@ -71,27 +72,18 @@ impl Reader<'_> {
         if let Some(node) = keys.take("except") {
             let hint = "write except = { items = [\"…\"] }";
             if let Some(mut keys) = self.expect_table(node, "this is not a selection", hint) {
-                let mut except = self.parse_selector(&mut keys, EmptySelector::SelectsNothing);
+                let mut except = self.parse_selector(&mut keys);
                 keys.finish(self);
                 if except.full_price {
                     let hint = "write full_price = true outside of except";
                     self.report_problem(node.at, "full_price cannot be used inside except", hint);
                 }
 
-                let excluded = selector.except.take();
-                except
-                    .items
-                    .extend(excluded.into_iter().flat_map(|excluded| excluded.items));
+                if let Some(excluded) = selector.except.take() {
+                    except.items.extend(excluded.items);
+                }
                 selector.except = Some(Box::new(except));
             }
-        }
-
-        if selector.is_empty() && everything == EmptySelector::SelectsEverything {
-            if has_empty_list {
-                let hint = "add at least one name, or omit the list to select everything";
-                self.report_problem(keys.at, "the selection list is empty", hint);
-            }
-            selector.everything = true;
         }
 
         selector
@@ -145,17 +137,14 @@ impl Reader<'_> {
             "spend",
             "spend_over",
         ];
-        let mut stated: Vec<(&str, &Node)> = Vec::new();
-        for measure in measures {
-            stated.extend(keys.take(measure).map(|node| (measure, node)));
-        }
+        let stated = keys.take_each(&measures);
 
         let or = self.parse_requirement_list(
             &mut keys,
             "or",
             "write or = [{ units = 1, items = [\"…\"] }]",
         );
-        let selector = self.parse_selector(&mut keys, EmptySelector::SelectsEverything);
+        let selector = self.selector_or_everything(&mut keys);
 
         let spends = stated
             .iter()

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use smallvec::SmallVec;
 
-use super::{KindCells, PoolInput, StandaloneDiscount, Variant, unit_discount};
+use super::{KindCells, PoolInput, StandaloneDiscount, Variant};
 use crate::book::{Action, ActionKind};
 use crate::solver::ChosenSet;
 use crate::state::State;
@@ -28,7 +28,7 @@ pub(super) struct PlannedSet {
 
 impl PlannedSet {
     /// Returns the set's discount before any cap.
-    fn discount(&self, state: &State<'_>, input: &PoolInput<'_>) -> i64 {
+    pub fn discount(&self, state: &State<'_>, input: &PoolInput<'_>) -> i64 {
         let entrant = &input.entrants[self.entrant];
         if let ActionKind::Set { offer, .. } = &entrant.action.kind {
             let priced = self
@@ -39,12 +39,7 @@ impl PlannedSet {
         }
 
         let cell = &state.cells[self.units[0].0];
-        unit_discount(
-            state,
-            (entrant, input.rewards[self.entrant]),
-            cell,
-            cell.now,
-        )
+        entrant.discount_for(state, input.rewards[self.entrant], cell)
     }
 }
 
@@ -59,7 +54,7 @@ impl Plan {
         for set in sets {
             let entrant = owners[set.offer];
             let units = members.take(set);
-            if matches!(input.entrants[entrant].action.kind, ActionKind::Set { .. }) {
+            if input.entrants[entrant].action.kind.is_set() {
                 self.sets.push(PlannedSet { entrant, units });
             } else {
                 self.sets.extend(units.into_iter().map(|unit| PlannedSet {

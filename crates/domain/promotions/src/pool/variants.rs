@@ -30,7 +30,8 @@ impl Entrant<'_> {
     pub(super) fn matches(
         &self,
         state: &State<'_>,
-        (select, part): (&CompiledSelector, usize),
+        select: &CompiledSelector,
+        part: usize,
         cell: &Cell,
     ) -> bool {
         let fits = match self.variant {
@@ -43,8 +44,8 @@ impl Entrant<'_> {
         fits && state.matches(select, cell) && !(select.full_price && cell.now < cell.original)
     }
 
-    fn discount_for(&self, state: &State<'_>, reward: Reward, cell: &Cell) -> i64 {
-        unit_discount(state, (self, reward), cell, cell.now)
+    pub(super) fn discount_for(&self, state: &State<'_>, reward: Reward, cell: &Cell) -> i64 {
+        unit_discount(state, self, reward, cell, cell.now)
     }
 
     /// Returns the matching groups of units that can still be discounted.
@@ -57,7 +58,7 @@ impl Entrant<'_> {
             .cells
             .iter()
             .filter(|cell| !cell.closed && cell.max_discount() > 0);
-        open.filter(move |cell| self.matches(state, (select, 0), cell))
+        open.filter(move |cell| self.matches(state, select, 0, cell))
     }
 
     /// Whether the solver would compute the wrong discount for some unit. The solver sees only current

@@ -18,10 +18,12 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::ops::Range;
 
+use itertools::Itertools;
+
 use super::plan::PlannedSet;
 use super::{
-    Choice, Choices, Plan, PoolInput, StandaloneDiscount, add_tokens, best_standalone, kinds,
-    reached_step, set_offers, unit_discount,
+    Choice, Choices, Plan, PoolInput, StandaloneDiscount, best_standalone, kinds, reached_step,
+    set_offers,
 };
 use crate::book::{ActionKind, CompiledBook};
 use crate::solver::{
@@ -52,6 +54,7 @@ const PICKED_MAX: i64 = 100;
 #[derive(Clone)]
 pub(super) struct VolumeDiscount<'a> {
     entrant: usize,
+    promotion: usize,
     /// The steps that are still possible; the last is the current one.
     steps: &'a [(u32, Reward)],
     cells: Vec<usize>,
@@ -160,15 +163,13 @@ impl Pool<'_> {
 
         let mut may_change = vec![false; standalone.len()];
         for volume in volumes.iter().filter(|volume| volume.needed() > 0) {
-            let own = (volume.entrant, volume.reward());
-            let promotion = input.entrants[volume.entrant].promotion;
             for &cell in &volume.cells {
-                let off = self.discount_for(input, own, cell);
+                let off = self.discount_for(input, volume, cell);
                 let so_far = standalone[cell].sum();
                 if !volume.plain || off == so_far {
                     may_change[cell] = true;
                 } else if off > so_far {
-                    standalone[cell] = StandaloneDiscount::One((promotion, off));
+                    standalone[cell] = StandaloneDiscount::One((volume.promotion, off));
                 }
             }
         }
@@ -194,6 +195,7 @@ impl Pool<'_> {
                 selects.push((entrant, select));
                 volumes.push(VolumeDiscount {
                     entrant: at,
+                    promotion: entrant.promotion,
                     steps,
                     cells: Vec::new(),
                     candidate_cells: Vec::new(),
@@ -224,7 +226,7 @@ impl Pool<'_> {
             // A unit at its floor price gets no discount but still counts toward the step.
             if cell.max_discount() == 0 {
                 for (volume, (entrant, select)) in volumes.iter_mut().zip(&selects) {
-                    if entrant.matches(self.state, (select, 0), cell) {
+                    if entrant.matches(self.state, select, 0, cell) {
                         volume.cells.push(number);
                     }
                 }
@@ -250,8 +252,7 @@ impl Pool<'_> {
         let mut sum = 0;
         let mut losses = Vec::with_capacity(volume.cells.len());
         for &cell in &volume.cells {
-            let gain = self.discount_for(input, (volume.entrant, volume.reward()), cell)
-                - standalone[cell].sum();
+            let gain = self.discount_for(input, volume, cell) - standalone[cell].sum();
             let count = self.state.cells[cell].count;
             if gain >= 0 {
                 let pieces = self.state.pieces(&self.state.cells[cell]);
@@ -284,9 +285,7 @@ impl Pool<'_> {
         volume: &VolumeDiscount<'_>,
         other: &VolumeDiscount<'_>,
     ) -> bool {
-        let off = |of: &VolumeDiscount<'_>, cell| {
-            self.discount_for(input, (of.entrant, of.reward()), cell)
-        };
+        let off = |of, cell| self.discount_for(input, of, cell);
         let gives_as_much = |&cell: &usize| {
             volume.cells.binary_search(&cell).is_ok() && off(volume, cell) >= off(other, cell)
         };
@@ -297,14 +296,9 @@ impl Pool<'_> {
             && other.cells.iter().all(gives_as_much)
     }
 
-    fn discount_for(
-        &self,
-        input: &PoolInput<'_>,
-        (at, reward): (usize, Reward),
-        cell: usize,
-    ) -> i64 {
+    fn discount_for(&self, input: &PoolInput<'_>, volume: &VolumeDiscount<'_>, cell: usize) -> i64 {
         let cell = &self.state.cells[cell];
-        unit_discount(self.state, (&input.entrants[at], reward), cell, cell.now)
+        input.entrants[volume.entrant].discount_for(self.state, volume.reward(), cell)
     }
 
     pub fn standalone_discount(
@@ -323,19 +317,13 @@ impl Pool<'_> {
     }
 
     /// Returns how many more units the discount needs to reach its step, or 0 if the plan does not use it.
-    fn missing_units(
-        &self,
-        input: &PoolInput<'_>,
-        (plan, unassigned): (&Plan, &[i64]),
-        volume: &VolumeDiscount<'_>,
-    ) -> i64 {
-        let promotion = input.entrants[volume.entrant].promotion;
+    fn missing_units(&self, plan: &Plan, unassigned: &[i64], volume: &VolumeDiscount<'_>) -> i64 {
         let own_sets = plan.sets.iter().filter(|set| set.entrant == volume.entrant);
         let mut units = own_sets.count() as i64;
         let mut given = units > 0;
         for &cell in &volume.cells {
             let offs = plan.standalone[cell].discounts();
-            let own = plan.standalone[cell].includes(promotion);
+            let own = plan.standalone[cell].includes(volume.promotion);
             given |= own && unassigned[cell] > 0;
             if own || offs.is_empty() {
                 units += unassigned[cell] * self.state.pieces_per_unit(&self.state.cells[cell]);
@@ -349,20 +337,15 @@ impl Pool<'_> {
         }
     }
 
-    fn first_infeasible(
-        &self,
-        input: &PoolInput<'_>,
-        plan: &Plan,
-        volumes: &[VolumeDiscount<'_>],
-    ) -> Option<usize> {
-        let unassigned = if volumes.is_empty() {
-            Vec::new()
-        } else {
-            plan.unassigned_counts(self.state)
-        };
+    fn first_infeasible(&self, plan: &Plan, volumes: &[VolumeDiscount<'_>]) -> Option<usize> {
+        if volumes.is_empty() {
+            return None;
+        }
+
+        let unassigned = plan.unassigned_counts(self.state);
         volumes
             .iter()
-            .position(|volume| self.missing_units(input, (plan, &unassigned), volume) > 0)
+            .position(|volume| self.missing_units(plan, &unassigned, volume) > 0)
     }
 
     /// Selects the volume discount to branch on, among those with too few units.
@@ -383,13 +366,13 @@ impl Pool<'_> {
             (plan.standalone[cell].sum() - without.sum()) * unassigned[cell]
         };
 
-        let volumes = volumes.iter().enumerate();
         let short = volumes
-            .filter(|(_, volume)| self.missing_units(input, (plan, &unassigned), volume) > 0);
+            .iter()
+            .enumerate()
+            .filter(|(_, volume)| self.missing_units(plan, &unassigned, volume) > 0);
         let costliest = short.min_by_key(|(_, volume)| {
-            let promotion = input.entrants[volume.entrant].promotion;
             let is_given = |cell: &&usize| {
-                unassigned[**cell] > 0 && plan.standalone[**cell].includes(promotion)
+                unassigned[**cell] > 0 && plan.standalone[**cell].includes(volume.promotion)
             };
             let given = volume.cells.iter().filter(is_given);
             let loss: i64 = given.map(|cell| loss(volume, *cell)).sum();
@@ -408,7 +391,7 @@ impl Pool<'_> {
         volume: &VolumeDiscount<'_>,
         below: i64,
     ) -> Vec<(i64, usize)> {
-        let own = |cell| self.discount_for(input, (volume.entrant, volume.reward()), cell);
+        let own = |cell| self.discount_for(input, volume, cell);
         let mut losses = Vec::from_iter(
             volume
                 .cells
@@ -430,13 +413,12 @@ impl Pool<'_> {
         volume: &VolumeDiscount<'_>,
     ) -> Option<Plan> {
         let unassigned = plan.unassigned_counts(self.state);
-        let promotion = input.entrants[volume.entrant].promotion;
-        let mut missing = self.missing_units(input, (plan, &unassigned), volume);
+        let mut missing = self.missing_units(plan, &unassigned, volume);
         let mut plan = plan.clone();
 
         for (_, cell) in self.losses(input, &plan, volume, i64::MAX) {
             let standalone = &plan.standalone[cell];
-            if !standalone.includes(promotion)
+            if !standalone.includes(volume.promotion)
                 && !standalone.discounts().is_empty()
                 && self.state.cells[cell].is_piece
             {
@@ -465,11 +447,12 @@ impl Pool<'_> {
         input: &mut PoolInput<'_>,
         plan: &mut Plan,
         mut volumes: Vec<VolumeDiscount<'_>>,
-        (work, spent): (&mut WorkBudget, u64),
+        work: &mut WorkBudget,
+        spent: u64,
     ) {
         let count = volumes.len();
-        while let Some(short) = self.first_infeasible(input, plan, &volumes) {
-            let mut region = self.region(input, plan, (&volumes, short), |_| true);
+        while let Some(short) = self.first_infeasible(plan, &volumes) {
+            let mut region = self.region(input, plan, &volumes, short, |_| true);
             let cells = region.iter().filter(|inside| **inside).count();
             // A joint repair replaces the whole plan, so it would undo earlier repairs.
             if cells > REGION_CELLS_MAX
@@ -484,12 +467,12 @@ impl Pool<'_> {
                 let limited = |entrant: &super::Entrant<'_>| {
                     entrant.times_max.is_some() || entrant.summary.capped
                 };
-                region = self.region(input, plan, (&volumes, short), limited);
+                region = self.region(input, plan, &volumes, short, limited);
             }
 
-            let mut inside: Vec<_> = volumes
+            let mut inside = volumes
                 .extract_if(.., |volume| region[volume.cells[0]])
-                .collect();
+                .collect_vec();
             let bound = plan.total_discount(self.state, input);
             let best = self.initial_solution(input, plan.clone(), inside.clone());
             for volume in &mut inside {
@@ -549,7 +532,7 @@ impl Pool<'_> {
             let is_exact = |&at: &usize| {
                 let cell = &self.state.cells[at];
                 let reward = volume.reward();
-                let off = self.discount_for(input, (volume.entrant, reward), at);
+                let off = self.discount_for(input, volume, at);
                 cell.is_piece && off > 0 && off == reward.discount_on(cell.now)
             };
             volume.plain && volume.steps.len() == 1 && volume.cells.iter().all(is_exact)
@@ -614,8 +597,14 @@ impl Pool<'_> {
         }
         set_rewards(input, volumes);
 
-        let (mut kinds, mut members) = kinds(self.state, &choices, &plan.standalone, &offers);
-        add_tokens(input, &owners, &mut kinds, &mut members);
+        let (kinds, members) = kinds(
+            self.state,
+            input,
+            &choices,
+            &plan.standalone,
+            &offers,
+            &owners,
+        );
         let cutoff = gap.start - plan.total_discount(self.state, input);
         let chosen = solver::choose(kinds, &offers, SearchStrategy::Best, cutoff, work);
         plan.proven = chosen.proven;
@@ -632,7 +621,7 @@ impl Pool<'_> {
         mut plan: Plan,
         mut volumes: Vec<VolumeDiscount<'v>>,
     ) -> Solution<'v> {
-        while let Some(short) = self.first_infeasible(input, &plan, &volumes) {
+        while let Some(short) = self.first_infeasible(&plan, &volumes) {
             let volume = &mut volumes[short];
             let is_tried = volume.can_pick_units() && self.state.search == SearchStrategy::Best;
             let filled = if is_tried {
@@ -646,9 +635,8 @@ impl Pool<'_> {
             volume.step_down();
             input.rewards[volume.entrant] = volume.reward();
             plan.sets.retain(|set| set.entrant != volume.entrant);
-            let promotion = input.entrants[volume.entrant].promotion;
             for &cell in &volume.cells {
-                if !volume.plain || plan.standalone[cell].includes(promotion) {
+                if !volume.plain || plan.standalone[cell].includes(volume.promotion) {
                     plan.standalone[cell] = self.standalone_discount(input, self.choices, cell);
                 }
             }
@@ -675,11 +663,12 @@ impl Pool<'_> {
         &self,
         input: &PoolInput<'_>,
         plan: &Plan,
-        (volumes, start): (&[VolumeDiscount<'_>], usize),
+        volumes: &[VolumeDiscount<'_>],
+        start: usize,
         links: impl Fn(&super::Entrant<'_>) -> bool,
     ) -> Vec<bool> {
         let cells = 0..self.state.cells.len();
-        let mut parents: Vec<usize> = cells.clone().collect();
+        let mut parents = cells.clone().collect_vec();
         let mut join = |a, b| {
             let a = find_root(&mut parents, a);
             parents[a] = find_root(&mut parents, b);
@@ -821,9 +810,7 @@ impl<'v> BranchAndBound<'_, 'v> {
         // The solver ignores weights and floor prices, so the result is exact only if they do not affect the
         // discount.
         self.exact &= volume.candidate_cells.iter().all(|&(_, cell)| {
-            self.pool
-                .discount_for(input, (volume.entrant, reward), cell)
-                == reward.discount_on(state.cells[cell].now)
+            self.pool.discount_for(input, volume, cell) == reward.discount_on(state.cells[cell].now)
         });
         Claim::Enough
     }
@@ -880,11 +867,10 @@ impl<'v> BranchAndBound<'_, 'v> {
         // Dropping to a lower step can only reduce a volume discount, so only the units that currently get it
         // need to be recomputed.
         for volume in volumes {
-            let promotion = input.entrants[volume.entrant].promotion;
             for &cell in volume.cells.iter().filter(|cell| self.region[**cell]) {
                 if volume.claim == Claim::All
                     || !volume.plain
-                    || plan.standalone[cell].includes(promotion)
+                    || plan.standalone[cell].includes(volume.promotion)
                 {
                     plan.standalone[cell] = self.pool.standalone_discount(input, &choices, cell);
                 }
@@ -892,8 +878,8 @@ impl<'v> BranchAndBound<'_, 'v> {
         }
 
         let (mut offers, mut owners) = set_offers(state, input);
-        let (mut kinds, mut members) = kinds(state, &choices, &plan.standalone, &offers);
-        add_tokens(input, &owners, &mut kinds, &mut members);
+        let (mut kinds, mut members) =
+            kinds(state, input, &choices, &plan.standalone, &offers, &owners);
 
         // To make the solver pick enough units, pair each picked unit with a free dummy unit that earns a
         // bonus. The bonus exceeds any discount that a better plan could give up.
@@ -918,12 +904,10 @@ impl<'v> BranchAndBound<'_, 'v> {
             members.of_kind.insert(at, 0..0);
             bonuses += volume.needed() * bonus;
 
-            offers.push(SetOffer {
-                shape: Shape::of_single_units(&[volume.reward(), Reward::Amount(bonus)]),
-                sets_min: None,
-                sets_max: None,
-                cap: None,
-            });
+            offers.push(SetOffer::unlimited(Shape::of_single_units(&[
+                volume.reward(),
+                Reward::Amount(bonus),
+            ])));
             owners.push(volume.entrant);
         }
 

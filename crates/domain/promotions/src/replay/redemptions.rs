@@ -61,13 +61,9 @@ impl<'b> RedemptionCounts<'b> {
         for (promotion, times) in redeemed.filter(|(id, _)| self.limited.contains(id)) {
             let times = u64::from(times);
             *self.total.entry(promotion.clone()).or_default() += times;
-            let mut on_day = |household: Option<String>| {
-                let key = (promotion.clone(), Day::local(at), household);
+            for household in [None].into_iter().chain(household.map(Some)) {
+                let key = (promotion.clone(), Day::local(at), household.cloned());
                 *self.daily.entry(key).or_default() += times;
-            };
-            on_day(None);
-            if let Some(household) = household {
-                on_day(Some(household.clone()));
             }
         }
     }

@@ -4,8 +4,10 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
+
 use super::single_offer::ScoredSets;
-use super::{ChosenSet, Reward, SetOffer, Shape, UnitKind, WorkBudget, gain_of, tier_of};
+use super::{ChosenSet, OfferComponent, Reward, Shape, WorkBudget, gain_of, tier_of};
 
 /// The maximum number of sets to build. Any units left over get no discount from this heuristic.
 const SETS_MAX: usize = 1_000;
@@ -18,19 +20,21 @@ const VISITS_PER_WORK: usize = 4;
 /// Tries the set sizes at the tier boundaries and keeps the best. A set is smaller than the chosen size only
 /// if too few different items remain.
 pub(super) fn greedy_sets(
-    kinds: &[UnitKind],
+    component: OfferComponent<'_>,
     left: &[u32],
     offer: usize,
-    offers: &[SetOffer],
-    eligible: &[usize],
     work: &mut WorkBudget,
 ) -> ScoredSets {
+    let OfferComponent { kinds, offers, .. } = component;
     let Shape::Different { tiers } = &*offers[offer].shape else {
         return ScoredSets::default();
     };
 
     let mut titles: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
-    for &kind in eligible.iter().filter(|kind| left[**kind] > 0) {
+    for &kind in component.bounds.eligible[offer]
+        .iter()
+        .filter(|kind| left[**kind] > 0)
+    {
         titles.entry(kinds[kind].title).or_default().push(kind);
     }
 
@@ -41,13 +45,13 @@ pub(super) fn greedy_sets(
     let even = units.div_ceil(most) as usize;
     let before_next = tiers.iter().skip(1).map(|(titles, _)| *titles as usize - 1);
     let named = tiers.iter().map(|(titles, _)| *titles as usize);
-    let mut sizes: Vec<usize> = named.chain(before_next).chain([even]).collect();
-    sizes.retain(|size| *size <= titles.len() && tier_of(tiers, *size).is_some());
-    sizes.sort_unstable();
-    sizes.dedup();
+    let sizes = named
+        .chain(before_next)
+        .chain([even])
+        .filter(|size| *size <= titles.len() && tier_of(tiers, *size).is_some());
 
     let mut best = ScoredSets::default();
-    for size in sizes {
+    for size in sizes.sorted().dedup() {
         let mut sets: Vec<(i64, ChosenSet)> = Vec::new();
         let mut left = left.to_vec();
         while let Some(set) = next_set(&titles, &left, offer, tiers, size) {
@@ -76,17 +80,20 @@ pub(super) fn greedy_sets(
 /// Whether the sets contain every unit, each at the highest percentage available. If so, only rounding can
 /// improve the result.
 pub(super) fn is_optimal_up_to_rounding(
-    kinds: &[UnitKind],
+    component: OfferComponent<'_>,
     left: &[u32],
-    offer: &SetOffer,
-    eligible: &[usize],
+    offer: usize,
     sets: &[ChosenSet],
 ) -> bool {
-    let Shape::Different { tiers } = &*offer.shape else {
+    let eligible = &component.bounds.eligible[offer];
+    let Shape::Different { tiers } = &*component.offers[offer].shape else {
         return false;
     };
 
-    let titles: BTreeSet<u32> = eligible.iter().map(|kind| kinds[*kind].title).collect();
+    let titles: BTreeSet<u32> = eligible
+        .iter()
+        .map(|kind| component.kinds[*kind].title)
+        .collect();
     let share = |titles: usize| match tier_of(tiers, titles) {
         Some((_, Reward::Percent(rate))) => Some(rate),
         _ => None,
@@ -125,14 +132,13 @@ fn next_set(
         let most_expensive = of_title.iter().find(|kind| left[**kind] > 0)?;
         Some((Reverse(units), *most_expensive))
     });
-    let mut open: Vec<(Reverse<u32>, usize)> = open.collect();
-    open.sort_unstable();
+    let open = open.sorted_unstable();
 
-    let size = (1..=size.min(open.len()))
-        .rev()
-        .find(|size| tier_of(tiers, *size).is_some())?;
-    let units = open.into_iter().take(size).map(|(_, kind)| (kind, 0));
-    let mut units: Vec<(usize, usize)> = units.collect();
-    units.sort_unstable();
+    let size = (1..=size.min(open.len())).rfind(|size| tier_of(tiers, *size).is_some())?;
+    let units = open
+        .take(size)
+        .map(|(_, kind)| (kind, 0))
+        .sorted_unstable()
+        .collect();
     Some(ChosenSet { offer, units })
 }

@@ -7,7 +7,7 @@
 use super::set_packing::CandidateSets;
 use super::{
     OfferComponent, Placement, Reward, SetOffer, Shape, UnitKind, WorkBudget,
-    distinct_set_discount, fixed_discount, has_title, has_unit_left, percent_of,
+    distinct_set_discount, fixed_discount, has_title, has_unit_left, part_discount,
     title_discount_bound,
 };
 
@@ -53,8 +53,9 @@ pub(super) fn sets(component: OfferComponent<'_>, work: &mut WorkBudget) -> Opti
         steps_max: STEPS_MAX.min(work.remaining()),
     };
 
-    let mut all = members.iter();
-    let whole = all.all(|&at| enumerator.enumerate_offer(&offers[at], at, &bounds.eligible[at]));
+    let whole = members
+        .iter()
+        .all(|&at| enumerator.enumerate_offer(&offers[at], at, &bounds.eligible[at]));
     work.spend(enumerator.steps);
     whole.then_some(enumerator.sets)
 }
@@ -102,11 +103,8 @@ impl Enumerator<'_> {
             Shape::Parts { parts, whole } => {
                 let start = fixed_discount(*whole);
                 let slots = parts.iter().enumerate().flat_map(|(part, wanted)| {
-                    let gains = move |kind: &UnitKind| match whole {
-                        Reward::Price(_) => kind.value - kind.standalone,
-                        Reward::Amount(_) => -kind.standalone,
-                        Reward::Percent(rate) => percent_of(kind.value, *rate) - kind.standalone,
-                        Reward::Nothing => wanted.reward.discount_on(kind.value) - kind.standalone,
+                    let gains = move |kind: &UnitKind| {
+                        part_discount(kind.value, wanted.reward, *whole) - kind.standalone
                     };
                     let slot = self.slot(at, part, eligible, gains);
                     std::iter::repeat_n(slot, wanted.units as usize)
@@ -180,7 +178,10 @@ impl Enumerator<'_> {
         let rest = later.first().map_or(0, |later| later.rest);
         for &(kind, gains) in &slot.gains {
             self.steps += 1;
-            if kind < least || gain + gains + rest <= 0 || !self.has_spare_unit(kind) {
+            if kind < least
+                || gain + gains + rest <= 0
+                || !has_unit_left(&self.units, kind, self.kinds[kind].count as usize)
+            {
                 continue;
             }
             if self.steps > self.steps_max {
@@ -236,10 +237,5 @@ impl Enumerator<'_> {
         }
 
         true
-    }
-
-    /// Whether `kinds[kind]` has a unit that is not yet in the set being built.
-    fn has_spare_unit(&self, kind: usize) -> bool {
-        has_unit_left(&self.units, kind, self.kinds[kind].count as usize)
     }
 }

@@ -25,11 +25,14 @@ mod instance;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
+
 use super::presolve::reduce;
 use super::single_offer::{self, Supply};
 use super::strategy::ENUMERATION_OFFERS_MIN;
 use super::{
     ChosenSet, OfferComponent, Placement, Placements, SetOffer, UnitKind, WorkBudget, components,
+    unit_counts,
 };
 use super::{distinct_items, lagrangian};
 use instance::{Choice, Digest, Instance, SCALE};
@@ -76,9 +79,12 @@ pub(super) fn solve(
     work: &mut WorkBudget,
     greedy_work: &mut WorkBudget,
 ) -> (Vec<ChosenSet>, bool) {
-    let kinds = component.kinds;
-    let offers = component.offers;
-    let members = component.members;
+    let OfferComponent {
+        kinds,
+        offers,
+        members,
+        ..
+    } = component;
     let every: Vec<usize>;
     let among = match members {
         [only] => &component.bounds.eligible[*only],
@@ -90,12 +96,12 @@ pub(super) fn solve(
 
     let mut instance = Instance::new(kinds, counts, offers, members, among);
     let mut labels = Labels::default();
-    if instance.work_from(0) <= DIRECT_SEARCH_WORK_MAX {
+    if instance.work_from[0] <= DIRECT_SEARCH_WORK_MAX {
         let first = beam_search(&instance, INITIAL_BEAM_WIDTH, work, 0, &mut labels);
         if !first.truncated {
             return (
                 instance.reconstruct_sets(&first.choices),
-                instance.is_complete(),
+                instance.is_complete,
             );
         }
     }
@@ -123,18 +129,18 @@ pub(super) fn solve(
         incumbent = gain;
         sets = better;
     }
-    if packed.proven || packed.intractable && instance.work_from(0) > FALLBACK_SEARCH_WORK_MAX {
+    if packed.proven || packed.intractable && instance.work_from[0] > FALLBACK_SEARCH_WORK_MAX {
         return (sets, packed.proven);
     }
 
-    if instance.work_from(0) <= INITIAL_BEAM_WORK_MAX {
+    if instance.work_from[0] <= INITIAL_BEAM_WORK_MAX {
         let found = beam_search(&instance, INITIAL_BEAM_WIDTH, work, incumbent, &mut labels);
         if found.gain > incumbent {
             incumbent = found.gain;
             sets = instance.reconstruct_sets(&found.choices);
         }
         if !found.truncated {
-            return (sets, instance.is_complete());
+            return (sets, instance.is_complete);
         }
     }
 
@@ -169,7 +175,7 @@ fn iterative_widening(
             sets = better;
         }
         if is_optimal || work.remaining() == 0 {
-            return (sets, is_optimal && instance.is_complete());
+            return (sets, is_optimal && instance.is_complete);
         }
     }
 
@@ -184,32 +190,22 @@ fn reduce_instances(
     wanted: i128,
     work: &mut WorkBudget,
 ) -> Option<Vec<Instance>> {
-    let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
+    let counts = unit_counts(&kinds);
     let mut rounds = 0;
     loop {
         rounds += 1;
         reduce(&mut kinds, offers);
         let parts = components(&kinds, offers.len());
-        let every: Vec<usize> = (0..kinds.len()).collect();
+        let every = (0..kinds.len()).collect_vec();
         let instance = |part: &Vec<usize>| Instance::new(&kinds, &counts, offers, part, &every);
-        let mut instances: Vec<Instance> = parts.iter().map(instance).collect();
-        work.spend(
-            kinds
-                .iter()
-                .map(|kind| PLACEMENT_WORK * kind.placements.len() as u64)
-                .sum(),
-        );
+        let mut instances = parts.iter().map(instance).collect_vec();
+        work.spend(PLACEMENT_WORK * placement_count(&kinds));
 
         for at in 0..instances.len() {
             let incumbent = wanted - bound_excluding(&instances, at);
             work.spend(instances[at].optimize_duals(incumbent, DUAL_WORK_MAX));
         }
-        if instances
-            .iter()
-            .map(Instance::total_gain_bound)
-            .sum::<i128>()
-            < wanted + SCALE
-        {
+        if total_bound(&instances) < wanted + SCALE {
             return None;
         }
 
@@ -233,8 +229,7 @@ fn improve(
     width: usize,
     work: &mut WorkBudget,
 ) -> (Option<(i64, Vec<ChosenSet>)>, bool) {
-    let places: usize = kinds.iter().map(|kind| kind.placements.len()).sum();
-    if PLACEMENT_WORK * places as u64 > work.remaining() {
+    if PLACEMENT_WORK * placement_count(&kinds) > work.remaining() {
         return (None, false);
     }
 
@@ -244,10 +239,10 @@ fn improve(
     };
 
     // Solve the smallest instance first, because its exact gain tightens the target for the others.
-    instances.sort_by_key(|instance| instance.work_from(0));
+    instances.sort_by_key(|instance| instance.work_from[0]);
     if instances
         .iter()
-        .map(|instance| instance.work_from(0))
+        .map(|instance| instance.work_from[0])
         .sum::<u64>()
         > work.remaining()
     {
@@ -257,7 +252,10 @@ fn improve(
     let mut sets = Vec::new();
     let mut gained = 0;
     let mut is_optimal = true;
-    let mut bounds: Vec<i128> = instances.iter().map(Instance::total_gain_bound).collect();
+    let mut bounds = instances
+        .iter()
+        .map(Instance::total_gain_bound)
+        .collect_vec();
     let mut labels = Labels::default();
     for (at, instance) in instances.iter().enumerate() {
         let others: i128 = bounds.iter().sum::<i128>() - bounds[at];
@@ -267,33 +265,35 @@ fn improve(
         if found.choices.is_empty() {
             return (
                 None,
-                !found.truncated && instances.iter().all(Instance::is_complete),
+                !found.truncated && instances.iter().all(|it| it.is_complete),
             );
         }
 
         if !found.truncated {
             bounds[at] = i128::from(found.gain) * SCALE;
         }
-        is_optimal &= !found.truncated && instance.is_complete();
+        is_optimal &= !found.truncated && instance.is_complete;
         gained += found.gain;
         sets.extend(instance.reconstruct_sets(&found.choices));
     }
 
     let sums: i128 = bounds.iter().sum();
     let is_optimal = is_optimal
-        || sums < i128::from(gained + 1) * SCALE && instances.iter().all(Instance::is_complete);
+        || sums < i128::from(gained + 1) * SCALE && instances.iter().all(|it| it.is_complete);
     ((gained > incumbent).then_some((gained, sets)), is_optimal)
 }
 
 /// Returns the sum of the upper bounds of all instances except the one at `at`.
 fn bound_excluding(instances: &[Instance], at: usize) -> i128 {
-    let others = instances
-        .iter()
-        .enumerate()
-        .filter(|(other, _)| *other != at);
-    others
-        .map(|(_, instance)| instance.total_gain_bound())
-        .sum()
+    total_bound(instances) - instances[at].total_gain_bound()
+}
+
+fn total_bound(instances: &[Instance]) -> i128 {
+    instances.iter().map(Instance::total_gain_bound).sum()
+}
+
+fn placement_count(kinds: &[UnitKind]) -> u64 {
+    kinds.iter().map(|kind| kind.placements.len() as u64).sum()
 }
 
 /// Repeatedly applies the offer with the largest positive gain on the remaining units. The result is at least
@@ -312,7 +312,7 @@ pub(super) fn greedy(
         members,
     } = component;
 
-    let mut left: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
+    let mut left = unit_counts(kinds);
     let mut upper_bounds: BTreeSet<(Reverse<i64>, usize)> = members
         .iter()
         .map(|&offer| (Reverse(bounds.gain_max[offer]), offer))
@@ -363,17 +363,10 @@ fn search_single_offer(
     work: &mut WorkBudget,
     labels: &mut Labels,
 ) -> (i64, Vec<ChosenSet>) {
-    let kinds = component.kinds;
-    let offers = component.offers;
+    let OfferComponent { kinds, offers, .. } = component;
     let eligible = &component.bounds.eligible[offer];
-    let heuristic = distinct_items::greedy_sets(kinds, left, offer, offers, eligible, work);
-    if distinct_items::is_optimal_up_to_rounding(
-        kinds,
-        left,
-        &offers[offer],
-        eligible,
-        &heuristic.1,
-    ) {
+    let heuristic = distinct_items::greedy_sets(component, left, offer, work);
+    if distinct_items::is_optimal_up_to_rounding(component, left, offer, &heuristic.1) {
         work.spend(INSTANCE_WORK);
         return heuristic;
     }
@@ -440,7 +433,7 @@ fn beam_search(
     incumbent: i64,
     next: &mut Labels,
 ) -> SearchResult {
-    let size = instance.state_size();
+    let size = instance.state_size;
     let mut found = SearchResult {
         gain: incumbent,
         choices: Vec::new(),
@@ -448,15 +441,15 @@ fn beam_search(
     };
 
     // History for backtracking: the labels from every step, and the offset at which each step starts.
-    let mut history: Vec<(u32, Choice)> = Vec::with_capacity(4 * instance.steps().len());
-    let mut begins: Vec<usize> = Vec::with_capacity(instance.steps().len());
+    let mut history: Vec<(u32, Choice)> = Vec::with_capacity(4 * instance.steps.len());
+    let mut begins = Vec::with_capacity(instance.steps.len());
     let (mut states, start) = instance.initial_state();
     let mut heads = vec![(0_i64, start)];
 
-    for step in 0..instance.steps().len() {
+    for step in 0..instance.steps.len() {
         extend_labels(instance, step, &states, &heads, incumbent, next);
         work.spend(next.generated.len() as u64 * instance.label_work());
-        let affordable = work.remaining() / instance.work_from(step + 1).max(1);
+        let affordable = work.remaining() / instance.work_from[step + 1].max(1);
         let affordable = usize::try_from(affordable).unwrap_or(width);
         found.truncated |= prune_labels(next, size, width.min(affordable).max(1));
 
@@ -492,7 +485,7 @@ fn beam_search(
         found.choices.reverse();
         debug_assert_eq!(
             found.choices.len(),
-            instance.steps().len(),
+            instance.steps.len(),
             "a solution has one choice for each step"
         );
     }
@@ -509,7 +502,7 @@ fn extend_labels(
     incumbent: i64,
     next: &mut Labels,
 ) {
-    let size = instance.state_size();
+    let size = instance.state_size;
     let Labels {
         states: next_states,
         generated,
@@ -594,8 +587,10 @@ fn prune_labels(labels: &mut Labels, size: usize, width: usize) -> bool {
     let truncated = kept.len() > width;
     if truncated {
         let final_gain = |at: u32| generated[at as usize].final_gain.unwrap_or(i64::MIN);
-        let safest = kept.iter().copied();
-        let safest = safest.max_by_key(|label| (final_gain(label.1), Reverse(*label)));
+        let safest = kept
+            .iter()
+            .copied()
+            .max_by_key(|label| (final_gain(label.1), Reverse(*label)));
         kept.select_nth_unstable(width - 1);
         kept.truncate(width);
         if let (Some(safest), Some(last)) = (safest, kept.last_mut())
@@ -616,7 +611,7 @@ mod tests {
     use money::Rate;
 
     use super::*;
-    use crate::solver::{OfferBounds, Part, Reward, Shape, gain_of};
+    use crate::solver::{OfferBounds, Part, Reward, Shape, total_gain};
     use crate::workload::SplitMix;
 
     fn reward(rng: &mut SplitMix) -> Reward {
@@ -663,28 +658,20 @@ mod tests {
 
     /// Generates random `UnitKind`s, each eligible for some parts of these offers.
     fn kinds(offers: &[SetOffer], rng: &mut SplitMix) -> Vec<UnitKind> {
-        let parts_of = |offer: &SetOffer| match &*offer.shape {
-            Shape::Parts { parts, .. } => parts.len(),
-            _ => 1,
-        };
-        let all = offers.iter().enumerate();
-        let all = all.flat_map(|(offer, shape)| {
-            (0..parts_of(shape)).map(move |part| Placement { offer, part })
+        let all = offers.iter().enumerate().flat_map(|(offer, it)| {
+            (0..it.shape.part_count()).map(move |part| Placement { offer, part })
         });
-        let all: Vec<Placement> = all.collect();
+        let all = all.collect_vec();
         let mut kinds: Vec<UnitKind> = (0..1 + rng.next_below(6))
             .map(|_| {
                 let value = 1 + rng.next_below(100) as i64;
-                let mut places = Vec::new();
-                for place in &all {
-                    if rng.next_below(3) > 0 {
-                        places.push(*place);
-                    }
-                }
-
                 UnitKind {
                     value,
-                    placements: places.into(),
+                    placements: all
+                        .iter()
+                        .copied()
+                        .filter(|_| rng.next_below(3) > 0)
+                        .collect(),
                     standalone: [0, rng.next_below(value as usize / 2) as i64][rng.next_below(2)],
                     count: 1 + rng.next_below(4) as u32,
                     title: 0,
@@ -695,8 +682,18 @@ mod tests {
         kinds
     }
 
-    fn gain(kinds: &[UnitKind], offers: &[SetOffer], sets: &[ChosenSet]) -> i64 {
-        sets.iter().map(|set| gain_of(set, kinds, offers)).sum()
+    /// Runs label setting on all of the units and offers, without a budget.
+    fn search(kinds: &[UnitKind], offers: &[SetOffer], width: usize) -> SearchResult {
+        let all = Vec::from_iter(0..offers.len());
+        let every = Vec::from_iter(0..kinds.len());
+        let instance = Instance::new(kinds, &unit_counts(kinds), offers, &all, &every);
+        beam_search(
+            &instance,
+            width,
+            &mut WorkBudget::new(u64::MAX),
+            0,
+            &mut Labels::default(),
+        )
     }
 
     #[test]
@@ -706,9 +703,11 @@ mod tests {
             let mut rng = SplitMix(seed);
             let offers = [offer(&mut rng)];
             let kinds = kinds(&offers, &mut rng);
-            let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
-            let eligible = (0..kinds.len()).filter(|at| !kinds[*at].placements.is_empty());
-            let eligible: Vec<usize> = eligible.collect();
+            let counts = unit_counts(&kinds);
+            let eligible = kinds
+                .iter()
+                .positions(|kind| !kind.placements.is_empty())
+                .collect_vec();
             let mut work = WorkBudget::new(u64::MAX);
             let supply = Supply::new(&kinds, &counts);
             let found = single_offer::best(supply, 0, &offers[0], &eligible, &mut work);
@@ -716,20 +715,13 @@ mod tests {
                 continue;
             };
             decided += 1;
-            let instance = Instance::new(&kinds, &counts, &offers, &[0], &eligible);
-            let searched = beam_search(
-                &instance,
-                SINGLE_OFFER_BEAM_WIDTH,
-                &mut work,
-                0,
-                &mut Labels::default(),
-            );
+            let searched = search(&kinds, &offers, SINGLE_OFFER_BEAM_WIDTH);
             assert_eq!(
                 (found, searched.truncated),
                 (searched.gain, false),
                 "seed {seed}"
             );
-            assert_eq!(gain(&kinds, &offers, &sets), found, "seed {seed}");
+            assert_eq!(total_gain(&sets, &kinds, &offers), found, "seed {seed}");
         }
         assert!(decided > 1_900, "{decided}");
     }
@@ -740,26 +732,13 @@ mod tests {
         let mut places_after = 0;
         for seed in 0..1_000 {
             let mut rng = SplitMix(seed);
-            let offers: Vec<SetOffer> = (0..1 + rng.next_below(2))
+            let offers = (0..1 + rng.next_below(2))
                 .map(|_| offer(&mut rng))
-                .collect();
+                .collect_vec();
             let mut kinds = kinds(&offers, &mut rng);
-            let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
-            let all = Vec::from_iter(0..offers.len());
-            let every = Vec::from_iter(0..kinds.len());
-            let best = |kinds: &[UnitKind], places: &mut usize| {
-                *places += kinds
-                    .iter()
-                    .map(|kind| kind.placements.len())
-                    .sum::<usize>();
-                let instance = Instance::new(kinds, &counts, &offers, &all, &every);
-                let found = beam_search(
-                    &instance,
-                    usize::MAX,
-                    &mut WorkBudget::new(u64::MAX),
-                    0,
-                    &mut Labels::default(),
-                );
+            let best = |kinds: &[UnitKind], places: &mut u64| {
+                *places += placement_count(kinds);
+                let found = search(kinds, &offers, usize::MAX);
                 assert!(!found.truncated, "seed {seed}");
                 found.gain
             };
@@ -779,22 +758,14 @@ mod tests {
         let mut proven = 0;
         for seed in 0..500 {
             let mut rng = SplitMix(seed);
-            let offers: Vec<SetOffer> = (0..2 + rng.next_below(2))
+            let offers = (0..2 + rng.next_below(2))
                 .map(|_| offer(&mut rng))
-                .collect();
+                .collect_vec();
             let kinds = kinds(&offers, &mut rng);
-            let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
-            let all: Vec<usize> = (0..offers.len()).collect();
-            let eligible: Vec<usize> = (0..kinds.len()).collect();
-            let instance = Instance::new(&kinds, &counts, &offers, &all, &eligible);
+            let counts = unit_counts(&kinds);
+            let all = (0..offers.len()).collect_vec();
             let mut work = WorkBudget::new(u64::MAX);
-            let searched = beam_search(
-                &instance,
-                SINGLE_OFFER_BEAM_WIDTH,
-                &mut work,
-                0,
-                &mut Labels::default(),
-            );
+            let searched = search(&kinds, &offers, SINGLE_OFFER_BEAM_WIDTH);
             let mut reduced = kinds.clone();
             let best = reduce(&mut reduced, &offers);
             let offer_bounds = OfferBounds::new(&reduced, &offers, &best);
@@ -810,7 +781,7 @@ mod tests {
             decided += 1;
             proven += usize::from(found.proven);
             let (best, sets) = found.better.unwrap_or_default();
-            assert_eq!(gain(&kinds, &offers, &sets), best, "seed {seed}");
+            assert_eq!(total_gain(&sets, &kinds, &offers), best, "seed {seed}");
             assert!(searched.truncated || best <= searched.gain, "seed {seed}");
             assert!(!found.proven || best >= searched.gain, "seed {seed}");
             for (kind, count) in counts.iter().enumerate() {

@@ -9,6 +9,8 @@
 //! To get a feasible solution, the offers take turns choosing from the remaining units. If that solution
 //! reaches the bound, it is optimal.
 
+use itertools::Itertools;
+
 use super::single_offer::{self, ScoredSets, Supply};
 use super::{OfferComponent, WorkBudget, gain_of};
 
@@ -22,6 +24,7 @@ const FULL_STEP: i64 = 64;
 /// The highest unit price that this solver handles. The limit prevents overflow in multiplications.
 const VALUE_MAX: i64 = 1 << 32;
 
+#[derive(Default)]
 pub(super) struct SearchResult {
     /// A solution that beats the incumbent, if one was found.
     pub better: Option<ScoredSets>,
@@ -56,10 +59,7 @@ pub(super) fn solve(
     }
 
     let offers = Offers { component, counts };
-    let mut found = SearchResult {
-        better: None,
-        proven: false,
-    };
+    let mut found = SearchResult::default();
 
     let mut prices = vec![0; kinds.len()];
     let mut bound = i64::MAX;
@@ -159,8 +159,7 @@ impl Offers<'_> {
         prices: &[i64],
         work: &mut WorkBudget,
     ) -> Option<ScoredSets> {
-        let mut order: Vec<usize> = (0..self.component.members.len()).collect();
-        order.sort_by_key(|at| (-relaxation.sets[*at].0, *at));
+        let order = (0..self.component.members.len()).sorted_by_key(|at| -relaxation.sets[*at].0);
 
         let mut left = self.counts.to_vec();
         let fits = relaxation.surplus.iter().all(|surplus| *surplus >= 0);

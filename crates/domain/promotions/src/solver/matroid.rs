@@ -48,29 +48,23 @@ pub(crate) struct Choice {
     pub taken: Vec<(usize, u32)>,
 }
 
-pub(crate) struct Chosen {
-    /// Sorted by promotion.
-    pub choices: Vec<Choice>,
-    pub proven: bool,
-}
-
 /// Chooses the sets that give the largest total discount on the units' `net` prices.
+/// Returns them sorted by promotion, and whether they are proven optimal.
 pub(crate) fn choose_sets(
     units: &[UnitGroup],
     work: &mut WorkBudget,
     offer: impl Fn(usize) -> Option<SetOffer>,
-) -> Chosen {
-    let mut chosen = Chosen {
-        choices: Vec::new(),
-        proven: true,
-    };
+) -> (Vec<Choice>, bool) {
+    let mut choices = Vec::new();
+    let mut all_proven = true;
     for component in components(units, offer) {
         let (best, proven) = Search::run(&component, work);
-        chosen.proven &= proven;
-        chosen.choices.extend(component.choices(units, &best));
+        all_proven &= proven;
+        choices.extend(component.choices(units, &best));
     }
-    chosen.choices.sort_by_key(|choice| choice.promotion);
-    chosen
+
+    choices.sort_by_key(|choice| choice.promotion);
+    (choices, all_proven)
 }
 
 /// A group of promotions that compete for units, either directly or through other promotions.
@@ -144,11 +138,11 @@ fn components(units: &[UnitGroup], offer: impl Fn(usize) -> Option<SetOffer>) ->
     let mut offers: BTreeMap<usize, SetOffer> = BTreeMap::new();
     for (promotion, members) in &mut members {
         members.sort_by_key(|at| (-units[*at].net, *at));
-        offers.extend(
-            offer(*promotion)
-                .filter(|offer| first_set_gains(units, members, *offer))
-                .map(|offer| (*promotion, offer)),
-        );
+        if let Some(offer) = offer(*promotion)
+            && first_set_gains(units, members, offer)
+        {
+            offers.insert(*promotion, offer);
+        }
     }
 
     drop_dominated(units.len(), &members, &mut offers);
@@ -246,16 +240,11 @@ impl Component {
             kind.members.push(at);
         }
 
-        let allowed = |place| {
-            kinds
-                .keys()
-                .map(move |(_, allowed): &(i64, Vec<bool>)| allowed[place])
-        };
+        let allowed =
+            |place: usize| BitSet::from_flags(kinds.keys().map(|(_, allowed)| allowed[place]));
         Component {
             offers: promotions.iter().map(|p| offers[p]).collect(),
-            allowed: (0..promotions.len())
-                .map(|place| BitSet::from_flags(allowed(place)))
-                .collect(),
+            allowed: (0..promotions.len()).map(allowed).collect(),
             promotions,
             kinds: kinds.into_values().collect(),
         }
@@ -264,17 +253,14 @@ impl Component {
     /// Converts a solution into the units that each promotion takes. Drops promotions whose sets have no
     /// gain, which can happen only if the search was interrupted.
     fn choices(&self, units: &[UnitGroup], taken: &Incumbent) -> Vec<Choice> {
-        let mut choices: Vec<Choice> = self
-            .promotions
-            .iter()
-            .zip(&self.offers)
-            .zip(&taken.sets)
-            .map(|((promotion, offer), sets)| Choice {
-                promotion: *promotion,
-                price: offer.price * i64::from(*sets),
-                taken: Vec::new(),
-            })
-            .collect();
+        let mut choices: Vec<Choice> =
+            itertools::izip!(&self.promotions, &self.offers, &taken.sets)
+                .map(|(promotion, offer, sets)| Choice {
+                    promotion: *promotion,
+                    price: offer.price * i64::from(*sets),
+                    taken: Vec::new(),
+                })
+                .collect();
 
         for (place, kind) in self.kinds.iter().enumerate() {
             let mut left = kind.members.iter().map(|at| (*at, units[*at].count));
@@ -296,8 +282,9 @@ impl Component {
         }
 
         choices.retain(|choice| {
-            let worth = choice.taken.iter();
-            let worth: i128 = worth
+            let worth: i128 = choice
+                .taken
+                .iter()
                 .map(|&(at, count)| i128::from(units[at].net) * i128::from(count))
                 .sum();
             worth > i128::from(choice.price)
@@ -568,8 +555,9 @@ impl<'c> Search<'c> {
 
         let allowed = &self.component.allowed;
         let free = &self.state.free;
-        let entries = self.reached.iter();
-        let Some((kind, by)) = entries
+        let Some((kind, by)) = self
+            .reached
+            .iter()
             .filter_map(|by| Some((allowed[*by].first_common(free)?, *by)))
             .min_by_key(|(kind, _)| *kind)
         else {

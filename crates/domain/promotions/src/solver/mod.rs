@@ -25,9 +25,10 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use itertools::Itertools;
 use money::{Money, Rate, Rounding};
 
-pub(crate) use presolve::{drop_dominated, signature};
+pub(crate) use presolve::{drop_dominated, ones, signature};
 
 use presolve::OfferBounds;
 use strategy::ComponentSearch;
@@ -117,7 +118,7 @@ fn fixed_discount(whole: Reward) -> i64 {
 }
 
 /// The structure of a set and its reward.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, strum::EnumIs)]
 pub(crate) enum Shape {
     /// A fixed number of units for each part, with either a per-unit reward for each part or one reward for
     /// the whole set.
@@ -129,6 +130,13 @@ pub(crate) enum Shape {
 }
 
 impl Shape {
+    fn part_count(&self) -> usize {
+        match self {
+            Shape::Parts { parts, .. } => parts.len(),
+            _ => 1,
+        }
+    }
+
     /// Returns the shape of a set that has one unit for each reward.
     pub fn of_single_units(rewards: &[Reward]) -> Arc<Shape> {
         let parts = rewards.iter().map(|&reward| Part { units: 1, reward });
@@ -139,7 +147,7 @@ impl Shape {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug)]
 pub(crate) struct Part {
     pub units: u32,
     pub reward: Reward,
@@ -183,6 +191,15 @@ pub(crate) struct Selection {
 }
 
 impl SetOffer {
+    pub fn unlimited(shape: impl Into<Arc<Shape>>) -> SetOffer {
+        SetOffer {
+            shape: shape.into(),
+            sets_min: None,
+            sets_max: None,
+            cap: None,
+        }
+    }
+
     /// Returns the discount on a set, given the price and part of each unit. If the offer specifies which
     /// units are discounted, returns one amount per unit. Otherwise, returns one amount for the whole set.
     pub fn discount(&self, units: &[(i64, usize)]) -> Discount {
@@ -190,27 +207,22 @@ impl SetOffer {
         match &*self.shape {
             Shape::Parts {
                 parts,
-                whole: Reward::Nothing,
+                whole: reward @ (Reward::Nothing | Reward::Percent(_)),
             } => Discount::PerUnit(
                 units
                     .iter()
-                    .map(|&(value, part)| parts[part].reward.discount_on(value))
+                    .map(|&(value, part)| part_discount(value, parts[part].reward, *reward))
                     .collect(),
             ),
-            Shape::Parts {
-                whole: Reward::Percent(rate),
-                ..
-            } => Discount::PerUnit(units.iter().map(|(v, _)| percent_of(*v, *rate)).collect()),
             Shape::Parts { whole: reward, .. } => Discount::Whole(reward.discount_on(whole)),
             Shape::Cheapest {
                 of,
                 units: free,
                 reward,
             } => {
-                let mut order: Vec<usize> = (0..units.len()).collect();
-                order.sort_by_key(|at| (-units[*at].0, *at));
+                let order = (0..units.len()).sorted_by_key(|at| -units[*at].0);
                 let mut off = vec![0; units.len()];
-                for &at in order.iter().skip((of - free) as usize) {
+                for at in order.skip((of - free) as usize) {
                     off[at] = reward.discount_on(units[at].0);
                 }
                 Discount::PerUnit(off)
@@ -226,11 +238,10 @@ impl SetOffer {
         if let Shape::Parts { parts, whole } = &*self.shape {
             let values = units.iter().map(|(value, _)| *value);
             return match whole {
-                Reward::Nothing => {
-                    let offs = units.iter();
-                    offs.map(|&(value, part)| parts[part].reward.discount_on(value))
-                        .sum()
-                }
+                Reward::Nothing => units
+                    .iter()
+                    .map(|&(value, part)| parts[part].reward.discount_on(value))
+                    .sum(),
                 Reward::Percent(rate) => values.map(|value| percent_of(value, *rate)).sum(),
                 reward => reward.discount_on(values.sum()),
             };
@@ -242,15 +253,23 @@ impl SetOffer {
 
 /// Returns a set's gain: its discount minus the standalone discounts of its units.
 fn gain_of(set: &ChosenSet, kinds: &[UnitKind], offers: &[SetOffer]) -> i64 {
-    let units = set.units.iter();
-    let units: Vec<(i64, usize)> = units
+    let units = set
+        .units
+        .iter()
         .map(|(kind, part)| (kinds[*kind].value, *part))
-        .collect();
+        .collect_vec();
     let standalone = set.units.iter().map(|(kind, _)| kinds[*kind].standalone);
     offers[set.offer].total_discount(&units) - standalone.sum::<i64>()
 }
 
-#[derive(Debug, PartialEq, Eq)]
+fn unit_counts(kinds: &[UnitKind]) -> Vec<u32> {
+    kinds.iter().map(|kind| kind.count).collect()
+}
+
+fn total_gain(sets: &[ChosenSet], kinds: &[UnitKind], offers: &[SetOffer]) -> i64 {
+    sets.iter().map(|set| gain_of(set, kinds, offers)).sum()
+}
+
 pub(crate) enum Discount {
     PerUnit(Vec<i64>),
     Whole(i64),
@@ -268,9 +287,7 @@ impl Discount {
 /// Returns the tier for a set of `titles` different items, or `None` if there is none. A percentage tier
 /// requires at least its number of items, and a fixed-price tier requires exactly that number.
 fn tier_of(tiers: &[(u32, Reward)], titles: usize) -> Option<(u32, Reward)> {
-    let reached = tiers.iter().rev();
-    let mut reached = reached.skip_while(|(from, _)| *from as usize > titles);
-    let (from, reward) = reached.next()?;
+    let (from, reward) = tiers.iter().rfind(|(from, _)| *from as usize <= titles)?;
     let is_priced = matches!(reward, Reward::Price(_));
     (!is_priced || *from as usize == titles).then_some((*from, *reward))
 }
@@ -385,8 +402,10 @@ pub(crate) fn choose(
 
     let best = presolve::reduce(&mut kinds, offers);
     // After presolve, most units are in no offer. Leave those out of the search.
-    let original_index =
-        Vec::from_iter((0..kinds.len()).filter(|at| !kinds[*at].placements.is_empty()));
+    let original_index = kinds
+        .iter()
+        .positions(|kind| !kind.placements.is_empty())
+        .collect_vec();
     if original_index.is_empty() {
         return chosen;
     }
@@ -405,12 +424,8 @@ pub(crate) fn choose(
 
     let last = components.len().saturating_sub(1);
     for (place, members) in components.iter().enumerate() {
-        let gained = || {
-            let sets = chosen.sets.iter();
-            sets.map(|set| gain_of(set, kinds, offers)).sum::<i64>()
-        };
         let cutoff = if place == last && cutoff > 0 {
-            cutoff - gained()
+            cutoff - total_gain(&chosen.sets, kinds, offers)
         } else {
             0
         };
@@ -458,7 +473,7 @@ pub(crate) fn find_root(parents: &mut [usize], mut at: usize) -> usize {
 
 /// Returns the groups of offers that share units, either directly or through other offers.
 fn components(kinds: &[UnitKind], offers: usize) -> Vec<Vec<usize>> {
-    let mut parents: Vec<usize> = (0..offers).collect();
+    let mut parents = (0..offers).collect_vec();
 
     let mut touched = vec![false; offers];
     for kind in kinds {
@@ -493,13 +508,10 @@ fn as_n_for_price(offer: &SetOffer) -> Option<matroid::SetOffer> {
         Shape::Parts {
             parts,
             whole: Reward::Price(price),
-        } => match parts.as_slice() {
-            [part] => Some(matroid::SetOffer {
-                units: part.units,
-                price: *price,
-            }),
-            _ => None,
-        },
+        } if let [part] = parts.as_slice() => Some(matroid::SetOffer {
+            units: part.units,
+            price: *price,
+        }),
         _ => None,
     }
 }
@@ -523,20 +535,20 @@ fn solve_n_for_price(
             }
         })
         .collect();
-    let chosen = matroid::choose_sets(&units, work, |at| as_n_for_price(&offers[at]));
+    let (choices, proven) = matroid::choose_sets(&units, work, |at| as_n_for_price(&offers[at]));
 
     let mut sets = Vec::new();
-    for choice in chosen.choices {
+    for choice in choices {
         let size =
             as_n_for_price(&offers[choice.promotion]).map_or(1, |offer| offer.units as usize);
         // Group the most expensive units together, so that the sets, and therefore the refunds, are
         // deterministic.
-        let mut taken = choice.taken;
-        taken.sort_by_key(|(at, _)| *at);
-        let units: Vec<(usize, usize)> = taken
-            .iter()
-            .flat_map(|&(at, count)| (0..count).map(move |_| (at, 0)))
-            .collect();
+        let units = choice
+            .taken
+            .into_iter()
+            .sorted_by_key(|(at, _)| *at)
+            .flat_map(|(at, count)| (0..count).map(move |_| (at, 0)))
+            .collect_vec();
         debug_assert!(
             units.len().is_multiple_of(size),
             "every chosen set is complete"
@@ -548,5 +560,5 @@ fn solve_n_for_price(
         }));
     }
 
-    (sets, chosen.proven)
+    (sets, proven)
 }

@@ -7,6 +7,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
+
 use super::{
     Part, Placements, Reward, SetOffer, Shape, UnitKind, fixed_discount, part_discount,
     title_discount_bound,
@@ -30,7 +32,7 @@ struct IncidenceMatrix {
 }
 
 /// Returns the indexes of the set bits, in ascending order.
-fn ones(row: &[u64]) -> impl Iterator<Item = usize> {
+pub(crate) fn ones(row: &[u64]) -> impl Iterator<Item = usize> {
     let mut words = 0;
     let mut word = 0_u64;
     std::iter::from_fn(move || {
@@ -53,10 +55,7 @@ impl IncidenceMatrix {
         let mut rows = 0;
         for offer in offers {
             first.push(rows);
-            rows += match &*offer.shape {
-                Shape::Parts { parts, .. } => parts.len(),
-                Shape::Cheapest { .. } | Shape::Different { .. } => 1,
-            };
+            rows += offer.shape.part_count();
         }
         first.push(rows);
 
@@ -254,12 +253,12 @@ pub(crate) fn signature(offer: &SetOffer) -> Option<(Signature, i64)> {
             parts,
             whole: Reward::Nothing,
         } => {
-            let mut rewarded = parts.iter().filter(|part| part.reward != Reward::Nothing);
-            let (kind, score) = reward_score(rewarded.next()?.reward);
+            let rewarded = parts.iter().filter(|part| part.reward != Reward::Nothing);
+            let (kind, score) = reward_score(rewarded.exactly_one().ok()?.reward);
             let tag = |reward| if reward == Reward::Nothing { 0 } else { kind };
             let signature =
                 pack_signature(parts.iter().map(|part| (part.units, tag(part.reward))))?;
-            rewarded.next().is_none().then_some((signature, score))
+            Some((signature, score))
         }
         Shape::Parts { parts, whole } => {
             let (kind, score) = reward_score(*whole);

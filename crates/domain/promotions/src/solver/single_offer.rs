@@ -9,6 +9,8 @@
 //! dynamic program visits the units in price order and decides whether to take each one. Its state is the
 //! number of units in the unfinished set.
 
+use std::cmp::Reverse;
+
 use super::{
     ChosenSet, Part, Reward, SetOffer, Shape, UnitKind, WorkBudget, fixed_discount, part_discount,
 };
@@ -70,9 +72,8 @@ pub(super) fn best(
 ) -> Option<ScoredSets> {
     let left = supply.left;
     work.spend(OFFER_WORK);
-    let available: Vec<usize> = (eligible.iter().copied())
-        .filter(|at| left[*at] > 0)
-        .collect();
+    let mut available = eligible.to_vec();
+    available.retain(|at| left[*at] > 0);
     let count = available.iter().map(|at| left[*at] as usize).sum::<usize>();
     let sets_max = offer.sets_max.map(|max| max as usize);
 
@@ -84,15 +85,14 @@ pub(super) fn best(
                 return None;
             }
 
-            let offer = (place, &parts[..], *whole);
-            let supply = (supply, &available[..]);
             let sets_max = sets_max.unwrap_or(usize::MAX);
             // Nearly all sets have one or two parts, which need much smaller tables.
-            match parts.len() {
-                1 => Assignment::<2>::solve(offer, supply, sets_max, work),
-                2 => Assignment::<3>::solve(offer, supply, sets_max, work),
-                _ => Assignment::<{ PARTS_MAX + 1 }>::solve(offer, supply, sets_max, work),
-            }
+            let solve = match parts.len() {
+                1 => Assignment::<2>::solve,
+                2 => Assignment::<3>::solve,
+                _ => Assignment::<{ PARTS_MAX + 1 }>::solve,
+            };
+            solve(place, parts, *whole, supply, &available, sets_max, work)
         }
         Shape::Cheapest { of, units, reward } => {
             let of = *of as usize;
@@ -105,19 +105,13 @@ pub(super) fn best(
             }
             work.spend((visits / VISITS_PER_WORK) as u64);
 
-            let order = available.iter();
-            let order = order.flat_map(|at| std::iter::repeat_n(*at, left[*at] as usize));
+            let order = available
+                .iter()
+                .flat_map(|at| std::iter::repeat_n(*at, left[*at] as usize));
             let gain = |at: usize, taken: usize| {
                 let is_free = taken % of >= of - units;
-                let value = supply.kinds[at].value;
-                supply.net_gain(
-                    at,
-                    if is_free {
-                        reward.discount_on(value)
-                    } else {
-                        0
-                    },
-                )
+                let reward = if is_free { *reward } else { Reward::Nothing };
+                supply.net_gain(at, reward.discount_on(supply.kinds[at].value))
             };
 
             let (gain, taken) =
@@ -169,8 +163,8 @@ fn solve_cheapest_free(
     }
 
     let whole = (0..states).step_by(of);
-    let ends = whole.filter_map(|taken| Some((best[taken]?, std::cmp::Reverse(taken))));
-    let (gain, std::cmp::Reverse(mut taken)) = ends.max().unwrap_or((0, std::cmp::Reverse(0)));
+    let ends = whole.filter_map(|taken| Some((best[taken]?, Reverse(taken))));
+    let (gain, Reverse(mut taken)) = ends.max().unwrap_or_default();
 
     let mut units = Vec::new();
     for (unit, at) in order.iter().enumerate().rev() {
@@ -207,23 +201,14 @@ struct Assignment<const N: usize> {
 
 impl<const N: usize> Assignment<N> {
     fn solve(
-        (place, parts, whole): (usize, &[Part], Reward),
-        supply: (Supply<'_>, &[usize]),
+        offer: usize,
+        parts: &[Part],
+        whole: Reward,
+        supply: Supply<'_>,
+        available: &[usize],
         sets_max: usize,
         work: &mut WorkBudget,
     ) -> Option<ScoredSets> {
-        let mut assignment = Self::new(place, supply, parts, whole);
-        let each = fixed_discount(whole);
-        let gain = assignment.fill(parts, each * supply.0.scale(), sets_max, work);
-        Some((gain, assignment.build_sets(place, parts, whole)?))
-    }
-
-    fn new(
-        offer: usize,
-        (supply, available): (Supply<'_>, &[usize]),
-        parts: &[Part],
-        whole: Reward,
-    ) -> Self {
         let outside = parts.len();
         debug_assert!(
             outside < N,
@@ -248,10 +233,14 @@ impl<const N: usize> Assignment<N> {
             row
         });
 
-        Assignment {
+        let mut assignment = Self {
             rows: rows.collect(),
             outside,
-        }
+        };
+
+        let each = fixed_discount(whole) * supply.scale();
+        let gain = assignment.fill(parts, each, sets_max, work);
+        Some((gain, assignment.build_sets(offer, parts, whole)?))
     }
 
     /// Adds sets while doing so increases the gain, and returns the total gain. `each` is the fixed gain per
@@ -346,8 +335,8 @@ impl<const N: usize> Assignment<N> {
         }
 
         let is_worth = |worth: i64| !matches!(whole, Reward::Amount(off) if worth < off);
-        let sets = sets.into_iter();
-        sets.map(|(worth, set)| is_worth(worth).then_some(set))
+        sets.into_iter()
+            .map(|(worth, set)| is_worth(worth).then_some(set))
             .collect()
     }
 }

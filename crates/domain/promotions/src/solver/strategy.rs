@@ -1,10 +1,12 @@
 //! The strategies for a group of competing offers, and the order in which they are tried. The crate's
 //! `DESIGN.md` shows what each one saves.
 
+use strum::VariantArray;
+
 use super::single_offer::{self, Supply};
 use super::{
-    OfferComponent, Selection, WorkBudget, distinct_items, gain_of, is_plain_n_for_price,
-    label_setting, set_packing, solve_n_for_price,
+    OfferComponent, Selection, WorkBudget, distinct_items, is_plain_n_for_price, label_setting,
+    set_packing, solve_n_for_price, total_gain,
 };
 
 /// If at least this many offers compete, all sets are enumerated before label setting is tried.
@@ -12,7 +14,8 @@ pub(super) const ENUMERATION_OFFERS_MIN: usize = 9;
 /// The work limit for a search in which only rounding can still improve the result.
 const ROUNDING_WORK_MAX: u64 = 50_000;
 
-#[derive(Clone, Copy)]
+/// The strategies, in the order in which they are tried.
+#[derive(Clone, Copy, VariantArray)]
 enum Strategy {
     /// Offers that are all "any n for a price".
     Matroid,
@@ -25,14 +28,6 @@ enum Strategy {
     /// Any offers, while the budget lasts.
     LabelSetting,
 }
-
-const STRATEGIES: [Strategy; 5] = [
-    Strategy::Matroid,
-    Strategy::DistinctItems,
-    Strategy::SingleOffer,
-    Strategy::SetPacking,
-    Strategy::LabelSetting,
-];
 
 /// The search for one component's sets.
 pub(super) struct ComponentSearch<'s> {
@@ -59,8 +54,8 @@ impl ComponentSearch<'_> {
             return self.pack().unwrap_or_default();
         }
 
-        let counts = Vec::from_iter(kinds.iter().map(|kind| kind.count));
-        let found = STRATEGIES
+        let counts = super::unit_counts(kinds);
+        let found = Strategy::VARIANTS
             .iter()
             .find_map(|strategy| self.attempt(*strategy, &counts));
         found.unwrap_or_else(|| self.at_least_greedy(Selection::default()))
@@ -83,16 +78,9 @@ impl ComponentSearch<'_> {
             }
             _ if self.work.remaining() == 0 => return None,
             (Strategy::DistinctItems, &[only]) => {
-                let eligible = &bounds.eligible[only];
                 let (_, sets) =
-                    distinct_items::greedy_sets(kinds, counts, only, offers, eligible, self.work);
-                if !distinct_items::is_optimal_up_to_rounding(
-                    kinds,
-                    counts,
-                    &offers[only],
-                    eligible,
-                    &sets,
-                ) {
+                    distinct_items::greedy_sets(self.component, counts, only, self.work);
+                if !distinct_items::is_optimal_up_to_rounding(self.component, counts, only, &sets) {
                     return None;
                 }
 
@@ -140,13 +128,7 @@ impl ComponentSearch<'_> {
         if !found.proven {
             let OfferComponent { kinds, offers, .. } = self.component;
             let (gain, sets) = label_setting::greedy(self.component, self.greedy_work);
-            if gain
-                > found
-                    .sets
-                    .iter()
-                    .map(|set| gain_of(set, kinds, offers))
-                    .sum()
-            {
+            if gain > total_gain(&found.sets, kinds, offers) {
                 found.sets = sets;
             }
         }

@@ -1,13 +1,14 @@
 //! Tests that the search terminates: for any basket and book, the work of one evaluation stays below a fixed
 //! maximum. Work is counted in steps rather than time, so this holds on any machine.
 
+use itertools::Itertools;
 use promotions::workload::{self, PRICING_TIME, Product, SplitMix};
 use promotions::{
-    Basket, CompiledBook, EVALUATION_WORK_MAX, Shopper, evaluate, evaluate_greedily,
+    Basket, BasketLine, CompiledBook, EVALUATION_WORK_MAX, Shopper, evaluate, evaluate_greedily,
     evaluate_with_work,
 };
 
-use crate::common::compiled;
+use crate::common::{book, compiled};
 
 /// Prices the basket and returns the work that it took.
 fn check(label: &str, book: &CompiledBook, basket: &Basket) -> u64 {
@@ -21,23 +22,31 @@ fn check(label: &str, book: &CompiledBook, basket: &Basket) -> u64 {
 fn basket(items: usize, pieces: i64) -> Basket {
     let mut rng = SplitMix(items as u64);
     let lines = (0..items).map(|item| {
-        let product = Product {
-            id: format!("i{item}"),
-            category: format!("c{}", item % 3),
-            brand: String::new(),
-            price_minor: 100 + rng.next_below(900) as i64,
-        };
-        workload::line_of(&product, pieces)
+        line(
+            item,
+            format!("c{}", item % 3),
+            100 + rng.next_below(900) as i64,
+            pieces,
+        )
     });
-    workload::basket_of(lines.collect::<Vec<_>>())
+    workload::basket_of(lines)
+}
+
+fn line(item: usize, category: String, price_minor: i64, pieces: i64) -> BasketLine {
+    let product = Product {
+        id: format!("i{item}"),
+        category,
+        brand: String::new(),
+        price_minor,
+    };
+    workload::line_of(&product, pieces)
 }
 
 fn book_of(promotions: &[String]) -> CompiledBook {
-    let named = promotions
-        .iter()
-        .enumerate()
-        .map(|(number, keys)| format!("[[promotion]]\nid = \"p{number}\"\nname = \"p\"\n{keys}\n"));
-    compiled(&("schema = 1\n".to_owned() + &named.collect::<String>()))
+    let named = (0..)
+        .zip(promotions)
+        .map(|(number, keys)| format!("p{number}: {keys}"));
+    book(&Vec::from_iter(named))
 }
 
 #[test]
@@ -47,12 +56,12 @@ fn adversarial_baskets_stay_within_the_budget() {
     let sixes = "n_for = { units = 6, price = \"15.00\" }";
     let most_expensive = "most_expensive = { of = 4, percent_off = 60 }";
     let all = |keys: &str| format!("{keys}\neverything = true");
-    let everything: Vec<String> = [titles, thirds, sixes, most_expensive].map(all).to_vec();
+    let everything = [titles, thirds, sixes, most_expensive].map(all).to_vec();
     let exclusive = |number: usize| {
         let keys = everything[number % everything.len()].as_str();
         format!("{keys}\nexclusive = \"if-better\"")
     };
-    let alone: Vec<String> = (0..24).map(exclusive).collect();
+    let alone = (0..24).map(exclusive).collect_vec();
     let in_category = |number: usize| {
         let category = number % 3;
         format!(
@@ -61,7 +70,7 @@ fn adversarial_baskets_stay_within_the_budget() {
             number % 20,
         )
     };
-    let sets: Vec<String> = (0..60).map(in_category).collect();
+    let sets = (0..60).map(in_category).collect();
     let mut most = 0;
     for (items, pieces) in [(5, 100_000), (20, 3), (40, 60), (300, 7), (1_000, 1)] {
         let basket = basket(items, pieces);
@@ -140,15 +149,9 @@ fn a_large_basket_gives_up_a_set_only_if_the_volume_discount_saves_more() {
     ]);
     for (price, expected) in [(1_000, 960), (140, 702), (130, 700)] {
         let items = std::iter::repeat_n(("pairs", 100), 14).chain([("other", price)]);
-        let lines = items.enumerate().map(|(item, (category, price_minor))| {
-            let product = Product {
-                id: format!("i{item}"),
-                category: category.to_owned(),
-                brand: String::new(),
-                price_minor,
-            };
-            workload::line_of(&product, 1)
-        });
+        let lines = items
+            .enumerate()
+            .map(|(item, (category, price))| line(item, category.to_owned(), price, 1));
         let pricing = evaluate(
             &book,
             &workload::basket_of(lines),
@@ -169,8 +172,10 @@ fn overlapping_promotions_stay_within_the_budget() {
     let (products, _) = workload::synthetic_store();
     let few: Vec<&Product> = products.iter().take(40).collect();
     let crowd = compiled(&workload::random_book(&few, &[], 1_000, 1));
-    check("1,000 promotions on 40 items", &crowd, &{
-        let lines = few.iter().map(|product| workload::line_of(product, 4));
-        workload::basket_of(lines.collect::<Vec<_>>())
-    });
+    let lines = few.iter().map(|product| workload::line_of(product, 4));
+    check(
+        "1,000 promotions on 40 items",
+        &crowd,
+        &workload::basket_of(lines),
+    );
 }

@@ -3,10 +3,11 @@
 //! The reference implementation tries every way to assign units to offers and to divide them into sets. It
 //! shares no code with the engine except percentage rounding.
 
+use itertools::Itertools;
 use money::{Rate, Rounding};
 use proptest::prelude::*;
 
-use crate::common::{basket, book, dollars, list, price_and_check, strs, usd};
+use crate::common::{basket, book, dollars, list, price_and_check, usd};
 
 /// A promotion over some of the items i0 … i4.
 #[derive(Clone, Debug)]
@@ -91,11 +92,10 @@ impl Deal {
                 )
             }
             Deal::Bundle(p, parts) => {
-                let parts: Vec<String> = parts
+                let parts = parts
                     .iter()
                     .map(|part| format!("{{ {} }}", list(part)))
-                    .collect();
-                let parts = parts.join(", ");
+                    .join(", ");
                 format!("set = {{ price = {}, parts = [{parts}] }}", dollars(*p))
             }
             Deal::BuyGet(n, a, p, b) => format!(
@@ -165,13 +165,12 @@ impl Deal {
             Deal::CheapestLess(of, off, i) => all(i).then(|| *off.min(&set[of - 1].1)),
             Deal::MostExpensive(_, p, i) => all(i).then(|| percent(set[0].1, *p)),
             Deal::Bundle(price, parts) => {
-                let fits = fits(set, parts);
-                (fits && whole > *price).then(|| whole - price)
+                (fits(set, parts) && whole > *price).then(|| whole - price)
             }
             Deal::BuyGet(_, a, p, b) => {
                 let rewarded = (0..set.len()).filter(|&get| {
-                    let buys = set.iter().enumerate().filter(|(at, _)| *at != get);
-                    b.contains(&set[get].0) && buys.clone().all(|(_, (item, _))| a.contains(item))
+                    let mut buys = set.iter().enumerate().filter(|(at, _)| *at != get);
+                    b.contains(&set[get].0) && buys.all(|(_, (item, _))| a.contains(item))
                 });
                 rewarded.map(|get| percent(set[get].1, *p)).max()
             }
@@ -192,10 +191,7 @@ fn percent(minor: i64, percent: u32) -> i64 {
 }
 
 fn are_different(set: &[(u8, i64)]) -> bool {
-    let mut titles: Vec<u8> = set.iter().map(|(item, _)| *item).collect();
-    titles.sort_unstable();
-    titles.dedup();
-    titles.len() == set.len()
+    set.iter().map(|(item, _)| item).all_unique()
 }
 
 /// Whether each part can be matched to a different unit.
@@ -222,14 +218,14 @@ fn brute_force_best(deals: &[Deal], units: &[(u8, i64)], made: &mut Vec<usize>) 
             continue;
         }
         for size in deal.sizes().into_iter().filter(|size| *size <= units.len()) {
-            for others in subsets(rest.len(), size - 1) {
+            for others in (0..rest.len()).combinations(size - 1) {
                 let mut set = vec![first];
                 set.extend(others.iter().map(|at| rest[*at]));
                 let Some(off) = deal.off(&set) else { continue };
-                let left: Vec<(u8, i64)> = (0..rest.len())
+                let left = (0..rest.len())
                     .filter(|at| !others.contains(at))
                     .map(|at| rest[at])
-                    .collect();
+                    .collect_vec();
                 made[at] += 1;
                 best = best.max(off + brute_force_best(deals, &left, made));
                 made[at] -= 1;
@@ -237,20 +233,6 @@ fn brute_force_best(deals: &[Deal], units: &[(u8, i64)], made: &mut Vec<usize>) 
         }
     }
     best
-}
-
-fn subsets(of: usize, size: usize) -> Vec<Vec<usize>> {
-    if size == 0 {
-        return vec![Vec::new()];
-    }
-    let mut all = Vec::new();
-    for last in size - 1..of {
-        for mut subset in subsets(last, size - 1) {
-            subset.push(last);
-            all.push(subset);
-        }
-    }
-    all
 }
 
 pub fn texts(deals: &[Deal]) -> Vec<String> {
@@ -264,21 +246,21 @@ pub fn texts(deals: &[Deal]) -> Vec<String> {
 /// An item, its number of pieces and its unit price.
 pub type Line = (u8, i64, i64);
 
-pub fn words(lines: &[Line]) -> Vec<String> {
+pub fn words(lines: &[Line]) -> String {
     lines
         .iter()
         .map(|(item, pieces, price)| format!("i{item} {pieces} {price}"))
-        .collect()
+        .join(", ")
 }
 
 pub fn check(deals: &[Deal], lines: &[Line]) -> Result<(), TestCaseError> {
     let texts = texts(deals);
     let words = words(lines);
-    let pricing = price_and_check(&book(&strs(&texts)), &basket(&strs(&words)));
+    let pricing = price_and_check(&book(&texts), &basket(&words));
 
     let mut units: Vec<(u8, i64)> = lines
         .iter()
-        .flat_map(|&(item, pieces, price)| (0..pieces).map(move |_| (item, price)))
+        .flat_map(|&(item, pieces, price)| vec![(item, price); pieces as usize])
         .collect();
     units.sort_by_key(|(item, price)| (-price, *item));
     let best = brute_force_best(deals, &units, &mut vec![0; deals.len()]);
@@ -309,13 +291,12 @@ proptest! {
             "a: cheapest = {{ of = {of}, units = {free}, among = \"all\" }}; everything = true{limited}"
         );
         let words = lines.iter().zip(0..);
-        let words: Vec<String> = words
-            .map(|((pieces, price), item)| format!("i{item} {pieces} {price}"))
-            .collect();
-        let pricing = price_and_check(&book(&[&text]), &basket(&strs(&words)));
+        let words = words
+            .map(|((pieces, price), item)| format!("i{item} {pieces} {price}")).join(", ");
+        let pricing = price_and_check(&book(&[&text]), &basket(&words));
         let units = lines.iter();
         let mut units: Vec<i64> = units
-            .flat_map(|&(pieces, price)| (0..pieces).map(move |_| price))
+            .flat_map(|&(pieces, price)| vec![price; pieces as usize])
             .collect();
         units.sort_unstable();
         let sets = (units.len() / of).min(limit.unwrap_or(usize::MAX));

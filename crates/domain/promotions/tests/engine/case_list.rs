@@ -69,11 +69,10 @@ pub fn tax_and_total(pricing: &Pricing, basket: &Basket) -> (i64, i64) {
 
 #[test]
 fn every_case_has_a_test() {
-    let of_tests: Vec<&str> = TESTS.split("#[test]").skip(1).collect();
+    let (_, tests) = TESTS.split_once("#[test]").unwrap();
     for (id, ..) in CASES {
         let named = format!("\"{id}\",");
-        let works = of_tests.iter().any(|test| test.contains(&named));
-        assert!(works, "no test covers {id}");
+        assert!(tests.contains(&named), "no test covers {id}");
     }
 }
 

@@ -3,15 +3,13 @@
 use std::collections::BTreeMap;
 
 use catalog::{CodeRules, Gtin, ScannedCode};
+use itertools::Itertools;
 use money::{Currency, Money, Quantity, Rate, Unit};
 use promotions::{
     AppliedPromotion, Basket, BasketLine, CompiledBook, Instant, Pricing, PricingPhase,
     PromotionFile, Shopper, evaluate,
 };
-
-pub fn usd(minor: i64) -> Money {
-    Money::from_minor(minor, Currency::USD)
-}
+pub use testkit::journals::usd;
 
 /// Friday 2026-05-01 12:00 in the store.
 pub const NOON: Instant = Instant {
@@ -19,13 +17,13 @@ pub const NOON: Instant = Instant {
     offset_minutes: -240,
 };
 
-/// Builds a basket from lines like `apple 3 99`: item, pieces (or a weight such as `455g` or `1.5lb`), and
+/// Builds a basket from comma-separated lines like `apple 3 99`: item, pieces (or a weight such as `455g` or `1.5lb`), and
 /// unit price in cents. Optional words may follow: `in:DEPARTMENT`, `by:BRAND`, `floor:CENTS`, `gtin:NUMBER`,
 /// `tax:PERCENT`, `vat:PERCENT` (included in the price), `fee`, or an attribute such as `size=1l`. The
 /// department defaults to the item's name.
-pub fn basket(lines: &[&str]) -> Basket {
+pub fn basket(lines: &str) -> Basket {
     let lines = lines
-        .iter()
+        .split_terminator(", ")
         .zip(1..)
         .map(|(text, number)| line(text, number));
     Basket::new(Currency::USD, lines.collect())
@@ -79,24 +77,19 @@ fn line(text: &str, number: u32) -> BasketLine {
 }
 
 /// Builds a book. Each promotion is written as its id, a colon, and its keys separated by `; `.
-pub fn book(promotions: &[&str]) -> CompiledBook {
-    compiled(&file(promotions))
+pub fn book(promotions: &[impl AsRef<str>]) -> CompiledBook {
+    book_with("", promotions)
 }
 
 /// Like `book`, with additional top-level keys.
-pub fn book_with(keys: &str, promotions: &[&str]) -> CompiledBook {
-    let text = file(promotions);
-    compiled(&text.replacen("schema = 1\n", &format!("schema = 1\n{keys}\n"), 1))
-}
-
-fn file(promotions: &[&str]) -> String {
-    let mut text = "schema = 1\n".to_owned();
+pub fn book_with(keys: &str, promotions: &[impl AsRef<str>]) -> CompiledBook {
+    let mut text = format!("schema = 1\n{keys}\n");
     for promotion in promotions {
-        let (id, keys) = promotion.split_once(": ").unwrap();
+        let (id, keys) = promotion.as_ref().split_once(": ").unwrap();
         let keys = keys.replace("; ", "\n");
         text += &format!("[[promotion]]\nid = \"{id}\"\nname = \"The {id}\"\n{keys}\n");
     }
-    text
+    compiled(&text)
 }
 
 pub fn compiled(text: &str) -> CompiledBook {
@@ -119,6 +112,13 @@ pub fn price_and_check(book: &CompiledBook, basket: &Basket) -> Pricing {
     let pricing = price_at_noon(book, basket);
     assert_invariants(&pricing, basket);
     pricing
+}
+
+/// Like `price_and_check`, but returns only the total discount in cents.
+pub fn discount(promotions: &[impl AsRef<str>], lines: &str) -> i64 {
+    price_and_check(&book(promotions), &basket(lines))
+        .total()
+        .minor()
 }
 
 /// Asserts that parts sum to their totals, and that no price is negative or below its floor.
@@ -173,25 +173,25 @@ pub fn unit_prices(pricing: &Pricing, line: u32) -> Vec<i64> {
 }
 
 /// Formats each applied promotion like `a 30: 1=20 2=10`.
-pub fn summarize(pricing: &Pricing) -> Vec<String> {
+pub fn summarize(pricing: &Pricing) -> String {
     let one = |applied: &AppliedPromotion| {
         let lines = applied.per_line.iter();
-        let lines: Vec<String> = lines.map(|(l, m)| format!("{l}={}", m.minor())).collect();
+        let lines = lines.map(|(l, m)| format!("{l}={}", m.minor())).join(" ");
         let id = &applied.promotion;
         let amount = applied.amount.minor();
-        format!("{id} {amount}: {}", lines.join(" "))
+        format!("{id} {amount}: {lines}")
     };
-    pricing.applied.iter().map(one).collect()
+    pricing.applied.iter().map(one).join(", ")
 }
 
-pub fn strs(texts: &[String]) -> Vec<&str> {
-    texts.iter().map(String::as_str).collect()
+pub fn messages(found: &[impl ToString]) -> Vec<String> {
+    found.iter().map(ToString::to_string).collect()
 }
 
 /// Formats the `items` key for some of the items i0, i1 and so on.
 pub fn list(items: &[u8]) -> String {
-    let items: Vec<String> = items.iter().map(|i| format!("\"i{i}\"")).collect();
-    format!("items = [{}]", items.join(", "))
+    let items = items.iter().map(|i| format!("\"i{i}\"")).join(", ");
+    format!("items = [{items}]")
 }
 
 /// Formats cents as a quoted amount.

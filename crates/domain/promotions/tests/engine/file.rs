@@ -1,7 +1,8 @@
 //! Tests the parsing of promotion files and its error messages.
 
-use money::Currency;
-use promotions::{BenefitKind, CompiledBook, PromotionFile, PromotionFileProblem, RewardSpec};
+use promotions::{BenefitKind, CompiledBook, PromotionFile, RewardSpec};
+
+use crate::common::{compiled, messages};
 
 const FULL: &str = r#"
 schema = 1
@@ -61,10 +62,7 @@ fn parses_a_full_file() {
     assert!(
         matches!(reward(soap), RewardSpec::Amount(off) if off.text == "0.40" && off.line == 27)
     );
-    assert_eq!(
-        CompiledBook::compile(&file, Currency::USD).unwrap().len(),
-        3
-    );
+    assert_eq!(compiled(FULL).len(), 3);
     assert!(
         PromotionFile::parse("schema = 1")
             .unwrap()
@@ -73,69 +71,59 @@ fn parses_a_full_file() {
     );
 }
 
-fn summarize(problems: &[PromotionFileProblem]) -> Vec<String> {
-    problems.iter().map(ToString::to_string).collect()
-}
-
 #[test]
 fn errors_have_a_line_number_and_a_hint() {
     // Checks the errors reported for a single promotion. `lines` is its body, which starts at line 4 of the
     // file.
-    let check = |lines: &str, expected: &[&str]| {
+    let check_body = |lines: &str, expected: &[&str]| {
         let text = format!("schema = 1\n\n[[promotion]]\n{lines}");
         let problems = PromotionFile::parse(&text).unwrap_err();
-        assert_eq!(summarize(&problems), expected, "{text}");
+        assert_eq!(messages(&problems), expected, "{text}");
     };
     let rest = "id = \"a\"\nname = \"A\"\nitems = [\"1\"]\n";
-    let with = |line: &str| format!("{line}\n{rest}");
+    let check = |line: &str, expected: &[&str]| check_body(&format!("{line}\n{rest}"), expected);
     check(
-        &with("percent_of = 10"),
+        "percent_of = 10",
         &["line 4: unknown key 'percent_of': did you mean percent_off?"],
     );
     let keys = "id, name, gives, percent_off, amount_off, price, steps, n_for, cheapest, most_expensive, set, different, total_percent_off, total_amount_off, total_steps, prices, points, points_per, points_times, next_coupon, items, products, departments, brands, exclude_items, match, everything, fees, full_price, price_from, price_to, attributes, except, same_item, equal_or_lesser, cheapest_only, from, until, weekdays, times, month_days, weeks, windows, every_days, zone, tiers, needs, who, where, coupon, tender, group, phase, priority, exclusive, of, limit, cap, remainder, spread_over, stamp_card, allowance, add_gift, funded_by, printed_only";
     check(
-        &with("percent_off = 10\ncolour = \"red\""),
+        "percent_off = 10\ncolour = \"red\"",
         &[&format!(
             "line 5: unknown key 'colour': remove it; the valid keys are {keys}"
         )],
     );
-    let percentage =
-        "this is not a percentage: write a percentage over 0 and up to 100, such as 12.5";
+    for value in ["0", "100.5", "\"ten\""] {
+        check(
+            &format!("percent_off = {value}"),
+            &[
+                "line 4: this is not a percentage: write a percentage over 0 and up to 100, such as 12.5",
+            ],
+        );
+    }
     check(
-        &with("percent_off = 0"),
-        &[&format!("line 4: {percentage}")],
-    );
-    check(
-        &with("percent_off = 100.5"),
-        &[&format!("line 4: {percentage}")],
-    );
-    check(
-        &with("percent_off = \"ten\""),
-        &[&format!("line 4: {percentage}")],
-    );
-    check(
-        &with("percent_off = true"),
+        "percent_off = true",
         &["line 4: this is not a number: write a percentage over 0 and up to 100, such as 12.5"],
     );
     check(
-        &with("percent_off = 10\namount_off = 1"),
+        "percent_off = 10\namount_off = 1",
         &[
             "line 3: more than one benefit is specified: keep one, or put each in its own [[promotion.gives]] entry",
         ],
     );
     check(
-        &with("n_for = { units = 0, price = 5, per = 1 }"),
+        "n_for = { units = 0, price = 5, per = 1 }",
         &[
             "line 4: this is not a number of units: write a whole number from 1 to 1000",
             "line 4: unknown key 'per': remove it; the valid keys are units, price",
         ],
     );
     check(
-        &with("n_for = { price = 5 }"),
+        "n_for = { price = 5 }",
         &["line 4: units or price is missing: write n_for = { units = 3, price = \"5.00\" }"],
     );
     check(
-        &with("percent_off = 5\nweekdays = [\"fry\"]\ntimes = [\"4pm\"]\ntiers = \"gold\""),
+        "percent_off = 5\nweekdays = [\"fry\"]\ntimes = [\"4pm\"]\ntiers = \"gold\"",
         &[
             "line 5: invalid entry in weekdays: write mon, tue, wed, thu, fri, sat or sun",
             "line 6: invalid entry in times: write \"16:00-18:00\"",
@@ -143,21 +131,21 @@ fn errors_have_a_line_number_and_a_hint() {
         ],
     );
     check(
-        &with("percent_off = 5\nbrands = [\"Acme\", \" \"]"),
+        "percent_off = 5\nbrands = [\"Acme\", \" \"]",
         &["line 5: a name in brands is empty: write the name, or remove it from the list"],
     );
     check(
-        &with("percent_off = 5\nfrom = 2026-05-02\nuntil = 2026-05-01"),
+        "percent_off = 5\nfrom = 2026-05-02\nuntil = 2026-05-01",
         &["line 3: it ends before it begins: until must not be earlier than from"],
     );
     check(
-        &with("percent_off = 5\nfrom = 2026-05-02T10:00:00\nuntil = \"May\""),
+        "percent_off = 5\nfrom = 2026-05-02T10:00:00\nuntil = \"May\"",
         &[
             "line 5: this is not a date: write a date such as 2026-05-31, without a time",
             "line 6: this is not a date: write a date such as 2026-05-31, without a time",
         ],
     );
-    check(
+    check_body(
         "percent_off = 5\nname = \"\"",
         &[
             "line 3: id is missing: write id = \"…\"",
@@ -166,9 +154,7 @@ fn errors_have_a_line_number_and_a_hint() {
         ],
     );
     check(
-        &with(&format!(
-            "percent_off = 5\n{rest}\n[[promotion]]\npercent_off = 5"
-        )),
+        &format!("percent_off = 5\n{rest}\n[[promotion]]\npercent_off = 5"),
         &["line 11: the id 'a' is already used on line 5: give each promotion a unique id"],
     );
 }
@@ -176,7 +162,7 @@ fn errors_have_a_line_number_and_a_hint() {
 #[test]
 fn rejects_files_that_are_not_promotion_files() {
     let check = |text: &str, part: &str| {
-        let problems = summarize(&PromotionFile::parse(text).unwrap_err());
+        let problems = messages(&PromotionFile::parse(text).unwrap_err());
         assert!(
             problems.iter().any(|p| p.contains(part)),
             "{text}: {problems:?}"
@@ -209,28 +195,16 @@ fn rejects_files_that_are_not_promotion_files() {
 
 #[test]
 fn amounts_must_be_valid_in_the_currency() {
-    let check = |amount: &str, currency: &str, expected: &str| {
+    let hint = "write an amount such as \"2.50\", with at most";
+    for (amount, currency, places) in [("0.405", "USD", 2), ("-1", "USD", 2), ("1.5", "JPY", 0)] {
         let text = FULL.replace("\"0.40\"", amount);
         let file = PromotionFile::parse(&text).unwrap();
         let problems = CompiledBook::compile(&file, currency.parse().unwrap()).unwrap_err();
-        assert_eq!(summarize(&problems).last().unwrap(), expected);
-    };
-    let hint = "write an amount such as \"2.50\", with at most";
-    check(
-        "0.405",
-        "USD",
-        &format!("line 27: '0.405' is not a positive amount in USD: {hint} 2 decimal places"),
-    );
-    check(
-        "-1",
-        "USD",
-        &format!("line 27: '-1' is not a positive amount in USD: {hint} 2 decimal places"),
-    );
-    check(
-        "1.5",
-        "JPY",
-        &format!("line 27: '1.5' is not a positive amount in JPY: {hint} 0 decimal places"),
-    );
+        let expected = format!(
+            "line 27: '{amount}' is not a positive amount in {currency}: {hint} {places} decimal places"
+        );
+        assert_eq!(messages(&problems).last(), Some(&expected));
+    }
 }
 
 #[test]
@@ -238,7 +212,7 @@ fn invalid_key_combinations_suggest_an_alternative() {
     let check = |keys: &str, expected: &str| {
         let text = format!("schema = 1\n[[promotion]]\nid = \"a\"\nname = \"A\"\n{keys}");
         let problems = PromotionFile::parse(&text).unwrap_err();
-        assert_eq!(summarize(&problems), [expected], "{text}");
+        assert_eq!(messages(&problems), [expected], "{text}");
     };
     let everything = "everything = true";
     check(

@@ -4,7 +4,7 @@ use catalog::Attributes;
 use money::Currency;
 use promotions::{CheckItem, PromotionFile, PromotionId, Shopper, check, hints};
 
-use crate::common::{NOON, basket, book, price_at_noon, usd};
+use crate::common::{NOON, basket, book, messages, price_at_noon, usd};
 
 /// Returns an item without a cost or a floor.
 pub fn item(id: &str, department: &str, price: i64) -> CheckItem {
@@ -32,13 +32,17 @@ fn check_findings(promotions: &str, items: &[CheckItem], expected: &[&str]) {
     let file = PromotionFile::parse(&format!("schema = 1\n{promotions}"))
         .unwrap_or_else(|problems| panic!("{problems:#?}"));
     let findings = check(&file, Currency::USD, items);
-    let shown: Vec<String> = findings.iter().map(ToString::to_string).collect();
     let expected = Vec::from_iter(
         expected
             .iter()
             .map(|message| format!("line 2: a: {message}")),
     );
-    assert_eq!(shown, expected, "{promotions}");
+    assert_eq!(messages(&findings), expected, "{promotions}");
+}
+
+/// Returns a function that checks the findings for one promotion.
+fn checker(items: &[CheckItem]) -> impl Fn(&str, &[&str]) {
+    move |keys, expected| check_findings(&promotion("a", keys), items, expected)
 }
 
 fn promotion(id: &str, keys: &str) -> String {
@@ -52,8 +56,7 @@ fn reports_promotions_that_can_never_apply() {
         item("2", "dairy", 149),
         item("3", "fees", 490),
     ];
-    let check =
-        |keys: &str, expected: &[&str]| check_findings(&promotion("a", keys), &items, expected);
+    let check = checker(&items);
     check("percent_off = 10\ndepartments = [\"dairy\"]", &[]);
     check(
         "percent_off = 10\nitems = [\"1\", \"9\"]",
@@ -106,9 +109,8 @@ fn reports_promotions_that_can_never_apply() {
 
 #[test]
 fn reports_promotions_that_give_items_away() {
-    let check = |keys: &str, expected: &[&str]| {
-        check_findings(&promotion("a", keys), &[item("1", "dairy", 99)], expected);
-    };
+    let items = [item("1", "dairy", 99)];
+    let check = checker(&items);
     let away = "it takes 90% or more off, without an overall limit";
     check("percent_off = 90\nitems = [\"1\"]", &[away]);
     check(
@@ -167,8 +169,7 @@ fn reports_items_sold_below_cost() {
         item_with_cost("4", 500, 300, Some(350)),
         item_with_cost("5", 500, 360, Some(350)),
     ];
-    let check =
-        |keys: &str, expected: &[&str]| check_findings(&promotion("a", keys), &items, expected);
+    let check = checker(&items);
     check(
         "percent_off = 40\nitems = [\"4\"]",
         &["it would take '4' to 3.00, below its floor of 3.50, so the discount is reduced"],
@@ -218,8 +219,7 @@ fn reports_sets_and_totals_sold_below_cost() {
         item_with_cost("wrap", 350, 280, None),
         item_with_cost("cola", 150, 50, None),
     ];
-    let check =
-        |keys: &str, expected: &[&str]| check_findings(&promotion("a", keys), &items, expected);
+    let check = checker(&items);
     let set = |reward: &str| {
         format!(
             "set = {{ {reward}, parts = [{{ items = [\"roll\", \"wrap\"] }}, {{ units = 2, items = [\"cola\"] }}] }}"
@@ -266,6 +266,12 @@ fn reports_sets_and_totals_sold_below_cost() {
     );
 }
 
+fn check_shadowed(narrow: &str, wide: &str, items: &[CheckItem], is_found: bool) {
+    let text = promotion("a", narrow) + &promotion("b", wide);
+    let shadowed = ["b is always at least as good for the same items"];
+    check_findings(&text, items, if is_found { &shadowed } else { &[] });
+}
+
 #[test]
 fn reports_shadowed_promotions_using_catalog_prices() {
     let items = [
@@ -273,41 +279,26 @@ fn reports_shadowed_promotions_using_catalog_prices() {
         item("2", "dairy", 200),
         item("3", "bread", 300),
     ];
-    let check = |narrow: &str, wide: &str, is_found: bool| {
-        let text = promotion("a", narrow) + &promotion("b", wide);
-        let shadowed = ["b is always at least as good for the same items"];
-        check_findings(&text, &items, if is_found { &shadowed } else { &[] });
-    };
     let dairy = "percent_off = 30\ndepartments = [\"dairy\"]";
-    check("amount_off = \"0.25\"\nitems = [\"1\", \"2\"]", dairy, true);
-    check(
-        "amount_off = \"0.35\"\nitems = [\"1\", \"2\"]",
-        dairy,
-        false,
-    );
-    check(
-        "amount_off = \"0.25\"\nitems = [\"1\", \"3\"]",
-        dairy,
-        false,
-    );
-    check("price = \"0.75\"\nitems = [\"1\"]", dairy, true);
+    let check = |narrow: &str, is_found| check_shadowed(narrow, dairy, &items, is_found);
+    check("amount_off = \"0.25\"\nitems = [\"1\", \"2\"]", true);
+    check("amount_off = \"0.35\"\nitems = [\"1\", \"2\"]", false);
+    check("amount_off = \"0.25\"\nitems = [\"1\", \"3\"]", false);
+    check("price = \"0.75\"\nitems = [\"1\"]", true);
     // "Three for the price of two" is a third off. "Two for 2.80" is 30% off for the most expensive item.
-    let items = "items = [\"1\", \"2\"]";
-    check(&format!("cheapest = {{ of = 4 }}\n{items}"), dairy, true);
-    check(&format!("cheapest = {{ of = 3 }}\n{items}"), dairy, false);
+    let both = "items = [\"1\", \"2\"]";
+    check(&format!("cheapest = {{ of = 4 }}\n{both}"), true);
+    check(&format!("cheapest = {{ of = 3 }}\n{both}"), false);
     check(
-        &format!("n_for = {{ units = 2, price = \"2.80\" }}\n{items}"),
-        dairy,
+        &format!("n_for = {{ units = 2, price = \"2.80\" }}\n{both}"),
         true,
     );
     check(
-        &format!("n_for = {{ units = 2, price = \"2.79\" }}\n{items}"),
-        dairy,
+        &format!("n_for = {{ units = 2, price = \"2.79\" }}\n{both}"),
         false,
     );
     check(
-        &format!("different = [{{ titles = 2, percent_off = 30 }}]\n{items}"),
-        dairy,
+        &format!("different = [{{ titles = 2, percent_off = 30 }}]\n{both}"),
         true,
     );
     let set = |off: &str| {
@@ -315,51 +306,44 @@ fn reports_shadowed_promotions_using_catalog_prices() {
             "set = {{ amount_off = \"{off}\", parts = [{{ items = [\"1\"] }}, {{ items = [\"2\"] }}] }}"
         )
     };
-    check(&set("0.90"), dairy, true);
-    check(&set("0.91"), dairy, false);
+    check(&set("0.90"), true);
+    check(&set("0.91"), false);
     // A promotion is shadowed only if the better promotion is active whenever it is, and the two cannot
     // stack.
     let ten = "percent_off = 10\nitems = [\"1\"]";
     check(
         &format!("{ten}\ntiers = [\"gold\"]\nweekdays = [\"fri\"]"),
-        dairy,
         true,
     );
-    check(ten, &format!("{dairy}\nweekdays = [\"fri\"]"), false);
-    check(&format!("{ten}\ncoupon = \"C\""), dairy, false);
-    check("total_percent_off = 10\nitems = [\"1\"]", dairy, false);
+    check_shadowed(
+        ten,
+        &format!("{dairy}\nweekdays = [\"fri\"]"),
+        &items,
+        false,
+    );
+    check(&format!("{ten}\ncoupon = \"C\""), false);
+    check("total_percent_off = 10\nitems = [\"1\"]", false);
 }
 
 #[test]
 fn reports_shadowed_promotions_without_a_catalog() {
-    let check = |narrow: &str, wide: &str, expected: &[&str]| {
-        let text = promotion("a", narrow) + &promotion("b", wide);
-        check_findings(&text, &[], expected);
-    };
-    let shadowed = "b is always at least as good for the same items";
     let narrow = "percent_off = 10\nitems = [\"1\"]";
+    let check = |wide, is_found| check_shadowed(narrow, wide, &[], is_found);
+    check("percent_off = 15\nitems = [\"1\", \"2\"]", true);
+    check("percent_off = 15\neverything = true", true);
+    check("percent_off = 5\neverything = true", false);
     check(
-        narrow,
-        "percent_off = 15\nitems = [\"1\", \"2\"]",
-        &[shadowed],
-    );
-    check(narrow, "percent_off = 15\neverything = true", &[shadowed]);
-    check(narrow, "percent_off = 5\neverything = true", &[]);
-    check(
-        narrow,
         "percent_off = 15\neverything = true\ntiers = [\"gold\"]",
-        &[],
+        false,
     );
     check(
-        narrow,
         "percent_off = 15\neverything = true\nweekdays = [\"fri\"]",
-        &[],
+        false,
     );
-    check(narrow, "percent_off = 15\nitems = [\"2\"]", &[]);
+    check("percent_off = 15\nitems = [\"2\"]", false);
     check(
-        narrow,
         "percent_off = 15\neverything = true\nneeds = [{ units = 2 }]",
-        &[],
+        false,
     );
 }
 
@@ -373,17 +357,16 @@ fn hints_list_the_closest_promotions_first() {
         "titles: different = [{ titles = 2, percent_off = 5 }]; items = [\"soup\", \"bread\"]",
         "organic: percent_off = 5; attributes = { organic = [\"yes\"] }",
     ]);
-    let check = |lines: &[&str], expected: &[&str]| {
+    let check = |lines: &str, expected: &[&str]| {
         let basket = basket(lines);
         let pricing = price_at_noon(&book, &basket);
         let given = |id: &PromotionId| pricing.applied.iter().any(|a| a.promotion == *id);
         let hints = hints(&book, &basket, &Shopper::default(), NOON, &given);
-        let shown: Vec<String> = hints.iter().map(ToString::to_string).collect();
-        assert_eq!(shown, expected, "{lines:?}");
+        assert_eq!(messages(&hints), expected, "{lines:?}");
     };
-    check(&[], &[]);
+    check("", &[]);
     check(
-        &["soup 2 100"],
+        "soup 2 100",
         &[
             "Add 1 more: The soup",
             "Add 1 different: The titles",
@@ -391,16 +374,16 @@ fn hints_list_the_closest_promotions_first() {
         ],
     );
     check(
-        &["soup 3 100"],
+        "soup 3 100",
         &[
             "Add 1 different: The titles",
             "Add 2 more: The more",
             "Spend 2.00 more: The spend",
         ],
     );
-    check(&["tea 1 100"], &[]);
-    check(&["tea 1 260"], &["Spend 2.40 more: The spend"]);
-    check(&["tea 1 500"], &[]);
+    check("tea 1 100", &[]);
+    check("tea 1 260", &["Spend 2.40 more: The spend"]);
+    check("tea 1 500", &[]);
 }
 
 #[test]
@@ -411,29 +394,28 @@ fn hints_include_promotions_that_reward_other_items() {
         r#"delivery: percent_off = 100; items = ["delivery"]; fees = true; needs = [{ spend = "5.00" }]"#,
         r#"club: points_per = { points = 5, units = 1 }; items = ["milk"]; needs = [{ units = 1, items = ["coffee"] }]"#,
     ]);
-    let check = |lines: &[&str], expected: &[&str]| {
+    let check = |lines: &str, expected: &[&str]| {
         let basket = basket(lines);
         let hints = hints(&book, &basket, &Shopper::default(), NOON, &|_| false);
-        let shown: Vec<String> = hints.iter().map(ToString::to_string).collect();
-        assert_eq!(shown, expected, "{lines:?}");
+        assert_eq!(messages(&hints), expected, "{lines:?}");
     };
-    check(&[], &[]);
-    check(&["soup 2 100"], &["Add 1 more: The bowls"]);
+    check("", &[]);
+    check("soup 2 100", &["Add 1 more: The bowls"]);
     check(
-        &["soup 2 130"],
+        "soup 2 130",
         &["Add 1 more: The bowls", "Spend 2.40 more: The mug"],
     );
     // Once the requirement is met, the hint suggests adding the rewarded item itself.
     check(
-        &["soup 3 100"],
+        "soup 3 100",
         &["Add 1 more: The bowls", "Spend 2.00 more: The mug"],
     );
-    check(&["tea 1 500"], &["Add 1 more: The mug"]);
-    check(&["milk 1 100"], &["Add 1 more: The club"]);
+    check("tea 1 500", &["Add 1 more: The mug"]);
+    check("milk 1 100", &["Add 1 more: The club"]);
     // The free-delivery hint appears only if the basket already has a delivery.
-    let delivered = ["tea 1 400", "delivery 1 90 fee"];
+    let delivered = "tea 1 400, delivery 1 90 fee";
     check(
-        &delivered,
+        delivered,
         &["Spend 1.00 more: The delivery", "Spend 1.00 more: The mug"],
     );
 }
@@ -443,7 +425,7 @@ fn awarded_points_count_as_at_least_one_redemption() {
     let gives = "gives = [{ points = 500 }, { points_per = { points = 1, spend = \"10.00\" } }]";
     let book = book(&[&format!("club: {gives}")]);
     let check = |line: &str, points, times| {
-        let pricing = price_at_noon(&book, &basket(&[line]));
+        let pricing = price_at_noon(&book, &basket(line));
         let given = &pricing.points[0];
         assert_eq!((given.points, given.times), (points, times), "{line}");
     };

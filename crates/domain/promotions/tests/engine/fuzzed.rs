@@ -32,9 +32,8 @@ fn drive(name: &str, body: fn(&[u8]), input: fn(&mut SplitMix) -> Vec<u8>) {
     println!("{name}: FUZZ_SEED={seed}");
     while long.map_or(done < SHORT_RUN_INPUTS, |long| started.elapsed() < long) {
         let bytes = input(&mut rng);
-        let shown = bytes.clone();
         let caught = std::panic::catch_unwind(|| body(&bytes));
-        assert!(caught.is_ok(), "seed {seed}, input {done}: {shown:?}");
+        assert!(caught.is_ok(), "seed {seed}, input {done}: {bytes:?}");
         done += 1;
     }
     println!("{name}: {done} inputs");

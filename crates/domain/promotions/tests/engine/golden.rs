@@ -32,12 +32,10 @@ fn ten_thousand_baskets_match_the_golden_hash() {
     let mut rng = SplitMix(10_000);
     let mut got = 0xcbf2_9ce4_8422_2325;
     for number in 0..BASKETS {
-        let lines: Vec<_> = (0..1 + rng.next_below(9))
-            .map(|_| {
-                let product = &products[rng.next_below(products.len())];
-                workload::line_of(product, 1 + rng.next_below(3) as i64)
-            })
-            .collect();
+        let lines = (0..1 + rng.next_below(9)).map(|_| {
+            let product = &products[rng.next_below(products.len())];
+            workload::line_of(product, 1 + rng.next_below(3) as i64)
+        });
         let basket = workload::basket_of(lines);
         let pricing = evaluate(&book, &basket, &Shopper::default(), PRICING_TIME);
         let greedy = evaluate_greedily(&book, &basket, &Shopper::default(), PRICING_TIME);

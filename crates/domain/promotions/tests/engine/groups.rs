@@ -1,29 +1,25 @@
 //! Tests how the promotions in a group are applied. Either they all stack, or only one applies. That one may
 //! be a per-unit discount or a discount on a total.
 
+use itertools::Itertools;
 use proptest::prelude::*;
 
 use crate::brute_force::words;
-use crate::common::{
-    basket, book, book_with, dollars, explain_at_noon, list, price_and_check, strs,
-};
+use crate::common::{basket, book_with, discount, dollars, explain_at_noon, list, price_and_check};
 
 /// Checks the discount of each promotion in a group, written like `ten 100, spend 50`.
-fn check(group: &str, promotions: &[&str], lines: &[&str], expected: &str) {
+fn check(group: &str, promotions: &[&str], lines: &str, expected: &str) {
     let group = format!("[[group]]\nid = \"g\"\n{}\n", group.replace("; ", "\n"));
     let in_group = promotions
         .iter()
-        .map(|keys| format!("{keys}; group = \"g\""));
-    let in_group: Vec<String> = in_group.collect();
-    let pricing = price_and_check(&book_with(&group, &strs(&in_group)), &basket(lines));
+        .map(|keys| format!("{keys}; group = \"g\""))
+        .collect_vec();
+    let pricing = price_and_check(&book_with(&group, &in_group), &basket(lines));
     let shown = pricing.applied.iter();
-    let shown = shown.map(|applied| format!("{} {}", applied.promotion, applied.amount.minor()));
-    let shown: Vec<String> = shown.collect();
-    assert_eq!(
-        shown.join(", "),
-        expected,
-        "{group}{promotions:?} {lines:?}"
-    );
+    let shown = shown
+        .map(|applied| format!("{} {}", applied.promotion, applied.amount.minor()))
+        .join(", ");
+    assert_eq!(shown, expected, "{group}{promotions:?} {lines:?}");
     assert!(pricing.proven, "{group}{promotions:?} {lines:?}");
 }
 
@@ -34,12 +30,10 @@ fn a_best_group_chooses_between_unit_and_total_discounts() {
     let best = r#"within = "best""#;
     for across in ["combine", "compete"] {
         let best = format!("{best}; across = \"{across}\"");
-        let check = |lines: &[&str], expected: &str| {
-            check(&best, &[shirts, basket], lines, expected);
-        };
-        check(&["shirt 1 5000"], "shirts 1000");
-        check(&["shirt 1 5000", "mug 1 4000"], "shirts 1000");
-        check(&["shirt 1 5000", "mug 1 6000"], "tenth 1100");
+        let check = |lines, expected| check(&best, &[shirts, basket], lines, expected);
+        check("shirt 1 5000", "shirts 1000");
+        check("shirt 1 5000, mug 1 4000", "shirts 1000");
+        check("shirt 1 5000, mug 1 6000", "tenth 1100");
     }
     // A discount on the total of some items does not stop other promotions from applying to the remaining
     // items.
@@ -47,7 +41,7 @@ fn a_best_group_chooses_between_unit_and_total_discounts() {
     check(
         best,
         &[shirts, mugs],
-        &["shirt 1 5000", "mug 1 4000"],
+        "shirt 1 5000, mug 1 4000",
         "mugs 300, shirts 1000",
     );
     // A coupon does not stack with another promotion in the group either.
@@ -55,8 +49,8 @@ fn a_best_group_chooses_between_unit_and_total_discounts() {
         basket,
         r#"five: total_amount_off = "5.00"; phase = "coupon""#,
     ];
-    check(best, &coupons, &["mug 1 4000"], "five 500");
-    check(best, &coupons, &["mug 1 6000"], "tenth 600");
+    check(best, &coupons, "mug 1 4000", "five 500");
+    check(best, &coupons, "mug 1 6000", "tenth 600");
 }
 
 #[test]
@@ -66,17 +60,17 @@ fn a_first_group_chooses_between_unit_and_total_discounts() {
     let basket = r#"tenth: total_percent_off = 10; needs = [{ spend = "50.00" }]; priority"#;
     let before = format!("{basket} = 3");
     let after = format!("{basket} = 1");
-    let lines = ["shirt 1 5000", "mug 1 1000"];
-    check(first, &[shirts, &before], &lines, "tenth 600");
-    check(first, &[shirts, &after], &lines, "shirts 1000");
+    let lines = "shirt 1 5000, mug 1 1000";
+    check(first, &[shirts, &before], lines, "tenth 600");
+    check(first, &[shirts, &after], lines, "shirts 1000");
     // If the first promotion gives nothing, the next one applies.
-    check(first, &[shirts, &before], &["shirt 1 4000"], "shirts 800");
-    check(first, &[shirts, &after], &["mug 1 6000"], "tenth 600");
+    check(first, &[shirts, &before], "shirt 1 4000", "shirts 800");
+    check(first, &[shirts, &after], "mug 1 6000", "tenth 600");
 }
 
 #[test]
 fn explanations_name_the_winner_and_the_margin() {
-    let check = |keys: &str, priorities: [i32; 2], lines: &[&str], expected: [&str; 2]| {
+    let check = |keys: &str, priorities: [i32; 2], lines: &str, expected: [&str; 2]| {
         let [one, other] = priorities;
         let book = book_with(
             &format!("[[group]]\nid = \"g\"\nwithin = \"{keys}\""),
@@ -91,25 +85,21 @@ fn explanations_name_the_winner_and_the_margin() {
             ],
         );
         let explained = explain_at_noon(&book, &basket(lines));
-        let explanations = explained
-            .verdicts
-            .iter()
-            .map(|verdict| verdict.why.to_string());
-        let explanations: Vec<String> = explanations.take(2).collect();
+        let explanations = [0, 1].map(|at| explained.verdicts[at].why.to_string());
         assert_eq!(explanations, expected, "{keys} {priorities:?} {lines:?}");
     };
-    let few = ["shirt 1 5000", "mug 1 4000"];
-    let many = ["shirt 1 5000", "mug 1 6000"];
+    let few = "shirt 1 5000, mug 1 4000";
+    let many = "shirt 1 5000, mug 1 6000";
     check(
         "best",
         [0, 0],
-        &few,
+        few,
         ["applied, 10.00 off 1 of line 1", "shirts is better by 1.20"],
     );
     check(
         "best",
         [0, 0],
-        &many,
+        many,
         [
             "tenth is better by 0.80",
             "applied, 10.80 off 1 of line 1, 1 of line 2",
@@ -118,13 +108,13 @@ fn explanations_name_the_winner_and_the_margin() {
     check(
         "first",
         [2, 1],
-        &many,
+        many,
         ["applied, 10.00 off 1 of line 1", "blocked by shirts"],
     );
     check(
         "first",
         [1, 2],
-        &many,
+        many,
         [
             "tenth is better by 0.80",
             "applied, 10.80 off 1 of line 1, 1 of line 2",
@@ -141,14 +131,14 @@ fn a_coupon_applies_to_items_without_a_better_discount() {
         check(
             &within,
             &[coupon, tea],
-            &["tea 1 1000", "mug 1 1000"],
+            "tea 1 1000, mug 1 1000",
             "coupon 400",
         );
         let half = tea.replace("10", "50") + "; priority = 1";
         check(
             &within,
             &[coupon, &half],
-            &["tea 1 1000", "mug 1 1000"],
+            "tea 1 1000, mug 1 1000",
             "coupon 200, sale 500",
         );
     }
@@ -159,23 +149,23 @@ fn limited_promotions_stack_with_the_rest_of_their_group() {
     let ten = r#"ten: percent_off = 10; items = ["tea"]"#;
     let five = r#"five: percent_off = 5; items = ["tea"]; limit = { basket = 1 }"#;
     let capped = r#"five: percent_off = 5; items = ["tea"]; cap = "0.80""#;
-    let lines = ["tea 3 1000"];
+    let lines = "tea 3 1000";
     for across in ["combine", "compete"] {
         let group = |within: &str| format!("within = \"{within}\"; across = \"{across}\"");
-        check(&group("add"), &[ten, five], &lines, "five 50, ten 300");
-        check(&group("add"), &[ten, capped], &lines, "five 80, ten 300");
+        check(&group("add"), &[ten, five], lines, "five 50, ten 300");
+        check(&group("add"), &[ten, capped], lines, "five 80, ten 300");
         // The first promotion in a chain sees the full price and leaves less for the next.
-        check(&group("chain"), &[ten, five], &lines, "five 50, ten 295");
-        check(&group("chain"), &[ten, capped], &lines, "five 80, ten 292");
+        check(&group("chain"), &[ten, five], lines, "five 50, ten 295");
+        check(&group("chain"), &[ten, capped], lines, "five 80, ten 292");
         // One unit gets the first promotion, and the other units get the next.
-        check(&group("first"), &[ten, five], &lines, "five 50, ten 200");
+        check(&group("first"), &[ten, five], lines, "five 50, ten 200");
     }
     // The limited discount goes to the most expensive unit.
-    let lines = ["tea 1 1000", "tea 2 2000"];
+    let lines = "tea 1 1000, tea 2 2000";
     check(
         r#"within = "add""#,
         &[ten, five],
-        &lines,
+        lines,
         "five 100, ten 500",
     );
     // Discounts add up only until the unit is free.
@@ -183,7 +173,7 @@ fn limited_promotions_stack_with_the_rest_of_their_group() {
     check(
         r#"within = "add""#,
         &[most, ten, five],
-        &["tea 1 1000"],
+        "tea 1 1000",
         "most 950, ten 50",
     );
 }
@@ -191,20 +181,14 @@ fn limited_promotions_stack_with_the_rest_of_their_group() {
 #[test]
 fn a_cap_covers_all_benefits_of_a_promotion() {
     let both = r#"both: cap = "6.00"; [[promotion.gives]]; percent_off = 10; items = ["tea"]; [[promotion.gives]]; total_amount_off = "5.00""#;
-    let both_of = |lines: &[&str]| {
-        price_and_check(&book(&[both]), &basket(lines))
-            .total()
-            .minor()
-    };
-    assert_eq!(both_of(&["tea 1 500"]), 450 + 50);
-    assert_eq!(both_of(&["tea 1 4000"]), 600);
-    assert_eq!(both_of(&["tea 1 9000"]), 600);
+    assert_eq!(discount(&[both], "tea 1 500"), 450 + 50);
+    assert_eq!(discount(&[both], "tea 1 4000"), 600);
+    assert_eq!(discount(&[both], "tea 1 9000"), 600);
     let twice = both.replace(
         "percent_off = 10; items = [\"tea\"]",
         "total_percent_off = 10",
     );
-    let off = price_and_check(&book(&[&twice]), &basket(&["tea 1 4000"])).total();
-    assert_eq!(off.minor(), 600);
+    assert_eq!(discount(&[twice], "tea 1 4000"), 600);
 }
 
 /// Generates a subset of the items i0 … i4.
@@ -236,28 +220,25 @@ fn total_discount() -> impl Strategy<Value = String> {
 type Deals = Vec<(String, Vec<u8>)>;
 
 /// Returns the total discount from these promotions without any group.
-fn off(deals: &Deals, lines: &[String]) -> i64 {
+fn off(deals: &Deals, lines: &str) -> i64 {
     let deals = deals
         .iter()
         .zip(0..)
         .filter(|((_, items), _)| !items.is_empty());
     let deals = deals.map(|((keys, items), number)| format!("p{number}: {keys}; {}", list(items)));
-    let deals: Vec<String> = deals.collect();
-    price_and_check(&book(&strs(&deals)), &basket(&strs(lines)))
-        .total()
-        .minor()
+    discount(&deals.collect_vec(), lines)
 }
 
 /// Checks the total discount from these promotions in one group that has the keys `group`.
-fn check_total(group: &str, deals: &Deals, lines: &[String], expected: i64) {
+fn check_total(group: &str, deals: &Deals, lines: &str, expected: i64) {
     let all: Vec<String> = deals
         .iter()
         .zip(0..)
         .map(|((keys, items), number)| format!("p{number}: {keys}; {}; group = \"g\"", list(items)))
         .collect();
-    let book = book_with(&format!("[[group]]\nid = \"g\"\n{group}"), &strs(&all));
+    let book = book_with(&format!("[[group]]\nid = \"g\"\n{group}"), &all);
 
-    let pricing = price_and_check(&book, &basket(&strs(lines)));
+    let pricing = price_and_check(&book, &basket(lines));
     assert!(pricing.proven);
     assert_eq!(pricing.total().minor(), expected, "{all:?} {lines:?}");
 }
@@ -302,7 +283,6 @@ proptest! {
         });
         let deals: Deals = deals.collect();
         let each = deals.iter().map(|deal| off(&vec![deal.clone()], &lines));
-        let each: i64 = each.sum();
-        check_total(r#"within = "add""#, &deals, &lines, each);
+        check_total(r#"within = "add""#, &deals, &lines, each.sum());
     }
 }

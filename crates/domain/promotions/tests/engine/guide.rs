@@ -1,6 +1,7 @@
 //! Tests that every example in the guide produces the price that the guide states.
 
 use catalog::Tier;
+use itertools::Itertools;
 use money::{Currency, Money, Rate};
 use promotions::{
     Basket, CompiledBook, Instant, ManualDiscount, ManualDiscountValue, Pricing, PromotionFile,
@@ -24,11 +25,6 @@ struct Example {
     at: Instant,
 }
 
-/// Returns the spans between single backticks.
-fn quoted(text: &str) -> Vec<&str> {
-    text.split('`').skip(1).step_by(2).collect()
-}
-
 fn dollars(text: &str) -> Money {
     Money::parse(text, Currency::USD).unwrap_or_else(|problem| panic!("{text}: {problem}"))
 }
@@ -37,11 +33,12 @@ impl Example {
     /// Parses an example. It consists of basket lines, coupon barcodes (which start with a parenthesis) and
     /// settings such as `who: employee`.
     fn parse(text: &str) -> Example {
-        let words = quoted(text);
+        // The spans between single backticks.
+        let words = text.split('`').skip(1).step_by(2);
         let is_line = |text: &&str| !text.starts_with('(') && !text.contains(": ");
-        let (lines, others): (Vec<&str>, Vec<&str>) = words.into_iter().partition(is_line);
+        let (lines, others): (Vec<&str>, Vec<&str>) = words.partition(is_line);
         let mut example = Example {
-            basket: basket(&lines),
+            basket: basket(&lines.join(", ")),
             customer: Shopper::default(),
             at: NOON,
         };
@@ -75,7 +72,7 @@ impl Example {
 
     fn set_customer(&mut self, text: &str) {
         let customer = &mut self.customer;
-        match text.split(' ').collect::<Vec<_>>()[..] {
+        match text.split(' ').collect_vec()[..] {
             ["employee"] => customer.employee = true,
             ["first", "purchase"] => customer.purchases = Some(0),
             ["purchases", before] => customer.purchases = Some(before.parse().unwrap()),
@@ -122,7 +119,7 @@ impl Example {
 
     fn set_location(&mut self, text: &str) {
         let place = &mut self.basket.place;
-        match text.split(' ').collect::<Vec<_>>()[..] {
+        match text.split(' ').collect_vec()[..] {
             ["self-checkout"] => place.self_checkout = true,
             ["channel", channel] => place.channel = Some(channel.to_owned()),
             ["store", store] => place.store = Some(store.to_owned()),
@@ -132,12 +129,6 @@ impl Example {
             }
             _ => panic!("unknown setting in the guide: 'where: {text}'"),
         }
-    }
-
-    fn priced(&self, book: &CompiledBook) -> Pricing {
-        let pricing = evaluate(book, &self.basket, &self.customer, self.at);
-        assert_invariants(&pricing, &self.basket);
-        pricing
     }
 }
 
@@ -184,7 +175,8 @@ fn manual_discount(text: &str) -> ManualDiscount {
 fn check(book: &CompiledBook, text: &str) {
     let (words, expected) = text.rsplit_once(" cost ").expect(text);
     let example = Example::parse(words);
-    let pricing = example.priced(book);
+    let pricing = evaluate(book, &example.basket, &example.customer, example.at);
+    assert_invariants(&pricing, &example.basket);
     assert!(pricing.proven, "{text}");
     let (expected, back) = expected.split_once("; ").unwrap_or((expected, ""));
     let mut given = expected.split(" and give ");
@@ -197,10 +189,13 @@ fn check(book: &CompiledBook, text: &str) {
     );
     if !each.is_empty() {
         let lines = example.basket.lines.iter();
-        let got: Vec<i64> = lines
+        let got = lines
             .flat_map(|line| unit_prices(&pricing, line.line))
-            .collect();
-        let each: Vec<i64> = each.split(' ').map(|each| dollars(each).minor()).collect();
+            .collect_vec();
+        let each = each
+            .split(' ')
+            .map(|each| dollars(each).minor())
+            .collect_vec();
         assert_eq!(got, each, "{text}");
     }
     let mut points = 0;
@@ -282,8 +277,8 @@ fn examples_from_other_engines_are_correct() {
 fn keys_mentioned_in_guide_comments_parse() {
     let when = GUIDE.split("id = \"friday-noon\"").nth(1).unwrap();
     let (block, _) = when.split_once("```").unwrap();
-    let comments = block.lines().filter_map(|line| line.strip_prefix("# "));
-    let text = comments.collect::<Vec<_>>().join(" ");
+    let mut comments = block.lines().filter_map(|line| line.strip_prefix("# "));
+    let text = comments.join(" ");
     let keys = [
         "month_days = [1, 15, -1]",
         "weeks = [1, -1]",

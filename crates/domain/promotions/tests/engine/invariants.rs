@@ -1,11 +1,13 @@
 //! Tests invariants that hold for every basket, with promotions of every kind.
 
-use promotions::{CompiledBook, Instant, PromotionFile, Shopper, changes_between};
+use itertools::Itertools;
+use promotions::{Basket, CompiledBook, Instant, PromotionFile, Shopper, changes_between};
 use proptest::prelude::*;
 
 use crate::case_list::tax_and_total;
 use crate::common::{
-    NOON, assert_invariants, basket, book, explain_at_noon, price_and_check, price_at_noon, strs,
+    NOON, assert_invariants, basket, book, discount, dollars, explain_at_noon, price_and_check,
+    price_at_noon,
 };
 
 /// One promotion of each kind, over the items i0 … i4.
@@ -34,7 +36,7 @@ fn lines() -> impl Strategy<Value = Vec<Line>> {
 }
 
 fn kinds() -> impl Strategy<Value = Vec<usize>> {
-    prop::sample::subsequence((0..KINDS.len()).collect::<Vec<_>>(), 0..=7)
+    prop::sample::subsequence((0..KINDS.len()).collect_vec(), 0..=7)
 }
 
 fn promotions(kinds: &[usize]) -> Vec<String> {
@@ -44,7 +46,7 @@ fn promotions(kinds: &[usize]) -> Vec<String> {
         .collect()
 }
 
-fn words(lines: &[Line]) -> Vec<String> {
+fn words(lines: &[Line]) -> String {
     let word = |(item, pieces, price, floor): &Line| {
         if *floor {
             format!("i{item} {pieces} {price} floor:{}", price * 3 / 4)
@@ -52,7 +54,16 @@ fn words(lines: &[Line]) -> Vec<String> {
             format!("i{item} {pieces} {price}")
         }
     };
-    lines.iter().map(word).collect()
+    lines.iter().map(word).join(", ")
+}
+
+/// Changes the order of the promotions and of the basket's lines.
+pub fn reorder(promotions: &mut [String], basket: &mut Basket, turn: prop::sample::Index) {
+    promotions.rotate_left(turn.index(promotions.len().max(1)));
+
+    let by = turn.index(basket.lines.len().max(1));
+    basket.lines.rotate_left(by);
+    basket.lines[..by].reverse();
 }
 
 proptest! {
@@ -68,12 +79,10 @@ proptest! {
             let tax = if *contained { "vat" } else { "tax" };
             format!("i{item} {pieces} {price} {tax}:{rate}")
         };
-        let words: Vec<String> = lines.iter().zip(0..).map(line).collect();
-        let basket = basket(&strs(&words));
-        let text = format!(
-            "off: total_amount_off = \"{}.{:02}\"; tax = \"gross\"", off / 100, off % 100
-        );
-        let (_, before) = tax_and_total(&price_and_check(&book(&[]), &basket), &basket);
+        let words = lines.iter().zip(0..).map(line).join(", ");
+        let basket = basket(&words);
+        let text = format!("off: total_amount_off = {}; tax = \"gross\"", dollars(off));
+        let (_, before) = tax_and_total(&price_and_check(&book(&[""; 0]), &basket), &basket);
         let (_, after) = tax_and_total(&price_and_check(&book(&[&text]), &basket), &basket);
         let away = (before - after - off.min(before)).unsigned_abs() as usize;
         prop_assert!(away <= lines.len() + 1, "{words:?} {off}: {before} {after}");
@@ -81,8 +90,8 @@ proptest! {
 
     #[test]
     fn explain_and_evaluate_give_the_same_valid_pricing(kinds in kinds(), lines in lines()) {
-        let book = book(&strs(&promotions(&kinds)));
-        let basket = basket(&strs(&words(&lines)));
+        let book = book(&promotions(&kinds));
+        let basket = basket(&words(&lines));
         let pricing = price_and_check(&book, &basket);
         let explained = explain_at_noon(&book, &basket);
         assert_invariants(&explained.pricing, &basket);
@@ -93,20 +102,12 @@ proptest! {
     fn the_order_of_promotions_and_lines_does_not_matter(
         kinds in kinds(), lines in lines(), turn in any::<prop::sample::Index>(),
     ) {
-        let basket = basket(&strs(&words(&lines)));
-        let expected = price_and_check(&book(&strs(&promotions(&kinds))), &basket);
+        let basket = basket(&words(&lines));
+        let expected = price_and_check(&book(&promotions(&kinds)), &basket);
         let mut turned = promotions(&kinds);
-        if !turned.is_empty() {
-            let by = turn.index(turned.len());
-            turned.rotate_left(by);
-        }
         let mut moved = basket.clone();
-        if !moved.lines.is_empty() {
-            let by = turn.index(moved.lines.len());
-            moved.lines.rotate_left(by);
-            moved.lines[..by].reverse();
-        }
-        prop_assert_eq!(price_and_check(&book(&strs(&turned)), &moved), expected);
+        reorder(&mut turned, &mut moved, turn);
+        prop_assert_eq!(price_and_check(&book(&turned), &moved), expected);
     }
 
     #[test]
@@ -115,12 +116,11 @@ proptest! {
         // promotions that compete for units.
         let kinds: Vec<usize> = kinds.into_iter().filter(|kind| ![11, 12].contains(kind)).collect();
         let lines: Vec<Line> = lines.into_iter().map(|(i, n, p, _)| (i, n, p, false)).collect();
-        let basket = basket(&strs(&words(&lines)));
-        let all = price_and_check(&book(&strs(&promotions(&kinds))), &basket);
-        let all = all.total().minor();
+        let lines = words(&lines);
+        let all = discount(&promotions(&kinds), &lines);
         for kind in kinds {
-            let alone = price_and_check(&book(&strs(&promotions(&[kind]))), &basket).total().minor();
-            prop_assert!(alone <= all, "p{} gives {} alone, all give {}", kind, alone, all);
+            let alone = discount(&promotions(&[kind]), &lines);
+            prop_assert!(alone <= all, "p{kind} gives {alone} alone, all give {all}");
         }
     }
 
@@ -130,11 +130,11 @@ proptest! {
     ) {
         let other = KINDS[other].replace("\"i", "\"other").replace("everything = true", "items = [\"z\"]");
         prop_assume!(!other.contains("total_"));
-        let basket = basket(&strs(&words(&lines)));
+        let basket = basket(&words(&lines));
         let mut more = promotions(&kinds);
-        let expected = price_and_check(&book(&strs(&more)), &basket);
+        let expected = price_and_check(&book(&more), &basket);
         more.push(format!("a: {other}"));
-        prop_assert_eq!(price_and_check(&book(&strs(&more)), &basket), expected);
+        prop_assert_eq!(price_and_check(&book(&more), &basket), expected);
     }
 
     #[test]
@@ -148,7 +148,7 @@ proptest! {
         if let Ok(file) = PromotionFile::parse(&text)
             && let Ok(book) = CompiledBook::compile(&file, money::Currency::USD)
         {
-            price_at_noon(&book, &basket(&["1 3 100", "i0 2 99"]));
+            price_at_noon(&book, &basket("1 3 100, i0 2 99"));
         }
     }
 }
@@ -159,7 +159,7 @@ fn ten_thousand_baskets_price_the_same_everywhere() {
     // Each book has four kinds of promotion, and every kind is in some book.
     let of_four = |first: usize| {
         let kinds = [0, 3, 7, 11].map(|step| (first + step) % KINDS.len());
-        book(&strs(&promotions(&kinds)))
+        book(&promotions(&kinds))
     };
     let books: Vec<CompiledBook> = (0..KINDS.len()).map(of_four).collect();
     let mut state = 1_u64;
@@ -181,7 +181,7 @@ fn ten_thousand_baskets_price_the_same_everywhere() {
                 )
             })
             .collect();
-        let basket = basket(&strs(&words(&lines)));
+        let basket = basket(&words(&lines));
         let book = &books[number % books.len()];
         let pricing = price_at_noon(book, &basket);
         let text = serde_json::to_string(&pricing).unwrap();
@@ -198,7 +198,7 @@ fn an_unproven_result_is_no_worse_than_greedy() {
     for seed in 1..=6_u64 {
         let mut rng = fastrand::Rng::with_seed(seed);
         let mut roll = |below: u64| rng.u64(..below);
-        let bundle = |number: usize, roll: &mut dyn FnMut(u64) -> u64| {
+        let bundle = |number: usize| {
             let mut item = || format!("\"i{}\"", roll(12));
             let a = item();
             let b = item();
@@ -217,7 +217,7 @@ fn an_unproven_result_is_no_worse_than_greedy() {
                 ),
             }
         };
-        let mut promotions: Vec<String> = (0..150).map(|n| bundle(n, &mut roll)).collect();
+        let mut promotions: Vec<String> = (0..150).map(bundle).collect();
         // A cap rules out set packing, which proves all of these baskets.
         if seed > 3 {
             let capped = "capped: cheapest = { of = 3 }; everything = true; cap = \"1.00\"";
@@ -226,8 +226,8 @@ fn an_unproven_result_is_no_worse_than_greedy() {
         let lines: Vec<String> = (0..12)
             .map(|item| format!("i{item} {} {}", 1 + roll(4), 150 + roll(300)))
             .collect();
-        let basket = basket(&strs(&lines));
-        let all = price_and_check(&book(&strs(&promotions)), &basket);
+        let basket = basket(&lines.join(", "));
+        let all = price_and_check(&book(&promotions), &basket);
         assert_invariants(&all, &basket);
         unproven += usize::from(!all.proven);
         for promotion in &promotions {
@@ -237,7 +237,7 @@ fn an_unproven_result_is_no_worse_than_greedy() {
                 "seed {seed}: {promotion} gives {alone} alone"
             );
         }
-        let first = greedy_discount(&promotions, &lines);
+        let first = greedy_discount(&promotions, lines);
         assert!(
             first <= all.total().minor(),
             "seed {seed}: one by one gives {first}"
@@ -251,11 +251,10 @@ fn an_unproven_result_is_no_worse_than_greedy() {
 
 /// A greedy reference: repeatedly applies the promotion with the largest discount and removes the lines that
 /// it used.
-fn greedy_discount(promotions: &[String], lines: &[String]) -> i64 {
-    let mut left = strs(lines);
+fn greedy_discount(promotions: &[String], mut left: Vec<String>) -> i64 {
     let mut sum = 0;
     loop {
-        let on_left = basket(&left);
+        let on_left = basket(&left.join(", "));
         let offers = promotions
             .iter()
             .map(|p| price_and_check(&book(&[p]), &on_left));
@@ -287,8 +286,8 @@ fn may_change_between_has_no_false_negatives() {
             )
         })
         .collect();
-    let many = strs(&many);
-    let basket = basket(&["apple 1 100"]);
+    let many = many.iter().map(String::as_str).collect_vec();
+    let basket = basket("apple 1 100");
     let nobody = Shopper::default();
     let later = |hours: u64| Instant {
         unix_ms: NOON.unix_ms + hours * 3_600_000,

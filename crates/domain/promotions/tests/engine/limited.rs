@@ -3,20 +3,19 @@
 
 use promotions::workload::SplitMix;
 
-use crate::common::{basket, book, price_and_check, price_at_noon};
+use crate::common::{basket, book, discount, price_and_check, price_at_noon};
 
 #[test]
 fn the_heaviest_line_gets_an_amount_off_each_kilogram() {
-    let book = book(&["p: amount_off = '1.00'; everything = true; limit = { basket = 1 }"]);
-    let pricing = price_and_check(&book, &basket(&["ham 500g 2000", "melon 3000g 200"]));
-    assert_eq!(pricing.total().minor(), 300);
+    let offer = "p: amount_off = '1.00'; everything = true; limit = { basket = 1 }";
+    assert_eq!(discount(&[offer], "ham 500g 2000, melon 3000g 200"), 300);
 }
 
 #[test]
 fn a_cap_with_floors_is_optimal_or_marked_unproven() {
     let book =
         book(&["p: percent_off = 50; everything = true; cap = '20.00'; limit = { basket = 1 }"]);
-    let pricing = price_and_check(&book, &basket(&["gin 1 2000 floor:1900", "wine 1 1000"]));
+    let pricing = price_and_check(&book, &basket("gin 1 2000 floor:1900, wine 1 1000"));
     assert!(pricing.total().minor() == 500 || !pricing.proven);
 }
 
@@ -45,9 +44,8 @@ fn limited_discounts_are_optimal_with_floors() {
         }
         gains.sort_unstable();
         best += gains.iter().rev().take(limit).sum::<i64>();
-        let basket = basket(&Vec::from_iter(lines.iter().map(String::as_str)));
-        let pricing = price_and_check(&book(&[&limited, &plain]), &basket);
-        assert_eq!(pricing.total().minor(), best, "{limited} {plain} {lines:?}");
+        let found = discount(&[&limited, &plain], &lines.join(", "));
+        assert_eq!(found, best, "{limited} {plain} {lines:?}");
     }
 }
 
@@ -55,7 +53,7 @@ fn limited_discounts_are_optimal_with_floors() {
 fn units_name_the_limited_offers_that_they_redeemed() {
     let first = r#"first: percent_off = 50; items = ["tie"]; limit = { customer = 2 }"#;
     let book = book(&[first, "tenth: total_percent_off = 10"]);
-    let pricing = price_at_noon(&book, &basket(&["tie 5 1000"]));
+    let pricing = price_at_noon(&book, &basket("tie 5 1000"));
 
     let units = pricing
         .units

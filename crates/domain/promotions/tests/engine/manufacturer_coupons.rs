@@ -1,27 +1,23 @@
 //! Tests the purchase requirements of manufacturer coupons, and the shortfall reported when they are unmet.
 
-use promotions::{CompiledBook, Explanation};
+use promotions::Explanation;
 
 use crate::common::{basket, book, explain_at_noon, present_coupon};
 
 /// The start of a coupon barcode for company 0036000 and offer 123456. It ends with the coupon's value.
 const BARCODE_PREFIX: &str = "(8110)100360001234563100";
 
-fn coupon_book() -> CompiledBook {
-    book(&[
-        "maker: total_amount_off = \"1.00\"; everything = true; coupon = \"0036000-123456\"; limit = { basket = 1 }",
-    ])
-}
+const OFFER: &str = "maker: total_amount_off = \"1.00\"; everything = true; coupon = \"0036000-123456\"; limit = { basket = 1 }";
 
 /// Presents `coupons` coupons whose barcodes end with `requirements`, and checks the resulting discount or
 /// shortfall.
 #[track_caller]
 fn check(coupons: usize, requirements: &str, lines: &[&str], expected: &str) {
-    let mut basket = basket(lines);
+    let mut basket = basket(&lines.join(", "));
     for _ in 0..coupons {
         present_coupon(&mut basket, &format!("{BARCODE_PREFIX}{requirements}"));
     }
-    let explained = explain_at_noon(&coupon_book(), &basket);
+    let explained = explain_at_noon(&book(&[OFFER]), &basket);
     let got = match &explained.verdicts[0].why {
         Explanation::Applied { amount, .. } => format!("gives {}", amount.minor()),
         Explanation::ShortOfUnits { units } => format!("wants {units} units"),

@@ -3,6 +3,8 @@
 use money::Currency;
 use promotions::{PromotionFile, check};
 
+use crate::common::messages;
+
 #[track_caller]
 fn check_messages(keys: &str, expected: &[&str]) {
     let lager = crate::findings::item("lager", "beer-wine", 1299);
@@ -10,21 +12,14 @@ fn check_messages(keys: &str, expected: &[&str]) {
         "schema = 1\n[[promotion]]\nid = 'a'\nname = 'a'\n{}",
         keys.replace("; ", "\n")
     );
-    let messages: Vec<String> = match PromotionFile::parse(&text) {
-        Ok(file) => check(&file, Currency::USD, &[lager])
-            .iter()
-            .map(ToString::to_string)
-            .collect(),
-        Err(problems) => problems.iter().map(ToString::to_string).collect(),
+    let messages = match PromotionFile::parse(&text) {
+        Ok(file) => messages(&check(&file, Currency::USD, &[lager])),
+        Err(problems) => messages(&problems),
     };
     assert_eq!(messages.len(), expected.len(), "{messages:?}");
-    assert!(
-        messages
-            .iter()
-            .zip(expected)
-            .all(|(messages, part)| messages.contains(part)),
-        "{messages:?}"
-    );
+    for (message, part) in messages.iter().zip(expected) {
+        assert!(message.contains(part), "{messages:?}");
+    }
 }
 
 #[test]

@@ -4,7 +4,8 @@ use promotions::Pricing;
 use proptest::prelude::*;
 
 use crate::brute_force::{self, Deal, Line, texts, words};
-use crate::common::{basket, book, price_and_check, strs};
+use crate::common::{basket, book, price_and_check};
+use crate::invariants::reorder;
 
 fn deal() -> impl Strategy<Value = Deal> {
     let items = prop::sample::subsequence(vec![0, 1, 2, 3, 4], 1..=5);
@@ -22,7 +23,7 @@ fn lines(pieces_max: i64, lines_max: usize) -> impl Strategy<Value = Vec<Line>> 
 }
 
 fn priced(deals: &[Deal], lines: &[Line]) -> Pricing {
-    price_and_check(&book(&strs(&texts(deals))), &basket(&strs(&words(lines))))
+    price_and_check(&book(&texts(deals)), &basket(&words(lines)))
 }
 
 proptest! {
@@ -52,21 +53,13 @@ proptest! {
     fn the_order_of_lines_and_of_promotions_does_not_matter(
         deals in prop::collection::vec(deal(), 0..=6),
         lines in lines(5, 8),
-        seed in any::<u64>(),
+        turn in any::<prop::sample::Index>(),
     ) {
         let expected = priced(&deals, &lines);
         let mut turned = texts(&deals);
-        let mut basket = basket(&strs(&words(&lines)));
-        if !turned.is_empty() {
-            let by = (seed % turned.len() as u64) as usize;
-            turned.rotate_left(by);
-        }
-        if !basket.lines.is_empty() {
-            let by = (seed % basket.lines.len() as u64) as usize;
-            basket.lines.rotate_left(by);
-            basket.lines[..by].reverse();
-        }
-        let got = price_and_check(&book(&strs(&turned)), &basket);
+        let mut basket = basket(&words(&lines));
+        reorder(&mut turned, &mut basket, turn);
+        let got = price_and_check(&book(&turned), &basket);
         prop_assert_eq!(got, expected);
     }
 
@@ -78,6 +71,6 @@ proptest! {
         let with = priced(&deals, &lines);
         let without = priced(&deals[1..], &lines);
         prop_assume!(with.proven);
-        prop_assert!(with.total().minor() >= without.total().minor());
+        prop_assert!(with.total() >= without.total());
     }
 }

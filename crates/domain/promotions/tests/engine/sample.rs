@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use catalog::{Import, Item, Record, Tier};
-use money::{Currency, Money, Quantity};
+use money::{Currency, Quantity};
 use promotions::{
     Basket, BasketLine, BenefitKind, CheckItem, CompiledBook, Instant, PromotionFile, Shopper,
     check, evaluate,
@@ -155,6 +155,6 @@ fn discounts_on_a_large_basket_never_exceed_line_prices() {
     assert!(pricing.applied.len() >= 8, "{pricing:#?}");
     for line in &basket.lines {
         let off = pricing.line_discount(line.line);
-        assert!(off >= Money::zero(Currency::USD) && off <= line.extended);
+        assert!(!off.is_negative() && off <= line.extended);
     }
 }

@@ -11,7 +11,7 @@ use crate::guide::{GUIDE, IN_USE};
 /// Returns the keys that the parser accepts in one table. `file` marks that table with the unknown key
 /// `zzzzzzzzzzzz`.
 fn accepted_keys(file: &str) -> BTreeSet<String> {
-    let problems = PromotionFile::parse(file).unwrap_err();
+    let problems = PromotionFile::parse(&format!("schema = 1\n{file}")).unwrap_err();
     let hints = problems.iter().map(|problem| problem.hint.as_str());
     let mut list = hints.filter_map(|hint| hint.strip_prefix("remove it; the valid keys are "));
     let list = list.next_back().unwrap_or_else(|| panic!("{problems:?}"));
@@ -31,31 +31,25 @@ fn every_key_is_in_the_schema() {
     let schema = json_schema();
     let promotion = ["$defs", "promotion"];
     let check = |path: &[&str], file: &str| {
-        let text = format!("schema = 1\n{file}");
-        assert_eq!(accepted_keys(&text), schema_keys(&schema, path), "{path:?}");
+        assert_eq!(accepted_keys(file), schema_keys(&schema, path), "{path:?}");
     };
     let of_promotion = |keys: &str| format!("[[promotion]]\nid = \"a\"\nname = \"a\"\n{keys}\n");
     check(&[], "zzzzzzzzzzzz = 1");
     let inner = |key: &'static str| [&promotion[..], &["properties", key]].concat();
     let zed = "zzzzzzzzzzzz = 1";
-    for (key, value) in [
-        ("n_for", format!("{{ {zed}, units = 1, price = 1 }}")),
-        ("cheapest", format!("{{ of = 2, {zed} }}")),
-        (
-            "set",
-            format!("{{ price = 1, {zed}, parts = [{{ items = [\"1\"] }}] }}"),
-        ),
-        ("points_per", format!("{{ points = 1, spend = 1, {zed} }}")),
+    for (key, others) in [
+        ("n_for", "units = 1, price = 1"),
+        ("cheapest", "of = 2"),
+        ("set", "price = 1, parts = [{ items = [\"1\"] }]"),
+        ("points_per", "points = 1, spend = 1"),
     ] {
         let everything = if key == "set" {
             ""
         } else {
             "everything = true\n"
         };
-        check(
-            &inner(key),
-            &of_promotion(&format!("{everything}{key} = {value}")),
-        );
+        let keys = format!("{everything}{key} = {{ {others}, {zed} }}");
+        check(&inner(key), &of_promotion(&keys));
     }
     for key in ["who", "where", "limit"] {
         let keys = format!("percent_off = 1\neverything = true\n{key} = {{ {zed} }}");
@@ -66,13 +60,10 @@ fn every_key_is_in_the_schema() {
     let gives = of_promotion(&format!(
         "gives = [{{ percent_off = 1, everything = true }}]\n{zed}"
     ));
-    let beside = accepted_keys(&format!("schema = 1\n{gives}"));
+    let beside = accepted_keys(&gives);
     assert!(beside.is_subset(&all), "{beside:?}");
     all.retain(|key| !beside.contains(key));
-    let mut one = accepted_keys(&format!(
-        "schema = 1\n{}",
-        of_promotion(&format!("total_amount_off = 1\n{zed}"))
-    ));
+    let mut one = accepted_keys(&of_promotion(&format!("total_amount_off = 1\n{zed}")));
     assert!(all.is_subset(&one), "{all:?}");
     one.retain(|key| !beside.contains(key));
     assert_eq!(one, all);

@@ -1,5 +1,6 @@
 //! Compares volume discounts that compete with other offers against a brute-force search.
 
+use itertools::{Itertools, iproduct};
 use promotions::workload::SplitMix;
 
 use crate::common::{basket, book, price_and_check};
@@ -29,7 +30,6 @@ fn a_step_counts_only_its_own_units_and_the_result_is_optimal() {
             ),
         ];
         let all = [0, 1, 2, 3].map(|id| format!("p{id}: {}", all[id]));
-        let all = all.each_ref().map(String::as_str);
         let units: Vec<String> = (0..7)
             .map(|_| {
                 format!(
@@ -41,16 +41,15 @@ fn a_step_counts_only_its_own_units_and_the_result_is_optimal() {
             .collect();
         let some = |mask: usize| {
             let picked = (0..7).filter(|unit| mask >> unit & 1 == 1);
-            basket(&picked.map(|unit| units[unit].as_str()).collect::<Vec<_>>())
+            basket(&picked.map(|unit| &units[unit]).join(", "))
         };
         let [first, second, rest] = [&all[..1], &all[1..2], &all[2..]].map(|promotions| {
             let book = book(promotions);
             (0..128)
                 .map(|mask| price_and_check(&book, &some(mask)).total().minor())
-                .collect::<Vec<_>>()
+                .collect_vec()
         });
-        let splits =
-            (0..128_usize).flat_map(|a| (0..128).filter(move |b| a & b == 0).map(move |b| (a, b)));
+        let splits = iproduct!(0..128_usize, 0..128_usize).filter(|(a, b)| a & b == 0);
         let best = splits
             .map(|(a, b)| first[a] + second[b] + rest[127 - a - b])
             .max();

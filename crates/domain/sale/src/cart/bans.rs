@@ -5,16 +5,16 @@ use catalog::{Item, ItemFilter, SalesBan};
 use jiff::civil::Date;
 use model::{Cart, CartPhase, LocalTime, Refusal};
 
-use crate::Context;
+use crate::{Context, Result};
 
 /// How long a customer may take to finish paying if a sales ban starts during payment.
 const PAYMENT_GRACE_MS: u64 = 10 * 60 * 1000;
 
-pub(crate) fn check_item(item: &Item, ctx: &Context<'_>) -> Result<(), Refusal> {
+pub(crate) fn check_item(item: &Item, ctx: &Context<'_>) -> Result {
     check_not_banned(&item.description, |filter| filter.matches_item(item), ctx)
 }
 
-pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
+pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result {
     let began_in_time = matches!(cart.phase, CartPhase::Paying { at, .. } if ctx.now.unix_ms.abs_diff(at.unix_ms) <= PAYMENT_GRACE_MS);
     if began_in_time || ctx.settings().not_sold.is_empty() {
         return Ok(());
@@ -37,7 +37,7 @@ fn check_not_banned(
     description: &str,
     matches_filter: impl Fn(&ItemFilter) -> bool,
     ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+) -> Result {
     let bans = &ctx.settings().not_sold;
     if bans
         .iter()

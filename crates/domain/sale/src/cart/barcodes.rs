@@ -13,7 +13,7 @@ use crate::cart::items::FoundItem;
 use crate::input::parse_number;
 use crate::pricing::terms;
 use crate::returns::lookup::find_receipt;
-use crate::{Context, StoreQueries};
+use crate::{Context, Result, StoreQueries};
 
 /// A shorter number is usually typed, and equals an item's or a customer's number only by coincidence.
 const SCANNED_DIGITS_MIN: usize = 8;
@@ -78,7 +78,7 @@ pub(crate) fn normalize(text: &str, ctx: &Context<'_>) -> String {
 
 /// Validates the number of a serialized unit, lot, voucher or check. A code that stands for something else was
 /// scanned by mistake.
-pub(crate) fn parse_new_number(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> {
+pub(crate) fn parse_new_number(text: &str, ctx: &Context<'_>) -> Result<String> {
     let code = unwrap_scan(text);
     let is_short = code.len() < SCANNED_DIGITS_MIN && code.bytes().all(|b| b.is_ascii_digit());
     match identify(code, ctx) {
@@ -88,7 +88,7 @@ pub(crate) fn parse_new_number(text: &str, ctx: &Context<'_>) -> Result<String, 
 }
 
 /// Validates the number of a gift card to load. A loyalty card may double as a gift card.
-pub(crate) fn parse_gift_card_number(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> {
+pub(crate) fn parse_gift_card_number(text: &str, ctx: &Context<'_>) -> Result<String> {
     let code = normalize(text, ctx);
     match identify(&code, ctx) {
         None | Some(Identity::Balance | Identity::Customer) => parse_number(&code),
@@ -121,14 +121,10 @@ pub(crate) enum Coupon {
 
 /// Looks up a code. Exact item and customer codes are tried first, then scale labels. If none matches, the
 /// code is assumed to be garbled and corrections are tried.
-pub(crate) fn find_code(code: &str, ctx: &Context<'_>) -> Result<CodeMatch, Refusal> {
-    let refusal = match find_exact(code, &[], ctx) {
-        Ok(found) => return Ok(found),
-        Err(refusal) => refusal,
-    };
-
-    if is_customer(code, ctx) {
-        return Err(refusal);
+pub(crate) fn find_code(code: &str, ctx: &Context<'_>) -> Result<CodeMatch> {
+    let exact = find_exact(code, &[], ctx);
+    if exact.is_ok() || is_customer(code, ctx) {
+        return exact;
     }
 
     let layouts = &ctx.settings().embedded_codes;
@@ -142,7 +138,7 @@ fn find_corrected(
     code: &str,
     layouts: &[EmbeddedLayout],
     ctx: &Context<'_>,
-) -> Option<Result<CodeMatch, Refusal>> {
+) -> Option<Result<CodeMatch>> {
     // Text with fewer digits is more likely a word than a code.
     let has_digits = |code: &String| code.bytes().filter(u8::is_ascii_digit).count() >= 4;
     let retyped = Vec::from_iter(scan_readings(code).into_iter().skip(1).filter(has_digits));
@@ -166,19 +162,11 @@ fn find_corrected(
 
     let meant = retyped.iter().find(|meant| Gtin::parse(meant).is_ok())?;
     let is_garbled = !code.contains(|c: char| c.is_ascii_digit());
-    if !is_garbled {
-        return None;
-    }
-
     let meant = meant.clone();
-    Some(Err(Refusal::ScannerLayout { meant }))
+    is_garbled.then_some(Err(Refusal::ScannerLayout { meant }))
 }
 
-fn find_exact(
-    code: &str,
-    layouts: &[EmbeddedLayout],
-    ctx: &Context<'_>,
-) -> Result<CodeMatch, Refusal> {
+fn find_exact(code: &str, layouts: &[EmbeddedLayout], ctx: &Context<'_>) -> Result<CodeMatch> {
     // Try internal codes first, because some are as long as a GTIN but have no check digit.
     let internal = ItemCode::Internal(code.to_owned());
     if let Some(item) = ctx.reference.item_by_code(&internal) {
@@ -188,10 +176,9 @@ fn find_exact(
         return Ok(CodeMatch::Coupon(Coupon::InBook(presented)));
     }
 
-    let settings = ctx.settings();
     let rules = CodeRules {
         layouts,
-        currency: settings.currency,
+        currency: ctx.currency(),
         this_year: ctx.now.year(),
     };
     let scanned = ScannedCode::parse(code, &rules).map_err(|error| Refusal::BadCode {
@@ -228,7 +215,7 @@ fn find_exact(
 }
 
 /// Looks up an item by its code, refusing coupons.
-pub(crate) fn find_item(code: &str, ctx: &Context<'_>) -> Result<FoundItem, Refusal> {
+pub(crate) fn find_item(code: &str, ctx: &Context<'_>) -> Result<FoundItem> {
     match find_code(code, ctx)? {
         CodeMatch::Item(found) => Ok(*found),
         CodeMatch::Coupon(_) => Err(Refusal::BadCode {

@@ -4,24 +4,21 @@
 //! and expiration dates apply as usual. It never accepts the code of a known item, because that would bypass
 //! the item's price and restrictions.
 
-use std::collections::BTreeMap;
-
 use catalog::{
     CodeRules, DepartmentId, Item, Language, Permission, Reference, ScannedCode, ScannedItem,
     SellingOptions, TaxCategory, TaxId,
 };
-use model::{CUSTOM_AMOUNT_ID, Refusal, Register, is_suspend_ticket};
+use itertools::Itertools;
+use model::{CUSTOM_AMOUNT_ID, Refusal, is_suspend_ticket};
 use money::{Quantity, Rate, Unit};
 
-use crate::Context;
 use crate::cart::barcodes::{
     CodeMatch, Identity, display_code, find_code, find_item, has_balance, identify,
 };
 use crate::cart::items::{FoundItem, ScanDetails};
 use crate::cart::scan::add_item;
-use crate::context::Decision;
 use crate::input::{parse_amount, reject_card_data};
-use crate::session::employees::Operator;
+use crate::{Context, Decider, Decision, Result};
 
 pub(crate) struct CustomAmountArgs<'a> {
     pub price: &'a str,
@@ -32,86 +29,88 @@ pub(crate) struct CustomAmountArgs<'a> {
     pub age_min: Option<u8>,
 }
 
-pub(crate) fn sell(
-    register: &Register,
-    operator: &Operator<'_>,
-    args: &CustomAmountArgs<'_>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let settings = ctx.settings();
-    let code = args.code.map(str::trim).filter(|code| !code.is_empty());
-    let scanned = code.map(|code| parse_unused(code, ctx)).transpose()?;
-    // Drop a gift card's number instead of refusing it. A refusal would let anyone test numbers without a trace.
-    let kept = code.zip(scanned);
-    let (code, scanned) = kept
-        .filter(|(code, _)| !has_balance(code, ctx.queries))
-        .unzip();
+impl Decider<'_> {
+    pub fn sell_custom_amount(&self, args: &CustomAmountArgs<'_>) -> Decision {
+        let settings = self.settings();
+        let code = args.code.map(str::trim).filter(|code| !code.is_empty());
+        let scanned = code.map(|code| parse_unused(code, self.ctx)).transpose()?;
+        // Drop a gift card's number instead of refusing it. A refusal would let anyone test numbers without a trace.
+        let kept = code.zip(scanned);
+        let (code, scanned) = kept
+            .filter(|(code, _)| !has_balance(code, self.queries))
+            .unzip();
 
-    let department = args.department.map(|id| {
-        let found = ctx.reference.department(id);
-        found.ok_or(Refusal::UnknownDepartment)
-    });
-    let (department, description) = match department.transpose()? {
-        Some(department) => (department.id, department.name),
-        None => {
-            let name = i18n::printout::CUSTOM_AMOUNT.localize(settings.locale());
-            (DepartmentId::OTHER.into(), name.to_owned())
+        let department = args.department.map(|id| {
+            let found = self.reference.department(id);
+            found.ok_or(Refusal::UnknownDepartment)
+        });
+        let (department, description) = match department.transpose()? {
+            Some(department) => (department.id, department.name),
+            None => {
+                let name = i18n::printout::CUSTOM_AMOUNT.localize(settings.locale());
+                (DepartmentId::OTHER.into(), name.to_owned())
+            }
+        };
+
+        let neighbors = args
+            .department
+            .map(|id| self.reference.department_items(id));
+        let neighbors = neighbors.iter().flatten().filter(|item| !item.archived);
+        let age_min = usual_age_min(neighbors.map(|item| item.age_min)).max(args.age_min);
+
+        let price = parse_amount(args.price, self.money(0))?;
+        let mut found = FoundItem::from_item(Item {
+            id: CUSTOM_AMOUNT_ID.into(),
+            description,
+            department,
+            brand: None,
+            sold_by: Unit::Each,
+            price,
+            tax: args
+                .tax
+                .cloned()
+                .unwrap_or_else(|| default_tax(self.reference)),
+            age_min,
+            deposit: None,
+            codes: Vec::new(),
+            selling: SellingOptions {
+                open_price: true,
+                ..SellingOptions::default()
+            },
+            archived: false,
+            price_excess: 0,
+        });
+        if let Some(scanned) = scanned {
+            found.marks = scanned.marks;
+            found.read_as = Some(scanned.code.to_printed());
         }
-    };
 
-    let neighbors = args.department.map(|id| ctx.reference.department_items(id));
-    let neighbors = neighbors.iter().flatten().filter(|item| !item.archived);
-    let age_min = usual_age_min(neighbors.map(|item| item.age_min)).max(args.age_min);
+        let details = ScanDetails {
+            quantity: args.quantity,
+            price: Some(args.price),
+            ..ScanDetails::default()
+        };
+        // Ask for an approval last, so that it is not wasted on a command that is refused for another reason.
+        let events = add_item(
+            self.register,
+            found,
+            code.unwrap_or_default(),
+            &details,
+            self.ctx,
+        )?;
 
-    let price = parse_amount(args.price, ctx.money(0))?;
-    let mut found = FoundItem::from_item(Item {
-        id: CUSTOM_AMOUNT_ID.into(),
-        description,
-        department,
-        brand: None,
-        sold_by: Unit::Each,
-        price,
-        tax: args
-            .tax
-            .cloned()
-            .unwrap_or_else(|| default_tax(ctx.reference)),
-        age_min,
-        deposit: None,
-        codes: Vec::new(),
-        selling: SellingOptions {
-            open_price: true,
-            ..SellingOptions::default()
-        },
-        archived: false,
-        price_excess: 0,
-    });
-    if let Some(scanned) = scanned {
-        found.marks = scanned.marks;
-        found.read_as = Some(scanned.code.to_printed());
+        self.require(Permission::CustomAmount)?;
+        if price > settings.custom_amount_limit() {
+            self.require(Permission::OverridePrice)?;
+        }
+        Ok(events)
     }
-
-    let details = ScanDetails {
-        quantity: args.quantity,
-        price: Some(args.price),
-        ..ScanDetails::default()
-    };
-    // Ask for an approval last, so that it is not wasted on a command that is refused for another reason.
-    let events = add_item(register, found, code.unwrap_or_default(), &details, ctx)?;
-
-    operator.require(Permission::CustomAmount, ctx)?;
-    if price > settings.custom_amount_limit() {
-        operator.require(Permission::OverridePrice, ctx)?;
-    }
-    Ok(events)
 }
 
 /// Returns the most common of a department's minimum ages, or the highest in a tie.
 pub fn usual_age_min(ages: impl IntoIterator<Item = Option<u8>>) -> Option<u8> {
-    let mut counts: BTreeMap<Option<u8>, usize> = BTreeMap::new();
-    for age in ages {
-        *counts.entry(age).or_default() += 1;
-    }
-    counts.into_iter().max_by_key(|(_, count)| *count)?.0
+    let counts = ages.into_iter().sorted().dedup_with_count();
+    counts.max()?.1
 }
 
 /// Returns the tax category for new items and custom amounts that do not name one.
@@ -134,14 +133,14 @@ pub fn untaxed(language: Language) -> TaxCategory {
 pub fn is_reserved_code(
     code: &str,
     reference: &dyn Reference,
-    queries: &dyn crate::StoreQueries,
+    live: &dyn crate::LiveQueries,
 ) -> bool {
-    has_balance(code, queries)
-        || queries.receipt(code).is_some()
-        || queries.customer(reference, &code.into()).is_some()
+    has_balance(code, live.recorded())
+        || live.receipt(code).is_some()
+        || live.recorded().customer(reference, &code.into()).is_some()
 }
 
-fn parse_unused(code: &str, ctx: &Context<'_>) -> Result<ScannedItem, Refusal> {
+fn parse_unused(code: &str, ctx: &Context<'_>) -> Result<ScannedItem> {
     // A code that identifies a person or a sale must not end up in the catalog or on a receipt.
     let is_personal = matches!(
         identify(code, ctx),
@@ -163,10 +162,9 @@ fn parse_unused(code: &str, ctx: &Context<'_>) -> Result<ScannedItem, Refusal> {
         }
     }
 
-    let settings = ctx.settings();
     let rules = CodeRules {
         layouts: &[],
-        currency: settings.currency,
+        currency: ctx.currency(),
         this_year: ctx.now.year(),
     };
     match ScannedCode::parse(code, &rules) {
@@ -180,7 +178,7 @@ fn parse_unused(code: &str, ctx: &Context<'_>) -> Result<ScannedItem, Refusal> {
 pub fn look_up_item(
     code: &str,
     ctx: &Context<'_>,
-) -> Result<(Item, Option<Quantity>, Option<String>), Refusal> {
+) -> Result<(Item, Option<Quantity>, Option<String>)> {
     let found = reject_card_data(&code, find_item(code.trim(), ctx))?;
     let quantity = found
         .quantity

@@ -4,12 +4,13 @@
 //! gift is removed when it is no longer free, or when the cashier scans the same item.
 
 use catalog::ItemId;
-use model::{Cart, CartEvent, CartPhase, Event, Line, Register, SaleEvent};
+use model::{Cart, CartEvent, CartPhase, Event, Line, Register};
 use promotions::{CompiledBook, PromotionId};
 
 use crate::cart::items::{FoundItem, ScanDetails};
 use crate::cart::scan;
 use crate::pricing::limits;
+use crate::register::cart_after;
 use crate::{Context, evolve, price_cart};
 
 /// Appends events that add the gifts earned by a command and remove the gifts that it forfeits.
@@ -18,25 +19,14 @@ pub(crate) fn append_gift_events(
     mut events: Vec<Event>,
     ctx: &Context<'_>,
 ) -> Vec<Event> {
-    let repriced = events
-        .iter()
-        .any(|e| matches!(e, Event::Cart(CartEvent::Repriced { .. })));
-    let book = if repriced { ctx.latest_book } else { ctx.book };
+    let book = limits::book_after(&events, ctx);
     let none = book.gifts().is_empty() && ctx.book.gifts().is_empty();
-    if none
-        || events
-            .iter()
-            .any(|e| matches!(e, Event::Sale(SaleEvent::Resumed { .. })))
-    {
+    if none || events.iter().any(limits::resumes_sale) {
         return events;
     }
 
-    let before = Register {
-        cart: register.cart.clone(),
-        ..Register::default()
-    };
-    let mut after = before.clone();
-    events.iter().for_each(|event| evolve(&mut after, event));
+    let before = cart_after(register, &[]);
+    let mut after = cart_after(register, &events);
     let Some(cart) = after
         .cart
         .clone()
@@ -47,7 +37,7 @@ pub(crate) fn append_gift_events(
 
     for gift in cart.live_lines().filter(|line| line.detail.free_gift) {
         let scanned = sold_lines(&cart, &gift.item).count() > 1;
-        if scanned || !is_free(after.clone(), gift.number, None, (book, ctx)) {
+        if scanned || !is_free(after.clone(), gift.number, None, book, ctx) {
             let voided = Event::Cart(CartEvent::LineVoided {
                 cart: cart.id,
                 line: gift.number,
@@ -66,8 +56,8 @@ pub(crate) fn append_gift_events(
         };
         if !has(&before)
             && !has(&after)
-            && let Some(added) = earned_gift(&after, gift, (book, ctx))
-            && earned_gift(&before, gift, (ctx.book, ctx)).is_none()
+            && let Some(added) = earned_gift(&after, gift, book, ctx)
+            && earned_gift(&before, gift, ctx.book, ctx).is_none()
         {
             evolve(&mut after, &added);
             events.push(added);
@@ -86,7 +76,8 @@ fn sold_lines<'c>(cart: &'c Cart, item: &'c ItemId) -> impl Iterator<Item = &'c 
 fn earned_gift(
     register: &Register,
     (promotion, item): &(PromotionId, ItemId),
-    (book, ctx): (&CompiledBook, &Context<'_>),
+    book: &CompiledBook,
+    ctx: &Context<'_>,
 ) -> Option<Event> {
     register
         .cart
@@ -108,7 +99,7 @@ fn earned_gift(
     let number = line.number;
     let mut with = register.clone();
     evolve(&mut with, &events[0]);
-    if is_free(with, number, Some(promotion), (book, ctx)) {
+    if is_free(with, number, Some(promotion), book, ctx) {
         events.pop()
     } else {
         None
@@ -121,12 +112,11 @@ fn is_free(
     mut register: Register,
     line: u32,
     by: Option<&PromotionId>,
-    (book, ctx): (&CompiledBook, &Context<'_>),
+    book: &CompiledBook,
+    ctx: &Context<'_>,
 ) -> bool {
-    if let Some(limits) = register
-        .cart
-        .as_ref()
-        .and_then(|cart| limits::limits_update(cart, book, ctx))
+    if let Some(cart) = &register.cart
+        && let Some(limits) = limits::limits_update(cart, book, ctx)
     {
         evolve(&mut register, &Event::Cart(limits));
     }

@@ -4,12 +4,13 @@
 //! require an item lookup.
 
 use catalog::{Item, KitPart, SellingOptions, UnitDetails};
+use itertools::Itertools;
 use model::{Cart, LimitedResource, Line, Reason, Refusal};
 use money::{MILLI_MAX, Money, Quantity, QuantityError, Unit};
 
-use crate::Context;
 use crate::cart::barcodes::{parse_gift_card_number, parse_new_number};
 use crate::input::parse_amount;
+use crate::{Context, Result};
 
 /// Checks that the details entered with a code meet the item's requirements, and stores them in `found`.
 pub(crate) fn apply_details(
@@ -18,7 +19,7 @@ pub(crate) fn apply_details(
     details: &ScanDetails<'_>,
     cart: Option<&Cart>,
     ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+) -> Result {
     apply_open_price(found, code, details.price, ctx)?;
     let units = crate::cart::kits::serialized_units(&found.item, &found.kit, ctx)?;
     if !units.is_empty() {
@@ -38,10 +39,9 @@ pub(crate) fn apply_details(
         return Ok(());
     }
 
-    let description = || found.item.description.clone();
     let Some(serial) = serial else {
         let scanned = code.to_owned();
-        let description = description();
+        let description = found.item.description.clone();
         return Err(if is_gift_card {
             Refusal::GiftCardNeeded {
                 scanned,
@@ -66,7 +66,7 @@ pub(crate) fn apply_lots(
     code: &str,
     typed: Option<&str>,
     ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+) -> Result {
     let mut lacking: Vec<Item> = Vec::new();
     for FoundItem { item, marks, .. } in items.iter().map(|found| &**found) {
         if item.selling.by_lot && marks.lot.is_none() && !lacking.contains(item) {
@@ -78,12 +78,11 @@ pub(crate) fn apply_lots(
         .into_iter()
         .flat_map(|text| text.splitn(lacking.len().max(1), ','));
     let lots = entered.map(|text| parse_new_number(text, ctx));
-    let lots: Vec<String> = lots.collect::<Result<_, _>>()?;
+    let lots: Vec<String> = lots.try_collect()?;
     if !lacking.is_empty() && lots.len() != 1 && lots.len() != lacking.len() {
-        let names = Vec::from_iter(lacking.iter().map(|item| item.description.as_str()));
         return Err(Refusal::LotNeeded {
             scanned: code.to_owned(),
-            description: names.join(", "),
+            description: lacking.iter().map(|item| &item.description).join(", "),
         });
     }
 
@@ -102,7 +101,7 @@ pub(crate) fn apply_open_price(
     code: &str,
     price: Option<&str>,
     ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+) -> Result {
     let is_required = found.item.selling.open_price && found.price.is_none();
     match price {
         Some(text) if is_required => {
@@ -132,9 +131,8 @@ fn kit_serials(
     details: &ScanDetails<'_>,
     cart: Option<&Cart>,
     ctx: &Context<'_>,
-) -> Result<(), Refusal> {
-    let names = Vec::from_iter(units.iter().map(|unit| unit.description.as_str()));
-    let description = names.join(", ");
+) -> Result {
+    let description = units.iter().map(|unit| &unit.description).join(", ");
     let Some(entered) = details.serial.or(found.marks.serial.as_deref()) else {
         let scanned = code.to_owned();
         return Err(Refusal::SerialNeeded {
@@ -146,7 +144,7 @@ fn kit_serials(
     let serials: Vec<String> = entered
         .split(',')
         .map(|text| parse_new_number(text, ctx))
-        .collect::<Result<_, _>>()?;
+        .try_collect()?;
     if serials.len() != units.len() {
         return Err(Refusal::KitSerials { description });
     }
@@ -164,20 +162,19 @@ fn kit_serials(
     Ok(())
 }
 
-fn check_one_unit(found: &FoundItem, details: &ScanDetails<'_>) -> Result<(), Refusal> {
+fn check_one_unit(found: &FoundItem, details: &ScanDetails<'_>) -> Result {
     let fixed = found.quantity.is_none_or(|fixed| fixed == Quantity::ONE);
-    let typed = details.quantity.is_none_or(|text| {
-        let quantity = Quantity::parse(text, Unit::Each);
-        quantity == Ok(Quantity::ONE)
-    });
+    let typed = details
+        .quantity
+        .is_none_or(|text| Quantity::parse(text, Unit::Each) == Ok(Quantity::ONE));
     if fixed && typed {
         Ok(())
     } else {
-        Err(single_unit_refusal())
+        Err(Refusal::bad_quantity(Reason::PiecesOneByOne))
     }
 }
 
-fn check_not_in_cart(item: &Item, serial: String, cart: Option<&Cart>) -> Result<(), Refusal> {
+fn check_not_in_cart(item: &Item, serial: String, cart: Option<&Cart>) -> Result {
     let unit = LimitedResource::Serial {
         item: item.id.clone(),
         serial: serial.to_ascii_uppercase(),
@@ -193,20 +190,12 @@ fn check_not_in_cart(item: &Item, serial: String, cart: Option<&Cart>) -> Result
     Ok(())
 }
 
-fn single_unit_refusal() -> Refusal {
-    Refusal::bad_quantity(Reason::PiecesOneByOne)
-}
-
 /// Refuses any quantity other than one for a serialized item, a gift card or an account payment.
-pub(crate) fn check_single_unit(
-    line: &Line,
-    quantity: Quantity,
-    ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+pub(crate) fn check_single_unit(line: &Line, quantity: Quantity, ctx: &Context<'_>) -> Result {
     let by_serial = line.detail.marks.serial.is_some() && requires_serial(line, ctx);
     let numbered = by_serial || line.is_non_merchandise();
     if numbered && quantity != Quantity::ONE {
-        Err(single_unit_refusal())
+        Err(Refusal::bad_quantity(Reason::PiecesOneByOne))
     } else {
         Ok(())
     }
@@ -222,21 +211,19 @@ pub(crate) fn check_serial_matches(
     source: &Line,
     named: Option<&str>,
     ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+) -> Result {
     let Some(serial) = &source.detail.marks.serial else {
         return Ok(());
     };
 
     // A kit's numbers may be given in any order.
     let sorted = |text: &str| {
-        let mut numbers =
-            Vec::from_iter(text.split(',').map(|one| one.trim().to_ascii_uppercase()));
-        numbers.sort();
-        numbers
+        let numbers = text.split(',').map(|one| one.trim().to_ascii_uppercase());
+        numbers.sorted()
     };
 
     match named {
-        Some(named) if sorted(named) == sorted(serial) => Ok(()),
+        Some(named) if sorted(named).eq(sorted(serial)) => Ok(()),
         Some(_) => Err(Refusal::SerialMismatch {
             description: source.description.clone(),
         }),
@@ -262,7 +249,7 @@ pub(crate) fn linked_quantity(main: &Line, quantity: Quantity) -> Quantity {
 }
 
 /// Refuses a line that is linked to a parent line.
-pub(crate) fn check_not_linked(line: &Line) -> Result<&Line, Refusal> {
+pub(crate) fn check_not_linked(line: &Line) -> Result<&Line> {
     match line.detail.linked_to {
         Some(with) => Err(Refusal::LinkedLine { with }),
         None => Ok(line),
@@ -275,7 +262,7 @@ pub(crate) fn linked_lines(cart: &Cart, main: u32) -> impl Iterator<Item = &Line
 }
 
 /// Multiplies the quantity embedded in a code by a count that the cashier entered.
-pub(crate) fn multiply_quantity(fixed: Quantity, text: &str) -> Result<Quantity, Refusal> {
+pub(crate) fn multiply_quantity(fixed: Quantity, text: &str) -> Result<Quantity> {
     let count = match Quantity::parse(text, Unit::Each) {
         Ok(count) => count.pieces().unwrap_or(1),
         Err(QuantityError::NotWhole(_)) => {
@@ -313,7 +300,7 @@ pub(crate) fn package_quantity(
 }
 
 /// Subtracts the tare from a gross weight.
-pub(crate) fn net_weight(gross: Quantity, tare_grams: i64) -> Result<Quantity, Refusal> {
+pub(crate) fn net_weight(gross: Quantity, tare_grams: i64) -> Result<Quantity> {
     if tare_grams == 0 {
         return Ok(gross);
     }
@@ -328,7 +315,7 @@ pub(crate) fn net_weight(gross: Quantity, tare_grams: i64) -> Result<Quantity, R
 }
 
 /// Details entered along with a code.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct ScanDetails<'a> {
     pub quantity: Option<&'a str>,
     pub price: Option<&'a str>,
@@ -337,13 +324,6 @@ pub(crate) struct ScanDetails<'a> {
     pub chosen: &'a [String],
     /// The lot number, if the code does not include it.
     pub lot: Option<&'a str>,
-}
-
-impl ScanDetails<'_> {
-    pub fn is_empty(&self) -> bool {
-        let nothing = self.quantity.is_none() && self.price.is_none() && self.serial.is_none();
-        nothing && self.chosen.is_empty() && self.lot.is_none()
-    }
 }
 
 /// The item for a code, and any data embedded in the code.

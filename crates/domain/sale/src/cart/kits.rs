@@ -9,10 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::{Item, ItemId, KitChoice, KitPart, SellingOptions};
 use model::{KitTax, LineTax, Refusal};
 
-use crate::Context;
 use crate::cart::barcodes::find_item;
 use crate::cart::items::FoundItem;
 use crate::cart::scan::line_tax;
+use crate::{Context, Result};
 
 /// The maximum number of components that are visited for one kit, at all depths. This also ends the search in
 /// a kit that contains itself.
@@ -30,7 +30,7 @@ fn invalid(kit: &Item) -> Refusal {
 }
 
 /// Returns `parts`, followed by the components of those that are kits themselves.
-fn expand(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<NestedPart>, Refusal> {
+fn expand(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<NestedPart>> {
     let mut queue = parts.to_vec();
     let mut found = Vec::new();
 
@@ -57,7 +57,7 @@ fn expand(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<Nested
 pub(crate) fn nested_parts<'a>(
     kits: impl Iterator<Item = &'a FoundItem>,
     ctx: &Context<'_>,
-) -> Result<Vec<FoundItem>, Refusal> {
+) -> Result<Vec<FoundItem>> {
     let mut all = Vec::new();
     for kit in kits {
         let parts = expand(&kit.item, &kit.item.selling.kit, ctx)?;
@@ -72,11 +72,7 @@ pub(crate) fn nested_parts<'a>(
 }
 
 /// Replaces the kits among `parts` with their components, which leaves the items that have stock.
-pub(crate) fn flatten(
-    kit: &Item,
-    parts: &[KitPart],
-    ctx: &Context<'_>,
-) -> Result<Vec<KitPart>, Refusal> {
+pub(crate) fn flatten(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<KitPart>> {
     let mut flat: Vec<KitPart> = Vec::new();
     for NestedPart { part, item } in expand(kit, parts, ctx)? {
         if item.is_some_and(|item| item.selling.is_kit()) {
@@ -95,7 +91,7 @@ pub(crate) fn serialized_units(
     kit: &Item,
     parts: &[KitPart],
     ctx: &Context<'_>,
-) -> Result<Vec<Item>, Refusal> {
+) -> Result<Vec<Item>> {
     let mut units = Vec::new();
     for NestedPart { part, item } in expand(kit, parts, ctx)? {
         if let Some(item) = item.filter(|item| item.selling.ask_serial) {
@@ -120,7 +116,7 @@ pub(crate) fn taxes(
     item: &Item,
     parts: &[KitPart],
     ctx: &Context<'_>,
-) -> Result<(LineTax, Vec<KitTax>), Refusal> {
+) -> Result<(LineTax, Vec<KitTax>)> {
     let mut taxes: Vec<KitTax> = Vec::new();
     for part in parts {
         let Some(component) = ctx.reference.item(&part.item) else {
@@ -154,7 +150,7 @@ pub(crate) fn chosen_items(
     code: &str,
     codes: &[String],
     ctx: &Context<'_>,
-) -> Result<Vec<FoundItem>, Refusal> {
+) -> Result<Vec<FoundItem>> {
     let choices = &item.selling.choices;
     let mut remaining: Vec<u32> = choices.iter().map(|choice| choice.pieces).collect();
     let mut chosen_items = Vec::new();
@@ -164,12 +160,9 @@ pub(crate) fn chosen_items(
         let place = choices
             .iter()
             .position(|one| one.of.contains(&found.item.id));
-        match place
-            .and_then(|place| remaining.get_mut(place))
-            .filter(|remaining| **remaining > 0)
-        {
-            Some(remaining) => *remaining -= 1,
-            None => {
+        match place {
+            Some(place) if remaining[place] > 0 => remaining[place] -= 1,
+            _ => {
                 return Err(Refusal::InvalidKitChoice {
                     description: item.description.clone(),
                     chosen: found.item.description,

@@ -6,63 +6,169 @@ use model::{
 };
 use money::{Rounding, UnitPrice};
 
-use crate::Context;
 use crate::cart::items;
 use crate::cart::open::{editable_cart, find_line, sold_line};
-use crate::context::Decision;
 use crate::input::{check_line_cost, parse_amount, parse_quantity};
 use crate::payment::gift_cards;
-use crate::session::employees::Operator;
+use crate::{Context, Decider, Decision, Result};
 
 const NOTES_MAX: usize = 20;
 
-pub(crate) fn decide(
-    register: &Register,
-    operator: &Operator<'_>,
-    command: &LineCommand,
-    ctx: &Context<'_>,
-) -> Decision {
-    match command {
-        LineCommand::SetQuantity {
-            line,
-            quantity,
-            reason,
-        } => set_quantity(register, operator, *line, quantity, reason.as_deref(), ctx),
-        LineCommand::VoidLine { line } => void(editable_cart(register)?, operator, &[*line], ctx),
-        LineCommand::VoidRow { line } => {
-            let cart = editable_cart(register)?;
-            let rows = cart.rows(None);
-            let row = rows
-                .row_of(*line)
-                .ok_or(Refusal::NoSuchLine { line: *line })?;
-            void(cart, operator, &row.numbers, ctx)
+impl Decider<'_> {
+    pub fn decide_line_command(&self, command: &LineCommand) -> Decision {
+        match command {
+            LineCommand::SetQuantity {
+                line,
+                quantity,
+                reason,
+            } => self.set_quantity(*line, quantity, reason.as_deref()),
+            LineCommand::VoidLine { line } => {
+                self.void_lines(editable_cart(self.register)?, &[*line])
+            }
+            LineCommand::VoidRow { line } => {
+                let cart = editable_cart(self.register)?;
+                let rows = cart.rows(None);
+                let row = rows
+                    .row_of(*line)
+                    .ok_or(Refusal::NoSuchLine { line: *line })?;
+                self.void_lines(cart, &row.numbers)
+            }
+            LineCommand::MergeRow { line } => merge_row(editable_cart(self.register)?, *line),
+            LineCommand::OverridePrice {
+                line,
+                unit_price,
+                reason,
+            } => self.override_price(*line, unit_price, reason),
+            LineCommand::OverrideTax { line, tax, reason } => self.override_tax(*line, tax, reason),
+            LineCommand::Note { line, text } => self.add_note(*line, text),
         }
-        LineCommand::MergeRow { line } => merge_row(editable_cart(register)?, *line),
-        LineCommand::OverridePrice {
+    }
+
+    fn void_lines(&self, cart: &Cart, lines: &[u32]) -> Decision {
+        let mut voided = Vec::new();
+        for line in lines {
+            voided.push(items::check_not_linked(find_line(cart, *line)?)?);
+            voided.extend(items::linked_lines(cart, *line));
+        }
+        self.require(Permission::VoidLine)?;
+
+        let events = voided.into_iter().map(|line| CartEvent::LineVoided {
+            cart: cart.id,
+            line: line.number,
+        });
+        Ok(events.map(Event::Cart).collect())
+    }
+
+    fn set_quantity(&self, line: u32, quantity: &str, reason: Option<&str>) -> Decision {
+        let cart = editable_cart(self.register)?;
+        let found = items::check_not_linked(sold_line(cart, line)?)?;
+        self.require(Permission::ChangeQuantity)?;
+
+        let quantity = parse_quantity(quantity, found.quantity.unit())?;
+        let quantity = items::net_weight(quantity, found.detail.tare_grams)?;
+        items::check_single_unit(found, quantity, self.ctx)?;
+
+        // An override was allowed for the units on the line at the time, so more units need the same authority.
+        if quantity.milli() > found.quantity.milli() {
+            if found.price_override.is_some() {
+                self.require(Permission::OverridePrice)?;
+                let cost = |price: UnitPrice| price.for_quantity(quantity, Rounding::HalfUp);
+                let off = cost(regular_price(cart, found, self.ctx)) - cost(found.exact_price());
+                self.check_limit(off, |limits| limits.price_off_minor)?;
+            }
+            if found.detail.tax_override.is_some() {
+                self.require(Permission::OverrideTax)?;
+            }
+        }
+
+        let reason = match reason {
+            Some(reason) => Some(Box::new(self.operator.override_reason(reason)?)),
+            // An approved command needs no reason of its own, because the approval already includes one.
+            None if self.settings().quantity_reasons && self.operator.approver.is_none() => {
+                return Err(Refusal::ReasonNeeded);
+            }
+            None => None,
+        };
+
+        let linked = items::linked_lines(cart, line);
+        let linked = linked.map(|line| (line, items::linked_quantity(found, quantity)));
+        let changed = [(found, quantity)].into_iter().chain(linked);
+        changed
+            .map(|(line, quantity)| {
+                check_line_cost(quantity, line.unit_price, line.deposit)
+                    .map_err(Refusal::bad_quantity)?;
+                Ok(Event::Cart(CartEvent::QuantityChanged {
+                    cart: cart.id,
+                    line: line.number,
+                    quantity,
+                    reason: reason.clone(),
+                }))
+            })
+            .collect()
+    }
+
+    fn override_price(&self, line: u32, unit_price: &str, reason: &str) -> Decision {
+        let cart = editable_cart(self.register)?;
+        let found = sold_line(cart, line)?;
+        gift_cards::check_price_editable(found)?;
+        self.require(Permission::OverridePrice)?;
+
+        let unit_price = parse_amount(unit_price, found.unit_price)?;
+        check_line_cost(found.quantity, unit_price, found.deposit).map_err(Refusal::bad_amount)?;
+
+        let regular =
+            regular_price(cart, found, self.ctx).for_quantity(found.quantity, Rounding::HalfUp);
+        let off = regular - unit_price.for_quantity(found.quantity, Rounding::HalfUp);
+        self.check_limit(off, |limits| limits.price_off_minor)?;
+
+        Ok(vec![Event::Cart(CartEvent::PriceOverridden {
+            cart: cart.id,
             line,
             unit_price,
-            reason,
-        } => override_price(register, operator, *line, unit_price, reason, ctx),
-        LineCommand::OverrideTax { line, tax, reason } => {
-            override_tax(register, operator, *line, tax, reason, ctx)
+            reason: self.operator.override_reason(reason)?,
+        })])
+    }
+
+    fn override_tax(&self, line: u32, tax: &TaxId, reason: &str) -> Decision {
+        let cart = check_tax_editable(self.register, line)?;
+        self.require(Permission::OverrideTax)?;
+
+        let tax = self.reference.tax(tax).ok_or_else(|| Refusal::TaxMissing {
+            tax: tax.to_string(),
+        })?;
+
+        Ok(vec![Event::Cart(CartEvent::TaxOverridden {
+            cart: cart.id,
+            line,
+            tax: LineTax::from(tax),
+            reason: self.operator.override_reason(reason)?,
+        })])
+    }
+
+    fn add_note(&self, line: Option<u32>, text: &str) -> Decision {
+        let cart = editable_cart(self.register)?;
+        let notes = match line {
+            Some(line) => &find_line(cart, line)?.detail.notes,
+            None => &cart.notes,
+        };
+        if notes.len() >= NOTES_MAX {
+            return Err(Refusal::bad_note(Reason::TooManyNotes(NOTES_MAX)));
         }
-        LineCommand::Note { line, text } => add_note(register, *line, text),
-    }
-}
 
-fn void(cart: &Cart, operator: &Operator<'_>, lines: &[u32], ctx: &Context<'_>) -> Decision {
-    let mut voided = Vec::new();
-    for line in lines {
-        voided.push(items::check_not_linked(find_line(cart, *line)?)?);
-        voided.extend(items::linked_lines(cart, *line));
-    }
-    operator.require(Permission::VoidLine, ctx)?;
+        let text: String = text.trim().chars().filter(|c| !c.is_control()).collect();
+        if text.is_empty() {
+            return Err(Refusal::bad_note(Reason::NoteEmpty));
+        }
+        if code_contains_card_data(&text) {
+            return Err(Refusal::bad_note(Reason::CardNumber));
+        }
 
-    let events = voided.into_iter().map(|line| CartEvent::LineVoided {
-        cart: cart.id,
-        line: line.number,
-    });
-    Ok(events.map(Event::Cart).collect())
+        Ok(vec![Event::Cart(CartEvent::NoteAdded {
+            cart: cart.id,
+            line,
+            text: truncate_text(&text),
+        })])
+    }
 }
 
 /// Merges a line's row into that line, and does the same for the rows that are linked to it. This needs no
@@ -81,89 +187,6 @@ fn merge_row(cart: &Cart, line: u32) -> Decision {
     Ok(events.collect())
 }
 
-fn set_quantity(
-    register: &Register,
-    operator: &Operator<'_>,
-    line: u32,
-    quantity: &str,
-    reason: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let cart = editable_cart(register)?;
-    let found = items::check_not_linked(sold_line(cart, line)?)?;
-    operator.require(Permission::ChangeQuantity, ctx)?;
-
-    let quantity = parse_quantity(quantity, found.quantity.unit())?;
-    let quantity = items::net_weight(quantity, found.detail.tare_grams)?;
-    items::check_single_unit(found, quantity, ctx)?;
-
-    // An override was allowed for the units on the line at the time, so more units need the same authority.
-    if quantity.milli() > found.quantity.milli() {
-        if found.price_override.is_some() {
-            operator.require(Permission::OverridePrice, ctx)?;
-            let cost = |price: UnitPrice| price.for_quantity(quantity, Rounding::HalfUp);
-            let off = cost(regular_price(cart, found, ctx)) - cost(found.exact_price());
-            operator.check_limit(off, |limits| limits.price_off_minor, ctx)?;
-        }
-        if found.detail.tax_override.is_some() {
-            operator.require(Permission::OverrideTax, ctx)?;
-        }
-    }
-
-    let reason = match reason {
-        Some(reason) => Some(Box::new(operator.override_reason(reason)?)),
-        // An approved command needs no reason of its own, because the approval already includes one.
-        None if ctx.settings().quantity_reasons && operator.approver.is_none() => {
-            return Err(Refusal::ReasonNeeded);
-        }
-        None => None,
-    };
-
-    let linked = items::linked_lines(cart, line);
-    let linked = linked.map(|line| (line, items::linked_quantity(found, quantity)));
-    let changed = [(found, quantity)].into_iter().chain(linked);
-    changed
-        .map(|(line, quantity)| {
-            check_line_cost(quantity, line.unit_price, line.deposit)
-                .map_err(Refusal::bad_quantity)?;
-            Ok(Event::Cart(CartEvent::QuantityChanged {
-                cart: cart.id,
-                line: line.number,
-                quantity,
-                reason: reason.clone(),
-            }))
-        })
-        .collect()
-}
-
-fn override_price(
-    register: &Register,
-    operator: &Operator<'_>,
-    line: u32,
-    unit_price: &str,
-    reason: &str,
-    ctx: &Context<'_>,
-) -> Decision {
-    let cart = editable_cart(register)?;
-    let found = sold_line(cart, line)?;
-    gift_cards::check_price_editable(found)?;
-    operator.require(Permission::OverridePrice, ctx)?;
-
-    let unit_price = parse_amount(unit_price, found.unit_price)?;
-    check_line_cost(found.quantity, unit_price, found.deposit).map_err(Refusal::bad_amount)?;
-
-    let regular = regular_price(cart, found, ctx).for_quantity(found.quantity, Rounding::HalfUp);
-    let off = regular - unit_price.for_quantity(found.quantity, Rounding::HalfUp);
-    operator.check_limit(off, |limits| limits.price_off_minor, ctx)?;
-
-    Ok(vec![Event::Cart(CartEvent::PriceOverridden {
-        cart: cart.id,
-        line,
-        unit_price,
-        reason: operator.override_reason(reason)?,
-    })])
-}
-
 /// Returns a line's regular price per piece or kilogram.
 fn regular_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> UnitPrice {
     if line.price_override.is_none() {
@@ -177,56 +200,8 @@ fn regular_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> UnitPrice {
     regular.unwrap_or(line.exact_price())
 }
 
-pub(crate) fn check_tax_editable(register: &Register, line: u32) -> Result<&Cart, Refusal> {
+pub(crate) fn check_tax_editable(register: &Register, line: u32) -> Result<&Cart> {
     let cart = editable_cart(register)?;
     gift_cards::check_price_editable(sold_line(cart, line)?)?;
     Ok(cart)
-}
-
-fn override_tax(
-    register: &Register,
-    operator: &Operator<'_>,
-    line: u32,
-    tax: &TaxId,
-    reason: &str,
-    ctx: &Context<'_>,
-) -> Decision {
-    let cart = check_tax_editable(register, line)?;
-    operator.require(Permission::OverrideTax, ctx)?;
-
-    let tax = ctx.reference.tax(tax).ok_or_else(|| Refusal::TaxMissing {
-        tax: tax.to_string(),
-    })?;
-
-    Ok(vec![Event::Cart(CartEvent::TaxOverridden {
-        cart: cart.id,
-        line,
-        tax: LineTax::from(tax),
-        reason: operator.override_reason(reason)?,
-    })])
-}
-
-fn add_note(register: &Register, line: Option<u32>, text: &str) -> Decision {
-    let cart = editable_cart(register)?;
-    let notes = match line {
-        Some(line) => &find_line(cart, line)?.detail.notes,
-        None => &cart.notes,
-    };
-    if notes.len() >= NOTES_MAX {
-        return Err(Refusal::bad_note(Reason::TooManyNotes(NOTES_MAX)));
-    }
-
-    let text: String = text.trim().chars().filter(|c| !c.is_control()).collect();
-    if text.is_empty() {
-        return Err(Refusal::bad_note(Reason::NoteEmpty));
-    }
-    if code_contains_card_data(&text) {
-        return Err(Refusal::bad_note(Reason::CardNumber));
-    }
-
-    Ok(vec![Event::Cart(CartEvent::NoteAdded {
-        cart: cart.id,
-        line,
-        text: truncate_text(&text),
-    })])
 }

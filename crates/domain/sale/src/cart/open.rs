@@ -6,9 +6,8 @@ use model::{
 };
 use money::Money;
 
-use crate::Context;
-use crate::context::Decision;
 use crate::operations::day;
+use crate::{Context, Decider, Decision, Result};
 
 pub(crate) fn next_cart_id(register: &Register, ctx: &Context<'_>) -> CartId {
     CartId {
@@ -18,13 +17,18 @@ pub(crate) fn next_cart_id(register: &Register, ctx: &Context<'_>) -> CartId {
 }
 
 /// Returns the number of the next line. Refuses if the open cart is full or its payment has begun.
-pub(crate) fn next_line_number(register: &Register) -> Result<u32, Refusal> {
+pub(crate) fn next_line_number(register: &Register) -> Result<u32> {
     if register.cart.is_none() {
         return Ok(1);
     }
 
-    let lines = editable_cart(register)?.lines.len();
-    if lines >= CART_LINES_MAX {
+    number_new_lines(Some(editable_cart(register)?), 1)
+}
+
+/// Returns the number of the first of `count` new lines. Refuses if they do not fit in the cart.
+pub(crate) fn number_new_lines(cart: Option<&Cart>, count: usize) -> Result<u32> {
+    let lines = cart.map_or(0, |cart| cart.lines.len());
+    if lines + count > CART_LINES_MAX {
         return Err(Refusal::CartFull { lines });
     }
     Ok(u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX"))
@@ -63,13 +67,11 @@ pub(crate) fn void_empty_sale(register: &Register, ctx: &Context<'_>) -> Option<
     }))
 }
 
-/// Builds an event for the open cart, opening a cart first if necessary.
-pub(crate) fn with_cart(
-    register: &Register,
-    ctx: &Context<'_>,
-    event: impl FnOnce(CartId) -> Event,
-) -> Decision {
-    with_cart_events(register, ctx, |cart| vec![event(cart)])
+impl Decider<'_> {
+    /// Builds an event for the open cart, opening a cart first if necessary.
+    pub fn with_cart(&self, event: impl FnOnce(CartId) -> Event) -> Decision {
+        with_cart_events(self.register, self.ctx, |cart| vec![event(cart)])
+    }
 }
 
 /// Adds lines to the open cart, or to a new one.
@@ -80,7 +82,7 @@ pub(crate) fn add_lines(register: &Register, lines: Vec<Line>, ctx: &Context<'_>
     })
 }
 
-/// Like [`with_cart`], but builds several events.
+/// Like [`Decider::with_cart`], but builds several events.
 fn with_cart_events(
     register: &Register,
     ctx: &Context<'_>,
@@ -96,22 +98,23 @@ fn with_cart_events(
     }
 }
 
-pub(crate) fn editable_cart(register: &Register) -> Result<&Cart, Refusal> {
+pub(crate) fn editable_cart(register: &Register) -> Result<&Cart> {
     let cart = register.require_sale()?;
-    refuse_if_paying(cart).map_or(Ok(cart), Err)
+    check_not_paying(cart)?;
+    Ok(cart)
 }
 
-pub(crate) fn refuse_if_paying(cart: &Cart) -> Option<Refusal> {
+pub(crate) fn check_not_paying(cart: &Cart) -> Result {
     match cart.phase {
-        CartPhase::Selling => None,
-        CartPhase::Paying { due, .. } => Some(Refusal::Paying {
+        CartPhase::Selling => Ok(()),
+        CartPhase::Paying { due, .. } => Err(Refusal::Paying {
             paid: cart.amount_paid().unwrap_or(Money::zero(due.currency())),
             due,
         }),
     }
 }
 
-pub(crate) fn find_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
+pub(crate) fn find_line(cart: &Cart, line: u32) -> Result<&Line> {
     cart.line(line).ok_or(Refusal::NoSuchLine { line })
 }
 
@@ -145,7 +148,7 @@ pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<
 
 /// Returns the line with this number. Refuses a return line, because the price of returned items cannot be
 /// changed.
-pub(crate) fn sold_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
+pub(crate) fn sold_line(cart: &Cart, line: u32) -> Result<&Line> {
     let found = find_line(cart, line)?;
     match found.detail.returned {
         Some(_) => Err(Refusal::ReturnLine),

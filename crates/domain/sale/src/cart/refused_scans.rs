@@ -4,88 +4,87 @@
 //! Once a client has recorded a scan, no tender is accepted until the scan is sold or dismissed.
 
 use model::{
-    Cart, CartEvent, Event, ItemCommand, REFUSED_SCANS_MAX, Refusal, RefusedScan, Register,
-    truncate_text,
+    Cart, CartEvent, Event, ItemCommand, REFUSED_SCANS_MAX, Refusal, RefusedScan, truncate_text,
 };
 
-use crate::Context;
 use crate::cart::barcodes::{Identity, display_code, find_item, identify};
-use crate::cart::open::with_cart;
-use crate::context::Decision;
+use crate::{Decider, Decision, Result};
 
-/// Records a refused scan, opening a cart if necessary. This also works during payment.
-pub(crate) fn record(register: &Register, scan: &RefusedScan, ctx: &Context<'_>) -> Decision {
-    let code = scan.code.trim();
-    let may_keep = match identify(code, ctx) {
-        Some(identity) => matches!(identity, Identity::Item(_)),
-        None => catalog::is_product_code(code) || find_item(code, ctx).is_ok(),
-    };
-    let scan = if may_keep {
-        // The client knows only the code.
-        let reason = match find_item(code, ctx).map(|found| found.item.description) {
-            Ok(name) if !scan.reason.contains(&name) => format!("{name}: {}", scan.reason),
-            _ => scan.reason.clone(),
+impl Decider<'_> {
+    /// Records a refused scan, opening a cart if necessary. This also works during payment.
+    pub fn record_refused_scan(&self, scan: &RefusedScan) -> Decision {
+        let code = scan.code.trim();
+        let may_keep = match identify(code, self.ctx) {
+            Some(identity) => matches!(identity, Identity::Item(_)),
+            None => catalog::is_product_code(code) || find_item(code, self.ctx).is_ok(),
         };
-        RefusedScan {
-            code: display_code(code),
-            reason: truncate_text(&reason),
-            is_unknown: scan.is_unknown,
+        let scan = if may_keep {
+            // The client knows only the code.
+            let reason = match find_item(code, self.ctx).map(|found| found.item.description) {
+                Ok(name) if !scan.reason.contains(&name) => format!("{name}: {}", scan.reason),
+                _ => scan.reason.clone(),
+            };
+            RefusedScan {
+                code: display_code(code),
+                reason: truncate_text(&reason),
+                is_unknown: scan.is_unknown,
+            }
+        } else {
+            RefusedScan {
+                code: String::new(),
+                reason: String::new(),
+                is_unknown: true,
+            }
+        };
+
+        let event = |cart| Event::Cart(CartEvent::ScanRefused { cart, scan });
+        match &self.register.cart {
+            Some(cart) => Ok(vec![event(cart.id)]),
+            None => self.with_cart(event),
         }
-    } else {
-        RefusedScan {
-            code: String::new(),
-            reason: String::new(),
-            is_unknown: true,
+    }
+
+    /// Dismisses the refused scan with this code, or all of them.
+    pub fn dismiss_scans(&self, code: Option<&str>) -> Decision {
+        let events = self.dismissals(code);
+        if events.is_empty() {
+            return Err(Refusal::NoRefusedScan);
         }
-    };
-
-    let event = |cart| Event::Cart(CartEvent::ScanRefused { cart, scan });
-    match &register.cart {
-        Some(cart) => Ok(vec![event(cart.id)]),
-        None => with_cart(register, ctx, event),
+        Ok(events)
     }
-}
 
-/// Dismisses the refused scan with this code, or all of them.
-pub(crate) fn dismiss(register: &Register, code: Option<&str>) -> Decision {
-    let events = dismissals(register, code);
-    if events.is_empty() {
-        return Err(Refusal::NoRefusedScan);
+    /// Returns the events that clear the refused scan of a code that `command` has now sold.
+    pub fn clear_sold_scans(&self, command: &ItemCommand) -> Vec<Event> {
+        match command {
+            ItemCommand::Scan { code, .. }
+            | ItemCommand::Sell { code, .. }
+            | ItemCommand::CustomAmount {
+                code: Some(code), ..
+            } => self.dismissals(Some(code)),
+            _ => Vec::new(),
+        }
     }
-    Ok(events)
-}
 
-fn dismissals(register: &Register, code: Option<&str>) -> Vec<Event> {
-    let Some(cart) = &register.cart else {
-        return Vec::new();
-    };
+    fn dismissals(&self, code: Option<&str>) -> Vec<Event> {
+        let Some(cart) = &self.register.cart else {
+            return Vec::new();
+        };
 
-    let code = code.map(|code| display_code(code.trim()));
-    let scans = cart.refused_scans.iter();
-    scans
-        .filter(|scan| code.as_ref().is_none_or(|code| *code == scan.code))
-        .map(|scan| {
-            Event::Cart(CartEvent::ScanDismissed {
-                cart: cart.id,
-                code: scan.code.clone(),
+        let code = code.map(|code| display_code(code.trim()));
+        let scans = cart.refused_scans.iter();
+        scans
+            .filter(|scan| code.as_ref().is_none_or(|code| *code == scan.code))
+            .map(|scan| {
+                Event::Cart(CartEvent::ScanDismissed {
+                    cart: cart.id,
+                    code: scan.code.clone(),
+                })
             })
-        })
-        .collect()
-}
-
-/// Returns the events that clear the refused scan of a code that `command` has now sold.
-pub(crate) fn clear_sold(register: &Register, command: &ItemCommand) -> Vec<Event> {
-    match command {
-        ItemCommand::Scan { code, .. }
-        | ItemCommand::Sell { code, .. }
-        | ItemCommand::CustomAmount {
-            code: Some(code), ..
-        } => dismissals(register, Some(code)),
-        _ => Vec::new(),
+            .collect()
     }
 }
 
-pub(crate) fn check_none(cart: &Cart) -> Result<(), Refusal> {
+pub(crate) fn check_none(cart: &Cart) -> Result {
     match cart.refused_scans.len() {
         0 => Ok(()),
         count => Err(Refusal::RefusedScans { count }),

@@ -9,77 +9,82 @@ use model::{
 };
 use money::{Quantity, Unit};
 
-use crate::Context;
 use crate::cart::barcodes::{CodeMatch, Coupon, display_code, find_code, is_customer, normalize};
 use crate::cart::custom_amounts::untaxed;
 use crate::cart::items::{FoundItem, ScanDetails, linked_quantity};
 use crate::cart::open::{add_lines, next_line_number};
-use crate::cart::{items, kits, suspend};
-use crate::context::Decision;
+use crate::cart::{items, kits};
 use crate::input::{check_line_cost, parse_quantity};
-use crate::operations::customers;
-use crate::pricing::terms;
 use crate::returns::lookup::refine_refusal;
-use crate::session::employees::Operator;
+use crate::{Context, Decider, Decision, Result};
 
-/// Decides a code that may stand for anything: an item, a coupon, a customer, a receipt or a ticket.
-pub(crate) fn scan_anything(
-    register: &Register,
-    operator: &Operator<'_>,
-    code: &str,
-    quantity: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let code = &normalize(code, ctx);
-    if quantity.is_none() && is_suspend_ticket(code) {
-        return suspend::resume_scanned(register, operator, code, ctx);
-    }
+impl Decider<'_> {
+    /// Decides a code that may stand for anything: an item, a coupon, a customer, a receipt or a ticket.
+    pub fn scan_anything(&self, code: &str, quantity: Option<&str>) -> Decision {
+        let code = &normalize(code, self.ctx);
+        if quantity.is_none() && is_suspend_ticket(code) {
+            return self.resume_scanned(code);
+        }
 
-    if quantity.is_none() && is_customer(code, ctx) {
-        let current = register
-            .cart
-            .as_ref()
-            .and_then(|cart| cart.customer.as_ref());
-        match find_code(code, ctx) {
-            Err(_) => return customers::set_customer(register, &code.as_str().into(), ctx),
-            Ok(CodeMatch::Item(found)) if current.is_none_or(|(id, _)| id.0 != *code) => {
-                return Err(Refusal::ItemOrCustomer {
-                    scanned: code.clone(),
-                    description: found.item.description,
-                });
+        if quantity.is_none() && is_customer(code, self.ctx) {
+            let current = self
+                .register
+                .cart
+                .as_ref()
+                .and_then(|cart| cart.customer.as_ref());
+            match find_code(code, self.ctx) {
+                Err(_) => return self.set_customer(&code.as_str().into()),
+                Ok(CodeMatch::Item(found)) if current.is_none_or(|(id, _)| id.0 != *code) => {
+                    return Err(Refusal::ItemOrCustomer {
+                        scanned: code.clone(),
+                        description: found.item.description,
+                    });
+                }
+                Ok(_) => {}
             }
-            Ok(_) => {}
+        }
+
+        let details = ScanDetails {
+            quantity,
+            ..ScanDetails::default()
+        };
+        self.scan(code, &details)
+            .map_err(|refusal| refine_refusal(refusal, code, self.ctx))
+    }
+
+    pub fn scan(&self, code: &str, details: &ScanDetails<'_>) -> Decision {
+        // Refuse a cart that cannot take a line before looking up the code.
+        next_line_number(self.register)?;
+
+        let code = code.trim();
+        match find_code(code, self.ctx)? {
+            CodeMatch::Item(found) => add_item(self.register, *found, code, details, self.ctx),
+            CodeMatch::Coupon(presented) if *details == ScanDetails::default() => {
+                self.add_scanned_coupon(presented)
+            }
+            CodeMatch::Coupon(_) => Err(Refusal::bad_quantity(Reason::CouponsOneByOne)),
         }
     }
 
-    let details = ScanDetails {
-        quantity,
-        ..ScanDetails::default()
-    };
-    scan(register, code, &details, ctx).map_err(|refusal| refine_refusal(refusal, code, ctx))
-}
-
-pub(crate) fn scan(
-    register: &Register,
-    code: &str,
-    details: &ScanDetails<'_>,
-    ctx: &Context<'_>,
-) -> Decision {
-    // Refuse a cart that cannot take a line before looking up the code.
-    next_line_number(register)?;
-
-    let code = code.trim();
-    let found = match find_code(code, ctx)? {
-        CodeMatch::Item(found) => *found,
-        CodeMatch::Coupon(presented) if details.is_empty() => {
-            return add_coupon(register, presented, ctx);
+    /// Adds a coupon by its code.
+    pub fn scan_coupon(&self, code: &str) -> Decision {
+        match find_code(&normalize(code, self.ctx), self.ctx) {
+            Ok(CodeMatch::Coupon(presented)) => self.add_scanned_coupon(presented),
+            Ok(CodeMatch::Item(_)) | Err(Refusal::UnknownCode { .. } | Refusal::BadCode { .. }) => {
+                Err(Refusal::CouponUnknown {
+                    coupon: display_code(code),
+                })
+            }
+            Err(other) => Err(other),
         }
-        CodeMatch::Coupon(_) => {
-            return Err(Refusal::bad_quantity(Reason::CouponsOneByOne));
-        }
-    };
+    }
 
-    add_item(register, found, code, details, ctx)
+    fn add_scanned_coupon(&self, coupon: Coupon) -> Decision {
+        match coupon {
+            Coupon::InBook(presented) => self.add_coupon(presented),
+            Coupon::Standard(code) => self.add_standard_coupon(&code),
+        }
+    }
 }
 
 /// Adds an item and its linked items.
@@ -136,41 +141,21 @@ pub(crate) fn add_item(
 }
 
 /// Requires an age check, unless a sufficient age was already confirmed for this sale.
-fn check_age(found: &FoundItem, code: &str, cart: Option<&Cart>) -> Result<(), Refusal> {
+fn check_age(found: &FoundItem, code: &str, cart: Option<&Cart>) -> Result {
     let confirmed = cart.map_or(0, |cart| cart.age_confirmed);
-    match found.item.age_min.filter(|years| *years > confirmed) {
-        Some(years) => Err(Refusal::AgeCheck {
+    match found.item.age_min {
+        Some(years) if years > confirmed => Err(Refusal::AgeCheck {
             scanned: code.to_owned(),
             description: found.item.description.clone(),
             years,
         }),
-        None => Ok(()),
-    }
-}
-
-/// Adds a coupon by its code.
-pub(crate) fn coupon(register: &Register, code: &str, ctx: &Context<'_>) -> Decision {
-    match find_code(&normalize(code, ctx), ctx) {
-        Ok(CodeMatch::Coupon(presented)) => add_coupon(register, presented, ctx),
-        Ok(CodeMatch::Item(_)) | Err(Refusal::UnknownCode { .. } | Refusal::BadCode { .. }) => {
-            Err(Refusal::CouponUnknown {
-                coupon: display_code(code),
-            })
-        }
-        Err(other) => Err(other),
-    }
-}
-
-fn add_coupon(register: &Register, coupon: Coupon, ctx: &Context<'_>) -> Decision {
-    match coupon {
-        Coupon::InBook(presented) => terms::add_coupon(register, presented, ctx),
-        Coupon::Standard(code) => terms::add_standard_coupon(register, &code, ctx),
+        _ => Ok(()),
     }
 }
 
 /// Refuses archived and expired items, and recalled lots. Items past their best-before date are sold if the
 /// store allows it.
-pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result<(), Refusal> {
+pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result {
     let description = || found.item.description.clone();
     if found.item.archived {
         return Err(Refusal::ItemArchived {
@@ -219,7 +204,7 @@ pub(crate) fn build_line(
     quantity: Option<&str>,
     cart: Option<&Cart>,
     ctx: &Context<'_>,
-) -> Result<Line, Refusal> {
+) -> Result<Line> {
     let FoundItem {
         item,
         price,
@@ -292,7 +277,7 @@ pub(crate) fn build_line(
     }))
 }
 
-pub(crate) fn line_tax(item: &Item, ctx: &Context<'_>) -> Result<LineTax, Refusal> {
+pub(crate) fn line_tax(item: &Item, ctx: &Context<'_>) -> Result<LineTax> {
     // Loading a gift card is not a sale. Tax is due when the card is spent.
     let is_load = item.selling.gift_card;
     let tax = ctx
@@ -321,7 +306,7 @@ fn resolve_quantity(
     typed: Option<&str>,
     code: &str,
     ctx: &Context<'_>,
-) -> Result<(Quantity, i64), Refusal> {
+) -> Result<(Quantity, i64)> {
     let subtract_tare = |gross: &str| {
         let tare_grams = if unit.is_weight() {
             item.selling.tare_grams.max(0)
@@ -356,7 +341,7 @@ fn resolve_quantity(
 }
 
 /// Returns the items linked to `item`. Links are not followed recursively.
-pub(crate) fn linked(item: &Item, ctx: &Context<'_>) -> Result<Vec<FoundItem>, Refusal> {
+pub(crate) fn linked(item: &Item, ctx: &Context<'_>) -> Result<Vec<FoundItem>> {
     let linked = item.selling.linked.iter().take(SellingOptions::PARTS_MAX);
     linked
         .map(|id| {
@@ -382,7 +367,7 @@ pub(crate) fn build_linked_line(
     number: u32,
     cart: Option<&Cart>,
     ctx: &Context<'_>,
-) -> Result<Line, Refusal> {
+) -> Result<Line> {
     found.quantity = Some(linked_quantity(main, main.quantity));
     if !found.item.selling.by_lot {
         found.marks.lot = None;

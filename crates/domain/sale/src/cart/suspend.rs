@@ -9,160 +9,136 @@
 
 use catalog::Permission;
 use model::{
-    BusinessDay, Cart, DocumentKind, Event, Refusal, Register, SaleEvent, SavedDocument,
-    TICKET_PREFIX, split_ticket_barcode,
+    BusinessDay, Cart, DocumentKind, Event, Refusal, SaleEvent, SavedDocument, TICKET_PREFIX,
+    split_ticket_barcode,
 };
 
-use crate::Context;
-use crate::cart::open::refuse_if_paying;
-use crate::context::Decision;
+use crate::cart::open::check_not_paying;
 use crate::input::invalid_sale;
-use crate::operations::day;
-use crate::payment::{offline, unverified};
+use crate::payment::offline;
 use crate::pricing::reprice;
 use crate::returns::lookup::{check_secret, secret};
-use crate::session::employees::Operator;
+use crate::{Context, Decider, Decision, Result};
 
-/// Returns the number of the lane's next suspend ticket.
-fn ticket(register: &Register, ctx: &Context<'_>) -> String {
-    format!(
-        "{TICKET_PREFIX}{}-{}",
-        ctx.lane_number,
-        register.tickets + 1
-    )
-}
-
-pub(crate) fn suspend(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
-    let cart = register.require_sale()?;
-    operator.require(Permission::Suspend, ctx)?;
-    offline::check_no_offline_cards(cart)?;
-    unverified::check_suspend(cart, operator, ctx)?;
-    Ok(suspend_events(register, operator, cart.clone(), ctx))
-}
-
-fn suspend_events(
-    register: &Register,
-    operator: &Operator<'_>,
-    mut cart: Cart,
-    ctx: &Context<'_>,
-) -> Vec<Event> {
-    debug_assert!(
-        register.cards.in_flight.is_none(),
-        "a sale is frozen while a card request is in flight"
-    );
-
-    let ticket_number = ticket(register, ctx);
-    cart.ticket_secret = Some(secret(&format!("slip {ticket_number}"), ctx));
-    vec![Event::Sale(SaleEvent::Suspended {
-        ticket: ticket_number,
-        open: Box::new(cart),
-        by: operator.id(),
-        at: ctx.now,
-    })]
-}
-
-/// Saves the open sale as a quote or an order.
-pub(crate) fn save_document(
-    register: &Register,
-    operator: &Operator<'_>,
-    kind: DocumentKind,
-    until: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let cart = register.require_sale()?;
-    operator.require(Permission::Suspend, ctx)?;
-    offline::check_no_offline_cards(cart)?;
-    unverified::check_suspend(cart, operator, ctx)?;
-    if cart.live_lines().next().is_none() {
-        return Err(Refusal::NothingToPay);
-    }
-    match (kind, refuse_if_paying(cart)) {
-        (DocumentKind::Quote, Some(refusal)) => return Err(refusal),
-        (DocumentKind::Order, _) if cart.customer.is_none() => return Err(Refusal::CustomerNeeded),
-        _ => {}
+impl Decider<'_> {
+    fn suspendable_cart(&self) -> Result<&Cart> {
+        let cart = self.register.require_sale()?;
+        self.require(Permission::Suspend)?;
+        offline::check_no_offline_cards(cart)?;
+        self.check_unverified_suspend(cart)?;
+        Ok(cart)
     }
 
-    let until = until.map(|day| match day.parse::<BusinessDay>() {
-        Ok(day) if day >= cart.day => Ok(day),
-        _ => Err(Refusal::BadDay {
-            day: day.to_owned(),
-        }),
-    });
-    let until = until.transpose()?;
-
-    let totals = ctx.price(cart);
-    let mut saved = cart.clone();
-    saved.document = Some(Box::new(SavedDocument {
-        kind,
-        until,
-        due: totals.total,
-        totals: Box::new(totals),
-    }));
-    Ok(suspend_events(register, operator, saved, ctx))
-}
-
-/// Resumes a sale from a scanned ticket. The barcode must include the ticket's secret as well as its number.
-pub(crate) fn resume_scanned(
-    register: &Register,
-    operator: &Operator<'_>,
-    code: &str,
-    ctx: &Context<'_>,
-) -> Decision {
-    let events = resume(register, operator, code, ctx)?;
-    let (_, secret) = split_ticket_barcode(code.trim());
-    if secret.is_none() {
-        return Err(Refusal::InvalidBarcode);
+    pub fn suspend(&self) -> Decision {
+        let cart = self.suspendable_cart()?;
+        Ok(self.suspend_events(cart.clone()))
     }
-    Ok(events)
-}
 
-pub(crate) fn resume(
-    register: &Register,
-    operator: &Operator<'_>,
-    ticket: &str,
-    ctx: &Context<'_>,
-) -> Decision {
-    register.require_no_sale()?;
-    operator.require(Permission::Resume, ctx)?;
+    fn suspend_events(&self, mut cart: Cart) -> Vec<Event> {
+        debug_assert!(
+            self.register.cards.in_flight.is_none(),
+            "a sale is frozen while a card request is in flight"
+        );
 
-    let (ticket, secret) = split_ticket_barcode(ticket.trim());
-    let open: Option<Cart> = ctx.queries.suspended_sale(ticket);
-    let mut open = open.ok_or_else(|| Refusal::UnknownTicket {
-        slip: ticket.chars().take(40).collect(),
-    })?;
-    if let Some(secret) = secret {
-        check_secret(secret, open.ticket_secret.as_deref())?;
+        let ticket = format!(
+            "{TICKET_PREFIX}{}-{}",
+            self.lane_number,
+            self.register.tickets + 1
+        );
+        cart.ticket_secret = Some(secret(&format!("slip {ticket}"), self.ctx));
+        vec![Event::Sale(SaleEvent::Suspended {
+            ticket,
+            open: Box::new(cart),
+            by: self.operator.id(),
+            at: self.now,
+        })]
     }
-    open.validate(ctx.currency()).map_err(invalid_sale)?;
 
-    let document = open.document.take();
-    update_taxes(&mut open, ctx);
+    /// Saves the open sale as a quote or an order.
+    pub fn save_document(&self, kind: DocumentKind, until: Option<&str>) -> Decision {
+        let cart = self.suspendable_cart()?;
+        if cart.live_lines().next().is_none() {
+            return Err(Refusal::NothingToPay);
+        }
+        match kind {
+            DocumentKind::Quote => check_not_paying(cart)?,
+            DocumentKind::Order if cart.customer.is_none() => return Err(Refusal::CustomerNeeded),
+            _ => {}
+        }
 
-    let today = day::today(register, ctx);
-    let is_expired = |document: &SavedDocument| {
-        let is_quote = document.kind == DocumentKind::Quote;
-        is_quote && document.until.as_ref().is_some_and(|until| *until < today)
-    };
-    let repriced = document.filter(|document| is_expired(document));
-    let repriced = repriced.and_then(|document| reprice::reprice_event(&open, document.due, ctx));
+        let until = until.map(|day| match day.parse::<BusinessDay>() {
+            Ok(day) if day >= cart.day => Ok(day),
+            _ => Err(Refusal::BadDay {
+                day: day.to_owned(),
+            }),
+        });
+        let until = until.transpose()?;
 
-    // Book the sale on the day it is completed, because its original day may be closed.
-    open.day = today;
-    let mut events = vec![Event::Sale(SaleEvent::Resumed {
-        ticket: ticket.to_owned(),
-        open: Box::new(open),
-        from: None,
-        by: operator.id(),
-        at: ctx.now,
-    })];
-    events.extend(repriced);
-    Ok(events)
+        let totals = self.price(cart);
+        let mut saved = cart.clone();
+        saved.document = Some(Box::new(SavedDocument {
+            kind,
+            until,
+            due: totals.total,
+            totals: Box::new(totals),
+        }));
+        Ok(self.suspend_events(saved))
+    }
+
+    /// Resumes a sale from a scanned ticket. The barcode must include the ticket's secret as well as its number.
+    pub fn resume_scanned(&self, code: &str) -> Decision {
+        let events = self.resume(code)?;
+        let (_, secret) = split_ticket_barcode(code.trim());
+        if secret.is_none() {
+            return Err(Refusal::InvalidBarcode);
+        }
+        Ok(events)
+    }
+
+    pub fn resume(&self, ticket: &str) -> Decision {
+        self.register.require_no_sale()?;
+        self.require(Permission::Resume)?;
+
+        let (ticket, secret) = split_ticket_barcode(ticket.trim());
+        let open = self.queries.suspended_sale(ticket);
+        let mut open = open.ok_or_else(|| Refusal::UnknownTicket {
+            slip: ticket.chars().take(40).collect(),
+        })?;
+        if let Some(secret) = secret {
+            check_secret(secret, open.ticket_secret.as_deref())?;
+        }
+        open.validate(self.currency()).map_err(invalid_sale)?;
+
+        let document = open.document.take();
+        update_taxes(&mut open, self.ctx);
+
+        let today = self.today();
+        let is_expired = |document: &SavedDocument| {
+            let is_quote = document.kind == DocumentKind::Quote;
+            is_quote && document.until.is_some_and(|until| until < today)
+        };
+        let repriced = document.filter(|document| is_expired(document));
+        let repriced =
+            repriced.and_then(|document| reprice::reprice_event(&open, document.due, self.ctx));
+
+        // Book the sale on the day it is completed, because its original day may be closed.
+        open.day = today;
+        let mut events = vec![Event::Sale(SaleEvent::Resumed {
+            ticket: ticket.to_owned(),
+            open: Box::new(open),
+            from: None,
+            by: self.operator.id(),
+            at: self.now,
+        })];
+        events.extend(repriced);
+        Ok(events)
+    }
 }
 
 /// Applies the current tax rates, because tax is due at the time of the sale. A sale whose payment has begun
 /// keeps its total.
 fn update_taxes(cart: &mut Cart, ctx: &Context<'_>) {
-    if refuse_if_paying(cart).is_some() {
+    if check_not_paying(cart).is_err() {
         return;
     }
 
@@ -171,10 +147,8 @@ fn update_taxes(cart: &mut Cart, ctx: &Context<'_>) {
         let line = &mut **line;
         let of_parts = line.detail.kit_taxes.iter_mut().map(|part| &mut part.tax);
         for old in of_parts.chain([&mut line.tax]) {
-            if let Some(new) = ctx
-                .reference
-                .tax(&old.id)
-                .filter(|new| new.included == old.included)
+            if let Some(new) = ctx.reference.tax(&old.id)
+                && new.included == old.included
             {
                 *old = new.into();
             }

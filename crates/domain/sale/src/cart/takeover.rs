@@ -11,79 +11,73 @@ use model::{
     OpenSale, Refusal, Register, SYSTEM_EMPLOYEE_ID, SaleEvent, StrayCharge,
 };
 
-use crate::Context;
-use crate::context::Decision;
 use crate::input::invalid_sale;
-use crate::operations::day;
-use crate::session::employees::Operator;
+use crate::{Context, Decider, Decision};
 
-pub(crate) fn take_over(
-    register: &Register,
-    operator: &Operator<'_>,
-    (lane, wanted): (u32, Option<CartId>),
-    ctx: &Context<'_>,
-) -> Decision {
-    register.require_no_sale()?;
-    operator.require(Permission::TakeOver, ctx)?;
+impl Decider<'_> {
+    pub fn take_over(&self, lane: u32, wanted: Option<CartId>) -> Decision {
+        self.register.require_no_sale()?;
+        self.require(Permission::TakeOver)?;
 
-    // Fetch the lane's latest entries before requesting a reservation.
-    let is_current = ctx.request_journal(lane);
-    let open = ctx
-        .queries
-        .open_sale(lane)
-        .filter(|open| is_current && wanted.is_none_or(|id| id == open.cart.id));
-    let open = open.ok_or(Refusal::NoSaleAtLane { lane })?;
-    open.validate(ctx.currency()).map_err(invalid_sale)?;
+        // Fetch the lane's latest entries before requesting a reservation.
+        let is_current = self.request_journal(lane);
+        let open = self
+            .live
+            .open_sale(lane)
+            .filter(|open| is_current && wanted.is_none_or(|id| id == open.cart.id));
+        let open = open.ok_or(Refusal::NoSaleAtLane { lane })?;
+        open.validate(self.currency()).map_err(invalid_sale)?;
 
-    let OpenSale {
-        from,
-        mut cart,
-        card,
-    } = open;
-    let takeover_id = cart.takeover_id();
-    cart.takeovers = cart.takeovers.saturating_add(1);
-    cart.day = day::today(register, ctx);
-    if failpoints::is("takeover-drops-tenders") {
-        cart.tenders.clear();
-    }
-
-    let mut events = vec![Event::Sale(SaleEvent::Resumed {
-        ticket: takeover_id.clone(),
-        open: Box::new(cart),
-        from: Some(from),
-        by: operator.id(),
-        at: ctx.now,
-    })];
-    if let Some(request) = card
-        && !failpoints::is("takeover-forgets-the-card")
-    {
-        let number = request
-            .inherited
-            .as_ref()
-            .map_or(request.number, |first| first.number);
-        let request = Box::new(CardRequest {
-            number: register.cards.last_number + 1,
-            inherited: Some(InheritedCardRequest {
-                number,
-                takeover_id,
-            }),
-            ..request
-        });
-        events.push(Event::Card(CardEvent::CardRequested {
-            request: request.clone(),
-        }));
-        if ctx.terminal.is_none() {
-            let reason = Refusal::NoTerminal.words(ctx.settings().language);
-            events.push(Event::Card(CardEvent::CardResponded {
-                request,
-                response: CardResponse::Unknown { reason },
-                late: false,
-                at: ctx.now,
-            }));
+        let OpenSale {
+            from,
+            mut cart,
+            card,
+        } = open;
+        let takeover_id = cart.takeover_id();
+        cart.takeovers = cart.takeovers.saturating_add(1);
+        cart.day = self.today();
+        if failpoints::is("takeover-drops-tenders") {
+            cart.tenders.clear();
         }
-    }
 
-    Ok(events)
+        let mut events = vec![Event::Sale(SaleEvent::Resumed {
+            ticket: takeover_id.clone(),
+            open: Box::new(cart),
+            from: Some(from),
+            by: self.operator.id(),
+            at: self.now,
+        })];
+        if let Some(request) = card
+            && !failpoints::is("takeover-forgets-the-card")
+        {
+            let number = request
+                .inherited
+                .as_ref()
+                .map_or(request.number, |first| first.number);
+            let request = Box::new(CardRequest {
+                number: self.register.cards.last_number + 1,
+                inherited: Some(InheritedCardRequest {
+                    number,
+                    takeover_id,
+                }),
+                ..request
+            });
+            events.push(Event::Card(CardEvent::CardRequested {
+                request: request.clone(),
+            }));
+            if self.terminal.is_none() {
+                let reason = Refusal::NoTerminal.words(self.settings().language);
+                events.push(Event::Card(CardEvent::CardResponded {
+                    request,
+                    response: CardResponse::Unknown { reason },
+                    late: false,
+                    at: self.now,
+                }));
+            }
+        }
+
+        Ok(events)
+    }
 }
 
 /// Returns the number of the lane that has taken over this register's sale.

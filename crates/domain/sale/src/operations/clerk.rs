@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 
 use catalog::Employee;
 use model::{
-    Cashier, CustomerCommand, EnteredStockLine, Event, LaneId, Refusal, Register, StockEvent,
+    Cashier, CustomerCommand, EnteredStockLine, Event, LaneId, Register, StockEvent,
     StockOperation, StockTransferAction,
 };
 
 use super::costs::Costing;
 use super::stock::{StockArgs, move_stock};
 use super::transfers::decide_numbered;
-use crate::Context;
 use crate::session::employees::Operator;
+use crate::{Context, Decider, Decision};
 
 /// An employee whom the caller has already authenticated.
 pub struct OfficeClerk<'a> {
@@ -32,16 +32,14 @@ impl<'a> OfficeClerk<'a> {
         OfficeClerk { cashier, ctx }
     }
 
-    fn operator(&self) -> Operator<'_> {
-        Operator {
-            cashier: &self.cashier,
-            approver: None,
-        }
-    }
-
     /// Decides a new customer, an edit, a merge or an erasure.
-    pub fn change_customer(&self, command: &CustomerCommand) -> Result<Vec<Event>, Refusal> {
-        super::customers::decide(&Register::default(), &self.operator(), command, self.ctx)
+    pub fn change_customer(&self, command: &CustomerCommand) -> Decision {
+        Decider::new(
+            &Register::default(),
+            &Operator::alone(&self.cashier),
+            self.ctx,
+        )
+        .decide_customer_command(command)
     }
 
     /// Decides a delivery, a count or an adjustment of one item.
@@ -50,14 +48,14 @@ impl<'a> OfficeClerk<'a> {
         operation: &StockOperation,
         line: &EnteredStockLine,
         cost: Option<&str>,
-    ) -> Result<Vec<Event>, Refusal> {
+    ) -> Decision {
         let args = StockArgs {
             code: &line.code,
             quantity: &line.quantity,
             lot: line.lot.as_deref(),
             cost,
         };
-        let events = move_stock(&self.operator(), &args, operation, self.ctx)?;
+        let events = move_stock(&Operator::alone(&self.cashier), &args, operation, self.ctx)?;
         // Booking again drops the request for a review. The page has already asked about an unusual cost.
         Ok(Costing::new(self.ctx).book_events(events))
     }
@@ -96,10 +94,10 @@ impl<'a> OfficeClerk<'a> {
         action: &StockTransferAction,
         lines: &[EnteredStockLine],
         serial: u64,
-    ) -> Result<Vec<Event>, Refusal> {
+    ) -> Decision {
         let mut events = decide_numbered(
             &format!("B{serial}"),
-            &self.operator(),
+            &Operator::alone(&self.cashier),
             action,
             Some(lines),
             self.ctx,

@@ -32,7 +32,7 @@ impl<'a> Costing<'a> {
     }
 
     fn stock(&mut self, item: &ItemId) -> &mut StockValue {
-        let known = || self.ctx.queries.stock().stock_value(item);
+        let known = || self.ctx.queries.stock_value(item);
         self.items.entry(item.clone()).or_insert_with(known)
     }
 
@@ -77,15 +77,14 @@ impl<'a> Costing<'a> {
         returned: &mut BTreeMap<(&'r ReceiptId, u32), i64>,
     ) -> Option<Vec<Option<i64>>> {
         let (id, number, milli) = line.receipted_return()?;
-        let sold = self.ctx.queries.receipt(id)?;
+        let sold = self.ctx.live.receipt(id)?;
         let original = sold.receipt.lines.iter().find(|it| it.number == number)?;
 
         let sold_ms = sold.receipt.priced_at.unix_ms;
-        let stock = self.ctx.queries.stock();
         let moves = line.stock_moves();
         let is_corrected = moves
             .iter()
-            .any(|it| stock.was_cost_undone(it.item, sold_ms));
+            .any(|it| self.ctx.queries.was_cost_undone(it.item, sold_ms));
         if sold.is_from_other_store
             || is_corrected
             || failpoints::is("return-restocked-at-todays-cost")
@@ -199,7 +198,7 @@ impl<'a> Costing<'a> {
         original: &StockBooking,
         undone: &[(LaneId, u64)],
     ) -> StockBooking {
-        let replayed = self.ctx.queries.stock().stock_without(item, undone);
+        let replayed = self.ctx.queries.stock_without(item, undone);
         let forgotten = StockValue {
             cost: original.previous,
             ..StockValue::default()
@@ -278,7 +277,7 @@ impl<'a> Costing<'a> {
                         let undone = deliveries.entry(item.clone()).or_default();
                         undone.push((lane, seq));
                         self.undo_delivery(&item, (milli, at.unix_ms), &original, undone)
-                    } else if self.ctx.queries.stock().was_cost_undone(&item, at.unix_ms) {
+                    } else if self.ctx.queries.was_cost_undone(&item, at.unix_ms) {
                         // The undo of a delivery has already corrected the amount that was booked.
                         self.adjust(&item, milli.saturating_neg(), None)
                     } else {

@@ -11,18 +11,16 @@ use model::{
 };
 use money::Money;
 
-use crate::Context;
-use crate::context::Decision;
 use crate::input::parse_amount;
 use crate::operations::day;
 use crate::operations::drawer::{self, movement_max_minor, parse_drawer_key};
-use crate::session::employees::Operator;
+use crate::{Decider, Decision, Result};
 
 const DENOMINATIONS_MAX: usize = 64;
 /// The maximum number of coins or bills of one denomination.
 const PIECES_MAX: u32 = 1_000_000;
 
-fn add_row(pile: &mut DrawerCount, row: &CountedCash) -> Result<(), Refusal> {
+fn add_row(pile: &mut DrawerCount, row: &CountedCash) -> Result {
     let value = parse_amount(&row.value, pile.counted)?;
     let is_countable = (1..=movement_max_minor(value.currency())).contains(&value.minor());
     if !is_countable || row.pieces > PIECES_MAX {
@@ -71,68 +69,65 @@ fn shortage_minor(pile: &DrawerCount, settings: &Settings) -> i64 {
     difference.min(0)
 }
 
-/// Counts the drawer and closes it, or replaces the count that has just closed it. Anything that is not listed
-/// counts as zero.
-pub(crate) fn count_drawer(
-    register: &Register,
-    operator: &Operator<'_>,
-    counted: &[CountedCash],
-    stays: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let is_open = |count: &ClosingCount| !ctx.queries.is_store_closed(&count.day);
-    let replaces = register.last_count.clone();
-    let replaces = replaces.filter(|count| register.may_recount && is_open(count));
-    if replaces.is_some() {
-        operator.require(Permission::CorrectDrawer, ctx)?;
-    } else {
-        operator.require(Permission::CountDrawer, ctx)?;
-        if register.drawer.is_none() && register.contents == DrawerContents::default() {
-            return Err(Refusal::NoDrawer);
+impl Decider<'_> {
+    /// Counts the drawer and closes it, or replaces the count that has just closed it. Anything that is not listed
+    /// counts as zero.
+    pub fn count_drawer(&self, counted: &[CountedCash], stays: Option<&str>) -> Decision {
+        let is_open = |count: &ClosingCount| !self.queries.is_store_closed(&count.day);
+        let replaces = self.register.last_count.clone();
+        let replaces = replaces.filter(|count| self.register.may_recount && is_open(count));
+        if replaces.is_some() {
+            self.require(Permission::CorrectDrawer)?;
+        } else {
+            self.require(Permission::CountDrawer)?;
+            if self.register.drawer.is_none() && self.register.contents == DrawerContents::default()
+            {
+                return Err(Refusal::NoDrawer);
+            }
         }
-    }
-    register.require_no_sale()?;
-    if counted.len() > DENOMINATIONS_MAX {
-        return Err(Refusal::bad_amount(Reason::CountTooLong(DENOMINATIONS_MAX)));
-    }
+        self.register.require_no_sale()?;
+        if counted.len() > DENOMINATIONS_MAX {
+            return Err(Refusal::bad_amount(Reason::CountTooLong(DENOMINATIONS_MAX)));
+        }
 
-    // The drawer holds what stayed at the last count, whether or not anyone has confirmed it.
-    let settings = ctx.settings();
-    let mut events = Vec::new();
-    let mut register = register.clone();
-    if let Some(count) = &replaces {
-        register.contents = expected_by(count);
-    } else if register.drawer.is_none()
-        && let Some(float) = drawer::stayed(&register, settings.currency)
-    {
-        events.push(drawer::opened(&register, operator, float, ctx));
-        crate::evolve(&mut register, &events[0]);
+        // The drawer holds what stayed at the last count, whether or not anyone has confirmed it.
+        let settings = self.settings();
+        let mut events = Vec::new();
+        let mut after = self.register.clone();
+        if let Some(count) = &replaces {
+            after.contents = expected_by(count);
+        } else if after.drawer.is_none()
+            && let Some(float) = drawer::stayed(&after, settings.currency)
+        {
+            events.push(self.drawer_opened(float));
+            crate::evolve(&mut after, &events[0]);
+        }
+
+        let (own, others) = count_piles(&after, counted, &settings)?;
+        let stays_minor = match stays {
+            Some(text) => drawer::parse_movement_amount(text, settings.currency)?.minor(),
+            None => after.float_minor,
+        };
+        let day = match &replaces {
+            _ if failpoints::is("count-takes-clock-day") => day::today(&after, self.ctx),
+            Some(count) => count.day,
+            None => day::drawer_day(&after, self.ctx),
+        };
+
+        events.push(Event::Drawer(DrawerEvent::DrawerCounted {
+            pieces: own.pieces,
+            counted: own.counted,
+            expected: own.expected,
+            others,
+            stays: self.money(stays_minor.min(own.counted.minor())),
+            dropped: self.money(after.contents.dropped_minor),
+            replaces,
+            day,
+            by: self.operator.id(),
+            at: self.now,
+        }));
+        Ok(events)
     }
-
-    let (own, others) = count_piles(&register, counted, &settings)?;
-    let stays_minor = match stays {
-        Some(text) => drawer::parse_movement_amount(text, settings.currency)?.minor(),
-        None => register.float_minor,
-    };
-    let day = match &replaces {
-        _ if failpoints::is("count-takes-clock-day") => day::today(&register, ctx),
-        Some(count) => count.day,
-        None => day::drawer_day(&register, ctx),
-    };
-
-    events.push(Event::Drawer(DrawerEvent::DrawerCounted {
-        pieces: own.pieces,
-        counted: own.counted,
-        expected: own.expected,
-        others,
-        stays: ctx.money(stays_minor.min(own.counted.minor())),
-        dropped: ctx.money(register.contents.dropped_minor),
-        replaces,
-        day,
-        by: operator.id(),
-        at: ctx.now,
-    }));
-    Ok(events)
 }
 
 /// Returns the count of the local cash, and that of every other kind of money that was found or expected.
@@ -140,7 +135,7 @@ fn count_piles(
     register: &Register,
     counted: &[CountedCash],
     settings: &Settings,
-) -> Result<(DrawerCount, BTreeMap<String, DrawerCount>), Refusal> {
+) -> Result<(DrawerCount, BTreeMap<String, DrawerCount>)> {
     let contents = &register.contents;
     let mut own = DrawerCount::new(settings.currency, contents.cash_minor);
     let mut others = BTreeMap::new();

@@ -8,60 +8,208 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::{Customer, CustomerField, CustomerId, Permission, code_contains_card_data};
 use model::{
     CartEvent, CartId, Command, CustomerCommand, CustomerEvent, CustomerSnapshot, Event, Line,
-    Reason, Refusal, Register, Returner,
+    Reason, Refusal, Returner,
 };
 
-use crate::Context;
-use crate::cart::open::{editable_cart, next_cart_id, with_cart};
-use crate::context::Decision;
+use crate::cart::open::{editable_cart, next_cart_id};
 use crate::payment::accounts;
-use crate::session::employees::{Operator, require_reason};
+use crate::session::employees::require_reason;
+use crate::{Context, Decider, Decision, Result};
 
-pub(crate) fn decide(
-    register: &Register,
-    operator: &Operator<'_>,
-    command: &CustomerCommand,
-    ctx: &Context<'_>,
-) -> Decision {
-    match command {
-        CustomerCommand::SetCustomer { customer } => set_customer(register, customer, ctx),
-        CustomerCommand::UnsetCustomer => unset_customer(register),
-        CustomerCommand::CreateCustomer { customer, fields } => {
-            create(register, operator, customer.as_ref(), fields, ctx)
+/// The text of some of a customer's fields.
+type Fields = BTreeMap<CustomerField, String>;
+
+impl Decider<'_> {
+    pub fn decide_customer_command(&self, command: &CustomerCommand) -> Decision {
+        match command {
+            CustomerCommand::SetCustomer { customer } => self.set_customer(customer),
+            CustomerCommand::UnsetCustomer => self.unset_customer(),
+            CustomerCommand::CreateCustomer { customer, fields } => {
+                self.create_customer(customer.as_ref(), fields)
+            }
+            CustomerCommand::EditCustomer { customer, fields } => {
+                self.edit_customer(customer, fields)
+            }
+            CustomerCommand::MergeCustomers { from, into, reason } => {
+                self.merge_customers(from, into, reason)
+            }
+            CustomerCommand::EraseCustomer { customer, reason } => {
+                self.erase_customer(customer, reason)
+            }
         }
-        CustomerCommand::EditCustomer { customer, fields } => edit(operator, customer, fields, ctx),
-        CustomerCommand::MergeCustomers { from, into, reason } => {
-            merge(register, operator, (from, into), reason, ctx)
+    }
+
+    pub fn set_customer(&self, customer: &CustomerId) -> Decision {
+        let next = next_cart_id(self.register, self.ctx);
+        let cart = self.register.cart.as_ref().map_or(next, |cart| cart.id);
+        let event = set_customer_event(customer, cart, self.ctx)?;
+        self.with_cart(|_| event)
+    }
+
+    /// Removes the customer and their benefits from the sale. This is refused if that customer is returning items
+    /// without a receipt in the same sale.
+    fn unset_customer(&self) -> Decision {
+        let cart = editable_cart(self.register)?;
+        let (customer, _) = cart.customer.as_ref().ok_or(Refusal::NoCustomer)?;
+
+        let is_their_return = |line: &Line| {
+            let back = line.unreceipted_return();
+            back.is_some_and(|back| {
+                back.from
+                    == Returner::Customer {
+                        customer: customer.clone(),
+                    }
+            })
+        };
+
+        if cart.live_lines().any(is_their_return) {
+            Err(Refusal::ReturnLine)
+        } else {
+            Ok(vec![Event::Cart(CartEvent::CustomerUnset {
+                cart: cart.id,
+            })])
         }
-        CustomerCommand::EraseCustomer { customer, reason } => {
-            erase(register, operator, customer, reason, ctx)
+    }
+
+    fn create_customer(&self, number: Option<&CustomerId>, fields: &Fields) -> Decision {
+        let known = |id: &CustomerId| self.queries.customer(self.reference, id).is_some();
+        let is_used = |id: &CustomerId| known(id) || self.queries.is_customer_erased(id);
+        let id = match number {
+            Some(id) => id.0.trim().into(),
+            None => self.next_customer_number(&is_used),
+        };
+
+        let values = new_customer_fields(
+            &id,
+            known(&id),
+            self.queries.is_customer_erased(&id),
+            fields,
+        )?;
+        self.check_field_permissions(fields)?;
+
+        Ok(vec![Event::Customer(CustomerEvent::CustomerSaved {
+            fields: values,
+            customer: id,
+            created: true,
+            base: BTreeMap::new(),
+            by: self.operator.id(),
+            at: self.now,
+        })])
+    }
+
+    fn edit_customer(&self, customer: &CustomerId, fields: &Fields) -> Decision {
+        let before = find_customer(customer, self.ctx)?;
+        let values = changed_customer_fields(&before, fields)?;
+        if values.is_empty() {
+            return Err(Refusal::CustomerUnchanged { name: before.name });
+        }
+        self.check_field_permissions(&values)?;
+
+        Ok(vec![Event::Customer(CustomerEvent::CustomerSaved {
+            base: BTreeMap::new(),
+            customer: before.id,
+            created: false,
+            fields: values,
+            by: self.operator.id(),
+            at: self.now,
+        })])
+    }
+
+    fn merge_customers(&self, from: &CustomerId, into: &CustomerId, reason: &str) -> Decision {
+        self.require(Permission::MergeCustomers)?;
+
+        let from = find_customer(from, self.ctx)?;
+        let into = find_customer(into, self.ctx)?;
+        if from.id == into.id {
+            return Err(Refusal::SameCustomer {
+                customer: into.id.to_string(),
+            });
+        }
+        self.check_not_in_sale(&from.id)?;
+
+        Ok(vec![Event::Customer(CustomerEvent::CustomersMerged {
+            reason: require_reason(&from.withhold_from(&into.withhold_from(reason)))?,
+            from: from.id,
+            into: into.id,
+            by: self.operator.id(),
+            at: self.now,
+        })])
+    }
+
+    fn erase_customer(&self, customer: &CustomerId, reason: &str) -> Decision {
+        self.require(Permission::EraseCustomer)?;
+        let found = find_customer(customer, self.ctx)?;
+        self.check_not_in_sale(&found.id)?;
+        accounts::check_nothing_owed(&found.id, self.ctx)?;
+
+        Ok(vec![Event::Customer(CustomerEvent::CustomerErased {
+            reason: require_reason(&found.withhold_from(reason))?,
+            customer: found.id,
+            by: self.operator.id(),
+            at: self.now,
+        })])
+    }
+
+    /// Refuses fields that neither the cashier nor the approver may change.
+    fn check_field_permissions(&self, fields: &Fields) -> Result {
+        let actions = fields.keys().map(|field| {
+            if field.affects_payment() {
+                Permission::EditCustomerTerms
+            } else {
+                Permission::EditCustomer
+            }
+        });
+
+        let actions: BTreeSet<Permission> = actions.chain([Permission::EditCustomer]).collect();
+        actions
+            .into_iter()
+            .try_for_each(|action| self.require(action))
+    }
+
+    /// Returns this lane's next unused customer number, such as `K3-12-K7QF`. The lane number and the store's mark
+    /// make it unique in the chain.
+    fn next_customer_number(&self, known: &dyn Fn(&CustomerId) -> bool) -> CustomerId {
+        let mut number = self.register.customers;
+        loop {
+            number += 1;
+            let id = CustomerId(format!(
+                "K{}-{number}-{}",
+                self.lane_number,
+                self.store.mark()
+            ));
+            if !known(&id) {
+                return id;
+            }
+        }
+    }
+
+    /// Refuses to change a customer who is on the open sale.
+    fn check_not_in_sale(&self, customer: &CustomerId) -> Result {
+        let open = self
+            .register
+            .cart
+            .as_ref()
+            .and_then(|cart| cart.customer.as_ref());
+        if open.is_some_and(|(id, _)| id == customer) {
+            Err(Refusal::SaleOpen)
+        } else {
+            Ok(())
         }
     }
 }
 
-fn find_customer(customer: &CustomerId, ctx: &Context<'_>) -> Result<Customer, Refusal> {
+fn find_customer(customer: &CustomerId, ctx: &Context<'_>) -> Result<Customer> {
     let found = ctx.queries.customer(ctx.reference, customer);
     found.ok_or_else(|| Refusal::UnknownCustomer {
         customer: customer.to_string(),
     })
 }
 
-pub(crate) fn set_customer(
-    register: &Register,
-    customer: &CustomerId,
-    ctx: &Context<'_>,
-) -> Decision {
-    let next = next_cart_id(register, ctx);
-    let cart = register.cart.as_ref().map_or(next, |cart| cart.id);
-    let event = set_customer_event(customer, cart, ctx)?;
-    with_cart(register, ctx, |_| event)
-}
-
 pub(crate) fn set_customer_event(
     customer: &CustomerId,
     cart: CartId,
     ctx: &Context<'_>,
-) -> Result<Event, Refusal> {
+) -> Result<Event> {
     let found = find_customer(customer, ctx)?;
 
     let (history, bought) = crate::returns::history::look_up_history(&found.id, ctx.book, ctx);
@@ -88,168 +236,13 @@ pub(crate) fn set_customer_event(
     }))
 }
 
-/// Removes the customer and their benefits from the sale. This is refused if that customer is returning items
-/// without a receipt in the same sale.
-fn unset_customer(register: &Register) -> Decision {
-    let cart = editable_cart(register)?;
-    let (customer, _) = cart.customer.as_ref().ok_or(Refusal::NoCustomer)?;
-
-    let is_their_return = |line: &Line| {
-        let back = line.unreceipted_return();
-        back.is_some_and(|back| {
-            back.from
-                == Returner::Customer {
-                    customer: customer.clone(),
-                }
-        })
-    };
-
-    if cart.live_lines().any(is_their_return) {
-        Err(Refusal::ReturnLine)
-    } else {
-        Ok(vec![Event::Cart(CartEvent::CustomerUnset {
-            cart: cart.id,
-        })])
-    }
-}
-
-fn create(
-    register: &Register,
-    operator: &Operator<'_>,
-    number: Option<&CustomerId>,
-    fields: &BTreeMap<CustomerField, String>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let known = |id: &CustomerId| ctx.queries.customer(ctx.reference, id).is_some();
-    let is_used = |id: &CustomerId| known(id) || ctx.queries.is_customer_erased(id);
-    let id = match number {
-        Some(id) => id.0.trim().into(),
-        None => next_free_number(register, ctx, &is_used),
-    };
-
-    let values = new_customer_fields(&id, known(&id), ctx.queries.is_customer_erased(&id), fields)?;
-    check_field_permissions(operator, fields.keys(), ctx)?;
-
-    Ok(vec![Event::Customer(CustomerEvent::CustomerSaved {
-        fields: values,
-        customer: id,
-        created: true,
-        base: BTreeMap::new(),
-        by: operator.id(),
-        at: ctx.now,
-    })])
-}
-
-fn edit(
-    operator: &Operator<'_>,
-    customer: &CustomerId,
-    fields: &BTreeMap<CustomerField, String>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let before = find_customer(customer, ctx)?;
-    let values = changed_customer_fields(&before, fields)?;
-    if values.is_empty() {
-        return Err(Refusal::CustomerUnchanged { name: before.name });
-    }
-    check_field_permissions(operator, values.keys(), ctx)?;
-
-    Ok(vec![Event::Customer(CustomerEvent::CustomerSaved {
-        base: BTreeMap::new(),
-        customer: before.id,
-        created: false,
-        fields: values,
-        by: operator.id(),
-        at: ctx.now,
-    })])
-}
-
-fn merge(
-    register: &Register,
-    operator: &Operator<'_>,
-    (from, into): (&CustomerId, &CustomerId),
-    reason: &str,
-    ctx: &Context<'_>,
-) -> Decision {
-    operator.require(Permission::MergeCustomers, ctx)?;
-
-    let from = find_customer(from, ctx)?;
-    let into = find_customer(into, ctx)?;
-    if from.id == into.id {
-        return Err(Refusal::SameCustomer {
-            customer: into.id.to_string(),
-        });
-    }
-    check_not_in_sale(register, &from.id)?;
-
-    Ok(vec![Event::Customer(CustomerEvent::CustomersMerged {
-        reason: require_reason(&from.withhold_from(&into.withhold_from(reason)))?,
-        from: from.id,
-        into: into.id,
-        by: operator.id(),
-        at: ctx.now,
-    })])
-}
-
-fn erase(
-    register: &Register,
-    operator: &Operator<'_>,
-    customer: &CustomerId,
-    reason: &str,
-    ctx: &Context<'_>,
-) -> Decision {
-    operator.require(Permission::EraseCustomer, ctx)?;
-    let found = find_customer(customer, ctx)?;
-    check_not_in_sale(register, &found.id)?;
-    accounts::check_nothing_owed(&found.id, ctx)?;
-
-    Ok(vec![Event::Customer(CustomerEvent::CustomerErased {
-        reason: require_reason(&found.withhold_from(reason))?,
-        customer: found.id,
-        by: operator.id(),
-        at: ctx.now,
-    })])
-}
-
-/// Refuses to change a customer who is on the open sale.
-fn check_not_in_sale(register: &Register, customer: &CustomerId) -> Result<(), Refusal> {
-    let open = register
-        .cart
-        .as_ref()
-        .and_then(|cart| cart.customer.as_ref());
-    if open.is_some_and(|(id, _)| id == customer) {
-        Err(Refusal::SaleOpen)
-    } else {
-        Ok(())
-    }
-}
-
-/// Refuses fields that neither the cashier nor the approver may change.
-fn check_field_permissions<'f>(
-    operator: &Operator<'_>,
-    fields: impl Iterator<Item = &'f CustomerField>,
-    ctx: &Context<'_>,
-) -> Result<(), Refusal> {
-    let actions = fields.map(|field| {
-        if field.affects_payment() {
-            Permission::EditCustomerTerms
-        } else {
-            Permission::EditCustomer
-        }
-    });
-
-    let actions: BTreeSet<Permission> = actions.chain([Permission::EditCustomer]).collect();
-    actions
-        .into_iter()
-        .try_for_each(|action| operator.require(action, ctx))
-}
-
 /// Validates a new customer, and returns the fields to write. Registers and head office both use this.
 pub fn new_customer_fields(
     id: &CustomerId,
     is_known: bool,
     is_erased: bool,
-    fields: &BTreeMap<CustomerField, String>,
-) -> Result<BTreeMap<CustomerField, String>, Refusal> {
+    fields: &Fields,
+) -> Result<Fields> {
     let customer = id.to_string();
     if !id.is_valid() {
         return Err(Refusal::BadNumber);
@@ -266,10 +259,7 @@ pub fn new_customer_fields(
 }
 
 /// Validates an edit, and returns the fields that it changes. Registers and head office both use this.
-pub fn changed_customer_fields(
-    before: &Customer,
-    fields: &BTreeMap<CustomerField, String>,
-) -> Result<BTreeMap<CustomerField, String>, Refusal> {
+pub fn changed_customer_fields(before: &Customer, fields: &Fields) -> Result<Fields> {
     let mut after = before.clone();
     for (field, text) in fields {
         set_customer_field(&mut after, *field, text)?;
@@ -284,11 +274,7 @@ pub fn changed_customer_fields(
 }
 
 /// Validates and sets one of a customer's fields.
-pub fn set_customer_field(
-    customer: &mut Customer,
-    field: CustomerField,
-    text: &str,
-) -> Result<(), Refusal> {
+pub fn set_customer_field(customer: &mut Customer, field: CustomerField, text: &str) -> Result {
     let bad = |reason| Refusal::BadCustomer {
         field,
         reason: Box::new(reason),
@@ -298,27 +284,6 @@ pub fn set_customer_field(
     }
     let result = customer.set_field(field, text);
     result.map_err(|_| bad(Reason::Field(field)))
-}
-
-/// Returns this lane's next unused customer number, such as `K3-12-K7QF`. The lane number and the store's mark
-/// make it unique in the chain.
-fn next_free_number(
-    register: &Register,
-    ctx: &Context<'_>,
-    known: &dyn Fn(&CustomerId) -> bool,
-) -> CustomerId {
-    let mut number = register.customers;
-    loop {
-        number += 1;
-        let id = CustomerId(format!(
-            "K{}-{number}-{}",
-            ctx.lane_number,
-            ctx.store.mark()
-        ));
-        if !known(&id) {
-            return id;
-        }
-    }
 }
 
 /// Clears the reason for approving a command of the details of the customers that the command concerns.

@@ -9,9 +9,7 @@ use model::{
     Register,
 };
 
-use crate::context::Decision;
-use crate::session::employees::Operator;
-use crate::{Context, StoreQueries};
+use crate::{Context, Decider, Decision, Result, StoreQueries};
 
 /// Until this hour, closing the day means the day before, if the lane has not closed that day yet.
 const NIGHT_ENDS_AT_HOUR: u8 = 5;
@@ -133,100 +131,93 @@ pub fn day_to_close(
     day.unwrap_or_else(|| now.business_day_starting_at(settings.day_starts_at_hour))
 }
 
-fn parse_day(text: &str) -> Result<BusinessDay, Refusal> {
+fn parse_day(text: &str) -> Result<BusinessDay> {
     text.parse().map_err(|_| Refusal::BadDay {
         day: text.to_owned(),
     })
 }
 
-/// Opens the current business day, or starts the next one before the cutoff.
-pub(crate) fn open_day(
-    register: &Register,
-    operator: &Operator<'_>,
-    day: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    operator.require(Permission::OpenDay, ctx)?;
-    let today = today(register, ctx);
-    if register.day == Some(today) {
-        return Err(Refusal::DayOpen { day: today });
+impl Decider<'_> {
+    /// See [`today`].
+    pub fn today(&self) -> BusinessDay {
+        today(self.register, self.ctx)
     }
 
-    let day = day.map_or(Ok(today), parse_day)?;
-    if day != today && day != by_clock(ctx).next() {
-        return Err(Refusal::DayNotCurrent { day, today });
-    }
+    /// Opens the current business day, or starts the next one before the cutoff.
+    pub fn open_day(&self, day: Option<&str>) -> Decision {
+        self.require(Permission::OpenDay)?;
+        let today = self.today();
+        if self.register.day == Some(today) {
+            return Err(Refusal::DayOpen { day: today });
+        }
 
-    Ok(vec![Event::Drawer(DrawerEvent::DayOpened {
-        day,
-        by: operator.id(),
-        at: ctx.now,
-    })])
-}
+        let day = day.map_or(Ok(today), parse_day)?;
+        if day != today && day != by_clock(self.ctx).next() {
+            return Err(Refusal::DayNotCurrent { day, today });
+        }
 
-pub(crate) fn close_day(
-    register: &Register,
-    operator: &Operator<'_>,
-    ctx: &Context<'_>,
-) -> Decision {
-    operator.require(Permission::CloseDay, ctx)?;
-    let day = day_to_close(register, ctx.now, &ctx.settings(), ctx.queries);
-    register.require_no_sale()?;
-
-    // A drawer that kept a float is in use once it takes money, whether or not anyone confirmed the float.
-    let last_count = register.last_count.as_ref();
-    let has_float = last_count.is_some_and(|count| !count.stays.is_zero());
-    if register.drawer.is_some() || (has_float && !register.contents.is_empty()) {
-        return Err(Refusal::DrawerOpen);
-    }
-
-    Ok(vec![Event::Drawer(DrawerEvent::DayClosed {
-        day,
-        unreplicated_receipts: ctx.queries.unreplicated_receipts(),
-        by: operator.id(),
-        at: ctx.now,
-    })])
-}
-
-/// Closes a business day for the whole store, and the earlier ones that nobody closed. The other lanes do not have
-/// to be reachable. A day cannot be closed before the clock reaches it, so there is always an open day to sell in.
-pub(crate) fn close_store(
-    register: &Register,
-    operator: &Operator<'_>,
-    day: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    operator.require(Permission::CloseStore, ctx)?;
-    register.require_no_sale()?;
-
-    let today = by_clock(ctx);
-    let unclosed = unclosed_day(register, ctx.now, &ctx.settings(), ctx.queries);
-    // Closing cannot be undone, so a repeated command is refused instead of ending the day that has just begun.
-    let default = unclosed
-        .or(last_sale_day(register))
-        .map_or(today, |day| day.min(today));
-    let day = day.map_or(Ok(default), parse_day)?;
-
-    if day > today {
-        return Err(Refusal::DayNotCurrent { day, today });
-    }
-    if ctx.queries.is_store_closed(&day) {
-        return Err(Refusal::StoreClosed { day });
-    }
-
-    let unclosed = ctx.queries.unclosed_days().into_iter().map(|(day, _)| day);
-    let forgotten = unclosed
-        .filter(|earlier| *earlier < day)
-        .take(FORGOTTEN_DAYS_MAX);
-    let closes = forgotten.chain([day]).map(|day| {
-        Event::Drawer(DrawerEvent::StoreClosed {
-            lanes: ctx.queries.lane_day_statuses(&day),
-            books: ctx.queries.books_at_close(&day).map(Box::new),
+        Ok(vec![Event::Drawer(DrawerEvent::DayOpened {
             day,
-            unreplicated_receipts: ctx.queries.unreplicated_receipts(),
-            by: operator.id(),
-            at: ctx.now,
-        })
-    });
-    Ok(closes.collect())
+            by: self.operator.id(),
+            at: self.now,
+        })])
+    }
+
+    pub fn close_day(&self) -> Decision {
+        self.require(Permission::CloseDay)?;
+        let day = day_to_close(self.register, self.now, &self.settings(), self.queries);
+        self.register.require_no_sale()?;
+
+        // A drawer that kept a float is in use once it takes money, whether or not anyone confirmed the float.
+        let last_count = self.register.last_count.as_ref();
+        let has_float = last_count.is_some_and(|count| !count.stays.is_zero());
+        if self.register.drawer.is_some() || (has_float && !self.register.contents.is_empty()) {
+            return Err(Refusal::DrawerOpen);
+        }
+
+        Ok(vec![Event::Drawer(DrawerEvent::DayClosed {
+            day,
+            unreplicated_receipts: self.live.unreplicated_receipts(),
+            by: self.operator.id(),
+            at: self.now,
+        })])
+    }
+
+    /// Closes a business day for the whole store, and the earlier ones that nobody closed. The other lanes do not have
+    /// to be reachable. A day cannot be closed before the clock reaches it, so there is always an open day to sell in.
+    pub fn close_store(&self, day: Option<&str>) -> Decision {
+        self.require(Permission::CloseStore)?;
+        self.register.require_no_sale()?;
+
+        let today = by_clock(self.ctx);
+        let unclosed = unclosed_day(self.register, self.now, &self.settings(), self.queries);
+        // Closing cannot be undone, so a repeated command is refused instead of ending the day that has just begun.
+        let default = unclosed
+            .or(last_sale_day(self.register))
+            .map_or(today, |day| day.min(today));
+        let day = day.map_or(Ok(default), parse_day)?;
+
+        if day > today {
+            return Err(Refusal::DayNotCurrent { day, today });
+        }
+        if self.queries.is_store_closed(&day) {
+            return Err(Refusal::StoreClosed { day });
+        }
+
+        let unclosed = self.queries.unclosed_days().into_iter().map(|(day, _)| day);
+        let forgotten = unclosed
+            .filter(|earlier| *earlier < day)
+            .take(FORGOTTEN_DAYS_MAX);
+        let closes = forgotten.chain([day]).map(|day| {
+            Event::Drawer(DrawerEvent::StoreClosed {
+                lanes: self.live.lane_day_statuses(&day),
+                books: self.queries.books_at_close(&day).map(Box::new),
+                day,
+                unreplicated_receipts: self.live.unreplicated_receipts(),
+                by: self.operator.id(),
+                at: self.now,
+            })
+        });
+        Ok(closes.collect())
+    }
 }

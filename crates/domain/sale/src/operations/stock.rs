@@ -5,8 +5,8 @@
 
 use catalog::{Item, ItemId};
 use model::{
-    COUNT_LANES_MAX, ChainStore, Event, LaneId, Refusal, ReplayedStock, ShelfCount, StockEvent,
-    StockOperation, StockTransfer, StockValue, format_milli, truncate_text,
+    COUNT_LANES_MAX, Event, Refusal, ShelfCount, StockEvent, StockOperation, format_milli,
+    truncate_text,
 };
 use money::{MILLI_MAX, Quantity, QuantityError, UnitCost};
 
@@ -14,45 +14,9 @@ use super::costs::Costing;
 use crate::cart::barcodes::find_item;
 use crate::cart::items::FoundItem;
 use crate::cart::{items, kits};
-use crate::context::Decision;
 use crate::input::parse_quantity;
 use crate::session::employees::{Operator, require_reason};
-use crate::{Context, NoOtherLanes};
-
-/// The store's stock ledger, as far as this lane knows it. The defaults describe a store without any stock.
-pub trait StockQueries {
-    /// Returns an item's stock. An item that is not tracked has at most a cost.
-    fn stock_value(&self, _item: &ItemId) -> StockValue {
-        StockValue::default()
-    }
-
-    /// Replays an item's movements without the deliveries in these entries. The opening stock in the result is the
-    /// change that leaving out the last of them makes. Returns `None` if the movements are no longer known.
-    fn stock_without(&self, _item: &ItemId, _entries: &[(LaneId, u64)]) -> Option<ReplayedStock> {
-        None
-    }
-
-    /// Returns whether a sale at this time was made between a delivery of the item and its undo.
-    fn was_cost_undone(&self, _item: &ItemId, _sold_ms: u64) -> bool {
-        false
-    }
-
-    /// Returns the rank of the latest count of an item or lot, or 0. See [`ShelfCount::replaces_ms`].
-    fn latest_count_rank_ms(&self, _item: &ItemId, _lot: Option<&str>) -> u64 {
-        0
-    }
-
-    /// Returns the chain's other stores.
-    fn chain_stores(&self) -> Vec<ChainStore> {
-        Vec::new()
-    }
-
-    fn transfer_by_number(&self, _number: &str) -> Option<StockTransfer> {
-        None
-    }
-}
-
-impl StockQueries for NoOtherLanes {}
+use crate::{Context, Decision, Result};
 
 pub(crate) struct StockArgs<'a> {
     pub code: &'a str,
@@ -69,7 +33,7 @@ pub(super) struct StockedPart {
 }
 
 /// Looks up an item that is stocked, either itself or through its components.
-pub(super) fn find_stocked(code: &str, ctx: &Context<'_>) -> Result<FoundItem, Refusal> {
+pub(super) fn find_stocked(code: &str, ctx: &Context<'_>) -> Result<FoundItem> {
     let found = find_item(code.trim(), ctx)?;
     let description = found.item.description.clone();
     if found.item.selling.fee {
@@ -87,7 +51,7 @@ pub(super) fn stocked_parts(
     found: FoundItem,
     quantity: Quantity,
     ctx: &Context<'_>,
-) -> Result<Vec<StockedPart>, Refusal> {
+) -> Result<Vec<StockedPart>> {
     let FoundItem { item, marks, .. } = found;
     let lot_of = |part: &Item| {
         let by_lot = part.selling.by_lot || item.selling.by_lot;
@@ -127,7 +91,7 @@ pub(super) fn stocked_parts(
 }
 
 /// Refuses a part that is tracked by lot but has none.
-pub(super) fn require_lots(parts: &[StockedPart], code: &str) -> Result<(), Refusal> {
+pub(super) fn require_lots(parts: &[StockedPart], code: &str) -> Result {
     let lacks_lot = |part: &&StockedPart| part.item.selling.by_lot && part.lot.is_none();
     parts.iter().find(lacks_lot).map_or(Ok(()), |part| {
         Err(Refusal::LotNeeded {
@@ -190,7 +154,7 @@ pub(crate) fn move_stock(
     let cost = cost.transpose()?;
 
     let (operation, sign, text) = match operation {
-        StockOperation::Count => return count(operator, found, (code, text), ctx),
+        StockOperation::Count => return count(operator, found, code, text, ctx),
         StockOperation::Receive { reference } => {
             let reference = reference.as_deref().map(str::trim);
             let reference = reference.filter(|text| !text.is_empty()).map(truncate_text);
@@ -227,9 +191,9 @@ pub(crate) fn move_stock(
         })
     });
     let mut events = Costing::new(ctx).book_events(events.collect());
-    events
-        .iter_mut()
-        .for_each(|event| flag_high_cost(event, ctx));
+    for event in &mut events {
+        flag_high_cost(event, ctx);
+    }
     Ok(events)
 }
 
@@ -251,7 +215,8 @@ fn flag_high_cost(event: &mut Event, ctx: &Context<'_>) {
 fn count(
     operator: &Operator<'_>,
     FoundItem { item, marks, .. }: FoundItem,
-    (code, text): (&str, &str),
+    code: &str,
+    text: &str,
     ctx: &Context<'_>,
 ) -> Decision {
     if item.selling.is_kit() {
@@ -267,20 +232,19 @@ fn count(
     };
 
     let lot = if item.selling.by_lot { marks.lot } else { None };
-    let mut seen = ctx.queries.journal_ends();
+    let mut seen = ctx.live.journal_ends();
     seen.truncate(COUNT_LANES_MAX);
-    let stock = ctx.queries.stock();
 
     Ok(vec![Event::Stock(StockEvent::StockCounted {
         count: ShelfCount {
             milli,
             seen,
-            replaces_ms: stock.latest_count_rank_ms(&item.id, lot.as_deref()),
-            is_clock_in_doubt: ctx.queries.is_date_uncertain(),
+            replaces_ms: ctx.queries.latest_count_rank_ms(&item.id, lot.as_deref()),
+            is_clock_in_doubt: ctx.live.is_date_uncertain(),
             taken: None,
         },
         before_milli: on_hand_milli(&item.id, lot.as_deref(), ctx),
-        stock_before: Some(stock.stock_value(&item.id)),
+        stock_before: Some(ctx.queries.stock_value(&item.id)),
         lot,
         item: item.id,
         code: code.to_owned(),

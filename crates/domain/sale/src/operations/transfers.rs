@@ -1,38 +1,26 @@
 //! Requests, ships and receives transfers of stock between stores. No step needs head office to be reachable.
 
 use catalog::Permission;
+use model::StockTransferStage::{Received, Requested, Shipped};
 use model::{
-    ChainStore, DeliveryNoteScans, EnteredStockLine, Event, Refusal, Register, StockEvent,
-    StockTransfer, StockTransferAction, StockTransferLine, StockTransferStage, StockTransferStep,
-    StockValue, format_milli, truncate_text,
+    ChainStore, DeliveryNoteScans, EnteredStockLine, Event, Refusal, StockEvent, StockTransfer,
+    StockTransferAction, StockTransferLine, StockTransferStage, StockTransferStep, StockValue,
+    format_milli, truncate_text,
 };
 
 use super::costs::Costing;
 use super::stock::{find_stocked, require_lots, stocked_parts};
-use crate::Context;
-use crate::context::Decision;
 use crate::input::{parse_number, parse_quantity};
 use crate::session::employees::Operator;
+use crate::{Context, Decision, Result};
 
-pub(crate) fn decide(
-    register: &Register,
-    operator: &Operator<'_>,
-    action: &StockTransferAction,
-    entered: Option<&[EnteredStockLine]>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let serial = format!("{:04}", register.transfers + 1);
-    decide_numbered(&serial, operator, action, entered, ctx)
-}
-
-pub(super) fn decide_numbered(
+pub(crate) fn decide_numbered(
     serial: &str,
     operator: &Operator<'_>,
     action: &StockTransferAction,
     entered: Option<&[EnteredStockLine]>,
     ctx: &Context<'_>,
 ) -> Decision {
-    use StockTransferStage::{Received, Requested, Shipped};
     operator.require(Permission::TransferStock, ctx)?;
 
     let own = ChainStore {
@@ -68,7 +56,7 @@ pub(super) fn decide_numbered(
     }
 
     for line in &mut lines {
-        let stock = ctx.queries.stock().stock_value(&line.item);
+        let stock = ctx.queries.stock_value(&line.item);
         let milli = line.quantity.milli();
         let minor = stock.value_of(-milli).unwrap_or(0).saturating_neg();
         let cost = StockValue {
@@ -100,12 +88,12 @@ pub(super) fn decide_numbered(
 }
 
 /// Finds another store of the chain by its id, or by its name if no other store has the same one.
-fn find_store(text: &str, ctx: &Context<'_>) -> Result<ChainStore, Refusal> {
+fn find_store(text: &str, ctx: &Context<'_>) -> Result<ChainStore> {
     let wanted = text.trim().to_lowercase();
     if wanted.is_empty() {
         return Err(Refusal::TransferStoreNeeded);
     }
-    let mut stores = ctx.queries.stock().chain_stores();
+    let mut stores = ctx.queries.chain_stores();
     stores.retain(|one| one.name.to_lowercase() == wanted || one.store.to_string() == wanted);
     if stores.len() == 1 {
         return Ok(stores.remove(0));
@@ -116,24 +104,18 @@ fn find_store(text: &str, ctx: &Context<'_>) -> Result<ChainStore, Refusal> {
 }
 
 /// Returns a transfer that is at `stage`, and waits for this store to take the next step.
-fn waiting(
-    number: &str,
-    stage: StockTransferStage,
-    ctx: &Context<'_>,
-) -> Result<StockTransfer, Refusal> {
+fn waiting(number: &str, stage: StockTransferStage, ctx: &Context<'_>) -> Result<StockTransfer> {
     let number = truncate_text(number.trim()).to_ascii_uppercase();
-    let is_shipping = stage == StockTransferStage::Requested;
-    let known = ctx.queries.stock().transfer_by_number(&number);
+    let is_shipping = stage == Requested;
+    let known = ctx.queries.transfer_by_number(&number);
     match known.filter(|known| (known.from.store == ctx.store) == is_shipping) {
         Some(known) if known.stage() == stage => Ok(known),
-        Some(known) if known.stage() != StockTransferStage::Requested => {
-            Err(Refusal::TransferDone { number })
-        }
+        Some(known) if known.stage() != Requested => Err(Refusal::TransferDone { number }),
         _ => Err(Refusal::UnknownTransfer { number }),
     }
 }
 
-fn read_note(codes: &[String], ctx: &Context<'_>) -> Result<StockTransfer, Refusal> {
+fn read_note(codes: &[String], ctx: &Context<'_>) -> Result<StockTransfer> {
     let mut scans = DeliveryNoteScans::default();
     if !codes.iter().all(|code| scans.add(code)) {
         return Err(Refusal::BadDeliveryNote);
@@ -147,13 +129,13 @@ fn read_note(codes: &[String], ctx: &Context<'_>) -> Result<StockTransfer, Refus
         });
     }
 
-    let known = ctx.queries.stock().transfer_by_number(&note.number);
+    let known = ctx.queries.transfer_by_number(&note.number);
     if known.is_some_and(|known| known.from.store != note.from.store) {
         return Err(Refusal::BadDeliveryNote);
     }
 
     // The copy that came through head office is authoritative, because anyone can print a QR code.
-    match waiting(&note.number, StockTransferStage::Shipped, ctx) {
+    match waiting(&note.number, Shipped, ctx) {
         Err(Refusal::UnknownTransfer { .. }) => Ok(note),
         known => known,
     }
@@ -173,7 +155,7 @@ fn parse_lines(
     transfer: &StockTransfer,
     stage: StockTransferStage,
     ctx: &Context<'_>,
-) -> Result<Vec<StockTransferLine>, Refusal> {
+) -> Result<Vec<StockTransferLine>> {
     if entered.len() > StockTransfer::LINES_MAX {
         return Err(Refusal::TransferLines);
     }
@@ -205,7 +187,7 @@ fn parse_lines(
         let quantity = parse_quantity(quantity, found.item.sold_by)?;
         let parts = stocked_parts(found, quantity, ctx)?;
         // The sender chooses the lots.
-        if stage != StockTransferStage::Requested {
+        if stage != Requested {
             require_lots(&parts, code)?;
         }
 

@@ -9,15 +9,14 @@
 
 use catalog::{Customer, CustomerId, Language};
 use model::{
-    ACCOUNT_PAYMENT_ID, Account, CART_LINES_MAX, Cart, LimitedResource, Line, LineData, LineDetail,
-    LineTax, Refusal, Register, Tender, account_balance_key,
+    ACCOUNT_PAYMENT_ID, Account, Cart, LimitedResource, Line, LineData, LineDetail, LineTax,
+    Refusal, Tender, account_balance_key,
 };
 use money::{Money, Quantity, Rate};
 
-use crate::cart::open::add_lines;
-use crate::context::Decision;
+use crate::cart::open::{add_lines, number_new_lines};
 use crate::input::{check_line_cost, parse_amount};
-use crate::{BalanceElsewhere, Context};
+use crate::{BalanceElsewhere, Context, Decider, Decision, Result};
 
 /// Returns the amounts that a customer owes to this store and to the others.
 fn debts(customer: &CustomerId, ctx: &Context<'_>) -> (i64, BalanceElsewhere) {
@@ -36,7 +35,7 @@ fn amount_owed(cart: Option<&Cart>, customer: &CustomerId, ctx: &Context<'_>) ->
 }
 
 /// Returns the sale's customer if they are allowed to buy on account.
-fn account_holder(cart: &Cart, ctx: &Context<'_>) -> Result<Customer, Refusal> {
+fn account_holder(cart: &Cart, ctx: &Context<'_>) -> Result<Customer> {
     let (id, _) = cart.customer.as_ref().ok_or(Refusal::NoAccount)?;
     let found = ctx.queries.customer(ctx.reference, id);
     if found.is_none() && !ctx.queries.is_customer_erased(id) {
@@ -50,7 +49,7 @@ fn account_holder(cart: &Cart, ctx: &Context<'_>) -> Result<Customer, Refusal> {
 }
 
 /// Charges an amount to the customer's account. A negative amount reduces the debt.
-pub(crate) fn charge(cart: &Cart, amount: Money, ctx: &Context<'_>) -> Result<Tender, Refusal> {
+pub(crate) fn charge(cart: &Cart, amount: Money, ctx: &Context<'_>) -> Result<Tender> {
     let customer = account_holder(cart, ctx)?.id;
     if cart.live_lines().any(|line| line.detail.account.is_some()) {
         return Err(Refusal::AccountPaymentOnAccount);
@@ -70,39 +69,33 @@ pub(crate) fn charge(cart: &Cart, amount: Money, ctx: &Context<'_>) -> Result<Te
     Ok(Tender::Account { customer, amount })
 }
 
-/// Adds a line that pays off the account of the sale's customer. The amount defaults to the full balance.
-pub(crate) fn add_payment(
-    register: &Register,
-    amount: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let cart = register.cart.as_ref().ok_or(Refusal::NoAccount)?;
-    let (customer, _) = cart.customer.as_ref().ok_or(Refusal::NoAccount)?;
-    let lines = cart.lines.len();
-    if lines >= CART_LINES_MAX {
-        return Err(Refusal::CartFull { lines });
+impl Decider<'_> {
+    /// Adds a line that pays off the account of the sale's customer. The amount defaults to the full balance.
+    pub fn add_account_payment(&self, amount: Option<&str>) -> Decision {
+        let cart = self.register.cart.as_ref().ok_or(Refusal::NoAccount)?;
+        let (customer, _) = cart.customer.as_ref().ok_or(Refusal::NoAccount)?;
+        let number = number_new_lines(Some(cart), 1)?;
+
+        let in_sale = cart.live_lines();
+        let in_sale = in_sale.filter(|line| line.detail.account.as_ref() == Some(customer));
+        let in_sale = in_sale.fold(0, |sum: i64, line| {
+            sum.saturating_add(line.unit_price.minor())
+        });
+        let owed = amount_owed(None, customer, self.ctx).saturating_sub(in_sale);
+        let owed = self.money(owed);
+
+        let amount = match amount {
+            Some(text) => parse_amount(text, owed)?,
+            None => owed,
+        };
+        if amount.minor() <= 0 {
+            return Err(Refusal::NothingOwed);
+        }
+        check_line_cost(Quantity::ONE, amount, None).map_err(Refusal::bad_amount)?;
+
+        let line = payment_line(number, customer, amount, self.settings().language);
+        add_lines(self.register, vec![line], self.ctx)
     }
-
-    let in_sale = cart.live_lines();
-    let in_sale = in_sale.filter(|line| line.detail.account.as_ref() == Some(customer));
-    let in_sale = in_sale.fold(0, |sum: i64, line| {
-        sum.saturating_add(line.unit_price.minor())
-    });
-    let owed = amount_owed(None, customer, ctx).saturating_sub(in_sale);
-    let owed = ctx.money(owed);
-
-    let amount = match amount {
-        Some(text) => parse_amount(text, owed)?,
-        None => owed,
-    };
-    if amount.minor() <= 0 {
-        return Err(Refusal::NothingOwed);
-    }
-    check_line_cost(Quantity::ONE, amount, None).map_err(Refusal::bad_amount)?;
-
-    let number = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
-    let line = payment_line(number, customer, amount, ctx.settings().language);
-    add_lines(register, vec![line], ctx)
 }
 
 fn payment_line(number: u32, customer: &CustomerId, amount: Money, language: Language) -> Line {
@@ -134,7 +127,7 @@ fn payment_line(number: u32, customer: &CustomerId, amount: Money, language: Lan
 }
 
 /// Refuses to erase a customer who owes money to any store, or who may.
-pub(crate) fn check_nothing_owed(customer: &CustomerId, ctx: &Context<'_>) -> Result<(), Refusal> {
+pub(crate) fn check_nothing_owed(customer: &CustomerId, ctx: &Context<'_>) -> Result {
     let (here, elsewhere) = debts(customer, ctx);
 
     // An erasure writes off each store's part separately, so a credit in one store offsets nothing.

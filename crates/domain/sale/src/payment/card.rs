@@ -21,25 +21,23 @@
 use catalog::{Permission, Role, code_contains_card_data, normalize_brand};
 use model::{
     CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Cart,
-    CartEvent, CartId, Cashier, Command, DrawerCommand, Event, Reason, RefundMethod, Refusal,
-    Register, SaleEvent, Tender, TenderCommand, truncate_text,
+    CartEvent, CartId, Cashier, Command, DrawerCommand, Event, PendingCardRequest, Reason,
+    RefundMethod, Refusal, Register, Tender, TenderCommand, truncate_text,
 };
 use money::Money;
 
-use crate::Context;
 use crate::cart::takeover;
-use crate::context::Decision;
-use crate::input::{min_amount, parse_amount};
-use crate::payment::tender::{PaymentState, apply_accepted_tenders, card_request};
-use crate::payment::{external, offline, prepayments};
+use crate::input::{min_amount, numbered, parse_amount};
+use crate::payment::tender::PaymentState;
+use crate::payment::{offline, prepayments};
 use crate::pricing::terms;
 use crate::returns::voids;
 use crate::session::employees::{Operator, require_reason};
+use crate::{Context, Decider, Decision, Result};
 
 /// Returns a refusal if the command must wait for the card terminal. Commands unrelated to the sale are not
 /// blocked.
-pub(crate) fn refuse_while_in_flight(register: &Register, command: &Command) -> Option<Refusal> {
-    let open = register.cards.in_flight.as_ref()?;
+pub(crate) fn refuse_while_in_flight(register: &Register, command: &Command) -> Result {
     match command {
         Command::Tender(TenderCommand::DeferCard { .. } | TenderCommand::CancelCard)
         | Command::Drawer(
@@ -53,205 +51,193 @@ pub(crate) fn refuse_while_in_flight(register: &Register, command: &Command) -> 
             | DrawerCommand::OpenDay { .. }
             | DrawerCommand::CloseDay
             | DrawerCommand::ReportZ,
-        ) => None,
-        _ => Some(Refusal::TerminalBusy {
-            amount: open.request.operation.amount(),
-        }),
+        ) => Ok(()),
+        _ if let Some(open) = &register.cards.in_flight => Err(terminal_busy(open)),
+        _ => Ok(()),
     }
 }
 
-/// Starts a card payment or refund.
-pub(crate) fn pay(
-    register: &Register,
-    operator: &Operator<'_>,
-    tip: Option<&str>,
-    amount: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    debug_assert!(
-        register.cards.in_flight.is_none(),
-        "a sale has one card request in flight at a time"
-    );
-
-    if register.cart.as_ref().is_some_and(voids::can_continue) {
-        return voids::next_step(register, operator, ctx);
+pub(crate) fn terminal_busy(open: &PendingCardRequest) -> Refusal {
+    Refusal::TerminalBusy {
+        amount: open.request.operation.amount(),
     }
-    external::check_refund_terminal(register, ctx)?;
-    if external::needs_standalone(register, ctx) {
-        return external::refer_to_standalone(register, operator, amount, ctx);
-    }
-
-    let terminal = ctx.terminal.ok_or(Refusal::NoTerminal)?;
-    let mut paying = PaymentState::begin(register, "card", ctx)?;
-    let left = paying.remaining_due();
-    let operation = if left.is_negative() {
-        refund_operation(&paying, -left, amount, ctx)?
-    } else {
-        charge_operation(&paying, tip, amount, ctx)?
-    };
-
-    paying.check_unverified(register, operator, &[], ctx)?;
-
-    let request = card_request(register, operator, paying.cart.id, terminal, operation, ctx);
-    let mut events = paying.into_events();
-    events.push(Event::Card(CardEvent::CardRequested { request }));
-    Ok(events)
 }
 
-fn charge_operation(
-    paying: &PaymentState<'_>,
-    tip: Option<&str>,
-    amount: Option<&str>,
-    ctx: &Context<'_>,
-) -> Result<CardOperation, Refusal> {
-    let left = paying.remaining_due();
-    let amount = match amount {
-        Some(text) => parse_amount(text, left)?,
-        None => paying.payable_amount("card")?,
-    };
+impl Decider<'_> {
+    /// Starts a card payment or refund.
+    pub fn pay_by_card(&self, tip: Option<&str>, amount: Option<&str>) -> Decision {
+        debug_assert!(
+            self.register.cards.in_flight.is_none(),
+            "a sale has one card request in flight at a time"
+        );
 
-    if amount.is_zero() {
-        return Err(Refusal::bad_amount(Reason::NothingToCharge));
-    }
-    if amount > left {
-        return Err(Refusal::OverTender { left });
-    }
-    paying.check_tender_rules("card", amount)?;
+        if self.register.cart.as_ref().is_some_and(voids::can_continue) {
+            return self.next_void_step();
+        }
+        self.check_refund_terminal()?;
+        if self.needs_standalone() {
+            return self.refer_to_standalone(amount);
+        }
 
-    let tip = tip.map(|text| parse_amount(text, left)).transpose()?;
-    let tip = tip.filter(|tip| !tip.is_zero());
-    if tip.is_some() && !ctx.settings().tips {
-        return Err(Refusal::NoTips);
-    }
-    if tip.is_some_and(|tip| tip > amount) {
-        return Err(Refusal::bad_amount(Reason::TipTooLarge));
-    }
+        let terminal = self.terminal.ok_or(Refusal::NoTerminal)?;
+        let mut paying = PaymentState::begin(self.register, "card", self.ctx)?;
+        let left = paying.remaining_due();
+        let operation = if left.is_negative() {
+            self.refund_operation(&paying, -left, amount)?
+        } else {
+            self.charge_operation(&paying, tip, amount)?
+        };
 
-    Ok(CardOperation::Pay { amount, tip })
-}
+        paying.check_unverified(&[], self)?;
 
-/// Builds a card refund. It goes to the first card that was used to pay for the returned items and has not
-/// yet been fully refunded.
-fn refund_operation(
-    paying: &PaymentState<'_>,
-    owed: Money,
-    amount: Option<&str>,
-    ctx: &Context<'_>,
-) -> Result<CardOperation, Refusal> {
-    let refunds = paying.refund_plan(ctx);
-    let (charge, most) = refunds.cards().next().ok_or(Refusal::NoCardToRefund)?;
-    let most = min_amount(most, owed);
-
-    let amount = amount.map_or(Ok(most), |text| parse_amount(text, owed))?;
-    if amount.is_zero() || amount > most {
-        return Err(Refusal::bad_amount(Reason::CardRefundOutOfRange(most)));
-    }
-    debug_assert!(amount <= owed, "a refund never exceeds what is owed");
-    refunds.check_allowed(RefundMethod::Card, amount)?;
-
-    Ok(CardOperation::Refund {
-        amount,
-        tip: None,
-        source: Some(voids::local_source(charge, ctx.store)),
-        tender: None,
-        original: charge.transaction.clone(),
-        charged_at: (ctx.terminal != Some(&charge.terminal)).then(|| charge.terminal.clone()),
-        last_four: charge.last_four.clone(),
-    })
-}
-
-/// Reverses a tender of the open sale. Returns `None` unless the tender is a card that was charged.
-pub(crate) fn void(
-    register: &Register,
-    operator: &Operator<'_>,
-    number: u32,
-    ctx: &Context<'_>,
-) -> Option<Decision> {
-    let cart = register.cart.as_ref()?;
-    let place = usize::try_from(number).ok()?.checked_sub(1)?;
-    let tender = cart.tenders.get(place)?;
-    let amount = &tender.amount();
-    let card = tender.card()?;
-
-    let Some(terminal) = ctx.terminal else {
-        return Some(Err(Refusal::NoTerminal));
-    };
-    if amount.is_negative() {
-        return Some(Err(Refusal::CardRefunded));
+        let request = self.card_request(paying.cart.id, terminal, operation);
+        paying
+            .events
+            .push(Event::Card(CardEvent::CardRequested { request }));
+        Ok(paying.events)
     }
 
-    let operation = CardOperation::Reverse {
-        amount: card.approval.amount,
-        original: card.approval.transaction.clone(),
-        tender: Some(number),
-        source: None,
-    };
+    fn charge_operation(
+        &self,
+        paying: &PaymentState<'_>,
+        tip: Option<&str>,
+        amount: Option<&str>,
+    ) -> Result<CardOperation> {
+        let left = paying.remaining_due();
+        let amount = match amount {
+            Some(text) => parse_amount(text, left)?,
+            None => paying.payable_amount("card")?,
+        };
 
-    // A sale that came from another lane was charged at that lane's terminal.
-    let mut request = card_request(register, operator, cart.id, terminal, operation, ctx);
-    request.terminal.clone_from(&card.terminal);
-    request.route.clone_from(&card.route);
-    request.by = operator.id();
-    Some(Ok(vec![Event::Card(CardEvent::CardRequested { request })]))
+        if amount.is_zero() {
+            return Err(Refusal::bad_amount(Reason::NothingToCharge));
+        }
+        if amount > left {
+            return Err(Refusal::OverTender { left });
+        }
+        paying.check_tender_rules("card", amount)?;
+
+        let tip = tip.map(|text| parse_amount(text, left)).transpose()?;
+        let tip = tip.filter(|tip| !tip.is_zero());
+        if tip.is_some() && !self.settings().tips {
+            return Err(Refusal::NoTips);
+        }
+        if tip.is_some_and(|tip| tip > amount) {
+            return Err(Refusal::bad_amount(Reason::TipTooLarge));
+        }
+
+        Ok(CardOperation::Pay { amount, tip })
+    }
+
+    /// Builds a card refund. It goes to the first card that was used to pay for the returned items and has not
+    /// yet been fully refunded.
+    fn refund_operation(
+        &self,
+        paying: &PaymentState<'_>,
+        owed: Money,
+        amount: Option<&str>,
+    ) -> Result<CardOperation> {
+        let refunds = paying.refund_plan(self.ctx);
+        let (charge, most) = refunds.cards().next().ok_or(Refusal::NoCardToRefund)?;
+        let most = min_amount(most, owed);
+
+        let amount = amount.map_or(Ok(most), |text| parse_amount(text, owed))?;
+        if amount.is_zero() || amount > most {
+            return Err(Refusal::bad_amount(Reason::CardRefundOutOfRange(most)));
+        }
+        debug_assert!(amount <= owed, "a refund never exceeds what is owed");
+        refunds.check_allowed(RefundMethod::Card, amount)?;
+
+        Ok(CardOperation::Refund {
+            amount,
+            tip: None,
+            source: Some(voids::local_source(charge, self.store)),
+            tender: None,
+            original: charge.transaction.clone(),
+            charged_at: (self.terminal != Some(&charge.terminal)).then(|| charge.terminal.clone()),
+            last_four: charge.last_four.clone(),
+        })
+    }
+
+    /// Reverses a tender of the open sale. Returns `None` unless the tender is a card that was charged.
+    pub fn void_card(&self, number: u32) -> Option<Decision> {
+        let cart = self.register.cart.as_ref()?;
+        let tender = numbered(&cart.tenders, number)?;
+        let card = tender.card()?;
+
+        let Some(terminal) = self.terminal else {
+            return Some(Err(Refusal::NoTerminal));
+        };
+        if tender.amount().is_negative() {
+            return Some(Err(Refusal::CardRefunded));
+        }
+
+        let operation = CardOperation::Reverse {
+            amount: card.approval.amount,
+            original: card.approval.transaction.clone(),
+            tender: Some(number),
+            source: None,
+        };
+
+        // A sale that came from another lane was charged at that lane's terminal.
+        let mut request = self.card_request(cart.id, terminal, operation);
+        request.terminal.clone_from(&card.terminal);
+        request.route.clone_from(&card.route);
+        request.by = self.operator.id();
+        Some(Ok(vec![Event::Card(CardEvent::CardRequested { request })]))
+    }
+
+    /// Asks the terminal to cancel the request in flight.
+    pub fn cancel_card(&self) -> Decision {
+        let open = self
+            .register
+            .cards
+            .in_flight
+            .as_ref()
+            .ok_or(Refusal::NoCardRequest)?;
+        if open.canceled {
+            return Err(terminal_busy(open));
+        }
+
+        Ok(vec![Event::Card(CardEvent::CardCanceled {
+            number: open.request.number,
+            by: self.operator.id(),
+            at: self.now,
+        })])
+    }
+
+    /// Sets aside a card request for manual review because its outcome is unknown.
+    pub fn defer_card(&self, reason: &str) -> Decision {
+        let open = self
+            .register
+            .cards
+            .in_flight
+            .as_ref()
+            .ok_or(Refusal::NoCardRequest)?;
+        let unknown_reason = open
+            .unknown_reason
+            .as_ref()
+            .ok_or_else(|| terminal_busy(open))?;
+        self.require(Permission::DeferCard)?;
+
+        Ok(vec![Event::Card(CardEvent::CardDeferred {
+            request: Box::new(open.request.clone()),
+            unknown_reason: unknown_reason.clone(),
+            reason: require_reason(reason)?,
+            by: self.operator.id(),
+            at: self.now,
+        })])
+    }
 }
 
 /// Refuses to cancel all tenders while the cart has card payments, because each charge must be reversed
 /// first.
-pub(crate) fn check_no_card_payments(cart: &Cart) -> Result<(), Refusal> {
+pub(crate) fn check_no_card_payments(cart: &Cart) -> Result {
     let paid = (1..).zip(&cart.tenders).find(|(_, t)| t.card().is_some());
     match paid {
         Some((number, _)) => Err(Refusal::PaidByCard { number }),
         None => Ok(()),
     }
-}
-
-/// Asks the terminal to cancel the request in flight.
-pub(crate) fn cancel(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
-    let open = register
-        .cards
-        .in_flight
-        .as_ref()
-        .ok_or(Refusal::NoCardRequest)?;
-    if open.canceled {
-        return Err(Refusal::TerminalBusy {
-            amount: open.request.operation.amount(),
-        });
-    }
-
-    Ok(vec![Event::Card(CardEvent::CardCanceled {
-        number: open.request.number,
-        by: operator.id(),
-        at: ctx.now,
-    })])
-}
-
-/// Sets aside a card request for manual review because its outcome is unknown.
-pub(crate) fn defer(
-    register: &Register,
-    operator: &Operator<'_>,
-    reason: &str,
-    ctx: &Context<'_>,
-) -> Decision {
-    let open = register
-        .cards
-        .in_flight
-        .as_ref()
-        .ok_or(Refusal::NoCardRequest)?;
-    let unknown_reason = open
-        .unknown_reason
-        .as_ref()
-        .ok_or_else(|| Refusal::TerminalBusy {
-            amount: open.request.operation.amount(),
-        })?;
-    operator.require(Permission::DeferCard, ctx)?;
-
-    Ok(vec![Event::Card(CardEvent::CardDeferred {
-        request: Box::new(open.request.clone()),
-        unknown_reason: unknown_reason.clone(),
-        reason: require_reason(reason)?,
-        by: operator.id(),
-        at: ctx.now,
-    })])
 }
 
 /// Handles the terminal's response to the request with this number. This is not a command, because only the
@@ -276,7 +262,16 @@ pub fn handle_card_response(
         }
         response => sanitize_response(response),
     };
-    let (response, charged) = decline_wrong_brand(register, request, late, response, ctx);
+
+    // An approval for the wrong card brand becomes a decline, and must be reversed.
+    let (response, charged) = match response {
+        CardResponse::Approved { approval }
+            if !late && let Some(reason) = brand_mismatch(register, request, &approval, ctx) =>
+        {
+            (CardResponse::Declined { reason }, Some(approval))
+        }
+        response => (response, None),
+    };
 
     let mut events = vec![Event::Card(CardEvent::CardResponded {
         request: Box::new(request.clone()),
@@ -324,25 +319,6 @@ pub fn handle_card_response(
     }
 
     Ok(events)
-}
-
-/// Turns an approval for the wrong card brand into a decline, and returns the approval that must be reversed.
-fn decline_wrong_brand(
-    register: &Register,
-    request: &CardRequest,
-    late: bool,
-    response: CardResponse,
-    ctx: &Context<'_>,
-) -> (CardResponse, Option<Box<CardApproval>>) {
-    match response {
-        CardResponse::Approved { approval } if !late => {
-            match brand_mismatch(register, request, &approval, ctx) {
-                Some(reason) => (CardResponse::Declined { reason }, Some(approval)),
-                None => (CardResponse::Approved { approval }, None),
-            }
-        }
-        response => (response, None),
-    }
 }
 
 /// Converts a response to the form that is journaled.
@@ -498,37 +474,24 @@ pub(super) fn paid(
         role: Role::Cashier,
         since: request.at,
     };
-    let operator = Operator {
-        cashier: register.cashier.as_ref().unwrap_or(&requester),
-        approver: None,
-    };
+    let operator = Operator::alone(register.cashier.as_ref().unwrap_or(&requester));
 
-    let mut events = apply_accepted_tenders(register, &operator, vec![tender], ctx)?;
+    let mut events = Decider::new(register, &operator, ctx).apply_accepted_tenders(vec![tender])?;
     match takeover::taken_over_by(register, ctx) {
         // Another lane took over the sale, so do not complete it. Keep the tender, so that the store can
         // compare it with the other lane's tenders.
-        Some(_) => {
-            events.retain(|event| !matches!(event, Event::Sale(SaleEvent::Completed { .. })))
+        Some(_) => events.retain(|event| event.receipt().is_none()),
+        // If these events are part of a void, take its next automatic step. A failure in that step is not an
+        // error, because the card has already been refunded. The cashier then refunds the rest manually.
+        None => {
+            let after = crate::register::register_after(register, &events);
+            if after.cart.as_ref().is_some_and(voids::can_continue) {
+                let step = Decider::new(&after, &operator, ctx).next_void_step();
+                events.extend(step.unwrap_or_default());
+            }
         }
-        None => events.extend(next_void_step(register, &events, &operator, ctx)),
     }
     Ok(events)
-}
-
-/// If these events are part of a void, returns the events for its next automatic step. A failure in that step
-/// is not an error, because the card has already been refunded. The cashier then refunds the rest manually.
-fn next_void_step(
-    register: &Register,
-    events: &[Event],
-    operator: &Operator<'_>,
-    ctx: &Context<'_>,
-) -> Vec<Event> {
-    let after = crate::register::register_after(register, events);
-    if after.cart.as_ref().is_some_and(voids::can_continue) {
-        voids::next_step(&after, operator, ctx).unwrap_or_default()
-    } else {
-        Vec::new()
-    }
 }
 
 /// Returns the merchant reference of this lane's request with this number, such as

@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use catalog::{ItemFilter, Reference, Settings, TenderRule};
-use model::{Cart, Line, LineTotal, Tender, TenderProperties, Totals};
+use model::{Cart, Line, Tender, TenderProperties, Totals};
 use money::Money;
 
 use crate::input::min_amount;
@@ -88,10 +88,11 @@ pub(crate) fn payable_minor(
 pub(crate) fn ebt_tender(
     cart: &Cart,
     totals: &Totals,
-    (rule, reference): (&TenderRule, &dyn Reference),
+    rule: &TenderRule,
+    reference: &dyn Reference,
     max: Money,
 ) -> Tender {
-    let mut eligible: Vec<(&Line, &LineTotal)> = cart.live_lines().zip(&totals.lines).collect();
+    let mut eligible: Vec<_> = cart.live_lines().zip(&totals.lines).collect();
     eligible.retain(|(line, _)| {
         allows(rule, line, reference)
             && !line.is_non_merchandise()

@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, VecDeque};
 use catalog::Reference;
 use model::{Cart, Fund, FundOrigin, Line, LineTotal, Receipt, Refusal, Tender, Totals};
 
+use crate::Result;
 use crate::payment::ebt;
 use crate::returns::portions;
 
@@ -188,11 +189,7 @@ pub(crate) fn exchange(cart: &Cart, totals: &Totals, reference: &dyn Reference) 
 }
 
 /// Refuses an exchange in which returned value would pay for an item that its tender may not pay for.
-pub(crate) fn check_exchange(
-    cart: &Cart,
-    totals: &Totals,
-    reference: &dyn Reference,
-) -> Result<(), Refusal> {
+pub(crate) fn check_exchange(cart: &Cart, totals: &Totals, reference: &dyn Reference) -> Result {
     let funds = portions::brought(cart.live_lines());
     if funds.is_empty()
         || !exchange(cart, totals, reference).is_blocked
@@ -222,13 +219,17 @@ pub(crate) fn for_receipt(receipt: &Receipt, reference: &dyn Reference) -> Optio
     let mut funds = portions::brought(receipt.lines.iter());
     if funds.is_empty()
         && !receipt.lines.iter().any(Line::is_non_merchandise)
-        && !(payments.iter()).any(|fund| is_restricted(&fund.origin, reference))
+        && !payments
+            .iter()
+            .any(|fund| is_restricted(&fund.origin, reference))
     {
         return None;
     }
 
     if failpoints::is("exchange-forgets-origin") {
-        (funds.iter_mut()).for_each(|fund| fund.origin = FundOrigin::Cash);
+        funds
+            .iter_mut()
+            .for_each(|fund| fund.origin = FundOrigin::Cash);
     }
 
     for mut fund in payments.iter().cloned() {

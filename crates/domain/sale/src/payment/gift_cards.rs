@@ -9,7 +9,7 @@ use money::Money;
 
 use crate::input::{min_amount, parse_bearer_code};
 use crate::reservations::chain;
-use crate::{BalanceElsewhere, Context};
+use crate::{BalanceElsewhere, Context, Result};
 
 /// Returns a card's balance in this store as far as this lane knows, minus what the open sale has spent.
 fn balance_minor(cart: &Cart, number: &BearerCode, ctx: &Context<'_>) -> i64 {
@@ -19,11 +19,7 @@ fn balance_minor(cart: &Cart, number: &BearerCode, ctx: &Context<'_>) -> i64 {
 }
 
 /// Refuses a card that is not known to have been sold in any store.
-fn check_sold(
-    number: &BearerCode,
-    elsewhere: BalanceElsewhere,
-    ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+fn check_sold(number: &BearerCode, elsewhere: BalanceElsewhere, ctx: &Context<'_>) -> Result {
     if ctx.queries.credit_minor(&gift_card_key(number)).is_some() {
         return Ok(());
     }
@@ -47,7 +43,7 @@ pub(crate) fn spend(
     amount: Option<Money>,
     due: Money,
     ctx: &Context<'_>,
-) -> Result<Tender, Refusal> {
+) -> Result<Tender> {
     let number = parse_bearer_code(number, ctx)?;
     let card = LimitedResource::GiftCard(number.clone());
 
@@ -88,7 +84,7 @@ pub(crate) fn refund(
     number: &str,
     amount: Money,
     ctx: &Context<'_>,
-) -> Result<Tender, Refusal> {
+) -> Result<Tender> {
     let number = parse_bearer_code(number, ctx)?;
     let elsewhere = ctx.look_up_balance(&LimitedResource::GiftCard(number.clone()));
     check_sold(&number, elsewhere, ctx)?;
@@ -102,7 +98,7 @@ pub(crate) fn refund(
 }
 
 /// Refuses to change the price of a gift card load or an account payment.
-pub(crate) fn check_price_editable(line: &Line) -> Result<(), Refusal> {
+pub(crate) fn check_price_editable(line: &Line) -> Result {
     match &line.detail {
         detail if detail.gift_card.is_some() => Err(Refusal::GiftCardLine {
             description: line.description.clone(),

@@ -1,50 +1,169 @@
 //! Dispatches a payment or refund to its payment method.
 
 use catalog::{Permission, Settings};
-use model::{FundOrigin, PaymentMethod, Reason, Refusal, Register, Tender};
+use model::{FundOrigin, PaymentMethod, Reason, Refusal, Tender};
 use money::Money;
 
-use crate::Context;
 use crate::cart::barcodes::parse_new_number;
-use crate::context::Decision;
 use crate::input::{min_amount, parse_amount};
-use crate::operations::drawer;
 use crate::payment::tender::{CASH_DOLLARS_MAX, PaymentState, receipt_id};
-use crate::payment::{accounts, card, gift_cards, points, vouchers};
+use crate::payment::{accounts, gift_cards, points, vouchers};
 use crate::returns::lookup::store_credit_number;
-use crate::session::employees::Operator;
+use crate::{Decider, Decision, Result};
 
-/// Pays or refunds with any method other than cash in the store's currency.
-pub(crate) fn pay_with(
-    register: &Register,
-    operator: &Operator<'_>,
-    with: &PaymentMethod,
-    amount: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    if let PaymentMethod::Card { tip } = with {
-        return card::pay(register, operator, tip.as_deref(), amount, ctx);
+impl Decider<'_> {
+    /// Pays or refunds with any method other than cash in the store's currency.
+    pub fn pay_with(&self, with: &PaymentMethod, amount: Option<&str>) -> Decision {
+        if let PaymentMethod::Card { tip } = with {
+            return self.pay_by_card(tip.as_deref(), amount);
+        }
+
+        let mut paying = PaymentState::begin(self.register, with.rule_kind(), self.ctx)?;
+        if paying.remaining_due().is_negative() {
+            let tender = self.refund_tender(&paying, with, amount)?;
+            return paying.apply_tenders(vec![tender], self);
+        }
+
+        check_accepted(with, &paying.settings)?;
+        let tender = if let Some(currency) = with.foreign_currency() {
+            self.check_drawer_assigned()?;
+            foreign_cash_tender(&paying, currency, amount)?
+        } else {
+            self.payment_tender(&mut paying, with, amount)?
+        };
+        paying.check_tender_rules(with.rule_kind(), tender.amount())?;
+        paying.apply_tenders(vec![tender], self)
     }
 
-    let mut paying = PaymentState::begin(register, with.rule_kind(), ctx)?;
-    if paying.remaining_due().is_negative() {
-        let tender = refund(register, &paying, with, amount, ctx)?;
-        return paying.apply_tenders(register, operator, vec![tender], ctx);
+    /// Builds a payment in the store's currency, other than cash and the integrated card terminal.
+    fn payment_tender(
+        &self,
+        paying: &mut PaymentState<'_>,
+        with: &PaymentMethod,
+        entered: Option<&str>,
+    ) -> Result<Tender> {
+        let requested = entered
+            .map(|text| parse_amount(text, paying.remaining_due()))
+            .transpose()?;
+        let left = paying.payable_amount(with.rule_kind())?;
+        let amount = requested.unwrap_or(left);
+        if amount.is_zero() {
+            return Err(Refusal::bad_amount(Reason::ZeroTender));
+        }
+
+        let max = paying.max_tender(with.rule_kind());
+        if amount > max && !matches!(with, PaymentMethod::Voucher { .. }) {
+            return Err(Refusal::OverTender { left: max });
+        }
+        // A voucher may exceed the amount due, but must not be used up for nothing.
+        if max.is_zero() {
+            return Err(Refusal::bad_amount(Reason::NothingToCharge));
+        }
+
+        let cart = &paying.cart;
+        match with {
+            PaymentMethod::Voucher { number } => {
+                vouchers::spend_voucher(cart, number, amount, max, self.ctx)
+            }
+            PaymentMethod::Check { number } => {
+                self.require(Permission::AcceptCheck)?;
+                let number = parse_new_number(number, self.ctx)?;
+                Ok(Tender::Check { number, amount })
+            }
+            PaymentMethod::StoreCredit { number } => {
+                vouchers::spend_credit(cart, number, requested, left, self.ctx)
+            }
+            PaymentMethod::GiftCard { number } => {
+                gift_cards::spend(cart, number, requested, left, self.ctx)
+            }
+            PaymentMethod::Ebt => paying.ebt_tender(requested),
+            PaymentMethod::Points => points::spend(cart, requested, left, self.ctx),
+            PaymentMethod::Account => accounts::charge(cart, amount, self.ctx),
+            _ => Ok(external_tender(with, amount)),
+        }
     }
 
-    check_accepted(with, &paying.settings)?;
-    let tender = if let Some(currency) = with.foreign_currency() {
-        drawer::check_assigned(register, operator, &paying.settings)?;
-        foreign_cash_tender(&paying, currency, amount)?
-    } else {
-        payment(&mut paying, operator, with, amount, ctx)?
-    };
-    paying.check_tender_rules(with.rule_kind(), tender.amount())?;
-    paying.apply_tenders(register, operator, vec![tender], ctx)
+    /// Builds a refund to any tender other than cash and the integrated card terminal. It goes back to the tender that
+    /// paid, even if the store has since turned that off.
+    fn refund_tender(
+        &self,
+        paying: &PaymentState<'_>,
+        with: &PaymentMethod,
+        amount: Option<&str>,
+    ) -> Result<Tender> {
+        let kind = with.tender_kind();
+        if !kind.takes_refunds() {
+            return Err(Refusal::NotForRefunds);
+        }
+
+        let method = kind.properties().refund;
+        let owed = -paying.remaining_due();
+        let refunds = paying.refund_plan(self.ctx);
+        let amount = match amount {
+            Some(text) => parse_amount(text, owed)?,
+            None => refunds.default_amount(method),
+        };
+        if amount > owed {
+            return Err(Refusal::bad_amount(Reason::RefundTooLarge(owed)));
+        }
+        if amount.is_zero() {
+            return Err(Refusal::bad_amount(Reason::ZeroTender));
+        }
+        refunds.check_allowed(method, amount)?;
+
+        let source = refunds.source(method, amount);
+        let payer = match source {
+            Some(FundOrigin::Account { customer, .. } | FundOrigin::Points { customer, .. }) => {
+                Some(customer)
+            }
+            _ => None,
+        };
+
+        let cart = &paying.cart;
+        let amount = -amount;
+        match with {
+            PaymentMethod::GiftCard { number } => {
+                gift_cards::refund(cart, number, amount, self.ctx)
+            }
+            PaymentMethod::StoreCredit { .. } => {
+                let number =
+                    store_credit_number(&receipt_id(self.register, self.ctx), cart, self.ctx);
+                Ok(Tender::StoreCredit { number, amount })
+            }
+            PaymentMethod::Ebt if source.is_none() && !self.in_training => {
+                Err(Refusal::NotForRefunds)
+            }
+            PaymentMethod::Ebt => Ok(Tender::Ebt {
+                amount,
+                lines: Vec::new(),
+            }),
+            PaymentMethod::Points => points::refund(cart, amount, payer, &refunds, self.ctx),
+            PaymentMethod::Account => match payer.cloned() {
+                Some(customer) => Ok(Tender::Account { customer, amount }),
+                None => accounts::charge(cart, amount, self.ctx),
+            },
+            // An external tender refunds only what it paid, unless a manager overrides the refund method.
+            _ => {
+                let tender = external_tender(with, amount);
+                match source.map(FundOrigin::rule_kind) {
+                    Some(paid_with) if paid_with == tender.rule_kind() => Ok(tender),
+                    _ if refunds.allows_any_method() => {
+                        check_accepted(with, &paying.settings).map(|()| tender)
+                    }
+                    Some(paid_with) => Err(Refusal::RefundFirst {
+                        tender: paid_with.to_owned(),
+                        left: -amount,
+                    }),
+                    None if kind.is_card() => Err(Refusal::NoCardToRefund),
+                    None => Err(Refusal::NotForRefunds),
+                }
+            }
+        }
+    }
 }
 
 /// Refuses a tender that the store has turned off or never defined.
-pub(crate) fn check_accepted(with: &PaymentMethod, settings: &Settings) -> Result<(), Refusal> {
+pub(crate) fn check_accepted(with: &PaymentMethod, settings: &Settings) -> Result {
     let tender = with.kind();
     let is_accepted = match with {
         PaymentMethod::Custom { name } => settings.custom_tenders.contains(name),
@@ -76,7 +195,7 @@ fn foreign_cash_tender(
     paying: &PaymentState<'_>,
     currency: &str,
     amount: Option<&str>,
-) -> Result<Tender, Refusal> {
+) -> Result<Tender> {
     let bad = |reason: fn(String) -> Reason| Refusal::bad_amount(reason(currency.to_owned()));
     let taken = &paying.settings.foreign_cash;
     let rate = taken.iter().find(|rate| rate.currency.code() == currency);
@@ -114,125 +233,4 @@ fn foreign_cash_tender(
         rate: rate.rate.clone(),
         amount: value - min_amount(credited, value),
     })
-}
-
-/// Builds a payment in the store's currency, other than cash and the integrated card terminal.
-fn payment(
-    paying: &mut PaymentState<'_>,
-    operator: &Operator<'_>,
-    with: &PaymentMethod,
-    entered: Option<&str>,
-    ctx: &Context<'_>,
-) -> Result<Tender, Refusal> {
-    let requested = entered
-        .map(|text| parse_amount(text, paying.remaining_due()))
-        .transpose()?;
-    let left = paying.payable_amount(with.rule_kind())?;
-    let amount = requested.unwrap_or(left);
-    if amount.is_zero() {
-        return Err(Refusal::bad_amount(Reason::ZeroTender));
-    }
-
-    let max = paying.max_tender(with.rule_kind());
-    if amount > max && !matches!(with, PaymentMethod::Voucher { .. }) {
-        return Err(Refusal::OverTender { left: max });
-    }
-    // A voucher may exceed the amount due, but must not be used up for nothing.
-    if max.is_zero() {
-        return Err(Refusal::bad_amount(Reason::NothingToCharge));
-    }
-
-    let cart = &paying.cart;
-    match with {
-        PaymentMethod::Voucher { number } => {
-            vouchers::spend_voucher(cart, number, amount, max, ctx)
-        }
-        PaymentMethod::Check { number } => {
-            operator.require(Permission::AcceptCheck, ctx)?;
-            let number = parse_new_number(number, ctx)?;
-            Ok(Tender::Check { number, amount })
-        }
-        PaymentMethod::StoreCredit { number } => {
-            vouchers::spend_credit(cart, number, requested, left, ctx)
-        }
-        PaymentMethod::GiftCard { number } => gift_cards::spend(cart, number, requested, left, ctx),
-        PaymentMethod::Ebt => paying.ebt_tender(requested),
-        PaymentMethod::Points => points::spend(cart, requested, left, ctx),
-        PaymentMethod::Account => accounts::charge(cart, amount, ctx),
-        _ => Ok(external_tender(with, amount)),
-    }
-}
-
-/// Builds a refund to any tender other than cash and the integrated card terminal. It goes back to the tender that
-/// paid, even if the store has since turned that off.
-fn refund(
-    register: &Register,
-    paying: &PaymentState<'_>,
-    with: &PaymentMethod,
-    amount: Option<&str>,
-    ctx: &Context<'_>,
-) -> Result<Tender, Refusal> {
-    let kind = with.tender_kind();
-    if !kind.takes_refunds() {
-        return Err(Refusal::NotForRefunds);
-    }
-
-    let method = kind.properties().refund;
-    let owed = -paying.remaining_due();
-    let refunds = paying.refund_plan(ctx);
-    let amount = match amount {
-        Some(text) => parse_amount(text, owed)?,
-        None => refunds.default_amount(method),
-    };
-    if amount > owed {
-        return Err(Refusal::bad_amount(Reason::RefundTooLarge(owed)));
-    }
-    if amount.is_zero() {
-        return Err(Refusal::bad_amount(Reason::ZeroTender));
-    }
-    refunds.check_allowed(method, amount)?;
-
-    let source = refunds.source(method, amount);
-    let payer = match source {
-        Some(FundOrigin::Account { customer, .. } | FundOrigin::Points { customer, .. }) => {
-            Some(customer)
-        }
-        _ => None,
-    };
-
-    let cart = &paying.cart;
-    let amount = -amount;
-    match with {
-        PaymentMethod::GiftCard { number } => gift_cards::refund(cart, number, amount, ctx),
-        PaymentMethod::StoreCredit { .. } => {
-            let number = store_credit_number(&receipt_id(register, ctx), cart, ctx);
-            Ok(Tender::StoreCredit { number, amount })
-        }
-        PaymentMethod::Ebt if source.is_none() && !ctx.in_training => Err(Refusal::NotForRefunds),
-        PaymentMethod::Ebt => Ok(Tender::Ebt {
-            amount,
-            lines: Vec::new(),
-        }),
-        PaymentMethod::Points => points::refund(cart, amount, payer, &refunds, ctx),
-        PaymentMethod::Account => match payer.cloned() {
-            Some(customer) => Ok(Tender::Account { customer, amount }),
-            None => accounts::charge(cart, amount, ctx),
-        },
-        // An external tender refunds only what it paid, unless a manager overrides the refund method.
-        _ => {
-            let tender = external_tender(with, amount);
-            match source.map(FundOrigin::rule_kind) {
-                Some(paid_with) if paid_with == tender.rule_kind() => Ok(tender),
-                _ if refunds.allows_any_method() => {
-                    check_accepted(with, &paying.settings).map(|()| tender)
-                }
-                Some(paid_with) => Err(Refusal::RefundFirst {
-                    tender: paid_with.to_owned(),
-                    left: -amount,
-                }),
-                None if kind.is_card() => Err(Refusal::NoCardToRefund),
-                None => Err(Refusal::NotForRefunds),
-            }
-        }
-    }
 }

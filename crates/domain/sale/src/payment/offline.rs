@@ -8,10 +8,9 @@
 use model::{CardOperation, CardPayment, CardRequest, Cart, Refusal, Register, Tender};
 use money::Money;
 
-use crate::context::Decision;
 use crate::payment::card::{follow_up_request, paid};
 use crate::reservations::gate;
-use crate::{Context, Reservations};
+use crate::{Context, Decision, Result};
 
 /// Lets an offline approval pay `amount` toward the open sale, or reverses it if it exceeds the limit.
 pub(super) fn accept_or_reject(
@@ -31,10 +30,7 @@ pub(super) fn accept_or_reject(
             card: card.clone(),
         };
         let events = paid(register, request, tender, ctx)?;
-        let ctx = &Context {
-            reservations: Reservations::with_daily_risk(register, ctx),
-            ..*ctx
-        };
+        let ctx = &ctx.with_daily_risk(register);
         if let Ok(events) = gate::reserve_resources(register, events, ctx) {
             return Ok(events);
         }
@@ -84,7 +80,7 @@ pub(super) fn let_stand(
 
 /// Refuses to suspend a sale with an offline card payment, because the store matches the acquirer's result with
 /// a receipt.
-pub(crate) fn check_no_offline_cards(cart: &Cart) -> Result<(), Refusal> {
+pub(crate) fn check_no_offline_cards(cart: &Cart) -> Result {
     let mut tenders = (1..).zip(&cart.tenders);
     match tenders.find(|(_, tender)| tender.is_approved_offline()) {
         Some((number, _)) => Err(Refusal::PaidByCard { number }),

@@ -13,7 +13,7 @@ use money::{Money, Rounding};
 
 use crate::reservations::chain;
 use crate::returns::refunds::RefundPlan;
-use crate::{BalanceElsewhere, Context};
+use crate::{BalanceElsewhere, Context, Result};
 
 /// Returns the points that the sale's returned items had earned, by customer. Points earned in another store
 /// count only if they are valid in every store.
@@ -21,20 +21,17 @@ pub(crate) fn deducted(cart: &Cart, ctx: &Context<'_>) -> Vec<(CustomerId, i64)>
     let returns = portions_taken(cart.live_lines()).into_iter();
     let earned = returns.filter(|(_, taken)| taken.points() > 0);
     let lost = earned.filter_map(|(name, taken)| {
-        let sold = ctx.queries.receipt(name)?;
+        let sold = ctx.live.receipt(name)?;
         let customer = sold.receipt.customer?;
         let points = LimitedResource::Points(customer.clone());
-        let is_known = !sold.is_from_other_store || ctx.queries.is_chain_wide(&points);
+        let is_known = !sold.is_from_other_store || ctx.live.is_chain_wide(&points);
         is_known.then(|| (customer, taken.points()))
     });
     lost.collect()
 }
 
 /// Returns the sale's customer and the value of points.
-fn customer_and_value(
-    cart: &Cart,
-    ctx: &Context<'_>,
-) -> Result<(CustomerId, PointsValue), Refusal> {
+fn customer_and_value(cart: &Cart, ctx: &Context<'_>) -> Result<(CustomerId, PointsValue)> {
     let worth = ctx.settings().points.clone();
     let (customer, _) = cart.customer.as_ref().ok_or(Refusal::NoPoints)?;
     if worth.value_minor <= 0 || !worth.is_valid() {
@@ -56,7 +53,7 @@ pub(crate) fn spend(
     amount: Option<Money>,
     due: Money,
     ctx: &Context<'_>,
-) -> Result<Tender, Refusal> {
+) -> Result<Tender> {
     let (customer, worth) = customer_and_value(cart, ctx)?;
     let step = i64::from(worth.step);
     let resource = LimitedResource::Points(customer.clone());
@@ -109,7 +106,7 @@ pub(crate) fn refund(
     payer: Option<&CustomerId>,
     refunds: &RefundPlan,
     ctx: &Context<'_>,
-) -> Result<Tender, Refusal> {
+) -> Result<Tender> {
     debug_assert!(amount.is_negative(), "a refund is a negative tender");
 
     let customer = match payer {

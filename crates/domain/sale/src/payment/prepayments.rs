@@ -7,14 +7,12 @@
 
 use catalog::{EmployeeId, Permission};
 use model::{
-    CardOperation, CartEvent, DrawerEvent, Event, Refusal, Register, SaleEvent, SessionEvent,
-    Tender,
+    CardOperation, CartEvent, DrawerEvent, Event, Register, SaleEvent, SessionEvent, Tender,
 };
 use money::Money;
 
-use crate::Context;
 use crate::returns::voids::full_refund;
-use crate::session::employees::Operator;
+use crate::{Context, Decider, Result};
 
 /// Returns the prepayments among the tenders to remove: the one at the 1-based position `number`, or all.
 fn affected(register: &Register, number: Option<u32>) -> impl Iterator<Item = &Tender> {
@@ -25,19 +23,16 @@ fn affected(register: &Register, number: Option<u32>) -> impl Iterator<Item = &T
         .map(|(_, tender)| tender)
 }
 
-/// Refuses to hand back prepayments unless the operator may refund that amount.
-pub(crate) fn check_refund(
-    register: &Register,
-    operator: &Operator<'_>,
-    number: Option<u32>,
-    ctx: &Context<'_>,
-) -> Result<(), Refusal> {
-    let amounts = affected(register, number).map(Tender::amount);
-    let Some(total) = amounts.reduce(Money::saturating_add) else {
-        return Ok(());
-    };
-    operator.require(Permission::Return, ctx)?;
-    operator.check_limit(total, |limits| limits.return_minor, ctx)
+impl Decider<'_> {
+    /// Refuses to hand back prepayments unless the operator may refund that amount.
+    pub fn check_prepayment_refund(&self, number: Option<u32>) -> Result {
+        let amounts = affected(self.register, number).map(Tender::amount);
+        let Some(total) = amounts.reduce(Money::saturating_add) else {
+            return Ok(());
+        };
+        self.require(Permission::Return)?;
+        self.check_limit(total, |limits| limits.return_minor)
+    }
 }
 
 /// Returns the event that records the refund, if the tenders to remove include prepayments.

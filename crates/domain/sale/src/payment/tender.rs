@@ -15,17 +15,13 @@ use model::{
 use money::{Money, Rounding};
 use promotions::CompiledBook;
 
-use crate::context::Decision;
 use crate::input::{min_amount, parse_amount};
 use crate::operations::costs::Costing;
-use crate::operations::drawer;
-use crate::payment::{ebt, funding, unverified};
-use crate::pricing::price::price_cart_at;
+use crate::payment::{ebt, funding};
 use crate::pricing::{reprice, terms};
 use crate::returns::refunds::RefundPlan;
 use crate::returns::{lookup, portions, receipted, unreceipted};
-use crate::session::employees::Operator;
-use crate::{Context, price_cart, register};
+use crate::{Context, Decider, Decision, Result, price_cart, register};
 
 /// The maximum cash tender in dollars, scaled for other currencies. Anything larger is assumed to be a typo.
 pub(super) const CASH_DOLLARS_MAX: i64 = 100_000;
@@ -35,7 +31,7 @@ const TENDERS_MAX: usize = 50;
 ///
 /// A card refund cannot be undone, so a sale that has one must be able to finish. If another lane took a risk and
 /// refunded the same items, the ledger reports that.
-fn recheck_returns(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent>, Refusal> {
+fn recheck_returns(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent>> {
     let is_card_refund = |tender: &Tender| tender.card().is_some() && tender.amount().is_negative();
     if cart.tenders.iter().any(is_card_refund) {
         return Ok(None);
@@ -57,7 +53,7 @@ pub(crate) struct PaymentState<'a> {
     already_paid: Money,
     reference: &'a dyn catalog::Reference,
     /// The events produced so far, including those that start the payment.
-    events: Vec<Event>,
+    pub events: Vec<Event>,
     at: LocalTime,
 }
 
@@ -67,7 +63,7 @@ impl<'a> PaymentState<'a> {
         register: &'a Register,
         tender: &str,
         ctx: &Context<'a>,
-    ) -> Result<PaymentState<'a>, Refusal> {
+    ) -> Result<PaymentState<'a>> {
         let cart = register.require_sale()?;
         if cart.live_lines().next().is_none() {
             return Err(Refusal::NothingToPay);
@@ -100,8 +96,7 @@ impl<'a> PaymentState<'a> {
         let (at, due, totals) = match cart.phase {
             CartPhase::Paying { at, due } => (at, due, None),
             CartPhase::Selling => {
-                let at = (ctx.now, cart.promotion_time(ctx.now));
-                let totals = price_cart_at(&cart, book, at, settings.currency);
+                let totals = price_cart(&cart, book, ctx.now, settings.currency);
                 funding::check_exchange(&cart, &totals, ctx.reference)?;
                 let as_of = reprice::pinned_promotion_time(&cart, book, ctx);
                 if as_of.is_some() {
@@ -136,12 +131,11 @@ impl<'a> PaymentState<'a> {
         let CartPhase::Paying { at, due } = cart.phase else {
             return None;
         };
-        let settings = ctx.settings();
         Some(PaymentState {
             cart: Cow::Borrowed(cart),
             book: ctx.book,
             already_paid: cart.amount_paid().unwrap_or(ctx.money(0)),
-            settings,
+            settings: ctx.settings(),
             reference: ctx.reference,
             totals: None,
             due,
@@ -167,11 +161,6 @@ impl<'a> PaymentState<'a> {
         }
     }
 
-    /// Returns the events that start the payment, which are empty if it had already started.
-    pub fn into_events(self) -> Vec<Event> {
-        self.events
-    }
-
     /// Returns the amount still due. A negative amount is to be refunded.
     pub fn remaining_due(&self) -> Money {
         self.due - self.already_paid
@@ -183,7 +172,7 @@ impl<'a> PaymentState<'a> {
 
     /// Returns the part of the amount due that this tender is allowed to pay. Refuses the tender if no items
     /// are eligible.
-    pub fn payable_amount(&self, tender: &str) -> Result<Money, Refusal> {
+    pub fn payable_amount(&self, tender: &str) -> Result<Money> {
         let left = self.remaining_due();
         if left.minor() <= 0 || ebt::restriction(&self.settings, tender).is_none() {
             return Ok(left);
@@ -217,7 +206,7 @@ impl<'a> PaymentState<'a> {
     }
 
     /// Builds an EBT tender and removes the tax from the amount it covers.
-    pub fn ebt_tender(&mut self, requested: Option<Money>) -> Result<Tender, Refusal> {
+    pub fn ebt_tender(&mut self, requested: Option<Money>) -> Result<Tender> {
         let settings = self.settings.clone();
         let rule = ebt::restriction(&settings, EBT_TENDER_KIND).ok_or(Refusal::EbtNotAccepted)?;
         let totals = self.compute_totals();
@@ -228,7 +217,7 @@ impl<'a> PaymentState<'a> {
         // A smaller tender leaves more of the sale taxed, which raises the amount due again, so the second
         // attempt always fits.
         loop {
-            let tender = ebt::ebt_tender(&self.cart, &totals, (rule, self.reference), max);
+            let tender = ebt::ebt_tender(&self.cart, &totals, rule, self.reference, max);
             let amount = tender.amount();
             if amount.is_zero() || requested.is_some_and(|requested| requested > amount) {
                 return Err(not_eligible(EBT_TENDER_KIND, amount));
@@ -248,20 +237,21 @@ impl<'a> PaymentState<'a> {
     }
 
     /// Refuses an amount that the store's rules for the tender do not allow. `amount` is positive.
-    pub fn check_tender_rules(&self, tender: &str, amount: Money) -> Result<(), Refusal> {
+    pub fn check_tender_rules(&self, tender: &str, amount: Money) -> Result {
         let left = self.remaining_due();
         let Some(rule) = self.settings.tenders.get(tender) else {
             return Ok(());
         };
 
         let payable = self.payable_amount(tender)?;
-        if min_amount(amount, left) > payable {
+        let counts = min_amount(amount, left);
+        if counts > payable {
             return Err(not_eligible(tender, payable));
         }
 
         let minor = |minor| Money::from_minor(minor, left.currency());
         let tender = tender.to_owned();
-        let counts = min_amount(amount, left);
+
         if counts.minor() < rule.min_minor {
             let least = minor(rule.min_minor);
             return Err(Refusal::TenderTooSmall { tender, least });
@@ -301,13 +291,7 @@ impl<'a> PaymentState<'a> {
     }
 
     /// Checks the limit on unverified value for the sale as it stands after the `added` tenders.
-    pub fn check_unverified(
-        &mut self,
-        register: &Register,
-        operator: &Operator<'_>,
-        added: &[Tender],
-        ctx: &Context<'_>,
-    ) -> Result<(), Refusal> {
+    pub fn check_unverified(&mut self, added: &[Tender], decider: &Decider<'_>) -> Result {
         let tenders = [&self.cart.tenders, added].concat();
         let is_verified = tenders
             .iter()
@@ -316,7 +300,7 @@ impl<'a> PaymentState<'a> {
             return Ok(());
         }
 
-        let mut refunds = self.refund_plan(ctx);
+        let mut refunds = self.refund_plan(decider.ctx);
         refunds.apply_tenders(added);
         let amounts = added.iter().map(Tender::amount);
         let over = amounts.fold(-self.remaining_due(), |sum, amount| sum + amount);
@@ -327,36 +311,24 @@ impl<'a> PaymentState<'a> {
         } else {
             Money::zero(over.currency())
         };
-        let receipt = self.build_receipt(register, operator, tenders, change, ctx);
-        unverified::check_limit(&receipt, refunds.unverified_minor(), operator, ctx)?;
+        let receipt = self.build_receipt(tenders, change, decider);
+        decider.check_unverified_limit(&receipt, refunds.unverified_minor())?;
 
         self.totals = Some(receipt.totals);
         Ok(())
     }
 
     /// Applies new tenders and completes the sale if it is fully paid.
-    pub fn apply_tenders(
-        mut self,
-        register: &Register,
-        operator: &Operator<'_>,
-        tenders: Vec<Tender>,
-        ctx: &Context<'_>,
-    ) -> Decision {
-        self.check_unverified(register, operator, &tenders, ctx)?;
-        self.record_tenders(register, operator, tenders, ctx)
+    pub fn apply_tenders(mut self, tenders: Vec<Tender>, decider: &Decider<'_>) -> Decision {
+        self.check_unverified(&tenders, decider)?;
+        self.record_tenders(tenders, decider)
     }
 
-    fn record_tenders(
-        mut self,
-        register: &Register,
-        operator: &Operator<'_>,
-        mut tenders: Vec<Tender>,
-        ctx: &Context<'_>,
-    ) -> Decision {
+    fn record_tenders(mut self, mut tenders: Vec<Tender>, decider: &Decider<'_>) -> Decision {
         let handed = tenders.iter().map(Tender::amount);
         let over = handed.fold(self.already_paid, |sum, amount| sum + amount) - self.due;
         if !self.due.is_negative() && over.minor() > 0 {
-            drawer::check_assigned(register, operator, &self.settings)?;
+            decider.check_drawer_assigned()?;
             // Change is always rounded to the smallest coin.
             let change = round_to_cash(over, &self.settings);
             if change != over {
@@ -382,8 +354,13 @@ impl<'a> PaymentState<'a> {
             paid >= self.due
         };
         if settled {
-            let mut receipt = self.build_receipt(register, operator, all, paid - self.due, ctx);
-            lookup::renumber_store_credit(&mut receipt.tenders, &receipt.id, &self.cart, ctx);
+            let mut receipt = self.build_receipt(all, paid - self.due, decider);
+            lookup::renumber_store_credit(
+                &mut receipt.tenders,
+                &receipt.id,
+                &self.cart,
+                decider.ctx,
+            );
             self.events.push(Event::Sale(SaleEvent::Completed {
                 cart: self.cart.id,
                 receipt: Box::new(receipt),
@@ -395,19 +372,22 @@ impl<'a> PaymentState<'a> {
 
     fn build_receipt(
         &mut self,
-        register: &Register,
-        operator: &Operator<'_>,
         tenders: Vec<Tender>,
         change: Money,
-        ctx: &Context<'_>,
+        decider: &Decider<'_>,
     ) -> Receipt {
+        let Decider {
+            register,
+            operator,
+            ctx,
+        } = *decider;
         let cart = self.cart.as_ref();
         let totals = self.totals.take().unwrap_or_else(|| self.compute_totals());
 
         let id = receipt_id(register, ctx);
         let at = cart.promotion_time(self.at);
         let coupons_printed =
-            crate::pricing::printed_coupons::issue(&id, (cart, &totals), (self.book, at), ctx);
+            crate::pricing::printed_coupons::issue(&id, cart, &totals, self.book, at, ctx);
         let coupons_used = terms::used_coupons(cart, self.book, &totals, self.settings.currency);
         let secret = (!register.is_training).then(|| lookup::secret(&format!("receipt {id}"), ctx));
 
@@ -455,30 +435,130 @@ impl<'a> PaymentState<'a> {
     }
 }
 
-/// Runs the checks that precede every kind of tender: the sale is the one that the cashier saw, and it has no
-/// refused scans.
-pub(crate) fn check_sale(
-    register: &Register,
-    tender: &str,
-    expect: Option<ExpectedSale>,
-    ctx: &Context<'_>,
-) -> Result<(), Refusal> {
-    let cart = register.cart.as_ref();
-    if let Some(expect) = expect {
-        let cart = cart.filter(|cart| cart.id == expect.cart);
-        let version = cart.ok_or(Refusal::OtherSale)?.version;
+impl Decider<'_> {
+    /// Runs the checks that precede every kind of tender: the sale is the one that the cashier saw, and it has no
+    /// refused scans.
+    pub fn check_sale(&self, tender: &str, expect: Option<ExpectedSale>) -> Result {
+        let cart = self.register.cart.as_ref();
+        if let Some(expect) = expect {
+            let cart = cart.filter(|cart| cart.id == expect.cart);
+            let version = cart.ok_or(Refusal::OtherSale)?.version;
 
-        // Starting the payment can reprice the sale, so compare with the balance after that.
-        let due = match PaymentState::in_progress(register, ctx) {
-            Some(paying) => paying.remaining_due(),
-            None => PaymentState::begin(register, tender, ctx)?.remaining_due(),
-        };
-        if due != expect.due || expect.version.is_some_and(|seen| seen != version) {
-            return Err(Refusal::TotalChanged { due });
+            // Starting the payment can reprice the sale, so compare with the balance after that.
+            let due = match PaymentState::in_progress(self.register, self.ctx) {
+                Some(paying) => paying.remaining_due(),
+                None => PaymentState::begin(self.register, tender, self.ctx)?.remaining_due(),
+            };
+            if due != expect.due || expect.version.is_some_and(|seen| seen != version) {
+                return Err(Refusal::TotalChanged { due });
+            }
         }
+
+        cart.map_or(Ok(()), crate::cart::refused_scans::check_none)
     }
 
-    cart.map_or(Ok(()), crate::cart::refused_scans::check_none)
+    /// Applies tenders that were already accepted, without rechecking them, and completes the sale if it is fully
+    /// paid.
+    pub fn apply_accepted_tenders(&self, tenders: Vec<Tender>) -> Decision {
+        let paying =
+            PaymentState::in_progress(self.register, self.ctx).ok_or(Refusal::NotPaying)?;
+        paying.record_tenders(tenders, self)
+    }
+
+    /// Accepts cash, or refunds it if money is owed to the customer.
+    pub fn tender_cash(&self, amount: Option<&str>) -> Decision {
+        let paying = PaymentState::begin(self.register, "cash", self.ctx)?;
+        self.check_drawer_assigned()?;
+
+        let left = paying.remaining_due();
+
+        // Other tenders may have to refund a part of the sale. They refund it exactly, so cash rounds only its own.
+        let refunds = left.is_negative().then(|| paying.refund_plan(self.ctx));
+        let exact = refunds
+            .as_ref()
+            .map_or(left, |plan| -plan.default_amount(RefundMethod::Cash));
+        let to_pay = round_to_cash(exact, &paying.settings);
+        let amount = match amount {
+            None => to_pay,
+            Some(text) => {
+                let given = parse_amount(text, left)?;
+                if left.is_negative() { -given } else { given }
+            }
+        };
+        check_cash(amount, round_to_cash(left, &paying.settings), to_pay)?;
+
+        let settles = amount == to_pay || (refunds.is_none() && amount > to_pay);
+        match refunds {
+            Some(plan) => {
+                plan.check_allowed(RefundMethod::Cash, -if settles { exact } else { amount })?
+            }
+            None => paying.check_tender_rules("cash", amount)?,
+        }
+
+        let mut tenders = vec![Tender::Cash { amount }];
+        if settles && exact != to_pay {
+            let amount = exact - to_pay;
+            tenders.push(Tender::Rounding { amount });
+        }
+        paying.apply_tenders(tenders, self)
+    }
+
+    /// Voids one tender. If it was the only one, the sale goes back to scanning.
+    pub fn void_tender(&self, number: u32) -> Decision {
+        let cart = self.register.require_sale()?;
+        if cart.phase == CartPhase::Selling {
+            return Err(Refusal::NotPaying);
+        }
+        // A rounding tender belongs to the cash before it, and is voided only with that.
+        let numbered = || (1..).zip(&cart.tenders);
+        if !numbered().any(|(place, tender)| place == number && !tender.is_rounding()) {
+            return Err(Refusal::NoSuchTender { number });
+        }
+
+        let is_rounded =
+            numbered().any(|(place, tender)| place == number + 1 && tender.is_rounding());
+        let voided = (number..=number + u32::from(is_rounded)).rev();
+        let mut events = Vec::from_iter(voided.map(|number| {
+            Event::Cart(CartEvent::TenderVoided {
+                cart: cart.id,
+                number,
+            })
+        }));
+
+        let kept = numbered().filter(|(place, _)| *place != number);
+        let covered = register::ebt_by_line(kept.map(|(_, tender)| tender));
+        if covered != cart.terms.ebt_by_line
+            && cart.tenders.len() > 1
+            && let Some(mut paying) = PaymentState::in_progress(self.register, self.ctx)
+        {
+            paying.set_ebt_coverage(covered);
+            events.push(paying.amount_due_event());
+        }
+
+        Ok(events)
+    }
+
+    /// Creates a terminal request with the next sequence number.
+    pub fn card_request(
+        &self,
+        cart: CartId,
+        terminal: &str,
+        operation: CardOperation,
+    ) -> Box<CardRequest> {
+        let step = u64::from(!failpoints::every(3, "charge-pays-two-sales"));
+        let number = self.register.cards.last_number + step;
+        Box::new(CardRequest {
+            number,
+            reference: crate::payment::card::merchant_reference(cart, number, self.ctx),
+            cart,
+            terminal: terminal.to_owned(),
+            operation,
+            route: None,
+            inherited: None,
+            by: self.operator.cashier.employee.clone(),
+            at: self.now,
+        })
+    }
 }
 
 fn not_eligible(tender: &str, left: Money) -> Refusal {
@@ -489,28 +569,8 @@ fn not_eligible(tender: &str, left: Money) -> Refusal {
 pub(crate) fn receipt_id(register: &Register, ctx: &Context<'_>) -> ReceiptId {
     // The prefix distinguishes training receipts from real ones.
     let prefix = if register.is_training { "T" } else { "" };
-    format!(
-        "{prefix}{}-{:06}",
-        ctx.lane_number,
-        receipt_number(register)
-    )
-    .into()
-}
-
-fn receipt_number(register: &Register) -> u64 {
-    register.receipts + u64::from(!failpoints::every(7, "receipt-number-reused"))
-}
-
-/// Applies tenders that were already accepted, without rechecking them, and completes the sale if it is fully
-/// paid.
-pub(crate) fn apply_accepted_tenders(
-    register: &Register,
-    operator: &Operator<'_>,
-    tenders: Vec<Tender>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let paying = PaymentState::in_progress(register, ctx).ok_or(Refusal::NotPaying)?;
-    paying.record_tenders(register, operator, tenders, ctx)
+    let number = register.receipts + u64::from(!failpoints::every(7, "receipt-number-reused"));
+    format!("{prefix}{}-{number:06}", ctx.lane_number).into()
 }
 
 /// Rounds an amount to the smallest coin.
@@ -522,49 +582,8 @@ fn round_to_cash(amount: Money, settings: &Settings) -> Money {
     amount.mul_ratio(1, step, Rounding::HalfUp).times(step)
 }
 
-/// Accepts cash, or refunds it if money is owed to the customer.
-pub(crate) fn tender_cash(
-    register: &Register,
-    operator: &Operator<'_>,
-    amount: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let paying = PaymentState::begin(register, "cash", ctx)?;
-    drawer::check_assigned(register, operator, &paying.settings)?;
-
-    let left = paying.remaining_due();
-
-    // Other tenders may have to refund a part of the sale. They refund it exactly, so cash rounds only its own.
-    let refunds = left.is_negative().then(|| paying.refund_plan(ctx));
-    let exact = (refunds.as_ref()).map_or(left, |plan| -plan.default_amount(RefundMethod::Cash));
-    let to_pay = round_to_cash(exact, &paying.settings);
-    let amount = match amount {
-        None => to_pay,
-        Some(text) => {
-            let given = parse_amount(text, left)?;
-            if left.is_negative() { -given } else { given }
-        }
-    };
-    check_cash(amount, round_to_cash(left, &paying.settings), to_pay)?;
-
-    let settles = amount == to_pay || (refunds.is_none() && amount > to_pay);
-    match refunds {
-        Some(plan) => {
-            plan.check_allowed(RefundMethod::Cash, -if settles { exact } else { amount })?
-        }
-        None => paying.check_tender_rules("cash", amount)?,
-    }
-
-    let mut tenders = vec![Tender::Cash { amount }];
-    if settles && exact != to_pay {
-        let amount = exact - to_pay;
-        tenders.push(Tender::Rounding { amount });
-    }
-    paying.apply_tenders(register, operator, tenders, ctx)
-}
-
 /// `left` is the balance due and `to_pay` its cash part. Both are rounded.
-fn check_cash(amount: Money, left: Money, to_pay: Money) -> Result<(), Refusal> {
+fn check_cash(amount: Money, left: Money, to_pay: Money) -> Result {
     let bad = |reason| Err(Refusal::bad_amount(reason));
     if amount.minor().abs() > amount.currency().approx_minor_for_usd(CASH_DOLLARS_MAX) {
         return bad(Reason::TooMuchCash(amount));
@@ -576,62 +595,4 @@ fn check_cash(amount: Money, left: Money, to_pay: Money) -> Result<(), Refusal> 
         return bad(Reason::ZeroTender);
     }
     Ok(())
-}
-
-/// Voids one tender. If it was the only one, the sale goes back to scanning.
-pub(crate) fn void(register: &Register, number: u32, ctx: &Context<'_>) -> Decision {
-    let cart = register.require_sale()?;
-    if matches!(cart.phase, CartPhase::Selling) {
-        return Err(Refusal::NotPaying);
-    }
-    // A rounding tender belongs to the cash before it, and is voided only with that.
-    let numbered = || (1..).zip(&cart.tenders);
-    if !numbered().any(|(place, tender)| place == number && !tender.is_rounding()) {
-        return Err(Refusal::NoSuchTender { number });
-    }
-
-    let is_rounded = numbered().any(|(place, tender)| place == number + 1 && tender.is_rounding());
-    let voided = (number..=number + u32::from(is_rounded)).rev();
-    let mut events = Vec::from_iter(voided.map(|number| {
-        Event::Cart(CartEvent::TenderVoided {
-            cart: cart.id,
-            number,
-        })
-    }));
-
-    let kept = numbered().filter(|(place, _)| *place != number);
-    let covered = register::ebt_by_line(kept.map(|(_, tender)| tender));
-    if covered != cart.terms.ebt_by_line
-        && cart.tenders.len() > 1
-        && let Some(mut paying) = PaymentState::in_progress(register, ctx)
-    {
-        paying.set_ebt_coverage(covered);
-        events.push(paying.amount_due_event());
-    }
-
-    Ok(events)
-}
-
-/// Creates a terminal request with the next sequence number.
-pub(crate) fn card_request(
-    register: &Register,
-    operator: &Operator<'_>,
-    cart: CartId,
-    terminal: &str,
-    operation: CardOperation,
-    ctx: &Context<'_>,
-) -> Box<CardRequest> {
-    let step = u64::from(!failpoints::every(3, "charge-pays-two-sales"));
-    let number = register.cards.last_number + step;
-    Box::new(CardRequest {
-        number,
-        reference: crate::payment::card::merchant_reference(cart, number, ctx),
-        cart,
-        terminal: terminal.to_owned(),
-        operation,
-        route: None,
-        inherited: None,
-        by: operator.cashier.employee.clone(),
-        at: ctx.now,
-    })
 }

@@ -6,9 +6,9 @@
 use model::{Account, BearerCode, Cart, ReceiptCode, Refusal, Tender, voucher_key};
 use money::Money;
 
-use crate::Context;
 use crate::cart::barcodes::parse_new_number;
 use crate::input::{min_amount, parse_bearer_code};
+use crate::{Context, Result};
 
 /// Pays with a voucher whose face value is `face`. At most `max` is applied to the sale, and any excess is
 /// forfeited.
@@ -18,7 +18,7 @@ pub(crate) fn spend_voucher(
     face: Money,
     max: Money,
     ctx: &Context<'_>,
-) -> Result<Tender, Refusal> {
+) -> Result<Tender> {
     let number = BearerCode::from(parse_new_number(number, ctx)?);
     if cart
         .tenders
@@ -45,7 +45,7 @@ pub(crate) fn spend_voucher(
 
 /// Parses a store credit number or barcode. Refuses store credit from another store, because its balance is
 /// in that store's ledger.
-fn parse_store_credit(text: &str, ctx: &Context<'_>) -> Result<BearerCode, Refusal> {
+fn parse_store_credit(text: &str, ctx: &Context<'_>) -> Result<BearerCode> {
     let code = parse_bearer_code(text, ctx)?;
     let label = code.store_credit_label();
     let Some(issuer) = ReceiptCode::from_store_credit(&label) else {
@@ -61,7 +61,7 @@ fn parse_store_credit(text: &str, ctx: &Context<'_>) -> Result<BearerCode, Refus
     ctx.request_remote_receipt(&receipt);
     // If the receipt is unknown, use the four-character store mark from the code in place of the store's
     // name.
-    let store_name = ctx.queries.receipt(&receipt);
+    let store_name = ctx.live.receipt(&receipt);
     let store_name = store_name.map(|sold| sold.receipt.store_name);
     let mark = || issuer.mark.unwrap_or_default().to_owned();
     Err(Refusal::OtherStoreCredit {
@@ -79,7 +79,7 @@ pub(crate) fn spend_credit(
     amount: Option<Money>,
     due: Money,
     ctx: &Context<'_>,
-) -> Result<Tender, Refusal> {
+) -> Result<Tender> {
     let number = parse_store_credit(number, ctx)?;
     let known = ctx.queries.credit_minor(number.expose());
     let known = known.ok_or_else(|| Refusal::UnknownCredit {

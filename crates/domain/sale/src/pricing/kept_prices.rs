@@ -49,14 +49,13 @@ pub(crate) fn update_for_new_items(
         return None;
     }
 
-    let settings = ctx.settings();
-    let before = price_cart(cart, ctx.book, ctx.now, settings.currency);
+    let before = ctx.price(cart);
     let (mut newer, prices) = reprice::with_latest_prices(cart, ctx.reference, ctx.now);
-    let price = |cart: &Cart| price_cart(cart, ctx.latest_book, ctx.now, settings.currency);
+    let price = |cart: &Cart| price_cart(cart, ctx.latest_book, ctx.now, ctx.currency());
 
     let kept = Box::new(KeptPrices {
         name: i18n::register::EARLIER_PRICE
-            .localize(settings.locale())
+            .localize(ctx.locale())
             .to_owned(),
         included: (
             cart.terms.coupons.len() as u32,

@@ -17,9 +17,10 @@ use promotions::{
     exhausted_promotions, limited_promotions, tracked_promotions,
 };
 
+use crate::Context;
 use crate::pricing::price::{build_basket, build_shopper, shopper_with};
+use crate::register::cart_after;
 use crate::reservations::gate::Allocation;
-use crate::{Context, evolve};
 
 /// Returns the promotions that would apply to the open sale if it were not for their limits. `is_offline`
 /// means that this lane may not apply promotions with store limits.
@@ -59,6 +60,18 @@ pub fn unavailable_promotions(
         .collect()
 }
 
+pub(crate) fn resumes_sale(event: &Event) -> bool {
+    matches!(event, Event::Sale(SaleEvent::Resumed { .. }))
+}
+
+/// Returns the promotions that the open sale uses after `events`.
+pub(crate) fn book_after<'a>(events: &[Event], ctx: &Context<'a>) -> &'a CompiledBook {
+    let repriced = events
+        .iter()
+        .any(|e| matches!(e, Event::Cart(CartEvent::Repriced { .. })));
+    if repriced { ctx.latest_book } else { ctx.book }
+}
+
 /// Appends an event that updates the open sale's remaining limits, if they have changed.
 pub(crate) fn append_limits_update(
     register: &Register,
@@ -70,23 +83,15 @@ pub(crate) fn append_limits_update(
         .any(|book| book.has_cross_basket_limits() || book.depends_on_history());
     // A resumed sale may use a different promotion book than `ctx`, so its limits are checked on its next
     // change.
-    let resumed = |event: &Event| matches!(event, Event::Sale(SaleEvent::Resumed { .. }));
-    if !limited || events.iter().any(resumed) {
+    if !limited || events.iter().any(resumes_sale) {
         return events;
     }
 
     // Only the cart matters here.
-    let mut after = Register {
-        cart: register.cart.clone(),
-        ..Register::default()
-    };
-    events.iter().for_each(|event| evolve(&mut after, event));
-
-    if let Some(cart) = after.cart.filter(|cart| cart.phase == CartPhase::Selling) {
-        let repriced = events
-            .iter()
-            .any(|e| matches!(e, Event::Cart(CartEvent::Repriced { .. })));
-        let book = if repriced { ctx.latest_book } else { ctx.book };
+    if let Some(cart) = cart_after(register, &events).cart
+        && cart.phase == CartPhase::Selling
+    {
+        let book = book_after(&events, ctx);
         events.extend(limits_update(&cart, book, ctx).map(Event::Cart));
     }
     events
@@ -147,10 +152,10 @@ pub(crate) fn limits_update(
     let max = u32::try_from(pieces).unwrap_or(u32::MAX);
     let max = max.max(u32::try_from(cart.terms.coupons.len()).unwrap_or(u32::MAX));
     let capped = |remaining_uses: &BTreeMap<String, u32>| -> BTreeMap<String, u32> {
-        let capped = remaining_uses
+        remaining_uses
             .iter()
-            .map(|(id, left)| (id.clone(), *left.min(&max)));
-        capped.collect()
+            .map(|(id, left)| (id.clone(), *left.min(&max)))
+            .collect()
     };
 
     let prior_redemptions = &cart.terms.customer_snapshot.history.redemptions;
@@ -172,7 +177,7 @@ pub(crate) fn limits_update(
     })
 }
 
-fn by_id(counts: &BTreeMap<String, u32>) -> impl Iterator<Item = (PromotionId, u32)> {
+pub(super) fn by_id(counts: &BTreeMap<String, u32>) -> impl Iterator<Item = (PromotionId, u32)> {
     counts
         .iter()
         .map(|(id, count)| (PromotionId(id.clone()), *count))

@@ -19,7 +19,7 @@ use promotions::{
     PromotionVerdict, Shopper, evaluate,
 };
 
-use crate::pricing::{kept_prices, kit_taxes};
+use crate::pricing::{kept_prices, kit_taxes, limits};
 
 /// Whether promotions can apply to a line.
 fn is_promotable(line: &Line) -> bool {
@@ -63,12 +63,9 @@ fn gtin_of(scanned: &str, currency: Currency) -> Option<Gtin> {
         // Dates do not matter here.
         this_year: 2000,
     };
-    match ScannedCode::parse(scanned, &rules).ok()? {
-        ScannedCode::Item(item) => match item.code {
-            ItemCode::Gtin(gtin) => Some(gtin),
-            _ => None,
-        },
-        ScannedCode::Coupon(_) => None,
+    match ScannedCode::parse(scanned, &rules) {
+        Ok(ScannedCode::Item(item)) if let ItemCode::Gtin(gtin) = item.code => Some(gtin),
+        _ => None,
     }
 }
 
@@ -86,7 +83,6 @@ pub(crate) fn shopper_with(cart: &Cart, customer_snapshot: &CustomerSnapshot) ->
 }
 
 fn known_shopper(id: &CustomerId, tier: Tier, customer_snapshot: &CustomerSnapshot) -> Shopper {
-    let given = customer_snapshot.history.redemptions.iter();
     Shopper {
         id: Some(id.clone()),
         tier: Some(tier),
@@ -100,9 +96,7 @@ fn known_shopper(id: &CustomerId, tier: Tier, customer_snapshot: &CustomerSnapsh
         bought: customer_snapshot.bought.clone(),
         stamps: customer_snapshot.history.stamps.clone(),
         months: customer_snapshot.history.months.clone(),
-        redemptions: given
-            .map(|(id, times)| (PromotionId(id.clone()), *times))
-            .collect(),
+        redemptions: limits::by_id(&customer_snapshot.history.redemptions).collect(),
     }
 }
 
@@ -136,19 +130,14 @@ pub fn explain_promotions(
 /// Prices the cart's non-voided lines, using the promotions active at [`Cart::promotion_time`]. `currency` is
 /// the store's currency.
 pub fn price_cart(cart: &Cart, book: &CompiledBook, at: LocalTime, currency: Currency) -> Totals {
-    price_cart_at(cart, book, (at, cart.promotion_time(at)), currency)
-}
-
-/// Prices a cart as of `at`, using the promotions active at `promotions_at`.
-pub(crate) fn price_cart_at(
-    cart: &Cart,
-    book: &CompiledBook,
-    (at, promotions_at): (LocalTime, LocalTime),
-    currency: Currency,
-) -> Totals {
     let live: Vec<&Line> = cart.live_lines().collect();
     let basket = build_basket(cart, currency);
-    let pricing = evaluate(book, &basket, &build_shopper(cart), promotions_at.into());
+    let pricing = evaluate(
+        book,
+        &basket,
+        &build_shopper(cart),
+        cart.promotion_time(at).into(),
+    );
 
     let zero = Money::zero(currency);
     let mut totals = Totals {
@@ -170,7 +159,7 @@ pub(crate) fn price_cart_at(
     let mut units = units_in_return_order(cart, &pricing.units);
     let sold = live.iter().filter(|l| l.detail.returned.is_none());
     let mut promoted = basket.lines.iter();
-    let mut sold: Vec<(&Line, LineTotal)> = sold
+    let mut sold: Vec<_> = sold
         .map(|line| {
             let extended = if is_promotable(line) {
                 promoted.next().expect("the line is in the basket").extended
@@ -201,7 +190,14 @@ pub(crate) fn price_cart_at(
             None => sold.next().expect("every sold line was priced"),
         };
         add_tax(&mut totals.taxes, line, &total);
-        add_line(&mut totals, line, total);
+
+        totals.gross += total.extended;
+        totals.discount += total.discount;
+        totals.deposits += total.deposit;
+        let on_top = total.added_tax(&line.tax);
+        totals.tax_added += on_top;
+        totals.tax_included += total.tax - on_top;
+        totals.lines.push(total);
     }
 
     totals.total = totals.gross - totals.discount + totals.deposits + totals.tax_added;
@@ -210,16 +206,6 @@ pub(crate) fn price_cart_at(
         "taxes stay sorted by key"
     );
     totals
-}
-
-fn add_line(totals: &mut Totals, line: &Line, total: LineTotal) {
-    totals.gross += total.extended;
-    totals.discount += total.discount;
-    totals.deposits += total.deposit;
-    let on_top = total.added_tax(&line.tax);
-    totals.tax_added += on_top;
-    totals.tax_included += total.tax - on_top;
-    totals.lines.push(total);
 }
 
 fn coupon_codes(coupons: Vec<NextCoupon>) -> Vec<String> {
@@ -232,7 +218,11 @@ fn coupon_codes(coupons: Vec<NextCoupon>) -> Vec<String> {
 /// Returns the unit prices for each line whose units differ in price. The units are listed in the order in
 /// which they would be refunded.
 fn units_in_return_order(cart: &Cart, units: &[PricedUnits]) -> BTreeMap<u32, Vec<PricedUnits>> {
-    let mut lines = units_that_differ(units);
+    // Group unit prices by line, keeping only lines whose units differ in price.
+    let lines = units.chunk_by(|a, b| a.line == b.line);
+    let differ = lines.filter(|units| units.len() > 1);
+    let mut lines = BTreeMap::from_iter(differ.map(|units| (units[0].line, units.to_vec())));
+
     if cart.terms.place.part_returns == PartialReturns::Prorated {
         lines.values_mut().for_each(|units| units.reverse());
     }
@@ -346,15 +336,6 @@ fn line_total(line: &Line, extended: Money, promotions: Vec<PromotionTotal>) -> 
     }
 }
 
-/// Groups unit prices by line, keeping only lines whose units differ in price.
-fn units_that_differ(units: &[PricedUnits]) -> BTreeMap<u32, Vec<PricedUnits>> {
-    let lines = units.chunk_by(|a, b| a.line == b.line);
-    let differ = lines.filter(|units| units.len() > 1);
-    differ
-        .map(|units| (units[0].line, units.to_vec()))
-        .collect()
-}
-
 /// The tax category, its rate, whether the tax is included in prices, and whether the customer is exempt.
 type TaxKey<'a> = (&'a TaxId, Rate, bool, bool);
 
@@ -429,7 +410,7 @@ fn add_to_tax(
 }
 
 /// Copies a sale's terms into the promotion engine's basket.
-pub(crate) fn apply_terms(terms: &Terms, basket: &mut Basket) {
+fn apply_terms(terms: &Terms, basket: &mut Basket) {
     basket.place = terms.place.to_location();
     for coupon in &terms.coupons {
         *basket.coupons.entry(coupon.code.clone()).or_default() += 1;
@@ -443,10 +424,7 @@ pub(crate) fn apply_terms(terms: &Terms, basket: &mut Basket) {
     }
 
     basket.tenders.extend(terms.tender.clone());
-    let remaining_uses = terms.remaining_uses.iter();
-    basket.reservations = remaining_uses
-        .map(|(id, left)| (PromotionId(id.clone()), *left))
-        .collect();
+    basket.reservations = limits::by_id(&terms.remaining_uses).collect();
     basket.manual = terms.discounts.iter().map(manual_discount).collect();
 }
 

@@ -5,24 +5,19 @@
 //! prompt for age or serial number.
 
 use catalog::CustomerId;
-use model::{Command, CustomerCommand, PriceCheck, Refusal, Register};
+use model::{Command, CustomerCommand, PriceCheck, Register};
 use money::{Money, Quantity};
 
 use crate::cart::barcodes::find_item;
-use crate::cart::items::FoundItem;
 use crate::cart::open::scratch_cart;
 use crate::cart::scan::{build_line, check_sellable};
 use crate::cart::{items, kits, scan};
 use crate::pricing::limits;
 use crate::register::{evolve_cart, register_after};
-use crate::{Context, decide, promotion_hints};
+use crate::{Context, Result, decide, promotion_hints};
 
 /// Returns the price of the item with this code, or the reason it cannot be sold.
-pub fn price_check(
-    register: &Register,
-    code: &str,
-    ctx: &Context<'_>,
-) -> Result<PriceCheck, Refusal> {
+pub fn price_check(register: &Register, code: &str, ctx: &Context<'_>) -> Result<PriceCheck> {
     let code = code.trim();
     let open = register.cart.as_ref();
     let mut found = find_item(code, ctx)?;
@@ -39,7 +34,13 @@ pub fn price_check(
     }
 
     items::apply_open_price(&mut found, code, None, ctx)?;
-    default_to_one_unit(&mut found);
+
+    // Default a measured item to one unit, such as a kilogram, unless the code contains a weight or a price.
+    let unit = found.item.sold_by;
+    if unit.is_measured() && found.price.is_none() && found.quantity.is_none() {
+        found.quantity = Some(Quantity::from_milli(1000, unit));
+    }
+
     let item = found.item.id.clone();
     let is_gift_card = found.item.selling.gift_card;
     let mut lines = vec![build_line(found, code, 1, None, open, ctx)?];
@@ -92,12 +93,4 @@ pub fn savings_for_customer(
     let after = register_after(register, &decide(register, &command, ctx).ok()?);
 
     Some(before - total(&after)?).filter(|saving| saving.minor() > 0)
-}
-
-/// Defaults a measured item to one unit, such as a kilogram, unless the code contains a weight or a price.
-fn default_to_one_unit(found: &mut FoundItem) {
-    let unit = found.item.sold_by;
-    if unit.is_measured() && found.price.is_none() && found.quantity.is_none() {
-        found.quantity = Some(Quantity::from_milli(1000, unit));
-    }
 }

@@ -8,15 +8,17 @@ use promotions::{CompiledBook, evaluate};
 
 use crate::pricing::price::{build_basket, build_shopper};
 use crate::returns::{history, lookup};
-use crate::{Context, context};
+use crate::{Context, Result, context};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// Issues the coupons earned by a paid sale, using the promotions active at `at`.
 pub(crate) fn issue(
     receipt: &str,
-    (cart, totals): (&Cart, &Totals),
-    (book, at): (&CompiledBook, LocalTime),
+    cart: &Cart,
+    totals: &Totals,
+    book: &CompiledBook,
+    at: LocalTime,
     ctx: &Context<'_>,
 ) -> Vec<PrintedCoupon> {
     let mut printed = Vec::new();
@@ -52,15 +54,13 @@ pub(crate) fn issuing_receipt(presented: &PresentedCoupon) -> Option<&str> {
 
 /// Refuses to begin payment if a coupon in the sale is no longer valid, because the items that earned it were
 /// returned after it was scanned.
-pub(crate) fn check_still_earned(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
-    let refusals = cart
-        .terms
-        .coupons
-        .iter()
-        .filter_map(|coupon| verify(coupon, Some(cart), ctx).err());
-    let mut lapsed =
-        refusals.filter(|refusal| matches!(refusal, Refusal::CouponItemsReturned { .. }));
-    lapsed.next().map_or(Ok(()), Err)
+pub(crate) fn check_still_earned(cart: &Cart, ctx: &Context<'_>) -> Result {
+    for coupon in &cart.terms.coupons {
+        if let lapsed @ Err(Refusal::CouponItemsReturned { .. }) = verify(coupon, Some(cart), ctx) {
+            return lapsed;
+        }
+    }
+    Ok(())
 }
 
 /// Refuses a coupon that was never issued, has expired, or was earned by items that were later returned.
@@ -68,10 +68,10 @@ pub(crate) fn verify(
     presented: &PresentedCoupon,
     cart: Option<&Cart>,
     ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+) -> Result {
     let coupon = presented.code.clone();
     let found = issuing_receipt(presented).and_then(|receipt| {
-        let sold = ctx.queries.receipt(receipt)?;
+        let sold = ctx.live.receipt(receipt)?;
         let mut all = sold.receipt.detail.coupons_printed.iter();
         let printed = all
             .find(|printed| printed.to_presented() == *presented)?

@@ -9,17 +9,16 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use catalog::Reference;
-use model::{Cart, CartEvent, CartPhase, Event, Line, LocalTime, Refusal, Register};
+use model::{Cart, CartEvent, CartPhase, Event, Line, LocalTime, Refusal};
 use money::{Currency, Money, UnitPrice};
 use promotions::{CompiledBook, changes_between};
 
 use crate::cart::open::editable_cart;
-use crate::context::Decision;
 use crate::input::check_line_cost;
 use crate::pricing::limits;
 use crate::pricing::price::{build_basket, build_shopper};
 use crate::register::evolve_cart;
-use crate::{Context, price_cart};
+use crate::{Context, Decider, Decision, price_cart};
 
 /// A cart and its promotions when payment begins.
 pub(crate) struct PreparedCart<'a> {
@@ -53,11 +52,12 @@ pub(crate) fn prepare_for_payment<'a>(cart: &'a Cart, ctx: &Context<'a>) -> Prep
     };
     prepared.refresh_limits(ctx);
 
-    let newer = repriced_in_context(&prepared.cart, ctx);
-    let newer = newer.map(|newer| (ctx.price(&prepared.cart).total, newer));
-    if let Some((before, newer)) = newer.filter(|(before, newer)| newer.due < *before) {
+    if let Some(newer) = repriced_in_context(&prepared.cart, ctx)
+        && let before = ctx.price(&prepared.cart).total
+        && newer.due < before
+    {
         prepared.events.push(newer.event(before));
-        prepared.book = newer.book;
+        prepared.book = ctx.latest_book;
         prepared.cart = Cow::Owned(newer.cart);
         prepared.refresh_limits(ctx);
     }
@@ -91,11 +91,13 @@ fn promotions_changed(
     }
 }
 
-/// Applies the latest prices to the open sale, even if the total goes up.
-pub(crate) fn reprice(register: &Register, ctx: &Context<'_>) -> Decision {
-    let cart = editable_cart(register)?;
-    let newer = repriced_in_context(cart, ctx).ok_or(Refusal::NoNewerPrices)?;
-    Ok(vec![newer.event(ctx.price(cart).total)])
+impl Decider<'_> {
+    /// Applies the latest prices to the open sale, even if the total goes up.
+    pub fn reprice(&self) -> Decision {
+        let cart = editable_cart(self.register)?;
+        let newer = repriced_in_context(cart, self.ctx).ok_or(Refusal::NoNewerPrices)?;
+        Ok(vec![newer.event(self.price(cart).total)])
+    }
 }
 
 /// Returns the event that reprices a sale whose total was `before`, or `None` if there are no newer prices.
@@ -103,7 +105,7 @@ pub(crate) fn reprice_event(cart: &Cart, before: Money, ctx: &Context<'_>) -> Op
     Some(repriced_in_context(cart, ctx)?.event(before))
 }
 
-fn repriced_in_context<'a>(cart: &Cart, ctx: &Context<'a>) -> Option<RepricedCart<'a>> {
+fn repriced_in_context(cart: &Cart, ctx: &Context<'_>) -> Option<RepricedCart> {
     repriced(cart, ctx.reference, ctx.latest_book, ctx.now)
 }
 
@@ -118,14 +120,13 @@ pub fn repriced_total(
 }
 
 /// A sale with the latest prices and promotions applied.
-struct RepricedCart<'a> {
+struct RepricedCart {
     cart: Cart,
-    book: &'a CompiledBook,
     prices: BTreeMap<u32, UnitPrice>,
     due: Money,
 }
 
-impl RepricedCart<'_> {
+impl RepricedCart {
     fn event(&self, before: Money) -> Event {
         Event::Cart(CartEvent::Repriced {
             cart: self.cart.id,
@@ -139,12 +140,12 @@ impl RepricedCart<'_> {
     }
 }
 
-fn repriced<'a>(
+fn repriced(
     cart: &Cart,
     reference: &dyn Reference,
-    book: &'a CompiledBook,
+    book: &CompiledBook,
     now: LocalTime,
-) -> Option<RepricedCart<'a>> {
+) -> Option<RepricedCart> {
     let newest = reference.version();
     let currency = reference.settings().currency;
     if newest <= cart.book && !promotions_changed(cart, book, now, currency) {
@@ -155,7 +156,6 @@ fn repriced<'a>(
     let due = price_cart(&newer, book, now, currency).total;
     Some(RepricedCart {
         cart: newer,
-        book,
         prices,
         due,
     })
@@ -169,7 +169,7 @@ pub(crate) fn with_latest_prices(
 ) -> (Cart, BTreeMap<u32, UnitPrice>) {
     let lines = cart.live_lines();
     let prices = lines.filter_map(|line| Some((line.number, newer_price(line, cart, reference)?)));
-    let prices: BTreeMap<u32, UnitPrice> = prices.collect();
+    let prices = prices.collect();
     let mut newer = cart.clone();
     newer.reprice(reference.version(), &prices);
     newer.terms.as_of = Some(now);

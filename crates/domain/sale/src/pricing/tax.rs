@@ -38,7 +38,7 @@ pub(crate) fn assess_tax(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: Loca
     let certified = cart.terms.customer_snapshot.exemption.is_some();
     let day = at.business_day().to_string();
 
-    let mut shares: Vec<TaxShare<'_>> = Vec::with_capacity(lines.len());
+    let mut shares = Vec::with_capacity(lines.len());
     for (index, (line, total)) in lines.iter_mut().enumerate() {
         total.tax_detail.exempt = certified && (!line.tax.included || rules.exempt_from_included);
         total.tax_detail.deposit_taxed = rules.deposits_taxed && !total.deposit.is_zero();
@@ -60,7 +60,7 @@ pub(crate) fn assess_tax(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: Loca
     for share in shares {
         let (_, total) = &mut lines[share.index];
         let amount = if total.tax_detail.exempt {
-            Money::zero(share.amount.currency()) - share.amount
+            -share.amount
         } else {
             share.amount
         };
@@ -135,9 +135,9 @@ fn extract_from_price(shares: &mut [TaxShare<'_>]) {
             gross += share.numerator;
         }
     }
-    shares
-        .iter_mut()
-        .for_each(|share| share.denominator = gross);
+    for share in shares {
+        share.denominator = gross;
+    }
 }
 
 fn compute_amounts(shares: &mut [TaxShare<'_>], rules: TaxRules) {
@@ -209,23 +209,19 @@ impl TaxShare<'_> {
 }
 
 /// Rounds once per authority and rate, then allocates the result to lines by the largest remainder method.
-fn round_together(mut shares: Vec<&mut TaxShare<'_>>, mode: Rounding) {
-    let mut groups: BTreeMap<_, Vec<usize>> = BTreeMap::new();
-    for (index, share) in shares.iter().enumerate() {
+fn round_together(shares: Vec<&mut TaxShare<'_>>, mode: Rounding) {
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for share in shares {
         let key = (share.authority, share.numerator, share.denominator);
-        groups.entry(key).or_default().push(index);
+        groups.entry(key).or_default().push(share);
     }
 
-    for indices in groups.values() {
-        let Some(first) = indices.first().map(|index| &shares[*index]) else {
-            continue;
-        };
-        let taxable: Vec<Money> = indices.iter().map(|index| shares[*index].taxable).collect();
-        let zero = Money::zero(first.taxable.currency());
-        let tax = first.tax_on(taxable.iter().fold(zero, |sum, one| sum + *one), mode);
-        let weights: Vec<i64> = taxable.iter().map(|one| one.minor()).collect();
-        for (index, amount) in indices.iter().zip(apportion(tax, &weights)) {
-            shares[*index].amount = amount;
+    for group in groups.into_values() {
+        let taxable = group.iter().map(|share| share.taxable);
+        let tax = group[0].tax_on(taxable.clone().sum(), mode);
+        let weights = Vec::from_iter(taxable.map(Money::minor));
+        for (share, amount) in group.into_iter().zip(apportion(tax, &weights)) {
+            share.amount = amount;
         }
     }
 }

@@ -13,20 +13,18 @@ use std::collections::BTreeMap;
 use catalog::{CouponCode, Language, Role};
 use model::{
     COUPON_SERIAL_SEPARATOR, COUPONS_MAX, Cart, CartDiscount, CartEvent, CartPhase, DISCOUNTS_MAX,
-    DiscountValue, Event, LimitedResource, MaskedCode, PresentedCoupon, Reason, Refusal, Register,
+    DiscountValue, Event, LimitedResource, MaskedCode, PresentedCoupon, Reason, Refusal,
     TenderKind, Totals, localize_tender_kind,
 };
 use money::{Currency, Money, Rate};
 use promotions::{CompiledBook, PromotionId, refused_manual_discounts};
 
-use crate::Context;
-use crate::cart::open;
-use crate::cart::open::{editable_cart, with_cart};
-use crate::context::Decision;
-use crate::input::parse_amount;
+use crate::cart::open::{editable_cart, sold_line};
+use crate::input::{numbered, parse_amount};
 use crate::payment::gift_cards;
 use crate::pricing::price::{build_basket, build_shopper, price_cart};
-use crate::session::employees::{Operator, require_reason};
+use crate::session::employees::require_reason;
+use crate::{Context, Decider, Decision, Result};
 
 const TENDER_CHARS_MAX: usize = 40;
 
@@ -47,100 +45,182 @@ pub(crate) fn find_coupon(book: &CompiledBook, text: &str) -> Option<PresentedCo
     })
 }
 
-/// Accepts a coupon with a standard code.
-pub(crate) fn add_standard_coupon(
-    register: &Register,
-    coupon: &CouponCode,
-    ctx: &Context<'_>,
-) -> Decision {
-    let presented = PresentedCoupon {
-        code: coupon.name(),
-        serial: coupon.serial.clone(),
-        requirements: coupon.requirements.clone().map(Box::new),
-        discount_minor: 0,
-    };
-    if !ctx.book.accepts_coupon(&presented.code) {
-        return Err(Refusal::CouponUnknown {
-            coupon: presented.code,
-        });
+impl Decider<'_> {
+    /// Accepts a coupon with a standard code.
+    pub fn add_standard_coupon(&self, coupon: &CouponCode) -> Decision {
+        let presented = PresentedCoupon {
+            code: coupon.name(),
+            serial: coupon.serial.clone(),
+            requirements: coupon.requirements.clone().map(Box::new),
+            discount_minor: 0,
+        };
+        if !self.book.accepts_coupon(&presented.code) {
+            return Err(Refusal::CouponUnknown {
+                coupon: presented.code,
+            });
+        }
+
+        // ISO dates can be compared as strings.
+        let today = self.now.business_day().to_string();
+        let starts = coupon.starts.as_ref().filter(|day| **day > today);
+        let expires = coupon.expires.as_ref().filter(|day| **day < today);
+        let good = starts.cloned().map(Reason::ValidFrom);
+        let good = good.or(expires.cloned().map(Reason::ValidUntil));
+        if let Some(good) = good {
+            let coupon = presented.code;
+            let good = Box::new(good);
+            return Err(Refusal::CouponOutsideValidity { coupon, good });
+        }
+
+        self.add_coupon(presented)
     }
 
-    // ISO dates can be compared as strings.
-    let today = ctx.now.business_day().to_string();
-    let starts = coupon.starts.as_ref().filter(|day| **day > today);
-    let expires = coupon.expires.as_ref().filter(|day| **day < today);
-    let good = starts.cloned().map(Reason::ValidFrom);
-    let good = good.or(expires.cloned().map(Reason::ValidUntil));
-    if let Some(good) = good {
-        let coupon = presented.code;
-        let good = Box::new(good);
-        return Err(Refusal::CouponOutsideValidity { coupon, good });
+    pub fn add_coupon(&self, coupon: PresentedCoupon) -> Decision {
+        let there: &[PresentedCoupon] = match &self.register.cart {
+            Some(cart) => &cart.terms.coupons,
+            None => &[],
+        };
+
+        let again = coupon.serial.is_some()
+            && there
+                .iter()
+                .any(|other| other.single_use_id() == coupon.single_use_id());
+        let counted = self.book.allows_multiple_coupons(&coupon.code);
+        let another = there.iter().any(|other| other.code == coupon.code);
+        if again || (another && !counted) || there.len() >= COUPONS_MAX {
+            return Err(Refusal::DuplicateCoupon {
+                coupon: MaskedCode::of_coupon(&coupon.to_string()),
+            });
+        }
+
+        if let Some(own) = coupon.single_use_id()
+            && let Some(receipt) = self.queries.coupon_redeemed_on(&own)
+        {
+            return Err(Refusal::CouponUsed {
+                coupon: MaskedCode::of_coupon(&own),
+                receipt,
+            });
+        }
+
+        // The items that earned the coupon may have been returned in another store.
+        if let Some(receipt) = super::printed_coupons::issuing_receipt(&coupon) {
+            self.request_receipt(receipt);
+        }
+        super::printed_coupons::verify(&coupon, self.register.cart.as_ref(), self.ctx)?;
+        if let Some(own) = coupon.single_use_id() {
+            crate::reservations::chain::request_single_use(
+                &LimitedResource::Coupon(own),
+                self.ctx,
+            )?;
+        }
+
+        self.with_cart(|cart| Event::Cart(CartEvent::CouponAdded { cart, coupon }))
     }
 
-    add_coupon(register, presented, ctx)
-}
-
-pub(crate) fn add_coupon(
-    register: &Register,
-    coupon: PresentedCoupon,
-    ctx: &Context<'_>,
-) -> Decision {
-    let there: &[PresentedCoupon] = match &register.cart {
-        Some(cart) => &cart.terms.coupons,
-        None => &[],
-    };
-
-    let again = coupon.serial.is_some()
-        && there
-            .iter()
-            .any(|other| other.single_use_id() == coupon.single_use_id());
-    let counted = ctx.book.allows_multiple_coupons(&coupon.code);
-    let another = there.iter().any(|other| other.code == coupon.code);
-    if again || (another && !counted) || there.len() >= COUPONS_MAX {
-        return Err(Refusal::DuplicateCoupon {
-            coupon: MaskedCode::of_coupon(&coupon.to_string()),
-        });
+    /// Removes a coupon by its 1-based position.
+    pub fn remove_coupon(&self, number: u32) -> Decision {
+        let cart = editable_cart(self.register)?;
+        numbered(&cart.terms.coupons, number).ok_or(Refusal::NoSuchOffer { number })?;
+        Ok(vec![Event::Cart(CartEvent::CouponRemoved {
+            cart: cart.id,
+            number,
+        })])
     }
 
-    if let Some(own) = coupon.single_use_id()
-        && let Some(receipt) = ctx.queries.coupon_redeemed_on(&own)
-    {
-        return Err(Refusal::CouponUsed {
-            coupon: MaskedCode::of_coupon(&own),
-            receipt,
-        });
+    /// Applies a manual discount if it is within the role's limit. Earlier manual discounts on the same items
+    /// count toward that limit.
+    pub fn apply_discount(&self, args: &DiscountArgs<'_>) -> Decision {
+        let cart = editable_cart(self.register)?;
+        if let Some(line) = args.line {
+            let line = sold_line(cart, line)?;
+            gift_cards::check_price_editable(line)?;
+        }
+
+        let currency = self.currency();
+        let discount = |role| {
+            Ok::<_, Refusal>(CartDiscount {
+                line: args.line,
+                value: parse_discount(args, currency)?,
+                reason: require_reason(args.reason)?,
+                by: self.operator.id(),
+                role,
+                limit: Rate::from_percent(self.settings().discount_percent(role)),
+                approved: None,
+            })
+        };
+
+        if cart.terms.discounts.len() >= DISCOUNTS_MAX {
+            return Err(Refusal::bad_amount(Reason::TooManyDiscounts(DISCOUNTS_MAX)));
+        }
+
+        let mut own = discount(self.operator.role())?;
+        let Some(left) = self.exceeds_role_limit(cart, &own) else {
+            // The approver saw this sale, not the items that are added after they leave.
+            if self.operator.approver.is_some() && matches!(own.value, DiscountValue::Percent(_)) {
+                own.approved = Some(self.discount_amount(cart, &own));
+            }
+            return Ok(vec![Event::Cart(CartEvent::DiscountApplied {
+                cart: cart.id,
+                discount: own,
+            })]);
+        };
+
+        for needs in [Role::Supervisor, Role::Manager] {
+            if needs > self.operator.role()
+                && self.exceeds_role_limit(cart, &discount(needs)?).is_none()
+            {
+                return Err(Refusal::DiscountLimit { needs, left });
+            }
+        }
+        Err(Refusal::DiscountTooLarge)
     }
 
-    // The items that earned the coupon may have been returned in another store.
-    if let Some(receipt) = crate::pricing::printed_coupons::issuing_receipt(&coupon) {
-        ctx.request_receipt(receipt);
+    /// Returns the amount that one more discount takes off the sale.
+    fn discount_amount(&self, cart: &Cart, discount: &CartDiscount) -> Money {
+        let mut with = cart.clone();
+        with.terms.discounts.push(discount.clone());
+        let off = |cart| self.price(cart).discount;
+        let more = off(&with) - off(cart);
+        self.money(more.minor().max(0))
     }
-    crate::pricing::printed_coupons::verify(&coupon, register.cart.as_ref(), ctx)?;
-    if let Some(own) = coupon.single_use_id() {
-        crate::reservations::chain::request_single_use(&LimitedResource::Coupon(own), ctx)?;
+
+    /// If the discount exceeds the role's limit, returns the amount that the role can still discount.
+    fn exceeds_role_limit(&self, cart: &Cart, discount: &CartDiscount) -> Option<Money> {
+        let mut with = cart.clone();
+        with.terms.discounts.push(discount.clone());
+        let basket = build_basket(&with, self.currency());
+        let at = with.promotion_time(self.now).into();
+        let refused = refused_manual_discounts(self.book, &basket, &build_shopper(&with), at);
+        let last = refused.last()?;
+        (last.discount + 1 == with.terms.discounts.len()).then_some(last.left)
     }
 
-    with_cart(register, ctx, |cart| {
-        Event::Cart(CartEvent::CouponAdded { cart, coupon })
-    })
-}
+    pub fn void_discount(&self, number: u32) -> Decision {
+        let cart = editable_cart(self.register)?;
+        numbered(&cart.terms.discounts, number).ok_or(Refusal::NoSuchOffer { number })?;
+        Ok(vec![Event::Cart(CartEvent::DiscountVoided {
+            cart: cart.id,
+            number,
+        })])
+    }
 
-/// Removes a coupon by its 1-based position.
-pub(crate) fn remove_coupon(register: &Register, number: u32) -> Decision {
-    let cart = editable_cart(register)?;
-    check_position(&cart.terms.coupons, number)?;
-    Ok(vec![Event::Cart(CartEvent::CouponRemoved {
-        cart: cart.id,
-        number,
-    })])
-}
+    /// Prices the sale as if it were paid entirely with `tender`, or with any tender if that is `None`.
+    pub fn quote(&self, tender: Option<&str>) -> Decision {
+        let cart = editable_cart(self.register)?;
+        let tender = tender.map(str::trim).filter(|tender| !tender.is_empty());
+        let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+        let named = tender.is_none_or(|t| t.len() <= TENDER_CHARS_MAX && t.chars().all(is_allowed));
+        if !named {
+            return Err(Refusal::BadTender);
+        }
 
-fn check_position<T>(list: &[T], number: u32) -> Result<(), Refusal> {
-    let there = usize::try_from(number).is_ok_and(|n| (1..=list.len()).contains(&n));
-    if there {
-        Ok(())
-    } else {
-        Err(Refusal::NoSuchOffer { number })
+        let due = |cart: &Cart| self.price(cart).total;
+        Ok(vec![Event::Cart(CartEvent::TenderQuoted {
+            cart: cart.id,
+            tender: tender.map(str::to_owned),
+            before: due(cart),
+            due: due(&quoted(cart, tender)),
+        })])
     }
 }
 
@@ -151,67 +231,7 @@ pub(crate) struct DiscountArgs<'a> {
     pub reason: &'a str,
 }
 
-/// Applies a manual discount if it is within the role's limit. Earlier manual discounts on the same items
-/// count toward that limit.
-pub(crate) fn apply_discount(
-    register: &Register,
-    operator: &Operator<'_>,
-    args: &DiscountArgs<'_>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let cart = editable_cart(register)?;
-    if let Some(line) = args.line {
-        let line = open::sold_line(cart, line)?;
-        gift_cards::check_price_editable(line)?;
-    }
-
-    let currency = ctx.currency();
-    let discount = |role| {
-        Ok::<_, Refusal>(CartDiscount {
-            line: args.line,
-            value: parse_discount(args, currency)?,
-            reason: require_reason(args.reason)?,
-            by: operator.id(),
-            role,
-            limit: Rate::from_percent(ctx.settings().discount_percent(role)),
-            approved: None,
-        })
-    };
-
-    if cart.terms.discounts.len() >= DISCOUNTS_MAX {
-        return Err(Refusal::bad_amount(Reason::TooManyDiscounts(DISCOUNTS_MAX)));
-    }
-
-    let mut own = discount(operator.role())?;
-    let Some(left) = exceeds_role_limit(cart, &own, ctx) else {
-        // The approver saw this sale, not the items that are added after they leave.
-        if operator.approver.is_some() && matches!(own.value, DiscountValue::Percent(_)) {
-            own.approved = Some(discount_amount(cart, &own, ctx));
-        }
-        return Ok(vec![Event::Cart(CartEvent::DiscountApplied {
-            cart: cart.id,
-            discount: own,
-        })]);
-    };
-
-    for needs in [Role::Supervisor, Role::Manager] {
-        if needs > operator.role() && exceeds_role_limit(cart, &discount(needs)?, ctx).is_none() {
-            return Err(Refusal::DiscountLimit { needs, left });
-        }
-    }
-    Err(Refusal::DiscountTooLarge)
-}
-
-/// Returns the amount that one more discount takes off the sale.
-fn discount_amount(cart: &Cart, discount: &CartDiscount, ctx: &Context<'_>) -> Money {
-    let mut with = cart.clone();
-    with.terms.discounts.push(discount.clone());
-    let off = |cart| ctx.price(cart).discount;
-    let more = off(&with) - off(cart);
-    ctx.money(more.minor().max(0))
-}
-
-fn parse_discount(args: &DiscountArgs<'_>, currency: Currency) -> Result<DiscountValue, Refusal> {
+fn parse_discount(args: &DiscountArgs<'_>, currency: Currency) -> Result<DiscountValue> {
     let parse_discount = match (args.percent, args.amount) {
         (Some(percent), None) => {
             let rate = Rate::parse_percent(percent.trim().trim_end_matches('%').trim());
@@ -228,45 +248,6 @@ fn parse_discount(args: &DiscountArgs<'_>, currency: Currency) -> Result<Discoun
         }
         parse_discount => Ok(parse_discount),
     }
-}
-
-/// If the discount exceeds the role's limit, returns the amount that the role can still discount.
-fn exceeds_role_limit(cart: &Cart, discount: &CartDiscount, ctx: &Context<'_>) -> Option<Money> {
-    let mut with = cart.clone();
-    with.terms.discounts.push(discount.clone());
-    let basket = build_basket(&with, ctx.currency());
-    let at = with.promotion_time(ctx.now).into();
-    let refused = refused_manual_discounts(ctx.book, &basket, &build_shopper(&with), at);
-    let last = refused.last()?;
-    (last.discount + 1 == with.terms.discounts.len()).then_some(last.left)
-}
-
-pub(crate) fn void_discount(register: &Register, number: u32) -> Decision {
-    let cart = editable_cart(register)?;
-    check_position(&cart.terms.discounts, number)?;
-    Ok(vec![Event::Cart(CartEvent::DiscountVoided {
-        cart: cart.id,
-        number,
-    })])
-}
-
-/// Prices the sale as if it were paid entirely with `tender`, or with any tender if that is `None`.
-pub(crate) fn quote(register: &Register, tender: Option<&str>, ctx: &Context<'_>) -> Decision {
-    let cart = editable_cart(register)?;
-    let tender = tender.map(str::trim).filter(|tender| !tender.is_empty());
-    let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-    let named = tender.is_none_or(|t| t.len() <= TENDER_CHARS_MAX && t.chars().all(is_allowed));
-    if !named {
-        return Err(Refusal::BadTender);
-    }
-
-    let due = |cart: &Cart| ctx.price(cart).total;
-    Ok(vec![Event::Cart(CartEvent::TenderQuoted {
-        cart: cart.id,
-        tender: tender.map(str::to_owned),
-        before: due(cart),
-        due: due(&quoted(cart, tender)),
-    })])
 }
 
 fn quoted(cart: &Cart, tender: Option<&str>) -> Cart {
@@ -292,7 +273,7 @@ pub(crate) fn check_price_for_tender(
     tender: &str,
     currency: Currency,
     ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+) -> Result {
     let is_quoted = match quoted_brand(cart) {
         Some(brand) => tender == brand || TenderKind::named(tender).is_card(),
         None => cart.terms.tender.as_deref() == Some(tender),

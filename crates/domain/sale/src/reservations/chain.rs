@@ -6,7 +6,7 @@
 use catalog::OfflineRule;
 use model::{Demand, LimitedResource, MaskedCode, Refusal, Reservation};
 
-use crate::{BalanceElsewhere, Context};
+use crate::{BalanceElsewhere, Context, Result};
 
 /// Fetches a balance from the other stores for a tender, if this store `is_short` of it or they hold a debt.
 /// Returns the part that is still elsewhere.
@@ -41,9 +41,9 @@ pub(crate) fn risk_gift_card(
     held: i64,
     risk_left_minor: i64,
     ctx: &Context<'_>,
-) -> Result<Option<Demand>, Refusal> {
+) -> Result<Option<Demand>> {
     if !matches!(resource, LimitedResource::GiftCard(_))
-        || !ctx.queries.is_held_by_other_store(resource)
+        || !ctx.live.is_held_by_other_store(resource)
     {
         return Ok(None);
     }
@@ -61,11 +61,7 @@ pub(crate) fn risk_gift_card(
 
 /// Requests a resource from the other stores if necessary, and returns whether spending it is a risk.
 /// `risk_left_minor` is the amount that the lane may still risk today.
-pub(crate) fn check(
-    demand: &Demand,
-    risk_left_minor: i64,
-    ctx: &Context<'_>,
-) -> Result<bool, Refusal> {
+pub(crate) fn check(demand: &Demand, risk_left_minor: i64, ctx: &Context<'_>) -> Result<bool> {
     let resource = &demand.reservation.resource;
     let settings = ctx.settings();
     let rule = match resource {
@@ -77,10 +73,10 @@ pub(crate) fn check(
                 OfflineRule::Accept
             }
         }
-        LimitedResource::Refund(_) if ctx.queries.is_unconfirmed(resource) => {
+        LimitedResource::Refund(_) if ctx.live.is_unconfirmed(resource) => {
             // A manager who accepts the risk has already waited for the other store once.
-            let is_awaited = ctx.reservations.risked_by.is_none()
-                || ctx.queries.is_held_by_other_store(resource);
+            let is_awaited =
+                ctx.reservations.risked_by.is_none() || ctx.live.is_held_by_other_store(resource);
             if ctx.request_from_chain(resource.clone(), is_awaited) {
                 return Err(in_use_elsewhere(resource, ctx));
             }
@@ -90,7 +86,7 @@ pub(crate) fn check(
         _ => return Ok(false),
     };
 
-    if !ctx.queries.is_unconfirmed(resource) {
+    if !ctx.live.is_unconfirmed(resource) {
         return Ok(false);
     }
 
@@ -104,7 +100,7 @@ fn accept_risk(
     rule: OfflineRule,
     risk_left_minor: i64,
     ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+) -> Result {
     let resource = &demand.reservation.resource;
     let what = ctx.name_of(resource);
 
@@ -126,10 +122,7 @@ fn accept_risk(
 
 /// Requests a single-use coupon or a voucher, and refuses one that another store has used or is using. A scan
 /// rarely has time for the answer, so the tender asks again.
-pub(crate) fn request_single_use(
-    resource: &LimitedResource,
-    ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+pub(crate) fn request_single_use(resource: &LimitedResource, ctx: &Context<'_>) -> Result {
     if ctx.request_from_chain(resource.clone(), true) {
         return Err(in_use_elsewhere(resource, ctx));
     }

@@ -12,12 +12,11 @@ use model::{
 };
 use money::Money;
 
-use crate::context::{Decision, Reservations};
 use crate::operations::day;
-use crate::register::{held_units, total_value};
+use crate::register::{cart_after, held_units, total_value};
 use crate::reservations::chain;
 use crate::reservations::demand::{demands, stock_demands};
-use crate::{Context, evolve};
+use crate::{Context, Decision, Reservations, Result};
 
 impl<'a> Reservations<'a> {
     /// For a register that does not compete with other lanes, as in training mode.
@@ -30,7 +29,7 @@ impl<'a> Reservations<'a> {
         risked_minor: 0,
     };
 
-    pub fn from_shares(shares: &'a [Share], is_offline: bool) -> Reservations<'a> {
+    pub fn from_shares(shares: &'a [Share], is_offline: bool) -> Self {
         Reservations {
             shares: Some(shares),
             is_offline,
@@ -41,7 +40,7 @@ impl<'a> Reservations<'a> {
     /// Sets whether a register that cannot be reached may be spending the same resources, and the store has
     /// accepted that risk. If so, no approval is needed, but everything that the lane spends counts toward
     /// its daily risk limit, even if it comes from a share.
-    pub fn at_accepted_risk(self, is_risk_accepted: bool) -> Reservations<'a> {
+    pub fn at_accepted_risk(self, is_risk_accepted: bool) -> Self {
         Reservations {
             is_risk_accepted,
             ..self
@@ -50,25 +49,10 @@ impl<'a> Reservations<'a> {
 
     /// Sets whether the store took that risk on its own, at opening. A resource whose offline rule the owner has
     /// set to `refuse` is then refused.
-    pub fn provisional(self, is_provisional: bool) -> Reservations<'a> {
+    pub fn provisional(self, is_provisional: bool) -> Self {
         Reservations {
             is_provisional,
             ..self
-        }
-    }
-
-    pub(crate) fn with_daily_risk(register: &Register, ctx: &Context<'a>) -> Reservations<'a> {
-        Reservations {
-            risked_minor: register.risked.as_ref().map_or(0, |risked| {
-                let today = day::today(register, ctx);
-                let open = if risked.day == today {
-                    total_value(&risked.open)
-                } else {
-                    0
-                };
-                risked.minor_on(today).saturating_add(open)
-            }),
-            ..ctx.reservations
         }
     }
 
@@ -102,6 +86,26 @@ impl<'a> Reservations<'a> {
         }
 
         (drawn, missing)
+    }
+}
+
+impl Context<'_> {
+    /// Returns this context with the amount that the register has risked today.
+    pub(crate) fn with_daily_risk(&self, register: &Register) -> Self {
+        let mut reservations = self.reservations;
+        reservations.risked_minor = register.risked.as_ref().map_or(0, |risked| {
+            let today = day::today(register, self);
+            let open = if risked.day == today {
+                total_value(&risked.open)
+            } else {
+                0
+            };
+            risked.minor_on(today).saturating_add(open)
+        });
+        Context {
+            reservations,
+            ..*self
+        }
     }
 }
 
@@ -159,13 +163,13 @@ impl Allocation {
             return Ok(());
         }
 
-        let is_unconfirmed = check_coupon_unused(resource, ctx)
-            .and_then(|()| chain::check(demand, self.risk_left(ctx), ctx))
-            .map_err(|refusal| (more, refusal))?;
+        let unmet = |refusal| (more, refusal);
+        check_coupon_unused(resource, ctx).map_err(unmet)?;
+        let is_unconfirmed = chain::check(demand, self.risk_left(ctx), ctx).map_err(unmet)?;
         if !is_unconfirmed && !ctx.reservations.is_offline {
-            check_receipt_known(resource, ctx).map_err(|refusal| (more, refusal))?;
+            check_receipt_known(resource, ctx).map_err(unmet)?;
         }
-        let is_in_doubt = check_restored(demand, ctx).map_err(|refusal| (more, refusal))?;
+        let is_in_doubt = check_restored(demand, ctx).map_err(unmet)?;
 
         if let Some(refusal) = stock_conflict(&demand.reservation, more, ctx) {
             if ctx.reservations.risked_by.is_none() {
@@ -197,8 +201,7 @@ impl Allocation {
 
         if missing <= 0 {
             if ctx.reservations.is_risk_accepted {
-                let risked = self.risk_granted(part(more), ctx);
-                return risked.map_err(|refusal| (more, refusal));
+                return self.risk_granted(part(more), ctx).map_err(unmet);
             }
             // This store has granted the resource, but another store or a lost sale may have spent it too.
             if is_unconfirmed || is_in_doubt {
@@ -229,7 +232,7 @@ impl Allocation {
     }
 
     /// Counts a resource toward the lane's risk although the store has granted it.
-    fn risk_granted(&mut self, demand: Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
+    fn risk_granted(&mut self, demand: Demand, ctx: &Context<'_>) -> Result {
         let settings = ctx.settings();
         let resource = &demand.reservation.resource;
         let what = ctx.name_of(resource);
@@ -252,7 +255,7 @@ impl Allocation {
 
     /// Requests the reservation from the store. If the store cannot be reached, applies the offline rule for
     /// this type of resource.
-    fn check_risk(&self, demand: &Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
+    fn check_risk(&self, demand: &Demand, ctx: &Context<'_>) -> Result {
         let reservations = &ctx.reservations;
         let resource = &demand.reservation.resource;
         let settings = ctx.settings();
@@ -324,7 +327,7 @@ impl Allocation {
                 taken: self.risked,
                 day: day::today(register, ctx),
                 by: ctx.reservations.risked_by.cloned(),
-                seen: ctx.queries.journal_ends(),
+                seen: ctx.live.journal_ends(),
             })
         });
         Event::Cart(CartEvent::ReservationsHeld {
@@ -338,7 +341,7 @@ impl Allocation {
 
 /// Requires a manager's approval for a resource that may have been spent after the backup from which the store
 /// was restored. Returns whether this is such a resource.
-fn check_restored(demand: &Demand, ctx: &Context<'_>) -> Result<bool, Refusal> {
+fn check_restored(demand: &Demand, ctx: &Context<'_>) -> Result<bool> {
     let resource = &demand.reservation.resource;
     let is_in_doubt = ctx.queries.may_be_spent(resource);
     if is_in_doubt && ctx.reservations.risked_by.is_none() {
@@ -352,9 +355,9 @@ fn check_restored(demand: &Demand, ctx: &Context<'_>) -> Result<bool, Refusal> {
 
 /// Refuses to reserve a receipt that the lane cannot compare with earlier returns. Head office's copy is missing
 /// after a restart, and at a lane that resumes the sale.
-fn check_receipt_known(resource: &LimitedResource, ctx: &Context<'_>) -> Result<(), Refusal> {
+fn check_receipt_known(resource: &LimitedResource, ctx: &Context<'_>) -> Result {
     if let LimitedResource::Refund(receipt) = resource
-        && ctx.queries.receipt(receipt).is_none()
+        && ctx.live.receipt(receipt).is_none()
     {
         ctx.request_receipt(receipt);
         let what = ctx.name_of(resource);
@@ -363,7 +366,7 @@ fn check_receipt_known(resource: &LimitedResource, ctx: &Context<'_>) -> Result<
     Ok(())
 }
 
-fn check_coupon_unused(resource: &LimitedResource, ctx: &Context<'_>) -> Result<(), Refusal> {
+fn check_coupon_unused(resource: &LimitedResource, ctx: &Context<'_>) -> Result {
     if let LimitedResource::Coupon(coupon) = resource
         && let Some(receipt) = ctx.queries.coupon_redeemed_on(coupon)
     {
@@ -509,14 +512,7 @@ pub(crate) fn reserve_resources(
         .iter()
         .position(needs_reservations_first)
         .unwrap_or(events.len());
-    let mut after = Register {
-        cart: register.cart.clone(),
-        ..Register::default()
-    };
-    events[..place]
-        .iter()
-        .for_each(|event| evolve(&mut after, event));
-    let Some(cart) = after.cart else {
+    let Some(cart) = cart_after(register, &events[..place]).cart else {
         return Ok(events);
     };
 

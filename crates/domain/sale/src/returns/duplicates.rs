@@ -6,17 +6,16 @@
 
 use model::{
     CardTenderRef, Cart, Cashier, DuplicateReceipt, Event, OverrideReason, PostVoid, Receipt,
-    Refusal, Register, SaleEvent, Tender, TenderLocation, parse_voucher_key,
+    Refusal, Register, Tender, TenderLocation, parse_voucher_key,
 };
 use money::Money;
 
-use crate::context::Decision;
-use crate::payment::tender::{apply_accepted_tenders, receipt_id};
+use crate::payment::tender::receipt_id;
 use crate::reservations::gate;
 use crate::returns::lookup::store_credit_number;
 use crate::returns::voids;
 use crate::session::employees::Operator;
-use crate::{Context, Reservations};
+use crate::{Context, Decider, Decision, Result};
 
 /// Voids a duplicate receipt on behalf of the cashier who issued it. While a sale is open, this is refused
 /// and can be retried later. It is always refused if the receipt includes a refund or any of its items were
@@ -30,12 +29,9 @@ pub fn void_duplicate(
         return Err(Refusal::SaleOpen);
     }
 
-    let ctx = &Context {
-        reservations: Reservations::with_daily_risk(register, ctx),
-        ..*ctx
-    };
+    let ctx = &ctx.with_daily_risk(register);
     let sold = ctx
-        .queries
+        .live
         .receipt(&duplicate.receipt)
         .ok_or_else(|| Refusal::UnknownReceipt {
             receipt: duplicate.receipt.to_string(),
@@ -79,19 +75,9 @@ pub fn void_duplicate(
     };
 
     // No money changes hands, so the tenders appear only on the receipt and the drawer stays closed.
-    let paid = apply_accepted_tenders(
-        &after,
-        &Operator {
-            cashier: &cashier,
-            approver: None,
-        },
-        tenders,
-        ctx,
-    )?;
-    events.extend(
-        paid.into_iter()
-            .filter(|event| matches!(event, Event::Sale(SaleEvent::Completed { .. }))),
-    );
+    let paid =
+        Decider::new(&after, &Operator::alone(&cashier), ctx).apply_accepted_tenders(tenders)?;
+    events.extend(paid.into_iter().filter(|event| event.receipt().is_some()));
 
     debug_assert!(
         !events.iter().any(|event| matches!(event, Event::Card(_))),
@@ -106,7 +92,7 @@ fn ledger_only_reversals(
     posted_twice: &[u32],
     cart: &Cart,
     ctx: &Context<'_>,
-) -> Result<Vec<Tender>, Refusal> {
+) -> Result<Vec<Tender>> {
     let mut cards = Vec::new();
     let mut others = Receipt {
         tenders: Vec::new(),

@@ -146,7 +146,7 @@ pub(crate) fn refreshed_snapshot(
     let (mut history, mut bought) = look_up_history(customer, book, ctx);
 
     for (name, lines) in returned_quantities(cart) {
-        let Some(sold) = ctx.queries.receipt(name) else {
+        let Some(sold) = ctx.live.receipt(name) else {
             continue;
         };
         if sold.is_from_other_store || sold.receipt.customer.as_ref() != Some(customer) {

@@ -8,7 +8,7 @@ use model::{
     Tender,
 };
 
-use crate::Context;
+use crate::{Context, Result};
 
 /// Returns the number of the store credit issued by a receipt.
 pub(crate) fn store_credit_number(receipt_id: &str, cart: &Cart, ctx: &Context<'_>) -> BearerCode {
@@ -49,11 +49,22 @@ pub(crate) fn secret(subject: &str, ctx: &Context<'_>) -> String {
 
 /// Finds a receipt by its typed or scanned code and returns it with its local id. Another store's receipt is
 /// found only if head office has sent it and it is in this store's currency.
-pub(crate) fn find_receipt(
-    text: &str,
-    ctx: &Context<'_>,
-) -> Result<(String, SoldReceipt), Refusal> {
-    let (name, sold) = find_by_local_id(ReceiptCode::to_local_id(text, ctx.store), ctx)?;
+pub(crate) fn find_receipt(text: &str, ctx: &Context<'_>) -> Result<(String, SoldReceipt)> {
+    let name = ReceiptCode::to_local_id(text, ctx.store);
+    let is_foreign = ReceiptCode::is_from_other_store(&name);
+    let sold = match ctx.live.receipt(&name) {
+        _ if is_foreign && ctx.live.is_unanswered(&name) => {
+            return Err(Refusal::HeadOfficeUnreachable { receipt: name });
+        }
+        Some(sold) if sold.receipt.change.currency() == ctx.currency() => sold,
+        _ if is_foreign => return Err(Refusal::OtherStore { receipt: name }),
+        _ => {
+            return Err(Refusal::UnknownReceipt {
+                receipt: name.chars().take(40).collect(),
+            });
+        }
+    };
+
     if let Some(presented) = ReceiptCode::parse(text).and_then(|code| code.secret) {
         let checked = check_secret(presented, sold.receipt.detail.secret.as_deref());
         if checked.is_err() && ctx.queries.is_issued_by_clone(&name) {
@@ -69,7 +80,7 @@ pub(crate) fn find_receipt(
 pub(crate) fn find_receipt_to_refund(
     text: &str,
     ctx: &Context<'_>,
-) -> Result<(String, SoldReceipt), Refusal> {
+) -> Result<(String, SoldReceipt)> {
     let (receipt, sold) = find_receipt(text, ctx)?;
     let is_identified = ctx.reservations.risked_by.is_some()
         || ReceiptCode::parse(text).is_some_and(|code| code.secret.is_some());
@@ -80,34 +91,11 @@ pub(crate) fn find_receipt_to_refund(
     Ok((receipt, sold))
 }
 
-pub(crate) fn check_secret(presented: &str, issued: Option<&str>) -> Result<(), Refusal> {
+pub(crate) fn check_secret(presented: &str, issued: Option<&str>) -> Result {
     if issued.is_some_and(|issued| issued.eq_ignore_ascii_case(presented)) {
         Ok(())
     } else {
         Err(Refusal::InvalidBarcode)
-    }
-}
-
-fn find_by_local_id(name: String, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
-    let currency = ctx.currency();
-    let found = ctx.queries.receipt(&name);
-    let found = found.filter(|sold| sold.receipt.change.currency() == currency);
-
-    if !ReceiptCode::is_from_other_store(&name) {
-        return match found {
-            Some(sold) => Ok((name, sold)),
-            None => Err(Refusal::UnknownReceipt {
-                receipt: name.chars().take(40).collect(),
-            }),
-        };
-    }
-
-    if ctx.queries.is_unanswered(&name) {
-        return Err(Refusal::HeadOfficeUnreachable { receipt: name });
-    }
-    match found {
-        Some(sold) => Ok((name, sold)),
-        None => Err(Refusal::OtherStore { receipt: name }),
     }
 }
 

@@ -7,13 +7,13 @@
 use std::collections::BTreeMap;
 
 use model::{
-    Cart, CartEvent, Fund, FundOrigin, Line, LinePortion, LineTotal, Portion, ReceiptId, Refusal,
+    Cart, CartEvent, Fund, FundOrigin, Line, LinePortion, LineTotal, Portion, ReceiptId,
     ReturnFunding, ReturnOrigin, SoldReceipt, proportion, unreceipted_refund,
 };
 use money::Money;
 
-use crate::Context;
 use crate::returns::receipted::{already_returned, partial_refund, uniform_refund};
+use crate::{Context, Result};
 
 /// Some units of one line, split off a receipt's remainder.
 pub(crate) struct ReturnValue {
@@ -201,7 +201,7 @@ pub(crate) fn unreceipted_cash_limit(ctx: &Context<'_>) -> i64 {
 /// # Errors
 ///
 /// Refuses a line whose units are no longer there.
-pub(crate) fn revalue(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent>, Refusal> {
+pub(crate) fn revalue(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent>> {
     let mut receipts: BTreeMap<&ReceiptId, Option<SoldReceipt>> = BTreeMap::new();
     let mut cash_left = None;
     let mut lines = Vec::new();
@@ -214,7 +214,7 @@ pub(crate) fn revalue(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent
         let mut valued = ReturnOrigin::clone(origin);
         if let Some((receipt, number, milli)) = line.receipted_return() {
             let sold = receipts.entry(receipt);
-            let Some(sold) = sold.or_insert_with(|| ctx.queries.receipt(receipt)) else {
+            let Some(sold) = sold.or_insert_with(|| ctx.live.receipt(receipt)) else {
                 continue;
             };
             let Some(value) = take(sold, number, milli, origin.gift) else {

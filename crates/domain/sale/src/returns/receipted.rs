@@ -11,18 +11,16 @@
 use catalog::Permission;
 use model::{
     Cart, Line, LineData, LineDetail, LineTotal, PromotionTotal, ReceiptCode, ReceiptId, Refusal,
-    Register, ReturnBasis, ReturnOrigin, TaxDetail, TaxPartTotal, TaxTotal, portions_taken,
-    truncate_text,
+    ReturnBasis, ReturnOrigin, TaxDetail, TaxPartTotal, TaxTotal, portions_taken, truncate_text,
 };
 use money::{Money, Quantity, Rounding, Unit, apportion};
 
-use crate::Context;
 use crate::cart::items;
 use crate::cart::open::{add_lines, next_line_number};
-use crate::context::Decision;
 use crate::input::parse_quantity;
 use crate::returns::{lookup, portions};
-use crate::session::employees::{Operator, require_reason};
+use crate::session::employees::require_reason;
+use crate::{Context, Decider, Decision, Result};
 
 pub(crate) struct ReturnArgs<'a> {
     pub receipt: &'a str,
@@ -33,123 +31,113 @@ pub(crate) struct ReturnArgs<'a> {
     pub serial: Option<&'a str>,
 }
 
-/// Returns lines of one receipt. Each line that turns out to need a serial number takes the next of `serials`.
-pub(crate) fn add_returns(
-    register: &Register,
-    operator: &Operator<'_>,
-    requests: Vec<ReturnArgs<'_>>,
-    serials: &[String],
-    ctx: &Context<'_>,
-) -> Decision {
-    let receipt = requests
-        .first()
-        .ok_or(Refusal::NoSuchLine { line: 0 })?
-        .receipt;
+impl Decider<'_> {
+    /// Returns lines of one receipt. Each line that turns out to need a serial number takes the next of `serials`.
+    pub fn add_returns(&self, requests: Vec<ReturnArgs<'_>>, serials: &[String]) -> Decision {
+        let receipt = requests
+            .first()
+            .ok_or(Refusal::NoSuchLine { line: 0 })?
+            .receipt;
 
-    let mut after = register.clone();
-    let mut events = Vec::new();
-    let mut serials = serials.iter();
-    for request in requests {
-        let added = match add_return(&after, operator, &request, ctx) {
-            Err(refusal @ Refusal::SerialNeeded { .. }) => {
-                let serial = Some(serials.next().ok_or(refusal)?.as_str());
-                add_return(&after, operator, &ReturnArgs { serial, ..request }, ctx)?
+        let mut after = self.register.clone();
+        let mut events = Vec::new();
+        let mut serials = serials.iter();
+        for request in requests {
+            let decider = Decider {
+                register: &after,
+                ..*self
+            };
+            let added = match decider.add_return(&request) {
+                Err(refusal @ Refusal::SerialNeeded { .. }) => {
+                    let serial = Some(serials.next().ok_or(refusal)?.as_str());
+                    decider.add_return(&ReturnArgs { serial, ..request })?
+                }
+                added => added?,
+            };
+            for event in &added {
+                crate::evolve(&mut after, event);
             }
-            added => added?,
+            events.extend(added);
+        }
+
+        // Ask only after all checks have passed, so that a refused command moves nothing between stores.
+        self.borrow_receipt(receipt);
+        Ok(events)
+    }
+
+    fn add_return(&self, args: &ReturnArgs<'_>) -> Decision {
+        // Request the receipt before any refusal, so that an approver can see head office's data.
+        self.request_receipt(args.receipt);
+        self.require(Permission::Return)?;
+
+        let number = next_line_number(self.register)?;
+        let line = self.return_line(args, number)?;
+        self.check_return_period(&line)?;
+        check_serial_not_returned(&line, self.register.cart.as_ref(), self.ctx)?;
+
+        let others = self.register.cart.iter().flat_map(Cart::live_lines);
+        let receipted = (others.chain([&line])).filter(|line| line.receipted_return().is_some());
+        let refund = receipted.map(Line::refund_minor).sum();
+        let refund = Money::from_minor(refund, line.unit_price.currency());
+        self.check_limit(refund, |limits| limits.return_minor)?;
+
+        add_lines(self.register, vec![line], self.ctx)
+    }
+
+    fn return_line(&self, args: &ReturnArgs<'_>, number: u32) -> Result<Line> {
+        let reason = require_reason(args.reason)?;
+        let (name, mut sold) = lookup::find_receipt_to_refund(args.receipt, self.ctx)?;
+        let id = name.as_str();
+        if let Some(by) = &sold.receipt.detail.voided_by {
+            return Err(Refusal::ReceiptVoided {
+                receipt: name,
+                by: by.to_string(),
+            });
+        }
+
+        let source = sold.receipt.lines.iter().find(|l| l.number == args.line);
+        let source = source.filter(|line| line.detail.returned.is_none());
+        let source = source.ok_or(Refusal::NoSuchLine { line: args.line })?;
+        let item = self.reference.item(&source.item);
+        let is_final_sale = item.is_some_and(|item| item.selling.not_returnable);
+        if is_final_sale || source.is_non_merchandise() {
+            return Err(Refusal::NotReturnable {
+                description: source.description.clone(),
+            });
+        }
+        items::check_serial_matches(source, args.serial, self.ctx)?;
+
+        let source = &source.clone();
+        let gift = ReceiptCode::is_gift(args.receipt);
+        let in_cart = portions_taken(self.register.cart.iter().flat_map(Cart::live_lines));
+        if let Some(taken) = in_cart.get(&ReceiptId::from(id)) {
+            sold.remainder.subtract(taken);
+        }
+        let left = sold.returnable_milli(source);
+        let quantity = match args.quantity {
+            Some(text) => parse_quantity(text, source.quantity.unit())?,
+            None => quantity(left, source.quantity.unit()),
         };
-        added
-            .iter()
-            .for_each(|event| crate::evolve(&mut after, event));
-        events.extend(added);
+
+        let value = portions::take(&mut sold, args.line, quantity.milli(), gift);
+        let value = value.ok_or_else(|| already_returned(source, left))?;
+
+        let origin = ReturnOrigin {
+            basis: ReturnBasis::Receipted {
+                receipt: id.into(),
+                line: args.line,
+            },
+            funding: value.funding,
+            cost: LineTotal {
+                line: number,
+                ..value.cost
+            },
+            reason: truncate_text(&reason),
+            restock: args.restock,
+            gift,
+        };
+        Ok(build_return_line(source, number, quantity, origin))
     }
-
-    // Ask only after all checks have passed, so that a refused command moves nothing between stores.
-    ctx.borrow_receipt(receipt);
-    Ok(events)
-}
-
-fn add_return(
-    register: &Register,
-    operator: &Operator<'_>,
-    args: &ReturnArgs<'_>,
-    ctx: &Context<'_>,
-) -> Decision {
-    // Request the receipt before any refusal, so that an approver can see head office's data.
-    ctx.request_receipt(args.receipt);
-    operator.require(Permission::Return, ctx)?;
-
-    let number = next_line_number(register)?;
-    let line = return_line(register, args, number, ctx)?;
-    super::period::check_return_period(register, operator, &line, ctx)?;
-    check_serial_not_returned(&line, register.cart.as_ref(), ctx)?;
-
-    let others = register.cart.iter().flat_map(Cart::live_lines);
-    let receipted = (others.chain([&line])).filter(|line| line.receipted_return().is_some());
-    let refund = receipted.map(Line::refund_minor).sum();
-    let refund = Money::from_minor(refund, line.unit_price.currency());
-    operator.check_limit(refund, |limits| limits.return_minor, ctx)?;
-
-    add_lines(register, vec![line], ctx)
-}
-
-fn return_line(
-    register: &Register,
-    args: &ReturnArgs<'_>,
-    number: u32,
-    ctx: &Context<'_>,
-) -> Result<Line, Refusal> {
-    let reason = require_reason(args.reason)?;
-    let (name, mut sold) = lookup::find_receipt_to_refund(args.receipt, ctx)?;
-    let id = name.as_str();
-    if let Some(by) = &sold.receipt.detail.voided_by {
-        return Err(Refusal::ReceiptVoided {
-            receipt: name,
-            by: by.to_string(),
-        });
-    }
-
-    let source = sold.receipt.lines.iter().find(|l| l.number == args.line);
-    let source = source.filter(|line| line.detail.returned.is_none());
-    let source = source.ok_or(Refusal::NoSuchLine { line: args.line })?;
-    let item = ctx.reference.item(&source.item);
-    let is_final_sale = item.is_some_and(|item| item.selling.not_returnable);
-    if is_final_sale || source.is_non_merchandise() {
-        return Err(Refusal::NotReturnable {
-            description: source.description.clone(),
-        });
-    }
-    items::check_serial_matches(source, args.serial, ctx)?;
-
-    let source = &source.clone();
-    let gift = ReceiptCode::is_gift(args.receipt);
-    let in_cart = portions_taken(register.cart.iter().flat_map(Cart::live_lines));
-    if let Some(taken) = in_cart.get(&ReceiptId::from(id)) {
-        sold.remainder.subtract(taken);
-    }
-    let left = sold.returnable_milli(source);
-    let quantity = match args.quantity {
-        Some(text) => parse_quantity(text, source.quantity.unit())?,
-        None => quantity(left, source.quantity.unit()),
-    };
-
-    let value = portions::take(&mut sold, args.line, quantity.milli(), gift);
-    let value = value.ok_or_else(|| already_returned(source, left))?;
-
-    let origin = ReturnOrigin {
-        basis: ReturnBasis::Receipted {
-            receipt: id.into(),
-            line: args.line,
-        },
-        funding: value.funding,
-        cost: LineTotal {
-            line: number,
-            ..value.cost
-        },
-        reason: truncate_text(&reason),
-        restock: args.restock,
-        gift,
-    };
-    Ok(build_return_line(source, number, quantity, origin))
 }
 
 /// Builds the line that returns `quantity` of `source`.
@@ -184,7 +172,7 @@ pub(crate) fn build_return_line(
     })
 }
 
-fn quantity(milli: i64, unit: Unit) -> Quantity {
+pub(crate) fn quantity(milli: i64, unit: Unit) -> Quantity {
     match unit {
         Unit::Each => Quantity::each(milli / 1000),
         unit => Quantity::from_milli(milli, unit),
@@ -200,7 +188,7 @@ pub(crate) fn already_returned(line: &Line, left_milli: i64) -> Refusal {
 }
 
 /// Refuses a sale that returns a serialized item that another lane has returned in the meantime.
-pub(crate) fn check_serials(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
+pub(crate) fn check_serials(cart: &Cart, ctx: &Context<'_>) -> Result {
     if failpoints::is("items-refunded-twice") {
         return Ok(());
     }
@@ -216,7 +204,7 @@ pub(crate) fn check_serial_not_returned(
     line: &Line,
     cart: Option<&Cart>,
     ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+) -> Result {
     let units = line.serialized_items();
     let is_twin = |other: &Line| {
         other.number != line.number
@@ -351,7 +339,6 @@ fn refund_before_tax(
 
 /// Adds the proportional share of tax to a partial refund.
 fn add_tax_share(refund: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> Money) -> LineTotal {
-    let zero = Money::zero(total.tax.currency());
     // Each authority's tax is rounded separately, so the total tax is their sum.
     let share = |tax: Money, parts: &[TaxPartTotal]| {
         let parts = Vec::from_iter(parts.iter().map(|origin| TaxPartTotal {
@@ -378,7 +365,7 @@ fn add_tax_share(refund: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> M
 
     let (mut tax, parts) = share(total.tax, &total.tax_detail.parts);
     if !split.is_empty() {
-        tax = split.iter().fold(zero, |sum, one| sum + one.amount);
+        tax = split.iter().map(|one| one.amount).sum();
     }
 
     // If EBT paid for the whole line, rounding must not make any of its units taxable.

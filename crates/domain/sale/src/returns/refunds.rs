@@ -13,11 +13,9 @@ use model::{
 };
 use money::{Currency, Money};
 
-use crate::context::Decision;
 use crate::payment::funding;
 use crate::returns::{portions, voids};
-use crate::session::employees::Operator;
-use crate::{Context, price_cart, register};
+use crate::{Context, Decider, Decision, Result, price_cart, register};
 
 /// The funds that an open sale still has to refund. Amounts are in minor units.
 pub(crate) struct RefundPlan {
@@ -154,7 +152,7 @@ impl RefundPlan {
     }
 
     /// Refuses a refund that exceeds the funds that may be refunded with this method now.
-    pub fn check_allowed(&self, method: RefundMethod, amount: Money) -> Result<(), Refusal> {
+    pub fn check_allowed(&self, method: RefundMethod, amount: Money) -> Result {
         let max = self.max_refund(method);
         if amount.minor() <= max {
             return Ok(());
@@ -259,17 +257,14 @@ pub fn refund_options(register: &Register, ctx: &Context<'_>) -> Vec<RefundOptio
         .collect()
 }
 
-/// Allows the open sale to be refunded with any method.
-pub(crate) fn override_method(
-    register: &Register,
-    operator: &Operator<'_>,
-    reason: &str,
-    ctx: &Context<'_>,
-) -> Decision {
-    let cart = register.require_sale()?;
-    operator.require(Permission::OverrideRefundMethod, ctx)?;
-    Ok(vec![Event::Cart(CartEvent::RefundMethodOverridden {
-        cart: cart.id,
-        reason: operator.override_reason(reason)?,
-    })])
+impl Decider<'_> {
+    /// Allows the open sale to be refunded with any method.
+    pub fn override_refund_method(&self, reason: &str) -> Decision {
+        let cart = self.register.require_sale()?;
+        self.require(Permission::OverrideRefundMethod)?;
+        Ok(vec![Event::Cart(CartEvent::RefundMethodOverridden {
+            cart: cart.id,
+            reason: self.operator.override_reason(reason)?,
+        })])
+    }
 }

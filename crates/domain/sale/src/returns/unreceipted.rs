@@ -7,102 +7,161 @@
 
 use catalog::{Permission, code_contains_card_data};
 use model::{
-    BusinessDay, Cart, Line, Reason, Refusal, Register, ReturnBasis, ReturnOrigin, Returner,
+    BusinessDay, Cart, Line, Reason, Refusal, ReturnBasis, ReturnOrigin, Returner,
     UnreceiptedReturn, unreceipted_refund,
 };
 
-use crate::Context;
 use crate::cart::barcodes::find_item;
 use crate::cart::items;
-use crate::cart::items::ScanDetails;
 use crate::cart::open::{add_lines, next_line_number, scratch_cart};
 use crate::cart::scan::build_line;
-use crate::context::Decision;
-use crate::operations::day;
 use crate::returns::portions;
 use crate::returns::receipted::uniform_refund;
-use crate::session::employees::{Operator, require_reason};
+use crate::session::employees::require_reason;
+use crate::{Context, Decider, Decision, Result};
 
 /// The maximum length of an identity document's description, in characters.
 const DOCUMENT_CHARS_MAX: usize = 60;
 
 pub(crate) struct UnreceiptedReturnArgs<'a> {
     pub code: &'a str,
-    pub details: ScanDetails<'a>,
+    pub details: items::ScanDetails<'a>,
     pub document: Option<&'a str>,
     pub reason: &'a str,
     pub restock: bool,
 }
 
-pub(crate) fn add_return(
-    register: &Register,
-    operator: &Operator<'_>,
-    args: &UnreceiptedReturnArgs<'_>,
-    ctx: &Context<'_>,
-) -> Decision {
-    operator.require(Permission::ReturnUnreceipted, ctx)?;
-    let cart = register.cart.as_ref();
-    let number = next_line_number(register)?;
+impl Decider<'_> {
+    pub fn add_unreceipted_return(&self, args: &UnreceiptedReturnArgs<'_>) -> Decision {
+        self.require(Permission::ReturnUnreceipted)?;
+        let cart = self.register.cart.as_ref();
+        let number = next_line_number(self.register)?;
 
-    let unreceipted = UnreceiptedReturn {
-        from: identify_returner(args.document, cart)?,
-        by: operator.id(),
-        is_over_limit: false,
-    };
-    let reason = require_reason(args.reason)?;
-    let mut line = current_line(register, args, number, ctx)?;
-    crate::returns::receipted::check_serial_not_returned(&line, cart, ctx)?;
+        let unreceipted = UnreceiptedReturn {
+            from: identify_returner(args.document, cart)?,
+            by: self.operator.id(),
+            is_over_limit: false,
+        };
+        let reason = require_reason(args.reason)?;
+        let mut line = self.current_line(args, number)?;
+        crate::returns::receipted::check_serial_not_returned(&line, cart, self.ctx)?;
 
-    let sold = ctx.price(&scratch_cart(register, vec![line.clone()], ctx));
-    let whole = line.quantity.milli();
-    let mut cash_left = portions::unreceipted_cash_limit(ctx) - cart.map_or(0, total_refunds_minor);
-    let funding = portions::unreceipted_funding(sold.lines[0].value_minor(&line), &mut cash_left);
-    line.detail.returned = Some(Box::new(ReturnOrigin {
-        basis: ReturnBasis::Unreceipted(unreceipted),
-        funding,
-        cost: uniform_refund(&sold.lines[0], number, (0, whole), whole),
-        reason,
-        restock: args.restock,
-        gift: false,
-    }));
+        let sold = self.price(&scratch_cart(self.register, vec![line.clone()], self.ctx));
+        let whole = line.quantity.milli();
+        let mut cash_left =
+            portions::unreceipted_cash_limit(self.ctx) - cart.map_or(0, total_refunds_minor);
+        let funding =
+            portions::unreceipted_funding(sold.lines[0].value_minor(&line), &mut cash_left);
+        line.detail.returned = Some(Box::new(ReturnOrigin {
+            basis: ReturnBasis::Unreceipted(unreceipted),
+            funding,
+            cost: uniform_refund(&sold.lines[0], number, (0, whole), whole),
+            reason,
+            restock: args.restock,
+            gift: false,
+        }));
 
-    let day = match cart {
-        Some(cart) => cart.day,
-        None => day::today(register, ctx),
-    };
-    if let Err(refusal) = check_limits(cart, &line, &day, ctx) {
-        if ctx.reservations.risked_by.is_none() {
-            return Err(refusal);
+        let day = match cart {
+            Some(cart) => cart.day,
+            None => self.today(),
+        };
+        if let Err(refusal) = self.check_unreceipted_limits(cart, &line, &day) {
+            if self.reservations.risked_by.is_none() {
+                return Err(refusal);
+            }
+            self.exceed_unreceipted_limits(cart, &mut line)?;
         }
-        exceed_limits(cart, &mut line, ctx)?;
+
+        add_lines(self.register, vec![line], self.ctx)
     }
 
-    add_lines(register, vec![line], ctx)
-}
+    /// Builds the line as it would be sold now, except that recalled and expired items are accepted.
+    fn current_line(&self, args: &UnreceiptedReturnArgs<'_>, number: u32) -> Result<Line> {
+        let code = args.code.trim();
+        let mut found = find_item(code, self.ctx)?;
+        if found.item.selling.not_returnable || found.item.selling.gift_card {
+            return Err(Refusal::NotReturnable {
+                description: found.item.description,
+            });
+        }
 
-/// Builds the line as it would be sold now, except that recalled and expired items are accepted.
-fn current_line(
-    register: &Register,
-    args: &UnreceiptedReturnArgs<'_>,
-    number: u32,
-    ctx: &Context<'_>,
-) -> Result<Line, Refusal> {
-    let code = args.code.trim();
-    let mut found = find_item(code, ctx)?;
-    if found.item.selling.not_returnable || found.item.selling.gift_card {
-        return Err(Refusal::NotReturnable {
-            description: found.item.description,
+        let cart = self.register.cart.as_ref();
+        items::apply_details(&mut found, code, &args.details, cart, self.ctx)?;
+        build_line(found, code, number, args.details.quantity, cart, self.ctx)
+    }
+
+    /// Checks that adding `line` stays within the per-return and per-day limits.
+    fn check_unreceipted_limits(
+        &self,
+        cart: Option<&Cart>,
+        line: &Line,
+        day: &BusinessDay,
+    ) -> Result {
+        let settings = self.settings();
+        let limits = &settings.unreceipted_returns;
+        let (key, requested) =
+            unreceipted_refund(line).expect("the line is a return without a receipt");
+
+        let before = cart.map_or(0, total_refunds_minor);
+        let lines = cart.into_iter().flat_map(Cart::live_lines);
+        let here = lines
+            .filter_map(unreceipted_refund)
+            .filter(|(of, _)| *of == key);
+        let here = here.fold(0, |sum: i64, (_, minor)| sum.saturating_add(minor));
+        let today = self
+            .queries
+            .daily_total_minor(day, &key)
+            .saturating_add(here);
+
+        let of_return = limits
+            .return_limit_minor(settings.currency)
+            .saturating_sub(before);
+        let of_day = limits
+            .daily_limit_minor(settings.currency)
+            .saturating_sub(today);
+        let left = of_return.min(of_day).max(0);
+        check_within(requested, left, self.ctx)
+    }
+
+    /// Exempts a return from the limits, at an accepted risk. The sale's returns without a receipt must stay within
+    /// the store's risk limit, and a store that has turned them off accepts none.
+    fn exceed_unreceipted_limits(&self, cart: Option<&Cart>, line: &mut Line) -> Result {
+        let settings = self.settings();
+        let limits = &settings.unreceipted_returns;
+        let minor = line.refund_minor();
+
+        let most = match limits.return_limit_minor(settings.currency) {
+            0 => 0,
+            _ => settings.offline.risk_limit_minor(settings.currency),
+        };
+        let others = cart
+            .into_iter()
+            .flat_map(Cart::live_lines)
+            .filter(|other| other.unreceipted_return().is_some());
+        let left = others.fold(most, |left, other| {
+            left.saturating_sub(other.refund_minor())
         });
-    }
+        check_within(minor, left, self.ctx)?;
 
-    let cart = register.cart.as_ref();
-    items::apply_details(&mut found, code, &args.details, cart, ctx)?;
-    build_line(found, code, number, args.details.quantity, cart, ctx)
+        // Cash is paid out only if the store allows no other refund.
+        let mut cash = if limits.tenders.iter().eq(["cash"]) {
+            minor
+        } else {
+            0
+        };
+        if let Some(origin) = line.detail.returned.as_deref_mut()
+            && let ReturnBasis::Unreceipted(unreceipted) = &mut origin.basis
+        {
+            unreceipted.is_over_limit = true;
+            origin.funding = portions::unreceipted_funding(minor, &mut cash);
+        }
+        Ok(())
+    }
 }
 
 /// Identifies the person returning the items by their identity document. If there is no document, uses the
 /// sale's customer.
-fn identify_returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Returner, Refusal> {
+fn identify_returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Returner> {
     let Some(text) = document else {
         let customer = cart.and_then(|cart| cart.customer.as_ref());
         let (customer, _) = customer.ok_or(Refusal::NotIdentified)?;
@@ -137,7 +196,9 @@ fn shorten_document(text: &str) -> String {
     let chars = Vec::from_iter(chars.flat_map(char::to_uppercase));
     let (dropped, kept) = chars.split_at(chars.len().saturating_sub(CHARS_KEPT));
     let kept = String::from_iter(kept);
-    let checksum = (dropped.iter()).fold(0, |sum, c| (sum * 37 + u32::from(*c)) % 251);
+    let checksum = dropped
+        .iter()
+        .fold(0, |sum, c| (sum * 37 + u32::from(*c)) % 251);
     match dropped {
         [] => kept,
         _ => format!("{kept}/{checksum:02X}"),
@@ -150,85 +211,17 @@ fn total_refunds_minor(cart: &Cart) -> i64 {
     sums.fold(0, |sum, (_, minor)| sum.saturating_add(minor))
 }
 
-/// Checks that adding `line` stays within the per-return and per-day limits.
-fn check_limits(
-    cart: Option<&Cart>,
-    line: &Line,
-    day: &BusinessDay,
-    ctx: &Context<'_>,
-) -> Result<(), Refusal> {
-    let settings = ctx.settings();
-    let limits = &settings.unreceipted_returns;
-    let (key, requested) =
-        unreceipted_refund(line).expect("the line is a return without a receipt");
-
-    let before = cart.map_or(0, total_refunds_minor);
-    let lines = cart.into_iter().flat_map(Cart::live_lines);
-    let here = lines
-        .filter_map(unreceipted_refund)
-        .filter(|(of, _)| *of == key);
-    let here = here.fold(0, |sum: i64, (_, minor)| sum.saturating_add(minor));
-    let today = ctx
-        .queries
-        .daily_total_minor(day, &key)
-        .saturating_add(here);
-
-    let of_return = limits
-        .return_limit_minor(settings.currency)
-        .saturating_sub(before);
-    let of_day = limits
-        .daily_limit_minor(settings.currency)
-        .saturating_sub(today);
-    let left = of_return.min(of_day).max(0);
-    if requested > left {
-        return Err(Refusal::ReturnLimit {
-            left: ctx.money(left),
-        });
-    }
-    Ok(())
-}
-
-/// Exempts a return from the limits, at an accepted risk. The sale's returns without a receipt must stay within
-/// the store's risk limit, and a store that has turned them off accepts none.
-fn exceed_limits(cart: Option<&Cart>, line: &mut Line, ctx: &Context<'_>) -> Result<(), Refusal> {
-    let settings = ctx.settings();
-    let limits = &settings.unreceipted_returns;
-    let minor = line.refund_minor();
-
-    let most = match limits.return_limit_minor(settings.currency) {
-        0 => 0,
-        _ => settings.offline.risk_limit_minor(settings.currency),
-    };
-    let others = cart
-        .into_iter()
-        .flat_map(Cart::live_lines)
-        .filter(|other| other.unreceipted_return().is_some());
-    let left = others.fold(most, |left, other| {
-        left.saturating_sub(other.refund_minor())
-    });
+fn check_within(minor: i64, left: i64, ctx: &Context<'_>) -> Result {
     if minor > left {
         return Err(Refusal::ReturnLimit {
             left: ctx.money(left.max(0)),
         });
     }
-
-    // Cash is paid out only if the store allows no other refund.
-    let mut cash = if limits.tenders.iter().eq(["cash"]) {
-        minor
-    } else {
-        0
-    };
-    if let Some(origin) = line.detail.returned.as_deref_mut()
-        && let ReturnBasis::Unreceipted(unreceipted) = &mut origin.basis
-    {
-        unreceipted.is_over_limit = true;
-        origin.funding = portions::unreceipted_funding(minor, &mut cash);
-    }
     Ok(())
 }
 
 /// Rechecks the daily limit, which other lanes may have used up in the meantime.
-pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
+pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result {
     let settings = ctx.settings();
     let mut sums: Vec<(String, i64)> = Vec::new();
     for (key, minor) in cart.live_lines().filter_map(unreceipted_refund) {
@@ -244,11 +237,7 @@ pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result<(), 
             .unreceipted_returns
             .daily_limit_minor(settings.currency)
             - today;
-        if minor > left {
-            return Err(Refusal::ReturnLimit {
-                left: ctx.money(left.max(0)),
-            });
-        }
+        check_within(minor, left, ctx)?;
     }
     Ok(())
 }

@@ -22,15 +22,12 @@ use model::{
 use money::Money;
 
 use crate::cart::open::{next_cart_id, open_cart};
-use crate::context::Decision;
-use crate::operations::{customers, day, drawer};
-use crate::payment::tender::apply_accepted_tenders;
-use crate::payment::{gift_cards, points, tender};
+use crate::operations::customers;
+use crate::payment::{gift_cards, points};
 use crate::register::register_after;
 use crate::returns::receipted::{build_return_line, uniform_refund};
 use crate::returns::{lookup, portions};
-use crate::session::employees::Operator;
-use crate::{Context, evolve, price_cart};
+use crate::{Context, Decider, Decision, Result, evolve, price_cart};
 
 /// Builds the details for voiding a receipt: the single-use codes that become usable again and the printed
 /// coupons that are revoked.
@@ -56,53 +53,87 @@ pub(crate) fn build_post_void(
     }
 }
 
-/// Returns the event that abandons the void. Only valid before anything has been refunded.
-pub(crate) fn abandon(void: &PostVoid, cart: CartId, ctx: &Context<'_>) -> Event {
-    Event::Sale(SaleEvent::CartVoided {
-        cart,
-        reason: void.reason.reason.clone(),
-        at: ctx.now,
-    })
-}
-
-/// Voids a receipt, or starts voiding it if it has card payments.
-pub(crate) fn void(
-    register: &Register,
-    operator: &Operator<'_>,
-    receipt: &str,
-    reason: &str,
-    ctx: &Context<'_>,
-) -> Decision {
-    register.require_no_sale()?;
-
-    ctx.request_receipt(receipt);
-    operator.require(Permission::VoidReceipt, ctx)?;
-    let reason = operator.override_reason(reason)?;
-
-    let (_, sold) = lookup::find_receipt_to_refund(receipt, ctx)?;
-    check_voidable(&day::today(register, ctx), &sold, ctx)?;
-    let receipt = &sold.receipt;
-    operator.check_limit(receipt.totals.total, |limits| limits.return_minor, ctx)?;
-    let settings = ctx.settings();
-    if moves_cash(receipt) {
-        drawer::check_assigned(register, operator, &settings)?;
+impl Decider<'_> {
+    /// Returns the event that abandons the void. Only valid before anything has been refunded.
+    pub fn abandon_void(&self, void: &PostVoid, cart: CartId) -> Event {
+        Event::Sale(SaleEvent::CartVoided {
+            cart,
+            reason: void.reason.reason.clone(),
+            at: self.now,
+        })
     }
 
-    let (mut events, after) = open_void(
-        register,
-        receipt,
-        build_post_void(receipt, reason, ctx),
-        ctx,
-    )?;
+    /// Voids a receipt, or starts voiding it if it has card payments.
+    pub fn void_receipt(&self, receipt: &str, reason: &str) -> Decision {
+        self.register.require_no_sale()?;
 
-    let resource = LimitedResource::Refund(receipt.id.clone());
-    if ctx.queries.is_unconfirmed(&resource) {
-        return Err(crate::reservations::chain::in_use_elsewhere(&resource, ctx));
+        self.request_receipt(receipt);
+        self.require(Permission::VoidReceipt)?;
+        let reason = self.operator.override_reason(reason)?;
+
+        let (_, sold) = lookup::find_receipt_to_refund(receipt, self.ctx)?;
+        check_voidable(&self.today(), &sold, self.ctx)?;
+        let receipt = &sold.receipt;
+        self.check_limit(receipt.totals.total, |limits| limits.return_minor)?;
+        let moves_cash = |tender: &Tender| tender.is_in_drawer() || tender.cash_back().is_some();
+        if receipt.tenders.iter().any(moves_cash) {
+            self.check_drawer_assigned()?;
+        }
+
+        let (mut events, after) = open_void(
+            self.register,
+            receipt,
+            build_post_void(receipt, reason, self.ctx),
+            self.ctx,
+        )?;
+
+        let resource = LimitedResource::Refund(receipt.id.clone());
+        if self.live.is_unconfirmed(&resource) {
+            return Err(crate::reservations::chain::in_use_elsewhere(
+                &resource, self.ctx,
+            ));
+        }
+
+        self.request_points(receipt);
+        events.extend(Decider::new(&after, self.operator, self.ctx).next_void_step()?);
+        Ok(events)
     }
 
-    ctx.request_points(receipt);
-    events.extend(next_step(&after, operator, ctx)?);
-    Ok(events)
+    /// Performs the next step of a void: refunds the next card or, once all cards are done, all remaining
+    /// tenders.
+    pub fn next_void_step(&self) -> Decision {
+        let cart = self.register.require_sale()?;
+        let voids = cart.voids.as_ref().ok_or(Refusal::NotPaying)?;
+        let sold = self.live.receipt(&voids.receipt);
+        let sold = sold.ok_or_else(|| Refusal::UnknownReceipt {
+            receipt: voids.receipt.to_string(),
+        })?;
+
+        // Recheck, because the void may have been open or suspended for a while.
+        if cart.tenders.is_empty() {
+            check_voidable(&self.today(), &sold, self.ctx)?;
+        }
+
+        let Some((of, amount, card)) = next_card(&sold.receipt, cart) else {
+            let tenders = reversed_tenders(&sold.receipt, cart, self.ctx)?;
+            return self.apply_accepted_tenders(tenders);
+        };
+
+        let terminal = self.terminal.ok_or(Refusal::NoTerminal)?;
+        let operation = if terminal == card.terminal {
+            CardOperation::Reverse {
+                amount: card.approval.amount,
+                original: card.approval.transaction.clone(),
+                tender: None,
+                source: Some(of),
+            }
+        } else {
+            full_refund(Some(of), None, amount, card, terminal)
+        };
+
+        let request = self.card_request(cart.id, terminal, operation);
+        Ok(vec![Event::Card(CardEvent::CardRequested { request })])
+    }
 }
 
 /// Opens a void. Returns its events up to the start of payment, together with the resulting register state.
@@ -111,7 +142,7 @@ pub(crate) fn open_void(
     receipt: &Receipt,
     voids: PostVoid,
     ctx: &Context<'_>,
-) -> Result<(Vec<Event>, Register), Refusal> {
+) -> Result<(Vec<Event>, Register)> {
     let cart = next_cart_id(register, ctx);
 
     let reason = voids.reason.reason.clone();
@@ -145,11 +176,7 @@ pub(crate) fn open_void(
 }
 
 /// Refuses a receipt that cannot be voided on this business day.
-pub(crate) fn check_voidable(
-    day: &BusinessDay,
-    sold: &SoldReceipt,
-    ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+pub(crate) fn check_voidable(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>) -> Result {
     let receipt = &sold.receipt;
     if let Some(by) = &receipt.detail.voided_by {
         return Err(Refusal::ReceiptVoided {
@@ -230,7 +257,7 @@ fn reversal_line(
     line: &Line,
     total: &LineTotal,
     reason: &str,
-) -> Result<Line, Refusal> {
+) -> Result<Line> {
     let whole = line.quantity.milli();
     let of = match &line.detail.returned {
         // Voiding a bottle return charges the deposit again.
@@ -264,46 +291,6 @@ pub(crate) fn can_continue(cart: &Cart) -> bool {
     cart.voids.is_some()
         && matches!(cart.phase, CartPhase::Paying { .. })
         && cart.tenders.iter().all(|tender| tender.card().is_some())
-}
-
-/// Performs the next step of a void: refunds the next card or, once all cards are done, all remaining
-/// tenders.
-pub(crate) fn next_step(
-    register: &Register,
-    operator: &Operator<'_>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let cart = register.require_sale()?;
-    let voids = cart.voids.as_ref().ok_or(Refusal::NotPaying)?;
-    let sold = ctx.queries.receipt(&voids.receipt);
-    let sold = sold.ok_or_else(|| Refusal::UnknownReceipt {
-        receipt: voids.receipt.to_string(),
-    })?;
-
-    // Recheck, because the void may have been open or suspended for a while.
-    if cart.tenders.is_empty() {
-        check_voidable(&day::today(register, ctx), &sold, ctx)?;
-    }
-
-    let Some((of, amount, card)) = next_card(&sold.receipt, cart) else {
-        let tenders = reversed_tenders(&sold.receipt, cart, ctx)?;
-        return apply_accepted_tenders(register, operator, tenders, ctx);
-    };
-
-    let terminal = ctx.terminal.ok_or(Refusal::NoTerminal)?;
-    let operation = if terminal == card.terminal {
-        CardOperation::Reverse {
-            amount: card.approval.amount,
-            original: card.approval.transaction.clone(),
-            tender: None,
-            source: Some(of),
-        }
-    } else {
-        full_refund(Some(of), None, amount, card, terminal)
-    };
-
-    let request = tender::card_request(register, operator, cart.id, terminal, operation, ctx);
-    Ok(vec![Event::Card(CardEvent::CardRequested { request })])
 }
 
 /// Returns the receipt's first card tender that has not been refunded yet, with its amount.
@@ -359,9 +346,8 @@ pub(crate) fn find_card_tender(
     of: &CardTenderRef,
     ctx: &Context<'_>,
 ) -> Option<(Money, CardPayment)> {
-    let sold = ctx.queries.receipt(&of.receipt)?;
-    let place = usize::try_from(of.tender).ok()?.checked_sub(1)?;
-    let tender = sold.receipt.tenders.get(place)?;
+    let sold = ctx.live.receipt(&of.receipt)?;
+    let tender = crate::input::numbered(&sold.receipt.tenders, of.tender)?;
     Some((tender.amount(), tender.card()?.clone()))
 }
 
@@ -373,19 +359,12 @@ pub(crate) fn local_source(charge: &CardCharge, store: StoreId) -> CardTenderRef
     }
 }
 
-fn moves_cash(receipt: &Receipt) -> bool {
-    receipt
-        .tenders
-        .iter()
-        .any(|tender| tender.is_in_drawer() || tender.cash_back().is_some())
-}
-
 /// Returns a receipt's non-card tenders, negated. Change is netted against cash.
 pub(crate) fn reversed_tenders(
     receipt: &Receipt,
     cart: &Cart,
     ctx: &Context<'_>,
-) -> Result<Vec<Tender>, Refusal> {
+) -> Result<Vec<Tender>> {
     let mut after = cart.clone();
     let mut cash = receipt.change;
 
@@ -407,7 +386,7 @@ pub(crate) fn reversed_tenders(
 }
 
 /// Returns the tender that undoes this one, with the balance that results now.
-fn reversed_tender(tender: &Tender, after: &Cart, ctx: &Context<'_>) -> Result<Tender, Refusal> {
+fn reversed_tender(tender: &Tender, after: &Cart, ctx: &Context<'_>) -> Result<Tender> {
     let amount = -tender.amount();
     if let Some((number, _)) = tender.gift_card() {
         return gift_cards::refund(after, number.expose(), amount, ctx);

@@ -12,11 +12,10 @@ use model::{
     SessionEvent,
 };
 
-use crate::context::{Decision, finish_decision};
 use crate::decide::decide_as;
 use crate::session::employees::Operator;
 use crate::session::{employees, summary};
-use crate::{Context, DecideError, decide};
+use crate::{Context, DecideError, Decision, Result, decide, finish_decision};
 
 /// The requesting lane's state for an unanswered approval request.
 #[derive(Clone, Debug)]
@@ -40,7 +39,7 @@ impl OpenApprovalRequest {
         command: &Command,
         reason: &str,
         ctx: &Context<'_>,
-    ) -> Result<OpenApprovalRequest, Refusal> {
+    ) -> Result<OpenApprovalRequest> {
         let cashier = employees::active_cashier(register, ctx).ok_or(Refusal::NotSignedIn)?;
         if register.locked {
             return Err(Refusal::Locked);
@@ -56,10 +55,7 @@ impl OpenApprovalRequest {
         let mut summary = summary.ok_or(Refusal::NotApprovable)?;
         if let Command::Session(SessionCommand::AtRisk { command, .. }) = command {
             // The risk is the reason that the command would otherwise be refused.
-            let operator = Operator {
-                cashier,
-                approver: None,
-            };
+            let operator = Operator::alone(cashier);
             if let Err(refusal) = decide_as(register, &operator, command, ctx) {
                 summary.details = refusal.localize(ctx.locale()).0;
             }
@@ -167,11 +163,8 @@ fn dry_run(
     cashier: &Cashier,
     command: &Command,
     ctx: &Context<'_>,
-) -> Result<(Role, Vec<Event>), Refusal> {
-    let alone = Operator {
-        cashier,
-        approver: None,
-    };
+) -> Result<(Role, Vec<Event>)> {
+    let alone = Operator::alone(cashier);
     if decide_as(register, &alone, command, ctx).is_ok() {
         return Err(Refusal::NoApprovalNeeded);
     }
@@ -210,7 +203,7 @@ fn authenticate_approver(
     employee: &EmployeeId,
     pin: &Pin,
     ctx: &Context<'_>,
-) -> Result<Approver, Refusal> {
+) -> Result<Approver> {
     let approver = employees::authenticate(register, employee, pin, ctx)?;
     if approver.role < request.required_role {
         return Err(Refusal::NotAllowed {

@@ -6,9 +6,8 @@ use jiff::civil::DateTime;
 use jiff::tz::Offset;
 use model::{DrawerEvent, Event, LocalTime, Refusal, SaleEvent, SessionEvent};
 
-use crate::Context;
-use crate::context::Decision;
 use crate::session::employees::Operator;
+use crate::{Context, Decision, Result};
 
 /// How far a cashier may set the clock back when confirming an uncertain date.
 const BEHIND_MS_MAX: u64 = 15 * 60_000;
@@ -16,7 +15,7 @@ const BEHIND_MS_MAX: u64 = 15 * 60_000;
 /// likely to be a typo than the result of a long store closure.
 const AHEAD_MS_MAX: u64 = 300 * 86_400_000;
 
-pub(crate) fn check_date_certain(events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> {
+pub(crate) fn check_date_certain(events: &[Event], ctx: &Context<'_>) -> Result {
     let is_dated = |event: &Event| {
         matches!(
             event,
@@ -30,7 +29,7 @@ pub(crate) fn check_date_certain(events: &[Event], ctx: &Context<'_>) -> Result<
         )
     };
 
-    if events.iter().any(is_dated) && ctx.queries.is_date_uncertain() {
+    if events.iter().any(is_dated) && ctx.live.is_date_uncertain() {
         return Err(Refusal::DateUncertain {
             day: ctx.now.business_day(),
             time: ctx.now.format_time(),
@@ -50,7 +49,7 @@ pub(crate) fn confirm_date(
     let at = parse_local_time(day, time, ctx.now.offset_minutes).ok_or(Refusal::BadDate)?;
     let now_ms = ctx.now.unix_ms;
     let likely = now_ms.saturating_sub(BEHIND_MS_MAX)..now_ms.saturating_add(AHEAD_MS_MAX);
-    if !ctx.queries.is_date_uncertain() || !likely.contains(&at.unix_ms) {
+    if !ctx.live.is_date_uncertain() || !likely.contains(&at.unix_ms) {
         operator.require(Permission::SetClock, ctx)?;
     }
 

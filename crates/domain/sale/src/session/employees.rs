@@ -7,7 +7,7 @@ use model::{
 };
 use money::Money;
 
-use crate::Context;
+use crate::{Context, Decider, Result};
 
 /// The employees responsible for a command: the cashier and the approver, if any.
 pub(crate) struct Operator<'a> {
@@ -16,6 +16,14 @@ pub(crate) struct Operator<'a> {
 }
 
 impl Operator<'_> {
+    /// Returns a cashier who has no approval.
+    pub fn alone(cashier: &Cashier) -> Operator<'_> {
+        Operator {
+            cashier,
+            approver: None,
+        }
+    }
+
     /// Returns an operator for a dry run, in which someone with this role has approved the command.
     pub fn assuming_approval(cashier: &Cashier, role: Role) -> Operator<'_> {
         let approver = Some(Approver {
@@ -40,7 +48,7 @@ impl Operator<'_> {
     }
 
     /// Validates the reason for an override and attributes it to the responsible employee.
-    pub fn override_reason(&self, reason: &str) -> Result<OverrideReason, Refusal> {
+    pub fn override_reason(&self, reason: &str) -> Result<OverrideReason> {
         Ok(OverrideReason {
             by: self.id(),
             reason: require_reason(reason)?,
@@ -48,7 +56,7 @@ impl Operator<'_> {
     }
 
     /// Refuses an action that neither the cashier nor the approver is permitted to perform.
-    pub fn require(&self, action: Permission, ctx: &Context<'_>) -> Result<(), Refusal> {
+    pub fn require(&self, action: Permission, ctx: &Context<'_>) -> Result {
         let needs = ctx.settings().required_role(action);
         if self.role() >= needs {
             Ok(())
@@ -56,16 +64,20 @@ impl Operator<'_> {
             Err(Refusal::NotAllowed { needs })
         }
     }
+}
 
+impl Decider<'_> {
     /// Refuses an amount that exceeds the limit for the responsible employee's role.
     pub fn check_limit(
         &self,
         amount: Money,
         limit: impl FnOnce(&RoleLimits) -> Option<u32>,
-        ctx: &Context<'_>,
-    ) -> Result<(), Refusal> {
-        let settings = ctx.settings();
-        let limit = settings.role_limits.get(&self.role()).and_then(limit);
+    ) -> Result {
+        let settings = self.settings();
+        let limit = settings
+            .role_limits
+            .get(&self.operator.role())
+            .and_then(limit);
         match limit.map(i64::from) {
             Some(most) if amount.minor() > most => Err(Refusal::RoleLimit {
                 most: Money::from_minor(most, amount.currency()),
@@ -94,7 +106,7 @@ pub fn verify_role(
     pin: &Pin,
     min_role: Role,
     ctx: &Context<'_>,
-) -> Result<(), Refusal> {
+) -> Result {
     if authenticate(register, employee, pin, ctx)?.role >= min_role {
         Ok(())
     } else {
@@ -108,7 +120,7 @@ pub(crate) fn authenticate(
     employee: &EmployeeId,
     pin: &Pin,
     ctx: &Context<'_>,
-) -> Result<Approver, Refusal> {
+) -> Result<Approver> {
     let found = if pin.is_badge() {
         // A badge cannot be guessed, so it works even while its holder's PIN is rate-limited.
         let holder = ctx.reference.badge_holder(&pin.0);
@@ -159,7 +171,7 @@ pub(crate) fn approval_reason(
     command: &Command,
     reason: &str,
     ctx: &Context<'_>,
-) -> Result<String, Refusal> {
+) -> Result<String> {
     if !crate::session::summary::is_approvable(command) {
         return Err(Refusal::NotApprovable);
     }
@@ -171,7 +183,7 @@ pub(crate) fn approval_reason(
 }
 
 /// Trims and truncates a reason, and refuses an empty one.
-pub(crate) fn require_reason(reason: &str) -> Result<String, Refusal> {
+pub(crate) fn require_reason(reason: &str) -> Result<String> {
     match reason.trim() {
         "" => Err(Refusal::ReasonNeeded),
         reason => Ok(truncate_text(reason)),

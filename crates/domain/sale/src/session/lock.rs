@@ -12,9 +12,8 @@ use model::{
     recovery_attempt_id,
 };
 
-use crate::Context;
-use crate::context::Decision;
 use crate::session::employees::authenticate;
+use crate::{Context, Decision};
 
 pub(crate) fn sign_in(
     register: &Register,
@@ -61,9 +60,7 @@ pub fn lock_register(register: &Register, reason: LockReason, ctx: &Context<'_>)
     if let Some(card) = &register.cards.in_flight
         && reason != LockReason::Shutdown
     {
-        return Err(Refusal::TerminalBusy {
-            amount: card.request.operation.amount(),
-        });
+        return Err(crate::payment::card::terminal_busy(card));
     }
 
     let at = ctx.now;

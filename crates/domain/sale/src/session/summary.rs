@@ -11,7 +11,7 @@ use model::{
     LineCommand, PricingCommand, Register, ReturnCommand, SaleEvent, SessionCommand, StockCommand,
     StockEvent, StockOperation, TenderCommand, Totals, TrainingEvent, is_suspend_ticket,
 };
-use money::{Money, Quantity, Rounding, Unit};
+use money::{Money, Rounding};
 
 use crate::Context;
 use crate::register::register_after;
@@ -46,7 +46,22 @@ enum Subject<'a> {
 /// Returns the name of a command's action and its subject, or `None` if the command cannot be approved.
 fn classify(command: &Command) -> Option<(Text, Subject<'_>)> {
     Some(match command {
-        Command::Session(command) => return classify_session(command),
+        Command::Session(command) => match command {
+            SessionCommand::SignIn { .. }
+            | SessionCommand::SignOut
+            | SessionCommand::Lock
+            | SessionCommand::BeginManagerAccess { .. }
+            | SessionCommand::EndManagerAccess
+            | SessionCommand::Approved { .. } => return None,
+            SessionCommand::AtRisk { command, .. } => match classify(command)? {
+                // A scanned ticket resumes a whole sale.
+                (_, Subject::NewLines) => (action::ACCEPT_RISK, Subject::Sale),
+                (_, subject) => (action::ACCEPT_RISK, subject),
+            },
+            SessionCommand::ConfirmDate { .. } => (action::SET_CLOCK, Subject::Nothing),
+            SessionCommand::BeginTraining => (action::BEGIN_TRAINING, Subject::Nothing),
+            SessionCommand::EndTraining => (action::END_TRAINING, Subject::Nothing),
+        },
         Command::Cart(command) => match command {
             CartCommand::OpenCart { .. } => (action::OPEN_SALE, Subject::Nothing),
             CartCommand::VoidCart { .. } => (action::VOID_SALE, Subject::Sale),
@@ -55,7 +70,19 @@ fn classify(command: &Command) -> Option<(Text, Subject<'_>)> {
             CartCommand::Resume { .. } => (action::RESUME, Subject::Sale),
             CartCommand::TakeOver { .. } => (action::TAKE_OVER, Subject::Sale),
         },
-        Command::Item(command) => classify_item(command),
+        Command::Item(command) => match command {
+            ItemCommand::Scan { code, .. } if is_suspend_ticket(code.trim()) => {
+                (action::RESUME, Subject::Sale)
+            }
+            ItemCommand::CustomAmount { .. } => (action::CUSTOM_AMOUNT, Subject::NewLines),
+            ItemCommand::Scan { .. } | ItemCommand::Sell { .. } => {
+                (action::SELL, Subject::NewLines)
+            }
+            ItemCommand::RecordRefusedScan { .. }
+            | ItemCommand::DismissScan { .. }
+            | ItemCommand::ConfirmAge { .. }
+            | ItemCommand::ConfirmBirthDate { .. } => (action::EDIT_SALE, Subject::Sale),
+        },
         Command::Line(command) => match command {
             LineCommand::SetQuantity { line, .. } => (action::QUANTITY, Subject::Line(*line)),
             LineCommand::VoidLine { line } => (action::VOID_ITEM, Subject::Line(*line)),
@@ -66,7 +93,21 @@ fn classify(command: &Command) -> Option<(Text, Subject<'_>)> {
                 (action::EDIT_SALE, Subject::Sale)
             }
         },
-        Command::Customer(command) => classify_customer(command),
+        Command::Customer(command) => match command {
+            CustomerCommand::SetCustomer { .. } | CustomerCommand::UnsetCustomer => {
+                (action::EDIT_SALE, Subject::Sale)
+            }
+            CustomerCommand::CreateCustomer { .. } => (action::ADD_CUSTOMER, Subject::Nothing),
+            CustomerCommand::EditCustomer { customer, .. } => {
+                (action::EDIT_CUSTOMER, Subject::Customer(customer))
+            }
+            CustomerCommand::MergeCustomers { from, .. } => {
+                (action::MERGE_CUSTOMERS, Subject::Customer(from))
+            }
+            CustomerCommand::EraseCustomer { customer, .. } => {
+                (action::DELETE_CUSTOMER, Subject::Customer(customer))
+            }
+        },
         Command::Pricing(command) => match command {
             PricingCommand::Discount { line, .. } => (
                 action::DISCOUNT,
@@ -78,7 +119,16 @@ fn classify(command: &Command) -> Option<(Text, Subject<'_>)> {
             | PricingCommand::Quote { .. }
             | PricingCommand::Reprice => (action::REPRICE, Subject::Repricing),
         },
-        Command::Tender(command) => classify_tender(command),
+        Command::Tender(command) => match command {
+            TenderCommand::TenderCash { .. } | TenderCommand::Tender { .. } => {
+                (action::PAYMENT, Subject::Payment)
+            }
+            TenderCommand::PayAccount { .. } => (action::PAY_ACCOUNT, Subject::NewLines),
+            TenderCommand::VoidTender { .. }
+            | TenderCommand::CancelTender
+            | TenderCommand::CancelCard => (action::CANCEL_PAYMENT, Subject::Payment),
+            TenderCommand::DeferCard { .. } => (action::DEFER_CARD, Subject::Payment),
+        },
         Command::Return(command) => match command {
             ReturnCommand::Return { .. } | ReturnCommand::ReturnLines { .. } => {
                 (action::RETURN, Subject::NewLines)
@@ -92,92 +142,24 @@ fn classify(command: &Command) -> Option<(Text, Subject<'_>)> {
                 (action::VOID_RECEIPT, Subject::Receipt(receipt))
             }
         },
-        Command::Drawer(command) => classify_drawer(command),
+        Command::Drawer(command) => match command {
+            DrawerCommand::OpenDay { .. } => (action::OPEN_DAY, Subject::Nothing),
+            DrawerCommand::CloseDay => (action::CLOSE_DAY, Subject::Nothing),
+            DrawerCommand::CloseStore { .. } => (action::CLOSE_STORE, Subject::Nothing),
+            DrawerCommand::OpenDrawer { .. } => (action::OPENING_FLOAT, Subject::Cash),
+            DrawerCommand::AssignDrawer { .. } => (action::ASSIGN_DRAWER, Subject::Nothing),
+            DrawerCommand::NoSale { .. } => (action::NO_SALE, Subject::Nothing),
+            DrawerCommand::CashDrop { .. } => (action::CASH_DROP, Subject::Cash),
+            DrawerCommand::PayIn { .. } => (action::PAY_IN, Subject::Cash),
+            DrawerCommand::PayOut { .. } => (action::PAY_OUT, Subject::Cash),
+            DrawerCommand::CountDrawer { .. } => (action::CLOSE_DRAWER, Subject::Cash),
+            DrawerCommand::ReportZ => (action::REPORT_Z, Subject::Nothing),
+        },
         Command::Stock(StockCommand::Transfer { .. }) => (action::TRANSFER_STOCK, Subject::Stock),
         Command::Stock(StockCommand::Stock { operation, .. }) => {
             (stock_action(operation), Subject::Stock)
         }
     })
-}
-
-fn classify_session(command: &SessionCommand) -> Option<(Text, Subject<'_>)> {
-    Some(match command {
-        SessionCommand::SignIn { .. }
-        | SessionCommand::SignOut
-        | SessionCommand::Lock
-        | SessionCommand::BeginManagerAccess { .. }
-        | SessionCommand::EndManagerAccess
-        | SessionCommand::Approved { .. } => return None,
-        SessionCommand::AtRisk { command, .. } => match classify(command)? {
-            // A scanned ticket resumes a whole sale.
-            (_, Subject::NewLines) => (action::ACCEPT_RISK, Subject::Sale),
-            (_, subject) => (action::ACCEPT_RISK, subject),
-        },
-        SessionCommand::ConfirmDate { .. } => (action::SET_CLOCK, Subject::Nothing),
-        SessionCommand::BeginTraining => (action::BEGIN_TRAINING, Subject::Nothing),
-        SessionCommand::EndTraining => (action::END_TRAINING, Subject::Nothing),
-    })
-}
-
-fn classify_item(command: &ItemCommand) -> (Text, Subject<'_>) {
-    match command {
-        ItemCommand::Scan { code, .. } if is_suspend_ticket(code.trim()) => {
-            (action::RESUME, Subject::Sale)
-        }
-        ItemCommand::CustomAmount { .. } => (action::CUSTOM_AMOUNT, Subject::NewLines),
-        ItemCommand::Scan { .. } | ItemCommand::Sell { .. } => (action::SELL, Subject::NewLines),
-        ItemCommand::RecordRefusedScan { .. }
-        | ItemCommand::DismissScan { .. }
-        | ItemCommand::ConfirmAge { .. }
-        | ItemCommand::ConfirmBirthDate { .. } => (action::EDIT_SALE, Subject::Sale),
-    }
-}
-
-fn classify_customer(command: &CustomerCommand) -> (Text, Subject<'_>) {
-    match command {
-        CustomerCommand::SetCustomer { .. } | CustomerCommand::UnsetCustomer => {
-            (action::EDIT_SALE, Subject::Sale)
-        }
-        CustomerCommand::CreateCustomer { .. } => (action::ADD_CUSTOMER, Subject::Nothing),
-        CustomerCommand::EditCustomer { customer, .. } => {
-            (action::EDIT_CUSTOMER, Subject::Customer(customer))
-        }
-        CustomerCommand::MergeCustomers { from, .. } => {
-            (action::MERGE_CUSTOMERS, Subject::Customer(from))
-        }
-        CustomerCommand::EraseCustomer { customer, .. } => {
-            (action::DELETE_CUSTOMER, Subject::Customer(customer))
-        }
-    }
-}
-
-fn classify_tender(command: &TenderCommand) -> (Text, Subject<'_>) {
-    match command {
-        TenderCommand::TenderCash { .. } | TenderCommand::Tender { .. } => {
-            (action::PAYMENT, Subject::Payment)
-        }
-        TenderCommand::PayAccount { .. } => (action::PAY_ACCOUNT, Subject::NewLines),
-        TenderCommand::VoidTender { .. }
-        | TenderCommand::CancelTender
-        | TenderCommand::CancelCard => (action::CANCEL_PAYMENT, Subject::Payment),
-        TenderCommand::DeferCard { .. } => (action::DEFER_CARD, Subject::Payment),
-    }
-}
-
-fn classify_drawer(command: &DrawerCommand) -> (Text, Subject<'_>) {
-    match command {
-        DrawerCommand::OpenDay { .. } => (action::OPEN_DAY, Subject::Nothing),
-        DrawerCommand::CloseDay => (action::CLOSE_DAY, Subject::Nothing),
-        DrawerCommand::CloseStore { .. } => (action::CLOSE_STORE, Subject::Nothing),
-        DrawerCommand::OpenDrawer { .. } => (action::OPENING_FLOAT, Subject::Cash),
-        DrawerCommand::AssignDrawer { .. } => (action::ASSIGN_DRAWER, Subject::Nothing),
-        DrawerCommand::NoSale { .. } => (action::NO_SALE, Subject::Nothing),
-        DrawerCommand::CashDrop { .. } => (action::CASH_DROP, Subject::Cash),
-        DrawerCommand::PayIn { .. } => (action::PAY_IN, Subject::Cash),
-        DrawerCommand::PayOut { .. } => (action::PAY_OUT, Subject::Cash),
-        DrawerCommand::CountDrawer { .. } => (action::CLOSE_DRAWER, Subject::Cash),
-        DrawerCommand::ReportZ => (action::REPORT_Z, Subject::Nothing),
-    }
 }
 
 fn stock_action(operation: &StockOperation) -> Text {
@@ -218,17 +200,9 @@ pub(crate) fn summarize(
         amount: match subject {
             // The sign tells a change in price apart from a new price.
             Subject::Line(_) | Subject::Row(_) | Subject::Repricing => amount,
-            _ => amount.map(magnitude),
+            _ => amount.map(Money::abs),
         },
     })
-}
-
-fn magnitude(amount: Money) -> Money {
-    if amount.is_negative() {
-        -amount
-    } else {
-        amount
-    }
 }
 
 /// A cart with its totals.
@@ -256,7 +230,7 @@ fn item(line: &Line, totals: &Totals) -> ApprovalItem {
     ApprovalItem {
         description: line.description.clone(),
         quantity: line.quantity,
-        amount: total.map(|total| magnitude(total.net())),
+        amount: total.map(|total| total.net().abs()),
     }
 }
 
@@ -336,8 +310,7 @@ impl<'a> DryRun<'a> {
             Event::Cart(CartEvent::Tendered { tender, .. }) => Some(tender.amount()),
             Event::Cart(CartEvent::TendersCanceled { .. }) => cart?.amount_paid(),
             Event::Cart(CartEvent::TenderVoided { number, .. }) => {
-                let index = usize::try_from(*number).ok()?.checked_sub(1)?;
-                Some(cart?.tenders.get(index)?.amount())
+                Some(crate::input::numbered(&cart?.tenders, *number)?.amount())
             }
             Event::Card(
                 CardEvent::CardRequested { request } | CardEvent::CardDeferred { request, .. },
@@ -371,7 +344,10 @@ impl<'a> DryRun<'a> {
             }
             (_, Subject::Customer(customer)) => name(customer),
             (_, Subject::Line(number)) => self.line_change(number, locale),
-            _ => (self.events.iter()).find_map(|event| event_details(event, locale, ctx)),
+            _ => self
+                .events
+                .iter()
+                .find_map(|event| event_details(event, locale, ctx)),
         };
         details.unwrap_or_default()
     }
@@ -448,16 +424,13 @@ fn stock_changes(event: &Event) -> Vec<(&ItemId, i64)> {
 
 fn moved_stock(item: &ItemId, milli: i64, ctx: &Context<'_>) -> Option<ApprovalItem> {
     let item = ctx.reference.item(item)?;
-    let quantity = match item.sold_by {
-        Unit::Each => Quantity::each(milli / 1000),
-        unit => Quantity::from_milli(milli, unit),
-    };
+    let quantity = crate::returns::receipted::quantity(milli, item.sold_by);
 
     let value = Line::is_cost_in_range(quantity, item.price, None)
         .then(|| item.exact_price().for_quantity(quantity, Rounding::Down));
     Some(ApprovalItem {
         description: item.description,
         quantity,
-        amount: value.map(magnitude),
+        amount: value.map(Money::abs),
     })
 }

@@ -12,9 +12,8 @@ use model::{
     TenderLocation, TrainingEvent, is_suspend_ticket,
 };
 
-use crate::Context;
-use crate::context::Decision;
 use crate::session::employees::Operator;
+use crate::{Context, Decision};
 
 pub(crate) fn begin(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
     operator.require(Permission::Training, ctx)?;

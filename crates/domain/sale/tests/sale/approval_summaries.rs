@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use catalog::{Language, Permission, Role};
+use itertools::Itertools;
 use model::{ApprovalSummary, Command, Refusal};
-use sale::OpenApprovalRequest;
 use testkit::syntax::command;
 
+use crate::approvals::try_request;
 use crate::fixture::Lane;
 
 const CART: &str = "scan yogurt x 2 / scan book";
@@ -84,10 +85,7 @@ fn parse(text: &str) -> Command {
 /// Returns a lane at which a manager ran `commands` and then a cashier without any permissions took over.
 fn lane_after(commands: &str) -> Lane {
     let mut lane = Lane::after("in 103 7391");
-    lane.terminal = Some("T1");
-    if !commands.is_empty() {
-        lane.run(commands);
-    }
+    lane.run(commands);
     lane.run("lock / in 101 7391");
     let permissions = RESTRICTED.split_whitespace().map(|name| {
         let permission: Permission = serde_json::from_value(name.into()).expect("a permission");
@@ -98,9 +96,7 @@ fn lane_after(commands: &str) -> Lane {
 }
 
 fn summarize(lane: &Lane, text: &str) -> Result<ApprovalSummary, Refusal> {
-    let id = "q1".to_owned();
-    let open = OpenApprovalRequest::new(&lane.register, id, &parse(text), "why", &lane.context())?;
-    Ok(open.request.summary)
+    Ok(try_request(lane, &parse(text), "why")?.request.summary)
 }
 
 fn describe(lane: &Lane, text: &str) -> String {
@@ -115,12 +111,10 @@ fn describe(lane: &Lane, text: &str) -> String {
     };
     let items = items
         .iter()
-        .map(|item| format!("{} {}", item.quantity, item.description));
+        .map(|item| format!("{} {}", item.quantity, item.description))
+        .join(", ");
     let amount = amount.map(|amount| amount.to_string()).unwrap_or_default();
-    format!(
-        "{action} | {details} | {} | {amount}",
-        Vec::from_iter(items).join(", ")
-    )
+    format!("{action} | {details} | {items} | {amount}")
 }
 
 #[test]

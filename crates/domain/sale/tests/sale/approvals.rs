@@ -1,47 +1,37 @@
 //! Tests of remote approval: making a request, approving it and executing the command.
 
-use catalog::{EmployeeId, Role};
-use model::{ApprovalRequest, Approver, Event, Pin, Refusal, SessionEvent};
+use catalog::Role;
+use model::{Approver, Event, Pin, Refusal, SessionEvent};
 use sale::{OpenApprovalRequest, approve_remotely, wrong_pin_events};
 use testkit::syntax::{command, format_event};
 
-use crate::commands::{check, refuse};
+use crate::commands::{MILK, check, refuse};
 use crate::fixture::Lane;
 
-const MILK: &str = "in 101 7391 / scan 4006381333931";
-
-fn try_request(lane: &Lane, text: &str, reason: &str) -> Result<OpenApprovalRequest, Refusal> {
+pub fn try_request(
+    lane: &Lane,
+    command: &model::Command,
+    reason: &str,
+) -> Result<OpenApprovalRequest, Refusal> {
     let id = "q1".to_owned();
-    OpenApprovalRequest::new(&lane.register, id, &command(text), reason, &lane.context())
+    OpenApprovalRequest::new(&lane.register, id, command, reason, &lane.context())
 }
 
 fn request(lane: &Lane, text: &str) -> OpenApprovalRequest {
-    try_request(lane, text, "the customer asks").unwrap()
+    try_request(lane, &command(text), "the customer asks").unwrap()
 }
 
-/// Approves a request at a lane where no one is signed in.
-fn approve_at_other_lane(
-    request: &ApprovalRequest,
-    employee: &str,
-    pin: &str,
-) -> Result<Vec<Event>, Refusal> {
-    let lane = Lane::new();
-    let pin = Pin(pin.to_owned());
-    approve_remotely(
-        &lane.register,
-        request,
-        &employee.into(),
-        &pin,
-        &lane.context(),
-    )
-}
-
-fn barbara() -> Approver {
-    Approver {
-        employee: EmployeeId::from("102"),
+/// Applies a supervisor's approval from lane 2.
+fn apply_approval(
+    lane: &Lane,
+    request: &OpenApprovalRequest,
+) -> Result<Vec<Event>, sale::DecideError> {
+    let barbara = Approver {
+        employee: "102".into(),
         name: "Barbara".to_owned(),
         role: Role::Supervisor,
-    }
+    };
+    request.apply_remote_approval(&lane.register, &barbara, 2, &lane.context())
 }
 
 #[test]
@@ -87,7 +77,7 @@ fn refuses_a_request_that_no_one_can_approve() {
     let lane = Lane::after(MILK);
     let check = |lane: &Lane, text: &str, reason: &str, expected: Refusal| {
         assert_eq!(
-            try_request(lane, text, reason).unwrap_err(),
+            try_request(lane, &command(text), reason).unwrap_err(),
             expected,
             "{text}"
         );
@@ -115,23 +105,28 @@ fn a_request_in_training_mode_says_so() {
 #[test]
 fn approver_authenticates_at_their_own_lane() {
     let price = request(&Lane::after(MILK), "price 1 1.50").request;
-    let done = approve_at_other_lane(&price, "102", "7391").unwrap();
-    let shown: Vec<String> = done.iter().map(format_event).collect();
-    assert_eq!(shown, ["102 approved override-price for lane 3: dented"]);
-    let needs = Role::Supervisor;
-    assert_eq!(
-        approve_at_other_lane(&price, "101", "7391"),
-        Err(Refusal::NotAllowed { needs })
-    );
-    assert_eq!(
-        approve_at_other_lane(&price, "102", "2222"),
-        Err(Refusal::WrongPin)
-    );
-    assert_eq!(
-        approve_at_other_lane(&price, "999", "7391"),
-        Err(Refusal::WrongPin)
-    );
+    // No one is signed in at the approver's lane.
     let lane = Lane::new();
+    let approve = |employee: &str, pin: &str| {
+        let pin = Pin(pin.to_owned());
+        approve_remotely(
+            &lane.register,
+            &price,
+            &employee.into(),
+            &pin,
+            &lane.context(),
+        )
+    };
+
+    let done = approve("102", "7391").unwrap();
+    itertools::assert_equal(
+        done.iter().map(format_event),
+        ["102 approved override-price for lane 3: dented"],
+    );
+    let needs = Role::Supervisor;
+    assert_eq!(approve("101", "7391"), Err(Refusal::NotAllowed { needs }));
+    assert_eq!(approve("102", "2222"), Err(Refusal::WrongPin));
+    assert_eq!(approve("999", "7391"), Err(Refusal::WrongPin));
     let noted = wrong_pin_events(&"102".into(), &Refusal::WrongPin, &lane.context());
     assert!(matches!(
         noted[..],
@@ -145,21 +140,19 @@ fn approver_authenticates_at_their_own_lane() {
 fn approved_command_runs_only_once() {
     let mut lane = Lane::after(MILK);
     let price = request(&lane, "price 1 1.50");
-    let done = price.apply_remote_approval(&lane.register, &barbara(), 2, &lane.context());
-    let done = done.unwrap();
-    let shown: Vec<String> = done.iter().map(format_event).collect();
-    assert_eq!(
-        shown,
+    let done = apply_approval(&lane, &price).unwrap();
+    itertools::assert_equal(
+        done.iter().map(format_event),
         [
             "102 approved override-price at lane 2",
-            "line 1 now at 1.50 by 102: dented"
-        ]
+            "line 1 now at 1.50 by 102: dented",
+        ],
     );
     assert!(
         matches!(&done[0], Event::Session(SessionEvent::Approved { reason, .. }) if reason == "dented")
     );
     lane.append(done);
-    let again = price.apply_remote_approval(&lane.register, &barbara(), 2, &lane.context());
+    let again = apply_approval(&lane, &price);
     assert_eq!(again, Err(Refusal::ApprovalWithdrawn.into()));
 }
 
@@ -169,7 +162,7 @@ fn any_other_change_withdraws_the_request() {
         let mut lane = Lane::after(MILK);
         let price = request(&lane, "price 1 1.50");
         lane.run(commands);
-        let late = price.apply_remote_approval(&lane.register, &barbara(), 2, &lane.context());
+        let late = apply_approval(&lane, &price);
         assert_eq!(late, Err(Refusal::ApprovalWithdrawn.into()), "{commands}");
     }
     // A wrong PIN does not count as a change to the sale.

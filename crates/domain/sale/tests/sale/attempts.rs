@@ -1,10 +1,9 @@
 //! Tests of the backoff after wrong PINs. The first three attempts need no wait, and each further failure
 //! lengthens it.
 
-use model::{Refusal, Register};
-use sale::evolve;
+use model::Refusal;
 
-use crate::fixture::Lane;
+use crate::fixture::{Lane, replay};
 
 /// Enters a PIN `seconds` after the previous one. Returns the seconds left to wait, or 0 if the PIN was
 /// checked.
@@ -63,21 +62,20 @@ fn the_wait_doubles_up_to_five_minutes() {
 
 #[test]
 fn refuses_even_the_correct_pin_during_the_wait() {
-    let mut lane = check("101", &[(1, 0), (1, 0), (1, 0)]);
-    assert_eq!(wait(&mut lane, 1, "in 101 7391"), 4);
+    let lane = &mut check("101", &[(1, 0); 3]);
+    assert_eq!(wait(lane, 1, "in 101 7391"), 4);
     // Other employees are not affected, and the correct PIN works once the wait is over.
-    assert_eq!(wait(&mut lane, 1, "in 102 7391"), 0);
-    assert_eq!(wait(&mut lane, 1, "out"), 0);
-    assert_eq!(wait(&mut lane, 2, "in 101 7391"), 0);
+    assert_eq!(wait(lane, 1, "in 102 7391"), 0);
+    assert_eq!(wait(lane, 1, "out"), 0);
+    assert_eq!(wait(lane, 2, "in 101 7391"), 0);
     assert!(lane.register.wrong_pins.is_empty());
 }
 
 #[test]
 fn a_restart_does_not_shorten_the_wait() {
     let mut lane = check("101", &[(1, 0), (1, 0), (1, 0), (5, 0)]);
-    let mut register = Register::default();
+    let register = replay(&lane.journal);
     for event in &lane.journal {
-        evolve(&mut register, event);
         assert!(
             !format!("{event:?}").contains("2222"),
             "the PIN must not be journaled"
@@ -90,11 +88,11 @@ fn a_restart_does_not_shorten_the_wait() {
 
 #[test]
 fn a_clock_that_was_set_back_locks_nobody_out() {
-    let mut lane = check("101", &[(1, 0), (1, 0), (1, 0)]);
+    let lane = &mut check("101", &[(1, 0); 3]);
     lane.now.unix_ms -= 3_600_000;
-    assert_eq!(wait(&mut lane, 1, "in 101 2222"), 0);
+    assert_eq!(wait(lane, 1, "in 101 2222"), 0);
     assert_eq!(
-        wait(&mut lane, 1, "in 101 2222"),
+        wait(lane, 1, "in 101 2222"),
         9,
         "earlier failures still count"
     );
@@ -102,11 +100,11 @@ fn a_clock_that_was_set_back_locks_nobody_out() {
 
 #[test]
 fn invented_numbers_do_not_displace_a_counter() {
-    let mut lane = check("101", &[(1, 0), (1, 0), (1, 0)]);
+    let lane = &mut check("101", &[(1, 0); 3]);
     for number in 0..200 {
-        wait(&mut lane, 300, &format!("in invented{number} 2222"));
+        wait(lane, 300, &format!("in invented{number} 2222"));
     }
-    assert_eq!(wait(&mut lane, 1, "in 101 2222"), 0);
-    assert_eq!(wait(&mut lane, 1, "in 101 2222"), 9);
+    assert_eq!(wait(lane, 1, "in 101 2222"), 0);
+    assert_eq!(wait(lane, 1, "in 101 2222"), 9);
     assert!(!format!("{:?}", lane.journal).contains("invented"));
 }

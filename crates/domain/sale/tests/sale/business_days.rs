@@ -3,15 +3,17 @@
 use catalog::BookVersion;
 use money::Rate;
 use testkit::assert_refused;
+use testkit::journals::DAY_MS;
 
 use crate::fixture::{Lane, usd};
 
 const MANAGER: &str = "in 103 7391";
 const HOUR_MS: u64 = 3_600_000;
-const DAY_MS: u64 = 24 * HOUR_MS;
 
-fn last_day(lane: &Lane) -> String {
-    lane.receipt().day.to_string()
+/// Runs commands that complete a sale, and checks the day on which it is booked.
+#[track_caller]
+fn check_day(lane: &mut Lane, commands: &str, expected: &str) {
+    assert_eq!(lane.complete_sale(commands).day.to_string(), expected);
 }
 
 #[test]
@@ -19,8 +21,7 @@ fn a_day_that_nobody_closes_ends_at_the_cutoff() {
     let mut lane = Lane::after("in 103 7391 / open day / scan yogurt / cash");
     for (days, expected) in [(1, "2026-11-28"), (7, "2026-12-05")] {
         lane.now.unix_ms += days * DAY_MS;
-        lane.run("scan yogurt / cash");
-        assert_eq!(last_day(&lane), expected);
+        check_day(&mut lane, "scan yogurt / cash", expected);
     }
     assert_refused!(lane.submit("void receipt 3-000001 mistake"), NotVoidable);
     lane.run("open day");
@@ -36,14 +37,17 @@ fn only_the_current_day_or_the_next_can_be_opened() {
     ] {
         lane.assert_refusal_says(command, "not the current business day");
     }
-    lane.run("open day 2026-11-28 / scan yogurt / cash");
-    assert_eq!(last_day(&lane), "2026-11-28");
+    check_day(
+        &mut lane,
+        "open day 2026-11-28 / scan yogurt / cash",
+        "2026-11-28",
+    );
 }
 
 #[test]
 fn a_closed_day_accepts_no_sales_or_voids() {
-    let mut lane = Lane::after("in 103 7391 / scan yogurt / cash / close store / scan coat / cash");
-    assert_eq!(last_day(&lane), "2026-11-28");
+    let mut lane = Lane::after("in 103 7391 / scan yogurt / cash / close store");
+    check_day(&mut lane, "scan coat / cash", "2026-11-28");
     assert_refused!(lane.submit("void receipt 3-000001 mistake"), NotVoidable);
     assert_refused!(lane.submit("close store"), StoreClosed);
 }
@@ -59,8 +63,7 @@ fn an_open_sale_moves_to_the_current_day_once_its_own_has_ended() {
             lane.shared.closed.extend([lane.now.business_day()]);
         }
         lane.now.unix_ms += paid_after_ms;
-        lane.run("cash");
-        assert_eq!(last_day(&lane), expected);
+        check_day(&mut lane, "cash", expected);
     };
     check(19 * HOUR_MS - 60_000, 120_000, false, "2026-11-27");
     check(0, 8 * DAY_MS, false, "2026-12-05");
@@ -103,12 +106,7 @@ fn a_resumed_sale_prices_new_items_at_current_prices() {
         let mut lane = lane_with_one_day_sale();
         lane.run(&format!("{before} / suspend"));
         lane.now.unix_ms += 8 * DAY_MS;
-        let receipt = lane.complete_sale(&format!("resume S3-1 / {after} / cash"));
-        assert_eq!(
-            receipt.totals.total,
-            usd(expected),
-            "{before}, then {after}"
-        );
+        lane.assert_pays(&format!("resume S3-1 / {after} / cash"), expected);
     }
 }
 
@@ -143,7 +141,7 @@ fn a_resumed_sale_uses_current_tax_rates() {
 fn a_return_after_the_return_period_needs_a_manager() {
     let settings =
         r#"return_periods = [{ days = 2, items = { items = ["bread"] } }, { days = 30 }]"#;
-    let settings: catalog::Settings = toml::from_str(settings).unwrap();
+
     for (days, line, is_late) in [
         (2, 1, false),
         (3, 1, true),
@@ -151,16 +149,12 @@ fn a_return_after_the_return_period_needs_a_manager() {
         (31, 2, true),
         (730, 2, true),
     ] {
-        let mut lane = Lane::after("in 102 7391 / scan bread / scan yogurt / cash");
-        lane.reference.settings.return_periods = settings.return_periods.clone();
+        let mut lane =
+            Lane::after("in 102 7391 / scan bread / scan yogurt / cash").with_settings(settings);
         lane.now.unix_ms += days * DAY_MS;
         let command = format!("return 3-000001 {line}");
         if is_late {
-            assert!(
-                lane.refusal(&command)
-                    .contains("A later return needs a manager"),
-                "{days}"
-            );
+            lane.assert_refusal_says(&command, "A later return needs a manager");
             lane.run(&format!("103: {command}"));
         } else {
             lane.run(&command);
@@ -174,6 +168,5 @@ fn closing_the_store_after_midnight_ends_the_previous_day() {
     lane.now.unix_ms += 20 * HOUR_MS;
     lane.run("close day / close store");
     lane.now.unix_ms += 8 * HOUR_MS;
-    lane.run("scan yogurt / cash");
-    assert_eq!(last_day(&lane), "2026-11-28");
+    check_day(&mut lane, "scan yogurt / cash", "2026-11-28");
 }

@@ -1,7 +1,7 @@
 //! Given/when/then tests for the cases that the files in `tests/scenarios` leave out.
 
 use catalog::BookVersion;
-use model::{CART_LINES_MAX, CartEvent, Event, Refusal, Register, SaleEvent, SessionEvent};
+use model::{CART_LINES_MAX, Event, Refusal, Register, SessionEvent};
 use money::Unit;
 
 use crate::fixture::Lane;
@@ -31,8 +31,8 @@ pub fn refuse(given: &str, when: &str, message: &str) -> Refusal {
     refusal
 }
 
-const ADA: &str = "in 101 7391";
-const MILK: &str = "in 101 7391 / scan 4006381333931";
+pub const ADA: &str = "in 101 7391";
+pub const MILK: &str = "in 101 7391 / scan 4006381333931";
 /// The total is 2.15: 1.99 plus 0.16 tax.
 const PAYING: &str = "in 101 7391 / scan 4006381333931 / cash 1";
 
@@ -78,18 +78,18 @@ fn former_employee_finishes_the_sale_and_is_signed_out() {
     let mut lane = Lane::after(MILK);
     lane.reference.former_employees.insert("101".into());
     lane.run("scan yogurt / cash");
-    assert_eq!(lane.submit("scan yogurt"), Err(Refusal::NotSignedIn));
+    lane.assert_refuses("scan yogurt", Refusal::NotSignedIn);
     assert!(matches!(
         lane.journal.last(),
         Some(Event::Session(SessionEvent::SignedOut { .. }))
     ));
     assert_eq!(lane.register.cashier, None);
-    assert_eq!(lane.submit("in 101 7391"), Err(Refusal::WrongPin));
+    lane.assert_refuses("in 101 7391", Refusal::WrongPin);
     lane.run("in 102 7391 / scan yogurt");
 
     let mut lane = Lane::after(ADA);
     lane.reference.former_employees.insert("101".into());
-    assert_eq!(lane.submit("102: train"), Err(Refusal::NotSignedIn));
+    lane.assert_refuses("102: train", Refusal::NotSignedIn);
     lane.run("in 102 7391 / out");
 
     let mut lane = Lane::after(ADA);
@@ -124,13 +124,12 @@ fn scans_items_sold_by_the_piece() {
 fn scans_weighed_items() {
     check(MILK, "scan 4011 x 2", "line 2: 2.000 kg bananas at 1.29");
     let refusal = refuse(MILK, "scan 4011", "bananas is sold by weight");
-    let scanned = "4011".to_owned();
-    let description = "bananas".to_owned();
+
     assert_eq!(
         refusal,
         Refusal::WeightNeeded {
-            scanned,
-            description,
+            scanned: "4011".to_owned(),
+            description: "bananas".to_owned(),
             unit: Unit::Kilogram,
         }
     );
@@ -165,15 +164,12 @@ fn refuses_invalid_quantities() {
 #[test]
 fn restricted_items_need_an_age_check() {
     let refusal = refuse(MILK, "scan 96385074", "the customer must be 21 or older");
-    let scanned = "96385074".to_owned();
-    let description = "wine".to_owned();
-    let years = 21;
     assert_eq!(
         refusal,
         Refusal::AgeCheck {
-            scanned,
-            description,
-            years
+            scanned: "96385074".to_owned(),
+            description: "wine".to_owned(),
+            years: 21
         }
     );
     check(MILK, "age 21", "age 21 seen by 101");
@@ -280,8 +276,7 @@ fn splits_a_total_above_the_cash_tender_limit() {
     let expensive = "in 101 7391 / scan yogurt x 100000 / scan bread x 40000";
     refuse(expensive, "cash", "more cash than a drawer holds");
     let mut lane = Lane::after(expensive);
-    lane.run("cash 100000 / cash 100000 / cash");
-    let receipt = lane.receipt();
+    let receipt = lane.complete_sale("cash 100000 / cash 100000 / cash");
     assert_eq!(receipt.tenders.len(), 3);
     assert_eq!(receipt.change.minor(), 0);
 }
@@ -327,7 +322,7 @@ fn limits_the_number_of_lines_in_a_cart() {
     // Voided lines count toward the limit, because their numbers are not reused.
     lane.run("void 1");
     let lines = CART_LINES_MAX;
-    assert_eq!(lane.submit("scan yogurt"), Err(Refusal::CartFull { lines }));
+    lane.assert_refuses("scan yogurt", Refusal::CartFull { lines });
     lane.run("cash 2000");
     lane.run("scan yogurt");
 }
@@ -339,22 +334,23 @@ fn a_cart_keeps_the_prices_of_its_first_scan() {
     lane.run("in 101 7391 / open");
     // The price changes while the cart is open.
     lane.reference.version = BookVersion(5);
-    let price_of_bread = |events: Vec<Event>| match events.last() {
-        Some(Event::Cart(CartEvent::LineAdded { line, .. })) => line.unit_price.minor(),
-        other => panic!("{other:?}"),
-    };
-    assert_eq!(price_of_bread(lane.submit("scan bread").unwrap()), 280);
+    assert_eq!(
+        lane.events_of("scan bread").last().unwrap(),
+        "line 1: 1 bread at 2.80"
+    );
     lane.run("cash");
     assert_eq!(lane.receipt().book, BookVersion(4));
-    assert_eq!(price_of_bread(lane.submit("scan bread").unwrap()), 300);
+    assert_eq!(
+        lane.events_of("scan bread").last().unwrap(),
+        "line 1: 1 bread at 3.00"
+    );
 }
 
 #[test]
 fn numbers_receipts_and_carts_sequentially() {
     let mut lane = Lane::after("in 101 7391");
     for number in 1..=3 {
-        lane.run("scan yogurt / void sale / scan yogurt / cash");
-        let receipt = lane.receipt();
+        let receipt = lane.complete_sale("scan yogurt / void sale / scan yogurt / cash");
         assert_eq!(receipt.id, format!("3-{number:06}"));
         assert_eq!(receipt.cart.number, 2 * number);
     }
@@ -365,8 +361,7 @@ fn numbers_receipts_and_carts_sequentially() {
 fn receipt_records_the_sale_details() {
     let mut lane =
         Lane::after("in 102 7391 / open b-9 / customer 700 / scan yogurt / scan 4011 x 1");
-    lane.run("void 1 / price 2 1.00 / cash 5");
-    let receipt = lane.receipt();
+    let receipt = lane.complete_sale("void 1 / price 2 1.00 / cash 5");
     assert_eq!(receipt.store_name, "Corner shop");
     assert_eq!(receipt.lane_name, "Lane 3");
     assert_eq!(
@@ -386,12 +381,8 @@ fn receipt_records_the_sale_details() {
 #[test]
 fn truncates_long_text() {
     let long = "é".repeat(150);
-    let mut lane = Lane::after("in 101 7391");
-    let events = lane.submit(&format!("open {long}")).unwrap();
-    let Event::Sale(SaleEvent::CartOpened { reference, .. }) = &events[0] else {
-        panic!("{events:?}");
-    };
-    assert_eq!(reference.as_deref(), Some("é".repeat(100).as_str()));
+    let opened = format!("cart 1 opened, book 5, 2026-11-27, {}", "é".repeat(100));
+    check(ADA, &format!("open {long}"), &opened);
 }
 
 #[test]
@@ -417,8 +408,8 @@ fn scans_unusual_gs1_codes() {
 
 #[test]
 fn line_records_the_data_in_its_barcode() {
-    let mut lane = Lane::after("in 101 7391 / scan (01)04006381333931(10)L8(21)S1(15)261130");
-    let marks = &lane.register.cart.take().unwrap().lines[0].detail.marks;
+    let lane = Lane::after("in 101 7391 / scan (01)04006381333931(10)L8(21)S1(15)261130");
+    let marks = &lane.cart().lines[0].detail.marks;
     assert_eq!(marks.lot.as_deref(), Some("L8"));
     assert_eq!(marks.serial.as_deref(), Some("S1"));
     assert_eq!(marks.best_before.as_deref(), Some("2026-11-30"));

@@ -29,8 +29,7 @@ fn a_custom_amount_is_returned_for_what_was_paid() {
     let mut lane = Lane::after("in 102 7391 / custom 4.50 / cash");
     let sold = lane.receipt().clone();
     assert!(sold.totals.tax_added.minor() > 0);
-    lane.run(&format!("return {} 1 / cash", sold.id));
-    let refund = lane.receipt().clone();
+    let refund = lane.complete_sale("return 3-000001 1 / cash");
     assert_eq!(refund.totals.total, -sold.totals.total);
     assert_eq!(refund.stock_moves().count(), 0);
 }
@@ -38,10 +37,10 @@ fn a_custom_amount_is_returned_for_what_was_paid() {
 #[test]
 fn a_price_above_the_limit_needs_a_supervisor() {
     let mut lane = Lane::after("in 101 7391 / custom 100.00");
-    assert_eq!(lane.submit("custom 100.01"), Err(NEEDS_SUPERVISOR));
+    lane.assert_refuses("custom 100.01", NEEDS_SUPERVISOR);
     lane.run("102: custom 100.01");
     lane.reference.settings.custom_amount_max_minor = Some(500);
-    assert_eq!(lane.submit("custom 5.01"), Err(NEEDS_SUPERVISOR));
+    lane.assert_refuses("custom 5.01", NEEDS_SUPERVISOR);
     for price in ["0", "-1", "1.005"] {
         let refusal = lane.submit(&format!("custom {price}")).unwrap_err();
         assert!(matches!(refusal, Refusal::BadAmount { .. }), "{price}");
@@ -76,8 +75,8 @@ fn a_gift_card_number_is_not_kept_as_a_barcode() {
     let mut lane = Lane::after("in 101 7391 / sell card-25 no G-77 / cash");
     assert!(sale::is_reserved_code(
         "G-77",
-        lane.context().reference,
-        lane.context().queries
+        &lane.reference,
+        &lane.shared
     ));
     // A refusal does not reveal which numbers exist.
     assert_eq!(
@@ -108,17 +107,13 @@ fn a_custom_amount_obeys_age_limits_and_sales_bans() {
     let ban = toml::from_str("goods = { departments = ['wine'] }").unwrap();
     lane.reference.settings.not_sold.push(ban);
     assert_refused!(lane.submit("custom 9.00 in wine"), NotSoldNow);
-    assert_eq!(
-        lane.submit("custom 9.00 in toys"),
-        Err(Refusal::UnknownDepartment)
-    );
+    lane.assert_refuses("custom 9.00 in toys", Refusal::UnknownDepartment);
 }
 
 #[test]
 fn an_archived_item_can_be_returned_but_not_sold() {
     let mut lane = Lane::after("in 102 7391 / scan yogurt / cash");
-    let sold = lane.receipt().clone();
     lane.item_mut("yogurt").archived = true;
     assert_refused!(lane.submit("scan yogurt"), ItemArchived);
-    lane.run(&format!("return {} 1 / cash", sold.id));
+    lane.run("return 3-000001 1 / cash");
 }

@@ -4,13 +4,11 @@
 use catalog::{Permission, Role, Settings};
 use model::{DrawerEvent, Event, LaneAtClose, LaneDayStatus, Tally};
 use testkit::assert_refused;
-use testkit::syntax::format_event;
 
-use crate::commands::{check, refuse};
+use crate::commands::{ADA, MILK, check, refuse};
 use crate::fixture::Lane;
+use crate::properties::tally_of;
 
-const ADA: &str = "in 101 7391";
-const MILK: &str = "in 101 7391 / scan 4006381333931";
 const DRAWER: &str = "in 103 7391 / drawer 100";
 
 #[test]
@@ -52,7 +50,7 @@ fn tax_override_needs_a_reason() {
     refuse(MILK, "102: tax 2 food why", "no line 2");
     let lane = Lane::after("in 101 7391 / scan 4006381333931 / 102: tax 1 food medical");
     assert_eq!(lane.totals().total.minor(), 199);
-    let line = &lane.register.cart.unwrap().lines[0];
+    let line = &lane.cart().lines[0];
     assert_eq!(line.detail.tax_override.as_ref().unwrap().reason, "medical");
 }
 
@@ -80,8 +78,7 @@ fn tickets_are_numbered_separately_from_receipts() {
 fn resumes_a_partly_paid_sale() {
     let suspended = "in 101 7391 / scan 4006381333931 / cash 1 / suspend / scan yogurt / cash";
     let mut lane = Lane::after(suspended);
-    lane.run("scan S3-1-00000000 / cash 1.15");
-    let receipt = lane.receipt();
+    let receipt = lane.complete_sale("scan S3-1-00000000 / cash 1.15");
     assert_eq!(receipt.totals.total.minor(), 215);
     assert_eq!(receipt.tenders.len(), 2);
     assert_eq!(receipt.cart.number, 1);
@@ -92,15 +89,14 @@ fn resumes_a_sale_on_another_lane() {
     let first = Lane::after("in 101 7391 / scan 4006381333931 / cash 1 / suspend");
     let mut second = Lane::after("in 102 7391");
     second.shared = first.shared;
-    second.run("resume S3-1 / cash");
-    let receipt = second.receipt();
+    let receipt = second.complete_sale("resume S3-1 / cash");
     assert_eq!(receipt.totals.total.minor(), 215);
     assert_eq!(receipt.cashier_name, "Barbara");
 }
 
 #[test]
 fn cash_on_a_suspended_sale_stays_in_its_original_drawer() {
-    let check = |script: &str, first_minor: i64, second_minor: i64| {
+    let check = |script: &str, second_minor: i64| {
         let suspended = "in 101 7391 / drawer 100 / scan 4006381333931 / cash 1 / suspend";
         let first = Lane::after(suspended);
         let mut second = Lane::after("in 102 7391 / drawer 50");
@@ -109,10 +105,7 @@ fn cash_on_a_suspended_sale_stays_in_its_original_drawer() {
         assert_eq!((in_first, in_second), (10_100, 5_000), "{script}");
         second.shared = first.shared;
         second.run(script);
-        for (register, expected) in [
-            (first.register, first_minor),
-            (second.register, second_minor),
-        ] {
+        for (register, expected) in [(first.register, 10_100), (second.register, second_minor)] {
             let drawer = register.contents.cash_minor;
             assert_eq!(
                 (drawer, register.period.expected_cash_minor()),
@@ -122,9 +115,9 @@ fn cash_on_a_suspended_sale_stays_in_its_original_drawer() {
         }
     };
     // The total is 2.15. The customer has already paid 1.00 into the first lane's drawer.
-    check("resume S3-1 / cash", 10_100, 5_115);
-    check("resume S3-1 / take back / void sale", 10_100, 4_900);
-    check("resume S3-1 / suspend", 10_100, 5_000);
+    check("resume S3-1 / cash", 5_115);
+    check("resume S3-1 / take back / void sale", 4_900);
+    check("resume S3-1 / suspend", 5_000);
 }
 
 #[test]
@@ -154,7 +147,7 @@ fn drawer_count_reports_over_and_short() {
         "counted 56.00 of 56.00"
     );
     assert_eq!(lane.register.drawer, None);
-    let sums = lane.register.period.as_ref();
+    let sums = &lane.register.period;
     assert_eq!(sums.expected_cash_minor(), 5600);
     assert_eq!((sums.over_short.count, sums.over_short.amount), (1, 0));
 }
@@ -237,7 +230,7 @@ fn report_includes_every_total() {
     let mut lane = Lane::after("in 102 7391 / customer 700 / age 21 / scan 96385074");
     lane.run("scan yogurt x 3 / scan 036000291452 x 2 / scan book / price 4 10.70 / cash 50");
     lane.run("scan yogurt / void 1 / void sale / no sale change");
-    let sums = lane.register.period.as_ref();
+    let sums = &lane.register.period;
     let receipt = lane.receipt();
     let total = receipt.totals.total.minor();
     assert_eq!((sums.receipts.count, sums.receipts.amount), (1, total));
@@ -272,13 +265,7 @@ fn partial_tallies_add_up_to_the_whole() {
             lane.run("scan book / suspend / drop 5");
         }
     }
-    let whole = lane
-        .journal
-        .iter()
-        .fold(Tally::default(), |mut sum, event| {
-            sum.add(event);
-            sum
-        });
+    let whole = tally_of(&lane.journal);
     assert_eq!(*lane.register.period, whole);
     for parts in [2, 3, 7] {
         let mut tallies = vec![Tally::default(); parts];
@@ -289,8 +276,8 @@ fn partial_tallies_add_up_to_the_whole() {
         tallies.iter().for_each(|part| sum.merge(part));
         assert_eq!(sum, whole, "{parts} parts");
     }
-    let counted: Vec<&Event> = lane.journal.iter().filter(|e| Tally::counts(e)).collect();
-    assert!(counted.len() > 60);
+    let counted = lane.journal.iter().filter(|e| Tally::counts(e));
+    assert!(counted.count() > 60);
     assert_eq!(
         lane.register.contents.cash_minor,
         whole.expected_cash_minor()
@@ -333,7 +320,7 @@ fn closing_late_ends_the_day_on_which_the_lane_sold() {
             lane.run("scan bread / cash");
         }
         lane.now.unix_ms = midnight_ms + close * 3_600_000;
-        let closed = format_event(&lane.submit("close day").unwrap()[0]);
+        let closed = &lane.events_of("close day")[0];
         assert!(closed.contains(expected), "{sales:?}, {close}: {closed}");
     };
     check(&[12], 22, "2026-11-27");

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use model::{AccountClass, Posting};
 use testkit::assert_refused;
 
@@ -23,12 +24,7 @@ fn lane_after(script: &str) -> Lane {
 }
 
 fn lane_accepting_euros(script: &str) -> Lane {
-    let mut lane = lane_after(script);
-    lane.reference.settings.foreign_cash = vec![catalog::ForeignRate {
-        currency: "EUR".parse().unwrap(),
-        rate: "1.25".to_owned(),
-    }];
-    lane
+    lane_after(script).with_settings("foreign_cash = [{ currency = 'EUR', rate = '1.25' }]")
 }
 
 /// Compares each day's net debits to the accounts that hold money, and to over and short.
@@ -50,10 +46,10 @@ fn check(script: &str, expected: &str) {
     debits.retain(|(_, class), debit| {
         *debit != 0 && [Cash, ChangeFund, Checks, OverShort, Safe, Undeposited].contains(class)
     });
-    let rows = debits
+    let mut rows = debits
         .iter()
         .map(|((day, class), debit)| format!("{} {} {debit}", &day.to_string()[8..], class.name()));
-    assert_eq!(Vec::from_iter(rows).join(", "), expected, "{script}");
+    assert_eq!(rows.join(", "), expected, "{script}");
 }
 
 #[test]
@@ -196,12 +192,12 @@ fn closing_the_store_ends_the_day_that_was_traded_and_forgotten_ones() {
         ("sell / +24 / sell / +19 / sell", "27 28"),
     ] {
         let mut lane = lane_after(&format!("{script} / close store"));
-        let closed = lane
+        let mut closed = lane
             .shared
             .closed
             .iter()
             .map(|day| day.to_string()[8..].to_owned());
-        assert_eq!(Vec::from_iter(closed).join(" "), expected, "{script}");
+        assert_eq!(closed.join(" "), expected, "{script}");
         assert_refused!(lane.submit("close store"), StoreClosed);
     }
 }

@@ -6,12 +6,13 @@ use testkit::assert_refused;
 
 use crate::fixture::Lane;
 
-fn second(posted_twice: &[u32]) -> DuplicateReceipt {
-    DuplicateReceipt {
+fn void_second(lane: &Lane, posted_twice: &[u32]) -> Result<Vec<Event>, Refusal> {
+    let second = DuplicateReceipt {
         receipt: "3-000001".into(),
         first: "1-000007".into(),
         posted_twice: posted_twice.to_vec(),
-    }
+    };
+    void_duplicate(&lane.register, &second, &lane.context())
 }
 
 #[test]
@@ -31,8 +32,7 @@ fn reverses_shared_tenders_and_credits_the_rest() {
     for (paid, posted_twice, credited) in cases {
         let mut lane = Lane::after(&format!("in 103 7391 / drawer 100 / scan book / {paid}"));
         let drawer = lane.register.contents.cash_minor;
-        let events =
-            void_duplicate(&lane.register, &second(posted_twice), &lane.context()).unwrap();
+        let events = void_second(&lane, posted_twice).unwrap();
         let moves_money = |event: &Event| {
             matches!(
                 event,
@@ -42,22 +42,22 @@ fn reverses_shared_tenders_and_credits_the_rest() {
         };
         assert!(!events.iter().any(moves_money), "{paid}");
         lane.append(events);
-        let register = &lane.register;
+
         let report = &lane.register.period;
-        assert_eq!(register.contents.cash_minor, drawer, "{paid}");
+        assert_eq!(lane.register.contents.cash_minor, drawer, "{paid}");
         assert_eq!(
             (report.receipts.amount, report.expected_cash_minor()),
             (0, drawer),
             "{paid}"
         );
-        let tenders = register.last_receipt.as_ref().unwrap().tenders.iter();
+        let tenders = lane.receipt().tenders.iter();
         let notes = tenders.filter(|tender| matches!(tender, Tender::StoreCredit { .. }));
         assert_eq!(
             notes.map(|note| -note.amount().minor()).sum::<i64>(),
             credited,
             "{paid}"
         );
-        let again = void_duplicate(register, &second(posted_twice), &lane.context());
+        let again = void_second(&lane, posted_twice);
         assert!(
             matches!(again, Err(Refusal::ReceiptVoided { .. })),
             "{paid}"
@@ -69,7 +69,7 @@ fn reverses_shared_tenders_and_credits_the_rest() {
 fn refuses_during_a_sale_or_after_a_return() {
     let after = |more: &str| {
         let lane = Lane::after(&format!("in 103 7391 / scan book / cash / {more}"));
-        void_duplicate(&lane.register, &second(&[]), &lane.context())
+        void_second(&lane, &[])
     };
     assert_eq!(after("scan book"), Err(Refusal::SaleOpen));
     assert_refused!(after("return 3-000001 1 / cash"), NotVoidable);

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use model::{CardOperation, DrawerEvent, Event, Tender, custom_tender_kind, points_key};
 use sale::refund_options;
 
-use crate::fixture::{Lane, promotion_book, usd};
+use crate::fixture::{Lane, usd};
 
 const EBT: &str = "tenders.ebt.only.items = ['yogurt', 'gift']";
 /// Loads gift card G-1 on receipt 3-000001.
@@ -13,15 +14,15 @@ const GIFT_CARD: &str = "sell gift-card at 500 no G-1 / cash";
 const BY_CARD: &str = "with card / terminal approves";
 
 fn lane_with(settings: &str, commands: &str) -> Lane {
-    let mut lane = Lane::after("in 103 7391").with_settings(settings);
-    lane.run(commands);
-    lane
+    Lane::after("in 103 7391")
+        .with_settings(settings)
+        .then(commands)
 }
 
 /// Runs `returns`, and then refunds the sale with whichever tenders the register offers first. Before each one, it
-/// checks that a cent more in cash than the register offers is refused. Describes the refunds by tender.
+/// checks that a cent more in cash than the register offers is refused. `expected` lists the refunds by tender.
 #[track_caller]
-fn refund(lane: &mut Lane, returns: &str) -> String {
+fn check_refund(lane: &mut Lane, returns: &str, expected: &str) {
     lane.run(returns);
     while lane.register.cart.is_some() {
         let options = refund_options(&lane.register, &lane.context());
@@ -42,7 +43,11 @@ fn refund(lane: &mut Lane, returns: &str) -> String {
     for tender in &lane.receipt().tenders {
         *sums.entry(tender.kind()).or_insert(usd(0)) -= tender.amount();
     }
-    Vec::from_iter(sums.iter().map(|(kind, sum)| format!("{kind} {sum}"))).join(", ")
+    let refunds = sums
+        .iter()
+        .map(|(kind, sum)| format!("{kind} {sum}"))
+        .join(", ");
+    assert_eq!(refunds, expected);
 }
 
 #[test]
@@ -56,8 +61,8 @@ fn each_return_draws_only_on_its_own_receipt() {
         let sales = format!("scan yogurt / sell gift at 99 / {pay} / sell gift at 99 / {pay}");
         let lane = &mut lane_with(settings, &format!("{GIFT_CARD} / {sales}"));
         let both = "return 3-000002 1 / return 3-000003 1";
-        assert_eq!(refund(lane, both), format!("{kind} 100.00"));
-        assert_eq!(refund(lane, "return 3-000002 2"), format!("{kind} 99.00"));
+        check_refund(lane, both, &format!("{kind} 100.00"));
+        check_refund(lane, "return 3-000002 2", &format!("{kind} 99.00"));
     }
 }
 
@@ -67,7 +72,7 @@ fn gift_card_value_does_not_move_to_a_bank_card() {
     let lane = &mut lane_with("", &format!("{GIFT_CARD} / {sales} / with gift-card G-1"));
     lane.run("return 3-000002 1 / return 3-000003 1");
     lane.refusal("with card 1.01");
-    assert_eq!(refund(lane, ""), "card 1.00, gift-card 99.00");
+    check_refund(lane, "", "card 1.00, gift-card 99.00");
 }
 
 #[test]
@@ -84,7 +89,7 @@ fn funding_survives_any_number_of_exchanges_without_earlier_receipts() {
             lane.shared.receipts.retain(|other, _| *other == id);
             latest = format!("{id} 2");
         }
-        assert_eq!(refund(lane, &format!("return {latest}")), expected);
+        check_refund(lane, &format!("return {latest}"), expected);
     }
 }
 
@@ -93,10 +98,7 @@ fn a_gift_stays_store_credit_through_an_exchange() {
     let sales = format!("sell gift at 99 / {BY_CARD} / scan yogurt / sell gift at 99 / cash");
     let lane = &mut lane_with("", &sales);
     lane.run("return G3-000001 1 / return 3-000002 1 / scan lamp x 2 / cash");
-    assert_eq!(
-        refund(lane, "return 3-000003 3"),
-        "cash 1.00, store-credit 99.00"
-    );
+    check_refund(lane, "return 3-000003 3", "cash 1.00, store-credit 99.00");
 }
 
 #[test]
@@ -104,14 +106,11 @@ fn the_cash_limit_without_a_receipt_holds_through_an_exchange() {
     let limits =
         "unreceipted_returns = { tenders = ['cash', 'store-credit'], cash_max_minor = 1000 }";
     let lane = &mut lane_with(limits, "back lamp by ID-7 why broken / scan lamp / cash");
-    assert_eq!(
-        refund(lane, "return 3-000001 2"),
-        "cash 10.00, store-credit 40.00"
-    );
+    check_refund(lane, "return 3-000001 2", "cash 10.00, store-credit 40.00");
     // New items use up the part that could not be refunded in cash first.
     let exchange = "back lamp by ID-8 why broken / sell gift at 40";
-    assert_eq!(refund(lane, exchange), "cash 10.00");
-    assert_eq!(refund(lane, "return 3-000003 2"), "store-credit 40.00");
+    check_refund(lane, exchange, "cash 10.00");
+    check_refund(lane, "return 3-000003 2", "store-credit 40.00");
 }
 
 #[test]
@@ -121,7 +120,7 @@ fn a_gift_receipt_does_not_turn_ebt_into_store_credit() {
         lane.refusal("with credit -"),
         "40.00 must be refunded with EBT first."
     );
-    assert_eq!(refund(lane, ""), "ebt 40.00");
+    check_refund(lane, "", "ebt 40.00");
 }
 
 #[test]
@@ -137,8 +136,8 @@ fn a_vouchers_restrictions_hold_through_exchanges() {
     lane.run("void 2 / scan lamp / sell gift at 50");
     lane.refusal("with voucher V-2 1");
     lane.run("cash");
-    assert_eq!(refund(lane, "return 3-000003 3"), "cash 50.00");
-    assert_eq!(refund(lane, "return 3-000003 4"), "store-credit 50.00");
+    check_refund(lane, "return 3-000003 3", "cash 50.00");
+    check_refund(lane, "return 3-000003 4", "store-credit 50.00");
 }
 
 #[test]
@@ -161,8 +160,8 @@ fn overlapping_restrictions_leave_each_tender_an_item() {
         rules,
         &format!("{GIFT_CARD} / sell gift at 50 / scan lamp / {pay}"),
     );
-    assert_eq!(refund(lane, "return 3-000002 2"), "store-credit 50.00");
-    assert_eq!(refund(lane, "return 3-000002 1"), "gift-card 50.00");
+    check_refund(lane, "return 3-000002 2", "store-credit 50.00");
+    check_refund(lane, "return 3-000002 1", "gift-card 50.00");
 }
 
 #[test]
@@ -171,15 +170,15 @@ fn an_exchange_refunds_the_value_that_cannot_pay_for_the_new_items() {
     let sales = format!("sell gift at 50 / with voucher V-1 50 / sell gift at 50 / {BY_CARD}");
     let lane = &mut lane_with(rule, &sales);
     let exchange = "return 3-000001 1 / return 3-000002 1 / scan lamp";
-    assert_eq!(refund(lane, exchange), "store-credit 50.00");
-    assert_eq!(refund(lane, "return 3-000003 3"), "card 50.00");
+    check_refund(lane, exchange, "store-credit 50.00");
+    check_refund(lane, "return 3-000003 3", "card 50.00");
 }
 
 #[test]
 fn a_gift_card_sale_consumes_cash_first() {
     let sale = format!("scan lamp / sell gift-card at 50 no G-1 / cash 60 / {BY_CARD}");
     let lane = &mut lane_with("", &sale);
-    assert_eq!(refund(lane, "return 3-000001 1"), "card 40.00, cash 10.00");
+    check_refund(lane, "return 3-000001 1", "card 40.00, cash 10.00");
 }
 
 #[test]
@@ -200,48 +199,45 @@ fn a_refusal_names_the_store_credit_that_a_gift_needs() {
     );
 }
 
-fn points(lane: &Lane) -> i64 {
+/// Runs commands, and returns the points of customer 700.
+fn points_after(lane: &mut Lane, commands: &str) -> i64 {
+    lane.run(commands);
     lane.shared.credit_minor[&points_key(&"700".into())]
 }
 
 #[test]
 fn gift_cards_and_account_payments_do_not_dilute_points() {
     for other in ["sell gift-card at 900 no G-1", "pay account 900"] {
-        let lane = &mut lane_with("", "");
         let file = "schema = 1\n[[promotion]]\nid = 'p'\nname = 'p'\n\
                     points_per = { points = 1, spend = '1.00' }\nitems = ['gift']";
-        lane.promotions = promotion_book(file);
-        lane.run(&format!(
-            "sell gift x 3 at 33 / customer 700 / {other} / cash"
-        ));
-        assert_eq!(points(lane), 99);
-        lane.run("return 3-000001 1 x 1 / cash");
-        assert_eq!(points(lane), 66);
-        lane.run("return 3-000001 1 / cash");
-        assert_eq!(points(lane), 0);
+        let lane = &mut lane_with("", "").with_promotions(file);
+        assert_eq!(
+            points_after(
+                lane,
+                &format!("sell gift x 3 at 33 / customer 700 / {other} / cash")
+            ),
+            99
+        );
+        assert_eq!(points_after(lane, "return 3-000001 1 x 1 / cash"), 66);
+        assert_eq!(points_after(lane, "return 3-000001 1 / cash"), 0);
     }
 }
 
 #[test]
 fn points_follow_the_items_that_earned_them() {
     let lane = &mut lane_with("", "scan book / scan lamp / customer 700 / cash");
-    lane.run("return 3-000001 2 / cash");
-    assert_eq!(points(lane), 7);
-    lane.run("return 3-000001 1 / cash");
-    assert_eq!(points(lane), 0);
+    assert_eq!(points_after(lane, "return 3-000001 2 / cash"), 7);
+    assert_eq!(points_after(lane, "return 3-000001 1 / cash"), 0);
 }
 
 #[test]
 fn an_approved_discount_does_not_grow_with_the_sale() {
     let mut lane = Lane::after("in 101 7391 / sell gift at 1 / 102: off 20% dented");
-    lane.run("sell gift x 10 at 99");
-    assert_eq!(lane.totals().discount, usd(20));
+    lane.assert_discount("sell gift x 10 at 99", 20);
     // It still shrinks with the sale.
-    let mut lane =
-        Lane::after("in 101 7391 / sell gift x 5 at 1 / 102: off 1 20% dented / line 1 x 50");
-    assert_eq!(lane.totals().discount, usd(100));
-    lane.run("line 1 x 1");
-    assert_eq!(lane.totals().discount, usd(20));
+    let mut lane = Lane::after("in 101 7391 / sell gift x 5 at 1 / 102: off 1 20% dented");
+    lane.assert_discount("line 1 x 50", 100);
+    lane.assert_discount("line 1 x 1", 20);
 }
 
 #[test]

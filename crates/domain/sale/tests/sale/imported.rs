@@ -2,19 +2,19 @@
 //! items and cash back.
 
 use catalog::{Import, ImportPlan, ItemCode, Record};
+use itertools::Itertools;
 use model::Refusal;
 use promotions::CompiledBook;
 use testkit::assert_refused;
 
-use crate::fixture::{Lane, promotion_book};
+use crate::fixture::Lane;
 
 const SCREWS: &str = "item_id,description,department,price,sold_by,tax\nscrew,Screw,x,0.035,each,food\nfuel,Fuel,x,1.759,l,food";
 
 fn lane_with(settings: &str, files: &[&str]) -> Lane {
     let mut lane = Lane::new().with_settings(settings);
     files.iter().for_each(|file| import(&mut lane, file));
-    lane.run("in 103 7391");
-    lane
+    lane.then("in 103 7391")
 }
 
 fn import(lane: &mut Lane, file: &str) {
@@ -156,8 +156,7 @@ fn fractional_prices_are_rounded_once_per_line() {
     let refund = lane.complete_sale(&format!("return {} 1 x 100 / cash", receipt.id));
     assert_eq!(refund.totals.total.to_string(), "-3.50");
     assert_eq!(refund.lines[0].exact_price().to_string(), "0.035");
-    let overridden = lane.complete_sale("scan screw x 200 / price 1 0.03 / cash");
-    assert_eq!(overridden.totals.total.to_string(), "6.00");
+    lane.assert_pays("scan screw x 200 / price 1 0.03 / cash", 600);
 }
 
 #[test]
@@ -177,11 +176,10 @@ fn promotions_apply_to_fractional_prices() {
             "2.80",
         ),
     ] {
-        let mut lane = lane_with("", &[SCREWS]);
         let file = format!(
             "schema = 1\n[[promotion]]\nid = 'p'\nname = 'P'\ndepartments = ['x']\n{promotion}"
         );
-        lane.promotions = promotion_book(&file);
+        let mut lane = lane_with("", &[SCREWS]).with_promotions(&file);
         let receipt = lane.complete_sale(&format!("scan {scan} / cash"));
         assert_eq!(receipt.totals.total.to_string(), expected, "{promotion}");
     }
@@ -200,27 +198,20 @@ fn an_archived_item_can_only_be_returned_until_it_is_restored() {
             "Artikelnummer;Aktiv\nSO1;Ja",
         ),
     ] {
-        let mut lane = lane_with(
+        let lane = &mut lane_with(
             "",
             &["item_id,description,department,price,tax\nSO1,Soap,x,2.00,food"],
         );
         let receipt = lane.complete_sale("scan SO1 / cash");
-        import(&mut lane, archive);
-        import(&mut lane, "item_id,price\nSO1,3.00");
+        import(lane, archive);
+        import(lane, "item_id,price\nSO1,3.00");
         assert!(
             matches!(lane.submit("scan SO1"), Err(Refusal::ItemArchived { .. })),
             "{archive}"
         );
-        let refund = lane.complete_sale(&format!("return {} 1 / cash", receipt.id));
-        assert_eq!(refund.totals.total.to_string(), "-2.00");
-        import(&mut lane, restore);
-        assert_eq!(
-            lane.complete_sale("scan SO1 / cash")
-                .totals
-                .total
-                .to_string(),
-            "3.00"
-        );
+        lane.assert_pays(&format!("return {} 1 / cash", receipt.id), -200);
+        import(lane, restore);
+        lane.assert_pays("scan SO1 / cash", 300);
     }
 }
 
@@ -315,8 +306,7 @@ fn real_files_are_understood() {
                         .find(|it| it.id == item.tax)
                         .unwrap()
                         .rate;
-                    let codes =
-                        Vec::from_iter(item.codes.iter().map(|it| it.to_printed())).join(" ");
+                    let codes = item.codes.iter().map(ItemCode::to_printed).join(" ");
                     found += &format!(
                         "|{} {} {}/{:?} {rate} [{codes}]",
                         item.id, item.description, item.price, item.sold_by

@@ -7,10 +7,8 @@ use crate::fixture::Lane;
 
 /// Runs `commands`, then asserts that `last` produces the expected events.
 #[track_caller]
-fn check(commands: &str, last: &str, expected: &[&str]) {
-    let mut lane = Lane::after(&format!("in 102 7391 / open / {commands}"));
-    let shown = lane.events_of(last);
-    assert_eq!(shown, expected, "{commands} / {last}");
+fn check(commands: &str, last: &str, expected: &str) {
+    crate::commands::check(&format!("in 102 7391 / open / {commands}"), last, expected);
 }
 
 #[track_caller]
@@ -21,12 +19,12 @@ fn refused(commands: &str, last: &str, expected: &str) {
 #[test]
 fn prompts_for_an_open_price() {
     let mut lane = Lane::after("in 101 7391");
-    let refusal = lane.submit("scan gift").unwrap_err();
+
     let expected = Refusal::PriceNeeded {
         scanned: "gift".to_owned(),
         description: "gift".to_owned(),
     };
-    assert_eq!(refusal, expected);
+    lane.assert_refuses("scan gift", expected);
     refused("", "sell cheese at 19.90", "sold by weight");
     refused("", "sell gift at -1", "negative");
     refused("", "sell gift at much", "not an amount");
@@ -37,7 +35,7 @@ fn prompts_for_an_open_price() {
     );
     refused("", "sell 2112345006789 at 1.00", "ham has a fixed price");
     // Otherwise `sell` behaves like `scan`.
-    check("", "sell yogurt x 2", &["line 1: 2 yogurt at 1.00"]);
+    check("", "sell yogurt x 2", "line 1: 2 yogurt at 1.00");
     refused("", "sell nothing at 1", "No item has the code");
     refused("", "sell SPRING at 1", "one at a time");
 }
@@ -48,12 +46,12 @@ fn accepts_only_valid_serial_numbers_that_are_not_in_the_sale() {
     check(
         "sell phone no SN-1",
         "sell phone no SN-2",
-        &["line 2: 1 phone at 299.00"],
+        "line 2: 1 phone at 299.00",
     );
     check(
         "sell phone no SN-1 / void 1",
         "sell phone no SN-1",
-        &["line 2: 1 phone at 299.00"],
+        "line 2: 1 phone at 299.00",
     );
 }
 
@@ -62,21 +60,17 @@ fn linked_items_are_added_and_voided_together() {
     check(
         "scan water / scan yogurt",
         "void 1",
-        &["line 1 void", "line 2 void"],
+        "line 1 void / line 2 void",
     );
     check(
         "scan water / void 1",
         "scan water",
-        &["line 3: 1 water at 0.90", "line 4: 1 bottle at 0.25"],
+        "line 3: 1 water at 0.90 / line 4: 1 bottle at 0.25",
     );
     check(
         "age 21",
         "scan crate",
-        &[
-            "line 1: 1 crate at 9.00",
-            "line 2: 1 bottle at 0.25",
-            "line 3: 1 wine at 12.00",
-        ],
+        "line 1: 1 crate at 9.00 / line 2: 1 bottle at 0.25 / line 3: 1 wine at 12.00",
     );
 }
 
@@ -95,7 +89,7 @@ fn kit_line_records_its_components() {
     let mut lane = Lane::after("in 102 7391 / scan hamper x 2 / cash");
     let receipt = lane.receipt().clone();
     assert_eq!(receipt.lines.len(), 1);
-    let parts: Vec<(&str, i64)> = receipt.lines[0]
+    let parts: Vec<_> = receipt.lines[0]
         .detail
         .kit
         .iter()
@@ -128,9 +122,9 @@ fn checks_a_date_of_birth() {
     check(
         "born 2005-11-27",
         "scan 96385074",
-        &["line 1: 1 wine at 12.00"],
+        "line 1: 1 wine at 12.00",
     );
-    check("", "born 1999-12-31", &["age 26 seen by 102"]);
+    check("", "born 1999-12-31", "age 26 seen by 102");
     refused("", "born 2027-01-01", "not a date of birth");
 }
 
@@ -139,6 +133,6 @@ fn sell_command_can_be_approved() {
     check(
         "",
         "103: sell gift at 4.50",
-        &["103 approved sell", "line 1: 1 gift at 4.50"],
+        "103 approved sell / line 1: 1 gift at 4.50",
     );
 }

@@ -1,12 +1,13 @@
 //! Tests that the keys agree with `decide`, and that a payment names the sale that the cashier saw.
 
-use model::{Command, ExpectedSale, Keys, Refusal, Register, TenderCommand};
+use model::{Keys, Refusal, Register};
 use proptest::prelude::*;
 use sale::decide_without_fetching;
 use testkit::assert_refused;
 use testkit::syntax::command;
 
 use crate::fixture::Lane;
+use crate::payment_checks::cash_for;
 use crate::properties::COMMANDS;
 
 /// Each key, with what a cashier might enter after pressing it. `#` is a line.
@@ -64,8 +65,9 @@ fn keys(lane: &Lane) -> Keys {
 
 /// Returns whether the command is accepted, possibly after a question or an approval.
 fn is_accepted(lane: &Lane, register: &Register, text: &str) -> Result<(), Refusal> {
-    let decide =
-        |register, text| decide_without_fetching(register, &command(text), &lane.context());
+    let decide = |register: &Register, text: &str| {
+        decide_without_fetching(register, &command(text), &lane.context())
+    };
     let cart = register.active_register().cart.as_ref();
     let has_tenders = cart.is_some_and(|cart| !cart.tenders.is_empty());
 
@@ -80,11 +82,9 @@ fn is_accepted(lane: &Lane, register: &Register, text: &str) -> Result<(), Refus
         Err(Refusal::TenderChangesPrice { tender, .. }) if !has_tenders => {
             let mut quoted = register.clone();
             for step in ["take back".to_owned(), format!("quote {tender}")] {
-                let events = decide_without_fetching(&quoted, &command(&step), &lane.context());
-                events
-                    .iter()
-                    .flatten()
-                    .for_each(|event| sale::evolve(&mut quoted, event));
+                for event in decide(&quoted, &step).unwrap_or_default() {
+                    sale::evolve(&mut quoted, &event);
+                }
             }
             is_accepted(lane, &quoted, text)
         }
@@ -156,21 +156,14 @@ fn a_register_without_a_terminal_names_the_one_that_can_refund_a_card() {
     let register = "Bakery".to_owned();
     let expected = Refusal::RefundAtRegister { register };
     assert_eq!(keys(&lane).refusal("card", None), Some(&expected));
-    assert_eq!(lane.submit("with card"), Err(expected));
+    lane.assert_refuses("with card", expected);
 }
 
 #[test]
 fn a_payment_for_another_version_of_the_sale_is_refused_even_at_the_same_total() {
     let mut lane = Lane::after("in 102 7391 / scan book");
     let cart = lane.cart();
-    let pay = Command::Tender(TenderCommand::TenderCash {
-        amount: None,
-        expect: Some(ExpectedSale {
-            cart: cart.id,
-            version: Some(cart.version),
-            due: lane.totals().total,
-        }),
-    });
+    let pay = cash_for(cart.id, Some(cart.version), lane.totals().total);
     let decide = |lane: &Lane| decide_without_fetching(&lane.register, &pay, &lane.context());
     assert!(decide(&lane).is_ok());
 

@@ -3,7 +3,6 @@
 use catalog::{Item, ItemCode, ItemId, KitPart, SellingOptions};
 use model::{Event, LimitedResource, Receipt, Refusal, StockEvent};
 use testkit::assert_refused;
-use testkit::totals::assert_receipt_balances;
 
 use crate::fixture::{Lane, usd};
 
@@ -78,10 +77,7 @@ fn receiving_two_six_packs_adds_twelve_cans_at_a_sixth_of_the_cost() {
             other => panic!("{other:?}"),
         });
     assert_eq!(Vec::from_iter(costs), ["8.0000", "0.6667"]);
-    assert_eq!(
-        lane.submit("stock receive six x 1 at -1"),
-        Err(Refusal::BadCost)
-    );
+    lane.assert_refuses("stock receive six x 1 at -1", Refusal::BadCost);
 }
 
 #[test]
@@ -98,8 +94,7 @@ fn a_kit_records_the_serial_numbers_of_its_components() {
         item: "phone".into(),
         serial: serial.to_owned(),
     });
-    let receipt = lane.receipt().clone();
-    assert_eq!(receipt.lines[0].serialized_items(), units);
+    assert_eq!(lane.receipt().lines[0].serialized_items(), units);
     assert_refused!(lane.submit("return 3-000001 1 no A1"), SerialMismatch);
     lane.run("return 3-000001 1 no B2,A1 / cash");
 }
@@ -112,24 +107,23 @@ fn a_kit_of_9_00_is_taxed_as_5_40_of_food_and_3_60_of_beer() {
         ("menu", 900, &[("meal", 1), ("beer", 1)]),
     ]);
     lane.item_mut("meal").tax = "local".into();
-    let taxes = |lane: &Lane| {
-        let receipt = lane.receipt().clone();
-        assert_receipt_balances(&receipt);
+    let mut taxes = |commands| {
+        let receipt = lane.complete_sale(commands);
         let taxes = receipt.totals.taxes.iter();
         Vec::from_iter(
             taxes.map(|tax| (tax.tax.0.clone(), tax.taxable.minor(), tax.amount.minor())),
         )
     };
-    lane.run("scan menu / cash");
-    let sold = taxes(&lane);
-    lane.run("scan meal / scan beer / price 1 5.40 / price 2 3.60 / cash");
-    assert_eq!(sold, taxes(&lane));
+    let sold = taxes("scan menu / cash");
+    assert_eq!(
+        sold,
+        taxes("scan meal / scan beer / price 1 5.40 / price 2 3.60 / cash")
+    );
     assert_eq!(Vec::from_iter(sold.iter().map(|tax| tax.1)), [540, 360]);
-    lane.run("return 3-000001 1 / cash");
     let refunded = sold
         .into_iter()
         .map(|(tax, taxable, amount)| (tax, -taxable, -amount));
-    assert_eq!(taxes(&lane), Vec::from_iter(refunded));
+    assert_eq!(taxes("return 3-000001 1 / cash"), Vec::from_iter(refunded));
 }
 
 /// Returns a lane where milk, whose lot L7 is recalled, and syrup are tracked by lot.
@@ -139,14 +133,9 @@ fn lane_with_lots() -> Lane {
         ("case", 900, &[("pack", 3)]),
         ("duo", 800, &[("syrup", 1), ("milk", 1)]),
     ]);
-    for item in &mut lane.reference.items {
-        match item.id.0.as_str() {
-            "milk" => item.selling.by_lot = true,
-            "water" => item.selling.linked = vec!["milk".into()],
-            "case" => item.codes = vec![ItemCode::parse("9521234543213").unwrap()],
-            _ => {}
-        }
-    }
+    lane.item_mut("milk").selling.by_lot = true;
+    lane.item_mut("water").selling.linked = vec!["milk".into()];
+    lane.item_mut("case").codes = vec![ItemCode::parse("9521234543213").unwrap()];
     lane
 }
 

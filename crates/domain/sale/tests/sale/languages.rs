@@ -2,11 +2,8 @@
 
 use catalog::{Language, Role};
 use model::{Reason, Refusal, localize_tender_kind};
-use money::{Currency, Money, Quantity, Unit};
-
-fn dollars(text: &str) -> Money {
-    Money::parse(text, Currency::USD).expect("an amount")
-}
+use money::{Quantity, Unit};
+use testkit::journals::usd;
 
 #[test]
 fn localizes_text_numbers_and_dates() {
@@ -16,8 +13,8 @@ fn localizes_text_numbers_and_dates() {
     };
     check(
         Refusal::Paying {
-            paid: dollars("12.50"),
-            due: dollars("20"),
+            paid: usd(1250),
+            due: usd(2000),
         },
         [
             "Payment has started: 12.50 of 20.00 is paid.",
@@ -41,7 +38,7 @@ fn localizes_text_numbers_and_dates() {
     check(
         Refusal::RefundLimit {
             tender: "cash".to_owned(),
-            left: dollars("0.05"),
+            left: usd(5),
         },
         [
             "Without a receipt, no more than 0.05 can be refunded in cash.",
@@ -53,7 +50,7 @@ fn localizes_text_numbers_and_dates() {
     check(
         Refusal::DiscountLimit {
             needs: Role::Supervisor,
-            left: dollars("0.54"),
+            left: usd(54),
         },
         [
             "That needs a supervisor. Without approval, the most you can still discount is 0.54.",
@@ -93,7 +90,7 @@ fn localizes_text_numbers_and_dates() {
 fn unknown_tender_falls_back_to_its_id() {
     let refusal = Refusal::TenderMustCoverTotal {
         tender: "store-card".to_owned(),
-        left: dollars("3"),
+        left: usd(300),
     };
     for language in Language::ALL {
         assert_eq!(localize_tender_kind("store-card", language), None);

@@ -51,8 +51,10 @@ fn lane() -> Lane {
     Lane::after("in 102 7391").with_promotions(LIMITED)
 }
 
-fn discount(lane: &Lane) -> i64 {
-    lane.totals().discount.minor()
+fn set_redeemed_elsewhere(lane: &mut Lane, times: i64) {
+    lane.shared
+        .redeemed_elsewhere
+        .insert("first-50".into(), times);
 }
 
 /// Completes a sale in cash and checks its discount.
@@ -63,8 +65,8 @@ fn check_buy(lane: &mut Lane, commands: &str, discount_minor: i64) {
 }
 
 /// Pays for the open sale and checks that its price can be recomputed from the receipt.
-fn pay(lane: &mut Lane, command: &str) -> Receipt {
-    let mut cart = lane.register.cart.clone().unwrap();
+pub fn pay(lane: &mut Lane, command: &str) -> Receipt {
+    let mut cart = lane.cart().clone();
     lane.run(command);
     let receipt = lane.receipt();
     cart.lines.clone_from(&receipt.lines);
@@ -76,83 +78,75 @@ fn pay(lane: &mut Lane, command: &str) -> Receipt {
 
 #[test]
 fn the_51st_unit_costs_the_full_price() {
-    let mut lane = lane();
-    check_buy(&mut lane, "scan bread x 48", 48 * 200);
+    let lane = &mut lane();
+    check_buy(lane, "scan bread x 48", 48 * 200);
     // Only two of the three units get the discount.
-    check_buy(&mut lane, "scan bread x 3", 2 * 200);
+    check_buy(lane, "scan bread x 3", 2 * 200);
     let checked_discount = |lane: &Lane| lane.price_check("bread").unwrap().totals.discount.minor();
-    check_buy(&mut lane, "scan bread", 0);
-    assert_eq!(checked_discount(&lane), 0);
+    check_buy(lane, "scan bread", 0);
+    assert_eq!(checked_discount(lane), 0);
     // The limit also reflects redemptions and returns at other lanes.
-    lane.shared.redeemed_elsewhere.insert("first-50".into(), -1);
-    assert_eq!(checked_discount(&lane), 200);
-    check_buy(&mut lane, "scan bread x 2", 200);
-    lane.shared
-        .redeemed_elsewhere
-        .insert("first-50".into(), -60);
-    check_buy(&mut lane, "scan bread x 2", 400);
+    set_redeemed_elsewhere(lane, -1);
+    assert_eq!(checked_discount(lane), 200);
+    check_buy(lane, "scan bread x 2", 200);
+    set_redeemed_elsewhere(lane, -60);
+    check_buy(lane, "scan bread x 2", 400);
 }
 
 #[test]
 fn rechecks_limits_on_every_change_and_at_payment() {
-    let mut lane = lane();
-    let elsewhere = |lane: &mut Lane, times: i64| {
-        lane.shared
-            .redeemed_elsewhere
-            .insert("first-50".into(), times);
-    };
+    let lane = &mut lane();
     assert_eq!(lane.events_of("scan 4006381333931").len(), 2);
     let events_shown = lane.events_of("scan bread");
     assert_eq!(events_shown[1..], ["left first-50 50 given"]);
     // No event is needed while the remaining limit is more than the sale could use.
-    elsewhere(&mut lane, 40);
+    set_redeemed_elsewhere(lane, 40);
     assert_eq!(lane.events_of("scan bread").len(), 1);
-    elsewhere(&mut lane, 49);
+    set_redeemed_elsewhere(lane, 49);
     let events_shown = lane.events_of("scan 4006381333931");
     assert_eq!(events_shown[1..], ["left first-50 1 given"]);
-    assert_eq!(discount(&lane), 200);
-    elsewhere(&mut lane, 50);
+    assert_eq!(lane.totals().discount.minor(), 200);
+    set_redeemed_elsewhere(lane, 50);
     let events = lane.journal.len();
-    let receipt = pay(&mut lane, "cash 20");
+    let receipt = pay(lane, "cash 20");
     assert_eq!(format_event(&lane.journal[events]), "left first-50 0 given");
     assert_eq!(receipt.totals.discount.minor(), 0);
     assert_eq!(receipt.detail.terms.remaining_uses["first-50"], 0);
     // Limits are frozen once payment has begun.
-    elsewhere(&mut lane, 0);
+    set_redeemed_elsewhere(lane, 0);
     lane.run("scan bread / cash 0.50");
-    elsewhere(&mut lane, 50);
-    check_buy(&mut lane, "", 200);
+    set_redeemed_elsewhere(lane, 50);
+    check_buy(lane, "", 200);
 }
 
 #[test]
 fn tracks_limits_per_day_and_per_customer() {
-    let mut lane = lane();
-    check_buy(&mut lane, "age 21 / scan 96385074 x 3", 600);
-    check_buy(&mut lane, "age 21 / scan 96385074 x 3", 200);
+    let lane = &mut lane();
+    check_buy(lane, "age 21 / scan 96385074 x 3", 600);
+    check_buy(lane, "age 21 / scan 96385074 x 3", 200);
     lane.now.unix_ms += DAY_MS;
-    check_buy(&mut lane, "age 21 / scan 96385074 x 3", 600);
+    check_buy(lane, "age 21 / scan 96385074 x 3", 600);
 
-    check_buy(&mut lane, "customer 700 / scan book", 100);
-    check_buy(&mut lane, "customer 700 / scan book", 0);
-    check_buy(&mut lane, "customer 701 / scan book", 100);
+    check_buy(lane, "customer 700 / scan book", 100);
+    check_buy(lane, "customer 700 / scan book", 0);
+    check_buy(lane, "customer 701 / scan book", 100);
 
-    check_buy(&mut lane, "scan yogurt x 3 / customer 700", 100);
-    check_buy(&mut lane, "customer 700 / scan yogurt", 0);
-    check_buy(&mut lane, "customer 701 / scan yogurt", 50);
+    check_buy(lane, "scan yogurt x 3 / customer 700", 100);
+    check_buy(lane, "customer 700 / scan yogurt", 0);
+    check_buy(lane, "customer 701 / scan yogurt", 50);
     lane.now.unix_ms += DAY_MS;
-    check_buy(&mut lane, "customer 700 / scan yogurt", 50);
+    check_buy(lane, "customer 700 / scan yogurt", 50);
 }
 
 /// If a customer has two open sales, the one that is paid first gets the promotion.
 #[test]
 fn customer_limit_holds_across_two_open_sales() {
-    let mut lane = lane();
+    let lane = &mut lane();
     lane.run("customer 700 / scan book / suspend");
-    check_buy(&mut lane, "customer 700 / scan book", 100);
-    lane.run("resume S3-1");
-    assert_eq!(discount(&lane), 100);
+    check_buy(lane, "customer 700 / scan book", 100);
+    lane.assert_discount("resume S3-1", 100);
     let events = lane.journal.len();
-    let receipt = pay(&mut lane, "cash");
+    let receipt = pay(lane, "cash");
     assert_eq!(format_event(&lane.journal[events]), "left given once 1");
     assert_eq!(receipt.totals.discount.minor(), 0);
 }
@@ -164,16 +158,14 @@ fn offline_lane_uses_no_more_than_its_share() {
         let used_up = unavailable_promotions(cart, &lane.promotions, lane.now, lane.is_offline);
         used_up.iter().map(ToString::to_string).collect()
     };
-    let mut lane = lane();
+    let lane = &mut lane();
     lane.is_offline = true;
-    lane.run("customer 700 / scan bread / scan book");
     // Promotions with only a per-customer limit still apply.
-    assert_eq!(discount(&lane), 100);
-    lane.run("scan yogurt");
-    assert_eq!(discount(&lane), 150);
+    lane.assert_discount("customer 700 / scan bread / scan book", 100);
+    lane.assert_discount("scan yogurt", 150);
     lane.run("void 3");
     assert_eq!(
-        unavailable(&lane),
+        unavailable(lane),
         ["The first 50: unavailable while this lane is offline"]
     );
     let resource = model::LimitedResource::Offer {
@@ -183,21 +175,17 @@ fn offline_lane_uses_no_more_than_its_share() {
         limit: 50,
     };
     lane.shares.push(share(1, resource, 2));
-    lane.run("scan 4006381333931");
-    assert_eq!(discount(&lane), 300);
-    lane.run("scan bread");
-    assert_eq!(discount(&lane), 500);
-    lane.run("scan bread");
-    assert_eq!(discount(&lane), 500);
+    lane.assert_discount("scan 4006381333931", 300);
+    lane.assert_discount("scan bread", 500);
+    lane.assert_discount("scan bread", 500);
     // The lane's share is still capped by the overall remaining limit.
-    lane.shared.redeemed_elsewhere.insert("first-50".into(), 49);
-    lane.run("scan 4006381333931");
-    assert_eq!(discount(&lane), 300);
-    check_buy(&mut lane, "", 300);
-    check_buy(&mut lane, "scan bread", 0);
+    set_redeemed_elsewhere(lane, 49);
+    lane.assert_discount("scan 4006381333931", 300);
+    check_buy(lane, "", 300);
+    check_buy(lane, "scan bread", 0);
     lane.is_offline = false;
     lane.run("scan bread");
-    assert_eq!(unavailable(&lane), ["The first 50: limit reached"]);
+    assert_eq!(unavailable(lane), ["The first 50: limit reached"]);
 }
 
 /// Promotions that give no discount.
@@ -225,10 +213,10 @@ limit = { customer_day = 5 }
 
 #[test]
 fn points_and_coupons_are_limited_as_well() {
-    let mut lane = Lane::after("in 102 7391").with_promotions(GIFTS);
+    let lane = &mut Lane::after("in 102 7391").with_promotions(GIFTS);
     let mut gets = |commands: &str| {
         lane.run(commands);
-        let totals = pay(&mut lane, "cash").totals;
+        let totals = pay(lane, "cash").totals;
         (totals.points_total(), totals.next_coupons.len())
     };
     // Bread costs 3.00.
@@ -238,5 +226,5 @@ fn points_and_coupons_are_limited_as_well() {
     assert_eq!(gets("customer 701 / scan bread"), (103, 0));
     lane.now.unix_ms += DAY_MS;
     lane.run("customer 700 / scan bread");
-    assert_eq!(pay(&mut lane, "cash").totals.points_total(), 3);
+    assert_eq!(pay(lane, "cash").totals.points_total(), 3);
 }

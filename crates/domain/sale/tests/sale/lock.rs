@@ -2,7 +2,7 @@
 
 use model::{
     Command, DrawerEvent, Event, LockReason, Pin, Refusal, ReturnCommand, ReturnedLine,
-    SessionCommand, SessionEvent, recovery_attempt_id,
+    SessionEvent, recovery_attempt_id,
 };
 use testkit::assert_refused;
 use testkit::syntax::format_event;
@@ -24,9 +24,9 @@ fn a_locked_register_refuses_everything_but_signing_in() {
         "103: z",
         "manager 103 7391",
     ] {
-        assert_eq!(lane.submit(text), Err(Refusal::Locked), "{text}");
+        lane.assert_refuses(text, Refusal::Locked);
     }
-    assert_eq!(lane.submit("in 102 2222"), Err(Refusal::WrongPin));
+    lane.assert_refuses("in 102 2222", Refusal::WrongPin);
     assert!(lane.register.locked);
     let events = lane.submit("in 102 7391").unwrap();
     assert!(matches!(
@@ -55,9 +55,7 @@ fn training_mode_does_not_hide_the_lock_or_the_new_cashier() {
 
 #[test]
 fn the_register_does_not_lock_during_a_card_payment() {
-    let mut lane = Lane::after("in 101 7391 / scan book");
-    lane.terminal = Some("T1");
-    lane.run("with card");
+    let lane = Lane::after("in 101 7391 / scan book / with card");
     let lock = |reason| sale::lock_register(&lane.register, reason, &lane.context());
     assert_refused!(lock(LockReason::Idle), TerminalBusy);
     assert!(lock(LockReason::Shutdown).is_ok());
@@ -72,7 +70,7 @@ fn manager_access_covers_office_work_under_the_managers_name() {
     );
     assert_eq!(cashier(&lane), "Ada");
     assert_refused!(lane.submit("manager 101 7391"), NotAllowed);
-    assert_eq!(lane.submit("manager 103 2222"), Err(Refusal::WrongPin));
+    lane.assert_refuses("manager 103 2222", Refusal::WrongPin);
     assert!(!lane.register.wrong_pins.is_empty());
 }
 
@@ -156,13 +154,7 @@ fn several_lines_are_returned_with_one_approval_or_not_at_all() {
             restock: true,
             serials: serials.iter().map(|serial| (*serial).to_owned()).collect(),
         });
-        let approved = Command::Session(SessionCommand::Approved {
-            employee: "103".into(),
-            pin: Pin("7391".to_owned()),
-            command: Box::new(command),
-            reason: String::new(),
-            request: None,
-        });
+        let approved = model::commands::approved(command, "103", "7391", "");
         sale::decide_without_fetching(&lane.register, &approved, &lane.context())
     };
     let events = decide(&[1, 2, 3], &["SN-1"]).unwrap();

@@ -1,31 +1,13 @@
 //! Tests of commands that need external data. The data is fetched and the command is decided again. If the
 //! data is unavailable, the command is refused or proceeds without it.
 
-use model::SoldReceipt;
 use money::{Quantity, Unit};
 use sale::Need;
 
-use crate::fixture::{HeadOffice, Lane};
-
-/// The third line is a book for 10.70.
-const SOLD: &str = "in 102 7391 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
-/// The code of another store's receipt. This store has a receipt with the same number.
-const OTHER_STORE_RECEIPT: &str = "3-000001-K7QG";
-
-/// A head office that knows the other store's receipt.
-fn head_office() -> HeadOffice {
-    let mut sold = SoldReceipt::new(
-        Lane::after(SOLD).shared.receipts["3-000001"]
-            .receipt
-            .clone(),
-    );
-    sold.is_from_other_store = true;
-    sold.receipt.detail.store = "K7QG".to_owned();
-    sold.receipt.store_name = "Harbour Street Market".to_owned();
-    HeadOffice {
-        receipts: [(OTHER_STORE_RECEIPT.to_owned(), sold)].into(),
-    }
-}
+use crate::fixture::Lane;
+use crate::other_stores::{OTHER_STORE_RECEIPT, remote_receipt};
+use crate::returns::SOLD;
+use crate::terms::outcome;
 
 #[test]
 fn command_reports_the_data_it_needs() {
@@ -65,23 +47,18 @@ fn command_reports_the_data_it_needs() {
 fn fetches_needed_data_or_refuses() {
     // Checks the result of the last command, first when all data is available and then when none is.
     let check = |commands: &str, fetched: &str, unavailable: &str| {
-        let output = [true, false].map(|is_available| {
+        for (is_available, expected) in [(true, fetched), (false, unavailable)] {
             let mut lane = Lane::after(SOLD);
             if is_available {
                 lane.on_scale = Some(Quantity::from_milli(455, Unit::Kilogram));
-                lane.head_office = Some(head_office());
+                lane.head_office
+                    .insert(OTHER_STORE_RECEIPT.to_owned(), remote_receipt());
             }
-            let done = commands.split(" / ").map(|text| lane.submit(text));
-            match done.last().expect("there are commands") {
-                Ok(events) => events
-                    .iter()
-                    .map(testkit::syntax::format_event)
-                    .collect::<Vec<_>>()
-                    .join(" / "),
-                Err(refusal) => refusal.to_string(),
+
+            let mut output = String::new();
+            for text in commands.split(" / ") {
+                output = outcome(&mut lane, text);
             }
-        });
-        for (output, expected) in output.iter().zip([fetched, unavailable]) {
             assert!(output.contains(expected), "{commands}: {output}");
         }
     };

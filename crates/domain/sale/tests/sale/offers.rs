@@ -1,7 +1,6 @@
 //! End-to-end tests of realistic promotions at the register.
 
 use testkit::journals::DAY_MS;
-use testkit::totals::assert_totals_add_up;
 
 use crate::fixture::{Lane, usd};
 
@@ -24,9 +23,7 @@ fn store(promotions: &[&str]) -> Lane {
 
 #[track_caller]
 fn pays(lane: &mut Lane, commands: &str, cents: i64) {
-    lane.run(&format!("{commands} / cash"));
-    assert_totals_add_up(&lane.receipt().totals);
-    assert_eq!(lane.paid_minor(), cents, "{commands}");
+    lane.assert_pays(&format!("{commands} / cash"), cents);
 }
 
 #[test]

@@ -6,21 +6,26 @@ use model::{SoldReceipt, Tender};
 use money::{Currency, Money};
 
 use crate::fixture::{Lane, usd};
+use crate::returns::SOLD;
 
-/// A sale of three yogurts for 2.50, two colas with deposit and tax, and a book for 10.70 including tax.
-const SOLD: &str = "in 102 7391 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
 /// The code of the other store's receipt. This store has a receipt with the same number.
-const OTHER_STORE_RECEIPT: &str = "3-000001-K7QG";
+pub const OTHER_STORE_RECEIPT: &str = "3-000001-K7QG";
+
+/// Returns another store's receipt for the sale `SOLD`.
+pub fn remote_receipt() -> SoldReceipt {
+    let mut sold = SoldReceipt::new(Lane::after(SOLD).receipt().clone());
+    sold.is_from_other_store = true;
+    sold.receipt.detail.store = "K7QG".to_owned();
+    sold.receipt.store_name = "Harbour Street Market".to_owned();
+    sold
+}
 
 /// Creates a lane that has made the sale `SOLD` and knows of an identical receipt from another store.
 fn lane_with_remote_receipt() -> Lane {
     let mut lane = Lane::after(SOLD);
-    let mut sold = SoldReceipt::new(lane.shared.receipts["3-000001"].receipt.clone());
-    sold.is_from_other_store = true;
-    sold.receipt.detail.store = "K7QG".to_owned();
     lane.shared
         .receipts
-        .insert(OTHER_STORE_RECEIPT.to_owned(), sold);
+        .insert(OTHER_STORE_RECEIPT.to_owned(), remote_receipt());
     lane
 }
 
@@ -31,8 +36,7 @@ fn refunds_another_stores_items_once() {
         lane.refusal("scan 3R1K7QG00000000"),
         format!("That is receipt {OTHER_STORE_RECEIPT}.")
     );
-    lane.run(&format!("return {OTHER_STORE_RECEIPT} 3 / cash"));
-    let receipt = lane.receipt();
+    let receipt = lane.complete_sale(&format!("return {OTHER_STORE_RECEIPT} 3 / cash"));
     assert_eq!(receipt.totals.total, usd(-1070));
     let (of, taken) = receipt.portions_taken().pop_first().unwrap();
     assert_eq!(
@@ -56,8 +60,7 @@ fn reports_that_head_office_is_unreachable() {
     lane.shared
         .unanswered
         .insert(OTHER_STORE_RECEIPT.to_owned());
-    for command in ["scan", "return"] {
-        let line = if command == "return" { " 3" } else { "" };
+    for (command, line) in [("scan", ""), ("return", " 3")] {
         assert_eq!(
             lane.refusal(&format!("{command} {OTHER_STORE_RECEIPT}{line}")),
             unreachable_message
@@ -109,8 +112,7 @@ fn refunds_another_stores_gift_card_as_store_credit() {
         lane.refusal("cash"),
         "10.70 must be refunded with store credit first."
     );
-    lane.run("with credit -");
-    let receipt = lane.receipt();
+    let receipt = lane.complete_sale("with credit -");
     assert_eq!(receipt.tenders[0].kind(), "store-credit");
 }
 
@@ -128,8 +130,7 @@ fn refuses_a_receipt_in_another_currency() {
 #[test]
 fn refusal_names_the_store_that_issued_the_credit() {
     let mut lane = lane_with_remote_receipt();
-    let sold = lane.shared.receipts.get_mut(OTHER_STORE_RECEIPT).unwrap();
-    sold.receipt.store_name = "Harbour Street Market".to_owned();
+
     lane.run("scan book");
     assert_eq!(
         lane.refusal(&format!("with credit C{OTHER_STORE_RECEIPT}")),

@@ -1,22 +1,27 @@
 //! Tests of the checks that precede every tender, and of the tenders that are settled outside the lane.
 
-use catalog::TenderRule;
 use model::{
-    Command, ExpectedSale, ItemCommand, LaneId, REFUSED_SCANS_MAX, Refusal, RefusedScan,
-    TenderCommand,
+    Command, ExpectedSale, ItemCommand, REFUSED_SCANS_MAX, Refusal, RefusedScan, TenderCommand,
 };
 use sale::{decide_without_fetching, refund_options};
 use testkit::assert_refused;
 
 use crate::fixture::{Lane, usd};
-
-/// The total is 2.15.
-const MILK: &str = "in 102 7391 / scan 4006381333931";
+use crate::tenders::{MILK, check_tenders};
 
 fn execute(lane: &mut Lane, command: &Command) -> Result<(), Refusal> {
     let events = decide_without_fetching(&lane.register, command, &lane.context())?;
     lane.append(events);
     Ok(())
+}
+
+/// Returns a cash payment that names the sale that the cashier saw.
+pub fn cash_for(cart: model::CartId, version: Option<u32>, due: money::Money) -> Command {
+    let expect = Some(ExpectedSale { cart, version, due });
+    Command::Tender(TenderCommand::TenderCash {
+        amount: None,
+        expect,
+    })
 }
 
 fn record(lane: &mut Lane, code: &str, is_unknown: bool) {
@@ -43,25 +48,13 @@ fn dismiss_all(lane: &mut Lane) {
 }
 
 fn store_with_external_tenders() -> Lane {
-    let mut lane = Lane::new();
+    let mut lane = Lane::new()
+        .with_settings("standalone_terminal = true\ncustom_tenders = ['Venmo', 'Zelle']");
     lane.terminal = None;
-    lane.reference.settings.standalone_terminal = true;
-    lane.reference.settings.custom_tenders = vec!["Venmo".to_owned(), "Zelle".to_owned()];
-    lane.run(MILK);
-    lane
+    lane.then(MILK)
 }
 
-fn last_tenders(lane: &Lane) -> String {
-    let tenders = lane
-        .register
-        .last_receipt
-        .iter()
-        .flat_map(|receipt| &receipt.tenders);
-    Vec::from_iter(tenders.map(|tender| format!("{} {}", tender.kind(), tender.amount())))
-        .join(", ")
-}
-
-fn refund_kinds(lane: &Lane) -> Vec<String> {
+pub fn refund_kinds(lane: &Lane) -> Vec<String> {
     let options = refund_options(&lane.register, &lane.context());
     Vec::from_iter(
         options
@@ -72,31 +65,21 @@ fn refund_kinds(lane: &Lane) -> Vec<String> {
 
 #[test]
 fn a_tender_is_refused_unless_the_sale_is_as_expected() {
-    let mut lane = Lane::after(MILK);
+    let lane = &mut Lane::after(MILK);
     let cart = lane.cart().id;
-    let cash = |minor| {
-        let expect = Some(ExpectedSale {
-            version: None,
-            cart,
-            due: usd(minor),
-        });
-        Command::Tender(TenderCommand::TenderCash {
-            amount: None,
-            expect,
-        })
-    };
+    let cash = |minor| cash_for(cart, None, usd(minor));
     assert_eq!(
-        execute(&mut lane, &cash(100)),
+        execute(lane, &cash(100)),
         Err(Refusal::TotalChanged { due: usd(215) })
     );
     lane.run("cash 1");
     assert_eq!(
-        execute(&mut lane, &cash(215)),
+        execute(lane, &cash(215)),
         Err(Refusal::TotalChanged { due: usd(115) })
     );
-    assert_eq!(execute(&mut lane, &cash(115)), Ok(()));
+    assert_eq!(execute(lane, &cash(115)), Ok(()));
     lane.run("scan 4006381333931");
-    assert_eq!(execute(&mut lane, &cash(215)), Err(Refusal::OtherSale));
+    assert_eq!(execute(lane, &cash(215)), Err(Refusal::OtherSale));
 }
 
 #[test]
@@ -108,8 +91,8 @@ fn a_refusal_alone_does_not_block_payment() {
 
 #[test]
 fn a_recorded_scan_blocks_every_tender_and_follows_the_sale() {
-    let mut lane = store_with_external_tenders();
-    record(&mut lane, "777", true);
+    let lane = &mut store_with_external_tenders();
+    record(lane, "777", true);
     lane.run("suspend / resume S3-1");
     for tender in [
         "cash",
@@ -125,23 +108,19 @@ fn a_recorded_scan_blocks_every_tender_and_follows_the_sale() {
         "with ebt",
         "with eur 5",
     ] {
-        assert_eq!(
-            lane.submit(tender),
-            Err(Refusal::RefusedScans { count: 1 }),
-            "{tender}"
-        );
+        lane.assert_refuses(tender, Refusal::RefusedScans { count: 1 });
     }
-    dismiss_all(&mut lane);
+    dismiss_all(lane);
     lane.run("cash");
 }
 
 #[test]
 fn typos_do_not_push_out_a_recalled_item() {
-    let mut lane = Lane::after(MILK);
-    record(&mut lane, "yogurt", false);
+    let lane = &mut Lane::after(MILK);
+    record(lane, "yogurt", false);
     for digits in (7_700_000..).take(REFUSED_SCANS_MAX + 1) {
         let code = format!("{digits}{}", catalog::Gtin::check_digit(digits));
-        record(&mut lane, &code, true);
+        record(lane, &code, true);
     }
     let scans = &lane.cart().refused_scans;
     assert_eq!(
@@ -173,29 +152,20 @@ fn a_refused_scan_keeps_only_a_product_code() {
 
 #[test]
 fn a_cart_that_held_only_refused_scans_closes() {
-    let mut lane = Lane::after("in 102 7391");
-    record(&mut lane, "777", true);
+    let lane = &mut Lane::after("in 102 7391");
+    record(lane, "777", true);
     assert!(lane.register.cart.is_some());
-    dismiss_all(&mut lane);
+    dismiss_all(lane);
     assert_eq!(lane.register.cart, None);
 }
 
 #[test]
 fn a_standalone_card_obeys_the_rules_for_cards() {
     let mut lane = store_with_external_tenders();
-    let rule = TenderRule {
-        max_minor: Some(150),
-        ..TenderRule::default()
-    };
-    lane.reference
-        .settings
-        .tenders
-        .insert("card".to_owned(), rule);
+    let rule = lane.reference.settings.tenders.entry("card".to_owned());
+    rule.or_default().max_minor = Some(150);
     let amount = usd(100);
-    assert_eq!(
-        lane.submit("with card 1"),
-        Err(Refusal::UseStandaloneTerminal { amount })
-    );
+    lane.assert_refuses("with card 1", Refusal::UseStandaloneTerminal { amount });
     lane.run("with standalone 1");
     assert_refused!(lane.submit("with card 1"), TenderTooLarge);
     assert_refused!(lane.submit("with custom Venmo 2"), OverTender);
@@ -203,11 +173,7 @@ fn a_standalone_card_obeys_the_rules_for_cards() {
 
 #[test]
 fn a_tender_that_is_off_or_undefined_is_refused() {
-    let mut lane = Lane::after(MILK);
-    lane.reference
-        .settings
-        .disabled_tenders
-        .insert("check".to_owned());
+    let mut lane = Lane::after(MILK).with_settings("disabled_tenders = ['check']");
     for tender in ["with check 1", "with standalone", "with custom Venmo"] {
         assert!(
             matches!(lane.submit(tender), Err(Refusal::TenderNotAccepted { .. })),
@@ -225,10 +191,7 @@ fn a_refund_goes_back_to_the_external_tender_that_paid() {
     assert_eq!(refund_kinds(&lane), ["standalone-card 1.00"]);
     assert_refused!(lane.submit("cash"), RefundFirst);
     let amount = usd(-100);
-    assert_eq!(
-        lane.submit("with card"),
-        Err(Refusal::UseStandaloneTerminal { amount })
-    );
+    lane.assert_refuses("with card", Refusal::UseStandaloneTerminal { amount });
     lane.run("with standalone");
     assert_eq!(refund_kinds(&lane), ["custom:Venmo 1.15"]);
     for other in ["cash", "with standalone", "with custom Zelle"] {
@@ -237,10 +200,10 @@ fn a_refund_goes_back_to_the_external_tender_that_paid() {
             "{other}"
         );
     }
-    lane.run("with custom Venmo");
-    assert_eq!(
-        last_tenders(&lane),
-        "standalone-card -1.00, custom:Venmo -1.15"
+    check_tenders(
+        &mut lane,
+        "with custom Venmo",
+        "standalone-card -1.00, custom:Venmo -1.15; change 0.00",
     );
 }
 
@@ -249,11 +212,8 @@ fn a_cash_sale_is_not_refunded_to_an_external_tender() {
     let mut lane = store_with_external_tenders();
     lane.run("cash / return 3-000001 1");
     assert_eq!(refund_kinds(&lane), ["cash 2.15", "store-credit 2.15"]);
-    assert_eq!(lane.submit("with card"), Err(Refusal::NoCardToRefund));
-    assert_eq!(
-        lane.submit("with custom Venmo"),
-        Err(Refusal::NotForRefunds)
-    );
+    lane.assert_refuses("with card", Refusal::NoCardToRefund);
+    lane.assert_refuses("with custom Venmo", Refusal::NotForRefunds);
 }
 
 #[test]
@@ -262,10 +222,10 @@ fn external_tenders_are_reported_and_voided_by_name() {
     lane.run("with standalone 1 / with custom Venmo");
     let reported = Vec::from_iter(lane.register.period.tenders.keys());
     assert_eq!(reported, ["custom:Venmo", "standalone-card"]);
-    lane.run("void receipt 3-000001 wrong");
-    assert_eq!(
-        last_tenders(&lane),
-        "standalone-card -1.00, custom:Venmo -1.15"
+    check_tenders(
+        &mut lane,
+        "void receipt 3-000001 wrong",
+        "standalone-card -1.00, custom:Venmo -1.15; change 0.00",
     );
 }
 
@@ -276,16 +236,7 @@ fn a_lane_id_is_never_mistaken_for_a_card_number() {
     let mut lane = Lane::after("in 101 7391 / scan yogurt");
     let digits = format!("4{}", "1".repeat(15));
     let cart = lane.register.cart.as_mut().unwrap();
-    cart.id.lane = format!("abcdefab{digits}abcdefab")
-        .parse::<LaneId>()
-        .unwrap();
-    let command = Command::Tender(TenderCommand::TenderCash {
-        amount: None,
-        expect: Some(ExpectedSale {
-            version: None,
-            cart: cart.id,
-            due: crate::fixture::usd(100),
-        }),
-    });
+    cart.id.lane = format!("abcdefab{digits}abcdefab").parse().unwrap();
+    let command = cash_for(cart.id, None, usd(100));
     sale::decide(&lane.register, &command, &lane.context()).unwrap();
 }

@@ -33,7 +33,7 @@ fn included_tax_is_reported_but_not_added() {
 
 #[test]
 fn weights_are_rounded_once() {
-    check("scan 4011 x 0.001", [0, 0, 0, 0, 0, 0]);
+    check("scan 4011 x 0.001", [0; 6]);
 }
 
 #[test]
@@ -42,7 +42,7 @@ fn promotions_follow_the_cart() {
         "scan yogurt / scan yogurt / scan yogurt",
         [300, 50, 0, 0, 0, 250],
     );
-    check("scan yogurt x 3 / void 1", [0, 0, 0, 0, 0, 0]);
+    check("scan yogurt x 3 / void 1", [0; 6]);
     check("scan yogurt x 3 / line 1 x 2", [200, 0, 0, 0, 0, 200]);
     check("age 21 / scan 96385074", [1200, 0, 0, 96, 0, 1296]);
 }
@@ -84,8 +84,7 @@ fn receipts_balance() {
 fn prices_are_fixed_when_payment_begins() {
     let mut lane = Lane::after("in 101 7391 / scan yogurt x 3 / cash 1");
     lane.now.unix_ms += 86_400_000;
-    lane.run("cash");
-    let receipt = lane.receipt();
+    let receipt = lane.complete_sale("cash");
     assert_eq!(receipt.totals.total, usd(250));
     assert!(lane.now.unix_ms - receipt.priced_at.unix_ms > 86_000_000);
 }
@@ -97,8 +96,7 @@ fn price_can_be_recomputed_from_the_receipt() {
         "in 102 7391 / customer 700 / age 21 / scan tea x 2 / scan bread x 7 / scan delivery / \
          scan 2112345006789 x 2 / scan 036000291452 x 3 / scan lamp / scan 96385074 / off 5% dented",
     );
-    lane.run("cash");
-    let receipt = lane.receipt();
+    let receipt = lane.complete_sale("cash");
     assert_eq!(receipt.totals.promotions.len(), 5);
     let cart = Cart {
         lines: receipt.lines.clone(),

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use catalog::ItemId;
-use model::{CartPhase, DrawerEvent, Event, Line, Refusal, Register, SaleEvent, StockEvent, Tally};
+use model::{CartPhase, DrawerEvent, Event, Line, Refusal, SaleEvent, StockEvent, Tally};
 use money::Quantity;
 use proptest::prelude::*;
-use sale::{evolve, price_cart};
+use sale::price_cart;
 use testkit::totals::{assert_receipt_balances, assert_totals_add_up};
 
-use crate::fixture::Lane;
+use crate::fixture::{Lane, replay};
 
 /// A mix of valid and invalid commands.
 pub const COMMANDS: [&str; 90] = [
@@ -105,10 +105,12 @@ pub const COMMANDS: [&str; 90] = [
     "pay account 5",
 ];
 
-fn fold(events: &[Event]) -> Register {
-    let mut register = Register::default();
-    events.iter().for_each(|event| evolve(&mut register, event));
-    register
+pub fn tally_of(events: &[Event]) -> Tally {
+    let mut tally = Tally::default();
+    for event in events {
+        tally.add(event);
+    }
+    tally
 }
 
 /// Round-trips an event through the journal's encoding and the API's encoding.
@@ -124,7 +126,7 @@ fn round_trip(event: &Event) -> (Event, Event) {
 fn check_register(lane: &Lane) {
     assert_eq!(
         lane.register,
-        fold(&lane.journal),
+        replay(&lane.journal),
         "the state is the fold of the journal"
     );
     check_cash(lane);
@@ -155,12 +157,8 @@ fn check_register(lane: &Lane) {
 fn check_cash(lane: &Lane) {
     let is_count =
         |event: &Event| matches!(event, Event::Drawer(DrawerEvent::DrawerCounted { .. }));
-    let settled = lane.journal.iter().rposition(is_count);
-    let since = settled.map_or(0, |position| position + 1);
-    let mut facts = Tally::default();
-    lane.journal[since..]
-        .iter()
-        .for_each(|event| facts.add(event));
+    let since_count = lane.journal.rsplit(is_count).next().unwrap();
+    let facts = tally_of(since_count);
     assert_eq!(
         lane.register.contents.cash_minor,
         facts.expected_cash_minor()
@@ -184,15 +182,11 @@ fn check_reports(lane: &Lane, cuts: &[usize]) {
         bounds.extend([0, facts.len()]);
         bounds.sort_unstable();
         let mut sum = Tally::default();
-        for part in bounds.windows(2) {
-            let mut x = Tally::default();
-            facts[part[0]..part[1]]
-                .iter()
-                .for_each(|event| x.add(event));
-            sum.merge(&x);
+        for &[start, end] in bounds.array_windows() {
+            sum.merge(&tally_of(&facts[start..end]));
         }
         assert_eq!(sum, *report);
-        assert!(is_z(&period[period.len() - 1]) || periods.peek().is_none());
+        assert!(is_z(period.last().unwrap()) || periods.peek().is_none());
     }
 }
 
@@ -260,7 +254,7 @@ proptest! {
                         let (cbor, json) = round_trip(event);
                         prop_assert_eq!(&cbor, event);
                         prop_assert_eq!(&json, event);
-                        if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
+                        if let Some(receipt) = event.receipt() {
                             receipts += 1;
                             assert_receipt_balances(receipt);
                             prop_assert_eq!(&receipt.id, &format!("3-{receipts:06}"));
@@ -309,7 +303,7 @@ proptest! {
         lane.run("price 2 1.00 / customer 700 / cash 1 / take back / void 1 / cash 50");
         lane.run("scan book / void sale / out");
         let mixed: Vec<Event> = picks.iter().map(|pick| pick.get(&lane.journal).clone()).collect();
-        let register = fold(&mixed);
+        let register = replay(&mixed);
         prop_assert!(register.receipts <= mixed.len() as u64);
     }
 }

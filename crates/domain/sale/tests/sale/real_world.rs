@@ -17,7 +17,7 @@ fn refused(lane: &mut Lane, command: &str, expected: &str) {
 
 #[test]
 fn finds_items_despite_keyboard_layout_padding_or_truncation() {
-    let mut lane = lane_with("");
+    let lane = &mut lane_with("");
     for code in [
         "à\"-àààéç&'(é",
         "à\"§àààéç&'(é",
@@ -32,8 +32,8 @@ fn finds_items_despite_keyboard_layout_padding_or_truncation() {
         let receipt = lane.complete_sale(&format!("scan {code} / cash"));
         assert_eq!(receipt.lines[0].item.0, "cola", "{code}");
     }
-    refused(&mut lane, "scan 036000291453", "WrongCheckDigit");
-    refused(&mut lane, "scan à&é\"'(-è_çà(", "ScannerLayout");
+    refused(lane, "scan 036000291453", "WrongCheckDigit");
+    refused(lane, "scan à&é\"'(-è_çà(", "ScannerLayout");
 }
 
 #[test]
@@ -51,16 +51,8 @@ fn the_stores_own_codes_survive_any_reader() {
         refused(&mut lane, &scan, "ReceiptScanned");
 
         lane.run("scan yogurt");
-        let secret = lane
-            .submit("suspend")
-            .unwrap()
-            .iter()
-            .find_map(|event| match event {
-                model::Event::Sale(model::SaleEvent::Suspended { open, .. }) => {
-                    open.ticket_secret.clone()
-                }
-                _ => None,
-            });
+        lane.run("suspend");
+        let secret = lane.shared.suspended["S3-1"].ticket_secret.clone();
         for (command, code) in [
             ("scan", format!("S3-1-{}", secret.unwrap())),
             ("scan", "700".to_owned()),
@@ -99,26 +91,22 @@ fn an_items_barcode_is_never_taken_for_another_number() {
 
 #[test]
 fn refuses_recalled_and_expired_lots_with_any_separator() {
-    let mut lane = lane_with("");
+    let lane = &mut lane_with("");
     for gs in [
         "\u{1d}", "", "<GS>", "Alt029", "029", "^]", "|", "~", "_", "¬",
     ] {
         let scan = |lot, rest| format!("scan 010400638133393110{lot}{gs}{rest}");
-        refused(&mut lane, &scan("L7", "17271231"), "Recalled");
+        refused(lane, &scan("L7", "17271231"), "Recalled");
         refused(
-            &mut lane,
+            lane,
             &scan("l7", "21ABC"),
             if gs == "¬" { "BadCode" } else { "Recalled" },
         );
-        refused(&mut lane, &scan("L8", "17200101"), "Expired");
+        refused(lane, &scan("L8", "17200101"), "Expired");
         let receipt = lane.complete_sale(&scan("L77", "17271231 / cash"));
         assert_eq!(receipt.lines[0].detail.marks.lot.as_deref(), Some("L77"));
     }
-    refused(
-        &mut lane,
-        "scan à&à'àà-\"_&\"\"\"ç\"&&àLè&èéè&é\"&",
-        "Recalled",
-    );
+    refused(lane, "scan à&à'àà-\"_&\"\"\"ç\"&&àLè&èéè&é\"&", "Recalled");
 }
 
 #[test]
@@ -128,12 +116,7 @@ fn exact_code_takes_precedence_over_a_label() {
     lane.item_mut("yogurt")
         .codes
         .push(ItemCode::Gtin(Gtin::parse(&code).unwrap()));
-    assert_eq!(
-        lane.complete_sale(&format!("scan {code} / cash"))
-            .totals
-            .total,
-        usd(100)
-    );
+    lane.assert_pays(&format!("scan {code} / cash"), 100);
 }
 
 #[test]
@@ -156,46 +139,47 @@ const SNAP: &str = "tenders.ebt.only.items = ['yogurt', 'milk']";
 
 #[test]
 fn ebt_pays_for_eligible_items_without_tax() {
-    let mut lane = lane_with(SNAP);
+    let lane = &mut lane_with(SNAP);
     lane.run("scan 4006381333931 / scan pen");
-    refused(&mut lane, "with ebt 2.00", "left: 1.99");
-    assert_eq!(lane.complete_sale("with ebt / cash").totals.total, usd(309));
+    refused(lane, "with ebt 2.00", "left: 1.99");
+    lane.assert_pays("with ebt / cash", 309);
     let part = lane.complete_sale("scan 4006381333931 / with ebt 0.99 / cash");
     assert_eq!(part.totals.tax_added, usd(8));
-    let undone =
-        lane.complete_sale("scan 4006381333931 / cash 0.10 / with ebt 1 / untender 2 / cash");
-    assert_eq!(undone.totals.total, usd(215));
+    lane.assert_pays(
+        "scan 4006381333931 / cash 0.10 / with ebt 1 / untender 2 / cash",
+        215,
+    );
     lane.run("return 3-000001 2");
-    refused(&mut lane, "with ebt", "NotForRefunds");
+    refused(lane, "with ebt", "NotForRefunds");
     lane.run("cash / return 3-000001 1");
-    refused(&mut lane, "cash", "RefundFirst");
-    assert_eq!(lane.complete_sale("with ebt").totals.total, usd(-199));
+    refused(lane, "cash", "RefundFirst");
+    lane.assert_pays("with ebt", -199);
 }
 
 #[test]
 fn restricted_tenders_do_not_pay_for_the_same_items_twice() {
-    let mut lane = lane_with(&format!("{SNAP}\ntenders.voucher.except.items = ['pen']"));
+    let lane = &mut lane_with(&format!("{SNAP}\ntenders.voucher.except.items = ['pen']"));
     lane.run("scan yogurt / scan pen");
-    refused(&mut lane, "with voucher V-1 1.50", "left: 1.00");
+    refused(lane, "with voucher V-1 1.50", "left: 1.00");
     lane.run("with voucher V-1");
-    refused(&mut lane, "with ebt", "left: 0.00");
+    refused(lane, "with ebt", "left: 0.00");
 }
 
 #[test]
 fn exchange_cannot_turn_ebt_or_a_gift_into_cash() {
-    let mut lane = lane_with(SNAP);
+    let lane = &mut lane_with(SNAP);
     lane.complete_sale("scan yogurt / with ebt");
     lane.complete_sale("return 3-000001 1 / scan yogurt / cash");
     lane.run("return 3-000002 2 / scan pen");
-    refused(&mut lane, "cash", "RestrictedExchange");
+    refused(lane, "cash", "RestrictedExchange");
     lane.run("void 2");
-    refused(&mut lane, "cash", "RefundFirst");
-    assert_eq!(lane.complete_sale("with ebt").totals.total, usd(-100));
+    refused(lane, "cash", "RefundFirst");
+    lane.assert_pays("with ebt", -100);
 
     lane.complete_sale("scan book / cash");
     lane.complete_sale("return G3-000004 1 / scan book / cash");
     lane.run("return 3-000005 2");
-    refused(&mut lane, "cash", "RefundFirst");
+    refused(lane, "cash", "RefundFirst");
     lane.complete_sale("with credit -");
 }
 
@@ -208,19 +192,19 @@ fn tender_restrictions_apply_to_kit_components() {
 
 #[test]
 fn voucher_card_and_serial_numbers_are_case_insensitive() {
-    let mut lane = lane_with("");
+    let lane = &mut lane_with("");
     lane.complete_sale("scan yogurt / with voucher ab12 1");
     lane.complete_sale("sell card-25 no g-1 / cash");
     lane.run("scan yogurt");
-    refused(&mut lane, "with voucher AB12 1", "VoucherUsed");
+    refused(lane, "with voucher AB12 1", "VoucherUsed");
     lane.complete_sale("with gift-card G-1");
     lane.run("sell phone no sn1");
-    refused(&mut lane, "sell phone no SN1", "DuplicateSerial");
+    refused(lane, "sell phone no SN1", "DuplicateSerial");
 }
 
 #[test]
 fn refuses_items_during_banned_hours() {
-    let mut lane = lane_with(
+    let lane = &mut lane_with(
         "[[not_sold]]\ngoods.departments = ['wine']\ndays = ['sun']\nuntil = '12:00'\n\
          [[not_sold]]\ngoods.items = ['pen']\ndays = ['11-29']\nfrom = '22:00'\nuntil = '06:00'",
     );
@@ -233,19 +217,19 @@ fn refuses_items_during_banned_hours() {
     );
     let sunday = |hour: u64| at((43 + hour) * 3600);
     lane.now = sunday(9);
-    refused(&mut lane, "scan 96385074", "NotSoldNow");
-    refused(&mut lane, "scan wine-kit", "NotSoldNow");
+    refused(lane, "scan 96385074", "NotSoldNow");
+    refused(lane, "scan wine-kit", "NotSoldNow");
     lane.now = sunday(12);
     lane.run("age 21 / scan 96385074 / scan pen");
     lane.now = sunday(25);
-    refused(&mut lane, "cash", "NotSoldNow");
+    refused(lane, "cash", "NotSoldNow");
     lane.now = sunday(30);
     lane.complete_sale("cash");
     // Paying one cent while the item may still be sold does not let the customer pay the rest during
     // restricted hours.
     lane.run("age 21 / scan 96385074 / cash 0.01");
     lane.now = sunday(7 * 24 + 9);
-    refused(&mut lane, "cash", "NotSoldNow");
+    refused(lane, "cash", "NotSoldNow");
 }
 
 #[test]
@@ -256,10 +240,7 @@ fn sells_by_the_meter_liter_or_hour() {
         cloth.sold_by = unit;
         cloth.price = usd(1200);
         refused(&mut lane, "scan book", "MeasureNeeded");
-        assert_eq!(
-            lane.complete_sale("scan book x 0.6 / cash").totals.total,
-            usd(720)
-        );
+        lane.assert_pays("scan book x 0.6 / cash", 720);
     }
 }
 
@@ -273,15 +254,15 @@ fn a_surcharge_is_not_a_tip() {
 
 #[test]
 fn no_sale_starts_while_the_date_is_uncertain() {
-    let mut lane = Lane::after("in 101 7391");
-    refused(&mut lane, "date 2026-11-28 9:30", "NotAllowed");
+    let lane = &mut Lane::after("in 101 7391");
+    refused(lane, "date 2026-11-28 9:30", "NotAllowed");
     lane.shared.is_date_uncertain = true;
-    refused(&mut lane, "scan 4006381333931", "DateUncertain");
-    refused(&mut lane, "date 2020-01-01 9:30", "BadDate");
-    refused(&mut lane, "date 2026-11-26 9:30", "NotAllowed");
-    let events = lane.submit("date 2026-11-28 9:30").unwrap();
+    refused(lane, "scan 4006381333931", "DateUncertain");
+    refused(lane, "date 2020-01-01 9:30", "BadDate");
+    refused(lane, "date 2026-11-26 9:30", "NotAllowed");
+
     assert_eq!(
-        testkit::syntax::format_event(&events[0]),
+        lane.events_of("date 2026-11-28 9:30")[0],
         "date 2026-11-28 09:30 by 101"
     );
 }

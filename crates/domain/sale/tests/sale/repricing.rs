@@ -5,7 +5,6 @@ use model::Refusal;
 use sale::repriced_total;
 use testkit::journals::DAY_MS;
 use testkit::syntax::format_event;
-use testkit::totals::assert_receipt_balances;
 
 use crate::fixture::{Lane, promotion_book, usd};
 
@@ -14,13 +13,8 @@ use crate::fixture::{Lane, promotion_book, usd};
 fn lane_with(commands: &str, bread: i64, promotions: Option<&str>) -> Lane {
     let mut lane = Lane::after("in 102 7391 / open");
     lane.run(commands);
-    let items = lane.reference.items.iter_mut();
-    for item in items.filter(|item| item.id.0 == "bread") {
-        lane.reference
-            .bread_before
-            .push((BookVersion(6), item.price));
-        item.price = usd(bread);
-    }
+    let before = std::mem::replace(&mut lane.item_mut("bread").price, usd(bread));
+    lane.reference.bread_before.push((BookVersion(6), before));
     lane.reference.version = BookVersion(6);
     lane.newest = promotions.map(|text| promotion_book(&format!("schema = 1\n{text}")));
     lane
@@ -111,8 +105,7 @@ fn reprices_at_payment_if_the_total_drops() {
 #[test]
 fn receipt_records_the_repriced_book_and_prices() {
     let mut lane = lane_with("scan bread / scan yogurt", 400, Some(HALF_PRICE));
-    lane.run("cash");
-    let receipt = lane.receipt().clone();
+    let receipt = lane.complete_sale("cash");
     assert_eq!(receipt.book, BookVersion(6));
     assert_eq!(receipt.totals.total, usd(250));
     assert_eq!(receipt.lines[0].unit_price, usd(400));
@@ -121,29 +114,26 @@ fn receipt_records_the_repriced_book_and_prices() {
 #[test]
 fn partly_paid_sale_keeps_its_prices() {
     let mut lane = lane_with("scan bread / cash 1.00", 250, None);
-    assert_eq!(lane.submit("requote").map_err(|e| e.to_string()), {
-        Err("Payment has started: 1.00 of 3.00 is paid.".to_owned())
-    });
-    lane.run("cash");
-    assert_eq!(lane.paid_minor(), 300);
+    assert_eq!(
+        lane.refusal("requote"),
+        "Payment has started: 1.00 of 3.00 is paid."
+    );
+    lane.assert_pays("cash", 300);
 }
 
 #[test]
 fn refunds_the_original_price_after_a_price_change() {
     let mut lane = Lane::after("in 102 7391 / scan bread / cash");
-    let receipt = lane.receipt().clone();
-    lane.run(&format!("return {} 1", receipt.id));
+    lane.run("return 3-000001 1");
     lane.reference.version = BookVersion(6);
     lane.item_mut("bread").price = usd(100);
-    lane.run("cash");
-    let back = lane.receipt();
-    assert_eq!(back.totals.total, usd(-300));
+    lane.assert_pays("cash", -300);
 }
 
 #[test]
 fn refuses_to_reprice_an_up_to_date_sale() {
     let mut lane = Lane::after("in 101 7391 / scan bread");
-    assert_eq!(lane.submit("requote"), Err(Refusal::NoNewerPrices));
+    lane.assert_refuses("requote", Refusal::NoNewerPrices);
 }
 
 #[test]
@@ -193,7 +183,7 @@ const MINUTE_MS: u64 = 60 * 1000;
 
 /// Creates a lane whose sale was opened ten minutes before the first time window ends and the second begins.
 fn lane_in_first_window(commands: &str) -> Lane {
-    let mut lane = Lane::after("in 102 7391");
+    let lane = Lane::after("in 102 7391");
     let clock = |minutes: u64| {
         let mut at = lane.now;
         at.unix_ms += minutes * MINUTE_MS;
@@ -202,9 +192,7 @@ fn lane_in_first_window(commands: &str) -> Lane {
     let first = format!("{}-{}", clock(0), clock(10));
     let second = format!("{}-{}", clock(10), clock(70));
     let hours = HOURS.replace("FIRST", &first).replace("SECOND", &second);
-    lane.promotions = promotion_book(&hours);
-    lane.run(commands);
-    lane
+    lane.with_promotions(&hours).then(commands)
 }
 
 /// Checks the payment events and the total of a sale opened ten minutes before the promotions change. Yogurt
@@ -257,15 +245,12 @@ fn keeps_timed_promotions_from_the_first_scan_unless_the_total_drops() {
         let mut lane = lane_in_first_window(given);
         lane.now.unix_ms += minutes * MINUTE_MS;
         let begun = lane.journal.len();
-        lane.run(when);
+        lane.assert_pays(when, total);
         let shown: Vec<String> = lane.journal[begun..].iter().map(format_event).collect();
         assert!(
             shown.iter().any(|event| event == expected),
             "{given}, {when}: {shown:?}"
         );
-        let receipt = lane.receipt();
-        assert_eq!(receipt.totals.total, usd(total), "{given}, {when}");
-        assert_receipt_balances(receipt);
     }
 }
 
@@ -281,5 +266,5 @@ fn reports_a_new_total_only_after_promotions_change() {
     assert_eq!(total(15), Some(usd(100)));
     let mut lane = lane_in_first_window("scan yogurt");
     lane.now.unix_ms += 5 * MINUTE_MS;
-    assert_eq!(lane.submit("requote"), Err(Refusal::NoNewerPrices));
+    lane.assert_refuses("requote", Refusal::NoNewerPrices);
 }

@@ -4,13 +4,13 @@ use catalog::PartialReturns;
 use model::LineTotal;
 use proptest::prelude::*;
 use testkit::assert_refused;
-use testkit::totals::{assert_receipt_balances, assert_totals_add_up};
+use testkit::totals::assert_totals_add_up;
 
 use crate::commands::refuse;
 use crate::fixture::Lane;
 
 /// A sale of three yogurts for 2.50, two colas with deposit and tax, and a book whose price includes tax.
-const SOLD: &str = "in 102 7391 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
+pub const SOLD: &str = "in 102 7391 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
 
 fn total(commands: &str) -> i64 {
     let lane = Lane::after(&format!("{SOLD} / {commands}"));
@@ -33,8 +33,7 @@ fn refunds_the_amount_paid_for_a_line() {
 fn cash_refund_comes_out_of_the_drawer() {
     let mut lane = Lane::after(&format!("in 102 7391 / drawer 50 / out / {SOLD}"));
     let before = lane.register.contents.cash_minor;
-    let receipt = lane.complete_sale("return 3-000001 3 / cash");
-    assert_eq!(receipt.totals.total.minor(), -1070);
+    lane.assert_pays("return 3-000001 3 / cash", -1070);
     let after = lane.register.contents.cash_minor;
     assert_eq!(after, before - 1070);
 }
@@ -90,8 +89,7 @@ fn a_return_with_a_card_refund_can_finish_after_another_lane_returned_the_item()
         "in 102 7391 / scan book / cash 6 / with card / terminal approves / {refund}"
     ));
     return_elsewhere(&mut lane, refund);
-    let receipt = lane.complete_sale("cash");
-    assert_eq!(receipt.totals.total.minor(), -1070);
+    lane.assert_pays("cash", -1070);
 }
 
 /// Completes a return at another lane of the same store.
@@ -135,9 +133,7 @@ fn invalid_returns_get_a_specific_message() {
     refuse(&open, "line 1 x 2", "is a return");
     refuse(&open, "tax 1 food why", "is a return");
     let mut lane = Lane::after(SOLD);
-    for item in &mut lane.reference.items {
-        item.selling.not_returnable = item.id.0 == "book";
-    }
+    lane.item_mut("book").selling.not_returnable = true;
     assert_eq!(
         lane.refusal("return 3-000001 3"),
         "book cannot be returned."
@@ -195,28 +191,26 @@ proptest! {
             // This makes the units of almost every line differ in price by a cent.
             sale.push_str(" / off 7% dented");
         }
-        lane.run(&format!("in 102 7391 / customer 700 / {sale} / cash"));
-        let sold = lane.receipt().clone();
-        let mut left: Vec<(u32, i64)> = sold
+        let sold = lane.complete_sale(&format!("in 102 7391 / customer 700 / {sale} / cash"));
+        let mut left: Vec<_> = sold
             .lines
             .iter()
             .map(|line| (line.number, line.quantity.pieces().unwrap_or(0)))
             .collect();
         let mut back = [0; 4];
-        let paid = sold.totals.lines.iter().fold([0; 4], |mut sums, total| {
-            add(&mut sums, total);
-            sums
-        });
+        let mut paid = [0; 4];
+        for total in &sold.totals.lines {
+            add(&mut paid, total);
+        }
         let mut refunded = 0;
-        let mut rest: Vec<String> = Vec::new();
         for (pick, pieces, pay) in picks {
-            let (line, pieces_left) = pick.get(&left).to_owned();
-            let take = pieces.min(pieces_left);
+            let (line, pieces_left) = pick.get_mut(&mut left);
+            let take = pieces.min(*pieces_left);
             if take == 0 {
                 continue;
             }
             lane.run(&format!("return 3-000001 {line} x {take}"));
-            left.iter_mut().find(|(n, _)| *n == line).unwrap().1 -= take;
+            *pieces_left -= take;
             if pay {
                 refunded += pay_out(&mut lane, &mut back);
             }
@@ -224,10 +218,9 @@ proptest! {
         for (line, pieces_left) in &left {
             let weighed = sold.lines.iter().any(|l| l.number == *line && l.quantity.pieces().is_none());
             if weighed || *pieces_left > 0 {
-                rest.push(format!("return 3-000001 {line}"));
+                lane.run(&format!("return 3-000001 {line}"));
             }
         }
-        lane.run(&rest.join(" / "));
         refunded += pay_out(&mut lane, &mut back);
         prop_assert_eq!(refunded, sold.totals.total.minor());
         prop_assert_eq!(back.map(|minor| -minor), paid);
@@ -239,21 +232,13 @@ fn pay_out(lane: &mut Lane, back: &mut [i64; 4]) -> i64 {
     if lane.register.cart.is_none() {
         return 0;
     }
-    lane.run("cash");
-    let receipt = lane.receipt();
-    assert_receipt_balances(receipt);
-    assert_totals_add_up(&receipt.totals);
-    receipt
-        .totals
-        .lines
-        .iter()
-        .for_each(|total| add(back, total));
-    let parts = receipt.totals.lines.iter();
-    parts.for_each(|part| {
+    let receipt = lane.complete_sale("cash");
+    for part in &receipt.totals.lines {
+        add(back, part);
         assert!(
             part.net().minor() <= 0,
             "a return line has a positive amount: {part:?}"
-        )
-    });
+        );
+    }
     -receipt.totals.total.minor()
 }

@@ -1,6 +1,7 @@
 //! Tests of the rows that screens and receipts show, and of the commands that act on a whole row.
 
 use catalog::Locale;
+use itertools::Itertools;
 use model::{Offer, Row, Rows, Totals};
 use money::Money;
 use proptest::prelude::*;
@@ -28,17 +29,16 @@ fn store() -> Lane {
 }
 
 fn open_rows(lane: &Lane) -> Rows {
-    let cart = lane.register.cart.as_ref().expect("an open sale");
-    cart.rows(Some(&lane.totals()))
+    lane.cart().rows(Some(&lane.totals()))
 }
 
 fn describe(sale: &Rows) -> String {
     let label = |offer: &Offer| offer.label(Locale::default());
     let rows = sale.rows.iter().map(|Row { line, offers, .. }| {
         let words = [line.quantity.to_string(), line.description.clone()];
-        Vec::from_iter(words.into_iter().chain(offers.iter().map(label))).join(" ")
+        words.into_iter().chain(offers.iter().map(label)).join(" ")
     });
-    Vec::from_iter(rows.chain(sale.offers.iter().map(label))).join(", ")
+    rows.chain(sale.offers.iter().map(label)).join(", ")
 }
 
 #[test]
@@ -56,8 +56,7 @@ fn equal_items_share_a_row_and_a_basket_offer_is_listed_once() {
         ("scan book / scan book / cash / return 3-000001 1 / return 3-000001 2", "2 book Basket"),
     ];
     for (commands, expected) in cases {
-        let mut lane = store();
-        lane.run(commands);
+        let lane = store().then(commands);
         assert_eq!(describe(&open_rows(&lane)), expected, "{commands}");
     }
 }
@@ -130,9 +129,8 @@ proptest! {
         lane.run("scan water");
         let summary = |lane: &Lane| {
             let rows = open_rows(lane).rows.into_iter();
-            let mut rows = Vec::from_iter(rows.map(|row| (row.line.item.clone(), row.extended.minor())));
-            rows.sort();
-            (rows, lane.totals().deposits)
+            let rows = rows.map(|row| (row.line.item.clone(), row.extended.minor()));
+            (rows.sorted().collect_vec(), lane.totals().deposits)
         };
         let before = summary(&lane);
         let mut sold = open_rows(&lane).rows;

@@ -2,7 +2,6 @@
 
 use catalog::{Import, Item, ItemCode, Record};
 use money::Currency;
-use promotions::{CompiledBook, PromotionFile};
 use testkit::totals::assert_totals_add_up;
 
 use crate::fixture::Lane;
@@ -23,26 +22,21 @@ fn lane() -> Lane {
     let items: Vec<Item> = items.collect();
     assert!(items.len() > 2_000);
     let text = include_str!("../../../../tools/harness/sample/promotions.toml");
-    let file = PromotionFile::parse(text).unwrap();
-    let mut lane = Lane::new();
+    let mut lane = Lane::new().with_promotions(text);
     lane.reference.items = items;
-    lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
-    lane.run("in 101 7391 / age 21");
-    lane
+    lane.then("in 101 7391 / age 21")
 }
 
 /// Asserts the promotions applied to the open cart after `commands`, with their discounts in cents.
 /// Promotions that award points have a discount of 0. The time is Friday at 5 a.m.
 #[track_caller]
 fn check(commands: &str, expected: &[(&str, i64)]) {
-    let mut lane = lane();
-    lane.run(commands);
-    let totals = lane.totals();
+    let totals = lane().then(commands).totals();
     assert_totals_add_up(&totals);
     let money = totals.promotions.iter();
     let money = money.map(|p| (p.promotion.as_str(), p.amount.minor()));
     let points = totals.points.iter().map(|p| (p.promotion.as_str(), 0));
-    let got: Vec<(&str, i64)> = money.chain(points).collect();
+    let got: Vec<_> = money.chain(points).collect();
     assert_eq!(got, expected, "{commands}");
 }
 

@@ -2,7 +2,7 @@
 //! format. After each scenario, the register must equal the fold of its journal.
 
 use catalog::Settings;
-use testkit::scenario::{File, SaleScript, format_failure, load_all, run};
+use testkit::scenario::{File, SaleScript, format_failure, load_for_lane, run};
 
 use crate::fixture::Lane;
 
@@ -20,7 +20,7 @@ fn all_scenarios_pass() {
     let mut failures = Vec::new();
     let mut names = Vec::new();
     let mut end_to_end = 0;
-    for (file, scenarios) in load_all() {
+    for (file, scenarios) in load_for_lane(3) {
         for scenario in &scenarios {
             let wrong = run_on_register(scenario);
             end_to_end += usize::from(scenario.end_to_end);
@@ -49,57 +49,56 @@ fn all_scenarios_pass() {
 
 #[test]
 fn runner_reports_failed_expectations() {
-    let check = |text: &str, expected: &str| {
-        let file: File = toml::from_str(&format!("[[scenario]]\nname = 'x'\n{text}")).unwrap();
+    let check = |setup: &str, text: &str, expected: &str| {
+        let file: File =
+            toml::from_str(&format!("[[scenario]]\nname = 'x'\n{setup}{text}")).unwrap();
         let wrong = run_on_register(&file.scenario[0]).join("\n");
-        assert!(wrong.contains(expected), "{text}: {wrong}");
+        assert!(wrong.contains(expected), "{setup}{text}: {wrong}");
     };
     let when = "given = 'in 101 7391'\nwhen = 'scan yogurt'\n";
-    check(when, "it expects nothing");
-    check(&format!("{when}then = 'out'"), "expected out");
-    check(&format!("{when}refused = 'no'"), "it was not refused");
+    check(when, "", "it expects nothing");
+    check(when, "then = 'out'", "expected out");
+    check(when, "refused = 'no'", "it was not refused");
     check(
-        &format!("{when}cart = ['total 2.00']"),
+        when,
+        "cart = ['total 2.00']",
         "'total 2.00' does not hold of",
     );
     check(
-        &format!("{when}cart = ['!total 1.00']"),
+        when,
+        "cart = ['!total 1.00']",
         "'!total 1.00' does not hold of",
     );
-    check(
-        &format!("{when}receipt = ['total 1.00']"),
-        "does not hold of",
-    );
-    check(
-        &format!("{when}report = ['receipts 1 × 100']"),
-        "does not hold of",
-    );
-    check(&format!("{when}lane = ['no sale']"), "does not hold of");
+    check(when, "receipt = ['total 1.00']", "does not hold of");
+    check(when, "report = ['receipts 1 × 100']", "does not hold of");
+    check(when, "lane = ['no sale']", "does not hold of");
     let price_check = "check = 'yogurt'\n";
-    check(price_check, "it expects nothing");
+    check(price_check, "", "it expects nothing");
     check(
-        &format!("{price_check}price = ['total 2.00']"),
+        price_check,
+        "price = ['total 2.00']",
         "'total 2.00' does not hold of",
     );
-    check(
-        &format!("{price_check}refused = 'no'"),
-        "it was not refused",
-    );
+    check(price_check, "refused = 'no'", "it was not refused");
     let refused = "when = 'scan yogurt'\n";
     check(
-        &format!("{refused}then = 'line 1'"),
+        refused,
+        "then = 'line 1'",
         "it was refused: No one is signed in",
     );
     check(
-        &format!("{refused}refused = 'A sale is open.'"),
+        refused,
+        "refused = 'A sale is open.'",
         "expected A sale is open",
     );
     check(
-        &format!("{refused}refused = 'No one is signed in at this register.'\nhint = 'Wait.'"),
+        refused,
+        "refused = 'No one is signed in at this register.'\nhint = 'Wait.'",
         "expected Wait.",
     );
     check(
-        "given = 'out'\nwhen = 'out'\nthen = 'out'",
+        "given = 'out'\nwhen = 'out'\n",
+        "then = 'out'",
         "given 'out' was refused",
     );
     assert!(

@@ -2,7 +2,8 @@
 //! deposits, and rounding per line or per receipt.
 
 use catalog::TaxRounding;
-use model::{Tally, Totals};
+use itertools::Itertools;
+use model::Totals;
 use testkit::totals::assert_totals_add_up;
 
 use crate::fixture::{Lane, at};
@@ -14,7 +15,7 @@ fn shown(totals: &Totals) -> Vec<String> {
     let taxes = totals.taxes.iter().map(|tax| {
         let parts = tax.parts.iter();
         let parts = parts.map(|part| format!("{} {} {}", part.name, part.taxable, part.amount));
-        let parts = parts.collect::<Vec<_>>().join(", ");
+        let parts = parts.format(", ");
         let exempt = if tax.exempt { " exempt" } else { "" };
         format!(
             "{}{exempt} {} {}: {parts}",
@@ -30,20 +31,18 @@ fn lane(rounding: TaxRounding, deposits_taxed: bool) -> Lane {
     let mut lane = Lane::new();
     lane.reference.settings.tax_rounding = rounding;
     lane.reference.settings.deposits_taxed = deposits_taxed;
-    lane.run("in 102 7391 / open");
-    lane
+    lane.then("in 102 7391 / open")
 }
 
 #[track_caller]
-fn check(rounding: TaxRounding, deposits_taxed: bool, commands: &str, expected: &[&str]) {
-    let mut lane = lane(rounding, deposits_taxed);
-    lane.run(commands);
+fn check(rounding: TaxRounding, commands: &str, expected: &[&str]) {
+    let lane = lane(rounding, false).then(commands);
     assert_eq!(shown(&lane.totals()), expected, "{commands}");
 }
 
 #[track_caller]
 fn by_line(commands: &str, expected: &[&str]) {
-    check(TaxRounding::Line, false, commands, expected);
+    check(TaxRounding::Line, commands, expected);
 }
 
 #[test]
@@ -189,7 +188,6 @@ fn tax_can_be_rounded_once_per_receipt() {
     // combined price of 121.01.
     check(
         TaxRounding::Invoice,
-        false,
         "scan pen / scan coat",
         &[
             "clothes 120.00 10.20: State 120.00 4.80, City 120.00 5.40",
@@ -199,7 +197,6 @@ fn tax_can_be_rounded_once_per_receipt() {
     );
     check(
         TaxRounding::Invoice,
-        false,
         "scan book / scan book / scan maple",
         &[
             "contained 11.20 1.20: Union 11.20 0.50, Province 11.20 0.70",
@@ -213,7 +210,7 @@ fn tax_can_be_rounded_once_per_receipt() {
 fn reports_show_tax_per_authority() {
     let mut lane = lane(TaxRounding::Line, false);
     lane.run("scan pen x 3 / scan coat / cash / return 3-000001 2 / cash");
-    let period: &Tally = &lane.register.period;
+    let period = &lane.register.period;
     let got: Vec<String> = period
         .tax_parts
         .iter()
@@ -233,17 +230,16 @@ fn reports_show_tax_per_authority() {
 #[test]
 fn return_refunds_the_tax_of_each_authority() {
     let mut lane = lane(TaxRounding::Invoice, false);
-    lane.run("scan pen x 7 / scan pen / cash");
-    let sold = lane.receipt().clone();
+    let sold = lane.complete_sale("scan pen x 7 / scan pen / cash");
     let back = lane
         .complete_sale("return 3-000001 1 x 3 / return 3-000001 2 / return 3-000001 1 x 4 / cash");
     let of = |totals: &Totals| {
         let parts = totals.taxes.iter().flat_map(|tax| &tax.parts);
         let parts = parts.map(|part| (part.taxable.minor(), part.amount.minor()));
-        parts.collect::<Vec<_>>()
+        parts.collect_vec()
     };
-    let paid: Vec<(i64, i64)> = of(&sold.totals);
-    let given: Vec<(i64, i64)> = of(&back.totals).iter().map(|(t, a)| (-t, -a)).collect();
+    let paid = of(&sold.totals);
+    let given: Vec<_> = of(&back.totals).iter().map(|(t, a)| (-t, -a)).collect();
     assert_eq!(given, paid);
     assert_eq!(back.totals.total, -sold.totals.total);
 }

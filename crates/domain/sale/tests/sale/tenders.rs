@@ -1,50 +1,44 @@
 //! Tests of each tender type, split payments, overpayment and cash rounding.
 
-use catalog::{ForeignRate, OfflineRule, PointsValue, ResourceKind};
+use catalog::{OfflineRule, ResourceKind};
+use itertools::Itertools;
 use model::{CartEvent, Event, LimitedResource, Refusal, Tender};
 use money::Money;
 use testkit::assert_refused;
 use testkit::journals::share;
-use testkit::totals::assert_receipt_balances;
 
 use crate::commands::{check, refuse};
 use crate::fixture::{Lane, usd};
+use crate::payment_checks::refund_kinds;
 
 /// The total is 2.15: 1.99 plus 0.16 tax.
-const MILK: &str = "in 102 7391 / scan 4006381333931";
+pub const MILK: &str = "in 102 7391 / scan 4006381333931";
 
 /// Creates a lane whose store rounds cash to 0.05 and accepts euros.
 fn swiss(commands: &str) -> Lane {
-    let mut lane = Lane::new();
-    lane.reference.settings.cash_rounding_minor = 5;
-    lane.reference.settings.foreign_cash = vec![ForeignRate {
-        currency: "EUR".parse().unwrap(),
-        rate: "1.25".to_owned(),
-    }];
-    lane.run(commands);
-    lane
+    let settings = "cash_rounding_minor = 5\nforeign_cash = [{ currency = 'EUR', rate = '1.25' }]";
+    Lane::new().with_settings(settings).then(commands)
 }
 
-/// Asserts the last receipt's tenders and change.
+/// Runs commands that complete a sale, and asserts the receipt's tenders and change.
 #[track_caller]
-fn paid(lane: &Lane, expected: &str) {
-    let receipt = lane.receipt();
-    assert_receipt_balances(receipt);
+pub fn check_tenders(lane: &mut Lane, commands: &str, expected: &str) {
+    let receipt = lane.complete_sale(commands);
     let parts = receipt
         .tenders
         .iter()
-        .map(|t| format!("{} {}", t.kind(), t.amount()));
-    let parts: Vec<String> = parts.collect();
-    let got = format!("{}; change {}", parts.join(", "), receipt.change);
+        .map(|t| format!("{} {}", t.kind(), t.amount()))
+        .join(", ");
+    let got = format!("{parts}; change {}", receipt.change);
     assert_eq!(got, expected);
 }
 
 #[test]
 fn splits_payment_across_tenders() {
     let mut lane = Lane::after(MILK);
-    lane.run("with voucher V-1 0.50 / with check 1001 0.50 / cash 0.15 / cash 5");
-    paid(
-        &lane,
+    check_tenders(
+        &mut lane,
+        "with voucher V-1 0.50 / with check 1001 0.50 / cash 0.15 / cash 5",
         "voucher 0.50, check 0.50, cash 0.15, cash 5.00; change 4.00",
     );
     let cents = "/ cash 0.01".repeat(50);
@@ -58,9 +52,12 @@ fn splits_payment_across_tenders() {
 #[test]
 fn overpayment_rules_depend_on_the_tender() {
     let mut lane = Lane::after(MILK);
-    lane.run("with voucher V-1 10");
     // A voucher's excess value is forfeited, but its face value is recorded.
-    paid(&lane, "voucher 2.15; change 0.00");
+    check_tenders(
+        &mut lane,
+        "with voucher V-1 10",
+        "voucher 2.15; change 0.00",
+    );
     let receipt = lane.receipt();
     assert!(matches!(&receipt.tenders[0], Tender::Voucher { face, .. } if face.minor() == 1000));
     check(MILK, "with voucher V-1 1", "due 2.15 / voucher 1.00");
@@ -71,30 +68,38 @@ fn overpayment_rules_depend_on_the_tender() {
 
 #[test]
 fn an_account_is_charged_and_refunded() {
-    let mut lane = Lane::after("in 102 7391 / customer 700 / scan yogurt / with account");
-    paid(&lane, "account 1.00; change 0.00");
-    lane.run("customer 700 / return 3-000001 1 / with account");
-    paid(&lane, "account -1.00; change 0.00");
+    let lane = &mut Lane::after("in 102 7391 / customer 700 / scan yogurt");
+    check_tenders(lane, "with account", "account 1.00; change 0.00");
+    check_tenders(
+        lane,
+        "customer 700 / return 3-000001 1 / with account",
+        "account -1.00; change 0.00",
+    );
 }
 
 #[test]
 fn gives_change_for_foreign_cash_in_local_currency() {
-    let mut lane = swiss(MILK);
-    lane.run("with eur 10");
-    paid(&lane, "foreign-cash 12.50; change 10.35");
-    let mut lane = swiss(MILK);
+    let lane = &mut swiss(MILK);
+    check_tenders(lane, "with eur 10", "foreign-cash 12.50; change 10.35");
+    let lane = &mut swiss(MILK);
     lane.assert_refusal_says("with eur", "Enter the amount tendered");
     lane.assert_refusal_says("with eur 0", "cannot be accepted");
-    lane.run("with eur 1 / cash 1");
-    paid(&lane, "foreign-cash 1.25, cash 1.00; change 0.10");
+    check_tenders(
+        lane,
+        "with eur 1 / cash 1",
+        "foreign-cash 1.25, cash 1.00; change 0.10",
+    );
 }
 
 #[test]
 fn cash_is_rounded_to_the_smallest_coin() {
     let check = |price: &str, commands: &str, expected: &str| {
         let mut lane = swiss("in 102 7391 / scan book");
-        lane.run(&format!("price 1 {price} / {commands}"));
-        paid(&lane, expected);
+        check_tenders(
+            &mut lane,
+            &format!("price 1 {price} / {commands}"),
+            expected,
+        );
     };
     check("10.01", "cash", "cash 10.00, rounding 0.01; change 0.00");
     check("10.05", "cash", "cash 10.05; change 0.00");
@@ -145,10 +150,7 @@ fn the_cash_part_of_a_refund_is_rounded_once() {
 
         for order in orders {
             let mut lane = return_with_gift(usd(minor));
-            lane.run(&order);
-
-            assert!(lane.register.cart.is_none(), "{minor}: {order}");
-            assert_receipt_balances(lane.receipt());
+            lane.complete_sale(&order);
             let sums = ["cash", "rounding", "store-credit"].map(|kind| tendered_minor(&lane, kind));
             assert_eq!(sums, [-coins, coins - minor, -100], "{minor}: {order}");
         }
@@ -161,13 +163,7 @@ fn rounded_cash_is_not_offered_again_and_keeps_its_rounding() {
         let mut lane = return_with_gift(usd(minor));
         lane.run("cash");
 
-        let options = sale::refund_options(&lane.register, &lane.context());
-        let options = Vec::from_iter(
-            options
-                .iter()
-                .map(|option| (option.kind.as_str(), option.amount)),
-        );
-        assert_eq!(options, [("store-credit", usd(100))]);
+        assert_eq!(refund_kinds(&lane), ["store-credit 1.00"]);
         assert_refused!(lane.submit("cash"), RefundFirst);
         assert_refused!(lane.submit("untender 2"), NoSuchTender);
     }
@@ -178,11 +174,7 @@ fn rounded_cash_is_not_offered_again_and_keeps_its_rounding() {
 fn splitting_a_refund_to_points_changes_nothing() {
     for pay in ["cash", "with points 2"] {
         for parts in [1, 8, 25, 40] {
-            let mut lane = Lane::new();
-            lane.reference.settings.points = PointsValue {
-                step: 1,
-                value_minor: 10,
-            };
+            let mut lane = Lane::new().with_settings("points = { step = 1, value_minor = 10 }");
             lane.run("in 103 7391 / sell gift at 2 / customer 701 / cash");
             lane.run("customer 701 / return 3-000001 1 / with points");
             lane.run(&format!("sell gift at 2 / customer 701 / {pay}"));
@@ -225,21 +217,22 @@ fn voids_a_single_tender() {
     );
     refuse(&format!("{MILK} / cash 1"), "untender 0", "no payment 0");
     refuse(MILK, "untender 1", "has not started");
-    let mut lane = Lane::after(&format!(
+    let lane = &mut Lane::after(&format!(
         "{MILK} / cash 1 / with voucher V-1 1 / untender 1"
     ));
-    lane.run("cash 1.15");
-    paid(&lane, "voucher 1.00, cash 1.15; change 0.00");
+    check_tenders(lane, "cash 1.15", "voucher 1.00, cash 1.15; change 0.00");
     // Voiding the only tender returns the sale to scanning.
-    let lane = Lane::after(&format!(
-        "{MILK} / cash 1 / untender 1 / scan yogurt / cash"
-    ));
-    paid(&lane, "cash 3.15; change 0.00");
+    let lane = &mut Lane::after(MILK);
+    check_tenders(
+        lane,
+        "cash 1 / untender 1 / scan yogurt / cash",
+        "cash 3.15; change 0.00",
+    );
 }
 
 #[test]
 fn issues_and_spends_store_credit() {
-    let mut lane = Lane::after("in 102 7391 / scan yogurt x 3 / cash / return 3-000001 1");
+    let lane = &mut Lane::after("in 102 7391 / scan yogurt x 3 / cash / return 3-000001 1");
     let events = lane.submit("with credit -").unwrap();
     let Event::Cart(CartEvent::Tendered {
         tender: Tender::StoreCredit { number, .. },
@@ -249,17 +242,20 @@ fn issues_and_spends_store_credit() {
         panic!("{events:?}");
     };
     assert_eq!(number.expose(), "C3-000002-00000000");
-    lane.run("scan yogurt / with credit C3-000002-00000000");
-    paid(&lane, "store-credit 1.00; change 0.00");
+    check_tenders(
+        lane,
+        "scan yogurt / with credit C3-000002-00000000",
+        "store-credit 1.00; change 0.00",
+    );
     lane.run("scan yogurt x 2");
     lane.run("with credit C3-000002-00000000 1");
     assert_eq!(
         lane.refusal("with credit C3-000002-00000000 0.60"),
         "The store credit balance is 0.50."
     );
-    lane.run("with credit C3-000002-00000000 0.50 / cash");
-    paid(
-        &lane,
+    check_tenders(
+        lane,
+        "with credit C3-000002-00000000 0.50 / cash",
         "store-credit 1.00, store-credit 0.50, cash 0.50; change 0.00",
     );
 }
@@ -269,7 +265,7 @@ fn lane_without_a_terminal_refuses_only_cards() {
     let mut lane = Lane::after("in 101 7391 / scan 4006381333931");
     lane.terminal = None;
     let before = lane.register.clone();
-    assert_eq!(lane.submit("with card"), Err(Refusal::NoTerminal));
+    lane.assert_refuses("with card", Refusal::NoTerminal);
     assert_eq!(
         lane.register, before,
         "the refusal must not change the register"
@@ -280,18 +276,14 @@ fn lane_without_a_terminal_refuses_only_cards() {
     let mut lane =
         Lane::after("in 101 7391 / scan 4006381333931 / with card 1 / terminal approves");
     lane.terminal = None;
-    assert_eq!(lane.submit("untender 1"), Err(Refusal::NoTerminal));
+    lane.assert_refuses("untender 1", Refusal::NoTerminal);
     lane.run("cash");
     assert_eq!(lane.receipt().tenders.len(), 2);
 }
 
 #[test]
 fn offline_lane_refuses_points() {
-    let mut lane = Lane::new();
-    lane.reference.settings.points = PointsValue {
-        step: 7,
-        value_minor: 50,
-    };
+    let mut lane = Lane::new().with_settings("points = { step = 7, value_minor = 50 }");
     lane.run("in 101 7391 / scan book / customer 701 / cash / scan bread / customer 701");
     lane.is_offline = true;
     assert_refused!(lane.submit("with points"), RiskNeeded);

@@ -1,15 +1,13 @@
 //! Tests of everything that affects promotions apart from the lines: coupons, manual discounts, customer,
 //! location and the quoted tender.
 
-use model::Totals;
-use sale::price_cart;
 use testkit::syntax::format_event;
 use testkit::totals::{assert_receipt_balances, assert_totals_add_up};
 
 use crate::fixture::{Lane, usd};
 
 /// Returns the events of a command, or its refusal message.
-fn outcome(lane: &mut Lane, command: &str) -> String {
+pub fn outcome(lane: &mut Lane, command: &str) -> String {
     match lane.submit(command) {
         Ok(events) => Vec::from_iter(events.iter().map(format_event)).join(" / "),
         Err(refusal) => refusal.to_string(),
@@ -26,16 +24,15 @@ fn check(before: &str, command: &str, expected: &str) {
 
 /// Asserts the promotions applied to the open cart after `commands`, with their discounts in cents.
 #[track_caller]
-fn check_discounts(commands: &str, expected: &[(&str, i64)]) -> Totals {
+fn check_discounts(commands: &str, expected: &[(&str, i64)]) {
     let totals = Lane::after(&format!("in 101 7391 / {commands}")).totals();
     assert_totals_add_up(&totals);
-    let got: Vec<(&str, i64)> = totals
+    let got: Vec<_> = totals
         .promotions
         .iter()
         .map(|total| (total.name.as_str(), total.amount.minor()))
         .collect();
     assert_eq!(got, expected, "{commands}");
-    totals
 }
 
 const BOOK: &str = "in 101 7391 / scan book";
@@ -113,10 +110,9 @@ fn manufacturer_coupon_requires_its_qualifying_purchase() {
     check_discounts(&format!("scan 036000291452 / {two} / {milk} x 2"), &off);
     // With two coupons but only one qualifying purchase, the customer keeps the second coupon.
     let mut lane = Lane::after("in 101 7391 / scan 036000291452");
-    lane.run(&format!("{scan_coupon} / {scan_coupon} / cash"));
-    assert_receipt_balances(lane.receipt());
-    assert_eq!(lane.receipt().detail.coupons_used.len(), 1);
-    assert!(lane.receipt().detail.coupons_used[0].requirements.is_some());
+    let receipt = lane.complete_sale(&format!("{scan_coupon} / {scan_coupon} / cash"));
+    assert_eq!(receipt.detail.coupons_used.len(), 1);
+    assert!(receipt.detail.coupons_used[0].requirements.is_some());
 }
 
 #[test]
@@ -153,10 +149,9 @@ fn manual_discounts_are_limited_by_role() {
         "scan book / off 3% dented / off 1 2% torn",
         &[("dented", 32), ("torn", 21)],
     );
-    let lane = Lane::after("in 101 7391 / scan book / 102: off 20% damaged / cash");
-    assert_eq!(lane.receipt().totals.discount, usd(214));
-    assert_eq!(lane.receipt().detail.terms.discounts[0].by.0, "102");
-    assert_receipt_balances(lane.receipt());
+    let receipt = Lane::after(BOOK).complete_sale("102: off 20% damaged / cash");
+    assert_eq!(receipt.totals.discount, usd(214));
+    assert_eq!(receipt.detail.terms.discounts[0].by.0, "102");
 }
 
 #[test]
@@ -181,12 +176,10 @@ fn promotions_depend_on_customer_and_location() {
     check_discounts("scan bread / customer 700", &[("Bread at lane 3", 25)]);
     check_discounts("scan bread", &[]);
     // This promotion applies only once, after the customer has spent 5.00.
-    let mut lane = Lane::after("in 101 7391 / customer 701 / scan 4011 x 1");
-    assert_eq!(lane.totals().discount, usd(0));
-    lane.run("scan book / cash / customer 701 / scan 4011 x 1");
-    assert_eq!(lane.totals().discount, usd(99));
-    lane.run("cash / customer 701 / scan 4011 x 1");
-    assert_eq!(lane.totals().discount, usd(0));
+    let mut lane = Lane::after("in 101 7391");
+    lane.assert_discount("customer 701 / scan 4011 x 1", 0);
+    lane.assert_discount("scan book / cash / customer 701 / scan 4011 x 1", 99);
+    lane.assert_discount("cash / customer 701 / scan 4011 x 1", 0);
     let points = Lane::after("in 101 7391 / scan book / cash");
     assert_eq!(points.receipt().totals.points_total(), 7);
 }
@@ -220,8 +213,7 @@ fn tender_discount_must_be_quoted_before_payment() {
         "with account",
         "account 9.70 / receipt",
     );
-    let lane = Lane::after(&format!("{quoted} / with account"));
-    assert_receipt_balances(lane.receipt());
+    Lane::after(&quoted).complete_sale("with account");
 }
 
 /// The price for a tender is quoted before payment, but a card's brand is not known until the terminal
@@ -285,9 +277,7 @@ tender = "TENDER"
         lane.refusal("cash"),
         "The total in cash is 10.70, but the customer was told 9.63."
     );
-    lane.run("take back / quote / cash");
-    assert_eq!(lane.paid_minor(), 1070);
-    assert_receipt_balances(lane.receipt());
+    lane.assert_pays("take back / quote / cash", 1070);
 }
 
 #[test]
@@ -306,15 +296,8 @@ fn receipt_terms_reproduce_the_price() {
     let mut lane = Lane::after(
         "in 101 7391 / customer 700 / scan book x 2 / coupon SPRING / off 1 5% torn / scan bread",
     );
-    let cart = lane.register.cart.clone().unwrap();
-    lane.run("cash");
-    let receipt = lane.receipt();
-    let mut again = cart.clone();
-    again.lines.clone_from(&receipt.lines);
-    again.terms = receipt.detail.terms.clone();
-    let currency = receipt.totals.total.currency();
-    let totals = price_cart(&again, &lane.promotions, receipt.priced_at, currency);
-    assert_eq!(totals, receipt.totals);
+    // This recomputes the price from the receipt.
+    crate::limits::pay(&mut lane, "cash");
 }
 
 #[test]
@@ -331,39 +314,22 @@ limit = { basket = 1 }
 who = { bought = { units = 3, items = ["yogurt", "cheese"] } }
 "#;
     let mut lane = Lane::after("in 102 7391").with_promotions(promotions);
-    let mut buy = |commands: &str| {
+    for (commands, discount, expected) in [
+        ("customer 700 / scan yogurt x 2", 0, None),
+        // Purchases by another customer do not count, and neither do purchases of other items.
+        ("scan yogurt x 5", 0, None),
+        ("customer 700 / scan bread x 5", 0, Some("2 yogurt")),
+        ("customer 700 / scan yogurt", 0, Some("2 yogurt")),
+        ("customer 700 / scan yogurt", 100, Some("3 yogurt")),
+        ("customer 700 / return 3-000001 1 x 2", 0, Some("2 yogurt")),
+        ("customer 700 / scan yogurt", 0, Some("2 yogurt")),
+    ] {
         lane.run(commands);
-        lane.run("cash");
-        let receipt = lane.receipt();
-        let bought = receipt.detail.terms.customer_snapshot.bought.iter();
-        let bought: Vec<(&str, u32)> = bought.map(|(item, n)| (item.0.as_str(), *n)).collect();
-        let bought = bought
-            .first()
-            .map(|(item, pieces)| format!("{pieces} {item}"));
-        (receipt.totals.discount, bought)
-    };
-    let bought = |text: &str| Some(text.to_owned());
-    assert_eq!(buy("customer 700 / scan yogurt x 2"), (usd(0), None));
-    // Purchases by another customer do not count, and neither do purchases of other items.
-    assert_eq!(buy("scan yogurt x 5"), (usd(0), None));
-    assert_eq!(
-        buy("customer 700 / scan bread x 5"),
-        (usd(0), bought("2 yogurt"))
-    );
-    assert_eq!(
-        buy("customer 700 / scan yogurt"),
-        (usd(0), bought("2 yogurt"))
-    );
-    assert_eq!(
-        buy("customer 700 / scan yogurt"),
-        (usd(100), bought("3 yogurt"))
-    );
-    assert_eq!(
-        buy("customer 700 / return 3-000001 1 x 2"),
-        (usd(0), bought("2 yogurt"))
-    );
-    assert_eq!(
-        buy("customer 700 / scan yogurt"),
-        (usd(0), bought("2 yogurt"))
-    );
+        let receipt = lane.complete_sale("cash");
+
+        let bought = receipt.detail.terms.customer_snapshot.bought.iter().next();
+        let bought = bought.map(|(item, pieces)| format!("{pieces} {item}"));
+        assert_eq!(receipt.totals.discount, usd(discount), "{commands}");
+        assert_eq!(bought.as_deref(), expected, "{commands}");
+    }
 }

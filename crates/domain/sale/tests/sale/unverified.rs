@@ -112,7 +112,7 @@ fn paying_for_items_and_undoing_it_never_counts() {
 fn a_card_cannot_finish_a_sale_that_is_over_the_limit() {
     let mut lane = lane_with_limit(0);
     lane.run("empties 036000291452 x 160 / sell gift-card at 50 no G-1");
-    assert_eq!(lane.submit("with card"), Err(NEEDS_MANAGER));
+    lane.assert_refuses("with card", NEEDS_MANAGER);
 
     lane.run("103: with card / terminal approves");
     assert_eq!(counted(&lane), 4000);
@@ -125,8 +125,8 @@ fn a_large_gift_card_by_standalone_card_needs_a_manager() {
     lane.reference.settings.standalone_terminal = true;
 
     testkit::assert_refused!(lane.submit("with card"), UseStandaloneTerminal);
-    assert_eq!(lane.submit("with standalone"), Err(NEEDS_MANAGER));
-    assert_eq!(lane.submit("102: with standalone"), Err(NEEDS_MANAGER));
+    lane.assert_refuses("with standalone", NEEDS_MANAGER);
+    lane.assert_refuses("102: with standalone", NEEDS_MANAGER);
     lane.run("103: with standalone");
 }
 
@@ -137,7 +137,7 @@ fn bottle_returns_add_up_per_cashier() {
     for number in 1..=20 {
         lane.run(BOTTLES);
         if number > 8 {
-            assert_eq!(lane.submit("cash"), Err(NEEDS_MANAGER));
+            lane.assert_refuses("cash", NEEDS_MANAGER);
             lane.run("103: cash");
         } else {
             lane.run("cash");

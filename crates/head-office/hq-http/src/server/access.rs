@@ -136,8 +136,9 @@ pub(super) async fn create_user(
     let totp_secret = totp::base32(&secret);
     let name = &account.name;
     let totp_uri = format!("otpauth://totp/Lanemesh:{name}?secret={totp_secret}&issuer=Lanemesh");
-    let hq = &state.hq;
-    hq.add_operator(actor, account, credentials, now_ms())
+    state
+        .hq
+        .add_operator(actor, account, credentials, now_ms())
         .await?;
     Ok(AddedUser {
         totp_secret,
@@ -164,18 +165,20 @@ async fn remove_user(caller: Caller, Path(name): Path<String>) -> Result<NoConte
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(super) struct SignIn {
-    pub name: String,
-    pub password: String,
+struct SignIn {
+    name: String,
+    password: String,
     /// The six digits that the operator's authenticator app shows.
-    pub code: String,
+    code: String,
 }
 
 async fn sign_in(
     State(state): State<AppState>,
     Json(request): Json<SignIn>,
 ) -> JsonResult<IssuedHqToken> {
-    start_session(&state, request).await.map(Json)
+    start_session(&state, request.name, request.password, request.code)
+        .await
+        .map(Json)
 }
 
 async fn admin_session(caller: Caller) -> JsonResult<IssuedHqToken> {
@@ -184,18 +187,17 @@ async fn admin_session(caller: Caller) -> JsonResult<IssuedHqToken> {
         let message = "This request needs the admin token: sign in with your password instead.";
         return Err(Problem::new(StatusCode::FORBIDDEN, message));
     }
-    let hq = &caller.hq;
-    let session = hq.start_admin_session(&caller.actor, random_bytes()?, now_ms());
+    let session = caller
+        .hq
+        .start_admin_session(&caller.actor, random_bytes()?, now_ms());
     Ok(Json(session.await?))
 }
 
 pub(super) async fn start_session(
     state: &AppState,
-    SignIn {
-        name,
-        password,
-        code,
-    }: SignIn,
+    name: String,
+    password: String,
+    code: String,
 ) -> Result<IssuedHqToken, Problem> {
     // One message for every cause reveals neither which accounts exist nor which factor was right.
     let refused = || {
@@ -217,8 +219,9 @@ pub(super) async fn start_session(
 
     let credentials = credentials.ok_or_else(refused)?;
     let step = totp::verify(&credentials.totp_secret, &code, now_ms()).ok_or_else(refused)?;
-    let hq = &state.hq;
-    let session = hq.finish_sign_in(name, credentials, step, random_bytes()?, now_ms());
+    let session = state
+        .hq
+        .finish_sign_in(name, credentials, step, random_bytes()?, now_ms());
     session.await?.ok_or_else(refused)
 }
 
@@ -235,7 +238,7 @@ async fn hash<T: Send + 'static>(
 }
 
 async fn sign_out(caller: Caller) -> Result<NoContent, Problem> {
-    let id = caller.token.clone().ok_or_else(|| {
+    let id = caller.token.ok_or_else(|| {
         Problem::bad_request("To replace the admin token, delete its file and restart head office.")
     })?;
     caller.hq.revoke_token(&caller.actor, id, now_ms()).await?;

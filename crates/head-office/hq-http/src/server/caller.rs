@@ -18,10 +18,10 @@ use crate::ADMIN_TOKEN_FILE;
 /// other handler is available only to callers with access to the whole chain.
 #[derive(Clone)]
 pub(crate) struct Caller {
-    pub(super) hq: hq::HeadOffice,
-    pub(super) actor: Actor,
+    pub hq: hq::HeadOffice,
+    pub actor: Actor,
     /// The id of the token, or `None` for the admin token.
-    pub(super) token: Option<String>,
+    pub token: Option<String>,
 }
 
 impl Caller {
@@ -87,19 +87,18 @@ async fn authenticate(state: &AppState, headers: &HeaderMap) -> Result<Caller, P
         Problem::new(StatusCode::UNAUTHORIZED, message)
     };
     let offered = offered_token(headers).ok_or_else(refused)?;
-    if state.admin_token.matches(offered) {
-        return Ok(Caller {
-            hq: state.hq.clone(),
-            actor: Actor::unrestricted(ADMIN_TOKEN_FILE),
-            token: None,
-        });
-    }
-    let token = state.hq.find_token(offered, now_ms()).await?;
-    let token = token.ok_or_else(refused)?;
+
+    let (actor, token) = if state.admin_token.matches(offered) {
+        (Actor::unrestricted(ADMIN_TOKEN_FILE), None)
+    } else {
+        let token = state.hq.find_token(offered, now_ms()).await?;
+        let token = token.ok_or_else(refused)?;
+        (token.actor(), Some(token.id))
+    };
     Ok(Caller {
         hq: state.hq.clone(),
-        actor: token.actor(),
-        token: Some(token.id),
+        actor,
+        token,
     })
 }
 

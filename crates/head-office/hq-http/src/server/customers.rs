@@ -12,8 +12,7 @@ use catalog::{CustomerField, CustomerId};
 use wire::{HqCustomerPage, HqPurchase};
 
 use super::{
-    AppState, Caller, Cbor, CborResult, JsonResult, Problem, Routes, SignedRequest, decode_cbor,
-    now_ms,
+    Caller, Cbor, CborResult, JsonResult, Problem, Routes, SignedRequest, decode_cbor, now_ms,
 };
 
 /// How often each process checks whether erased details remain in the database's log.
@@ -33,7 +32,7 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.every(
         "purging erased customers",
         PURGE_INTERVAL,
-        |state: AppState| async move { state.hq.purge_erased_customers().await },
+        |state| async move { state.hq.purge_erased_customers().await },
     );
 }
 
@@ -59,7 +58,7 @@ async fn read(
     let customer = caller.hq.customer(CustomerId(number.clone())).await?;
     caller
         .hq
-        .audit_customer_access("view-customers", number, caller.actor.clone(), now_ms())
+        .audit_customer_access("view-customers", number, caller.actor, now_ms())
         .await?;
 
     let fields = CustomerField::ALL.map(|field| (field, customer.field_text(field)));

@@ -31,9 +31,9 @@ impl Description {
         describe: fn(&mut Operation<'_>),
     ) -> bool {
         let choices = permit.into_iter().flat_map(Permit::access_scopes);
-        let security = Vec::from_iter(choices.map(|scopes| json!({ "token": scopes })));
         let mut operation = Operation::new(path, summary, &mut self.schemas);
-        operation.described["security"] = security.into();
+        operation.described["security"] =
+            choices.map(|scopes| json!({ "token": scopes })).collect();
         operation.add_problem_response();
 
         describe(&mut operation);

@@ -93,8 +93,7 @@ async fn enroll(
     request: Request,
 ) -> CborResult<HqEnrolled> {
     let signature = verify_headers(&request)?;
-    let mut hash = [0; 32];
-    hex::decode_to_slice(&query.code, &mut hash)
+    let hash = hex::FromHex::from_hex(query.code)
         .map_err(|_| Problem::bad_request("The code's hash must have 64 hexadecimal digits."))?;
     state.hq.check_enrollment_code(hash).await?;
     let request: HqEnrollRequest = decode_cbor(&read_body(request, &signature).await?)?;
@@ -166,8 +165,7 @@ async fn issue(
     } else {
         state.address.fingerprint()
     };
-    let address = HqAddress::new(url, fingerprint);
-    let address = address.map_err(|error| Problem::bad_request(error.to_string()))?;
+    let address = HqAddress::new(url, fingerprint).map_err(Problem::bad_request)?;
     let secret = random_bytes()?;
     let issued = state
         .hq

@@ -184,13 +184,12 @@ async fn save(
     Path(name): Path<String>,
     Json(request): Json<DestinationRequest>,
 ) -> JsonResult<SavedDestination> {
-    let DestinationRequest {
-        channel,
-        region,
-        password,
-    } = request;
-    let settings = AlertDestination { channel, region };
-    let secret = save_destination(&caller.hq, &caller.actor, &name, settings, password).await?;
+    let settings = AlertDestination {
+        channel: request.channel,
+        region: request.region,
+    };
+    let secret =
+        save_destination(&caller.hq, &caller.actor, &name, settings, request.password).await?;
     Ok(Json(SavedDestination { secret }))
 }
 

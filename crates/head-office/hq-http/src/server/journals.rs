@@ -97,17 +97,15 @@ pub(crate) fn routes(routes: &mut Routes) {
         "Returns a page of a lane's journal, exactly as the store uploaded it.",
         entries,
     );
-    routes.every("reports", REPORTS_INTERVAL, |state: AppState| async move {
+    routes.every("reports", REPORTS_INTERVAL, |state| async move {
         state
             .hq
             .project_reports_paced(|| state.upload_load.yield_to_uploads())
             .await
     });
-    routes.every(
-        "compaction",
-        COMPACTION_INTERVAL,
-        |state: AppState| async move { state.hq.compact().await.map(|_| ()) },
-    );
+    routes.every("compaction", COMPACTION_INTERVAL, |state| async move {
+        state.hq.compact().await.map(drop)
+    });
 }
 
 async fn upload(State(state): State<AppState>, request: SignedRequest) -> CborResult<HqAck> {
@@ -125,8 +123,8 @@ async fn upload(State(state): State<AppState>, request: SignedRequest) -> CborRe
     let bytes = batch.entries.decompressed_len();
     let memory = UNPACKED_BYTES
         .acquire_many((bytes + BATCH_OVERHEAD_BYTES) as u32)
-        .await;
-    let memory = memory.map_err(|_| HqError::Closed)?;
+        .await
+        .map_err(|_| HqError::Closed)?;
     let ingest = async move {
         let _memory = memory;
         let keys = state.hq.journal_keys(&batch).await?;
@@ -217,7 +215,7 @@ struct TotalsQuery {
 async fn totals(caller: Caller, Query(query): Query<TotalsQuery>) -> JsonResult<Paged<TotalRow>> {
     if query.day.is_some() && query.from.or(query.to).is_some() {
         let text = "Pass either `day` or a range with `from` and `to`, not both.";
-        return Err(Problem::bad_request(text.to_owned()));
+        return Err(Problem::bad_request(text));
     }
     let list = ListQuery {
         store: query.store,

@@ -11,8 +11,8 @@ use std::time::Duration;
 use axum::Extension;
 use axum::body::{Body, BodyDataStream, Bytes, HttpBody};
 use axum::extract::{Request, State};
+use axum::http::StatusCode;
 use axum::http::header::CONNECTION;
-use axum::http::{HeaderValue, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use futures::StreamExt;
@@ -37,8 +37,7 @@ const BODY_PAUSE_MAX: Duration = Duration::from_secs(30);
 const BYTES_PER_SECOND_MIN: usize = 1_000;
 
 /// The bytes reserved by each store. All requests that name no store share the key `None`.
-#[derive(Default)]
-pub(super) struct BodyBudget(Mutex<BTreeMap<Option<StoreId>, usize>>);
+pub(super) type BodyBudget = Mutex<BTreeMap<Option<StoreId>, usize>>;
 
 /// The state that a request shares with its body. Dropping it releases the reservation.
 struct Admission {
@@ -57,8 +56,7 @@ impl Admission {
         if self.bytes <= SMALL_BODY_BYTES || self.reserved.get().is_some() {
             return Ok(());
         }
-        let budget = &self.state.body_budget.0;
-        let mut shares = budget.lock();
+        let mut shares = self.state.body_budget.lock();
         let share = shares.get(&self.store).unwrap_or(&0) + self.bytes;
         if share > SHARE_BYTES_MAX || shares.values().sum::<usize>() + self.bytes > BODY_BYTES_MAX {
             return Err(Problem::busy());
@@ -75,8 +73,7 @@ impl Drop for Admission {
         if self.reserved.get().is_none() {
             return;
         }
-        let budget = &self.state.body_budget.0;
-        let mut shares = budget.lock();
+        let mut shares = self.state.body_budget.lock();
         let share = shares.remove(&self.store).unwrap_or(0);
         if share > self.bytes {
             shares.insert(self.store, share - self.bytes);
@@ -184,5 +181,5 @@ fn timed_out() -> Problem {
 
 /// Responds and closes the connection, on which the rest of the body may still be arriving.
 fn refuse(problem: Problem) -> Response {
-    ([(CONNECTION, HeaderValue::from_static("close"))], problem).into_response()
+    ([(CONNECTION, "close")], problem).into_response()
 }

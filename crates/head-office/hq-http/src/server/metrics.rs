@@ -25,20 +25,20 @@ type Labels<const N: usize> = [(&'static str, String); N];
 
 /// A response extension that names the route which produced it.
 #[derive(Clone, Copy)]
-pub(super) struct RoutePattern(pub(super) &'static str);
+pub(super) struct RoutePattern(pub &'static str);
 
 pub(crate) struct Metrics {
     pub entries: Counter,
-    pub(super) connections: Gauge,
-    pub(super) evictions: Counter,
-    pub(super) body_bytes: Gauge,
+    pub connections: Gauge,
+    pub evictions: Counter,
+    pub body_bytes: Gauge,
     requests: Family<Labels<2>, Counter>,
     durations: Family<Labels<1>, Histogram>,
     registry: Registry,
 }
 
 impl Metrics {
-    pub(super) fn new() -> Metrics {
+    pub fn new() -> Metrics {
         let mut metrics = Metrics {
             entries: Counter::default(),
             connections: Gauge::default(),
@@ -51,20 +51,32 @@ impl Metrics {
             registry: Registry::with_prefix("lanemesh_hq"),
         };
         let registry = &mut metrics.registry;
-        let help = "Journal entries received from stores";
-        registry.register("entries", help, metrics.entries.clone());
+        registry.register(
+            "entries",
+            "Journal entries received from stores",
+            metrics.entries.clone(),
+        );
         registry.register(
             "connections",
             "Open connections",
             metrics.connections.clone(),
         );
-        let help = "Connections closed to make room for new ones";
-        registry.register("evictions", help, metrics.evictions.clone());
-        let help = "Memory reserved for request bodies";
-        registry.register("body_bytes", help, metrics.body_bytes.clone());
+        registry.register(
+            "evictions",
+            "Connections closed to make room for new ones",
+            metrics.evictions.clone(),
+        );
+        registry.register(
+            "body_bytes",
+            "Memory reserved for request bodies",
+            metrics.body_bytes.clone(),
+        );
         registry.register("requests", "Requests answered", metrics.requests.clone());
-        let help = "Time to answer a request, including the wait of a long poll";
-        registry.register("request_duration_seconds", help, metrics.durations.clone());
+        registry.register(
+            "request_duration_seconds",
+            "Time to answer a request, including the wait of a long poll",
+            metrics.durations.clone(),
+        );
         metrics
     }
 }

@@ -50,12 +50,7 @@ impl HqServices {
         password: String,
         code: String,
     ) -> Result<IssuedHqToken, HqError> {
-        let request = access::SignIn {
-            name,
-            password,
-            code,
-        };
-        let session = access::start_session(&self.0, request).await;
+        let session = access::start_session(&self.0, name, password, code).await;
         session.map_err(Problem::into_error)
     }
 

@@ -35,12 +35,12 @@ impl Problem {
         }
     }
 
-    pub fn new(status: StatusCode, message: impl Into<String>) -> Problem {
-        let message = message.into();
+    pub fn new(status: StatusCode, message: impl ToString) -> Problem {
+        let message = message.to_string();
         Problem { status, message }
     }
 
-    pub fn bad_request(message: impl Into<String>) -> Problem {
+    pub fn bad_request(message: impl ToString) -> Problem {
         Problem::new(StatusCode::BAD_REQUEST, message)
     }
 
@@ -91,7 +91,7 @@ impl From<HqError> for Problem {
             }
             _ => return Problem::internal(error),
         };
-        Problem::new(status, error.to_string())
+        Problem::new(status, error)
     }
 }
 

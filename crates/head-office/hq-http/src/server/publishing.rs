@@ -2,9 +2,7 @@
 
 use axum::Json;
 use axum::body::Bytes;
-use axum::extract::{FromRequest, Path, Query, Request, State};
-use axum::http::StatusCode;
-use axum::http::header::CONTENT_TYPE;
+use axum::extract::{FromRequest, Path, Query, Request};
 use axum::routing::get;
 use catalog::{LayerWrite, Record};
 use hq::{
@@ -12,7 +10,6 @@ use hq::{
     PublicationProgress, PublicationSummary, PublishRequest, PublishScope, RowResult, StoreEffect,
     SubmittedKind, SubmittedRows, WithdrawalOutcome,
 };
-use ledger::StoreId;
 use money::Currency;
 use openapi::{DescribeRequest, Operation};
 use schemars::JsonSchema;
@@ -152,21 +149,22 @@ struct PositionQuery {
 }
 
 async fn next_publication(
-    Query(PositionQuery { after }): Query<PositionQuery>,
+    Query(query): Query<PositionQuery>,
     request: SignedRequest,
 ) -> CborResult<Option<HqManifest>> {
-    let next = request.hq.next_publication(request.store, after, now_ms());
+    let next = request
+        .hq
+        .next_publication(request.store, query.after, now_ms());
     Ok(Cbor(next.await?))
 }
 
 async fn chunk(
-    State(state): State<AppState>,
     Path((_, hash)): Path<(String, String)>,
-    _: SignedRequest,
+    request: SignedRequest,
 ) -> CborResult<HqChunk> {
     let hash = ChunkHash::parse(&hash)
         .ok_or_else(|| Problem::bad_request("A chunk's hash has 64 hexadecimal digits."))?;
-    Ok(Cbor(state.hq.publication_chunk(hash).await?))
+    Ok(Cbor(request.hq.publication_chunk(hash).await?))
 }
 
 async fn list(
@@ -241,7 +239,7 @@ async fn publish(caller: Caller, body: Bytes) -> JsonResult<PublishResponse> {
     let upload: PublicationUpload = decode_cbor(&body)?;
     let records = in_background(move || unpack(&upload.chunks)).await?;
     let mut request = PublishRequest {
-        actor: caller.actor.clone(),
+        actor: caller.actor,
         scopes: upload.scopes,
         dry_run: upload.dry_run,
         ..PublishRequest::new("", records)
@@ -270,7 +268,7 @@ async fn set_region(
     Path(store): Path<String>,
     Json(RegionRequest { region }): Json<RegionRequest>,
 ) -> JsonResult<RegionResponse> {
-    let store: StoreId = parse_id(&store)?;
+    let store = parse_id(&store)?;
     let moved = caller
         .hq
         .set_region(store, &region, &caller.actor, now_ms());
@@ -317,7 +315,7 @@ impl FromRequest<AppState> for PutBody {
         let header =
             |name: &str| Some(String::from_utf8_lossy(headers.get(name)?.as_bytes()).into_owned());
         let key = header(IDEMPOTENCY_KEY);
-        let media_type = header(CONTENT_TYPE.as_str());
+        let media_type = header("content-type");
         let is_json =
             media_type.is_some_and(|it| it.to_lowercase().starts_with("application/json"));
         let mut digest = blake3::Hasher::new();
@@ -362,7 +360,7 @@ async fn put(
     let currency = currency.ok_or_else(|| {
         let message = "Nothing was published, because the stores' currencies differ or are not \
                        known yet: add the parameter `currency`.";
-        Problem::new(StatusCode::BAD_REQUEST, message)
+        Problem::bad_request(message)
     })?;
     let mut rows = in_background(move || match kind {
         None => SubmittedRows::from_promotions(&body.bytes),
@@ -371,7 +369,7 @@ async fn put(
     })
     .await?;
     let mut request = PublishRequest {
-        actor: caller.actor.clone(),
+        actor: caller.actor,
         scopes,
         skips_unchanged: true,
         dry_run: query.dry_run == Some(true),

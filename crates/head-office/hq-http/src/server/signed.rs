@@ -94,21 +94,19 @@ impl FromRequest<AppState> for SignedRequest {
         let lane = state.hq.authenticate_lane(store, &peer).await?;
         let key = slot.0.get_or_init(|| CheckedKey { store, peer, at });
         if !may_repeat {
-            let id = signature.request_id;
-            let expires_ms = signature.expires_ms;
             state
                 .hq
-                .record_request(store, id, expires_ms, now_ms())
+                .record_request(store, signature.request_id, signature.expires_ms, now_ms())
                 .await?;
         }
         let body = read_body(request, &signature).await?;
         key.check_again(state).await?;
-        let peer = signature.peer;
+
         Ok(SignedRequest {
             hq: state.hq.clone(),
             store,
             lane,
-            peer,
+            peer: signature.peer,
             body,
         })
     }
@@ -156,6 +154,6 @@ pub(super) async fn read_body(
 
 impl From<SignatureError> for Problem {
     fn from(error: SignatureError) -> Problem {
-        Problem::new(StatusCode::UNAUTHORIZED, error.to_string())
+        Problem::new(StatusCode::UNAUTHORIZED, error)
     }
 }

@@ -266,6 +266,6 @@ fn local_address(
     }
     match tls {
         Some(tls) => HqAddress::new(&format!("https://{bound}"), tls.presented),
-        None => HqAddress::new(&format!("http://{bound}"), None),
+        None => format!("http://{bound}").parse(),
     }
 }

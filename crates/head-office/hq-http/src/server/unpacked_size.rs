@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
+use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 
 /// The memory for a string besides its text, including its entry in a map and the entry's key.
 const STRING_OVERHEAD_BYTES: usize = 100;
@@ -14,8 +14,7 @@ pub(super) struct UnpackedSize(pub usize);
 
 impl<'de> Deserialize<'de> for UnpackedSize {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<UnpackedSize, D::Error> {
-        let bytes = deserializer.deserialize_any(SizeVisitor)?;
-        Ok(UnpackedSize(bytes))
+        deserializer.deserialize_any(SizeVisitor).map(UnpackedSize)
     }
 }
 
@@ -28,28 +27,28 @@ impl<'de> Visitor<'de> for SizeVisitor {
         f.write_str("a part of a chunk")
     }
 
-    fn visit_bool<E: Error>(self, _: bool) -> Result<usize, E> {
+    fn visit_bool<E>(self, _: bool) -> Result<usize, E> {
         Ok(VALUE_BYTES)
     }
 
-    fn visit_u64<E: Error>(self, _: u64) -> Result<usize, E> {
+    fn visit_u64<E>(self, _: u64) -> Result<usize, E> {
         Ok(VALUE_BYTES)
     }
 
-    fn visit_none<E: Error>(self) -> Result<usize, E> {
+    fn visit_none<E>(self) -> Result<usize, E> {
         Ok(VALUE_BYTES)
     }
 
-    fn visit_unit<E: Error>(self) -> Result<usize, E> {
+    fn visit_unit<E>(self) -> Result<usize, E> {
         Ok(VALUE_BYTES)
     }
 
-    fn visit_str<E: Error>(self, text: &str) -> Result<usize, E> {
+    fn visit_str<E>(self, text: &str) -> Result<usize, E> {
         Ok(STRING_OVERHEAD_BYTES + text.len())
     }
 
     /// Bytes hold an encoded record, in which each byte may be a value.
-    fn visit_bytes<E: Error>(self, bytes: &[u8]) -> Result<usize, E> {
+    fn visit_bytes<E>(self, bytes: &[u8]) -> Result<usize, E> {
         Ok(STRING_OVERHEAD_BYTES + bytes.len() * VALUE_BYTES)
     }
 

@@ -2,19 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use hq::AccessScope::{Admin, Metrics, Publish, Read, Stores};
 use hq::{AccessScope, AuditRecord, HqToken, HqTokenRequest, IssuedHqToken, Paged};
 use hq_http::{OperatorClient, OperatorError, totp_code};
 use ledger::StoreId;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::office::{TestHq, now_ms, store_profile};
+use crate::office::{TestHq, assert_status, now_ms};
 
 const PASSWORD: &str = "correct horse battery";
 const DAY_MS: u64 = 86_400_000;
 
-pub fn client(office: &TestHq, token: &str) -> OperatorClient {
-    OperatorClient::new(office.running.address(), token).unwrap()
+fn client(office: &TestHq, token: &str) -> OperatorClient {
+    OperatorClient::new(office.address(), token).unwrap()
 }
 
 /// Returns the status of a request without a body, with 200 for any success.
@@ -32,7 +33,15 @@ fn token_request(scopes: &[AccessScope], region: Option<&str>, days: u32) -> HqT
     }
 }
 
-pub async fn token(office: &TestHq, scopes: &[AccessScope], region: Option<&str>) -> IssuedHqToken {
+pub async fn regional_client(
+    office: &TestHq,
+    scopes: &[AccessScope],
+    region: &str,
+) -> OperatorClient {
+    client(office, &token(office, scopes, Some(region)).await.secret)
+}
+
+async fn token(office: &TestHq, scopes: &[AccessScope], region: Option<&str>) -> IssuedHqToken {
     let request = token_request(scopes, region, 1);
     office.submit("/v1/tokens", &request).await
 }
@@ -86,7 +95,7 @@ async fn the_description_is_self_contained() {
 #[tokio::test]
 async fn a_token_is_listed_and_stops_working_when_it_expires_or_is_revoked() {
     let office = TestHq::open().await;
-    let IssuedHqToken { secret, token } = token(&office, &[AccessScope::Read], None).await;
+    let IssuedHqToken { secret, token } = token(&office, &[Read], None).await;
     let program = client(&office, &secret);
     assert_eq!(get_status(&program, "/v1/stores").await, 200);
     assert_eq!(token.expires_ms, token.created_ms + DAY_MS);
@@ -115,7 +124,6 @@ async fn a_token_is_listed_and_stops_working_when_it_expires_or_is_revoked() {
 
 #[tokio::test]
 async fn a_token_cannot_be_unlimited() {
-    use AccessScope::{Admin, Read};
     let office = TestHq::open().await;
     for request in [
         token_request(&[Read, Admin], None, 1),
@@ -136,18 +144,10 @@ async fn a_token_cannot_be_unlimited() {
 async fn a_regional_token_reaches_only_its_own_stores() {
     let office = TestHq::open().await;
     for (id, region) in [(1, "north"), (2, "south"), (3, "")] {
-        let profile = store_profile(StoreId([id; 16]), Vec::new());
-        office
-            .hq()
-            .enroll_directly("Shop", region, profile, 1)
-            .await
-            .unwrap();
+        office.enroll_in(region, "Shop", StoreId([id; 16]), 1).await;
     }
-    let scopes = [AccessScope::Read, AccessScope::Metrics];
-    let north = client(
-        &office,
-        &token(&office, &scopes, Some("north")).await.secret,
-    );
+    let scopes = [Read, Metrics];
+    let north = regional_client(&office, &scopes, "north").await;
     let stores: Vec<Value> = north.list("/v1/stores").await.unwrap();
     let ids = Vec::from_iter(stores.iter().map(|store| store["store"].clone()));
     assert_eq!(ids, [json!(StoreId([1; 16]))]);
@@ -176,10 +176,7 @@ async fn signing_in_needs_the_password_and_an_unused_code() {
     }
     assert_eq!(messages.len(), 1, "the refusals look alike: {messages:?}");
     let session = sign_in(&office, "ada", PASSWORD, &code).await.unwrap();
-    assert_eq!(
-        session.token.scopes,
-        [AccessScope::Read, AccessScope::Publish].into()
-    );
+    assert_eq!(session.token.scopes, [Read, Publish].into());
     assert_eq!(session.token.region.as_deref(), Some("north"));
     assert!(sign_in(&office, "ada", PASSWORD, &code).await.is_err());
 
@@ -195,17 +192,17 @@ async fn concurrent_guesses_are_throttled_across_restarts() {
     let office = TestHq::open().await;
     let secret = add_ada(&office, "admin", None).await;
     let start_ms = now_ms();
-    let attempt = async |office: &TestHq, at_ms| {
+    let attempt = async |at_ms| {
         let begun = office.hq().begin_sign_in("ada".to_owned(), at_ms);
         begun.await.unwrap().is_some()
     };
-    let guesses = futures::future::join_all((0..20).map(|_| attempt(&office, start_ms))).await;
+    let guesses = futures::future::join_all((0..20).map(|_| attempt(start_ms))).await;
     assert_eq!(guesses.iter().filter(|checked| **checked).count(), 5);
     for (seconds, is_checked) in [(29, false), (30, true), (89, false), (90, true)] {
         let at_ms = start_ms + seconds * 1000;
-        assert_eq!(attempt(&office, at_ms).await, is_checked, "{seconds} s");
+        assert_eq!(attempt(at_ms).await, is_checked, "{seconds} s");
     }
-    let office = TestHq::open_in(office.close().await).await;
+    let office = office.restart().await;
     let code = totp_code(&secret, now_ms());
     assert!(sign_in(&office, "ada", PASSWORD, &code).await.is_err());
 }
@@ -227,12 +224,9 @@ async fn changes_are_audited_in_order_and_without_secrets() {
     let code = totp_code(&add_ada(&office, "admin", None).await, now_ms());
     let session = sign_in(&office, "ada", PASSWORD, &code).await.unwrap();
     let ada = client(&office, &session.secret);
-    let request = token_request(&[AccessScope::Read], None, 1);
+    let request = token_request(&[Read], None, 1);
     let issued: IssuedHqToken = ada.post("/v1/tokens", &request).await.unwrap();
-    assert_eq!(
-        ada.delete("/v1/users/bob").await.unwrap_err().status,
-        Some(404)
-    );
+    assert_status(ada.delete("/v1/users/bob").await, 404);
     ada.delete("/v1/sessions/current").await.unwrap();
     assert_eq!(get_status(&ada, "/v1/audit").await, 401);
 
@@ -273,12 +267,12 @@ async fn removing_an_operator_ends_their_tokens_and_enrollment_codes() {
     let hq = office.hq();
     add_ada(&office, "admin", None).await;
     let ada = admin::Actor::unrestricted("user:ada");
-    let request = token_request(&[AccessScope::Stores], None, 1);
+    let request = token_request(&[Stores], None, 1);
     let own = hq
         .create_token(&ada, request, [1; 32], now_ms())
         .await
         .unwrap();
-    let other = token(&office, &[AccessScope::Stores], None).await;
+    let other = token(&office, &[Stores], None).await;
 
     let issuers = [
         (ada, false),

@@ -17,13 +17,13 @@ impl providers::Random for Repeat {
 #[test]
 fn only_its_store_writes_a_vault_and_only_the_recovery_key_reads_it() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let tls = |config: &mut hq_http::HqConfig| config.tls = hq_http::TlsMode::Pinned;
-    let office = runtime.block_on(TestHq::open_with(temp_dir(), tls));
+    let opening = TestHq::open_with(temp_dir(), |config| config.tls = hq_http::TlsMode::Pinned);
+    let office = runtime.block_on(opening);
     let [store, neighbor, stranger] = [1, 2, 3].map(|id| StoreId([id; 16]));
     for enrolled in [store, neighbor] {
         runtime.block_on(office.link(enrolled));
     }
-    let address = office.running.address();
+    let address = office.address();
     let key = |seed| RecoveryKey::generate(&Repeat(seed));
     let writer = |claimed, actual| {
         HqBlobs::for_lane(

@@ -1,7 +1,6 @@
 //! Tests Adyen's webhook, and a store's requests for its results.
 
 use hq_http::WebhookKeys;
-use ledger::StoreId;
 use model::CardOutcome;
 use money::{Currency, Money};
 use reqwest::Method;
@@ -9,9 +8,8 @@ use serde_json::{Value, json};
 use sync::HqLink;
 use wire::HqReservationRequest;
 
-use crate::office::{TestHq, now_ms, temp_dir};
+use crate::office::{STORE, TestHq, now_ms, temp_dir};
 
-const STORE: StoreId = StoreId([1; 16]);
 /// The key of the example in Adyen's documentation.
 const KEY: &str = "44782DEF547AAA06C910C43932B1EB0C71FC68D9D0C057550C48EC2ACF6BA056";
 const OTHER_KEY: &str = "000102030405060708090a0b0c0d0e0f";

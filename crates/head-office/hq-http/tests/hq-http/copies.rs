@@ -1,25 +1,21 @@
 //! Tests of moves, backups and restores.
 
 use std::path::Path;
-use std::sync::Arc;
 
 use hq::sql::{SqlConnection, SqlRow, SqlValue, TxMode};
 use hq::{DatabaseCopy, HqError, open_sqlite, open_sqlite_snapshot, schema_tables};
 use hq_http::{HqConfig, serve};
-use providers::SharedDisk;
-use storage::FileDisk;
 use testkit::postgres::database_for;
 use tokio::runtime::Runtime;
 
-use crate::office::{TestHq, config, temp_dir};
+use crate::office::{TestHq, assert_contains, config, disk, temp_dir};
 use crate::postgres::{connect, write};
 use crate::test_store::TestStore;
 
 type Connection = Box<dyn SqlConnection>;
 
 pub fn sqlite(dir: &Path) -> Connection {
-    let disk: SharedDisk = Arc::new(FileDisk::new(dir).unwrap());
-    open_sqlite(&disk).unwrap()
+    open_sqlite(&disk(dir)).unwrap()
 }
 
 /// Opens the database that a head office in `dir` uses on the engine under test.
@@ -102,8 +98,8 @@ impl<F: Fn() -> Result<(), HqError> + Send> SqlConnection for BeforeSegments<F> 
     }
 }
 
-fn start_error(runtime: &Runtime, config: HqConfig) -> String {
-    runtime.block_on(serve(config)).err().unwrap().to_string()
+fn start_error(runtime: &Runtime, config: HqConfig) -> hq_http::ServeError {
+    runtime.block_on(serve(config)).err().unwrap()
 }
 
 #[test]
@@ -111,7 +107,7 @@ fn a_backup_taken_during_uploads_is_consistent_and_catches_up_after_a_restore() 
     let runtime = Runtime::new().unwrap();
     let office = runtime.block_on(TestHq::open());
     let store = TestStore::with_sales(1, 2, 20);
-    runtime.block_on(office.deliver(&store.batch(1, 10)));
+    runtime.block_on(office.deliver(store.batch(1, 10)));
     let totals = runtime.block_on(office.totals(""));
 
     // More sales arrive after the journals' heads have been copied, and before their entries and totals.
@@ -131,14 +127,14 @@ fn a_backup_taken_during_uploads_is_consistent_and_catches_up_after_a_restore() 
     copy(&*source, &*target, false).unwrap();
     assert_eq!(dump(&*source), dump(&*target));
     let error = copy(&*source, &*target, false).unwrap_err();
-    assert!(error.to_string().contains("already holds a head office"));
+    assert_contains(error, "already holds a head office");
     drop(target);
 
     runtime.block_on(async {
         let office = TestHq::open_in(restored).await;
         assert_eq!(office.totals("").await, totals);
-        assert_eq!(office.deliver(&store.batch(1, 0)).await, 10);
-        assert_eq!(office.deliver(&store.batch(11, 20)).await, 20);
+        assert_eq!(office.deliver(store.batch(1, 0)).await, 10);
+        assert_eq!(office.deliver(store.batch(11, 20)).await, 20);
         assert_eq!(office.totals("").await, complete);
     });
 }
@@ -157,7 +153,7 @@ fn an_interrupted_move_resumes_even_if_the_source_has_changed() {
         runtime.block_on(async {
             let office = TestHq::open_with(temp_dir(), |config| *config = on_sqlite()).await;
             for sale in sales {
-                assert_eq!(office.deliver(&store.batch(sale, sale)).await, sale);
+                assert_eq!(office.deliver(store.batch(sale, sale)).await, sale);
             }
             office.close().await;
         });
@@ -173,7 +169,7 @@ fn an_interrupted_move_resumes_even_if_the_source_has_changed() {
     });
     copy(&*sqlite(old.path()), &failing, true).unwrap_err();
     drop(failing);
-    assert!(start_error(&runtime, config(new.path())).contains("unfinished copy"));
+    assert_contains(start_error(&runtime, config(new.path())), "unfinished copy");
     upload(16..=30);
 
     let source = sqlite(old.path());
@@ -181,11 +177,10 @@ fn an_interrupted_move_resumes_even_if_the_source_has_changed() {
     copy(&*source, &*target, true).unwrap();
     assert_eq!(dump(&*source), dump(&*target));
     drop((source, target));
-    assert!(start_error(&runtime, on_sqlite()).contains("has moved"));
+    assert_contains(start_error(&runtime, on_sqlite()), "has moved");
     runtime.block_on(async {
         let office = TestHq::open_in(new).await;
-        let held = office.journal(store.store, store.lane(2), 100).await;
-        assert_eq!(held, store.journal(2));
+        office.assert_journal(&store, 2, 100).await;
     });
 }
 

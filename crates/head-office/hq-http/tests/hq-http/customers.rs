@@ -6,7 +6,6 @@ use hq_http::HttpHqLink;
 use ledger::{CustomerCursor, CustomerRecord, MemoryTables, StoreId, StoreView, Table, Tables};
 use model::PurchaseHistory;
 use money::Currency;
-use reqwest::Method;
 use serde_json::{Value, json};
 use sync::HqLink;
 use wire::{HqCustomerPage, HqCustomerSync};
@@ -76,17 +75,6 @@ impl Shop {
         let history = StoreView::new(&tables).chain_history(&"1".into());
         history.unwrap().spent_minor
     }
-}
-
-async fn call(office: &TestHq, method: Method, path: &str, body: &Value) -> Value {
-    let operator = office.operator();
-    let response = operator
-        .request(method, path)
-        .json(body)
-        .send()
-        .await
-        .unwrap();
-    response.json().await.unwrap_or_default()
 }
 
 #[tokio::test]
@@ -247,7 +235,11 @@ async fn a_repeated_row_undoes_neither_an_edit_nor_an_erasure() {
     let office = TestHq::open().await;
     let shop = Shop::enroll(&office, 1).await;
     let rows = json!([{ "customer_id": "1", "name": "Ada", "phone": "555-0100", "email": "x" }]);
-    let put = async || call(&office, Method::PUT, "/v1/customers", &rows).await["rows"][0].clone();
+    let operator = office.operator();
+    let put = async || {
+        let response: Value = operator.put("/v1/customers", &rows).await.unwrap();
+        response["rows"][0].clone()
+    };
     let created = put().await;
     assert!(
         created["outcome"] == "created" && created["problems"][0].is_string(),
@@ -257,9 +249,9 @@ async fn a_repeated_row_undoes_neither_an_edit_nor_an_erasure() {
     edited.write(CustomerField::Phone, "555-0199", now_ms());
     shop.sync(vec![edited.clone()], None).await;
     assert_eq!(put().await["outcome"], "unchanged");
-    let found = call(&office, Method::GET, "/v1/customers/1", &Value::Null).await;
+    let found: Value = office.fetch("/v1/customers/1").await;
     assert_eq!(found, json!({ "name": "Ada", "phone": "555-0199" }));
-    call(&office, Method::DELETE, "/v1/customers/1", &Value::Null).await;
+    operator.delete("/v1/customers/1").await.unwrap();
     assert_eq!(put().await["outcome"], "rejected");
     edited.write(CustomerField::Name, "Ada King", now_ms() + 60_000);
     shop.sync(vec![edited], None).await;
@@ -303,9 +295,8 @@ async fn erased_details_are_in_no_file() {
 
 #[tokio::test]
 async fn a_customer_who_owes_money_is_not_erased() {
-    let office = TestHq::open().await;
-    let [mut branch, other, _] = crate::receipts::Branch::three(&office).await;
-    let shop = Shop(branch.id(), office.link(branch.id()).await);
+    let (office, [mut branch, other, _]) = crate::receipts::three_branches().await;
+    let shop = Shop::enroll(&office, 1).await;
     shop.add("1", "Ada").await;
     let amount = testkit::journals::usd(500);
     let charge = model::Tender::Account {
@@ -321,7 +312,7 @@ async fn a_customer_who_owes_money_is_not_erased() {
     // Only the store that is owed the money can write it off.
     let mut erased = shop.person("1", "Ada");
     erased.erase();
-    let other = Shop(other.id(), office.link(other.id()).await);
+    let other = Shop(other.id(), other.link);
     for (sender, is_kept) in [(other, true), (shop, false)] {
         sender.sync(vec![erased.clone()], None).await;
         let found = office.hq().customer("1".into()).await;

@@ -3,17 +3,14 @@
 use std::time::Duration;
 
 use hq::{EnrollmentOffer, KeyStanding, LaneKeySummary};
-use hq_http::{EnrollmentCode, EnrollmentCodeError, HqAddress, HttpHqLink, IssuedEnrollmentCode};
+use hq_http::{EnrollmentCode, EnrollmentCodeError, HttpHqLink, IssuedEnrollmentCode};
 use ledger::{Admission, Ed25519LaneKey, LaneId, StoreId};
 use serde_json::{Value, json};
-use sync::{HqLink, HqLinkError};
+use sync::{HqLink, HqLinkError, SyncLink};
 use wire::{HqBatch, HqEnrolled, HqLaneKey, HqLaneKeys, HqStoreProfile};
 
 use crate::link::wait_for_news;
-use crate::office::{TestHq, lane_key, now_ms, secret_key};
-
-const STORE: StoreId = StoreId([1; 16]);
-const OTHER: StoreId = StoreId([2; 16]);
+use crate::office::{OTHER, STORE, TestHq, lane_key, now_ms, secret_key};
 
 fn lane(number: u8) -> LaneId {
     LaneId([number; 16])
@@ -24,6 +21,14 @@ fn lanes(active: &[u8], retired: &[u8]) -> HqLaneKeys {
     HqLaneKeys {
         active: keys(active),
         retired: keys(retired),
+    }
+}
+
+/// Pairs one lane's id with another lane's key.
+fn claim(id: u8, key: u8) -> HqLaneKey {
+    HqLaneKey {
+        lane: lane(id),
+        ..lane_key(STORE, lane(key))
     }
 }
 
@@ -115,7 +120,7 @@ pub async fn redeem(
 #[test]
 fn a_code_survives_line_breaks_but_not_typos() {
     let address = format!("https://hq.example.com/pos#{}", "ab".repeat(32));
-    let code = EnrollmentCode::new(address.parse::<HqAddress>().unwrap(), [7; 16]);
+    let code = EnrollmentCode::new(address.parse().unwrap(), [7; 16]);
     let text = code.to_string();
     let wrapped = format!(" {}\r\n{}\n", &text[..40], &text[40..]);
     assert_eq!(wrapped.parse(), Ok(code));
@@ -158,7 +163,7 @@ async fn only_one_of_several_racing_stores_gets_a_code() {
 #[tokio::test]
 async fn guessed_and_expired_codes_are_refused() {
     let office = TestHq::open().await;
-    let code = EnrollmentCode::new(office.running.address().clone(), [7; 16]);
+    let code = EnrollmentCode::new(office.address().clone(), [7; 16]);
     assert_refused(redeem(&code, STORE, &[1]).await, "is unknown");
     let offer = EnrollmentOffer {
         name: "Corner".to_owned(),
@@ -166,9 +171,10 @@ async fn guessed_and_expired_codes_are_refused() {
         store: None,
     };
     let yesterday = now_ms() - 24 * 60 * 60 * 1000;
-    let hq = office.hq();
     let ada = admin::Actor::unrestricted("Ada");
-    hq.issue_enrollment_code(&ada, offer, &[7; 16], yesterday)
+    office
+        .hq()
+        .issue_enrollment_code(&ada, offer, &[7; 16], yesterday)
         .await
         .unwrap();
     assert_refused(redeem(&code, STORE, &[1]).await, "code has expired");
@@ -204,10 +210,7 @@ async fn a_machine_can_rejoin_as_a_new_lane_unless_its_key_was_revoked() {
     office.report_as(1, &[1, 3], &[2]).await;
     office.revoke_lane(3).await;
     let mut report = lanes(&[1], &[2, 3]);
-    report.active.extend([2, 3].map(|old| HqLaneKey {
-        lane: lane(old + 10),
-        ..lane_key(STORE, lane(old))
-    }));
+    report.active.extend([2, 3].map(|old| claim(old + 10, old)));
     let first = office.unenrolled_link(STORE, lane(1));
     let to_retire = first.report_lanes(STORE, report).await.unwrap();
     assert_eq!(to_retire, [lane(13)]);
@@ -249,10 +252,6 @@ async fn revoking_a_lane_suspends_the_keys_it_endorsed_until_another_lane_endors
 #[tokio::test]
 async fn a_thief_cannot_mix_up_the_keys_and_ids_of_other_lanes() {
     let office = TestHq::with_lanes(&[1, 2]).await;
-    let claim = |id, key| HqLaneKey {
-        lane: lane(id),
-        ..lane_key(STORE, lane(key))
-    };
     let report = HqLaneKeys {
         active: vec![claim(1, 9), claim(2, 1), claim(8, 1)],
         retired: vec![claim(2, 1)],

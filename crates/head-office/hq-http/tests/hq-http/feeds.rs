@@ -7,9 +7,9 @@ use model::{CustomerEvent, DrawerEvent, Event};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::access;
-use crate::office::{TestHq, store_profile};
-use crate::receipts::{Branch, line};
+use crate::access::regional_client;
+use crate::office::TestHq;
+use crate::receipts::{line, three_branches};
 use crate::sharing::load_card;
 use crate::test_store::{TIME, TestStore};
 
@@ -65,28 +65,26 @@ async fn readers_get_every_receipt_once_while_stores_upload() {
 
 #[tokio::test]
 async fn each_feed_has_its_own_events_without_bearer_codes() {
-    let office = TestHq::open().await;
-    let [mut a, mut b, _] = Branch::three(&office).await;
+    let (office, [mut a, mut b, _]) = three_branches().await;
     a.sell(|receipt| {
         load_card(receipt, "GC-77001234", 500);
         receipt.detail.secret = Some("9XW2M4TB".to_owned());
     })
     .await;
-    let at = TIME;
-    let reason = || "requested".to_owned();
-    let by = || "101".into();
     let erased = CustomerEvent::CustomerErased {
         customer: "900".into(),
-        reason: reason(),
-        by: by(),
-        at,
+        reason: "requested".to_owned(),
+        by: "101".into(),
+        at: TIME,
     };
     a.commit(Event::Customer(erased)).await;
-    let reason = reason();
-    let by = by();
-    a.commit(Event::Drawer(DrawerEvent::NoSale { reason, by, at }))
-        .await;
-    let code = model::ReceiptCode::to_full_code("1-000001", a.id());
+    let no_sale = DrawerEvent::NoSale {
+        reason: "requested".to_owned(),
+        by: "101".into(),
+        at: TIME,
+    };
+    a.commit(Event::Drawer(no_sale)).await;
+    let code = a.code();
     b.sell(|receipt| receipt.lines = vec![line(2, Some(&code))])
         .await;
 
@@ -122,18 +120,13 @@ async fn a_cursor_that_the_feed_did_not_issue_is_refused() {
 #[tokio::test]
 async fn a_regional_token_reads_only_its_own_stores() {
     let office = TestHq::open().await;
-    let mut stores = [1, 2].map(|id| TestStore::new(id, 1));
-    let hq = office.hq();
-    for (store, region) in stores.iter_mut().zip(["North", "South"]) {
-        let profile = store_profile(store.store, Vec::new());
-        hq.enroll_directly(region, region, profile, 1)
-            .await
-            .unwrap();
-        store.sell_some(1);
-        hq.ingest(store.full_batch(), 1).await.unwrap();
+    let stores = [1, 2].map(|id| TestStore::with_sales(id, 1, 1));
+    for (store, region) in stores.iter().zip(["North", "South"]) {
+        office.enroll_in(region, region, store.store, 1).await;
+        office.hq().ingest(store.full_batch(), 1).await.unwrap();
     }
-    let token = access::token(&office, &[hq::AccessScope::Journals], Some("South")).await;
-    let client = access::client(&office, &token.secret);
+
+    let client = regional_client(&office, &[hq::AccessScope::Journals], "South").await;
     let only_line: Value = client.get("/v1/feed/receipts").await.unwrap();
     assert_eq!(only_line["store"], json!(stores[1].store));
 }

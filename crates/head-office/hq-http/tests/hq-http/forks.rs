@@ -8,13 +8,14 @@ use hq::{EntryPage, ForkSummary};
 use ledger::{Entry, Epoch, Fact, Head, LaneId, Seq};
 use providers::{Clock, Random};
 use sync::{
-    CommittedStateError, SyncProblem, SyncRole, UploadSource, UploadStatus, Uploader, UploaderDeps,
+    CommittedStateError, SyncLink, SyncProblem, SyncRole, UploadSource, UploadStatus, Uploader,
+    UploaderDeps,
 };
 use tokio::sync::watch;
 use wire::{Heads, HqJournals, HqRoster};
 
 use crate::office::TestHq;
-use crate::test_store::{DAY, TestStore};
+use crate::test_store::TestStore;
 
 struct Machine(Instant);
 
@@ -40,8 +41,10 @@ impl Random for Machine {
 
 impl UploadSource for TestStore {
     fn heads(&self) -> Heads {
-        let heads = self.lanes.iter().map(|(lane, head)| (lane.lane, *head));
-        heads.collect()
+        self.lanes
+            .iter()
+            .map(|(lane, head)| (lane.lane, *head))
+            .collect()
     }
 
     fn read(
@@ -121,17 +124,17 @@ async fn a_fork_is_kept_and_reported_until_another_lane_confirms_it() {
         let office = TestHq::open().await;
         let mut real = TestStore::new(1, 2);
         for _ in 0..20 {
-            real.sell(0, DAY, 1);
+            real.sell(0, 1);
         }
         let mut clone = real.clone();
         for _ in 0..5 {
-            clone.sell(0, DAY, 1_000);
+            clone.sell(0, 1_000);
         }
         assert!(flush(&office, &clone, 0).await.0);
         for _ in 0..real_sales {
-            real.sell(0, DAY, 10);
+            real.sell(0, 10);
         }
-        real.sell(1, DAY, 7);
+        real.sell(1, 7);
 
         // A lane's own word is not enough, because it could be the clone.
         let (is_complete, status) = flush(&office, &real, 0).await;
@@ -146,7 +149,7 @@ async fn a_fork_is_kept_and_reported_until_another_lane_confirms_it() {
             (1, 21, real_sales)
         );
 
-        real.sell(0, DAY, 10);
+        real.sell(0, 10);
         let (is_complete, status) = flush(&office, &real, 1).await;
         assert!(is_complete, "{status:?}");
         assert_eq!((status.sales, status.forked_lanes), (0, vec![real.lane(0)]));
@@ -156,13 +159,10 @@ async fn a_fork_is_kept_and_reported_until_another_lane_confirms_it() {
             (totals, forks.len(), forks[0].sales),
             (expected.to_vec(), 1, 5)
         );
-        assert_eq!(
-            office.journal(real.store, real.lane(0), 100).await,
-            real.journal(0)
-        );
+        office.assert_journal(&real, 0, 100).await;
 
         // The displaced branch still grows as evidence, but does not count again in this epoch.
-        clone.sell(0, DAY, 1_000);
+        clone.sell(0, 1_000);
         assert!(!flush(&office, &clone, 1).await.0);
         assert_eq!(summary(&office).await.0, expected);
         let path = format!(
@@ -186,7 +186,7 @@ async fn a_replica_that_is_only_behind_is_not_a_fork() {
     let office = TestHq::open().await;
     let mut store = TestStore::with_sales(1, 2, 10);
     let behind = store.clone();
-    store.sell(0, DAY, 1);
+    store.sell(0, 1);
     assert!(flush(&office, &store, 0).await.0);
     let (is_complete, status) = flush(&office, &behind, 1).await;
     assert_eq!(
@@ -199,15 +199,15 @@ async fn a_replica_that_is_only_behind_is_not_a_fork() {
 async fn a_lane_cannot_confirm_a_branch_of_its_own_journal() {
     let office = TestHq::open().await;
     let mut real = TestStore::new(1, 2);
-    real.sell(0, DAY, 1);
+    real.sell(0, 1);
     let mut thief = real.clone();
-    real.sell(0, "2026-11-28", 1_000);
-    thief.sell(0, DAY, 5);
+    real.sell_on(0, "2026-11-28", 1_000);
+    thief.sell(0, 5);
     office.upload(&real).await;
     let batch = thief.confirming_batch(Epoch::FIRST);
     for (lane, totals) in [(0, vec![1, 1_000]), (1, vec![6])] {
         let link = office.lane_link(real.store, real.lane(lane)).await;
-        sync::HqLink::deliver(&link, batch.clone()).await.unwrap();
+        link.deliver(batch.clone()).await.unwrap();
         assert_eq!(summary(&office).await.0, totals, "confirmed by lane {lane}");
     }
 }
@@ -216,10 +216,10 @@ async fn a_lane_cannot_confirm_a_branch_of_its_own_journal() {
 async fn a_displaced_branch_returns_only_in_a_later_epoch() {
     let office = TestHq::open().await;
     let mut real = TestStore::new(1, 2);
-    real.sell(0, DAY, 1);
+    real.sell(0, 1);
     let mut clone = real.clone();
-    real.sell(0, DAY, 10);
-    clone.sell(0, DAY, 100);
+    real.sell(0, 10);
+    clone.sell(0, 100);
     office.upload(&real).await;
     let link = office.lane_link(real.store, real.lane(1)).await;
     let first = Epoch::FIRST;
@@ -232,7 +232,7 @@ async fn a_displaced_branch_returns_only_in_a_later_epoch() {
         (&clone, second, 11),
     ] {
         let batch = side.confirming_batch(epoch);
-        sync::HqLink::deliver(&link, batch).await.unwrap();
+        link.deliver(batch).await.unwrap();
         assert_eq!(summary(&office).await.0, [total], "in epoch {epoch}");
     }
 }
@@ -240,11 +240,11 @@ async fn a_displaced_branch_returns_only_in_a_later_epoch() {
 #[tokio::test]
 async fn a_salvaged_sale_counts_once_whichever_branch_arrives_first() {
     let mut base = TestStore::new(1, 2);
-    base.sell(0, DAY, 1);
+    base.sell(0, 1);
     let mut clone = base.clone();
-    clone.sell(0, DAY, 1_000);
+    clone.sell(0, 1_000);
     let mut real = base.clone();
-    real.sell(0, DAY, 10);
+    real.sell(0, 10);
 
     // The second lane salvages the losing branch twice, and the winning one as well.
     let lost = clone.committed[1].clone();
@@ -258,7 +258,7 @@ async fn a_salvaged_sale_counts_once_whichever_branch_arrives_first() {
 
     // It also makes up a sale, which does not count.
     let mut thief = base.clone();
-    thief.sell(0, DAY, 10_000);
+    thief.sell(0, 10_000);
     let forged = &mut thief.committed[1..];
     ledger::sign_entries(real.store, real.lane(0), &real.key(real.lane(1)), forged);
     real.commit(1, Fact::salvage(forged, None));
@@ -269,7 +269,7 @@ async fn a_salvaged_sale_counts_once_whichever_branch_arrives_first() {
 
     // The store's choice of a branch travels with the next upload.
     let mut later = real.clone();
-    later.sell(0, DAY, 100);
+    later.sell(0, 100);
 
     for first in [&clone, &unsalvaged, &only_salvaged] {
         let office = TestHq::open().await;

@@ -2,8 +2,6 @@
 
 mod receivers;
 
-use std::sync::Arc;
-
 use catalog::{MailSecurity, MailServer};
 use hq::{
     AlertChannel, AlertDestination, Completeness, DayFindingKind, DayVerdict, DaysQuery,
@@ -16,7 +14,7 @@ use serde_json::{Value, json};
 use testkit::journals::{completed_fact, register_fact};
 use wire::{HqHeartbeat, HqStoreProfile, LaneFault, LanePresence, LaneVitals};
 
-use crate::office::{TestHq, assert_contains, temp_dir};
+use crate::office::{TestHq, assert_contains, disk, open_database, temp_dir};
 use crate::test_store::{DAY, TestStore, receipt};
 
 const MINUTE: u64 = 60_000;
@@ -37,19 +35,14 @@ impl Chain {
     /// Starts at 9:00 on [`DAY`].
     async fn open() -> Chain {
         let dir = temp_dir();
-        let disk: providers::SharedDisk = Arc::new(storage::FileDisk::new(dir.path()).unwrap());
-        let database = testkit::postgres::database_for(dir.path());
-        let open = tokio::task::spawn_blocking(move || match database {
-            Some(url) => [(); 2].map(|()| {
-                let connections = hq_postgres::connect(&url).unwrap();
-                HeadOffice::open_with(&disk, connections).unwrap().hq
-            }),
-            None => {
-                let hq = HeadOffice::open(disk).unwrap().hq;
-                [hq.clone(), hq]
-            }
-        });
-        let [hq, other] = open.await.unwrap();
+        let disk = disk(dir.path());
+        let hq = open_database(dir.path(), disk.clone()).await.hq;
+        let other = if testkit::postgres::is_selected() {
+            open_database(dir.path(), disk).await.hq
+        } else {
+            hq.clone()
+        };
+
         let now_ms = MIDNIGHT + 9 * HOUR;
         Chain {
             hq,
@@ -92,19 +85,14 @@ impl Chain {
             .await
             .unwrap();
         for lane in 0..usize::from(lanes) {
-            let name = String::new();
-            let release = String::new();
-            self.write(
-                &mut store,
-                lane,
-                Fact::LaneStarted {
-                    name,
-                    release,
-                    supports: 1,
-                    incarnation: ledger::Incarnation(1),
-                    node: 7,
-                },
-            );
+            let started = Fact::LaneStarted {
+                name: String::new(),
+                release: String::new(),
+                supports: 1,
+                incarnation: ledger::Incarnation(1),
+                node: 7,
+            };
+            self.write(&mut store, lane, started);
         }
         self.upload(&mut store).await;
         store
@@ -138,12 +126,11 @@ impl Chain {
             };
             self.write(store, lane, register_fact(Event::Drawer(event)));
         }
-        let day = DAY.parse().unwrap();
-        let by = "101".into();
+
         let event = DrawerEvent::DayClosed {
-            day,
+            day: DAY.parse().unwrap(),
             unreplicated_receipts: 0,
-            by,
+            by: "101".into(),
             at,
         };
         self.write(store, lane, register_fact(Event::Drawer(event)));
@@ -158,7 +145,7 @@ impl Chain {
         let lanes = store
             .lanes
             .iter()
-            .map(|(lane, head)| (lane.number, running(head.next_seq, &[])));
+            .map(|(lane, head)| (lane.number, running(head.next_seq)));
         let mut heartbeat = HqHeartbeat {
             time_zone: "America/New_York".to_owned(),
             lanes: lanes.collect(),
@@ -211,16 +198,27 @@ impl Chain {
         self.messages().await
     }
 
+    /// Lets time pass, and asserts that no message is sent.
+    async fn pass_quietly(&mut self, minutes: u64, alive: &mut [TestStore]) {
+        assert_eq!(
+            self.pass(minutes, alive).await,
+            [""; 0],
+            "at {}",
+            self.now_ms
+        );
+    }
+
     /// Drains the outbox with both processes.
     async fn messages(&self) -> Vec<String> {
         let mut messages = Vec::new();
         let now_ms = self.now_ms;
         loop {
-            let leases = (
+            let leased: [_; 2] = tokio::try_join!(
                 self.hq.lease_deliveries(now_ms),
-                self.other.lease_deliveries(now_ms),
-            );
-            let leased: [_; 2] = tokio::try_join!(leases.0, leases.1).unwrap().into();
+                self.other.lease_deliveries(now_ms)
+            )
+            .unwrap()
+            .into();
             if leased.iter().all(Vec::is_empty) {
                 return messages;
             }
@@ -244,15 +242,12 @@ impl Chain {
 }
 
 const SECRET: &str = "whsec_c2VjcmV0IGZvciB0ZXN0cyBvbmx5";
-const NO_MESSAGES: [&str; 0] = [];
 
-fn running(next_seq: u64, faults: &[LaneFault]) -> LanePresence {
+fn running(next_seq: u64) -> LanePresence {
     LanePresence::Running(LaneVitals {
         release: "1.0".to_owned(),
-        release_status: Default::default(),
         next_seq,
-        unreplicated_sales: 0,
-        faults: faults.to_vec(),
+        ..LaneVitals::default()
     })
 }
 
@@ -291,7 +286,7 @@ async fn a_quiet_store_is_told_apart_from_a_silent_or_closed_one() {
     assert_eq!(chain.health().await.unsent_sales, 0);
     let fall_behind = |it: &mut HqHeartbeat| {
         it.unsent_sales = 1;
-        it.lanes[0].1 = running(9, &[]);
+        it.lanes[0].1 = running(9);
     };
     chain.report(&mut store, fall_behind).await;
     assert_eq!(chain.health().await.unsent_sales, 1);
@@ -332,7 +327,7 @@ async fn a_day_is_complete_only_when_every_lane_is_accounted_for() {
     assert_eq!(chain.day(&store, DAY).await, (Partial, vec![Unheard]));
     // The second lane was selling on its own. Its heartbeat arrives before its entries.
     chain
-        .report(&mut store, |it| it.lanes[1].1 = running(5, &[]))
+        .report(&mut store, |it| it.lanes[1].1 = running(5))
         .await;
     assert_eq!(chain.day(&store, DAY).await, (Partial, vec![Gap]));
     chain.sell(&mut store, 1, 40);
@@ -455,8 +450,8 @@ async fn a_regional_outage_produces_one_message_from_two_processes() {
         stores.push(chain.store(id, 1, "North").await);
     }
     // One store loses its line a minute before the other two.
-    assert_eq!(chain.pass(1, &mut stores[..3]).await, NO_MESSAGES);
-    assert_eq!(chain.pass(8, &mut stores[..1]).await, NO_MESSAGES);
+    chain.pass_quietly(1, &mut stores[..3]).await;
+    chain.pass_quietly(8, &mut stores[..1]).await;
     assert_eq!(
         chain.pass(5, &mut stores[..1]).await,
         ["all: 3 stores in North have been offline since 9:00."]
@@ -465,15 +460,15 @@ async fn a_regional_outage_produces_one_message_from_two_processes() {
         let alerts = chain.hq.alerts(Some(region.to_owned()), false, None, None);
         assert_eq!(alerts.await.unwrap().items.len(), count);
     }
-    assert_eq!(chain.pass(1, &mut stores[..3]).await, NO_MESSAGES);
+    chain.pass_quietly(1, &mut stores[..3]).await;
     assert_eq!(
         chain.pass(2, &mut stores).await,
         ["all: 3 stores in North are no longer offline."]
     );
     // Head office's own downtime is not blamed on the stores.
     chain.now_ms += HOUR;
-    assert_eq!(chain.pass(1, &mut []).await, NO_MESSAGES);
-    assert_eq!(chain.pass(3, &mut stores).await, NO_MESSAGES);
+    chain.pass_quietly(1, &mut []).await;
+    chain.pass_quietly(3, &mut stores).await;
 }
 
 #[tokio::test]
@@ -482,7 +477,7 @@ async fn an_incomplete_day_is_reported_at_six_in_the_stores_time_zone() {
     let mut stores = [chain.store(1, 1, "").await];
     chain.sell(&mut stores[0], 0, 100);
     chain.now_ms = MIDNIGHT + 30 * HOUR - 5 * MINUTE;
-    assert_eq!(chain.pass(4, &mut stores).await, NO_MESSAGES);
+    chain.pass_quietly(4, &mut stores).await;
     assert_eq!(
         chain.pass(2, &mut stores).await,
         ["all: 2026-11-27 is still incomplete for Store 1."]
@@ -505,8 +500,8 @@ async fn a_publication_is_reported_once_the_store_has_had_time_to_apply_it() {
     let request = hq::PublishRequest::new("Ada", vec![catalog::Record::Department(department)]);
     chain.hq.publish(request, chain.now_ms).await.unwrap();
     // The store is away for the first five minutes, which do not count.
-    assert_eq!(chain.pass(4, &mut []).await, NO_MESSAGES);
-    assert_eq!(chain.pass(10, &mut stores).await, NO_MESSAGES);
+    chain.pass_quietly(4, &mut []).await;
+    chain.pass_quietly(10, &mut stores).await;
     assert_eq!(
         chain.pass(1, &mut stores).await,
         ["all: Store 1 has not applied a publication that was due at 9:00."]
@@ -711,7 +706,7 @@ async fn a_destination_that_would_leak_a_secret_is_refused() {
     ] {
         let body = json!({ "channel": channel, "password": password });
         let error = operator.put::<Value>(path, &body).await.unwrap_err();
-        assert!(error.message.contains(expected), "{error}");
+        assert_contains(error, expected);
     }
     let listed: Vec<DestinationSummary> = office.list("/v1/alert-destinations").await;
     assert_eq!(listed[0].destination.channel, with_login);

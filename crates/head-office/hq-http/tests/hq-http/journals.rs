@@ -10,21 +10,25 @@ use hq::{HqError, OfflineHq, Paged, QuarantinedEntry, StoreSummary, TotalRow};
 use ledger::{CLUSTER_VERSION, DayFigures, Fact, LaneId, StoreId};
 use money::Currency;
 use reqwest::Method;
-use sync::HqLink;
+use sync::{HqLink, SyncLink};
 use wire::MESSAGE_BYTES_MAX;
 
-use crate::office::{TestHq, assert_contains, is_on_sqlite, temp_dir};
+use crate::office::{OTHER, STORE, TestHq, assert_contains, is_on_sqlite, temp_dir};
 use crate::test_store::{DAY, TestStore};
 
 /// Asserts that head office holds exactly the store's journals.
-async fn assert_holds(office: &TestHq, fixture: &TestStore, lanes: usize) {
-    for lane in 0..lanes {
-        let held = office.journal(fixture.store, fixture.lane(lane), 7).await;
-        assert_eq!(held, fixture.journal(lane), "lane {lane}");
+async fn assert_holds(office: &TestHq, fixture: &TestStore) {
+    for lane in 0..fixture.lanes.len() {
+        office.assert_journal(fixture, lane, 7).await;
     }
+
     let stores = office.stores().await;
     let store = stores.iter().find(|s| s.store == fixture.store).unwrap();
     assert_eq!(store.entries, fixture.committed.len() as u64);
+}
+
+fn receipt_count(totals: &[TotalRow]) -> u64 {
+    totals.iter().map(|row| row.total.sales.receipts).sum()
 }
 
 fn cash(receipts: u64, total: i64) -> DayFigures {
@@ -49,53 +53,52 @@ async fn ingesting_batches_is_idempotent() {
     assert_eq!(office.upload(&store).await, 0);
     store.sell_some(30);
     let steps = [
-        ((1, 10), 10),
-        ((1, 10), 10),
-        ((5, 12), 12),
-        ((1, 3), 12),
-        ((13, 30), 30),
-        ((1, 30), 30),
-        ((31, 40), 30),
+        (1, 10, 10),
+        (1, 10, 10),
+        (5, 12, 12),
+        (1, 3, 12),
+        (13, 30, 30),
+        (1, 30, 30),
+        (31, 40, 30),
     ];
-    for ((from, to), held) in steps {
-        let got = office.deliver(&store.batch(from, to)).await;
+    for (from, to, held) in steps {
+        let got = office.deliver(store.batch(from, to)).await;
         assert_eq!(got, held, "after {from} to {to}");
     }
-    assert_holds(&office, &store, 3).await;
+    assert_holds(&office, &store).await;
     office.assert_no_quarantine().await;
     let totals = office.totals("").await;
-    let receipts: u64 = totals.iter().map(|row| row.total.sales.receipts).sum();
-    assert_eq!(receipts, 30, "no receipt counts twice");
+    assert_eq!(receipt_count(&totals), 30, "no receipt counts twice");
 }
 
 #[tokio::test]
 async fn entries_after_a_gap_are_ignored_without_blocking_other_journals() {
     let office = TestHq::open().await;
     let store = TestStore::with_sales(1, 2, 10);
-    assert_eq!(office.deliver(&store.batch(3, 10)).await, 0);
-    assert_eq!(office.deliver(&store.batch(1, 4)).await, 4);
-    assert_eq!(office.deliver(&store.batch(6, 10)).await, 7);
+    assert_eq!(office.deliver(store.batch(3, 10)).await, 0);
+    assert_eq!(office.deliver(store.batch(1, 4)).await, 4);
+    assert_eq!(office.deliver(store.batch(6, 10)).await, 7);
     office.assert_no_quarantine().await;
-    assert_eq!(office.deliver(&store.batch(5, 10)).await, 10);
-    assert_holds(&office, &store, 2).await;
+    assert_eq!(office.deliver(store.batch(5, 10)).await, 10);
+    assert_holds(&office, &store).await;
 }
 
 #[tokio::test]
 async fn a_restart_keeps_the_heads_the_token_and_the_data() {
     let office = TestHq::open().await;
-    let token = office.running.token().to_owned();
+    let token = office.token().to_owned();
     let mut store = TestStore::with_sales(1, 2, 6);
     office.upload(&store).await;
     let totals = office.totals("").await;
 
-    let office = TestHq::open_in(office.close().await).await;
-    assert_eq!(office.running.token(), token);
+    let office = office.restart().await;
+    assert_eq!(office.token(), token);
     assert_eq!(office.running.quarantined(), None);
-    assert_eq!(office.deliver(&store.batch(1, 0)).await, 6);
+    assert_eq!(office.deliver(store.batch(1, 0)).await, 6);
     assert_eq!(office.totals("").await, totals);
     store.sell_some(6);
-    assert_eq!(office.deliver(&store.batch(7, 12)).await, 12);
-    assert_holds(&office, &store, 2).await;
+    assert_eq!(office.deliver(store.batch(7, 12)).await, 12);
+    assert_holds(&office, &store).await;
 }
 
 #[tokio::test]
@@ -104,15 +107,15 @@ async fn totals_match_the_receipts() {
     let mut first = TestStore::new(1, 2);
     let mut second = TestStore::new(2, 1);
     first.commit(0, Fact::LaneClosed);
-    first.sell(0, DAY, 1000);
-    first.sell(0, DAY, 250);
-    first.sell(1, DAY, 99);
-    first.sell(1, "2026-11-28", 1);
-    second.sell(0, DAY, 5);
+    first.sell(0, 1000);
+    first.sell(0, 250);
+    first.sell(1, 99);
+    first.sell_on(1, "2026-11-28", 1);
+    second.sell(0, 5);
     for store in [&first, &second] {
         // Deliver two batches, so that the second one has to read and update the stored totals.
-        office.deliver(&store.batch(1, 2)).await;
-        office.deliver(&store.batch(3, 9)).await;
+        office.deliver(store.batch(1, 2)).await;
+        office.deliver(store.batch(3, 9)).await;
     }
     let check = async |query: &str, expected: &[(u8, &str, u32, DayFigures)]| {
         let rows = office.totals(query).await;
@@ -143,18 +146,16 @@ async fn totals_match_the_receipts() {
 async fn two_stores_never_mix() {
     let office = TestHq::open().await;
     // The two stores even use the same lane ids.
-    let mut first = TestStore::new(1, 2);
-    let mut second = TestStore::new(2, 2);
-    first.sell_some(8);
-    second.sell_some(5);
-    assert_eq!(office.deliver(&first.batch(1, 4)).await, 4);
+    let first = TestStore::with_sales(1, 2, 8);
+    let second = TestStore::with_sales(2, 2, 5);
+    assert_eq!(office.deliver(first.batch(1, 4)).await, 4);
     assert_eq!(office.upload(&second).await, 5);
-    assert_eq!(office.deliver(&first.batch(5, 8)).await, 8);
-    assert_holds(&office, &first, 2).await;
-    assert_holds(&office, &second, 2).await;
+    assert_eq!(office.deliver(first.batch(5, 8)).await, 8);
+    assert_holds(&office, &first).await;
+    assert_holds(&office, &second).await;
     // A batch that claims to be from one store but contains another store's entries is not accepted.
     let foreign = TestStore::new(3, 2).batch_of(&first.committed);
-    assert_eq!(office.deliver(&foreign).await, 0);
+    assert_eq!(office.deliver(foreign).await, 0);
     let stores = office.stores().await;
     let third = &stores[2];
     assert_eq!((third.entries, third.quarantined), (0, 2));
@@ -170,10 +171,10 @@ async fn quarantines_entries_that_break_a_chain_without_blocking_others() {
     entries[4].bytes[40] ^= 1;
     entries[8].lane = LaneId([9; 16]);
     let batch = store.batch_of(&entries);
-    assert_eq!(office.deliver(&batch).await, 6);
-    assert_eq!(office.journal(store.store, store.lane(0), 9).await.len(), 3);
-    assert_eq!(office.journal(store.store, store.lane(1), 9).await.len(), 1);
-    assert_eq!(office.journal(store.store, store.lane(2), 9).await.len(), 2);
+    assert_eq!(office.deliver(batch.clone()).await, 6);
+    for (lane, count) in [(0, 3), (1, 1), (2, 2)] {
+        assert_eq!(office.journal(&store, lane, 9).await.len(), count);
+    }
     let quarantined = || async {
         let rows = office.quarantined().await;
         rows.iter()
@@ -183,7 +184,7 @@ async fn quarantines_entries_that_break_a_chain_without_blocking_others() {
     // The entries that follow a gap are left for the store to send again.
     let expected = [(2, 2, false)];
     assert_eq!(quarantined().await, expected);
-    office.deliver(&batch).await;
+    office.deliver(batch).await;
     assert_eq!(
         quarantined().await,
         expected,
@@ -191,14 +192,8 @@ async fn quarantines_entries_that_break_a_chain_without_blocking_others() {
     );
     // Once the intact entries are uploaded, each lane's hash chain continues from where it stopped.
     assert_eq!(office.upload(&store).await, 9);
-    assert_holds(&office, &store, 3).await;
-    let receipts: u64 = office
-        .totals("")
-        .await
-        .iter()
-        .map(|r| r.total.sales.receipts)
-        .sum();
-    assert_eq!(receipts, 9);
+    assert_holds(&office, &store).await;
+    assert_eq!(receipt_count(&office.totals("").await), 9);
 }
 
 #[tokio::test]
@@ -229,54 +224,45 @@ async fn an_entry_of_a_later_release_is_stored_and_reported() {
     let mut store = TestStore::new(1, 1);
     let later = CLUSTER_VERSION + 1;
     store.commit_with_version(0, later, Fact::LaneClosed);
-    store.sell(0, DAY, 100);
+    store.sell(0, 100);
     assert_eq!(office.upload(&store).await, 2);
-    assert_holds(&office, &store, 1).await;
+    assert_holds(&office, &store).await;
     assert_eq!(office.totals("").await[0].total, cash(1, 100));
-    let quarantined = office.quarantined().await;
-    assert_eq!(quarantined.len(), 1);
-    assert!(quarantined[0].stored);
-    let format = format!("version {later}");
-    assert!(quarantined[0].reason.contains(&format));
+    let quarantined = office.only_quarantined().await;
+    assert!(quarantined.stored);
+    assert_contains(quarantined.reason, &format!("version {later}"));
 }
 
 #[tokio::test]
 async fn an_uncountable_receipt_is_stored_and_reported() {
     let office = TestHq::open().await;
     let mut store = TestStore::new(1, 1);
-    store.sell(0, DAY, 100);
-    store.sell(0, DAY, i64::MAX - 50);
-    store.sell(0, DAY, 100);
+    store.sell(0, 100);
+    store.sell(0, i64::MAX - 50);
+    store.sell(0, 100);
     assert_eq!(office.upload(&store).await, 3);
-    assert_holds(&office, &store, 1).await;
+    assert_holds(&office, &store).await;
     assert_eq!(office.totals("").await[0].total, cash(2, 200));
-    let quarantined = office.quarantined().await;
-    assert_eq!((quarantined.len(), quarantined[0].stored), (1, true));
-    assert!(quarantined[0].reason.contains("too large"));
+    let quarantined = office.only_quarantined().await;
+    assert!(quarantined.stored);
+    assert!(quarantined.reason.contains("too large"));
 }
 
 #[tokio::test]
 async fn concurrent_batches_of_one_store_are_serialized() {
-    let office = Arc::new(TestHq::open().await);
+    let office = TestHq::open().await;
     let store = TestStore::with_sales(1, 3, 60);
-    let store = Arc::new(store);
-    let mut uploaders = tokio::task::JoinSet::new();
-    for size in [1, 2, 3, 5, 7, 11] {
-        let office = office.clone();
-        let store = store.clone();
-        uploaders.spawn(async move {
-            let mut held = 0;
-            while held < 60 {
-                let after = office.deliver(&store.batch(held + 1, held + size)).await;
-                assert!(after > held, "every response advances a head");
-                held = after;
-            }
-        });
-    }
-    while let Some(uploaded) = uploaders.join_next().await {
-        uploaded.unwrap();
-    }
-    assert_holds(&office, &store, 3).await;
+    let upload = async |size: u64| {
+        let mut held = 0;
+        while held < 60 {
+            let after = office.deliver(store.batch(held + 1, held + size)).await;
+            assert!(after > held, "every response advances a head");
+            held = after;
+        }
+    };
+
+    futures::future::join_all([1, 2, 3, 5, 7, 11].map(upload)).await;
+    assert_holds(&office, &store).await;
 }
 
 #[tokio::test]
@@ -314,7 +300,7 @@ async fn invalid_batches_get_descriptive_errors() {
     check(good[..good.len() / 2].to_vec(), 400, "cannot be read").await;
     check(vec![1; MESSAGE_BYTES_MAX + 1], 413, "").await;
     let mut other = fixture.full_batch();
-    other.store = StoreId([2; 16]);
+    other.store = OTHER;
     check(
         wire::encode(&other).unwrap(),
         400,
@@ -324,7 +310,7 @@ async fn invalid_batches_get_descriptive_errors() {
     let crowd = fixture.batch_of(&vec![fixture.committed[0].clone(); 2_001]);
     check(wire::encode(&crowd).unwrap(), 400, "more than 2000 entries").await;
     assert_eq!(office.upload(&fixture).await, 4);
-    assert_holds(&office, &fixture, 1).await;
+    assert_holds(&office, &fixture).await;
 }
 
 #[tokio::test]
@@ -334,42 +320,34 @@ async fn invalid_queries_get_descriptive_errors() {
     let id = "00".repeat(16);
     let lane = format!("/v1/lanes/{}/entries", fixture.lane(0));
     let store = format!("?store={}", fixture.store);
-    office.deliver(&fixture.batch(1, 1)).await;
+    office.deliver(fixture.batch(1, 1)).await;
     for (path, status, expected) in [
-        ("/v1/stores/7/batches".to_owned(), 405, "OpenAPI"),
+        ("/v1/stores/7/batches", 405, "OpenAPI"),
+        ("/v1/totals?store=7", 400, "'7' is not a valid id"),
+        ("/v1/totals?day=yesterday", 400, "not a valid date"),
         (
-            "/v1/totals?store=7".to_owned(),
-            400,
-            "'7' is not a valid id",
-        ),
-        (
-            "/v1/totals?day=yesterday".to_owned(),
-            400,
-            "not a valid date",
-        ),
-        (
-            format!("/v1/totals?from={DAY}&to=2026-01-01"),
+            &format!("/v1/totals?from={DAY}&to=2026-01-01"),
             400,
             "before it starts",
         ),
-        (format!("/v1/totals?day={DAY}&to={DAY}"), 400, "not both"),
-        ("/v1/totals?after=7".to_owned(), 400, "cursor"),
-        (format!("{lane}{store}&fork=1"), 404, "no fork"),
-        ("/v1/totals?shop=7".to_owned(), 400, "unknown field"),
-        (lane.clone(), 400, "missing field `store`"),
-        (format!("{lane}{store}&from=x"), 400, "from"),
-        (format!("{lane}?store={id}"), 404, "check the id"),
-        (format!("/v1/lanes/{id}/entries{store}"), 404, "no lane"),
-        ("/v2/stores".to_owned(), 404, "begin with /v1/"),
+        (&format!("/v1/totals?day={DAY}&to={DAY}"), 400, "not both"),
+        ("/v1/totals?after=7", 400, "cursor"),
+        (&format!("{lane}{store}&fork=1"), 404, "no fork"),
+        ("/v1/totals?shop=7", 400, "unknown field"),
+        (&lane, 400, "missing field `store`"),
+        (&format!("{lane}{store}&from=x"), 400, "from"),
+        (&format!("{lane}?store={id}"), 404, "check the id"),
+        (&format!("/v1/lanes/{id}/entries{store}"), 404, "no lane"),
+        ("/v2/stores", 404, "begin with /v1/"),
     ] {
-        let response = office.get(&path).send().await.unwrap();
-        assert_eq!(response.status().as_u16(), status, "{path}");
+        let response = office.get(path).send().await.unwrap();
+        assert_eq!(response.status(), status, "{path}");
         let message = response.text().await.unwrap();
         assert!(message.contains(expected), "{path}: {message}");
     }
     // The server still works after all of these errors.
     assert_eq!(office.upload(&fixture).await, 4);
-    assert_holds(&office, &fixture, 1).await;
+    assert_holds(&office, &fixture).await;
 }
 
 #[tokio::test]
@@ -377,7 +355,7 @@ async fn a_damaged_database_is_quarantined_and_refilled() {
     if !is_on_sqlite() {
         return;
     }
-    let check = async |damage: &dyn Fn(&std::path::Path), expected: &str| {
+    let check = async |damage: fn(&std::path::Path), expected: &str| {
         let office = TestHq::open().await;
         let store = TestStore::with_sales(1, 2, 20);
         office.upload(&store).await;
@@ -387,17 +365,17 @@ async fn a_damaged_database_is_quarantined_and_refilled() {
         let office = TestHq::open_in(dir).await;
         let notice = office.running.quarantined().unwrap();
         assert_contains(&notice, expected);
-        assert_eq!(office.deliver(&store.batch(1, 0)).await, 0);
+        assert_eq!(office.deliver(store.batch(1, 0)).await, 0);
         assert_eq!(office.upload(&store).await, 20);
-        assert_holds(&office, &store, 2).await;
+        assert_holds(&office, &store).await;
     };
     check(
-        &|file| fs::write(file, "not a database at all, but long enough").unwrap(),
+        |file| fs::write(file, "not a database at all, but long enough").unwrap(),
         "quarantined as hq.db.damaged-1",
     )
     .await;
-    check(&|file| fs::remove_file(file).unwrap(), "it was deleted").await;
-    check(&|file| fs::write(file, "").unwrap(), "it was emptied").await;
+    check(|file| fs::remove_file(file).unwrap(), "it was deleted").await;
+    check(|file| fs::write(file, "").unwrap(), "it was emptied").await;
 }
 
 #[tokio::test]
@@ -424,8 +402,7 @@ async fn the_database_can_be_read_whether_or_not_the_server_is_running() {
             assert_eq!(page.entries.last().unwrap().hash, summary.hash);
         }
         let totals = database.totals(None).unwrap();
-        let receipts: u64 = totals.iter().map(|row| row.total.sales.receipts).sum();
-        assert_eq!(receipts, 10);
+        assert_eq!(receipt_count(&totals), 10);
         assert!(database.quarantined_entries(None).unwrap().is_empty());
     };
     read(office.dir.path());
@@ -448,7 +425,7 @@ async fn lists_are_paged_without_losing_or_repeating_rows() {
         let mut store = TestStore::new(id, 2);
         for day in ["2026-11-26", DAY, "2026-11-28"] {
             for lane in 0..2 {
-                store.sell(lane, day, 100);
+                store.sell_on(lane, day, 100);
                 store.commit_with_version(lane, CLUSTER_VERSION + 1, Fact::LaneClosed);
             }
         }
@@ -488,41 +465,32 @@ async fn the_store_is_told_how_many_entries_were_quarantined() {
     }
 }
 
-async fn segment_count(office: &TestHq) -> u64 {
-    let count = "SELECT count(*) FROM segment";
-    let hq = office.hq();
-    hq.read(|tx| tx.fetch_one(count, params![])).await.unwrap()
-}
-
 #[tokio::test]
 async fn compaction_merges_small_segments_and_keeps_every_entry() {
     let office = TestHq::open().await;
     let mut store = TestStore::new(1, 1);
     (0..1_310).for_each(|_| store.commit(0, Fact::LaneClosed));
     for from in (1..1_300).step_by(50) {
-        office.deliver(&store.batch(from, from + 49)).await;
+        office.deliver(store.batch(from, from + 49)).await;
     }
     let hq = office.hq();
     let (first, second) = tokio::join!(hq.compact(), hq.compact());
     assert!(first.is_ok() && second.is_ok(), "{first:?} {second:?}");
-    assert_eq!(segment_count(&office).await, 2);
+    let count = hq.read(|tx| tx.fetch_one("SELECT count(*) FROM segment", params![]));
+    assert_eq!(count.await.ok(), Some(2_u64));
     // This batch overlaps a merged segment.
-    assert_eq!(office.deliver(&store.batch(1_290, 1_310)).await, 1_310);
+    assert_eq!(office.deliver(store.batch(1_290, 1_310)).await, 1_310);
     assert_eq!(hq.compact().await.unwrap(), 0);
-    assert_eq!(
-        office.journal(store.store, store.lane(0), 333).await,
-        store.journal(0)
-    );
+    office.assert_journal(&store, 0, 333).await;
 }
 
 #[tokio::test]
 async fn a_failing_job_does_not_fail_the_others_in_its_group() {
     let office = TestHq::open().await;
     let hq = office.hq();
-    let mut stores = Vec::from_iter((1..=4).map(|id| TestStore::new(id, 1)));
-    stores.iter_mut().for_each(|store| store.sell_some(3));
+    let stores = [1, 2, 3, 4].map(|id| TestStore::with_sales(id, 1, 3));
     for store in &stores[..3] {
-        office.deliver(&store.batch(1, 0)).await;
+        office.deliver(store.batch(1, 0)).await;
     }
     // Hold up the writer, so that the next jobs queue up behind it.
     let (release, released) = mpsc::channel::<()>();
@@ -569,10 +537,9 @@ async fn a_failing_job_does_not_fail_the_others_in_its_group() {
 #[tokio::test]
 async fn stores_are_asked_to_pause_only_when_uploads_queue() {
     let office = TestHq::open().await;
-    let store = StoreId([1; 16]);
-    let link = office.link(store).await;
+    let link = office.link(STORE).await;
     let upload = async || {
-        link.deliver(wire::HqBatch::empty(store))
+        link.deliver(wire::HqBatch::empty(STORE))
             .await
             .unwrap()
             .pause_ms
@@ -583,7 +550,7 @@ async fn stores_are_asked_to_pause_only_when_uploads_queue() {
     for stall in [300, 2_000, 10_000].map(std::time::Duration::from_millis) {
         let stall = office
             .hq()
-            .write(move |tx| tx.lock_store(store).map(|()| std::thread::sleep(stall)));
+            .write(move |tx| tx.lock_store(STORE).map(|()| std::thread::sleep(stall)));
         let uploads = futures::future::join_all((0..100).map(|_| upload()));
         if tokio::join!(stall, uploads).1.iter().any(Option::is_some) {
             return;
@@ -596,9 +563,12 @@ async fn stores_are_asked_to_pause_only_when_uploads_queue() {
 async fn a_database_of_a_later_release_is_refused() {
     let office = TestHq::open().await;
     let insert = "INSERT INTO migration (version) VALUES (99)";
-    let hq = office.hq().clone();
-    hq.write(|tx| tx.execute(insert, params![])).await.unwrap();
-    drop(hq);
+    office
+        .hq()
+        .write(|tx| tx.execute(insert, params![]))
+        .await
+        .unwrap();
+
     let dir = office.close().await;
     let error = hq_http::serve(crate::office::config(dir.path()))
         .await

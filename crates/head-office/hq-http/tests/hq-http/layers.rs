@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
-use std::sync::Arc;
 
 use admin::{Actor, AdminCommand};
 use catalog::{ConflictRule, Item, Record, RecordKind, Reference, Settings};
@@ -16,7 +15,9 @@ use ledger::{Edit, Fact, MemoryTables, Proposal, StoreView};
 use testkit::journals::{self, Journal, usd};
 use wire::{HqChunkSource, HqPublication};
 
-use crate::office::{SIGNING_LANE, TestHq, assert_contains, lane_key, store_profile, temp_dir};
+use crate::office::{
+    SIGNING_LANE, TestHq, assert_contains, disk, open_database, store_profile, temp_dir,
+};
 use crate::publications::rows;
 use crate::test_store::{TIME, TestStore};
 
@@ -47,6 +48,11 @@ impl Write {
     fn start_ms(&self, behind_ms: u64) -> u64 {
         self.local_ms.map_or(self.at_ms, |ms| ms + behind_ms)
     }
+}
+
+fn local_time(ms: u64) -> String {
+    let time = jiff::Timestamp::from_millisecond(ms.cast_signed()).unwrap();
+    time.strftime("%Y-%m-%dT%H:%M").to_string()
 }
 
 /// Returns the write that gives a scope its own price at a time.
@@ -101,6 +107,7 @@ struct Shop {
     /// The same facts, under the store's id at head office.
     uploads: TestStore,
     uploaded: usize,
+    zone: &'static str,
     behind_ms: u64,
     /// The region, once the store has enrolled.
     region: Option<&'static str>,
@@ -119,6 +126,7 @@ impl Shop {
             journal: Journal::for_lane('a'),
             uploads: TestStore::new(index as u8 + 1, 1),
             uploaded: 0,
+            zone,
             behind_ms: hours * HOUR_MS,
             region: None,
             rule: ConflictRule::Newest,
@@ -146,6 +154,15 @@ impl Shop {
             TIME.unix_ms,
         );
         shop
+    }
+
+    async fn enroll(&mut self, hq: &HeadOffice, name: &str, region: &'static str, now_ms: u64) {
+        let mut profile = store_profile(self.uploads.store, &[SIGNING_LANE]);
+        profile.time_zone = self.zone.to_owned();
+        hq.enroll_directly(name, region, profile, now_ms)
+            .await
+            .unwrap();
+        self.region = Some(region);
     }
 
     fn view(&self) -> StoreView<'_> {
@@ -283,10 +300,7 @@ impl Run {
         let is_scheduled = self.rng.u8(..3) == 0;
         let local_ms = is_scheduled.then(|| (self.now_ms / HOUR_MS + self.rng.u64(1..4)) * HOUR_MS);
         request.scopes = vec![scope.clone()];
-        request.change.starts = local_ms.map(|ms| {
-            let time = jiff::Timestamp::from_millisecond(ms.cast_signed()).unwrap();
-            time.strftime("%Y-%m-%dT%H:%M").to_string()
-        });
+        request.change.starts = local_ms.map(local_time);
         let number = self
             .hq
             .publish(request, self.now_ms)
@@ -339,9 +353,9 @@ impl Run {
         // No step falls on a start time.
         self.now_ms += self.rng.u64(1..60) * 60_000 + 1000;
         let now_ms = self.now_ms;
-        self.shops
-            .iter_mut()
-            .for_each(|shop| shop.start_due(now_ms));
+        for shop in &mut self.shops {
+            shop.start_due(now_ms);
+        }
 
         let index = self.rng.usize(..ZONES.len());
         let item = self.rng.usize(..ITEMS.len());
@@ -391,13 +405,8 @@ impl Run {
             3..8 if shop.region.is_none() => self.publish(PublishScope::Chain, item, dollars).await,
             _ if shop.region.is_none() => {
                 note(format!("enrolls in {region}"));
-                let mut profile = store_profile(store, vec![lane_key(store, SIGNING_LANE)]);
-                profile.time_zone = ZONES[index].0.to_owned();
-                self.hq
-                    .enroll_directly(&format!("Shop {}", store.short()), region, profile, now_ms)
-                    .await
-                    .unwrap();
-                shop.region = Some(region);
+                shop.enroll(&self.hq, &format!("Shop {}", store.short()), region, now_ms)
+                    .await;
             }
             3..9 => {
                 let scope = shop.scopes().remove(self.rng.usize(..3));
@@ -532,13 +541,7 @@ async fn registers_and_head_office_agree_with_the_model() {
 
 async fn run_sequence(seed: u64) {
     let dir = temp_dir();
-    let disk: providers::SharedDisk = Arc::new(storage::FileDisk::new(dir.path()).unwrap());
-    let database = testkit::postgres::database_for(dir.path());
-    let open = tokio::task::spawn_blocking(move || match database {
-        Some(url) => HeadOffice::open_with(&disk, hq_postgres::connect(&url).unwrap()).unwrap(),
-        None => HeadOffice::open(disk).unwrap(),
-    });
-    let opened = open.await.unwrap();
+    let opened = open_database(dir.path(), disk(dir.path())).await;
 
     let mut run = Run {
         hq: opened.hq,
@@ -617,13 +620,8 @@ fn case_record(what: &str) -> Record {
 async fn enroll_shops(hq: &HeadOffice, now_ms: u64) -> [Shop; 3] {
     let mut shops: [Shop; 3] = std::array::from_fn(Shop::open);
     for (index, shop) in shops.iter_mut().enumerate() {
-        let store = shop.uploads.store;
-        let mut profile = store_profile(store, vec![lane_key(store, SIGNING_LANE)]);
-        profile.time_zone = ZONES[index].0.to_owned();
-        hq.enroll_directly(&format!("Shop {index}"), REGIONS[index], profile, now_ms)
-            .await
-            .unwrap();
-        shop.region = Some(REGIONS[index]);
+        shop.enroll(hq, &format!("Shop {index}"), REGIONS[index], now_ms)
+            .await;
     }
     shops
 }
@@ -641,11 +639,7 @@ async fn run_case(hq: &HeadOffice, steps: &str) -> String {
             "North" => request.scopes = vec![PublishScope::Region(how.to_owned())],
             "first" => request.scopes = vec![PublishScope::Store(shops[0].uploads.store)],
             "form" => request.is_form = true,
-            "later" => {
-                let time =
-                    jiff::Timestamp::from_millisecond((now_ms + HOUR_MS).cast_signed()).unwrap();
-                request.change.starts = Some(time.strftime("%Y-%m-%dT%H:%M").to_string());
-            }
+            "later" => request.change.starts = Some(local_time(now_ms + HOUR_MS)),
             _ => {}
         }
         match how {
@@ -693,13 +687,8 @@ async fn stores_sell_what_head_office_reports() {
 }
 
 fn tax(id: &str, percent: u8) -> Record {
-    Record::Tax(catalog::TaxCategory {
-        id: id.into(),
-        name: "Tax".to_owned(),
-        rate: money::Rate::from_percent(percent.into()),
-        included: false,
-        parts: Vec::new(),
-    })
+    let rate = money::Rate::from_percent(percent.into());
+    Record::Tax(testkit::journals::tax(id, "Tax", rate))
 }
 
 #[tokio::test]
@@ -726,7 +715,7 @@ async fn a_withdrawal_keeps_an_added_tax_and_restores_a_changed_one() {
     hq.withdraw(2, &actor, now_ms).await.unwrap();
     hq.withdraw(3, &actor, now_ms).await.unwrap();
 
-    let update = hq.records_update(PublishScope::Chain, Default::default(), now_ms);
+    let update = hq.records_update(PublishScope::Chain, None, now_ms);
     let records = update.await.unwrap().unwrap().records;
     for (id, percent) in [("city", 2), ("county", 4)] {
         let expected = Some(tax(id, percent));

@@ -1,22 +1,22 @@
 //! Tests the HTTP link against servers that respond correctly, incorrectly, or not at all.
 
-use crate::office::assert_contains;
 use std::time::Duration;
 
 use axum::Router;
 use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode, Uri};
-use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use hq_http::{HqAddress, HttpHqLink};
 use ledger::{LaneId, StoreId};
-use sync::{HqLink, HqLinkError};
+use sync::{HqLink, HqLinkError, SyncLink};
+use tokio::net::TcpListener;
 use wire::{HqAck, HqBatch, HqManifest, HqReceiptResponse};
 
-fn empty_batch() -> HqBatch {
-    HqBatch::empty(StoreId([0xab; 16]))
-}
+use crate::enrollment::assert_refused;
+use crate::office::assert_contains;
+
+const STORE: StoreId = StoreId([0xab; 16]);
 
 fn ack() -> HqAck {
     HqAck {
@@ -25,11 +25,17 @@ fn ack() -> HqAck {
     }
 }
 
+/// Listens on a free local port.
+pub async fn listen() -> (TcpListener, u16) {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let port = listener.local_addr().unwrap().port();
+    (listener, port)
+}
+
 pub async fn serve(router: Router) -> String {
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
+    let (listener, port) = listen().await;
     tokio::spawn(async move { axum::serve(listener, router).await.unwrap() });
-    format!("http://{address}")
+    format!("http://127.0.0.1:{port}")
 }
 
 /// Holds long polls until `topic` changes. Panics if one of them ends without any news.
@@ -60,17 +66,19 @@ pub fn link_to(url: &str) -> HttpHqLink {
 }
 
 async fn deliver_to(url: &str) -> Result<HqAck, HqLinkError> {
-    let link = link_to(url);
-    link.deliver(empty_batch()).await
+    link_to(url).deliver(HqBatch::empty(STORE)).await
 }
 
 #[tokio::test]
 async fn delivers_a_batch_and_returns_the_response() {
-    async fn take(Path(store): Path<String>, headers: HeaderMap, body: Bytes) -> Response {
+    async fn take(Path(store): Path<String>, headers: HeaderMap, body: Bytes) -> Vec<u8> {
         assert_eq!(store, "ab".repeat(16));
         assert!(headers.contains_key("signature"));
-        assert_eq!(wire::decode::<HqBatch>(&body).unwrap(), empty_batch());
-        wire::encode(&ack()).unwrap().into_response()
+        assert_eq!(
+            wire::decode::<HqBatch>(&body).unwrap(),
+            HqBatch::empty(STORE)
+        );
+        wire::encode(&ack()).unwrap()
     }
     let routes = Router::new().route("/v1/stores/{store}/batches", post(take));
     let plain = serve(routes.clone()).await;
@@ -87,7 +95,7 @@ async fn error_responses_become_readable_messages() {
     async fn check(status: u16, body: impl Into<Vec<u8>>, expected: &str) {
         let status = StatusCode::from_u16(status).unwrap();
         let body = body.into();
-        let url = serve(Router::new().fallback(move || async move { (status, body) })).await;
+        let url = serve(Router::new().fallback((status, body))).await;
         let message = deliver_to(&url).await.unwrap_err().to_string();
         let message = message.replace(&url, "URL");
         assert!(message.starts_with(expected), "{message}");
@@ -128,8 +136,8 @@ async fn error_responses_become_readable_messages() {
 
 #[tokio::test]
 async fn a_connection_error_includes_its_cause() {
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
+    let (listener, port) = listen().await;
+    let url = format!("http://127.0.0.1:{port}");
     drop(listener);
     let message = deliver_to(&url).await.unwrap_err().to_string();
     assert_contains(&message, "cannot be reached");
@@ -186,45 +194,41 @@ async fn requests_the_next_publication() {
             author: "Ada".to_owned(),
             chunks: Vec::new(),
         };
-        wire::encode(&Some(publication)).unwrap().into_response()
+        wire::encode(&Some(publication)).unwrap()
     };
     let publishes = Router::new().route("/v1/stores/{store}/publications", get(after));
     let fetch_next = async |routes| {
         let link = link_to(&serve(routes).await);
-        let next = link.next_publication(StoreId([0xab; 16]), 4).await;
+        let next = link.next_publication(STORE, 4).await;
         next.map(|next| next.map(|publication| publication.number))
     };
     assert_eq!(fetch_next(publishes).await, Ok(Some(7)));
-    let refuses = Router::new().fallback(async || StatusCode::UNAUTHORIZED);
-    assert!(matches!(
-        fetch_next(refuses).await,
-        Err(HqLinkError::Refused(_))
-    ));
+    let refuses = Router::new().fallback(StatusCode::UNAUTHORIZED);
+    assert_refused(fetch_next(refuses).await, "401");
 }
 
 #[tokio::test]
 async fn looks_up_receipts() {
-    async fn receipt(Path((store, code)): Path<(String, String)>) -> Response {
+    async fn receipt(Path((store, code)): Path<(String, String)>) -> Vec<u8> {
         assert_eq!((store, code.as_str()), ("ab".repeat(16), "1-000042-K7QF"));
         let none = HqReceiptResponse { receipt: None };
-        wire::encode(&none).unwrap().into_response()
+        wire::encode(&none).unwrap()
     }
-    let store = StoreId([0xab; 16]);
+
     let routes = Router::new().route("/v1/stores/{store}/receipts/{code}", get(receipt));
     let link = link_to(&serve(routes).await);
-    assert_eq!(link.fetch_receipt(store, "1-000042-K7QF").await, Ok(None));
+    assert_eq!(link.fetch_receipt(STORE, "1-000042-K7QF").await, Ok(None));
 
-    let elsewhere = Router::new().fallback(async || StatusCode::NOT_FOUND);
+    let elsewhere = Router::new().fallback(StatusCode::NOT_FOUND);
     let link = link_to(&serve(elsewhere).await);
-    let result = link.fetch_receipt(store, "1-000042-K7QF").await;
-    assert!(matches!(result, Err(HqLinkError::Refused(_))), "{result:?}");
+    let result = link.fetch_receipt(STORE, "1-000042-K7QF").await;
+    assert_refused(result, "404");
 }
 
 #[tokio::test]
 async fn reads_the_time_from_any_response() {
     let date = [("date", "Fri, 27 Nov 2026 10:00:00 GMT")];
-    let url =
-        serve(Router::new().fallback(move || async move { (StatusCode::NOT_FOUND, date) })).await;
+    let url = serve(Router::new().fallback((StatusCode::NOT_FOUND, date))).await;
     let link = link_to(&url);
     assert_eq!(link.fetch_time_ms().await, Some(1_795_773_600_000));
 }

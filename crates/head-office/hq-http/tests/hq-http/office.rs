@@ -1,22 +1,24 @@
 //! A test fixture that runs head office on a free local port, with a client for it.
 
-use std::net::SocketAddr;
 use std::path::Path;
 
-use hq::{EntryPage, HqError, QuarantinedEntry, StoreSummary, TotalRow};
-use hq_http::{HqConfig, HttpHqLink, OperatorClient, RequestSigner, RunningHq, serve};
+use hq::{EntryPage, HeadOffice, HqError, QuarantinedEntry, StoreSummary, TotalRow};
+pub use hq_http::now_ms;
+use hq_http::{HqConfig, HttpHqLink, RequestSigner, RunningHq, serve};
 use ledger::{LaneId, StoreId};
 use reqwest::{Client, Method, RequestBuilder, StatusCode};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use sync::HqLink;
+use sync::{HqLink, SyncLink};
 use tempfile::TempDir;
 use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile};
 
 use crate::test_store::TestStore;
 
+#[derive(derive_more::Deref)]
 pub struct TestHq {
     pub dir: TempDir,
+    #[deref]
     pub running: RunningHq,
     client: Client,
 }
@@ -24,9 +26,12 @@ pub struct TestHq {
 pub fn config(dir: &Path) -> HqConfig {
     HqConfig {
         database: testkit::postgres::database_for(dir),
-        ..HqConfig::new(dir, SocketAddr::from(([127, 0, 0, 1], 0)))
+        ..HqConfig::new(dir, ([127, 0, 0, 1], 0).into())
     }
 }
+
+pub const STORE: StoreId = StoreId([1; 16]);
+pub const OTHER: StoreId = StoreId([2; 16]);
 
 /// The lane that signs the requests of [`TestHq::link`]. It is the first lane of every test store.
 pub const SIGNING_LANE: LaneId = LaneId([1; 16]);
@@ -41,16 +46,34 @@ pub fn lane_key(store: StoreId, lane: LaneId) -> HqLaneKey {
     HqLaneKey { lane, peer }
 }
 
-pub fn store_profile(store: StoreId, active: Vec<HqLaneKey>) -> HqStoreProfile {
+pub fn active_keys(store: StoreId, lanes: &[LaneId]) -> HqLaneKeys {
+    HqLaneKeys {
+        active: lanes.iter().map(|lane| lane_key(store, *lane)).collect(),
+        retired: Vec::new(),
+    }
+}
+
+pub fn store_profile(store: StoreId, lanes: &[LaneId]) -> HqStoreProfile {
     HqStoreProfile {
         store,
         currency: "USD".to_owned(),
         time_zone: "UTC".to_owned(),
-        lanes: HqLaneKeys {
-            active,
-            retired: Vec::new(),
-        },
+        lanes: active_keys(store, lanes),
     }
+}
+
+pub fn disk(dir: &Path) -> providers::SharedDisk {
+    std::sync::Arc::new(storage::FileDisk::new(dir).unwrap())
+}
+
+/// Opens head office without a server, on the engine under test.
+pub async fn open_database(dir: &Path, disk: providers::SharedDisk) -> hq::OpenedHq {
+    let database = testkit::postgres::database_for(dir);
+    let open = tokio::task::spawn_blocking(move || match database {
+        Some(url) => HeadOffice::open_with(&disk, hq_postgres::connect(&url)?),
+        None => HeadOffice::open(disk),
+    });
+    open.await.unwrap().unwrap()
 }
 
 pub fn temp_dir() -> TempDir {
@@ -76,10 +99,6 @@ pub fn assert_status<T: std::fmt::Debug>(result: Result<T, hq_http::OperatorErro
     assert_eq!(result.unwrap_err().status, Some(status));
 }
 
-pub fn now_ms() -> u64 {
-    u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap()
-}
-
 impl TestHq {
     pub async fn open() -> TestHq {
         TestHq::open_in(temp_dir()).await
@@ -102,13 +121,8 @@ impl TestHq {
         }
     }
 
-    pub fn hq(&self) -> &hq::HeadOffice {
-        self.running.hq()
-    }
-
-    /// Returns a client that uses the admin token.
-    pub fn operator(&self) -> OperatorClient {
-        self.running.operator()
+    pub async fn restart(self) -> TestHq {
+        TestHq::open_in(self.close().await).await
     }
 
     /// Stops the server and returns its data directory.
@@ -123,21 +137,25 @@ impl TestHq {
 
     /// Returns the link of a store's first lane. The store is enrolled on first use.
     pub async fn link(&self, store: StoreId) -> HttpHqLink {
-        let hq = self.hq();
-        let profile = store_profile(store, vec![lane_key(store, SIGNING_LANE)]);
+        let profile = store_profile(store, &[SIGNING_LANE]);
         let name = format!("Shop {}", store.short());
-        match hq.enroll_directly(&name, "", profile, 1).await {
+        match self.hq().enroll_directly(&name, "", profile, 1).await {
             Ok(()) | Err(HqError::Conflict(_)) => self.unenrolled_link(store, SIGNING_LANE),
             Err(error) => panic!("{error}"),
         }
     }
 
+    /// Enrolls a store that has no keys.
+    pub async fn enroll_in(&self, region: &str, name: &str, store: StoreId, at_ms: u64) {
+        self.hq()
+            .enroll_directly(name, region, store_profile(store, &[]), at_ms)
+            .await
+            .unwrap();
+    }
+
     /// Returns the link of any lane, after the store's first lane has endorsed it.
     pub async fn lane_link(&self, store: StoreId, lane: LaneId) -> HttpHqLink {
-        let lanes = HqLaneKeys {
-            active: vec![lane_key(store, lane)],
-            retired: Vec::new(),
-        };
+        let lanes = active_keys(store, &[lane]);
         let first = self.link(store).await;
         first.report_lanes(store, lanes).await.unwrap();
         self.unenrolled_link(store, lane)
@@ -145,7 +163,7 @@ impl TestHq {
 
     /// Returns a link with a lane's key, without telling head office about it.
     pub fn unenrolled_link(&self, store: StoreId, lane: LaneId) -> HttpHqLink {
-        HttpHqLink::new(self.running.address(), &secret_key(store, lane)).unwrap()
+        HttpHqLink::new(self.address(), &secret_key(store, lane)).unwrap()
     }
 
     /// Starts a request without credentials.
@@ -154,9 +172,9 @@ impl TestHq {
     }
 
     /// Delivers a batch and returns the number of entries up to the acknowledged heads.
-    pub async fn deliver(&self, batch: &HqBatch) -> u64 {
+    pub async fn deliver(&self, batch: HqBatch) -> u64 {
         let link = self.link(batch.store).await;
-        let ack = link.deliver(batch.clone()).await.unwrap();
+        let ack = link.deliver(batch).await.unwrap();
         let journals = ack.journals.unwrap();
         journals
             .values()
@@ -165,13 +183,12 @@ impl TestHq {
     }
 
     pub fn get(&self, path: &str) -> RequestBuilder {
-        let request = self.client.get(self.url(path));
-        request.bearer_auth(self.running.token())
+        self.anonymous(Method::GET, path).bearer_auth(self.token())
     }
 
     /// Delivers all of a store's entries.
     pub async fn upload(&self, store: &TestStore) -> u64 {
-        self.deliver(&store.full_batch()).await
+        self.deliver(store.full_batch()).await
     }
 
     pub async fn fetch<T: DeserializeOwned>(&self, path: &str) -> T {
@@ -184,6 +201,12 @@ impl TestHq {
 
     pub async fn assert_no_quarantine(&self) {
         assert_eq!(self.quarantined().await, []);
+    }
+
+    /// Returns the quarantined entry, of which there must be exactly one.
+    pub async fn only_quarantined(&self) -> QuarantinedEntry {
+        let [entry] = self.quarantined().await.try_into().unwrap();
+        entry
     }
 
     /// Fetches every page of a list.
@@ -203,8 +226,22 @@ impl TestHq {
         self.list("/v1/quarantine").await
     }
 
+    /// Asserts that head office holds exactly the store's copy of a lane's journal.
+    pub async fn assert_journal(&self, store: &TestStore, lane: usize, limit: usize) {
+        let held = self.journal(store, lane, limit).await;
+        assert_eq!(held, store.journal(lane), "lane {lane}");
+    }
+
     /// Fetches a lane's whole journal, page by page.
-    pub async fn journal(&self, store: StoreId, lane: LaneId, limit: usize) -> Vec<(u64, Vec<u8>)> {
+    pub async fn journal(
+        &self,
+        store: &TestStore,
+        lane: usize,
+        limit: usize,
+    ) -> Vec<(u64, Vec<u8>)> {
+        let lane = store.lane(lane);
+        let store = store.store;
+
         let mut journal = Vec::new();
         let mut from = Some(1);
         while let Some(seq) = from {

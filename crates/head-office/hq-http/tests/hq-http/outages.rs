@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use hq_http::{HqAddress, HqConfig, HttpHqLink, serve};
-use sync::HqLink;
+use sync::SyncLink;
 use testkit::postgres::PostgresCluster;
 use tokio::time::{sleep, timeout};
 
@@ -163,8 +163,7 @@ async fn nothing_is_lost_or_doubled_when_a_process_and_the_database_crash() {
     let totals = office.totals("").await;
     for (store, _) in &stores {
         for lane in 0..2 {
-            let held = office.journal(store.store, store.lane(lane), 100).await;
-            assert_eq!(held, store.journal(lane));
+            office.assert_journal(store, lane, 100).await;
         }
         let own = totals.iter().filter(|row| row.store == store.store);
         assert_eq!(own.map(|row| row.total.sales.receipts).sum::<u64>(), SALES);

@@ -52,14 +52,7 @@ fn migrated(name: &str) -> Option<String> {
 
 /// Collects the string literals that are complete SQL statements.
 fn collect_statements(dir: &Path, found: &mut BTreeSet<String>) {
-    for path in std::fs::read_dir(dir)
-        .unwrap()
-        .map(|entry| entry.unwrap().path())
-    {
-        if path.is_dir() {
-            collect_statements(&path, found);
-            continue;
-        }
+    for path in testkit::files_under(dir.to_owned()) {
         let source = std::fs::read_to_string(&path).unwrap().replace("\\\n", " ");
         for text in source.split('"').skip(1) {
             let (verb, rest) = text

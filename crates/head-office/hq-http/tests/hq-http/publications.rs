@@ -8,17 +8,16 @@ use hq::{
     WithdrawalOutcome,
 };
 use hq_http::{OperatorError, PublicationUpload, PublishResponse};
+use itertools::Itertools;
 use ledger::StoreId;
 use money::Currency;
 use reqwest::Method;
 use serde_json::{Value, json};
-use sync::{HqLink, HqLinkError};
+use sync::{HqLinkError, SyncLink};
 use wire::{HqChunkSource, HqPublication};
 
 use crate::link::wait_for_news;
-use crate::office::{
-    TestHq, assert_contains, assert_status, is_on_sqlite, now_ms, store_profile, temp_dir,
-};
+use crate::office::{TestHq, assert_contains, assert_status, is_on_sqlite, now_ms, temp_dir};
 
 const ONE: StoreId = StoreId([1; 16]);
 const TWO: StoreId = StoreId([2; 16]);
@@ -36,15 +35,11 @@ async fn open() -> TestHq {
     let office = TestHq::open().await;
     for (store, region) in [(ONE, "North"), (TWO, "North"), (THREE, "")] {
         office.link(store).await;
-        set_region(&office, store, region).await;
+        let path = format!("/v1/stores/{store}/region");
+        let body = json!({ "region": region });
+        office.operator().put::<Value>(&path, &body).await.unwrap();
     }
     office
-}
-
-async fn set_region(office: &TestHq, store: StoreId, region: &str) {
-    let path = format!("/v1/stores/{store}/region");
-    let body = json!({ "region": region });
-    office.operator().put::<Value>(&path, &body).await.unwrap();
 }
 
 async fn send(
@@ -95,8 +90,11 @@ async fn put(
 
 /// Downloads a store's next publication without waiting.
 async fn download(office: &TestHq, store: StoreId, after: u64) -> Option<HqPublication> {
-    let hq = office.hq();
-    let manifest = hq.next_publication(store, after, now_ms()).await.unwrap()?;
+    let manifest = office
+        .hq()
+        .next_publication(store, after, now_ms())
+        .await
+        .unwrap()?;
     let mut chunks = Vec::new();
     for source in manifest.chunks {
         chunks.push(match source {
@@ -125,33 +123,20 @@ async fn received(office: &TestHq, store: StoreId, mut after: u64) -> Vec<String
                 _ if write.action != SlotAction::Set => {
                     format!("{:?} {:?}", write.action, write.layer)
                 }
-                Record::Row(row) => Vec::from_iter(row.cells.into_values()).join(","),
+                Record::Row(row) => row.cells.values().join(","),
                 Record::SettingsPatch(text) => text,
                 Record::Promotion(promotion) => promotion.id,
                 other => panic!("{other:?}"),
             };
-            values
-                + &write
-                    .starts
-                    .map(|it| format!(" from {it}"))
-                    .unwrap_or_default()
+            match write.starts {
+                Some(starts) => format!("{values} from {starts}"),
+                None => values,
+            }
         });
-        all.push(format!(
-            "{}: {}",
-            next.number,
-            Vec::from_iter(records).join(" | ")
-        ));
+        all.push(format!("{}: {}", next.number, records.format(" | ")));
         after = next.number;
     }
     all
-}
-
-async fn enroll_late(office: &TestHq, region: &str) {
-    let profile = store_profile(LATE, Vec::new());
-    let hq = office.hq();
-    hq.enroll_directly("Late", region, profile, now_ms() + 1)
-        .await
-        .unwrap();
 }
 
 #[tokio::test]
@@ -181,7 +166,7 @@ async fn a_new_store_receives_the_current_state_in_one_step() {
     }
     publish_records(&office, "chain", &settings("lock_after_minutes = 5")).await;
     publish_records(&office, "region:North", &settings("lock_after_minutes = 7")).await;
-    enroll_late(&office, "North").await;
+    office.enroll_in("North", "Late", LATE, now_ms() + 1).await;
     let state = "7: lock_after_minutes = 5 | lock_after_minutes = 7 | Ham,96385074,ham,9 | ham,8 | \
                  Jam,96385074,jam,2 | jam,2.1";
     assert_eq!(received(&office, LATE, 0).await, [state]);
@@ -274,9 +259,7 @@ async fn a_catalog_is_one_small_publication() {
             d % 100
         );
     }
-    let mut import = Import::new(csv.as_bytes(), None, Currency::USD, Box::new(str::to_owned));
-    let records = Vec::from_iter(std::iter::from_fn(|| import.next_row_record()).flatten());
-    publish_records(&office, "chain", &records).await;
+    publish(&office, "chain", &csv).await;
     let catalog = download(&office, ONE, 0).await.unwrap();
     let bytes: usize = catalog.chunks.iter().map(|chunk| chunk.0.len()).sum();
     assert!(catalog.chunks.len() > 1);
@@ -315,7 +298,7 @@ async fn a_store_that_was_offline_never_receives_a_withdrawn_price() {
         assert_status(withdraw(&office, number).await, status);
     }
 
-    let office = TestHq::open_in(office.close().await).await;
+    let office = office.restart().await;
     let stores: Vec<PublicationProgress> = office.list("/v1/publication-progress?limit=2").await;
     let stores = Vec::from_iter(stores.iter().map(|store| (store.applied, store.last)));
     assert_eq!(stores, [(0, 3), (0, 3), (3, 3)]);
@@ -487,8 +470,7 @@ async fn rejects_invalid_publications() {
     let check = async |change: fn(&mut PublicationUpload), expected: &str| {
         let mut upload = PublicationUpload::new(&rows(JAM)).unwrap();
         change(&mut upload);
-        let message = send(&office, &upload).await.unwrap_err().message;
-        assert_contains(&message, expected);
+        assert_contains(send(&office, &upload).await.unwrap_err(), expected);
     };
     check(
         |it| *it = PublicationUpload::new(&[]).unwrap(),
@@ -579,11 +561,10 @@ async fn a_regional_token_reaches_only_its_own_region() {
     publish(&office, "chain", JAM).await;
     publish(&office, &format!("store:{THREE}"), JAM).await;
     let scopes = [AccessScope::Read, AccessScope::Publish];
-    let token = crate::access::token(&office, &scopes, Some("North")).await;
-    let client = crate::access::client(&office, &token.secret);
+    let client = crate::access::regional_client(&office, &scopes, "North").await;
     let status = async |method, path: String| {
         let sent = client.send(client.request(method, &path).body(JAM)).await;
-        sent.map_or_else(|error| error.status, |_| Some(200))
+        sent.map_or_else(|error| error.status.unwrap(), |_| 200)
     };
     for (scope, expected) in [
         ("chain".to_owned(), 403),
@@ -592,13 +573,13 @@ async fn a_regional_token_reaches_only_its_own_region() {
         ("region:North".to_owned(), 200),
     ] {
         let path = format!("/v1/items?scope={scope}");
-        assert_eq!(status(Method::PUT, path).await, Some(expected), "{scope}");
+        assert_eq!(status(Method::PUT, path).await, expected, "{scope}");
     }
     let listed: Vec<PublicationSummary> = client.list("/v1/publications").await.unwrap();
     assert_eq!(Vec::from_iter(listed.iter().map(|it| it.number)), [1, 3, 4]);
     for (number, expected) in [(1, 403), (2, 403), (3, 200)] {
         let path = format!("/v1/publications/{number}/withdrawal");
-        assert_eq!(status(Method::POST, path).await, Some(expected));
+        assert_eq!(status(Method::POST, path).await, expected);
     }
 }
 
@@ -624,7 +605,7 @@ async fn rows_that_name_an_item_in_different_ways_change_one_record() {
     ] {
         publish(&office, "chain", csv).await;
     }
-    enroll_late(&office, "").await;
+    office.enroll_in("", "Late", LATE, now_ms() + 1).await;
     for (id, cents) in [("ham", 200), ("0036000291452", 400)] {
         let item = office
             .hq()
@@ -642,8 +623,10 @@ async fn a_small_upload_that_unpacks_to_too_much_is_refused() {
     let mut upload = json!(PublicationUpload::new(&records).unwrap());
     upload["chunks"] = json!(vec![upload["chunks"][0].clone(); 3]);
     let upload = serde_json::from_value(upload).unwrap();
-    let message = send(&office, &upload).await.unwrap_err().message;
-    assert_contains(&message, "once they are unpacked");
+    assert_contains(
+        send(&office, &upload).await.unwrap_err(),
+        "once they are unpacked",
+    );
 }
 
 #[tokio::test]
@@ -651,15 +634,14 @@ async fn a_restore_skips_lost_numbers() {
     if !is_on_sqlite() {
         return;
     }
-    let office = open().await;
-    let backup = office.close().await;
+    let backup = open().await.close().await;
     let dir = temp_dir();
     {
         let source = crate::copies::snapshot(backup.path());
         let target = crate::copies::sqlite(dir.path());
         let copy = hq::DatabaseCopy {
-            source: source.as_ref(),
-            target: target.as_ref(),
+            source: &*source,
+            target: &*target,
             attempt: 1,
             is_move: false,
         };
@@ -679,7 +661,7 @@ async fn a_dated_price_is_sent_at_once_even_to_a_new_store() {
     let prices = "item_id,price,valid_from\njam,4.00,2099-03-01\njam,3.00,2020-01-01";
     publish(&office, "chain", prices).await;
 
-    enroll_late(&office, "").await;
+    office.enroll_in("", "Late", LATE, now_ms() + 1).await;
     let state = "2: Jam,jam,2 | jam,3 | jam,4 from 2099-03-01T00:00";
     assert_eq!(received(&office, LATE, 0).await, [state]);
 }

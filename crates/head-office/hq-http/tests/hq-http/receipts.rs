@@ -1,14 +1,15 @@
 //! Tests that one store can refund another store's sale and that nothing is refunded twice.
 
 use hq_http::HttpHqLink;
-use ledger::{CartId, Seq, StoreId, Transfer};
+use ledger::{CartId, StoreId, Transfer};
 use model::{Event, Line, LinePortion, Portion, Receipt, ReceiptCode, SaleEvent};
 use money::Rate;
-use sync::HqLink;
+use sync::{HqLink, SyncLink};
 use testkit::journals::{line_total, register_fact, return_origin, usd};
-use wire::{HqCustody, HqReservationRequest};
+use wire::HqCustody;
+use wire::HqReservationRequest::{PollBalance, RequestBalance, SendBack};
 
-use crate::office::TestHq;
+use crate::office::{TestHq, assert_contains};
 use crate::sharing::{exchange, sending, transfer};
 use crate::test_store::{DAY, TestStore, receipt};
 
@@ -47,6 +48,14 @@ pub struct Branch {
     pub hq: hq::HeadOffice,
 }
 
+/// Starts head office with three enrolled stores.
+pub async fn three_branches() -> (TestHq, [Branch; 3]) {
+    let office = TestHq::open().await;
+    let enroll = |id| Branch::enroll(&office, TestStore::new(id, 1));
+    let branches = [enroll(1).await, enroll(2).await, enroll(3).await];
+    (office, branches)
+}
+
 impl Branch {
     async fn enroll(office: &TestHq, store: TestStore) -> Branch {
         let link = office.link(store.store).await;
@@ -57,19 +66,16 @@ impl Branch {
         }
     }
 
-    /// Enrolls three stores.
-    pub async fn three(office: &TestHq) -> [Branch; 3] {
-        let enroll = |id| Branch::enroll(office, TestStore::new(id, 1));
-        [enroll(1).await, enroll(2).await, enroll(3).await]
-    }
-
     pub fn id(&self) -> StoreId {
         self.store.store
     }
 
     /// Uploads a receipt that `fill` completes.
     pub async fn sell(&mut self, fill: impl FnOnce(&mut Receipt)) {
-        let cart = self.cart();
+        let cart = CartId {
+            lane: self.store.lane(0),
+            number: self.store.committed.len() as u64 + 1,
+        };
         let mut receipt = Box::new(receipt(cart.lane, cart.number, DAY, 0));
         fill(&mut receipt);
         self.commit(Event::Sale(SaleEvent::Completed { cart, receipt }))
@@ -77,20 +83,8 @@ impl Branch {
     }
 
     /// Returns the barcode of the store's first receipt.
-    fn code(&self) -> String {
+    pub fn code(&self) -> String {
         ReceiptCode::to_full_code(NUMBER, self.store.store)
-    }
-
-    /// Returns the sequence number of the lane's last entry.
-    fn last(&self) -> Seq {
-        self.store.committed.len() as Seq
-    }
-
-    fn cart(&self) -> CartId {
-        CartId {
-            lane: self.store.lane(0),
-            number: self.last() + 1,
-        }
     }
 
     pub async fn commit(&mut self, event: Event) {
@@ -110,6 +104,11 @@ impl Branch {
     /// Sells milk on the receipt [`NUMBER`].
     async fn sell_pieces(&mut self, pieces: i64) {
         self.complete_sale(NUMBER, line(pieces, None)).await;
+    }
+
+    /// Refunds milk from the receipt `of` on a new receipt with the number `id`.
+    async fn refund(&mut self, id: &str, pieces: i64, of: &str) {
+        self.complete_sale(id, line(pieces, Some(of))).await;
     }
 
     pub async fn pay_with(&mut self, tender: model::Tender) {
@@ -154,16 +153,15 @@ impl Branch {
 
 #[tokio::test]
 async fn a_lookup_includes_returns_made_in_other_stores() {
-    let office = TestHq::open().await;
-    let [mut a, mut b, c] = Branch::three(&office).await;
+    let (office, [mut a, mut b, c]) = three_branches().await;
     assert_eq!(b.look_up(&a.code()).await, None);
     a.sell_pieces(3).await;
     b.sell_pieces(5).await;
     let sold = a.store.committed[0].bytes.clone();
     assert_eq!(c.look_up(&a.code()).await, Some((sold.clone(), 0, 0)));
     // A store refers to its own receipts by number alone.
-    a.complete_sale("1-000002", line(1, Some(NUMBER))).await;
-    b.complete_sale("1-000002", line(1, Some(&a.code()))).await;
+    a.refund("1-000002", 1, NUMBER).await;
+    b.refund("1-000002", 1, &a.code()).await;
     for (requester, back, given) in [(&a, 1000, 100), (&b, 1000, 100), (&c, 2000, 200)] {
         let expected = Some((sold.clone(), back, given));
         assert_eq!(requester.look_up(&a.code()).await, expected);
@@ -178,8 +176,7 @@ async fn a_lookup_includes_returns_made_in_other_stores() {
 
 #[tokio::test]
 async fn a_receipt_moves_with_its_returns_and_goes_back_to_the_seller() {
-    let office = TestHq::open().await;
-    let [mut a, b, c] = Branch::three(&office).await;
+    let (_office, [mut a, b, c]) = three_branches().await;
     let name = a.balance();
     assert!(!b.request(&name).await, "the receipt has not been uploaded");
     a.sell_pieces(3).await;
@@ -187,7 +184,7 @@ async fn a_receipt_moves_with_its_returns_and_goes_back_to_the_seller() {
     a.hand_over(&name, &b, 1).await;
     assert_eq!(b.arrivals().await, [(a.id(), 1)]);
 
-    let send_back = || HqReservationRequest::SendBack(name.clone());
+    let send_back = || SendBack(name.clone());
     b.ask(send_back(), 1).await;
     let asked = b.ask(exchange(Vec::new(), transfer(&name, &a, 1)), 1);
     assert_eq!(asked.await.outgoing, transfer(&name, &a, 0));
@@ -203,14 +200,13 @@ async fn a_receipt_moves_with_its_returns_and_goes_back_to_the_seller() {
 
 #[tokio::test]
 async fn stores_with_the_same_mark_keep_separate_receipts() {
-    let office = TestHq::open().await;
-    let [mut a, _, c] = Branch::three(&office).await;
+    let (office, [mut a, _, c]) = three_branches().await;
     let mut twin = TestStore::new(1, 1);
     twin.store.0[15] = 9;
     let mut twin = Branch::enroll(&office, twin).await;
     assert_eq!(a.code(), twin.code());
     a.sell_pieces(1).await;
-    a.complete_sale("1-000002", line(1, Some(NUMBER))).await;
+    a.refund("1-000002", 1, NUMBER).await;
     assert!(c.look_up(&a.code()).await.is_some());
     twin.sell_pieces(1).await;
     assert_eq!(c.look_up(&a.code()).await, None, "the code is ambiguous");
@@ -220,25 +216,20 @@ async fn stores_with_the_same_mark_keep_separate_receipts() {
 
 #[tokio::test]
 async fn a_double_return_across_stores_is_flagged_for_review() {
-    let office = TestHq::open().await;
-    let [mut a, mut b, mut c] = Branch::three(&office).await;
+    let (office, [mut a, mut b, mut c]) = three_branches().await;
     a.sell_pieces(3).await;
-    b.complete_sale("1-000002", line(2, Some(&a.code()))).await;
+    b.refund("1-000002", 2, &a.code()).await;
     office.assert_no_quarantine().await;
-    c.complete_sale("1-000002", line(2, Some(&a.code()))).await;
-    let found = office.quarantined().await;
-    let [found] = found.as_slice() else {
-        panic!("{found:?}");
-    };
+    c.refund("1-000002", 2, &a.code()).await;
+    let found = office.only_quarantined().await;
     assert!(found.stored && found.store == c.store.store);
     let words = format!("more of line 1 of receipt {} was returned", a.code());
-    assert!(found.reason.contains(&words), "{}", found.reason);
+    assert_contains(found.reason, &words);
 }
 
 #[tokio::test]
 async fn another_stores_receipt_reveals_no_gift_card_numbers() {
-    let office = TestHq::open().await;
-    let [mut a, thief, _] = Branch::three(&office).await;
+    let (_office, [mut a, thief, _]) = three_branches().await;
     a.sell(|receipt| {
         crate::sharing::load_card(receipt, "GC-77001234", 5_000);
         receipt.detail.secret = Some("9XW2M4TB".to_owned());
@@ -255,8 +246,7 @@ async fn another_stores_receipt_reveals_no_gift_card_numbers() {
 
 #[tokio::test]
 async fn a_store_can_ask_about_only_so_many_receipts_per_hour() {
-    let office = TestHq::open().await;
-    let [mut a, thief, c] = Branch::three(&office).await;
+    let (office, [mut a, thief, c]) = three_branches().await;
     a.sell_pieces(1).await;
     let code = |number| ReceiptCode::to_full_code(&format!("2-{number:06}"), a.id());
     let hq = office.hq();
@@ -267,7 +257,7 @@ async fn a_store_can_ask_about_only_so_many_receipts_per_hour() {
         async |by: &Branch, code: &str, now_ms| hq.find_receipt(by.id(), code, now_ms).await;
     let refused = found(&thief, &a.code(), 0).await;
     assert!(matches!(refused, Err(hq::HqError::Forbidden(_))));
-    let request = HqReservationRequest::RequestBalance(a.balance());
+    let request = RequestBalance(a.balance());
     let request = hq.handle_reservations(thief.id(), request, 0);
     assert!(matches!(request.await, Err(hq::HqError::Forbidden(_))));
     // Repeated questions, the store's own receipts, other stores and the next hour are not affected.
@@ -279,11 +269,10 @@ async fn a_store_can_ask_about_only_so_many_receipts_per_hour() {
 
 #[tokio::test]
 async fn a_store_that_keeps_a_receipt_blocks_the_others_only_for_a_while() {
-    let office = TestHq::open().await;
-    let [mut a, thief, _] = Branch::three(&office).await;
+    let (_office, [mut a, thief, _]) = three_branches().await;
     a.sell_pieces(1).await;
     let name = a.balance();
-    let request = || HqReservationRequest::RequestBalance(name.clone());
+    let request = || RequestBalance(name.clone());
     thief.ask(request(), 60_000).await;
     a.hand_over(&name, &thief, 0).await;
     for (minute, expected) in [(15, HqCustody::InUse), (17, HqCustody::Unknown)] {
@@ -294,15 +283,14 @@ async fn a_store_that_keeps_a_receipt_blocks_the_others_only_for_a_while() {
         );
         let declined = sending(&name, &a, 0);
         thief.ask(declined, minute * 60_000).await;
-        let poll = HqReservationRequest::PollBalance(name.clone());
+        let poll = PollBalance(name.clone());
         assert_eq!(a.ask(poll, minute * 60_000).await.custody, expected);
     }
 }
 
 #[tokio::test]
 async fn a_receipt_is_released_to_only_one_store_and_only_by_its_holder() {
-    let office = TestHq::open().await;
-    let [mut a, b, c] = Branch::three(&office).await;
+    let (_office, [mut a, b, c]) = three_branches().await;
     a.sell_pieces(3).await;
     let name = a.balance();
     assert_eq!(
@@ -322,25 +310,23 @@ async fn a_receipt_is_released_to_only_one_store_and_only_by_its_holder() {
 
 #[tokio::test]
 async fn a_forged_void_does_not_make_items_returnable_again() {
-    let office = TestHq::open().await;
-    let [mut a, mut b, mut thief] = Branch::three(&office).await;
+    let (_office, [mut a, mut b, mut thief]) = three_branches().await;
     let code = a.code();
     a.sell_pieces(1).await;
-    b.complete_sale(NUMBER, line(1, Some(&code))).await;
-    thief.complete_sale(NUMBER, line(-1, Some(&code))).await;
+    b.refund(NUMBER, 1, &code).await;
+    thief.refund(NUMBER, -1, &code).await;
     thief.hand_over(&a.balance(), &a, -1).await;
     assert_eq!(a.look_up(&code).await.unwrap().1, 1000);
 }
 
 #[tokio::test]
 async fn repudiating_a_lane_ends_its_forged_receipts_and_returns() {
-    let office = TestHq::open().await;
-    let [mut a, b, mut thief] = Branch::three(&office).await;
+    let (office, [mut a, b, mut thief]) = three_branches().await;
     let code = a.code();
     a.sell_pieces(4).await;
     // The first return was made before the theft.
     for id in ["1-000007", "1-000008"] {
-        thief.complete_sale(id, line(1, Some(&code))).await;
+        thief.refund(id, 1, &code).await;
     }
     thief.sell_pieces(9).await;
     thief.hand_over(&a.balance(), &a, 4).await;

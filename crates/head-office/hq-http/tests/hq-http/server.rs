@@ -23,7 +23,7 @@ async fn open(change: impl FnOnce(&mut HqConfig)) -> TestHq {
 
 /// Opens a connection and sends `text`.
 async fn send(office: &TestHq, text: &str) -> TcpStream {
-    let port = office.running.local_addr().port();
+    let port = office.local_addr().port();
     let mut stream = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
     stream.write_all(text.as_bytes()).await.unwrap();
     stream
@@ -79,9 +79,9 @@ async fn announce(
 #[tokio::test]
 async fn half_sent_requests_leave_head_office_reachable() {
     // Starting a server with the default settings raises this process's open-file limit for the test's sockets.
-    open(|_| {}).await.close().await;
+    TestHq::open().await.close().await;
     let office = open(|config| config.connections_max = 64).await;
-    let token = office.running.token();
+    let token = office.token();
     let request =
         format!("GET /v1/users HTTP/1.1\r\nHost: hq\r\nAuthorization: Bearer {token}\r\n\r\n");
     let mut operator = send(&office, &request).await;
@@ -159,7 +159,7 @@ async fn bodies_beyond_the_budget_are_refused_before_they_are_read() {
 async fn an_address_beyond_loopback_speaks_only_tls() {
     let office = open(|config| config.listen = ([0, 0, 0, 0], 0).into()).await;
     assert!(office.url("").starts_with("https://127.0.0.1:"));
-    office.operator().get::<Value>("/v1/users").await.unwrap();
+    office.fetch::<Value>("/v1/users").await;
     let mut plain = send(&office, "GET /healthz HTTP/1.1\r\nHost: hq\r\n\r\n").await;
     assert!(!receive(&mut plain).await.contains("HTTP"));
 }
@@ -192,7 +192,7 @@ async fn two_servers_cannot_share_a_port_or_a_sqlite_directory() {
     }
     let dir = temp_dir();
     let mut same_port = config(dir.path());
-    same_port.listen = office.running.local_addr();
+    same_port.listen = office.local_addr();
     let error = serve(same_port).await.err().unwrap();
     assert!(matches!(error, ServeError::PortInUse { .. }));
     assert_contains(error, "choose another address");

@@ -6,15 +6,15 @@ use hq::HqError;
 use ledger::{Decision, Fact, Transfer};
 use model::{AccountClass, CustomerEvent, Event, PresentedCoupon, Receipt, Tender};
 use serde_json::json;
-use sync::HqLink;
+use sync::{HqLink, SyncLink};
 use testkit::journals::usd;
 use wire::HqReservationRequest::{LookUpBalance, PollBalance, RequestBalance};
 use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
 use crate::link::wait_for_news;
 use crate::office::{TestHq, now_ms};
-use crate::receipts::{Branch, line};
-use crate::test_store::TIME;
+use crate::receipts::{Branch, line, three_branches};
+use crate::test_store::{TIME, store_closed};
 
 const CARD: &str = "USD/gift:GC-1";
 
@@ -77,12 +77,8 @@ impl Branch {
     }
 
     async fn spend_card(&mut self, minor: i64) {
-        let tender = Tender::GiftCard {
-            number: "GC-1".into(),
-            amount: usd(minor),
-            balance: usd(0),
-        };
-        self.pay_with(tender).await;
+        self.pay_with(testkit::journals::gift_card_tender("GC-1", minor))
+            .await;
     }
 
     /// Returns the transfers that are waiting for this store.
@@ -109,8 +105,7 @@ impl Branch {
 
 #[tokio::test]
 async fn a_request_wakes_the_holder_and_its_answer_wakes_the_requester() {
-    let office = TestHq::open().await;
-    let [mut a, b, _] = Branch::three(&office).await;
+    let (_office, [mut a, b, _]) = three_branches().await;
     a.sell_card("GC-1", 5_000).await;
     let wait = async |branch: &Branch| {
         wait_for_news(&branch.link, branch.id(), wire::HqTopic::Balances)
@@ -137,8 +132,7 @@ async fn a_request_wakes_the_holder_and_its_answer_wakes_the_requester() {
 
 #[tokio::test]
 async fn a_store_cannot_hand_over_more_than_it_gained() {
-    let office = TestHq::open().await;
-    let [mut thief, b, c] = Branch::three(&office).await;
+    let (_office, [mut thief, b, c]) = three_branches().await;
     // The thief has never held the card. Neither a report nor a journal entry creates a balance.
     let minted = transfer(CARD, &b, 100_000_000);
     thief.call(exchange(minted.clone(), Vec::new())).await;
@@ -150,16 +144,14 @@ async fn a_store_cannot_hand_over_more_than_it_gained() {
     thief.sell_card("GC-1", 500).await;
     assert!(b.request(CARD).await);
     assert!(c.request(CARD).await);
-    let again = transfer(CARD, &c, i64::MAX);
-    thief.call(exchange(again, Vec::new())).await;
+    thief.call(sending(CARD, &c, i64::MAX)).await;
     assert_eq!(b.incoming().await, transfer(CARD, &thief, 500));
     assert_eq!(c.incoming().await, []);
 }
 
 #[tokio::test]
 async fn a_transfer_waits_for_a_late_upload_and_can_then_be_passed_on() {
-    let office = TestHq::open().await;
-    let [mut a, b, c] = Branch::three(&office).await;
+    let (_office, [mut a, b, c]) = three_branches().await;
     a.sell_card("GC-1", 500).await;
     assert!(b.request(CARD).await);
     a.call(sending(CARD, &b, 800)).await;
@@ -176,8 +168,7 @@ async fn a_transfer_waits_for_a_late_upload_and_can_then_be_passed_on() {
 
 #[tokio::test]
 async fn a_store_cannot_answer_or_confirm_for_others_or_in_advance() {
-    let office = TestHq::open().await;
-    let [mut a, b, thief] = Branch::three(&office).await;
+    let (_office, [mut a, b, thief]) = three_branches().await;
     a.sell_card("GC-1", 500).await;
     assert!(b.request(CARD).await);
     let forged = || exchange(transfer(CARD, &b, 500), transfer(CARD, &a, 500));
@@ -199,8 +190,7 @@ async fn a_store_cannot_answer_or_confirm_for_others_or_in_advance() {
 
 #[tokio::test]
 async fn transfers_are_rebuilt_from_the_journals() {
-    let office = TestHq::open().await;
-    let [mut a, mut b, c] = Branch::three(&office).await;
+    let (_office, [mut a, mut b, c]) = three_branches().await;
     // The balance went back and forth 1,000 times before it was sent to the third store.
     b.journal_sent(transfer(CARD, &a, 500_000)).await;
     a.sell_card("GC-1", 500).await;
@@ -214,8 +204,7 @@ async fn transfers_are_rebuilt_from_the_journals() {
 
 #[tokio::test]
 async fn the_points_of_merged_customers_can_be_handed_over_once() {
-    let office = TestHq::open().await;
-    let [mut a, b, _] = Branch::three(&office).await;
+    let (_office, [mut a, b, _]) = three_branches().await;
     for (customer, points) in [("500001", 30), ("900", 12)] {
         let refund = Tender::Points {
             customer: customer.into(),
@@ -242,8 +231,7 @@ async fn the_points_of_merged_customers_can_be_handed_over_once() {
 
 #[tokio::test]
 async fn a_store_can_guess_only_so_many_gift_cards_per_hour() {
-    let office = TestHq::open().await;
-    let [mut a, thief, _] = Branch::three(&office).await;
+    let (office, [mut a, thief, _]) = three_branches().await;
     a.sell_card("GC-1", 500).await;
     let hq = office.hq();
     let guess = |balance| hq.handle_reservations(thief.id(), RequestBalance(balance), 1);
@@ -262,8 +250,7 @@ async fn a_store_can_guess_only_so_many_gift_cards_per_hour() {
 #[tokio::test]
 async fn a_coupon_is_blocked_only_while_its_holder_may_be_using_it_or_until_its_use_is_repudiated()
 {
-    let office = TestHq::open().await;
-    let [a, mut b, mut thief] = Branch::three(&office).await;
+    let (office, [a, mut b, mut thief]) = three_branches().await;
     let coupon = PresentedCoupon {
         code: "SPRING".to_owned(),
         serial: Some("7".to_owned()),
@@ -293,8 +280,7 @@ async fn a_coupon_is_blocked_only_while_its_holder_may_be_using_it_or_until_its_
 
 #[tokio::test]
 async fn a_voucher_is_issued_to_one_store_and_a_second_use_is_reported() {
-    let office = TestHq::open().await;
-    let [mut a, mut b, c] = Branch::three(&office).await;
+    let (office, [mut a, mut b, c]) = three_branches().await;
     let name = "once/:voucher:V-2200";
     let request = || RequestBalance(name.to_owned());
     assert_eq!(a.ask(request(), 1).await.custody, HqCustody::Here);
@@ -309,26 +295,22 @@ async fn a_voucher_is_issued_to_one_store_and_a_second_use_is_reported() {
     a.ask(sending(name, &b, 1), 1).await;
     assert_eq!(b.incoming().await, transfer(name, &a, 1));
 
-    let number = "V-2200".into();
-    let face = usd(2_200);
-    let amount = usd(2_200);
     let voucher = Tender::Voucher {
-        number,
-        face,
-        amount,
+        number: "V-2200".into(),
+        face: usd(2_200),
+        amount: usd(2_200),
     };
     b.pay_with(voucher.clone()).await;
     assert_eq!(c.ask(request(), 86_400_000).await.custody, HqCustody::InUse);
     office.assert_no_quarantine().await;
-    a.pay_with(voucher.clone()).await;
+    a.pay_with(voucher).await;
     let found = office.quarantined().await;
     assert!(found[0].reason.starts_with("the voucher"), "{found:?}");
 }
 
 #[tokio::test]
 async fn a_request_for_points_also_moves_a_negative_balance_up_to_the_points_deducted() {
-    let office = TestHq::open().await;
-    let [mut a, b, _] = Branch::three(&office).await;
+    let (_office, [mut a, b, _]) = three_branches().await;
     a.sell(|receipt| receipt.detail.points_lost = vec![("900".into(), 20)])
         .await;
     assert!(b.request("USD/points:900").await);
@@ -338,8 +320,7 @@ async fn a_request_for_points_also_moves_a_negative_balance_up_to_the_points_ded
 
 #[tokio::test]
 async fn the_settlement_shows_whether_each_pair_of_entries_cancels_out() {
-    let office = TestHq::open().await;
-    let [mut a, mut b, _] = Branch::three(&office).await;
+    let (office, [mut a, mut b, _]) = three_branches().await;
     let check = async |expected: [i64; 4]| {
         let found: serde_json::Value = office.fetch("/v1/settlement").await;
         let figures = ["sent", "received", "in_transit", "unmatched"];
@@ -380,21 +361,12 @@ async fn the_settlement_shows_whether_each_pair_of_entries_cancels_out() {
 
 #[tokio::test]
 async fn a_day_that_closes_before_its_stock_is_reported_has_no_supplement() {
-    let office = TestHq::open().await;
-    let [mut a, ..] = Branch::three(&office).await;
+    let (office, [mut a, ..]) = three_branches().await;
     let mut closed = model::ClosedBooks::default();
     let from = AccountClass::Inventory;
     let to = AccountClass::CostOfSales;
     closed.changes.add_movement(from, to, 250);
-    let close = model::DrawerEvent::StoreClosed {
-        day: "2026-11-27".parse().unwrap(),
-        lanes: Vec::new(),
-        unreplicated_receipts: 0,
-        books: Some(Box::new(closed.clone())),
-        by: "101".into(),
-        at: TIME,
-    };
-    a.commit(Event::Drawer(close)).await;
+    a.commit(store_closed(closed.clone())).await;
     let books = office.hq().books(a.id(), None, None).await.unwrap();
     assert_eq!(books.days[0].changes, closed.changes);
     assert_eq!(books.days[0].closed.as_deref(), Some(&closed));
@@ -402,8 +374,7 @@ async fn a_day_that_closes_before_its_stock_is_reported_has_no_supplement() {
 
 #[tokio::test]
 async fn a_repudiated_gift_card_is_recalled_frozen_and_reported() {
-    let office = TestHq::open().await;
-    let [mut thief, b, c] = Branch::three(&office).await;
+    let (office, [mut thief, b, c]) = three_branches().await;
     let card = "USD/gift:60001234";
     thief.sell_card("60001234", 900_000).await;
     b.request(card).await;
@@ -427,8 +398,7 @@ async fn a_repudiated_gift_card_is_recalled_frozen_and_reported() {
 
 #[tokio::test]
 async fn a_revoked_store_recalls_only_the_cards_whose_repudiated_value_has_left() {
-    let office = TestHq::open().await;
-    let [mut thief, mut b, _] = Branch::three(&office).await;
+    let (office, [mut thief, mut b, _]) = three_branches().await;
     b.sell_card("HONEST", 500).await;
     for number in ["HONEST", "GC-1"] {
         thief.sell_card(number, 900).await;
@@ -450,8 +420,7 @@ async fn a_revoked_store_recalls_only_the_cards_whose_repudiated_value_has_left(
 
 #[tokio::test]
 async fn a_lookup_moves_nothing_and_does_not_depend_on_transfers() {
-    let office = TestHq::open().await;
-    let [mut a, mut b, c] = Branch::three(&office).await;
+    let (_office, [mut a, mut b, c]) = three_branches().await;
     assert_eq!(b.look_up_balance(CARD).await, None);
 
     a.sell_card("GC-1", 5_000).await;
@@ -469,8 +438,7 @@ async fn a_lookup_moves_nothing_and_does_not_depend_on_transfers() {
 
 #[tokio::test]
 async fn a_store_is_asked_for_an_overdrawn_gift_card_until_it_has_handed_it_over() {
-    let office = TestHq::open().await;
-    let [mut a, mut b, mut thief] = Branch::three(&office).await;
+    let (_office, [mut a, mut b, mut thief]) = three_branches().await;
     let next_year = now_ms() + 365 * 86_400_000;
     a.sell_card("GC-1", 5_000).await;
     thief.spend_card(1).await;
@@ -482,7 +450,7 @@ async fn a_store_is_asked_for_an_overdrawn_gift_card_until_it_has_handed_it_over
     assert_eq!(a.outgoing(next_year).await, asked);
 
     // One of the store's sales has reserved the balance.
-    let kept = exchange(asked.clone(), Vec::new());
+    let kept = sending(CARD, &b, 0);
     assert_eq!(a.ask(kept, next_year).await.outgoing, []);
     assert_eq!(a.outgoing(next_year + 60_000).await, asked);
 
@@ -493,8 +461,7 @@ async fn a_store_is_asked_for_an_overdrawn_gift_card_until_it_has_handed_it_over
 
 #[tokio::test]
 async fn a_debt_moves_to_the_store_that_was_paid_or_refunded_it_in_either_order() {
-    let office = TestHq::open().await;
-    let [mut a, mut b, _] = Branch::three(&office).await;
+    let (_office, [mut a, mut b, _]) = three_branches().await;
     for (customer, amounts) in [("1", [15_000, -100]), ("2", [-100, 15_000])] {
         for minor in amounts {
             let tender = Tender::Account {

@@ -1,23 +1,20 @@
 //! Tests of request signatures and TLS, including attacks with a real lane's key.
 
-use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use axum::Router;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
 use hq_http::{CertificateFingerprint, HqAddress, HttpHqLink, RequestLine, RequestSigner, TlsMode};
-use ledger::StoreId;
+use parking_lot::Mutex;
 use reqwest::Method;
 use serde_json::{Value, json};
-use sync::HqLink;
+use sync::{HqLink, SyncLink};
 use wire::{HqAck, HqBatch, HqLaneKeys};
 
 use crate::enrollment::{assert_refused, redeem};
-use crate::office::{SIGNING_LANE, TestHq, assert_contains, now_ms, secret_key, temp_dir};
+use crate::office::{SIGNING_LANE, STORE, TestHq, assert_contains, now_ms, secret_key, temp_dir};
 use crate::test_store::TestStore;
-
-const STORE: StoreId = StoreId([1; 16]);
 
 fn sign(method: &Method, target: &str, body: &[u8], at_ms: u64) -> HeaderMap {
     let (path, query) = target.split_once('?').unzip();
@@ -63,7 +60,7 @@ async fn a_stolen_key_cannot_speak_for_another_store() {
         office.expect_failure(smuggled).await.0,
         StatusCode::BAD_REQUEST
     );
-    assert_eq!(office.journal(id, lane, 10).await.len(), 1);
+    assert_eq!(office.journal(&victim, 0, 10).await.len(), 1);
     assert_eq!(office.stores().await.len(), 2);
 }
 
@@ -123,7 +120,7 @@ async fn a_captured_request_cannot_be_changed_delayed_or_replayed() {
     let first = request(&office, genuine.clone()).send().await.unwrap();
     assert_eq!(first.status(), StatusCode::OK);
     // Another process refuses the replay too.
-    let office = TestHq::open_in(office.close().await).await;
+    let office = office.restart().await;
     let (_, message) = office.expect_failure(request(&office, genuine)).await;
     assert_contains(&message, "already received");
 }
@@ -142,7 +139,7 @@ async fn a_lane_with_a_wrong_clock_adopts_the_time_of_head_office() {
             .unwrap()
             .abs_diff(HEAD_OFFICE_S)
             < 60;
-        log.lock().unwrap().push(is_recent);
+        log.lock().push(is_recent);
         if is_recent {
             return wire::encode(&HqAck::default()).unwrap().into_response();
         }
@@ -153,12 +150,12 @@ async fn a_lane_with_a_wrong_clock_adopts_the_time_of_head_office() {
     for _ in 0..2 {
         link.deliver(HqBatch::empty(STORE)).await.unwrap();
     }
-    assert_eq!(*accepted.lock().unwrap(), [false, true, true]);
+    assert_eq!(*accepted.lock(), [false, true, true]);
 }
 
 #[tokio::test]
 async fn beyond_loopback_head_office_serves_only_the_certificate_in_its_codes() {
-    let open = |dir| TestHq::open_with(dir, |config| config.listen = SocketAddr::from(([0; 4], 0)));
+    let open = |dir| TestHq::open_with(dir, |config| config.listen = ([0; 4], 0).into());
     let office = open(temp_dir()).await;
     let code = office.issue_code(json!({ "name": "Corner" })).await;
     redeem(&code, STORE, &[1]).await.unwrap();
@@ -172,8 +169,7 @@ async fn beyond_loopback_head_office_serves_only_the_certificate_in_its_codes() 
     };
     upload(code.address().moved_to(url).unwrap()).await.unwrap();
     let impostor = HqAddress::new(url, Some(CertificateFingerprint([0; 32]))).unwrap();
-    let message = upload(impostor).await.unwrap_err().to_string();
-    assert_contains(&message, "is not head office's");
+    assert_contains(upload(impostor).await.unwrap_err(), "is not head office's");
     upload(url.parse().unwrap()).await.unwrap_err();
     upload(url.replace("https:", "http:").parse().unwrap())
         .await

@@ -13,7 +13,7 @@ use sync::HqLink;
 use wire::{HqStockLevel, HqStockReport, HqStockRequest, HqStockResponse};
 
 use crate::office::{TestHq, assert_status};
-use crate::test_store::TestStore;
+use crate::test_store::{DAY, TestStore, store_closed};
 
 const STORES: [StoreId; 3] = [StoreId([1; 16]), StoreId([2; 16]), StoreId([3; 16])];
 
@@ -195,23 +195,13 @@ async fn of_two_closes_head_office_keeps_the_one_that_the_store_kept() {
     let mut store = TestStore::new(1, 2);
     office.link(store.store).await;
 
-    let day = "2026-11-27".parse().unwrap();
+    let day = DAY.parse().unwrap();
     for (lane, receipts) in [(1, 99), (0, 50)] {
-        let close = model::DrawerEvent::StoreClosed {
-            day,
-            lanes: Vec::new(),
-            unreplicated_receipts: 0,
-            books: Some(Box::new(model::ClosedBooks {
-                receipts,
-                ..Default::default()
-            })),
-            by: "101".into(),
-            at: crate::test_store::TIME,
-        };
-        store.commit(
-            lane,
-            testkit::journals::register_fact(model::Event::Drawer(close)),
-        );
+        let close = store_closed(model::ClosedBooks {
+            receipts,
+            ..Default::default()
+        });
+        store.commit(lane, testkit::journals::register_fact(close));
         office.upload(&store).await;
     }
 
@@ -250,10 +240,7 @@ async fn assert_rollups(hq: &hq::HeadOffice) {
             let rows = |sql| tx.connection().query_each(sql, &[Vec::new()]);
             Ok([rows(&kept)?, rows(&summed)?])
         });
-        let [kept, summed] = read
-            .await
-            .unwrap()
-            .map(|rows| BTreeSet::from_iter(rows.into_iter().map(|row| row.0)));
+        let [kept, summed] = read.await.unwrap().map(BTreeSet::from_iter);
         assert!(!kept.is_empty());
         assert_eq!(kept, summed);
     }
@@ -264,10 +251,9 @@ async fn rollups_follow_reports_moves_and_revocations() {
     let office = TestHq::open().await;
     let hq = office.hq();
     let currency = money::Currency::USD;
-    let stores = [1, 2, 3].map(|number| TestStore::new(number, 1));
+    let stores = [1, 2, 3].map(|number| TestStore::with_sales(number, 1, 3));
     let ids = stores.each_ref().map(|it| it.store);
-    for mut store in stores {
-        store.sell_some(3);
+    for store in stores {
         office.upload(&store).await;
     }
 

@@ -1,16 +1,13 @@
 //! A test fixture that generates a store's journal entries.
 
-use ledger::{Ed25519LaneKey, Entry, EntryBody, Fact, Head, Hlc, LaneId, StoreId};
-use model::{CartId, LocalTime, Receipt, Tender};
+use ledger::{Ed25519LaneKey, Entry, Fact, Head, Hlc, LaneId, StoreId};
+use model::{CartId, ClosedBooks, DrawerEvent, Event, LocalTime, Receipt, Tender};
 use testkit::journals::{completed_fact, usd};
 use wire::{HqBatch, HqLane, HqRoster, PackedEntries};
 
 use crate::office::{lane_key, secret_key};
 
-pub const TIME: LocalTime = LocalTime {
-    unix_ms: 1_795_773_600_000,
-    offset_minutes: 0,
-};
+pub const TIME: LocalTime = LocalTime::utc(1_795_773_600_000);
 pub const DAY: &str = "2026-11-27";
 
 /// A test store, with its lanes and its committed entries in global order.
@@ -34,12 +31,24 @@ pub fn receipt(lane: LaneId, number: u64, day: &str, minor: i64) -> Receipt {
     receipt
 }
 
+/// Returns the event that closes the store's books for [`DAY`].
+pub fn store_closed(books: ClosedBooks) -> Event {
+    Event::Drawer(DrawerEvent::StoreClosed {
+        day: DAY.parse().unwrap(),
+        lanes: Vec::new(),
+        unreplicated_receipts: 0,
+        books: Some(Box::new(books)),
+        by: "101".into(),
+        at: TIME,
+    })
+}
+
 impl TestStore {
     /// Creates a store with `lanes` lanes. Unlike in production, all stores use the same lane ids.
     pub fn new(id: u8, lanes: u8) -> TestStore {
         let lane = |number: u8| HqLane {
             lane: LaneId([number; 16]),
-            number: u32::from(number),
+            number: number.into(),
             name: format!("Lane {number}"),
             peer: lane_key(StoreId([id; 16]), LaneId([number; 16])).peer,
         };
@@ -74,30 +83,26 @@ impl TestStore {
     /// Like [`TestStore::commit_with_version`], but with the timestamp `now_ms`.
     pub fn commit_at(&mut self, lane: usize, v: u16, now_ms: u64, fact: Fact) {
         let (lane, head) = &mut self.lanes[lane];
-        let entry = Entry::from_body(&EntryBody {
-            v,
-            store: self.store,
-            lane: lane.lane,
-            seq: head.next_seq,
-            prev: head.hash,
-            hlc: Hlc::default().tick(now_ms),
-            fact,
-        });
-        *head = entry.check_follows(self.store, head).unwrap();
+        let entry = head.append(v, self.store, lane.lane, Hlc::default().tick(now_ms), fact);
         self.committed.push(entry);
     }
 
     /// Commits a sale of `minor` cents on a lane.
-    pub fn sell(&mut self, lane: usize, day: &str, minor: i64) {
+    pub fn sell_on(&mut self, lane: usize, day: &str, minor: i64) {
         let number = self.committed.len() as u64;
         let receipt = receipt(self.lane(lane), number, day, minor);
         self.commit(lane, completed_fact(receipt));
     }
 
+    /// Commits a sale on [`DAY`].
+    pub fn sell(&mut self, lane: usize, minor: i64) {
+        self.sell_on(lane, DAY, minor);
+    }
+
     /// Commits `count` sales, rotating through the lanes. The amounts are $1.00, $1.01 and so on.
     pub fn sell_some(&mut self, count: usize) {
         for n in 0..count {
-            self.sell(n % self.lanes.len(), DAY, 100 + n as i64);
+            self.sell(n % self.lanes.len(), 100 + n as i64);
         }
     }
 

@@ -1,41 +1,44 @@
 //! Tests of head office as the witness that keeps a store's vote.
 
-use ledger::{ClosingRecord, Epoch, StoreId, WitnessRecord, WitnessRequest};
+use ledger::{ClosingRecord, Epoch, WitnessRecord, WitnessRequest};
 use sync::HqLink;
 
-use crate::office::TestHq;
+use crate::office::{OTHER, STORE, TestHq};
 
-const STORE: StoreId = StoreId([1; 16]);
-const OTHER: StoreId = StoreId([2; 16]);
+fn closing(index: u64) -> ClosingRecord {
+    ClosingRecord {
+        index,
+        ..ClosingRecord::default()
+    }
+}
+
+fn deposit(index: u64) -> WitnessRequest {
+    WitnessRequest::Deposit {
+        record: closing(index),
+        voter: 1,
+    }
+}
 
 #[tokio::test]
 async fn a_deposited_vote_survives_a_restart_and_goes_to_one_lane() {
     let office = TestHq::open().await;
-    let closing = ClosingRecord {
-        index: 70,
-        ..ClosingRecord::default()
-    };
-    let deposit = || WitnessRequest::Deposit {
-        record: closing.clone(),
-        voter: 1,
-    };
     let stranger = office.link(OTHER).await;
     let link = office.link(STORE).await;
-    stranger.witness(STORE, deposit()).await.unwrap_err();
+    stranger.witness(STORE, deposit(70)).await.unwrap_err();
     let read = || WitnessRequest::Report {
         index: 0,
         voters: Vec::new(),
     };
     let nothing = Ok(WitnessRecord::default());
     assert_eq!(link.witness(STORE, read()).await, nothing);
-    link.witness(STORE, deposit()).await.unwrap();
+    link.witness(STORE, deposit(70)).await.unwrap();
 
-    let office = TestHq::open_in(office.close().await).await;
+    let office = office.restart().await;
     let link = office.link(STORE).await;
     let other = office.link(OTHER).await;
     assert_eq!(other.witness(OTHER, read()).await, nothing);
     let record = link.witness(STORE, read()).await.unwrap();
-    assert_eq!(record.unclaimed(), Some(&closing));
+    assert_eq!(record.unclaimed(), Some(&closing(70)));
     let claim = async |founder| {
         let epoch = Epoch::FIRST.next(founder);
         let record = link
@@ -46,7 +49,7 @@ async fn a_deposited_vote_survives_a_restart_and_goes_to_one_lane() {
     let won = tokio::join!(claim(2), claim(3));
     assert_ne!(won.0, won.1);
     // Neither a repeated deposit nor a repeated claim changes the winner.
-    link.witness(STORE, deposit()).await.unwrap();
+    link.witness(STORE, deposit(70)).await.unwrap();
     assert_eq!(tokio::join!(claim(2), claim(3)), won);
 }
 
@@ -54,13 +57,6 @@ async fn a_deposited_vote_survives_a_restart_and_goes_to_one_lane() {
 async fn an_index_that_the_store_cannot_have_reached_is_refused() {
     let office = TestHq::open().await;
     let link = office.link(STORE).await;
-    let deposit = |index| WitnessRequest::Deposit {
-        record: ClosingRecord {
-            index,
-            ..ClosingRecord::default()
-        },
-        voter: 1,
-    };
     link.witness(STORE, deposit(70)).await.unwrap();
     let last = Epoch::of(u64::MAX);
     for index in [u64::MAX, last.base(), Epoch::FIRST.last_index()] {

@@ -44,7 +44,7 @@ fn checksum(customer: &Customer, field: CustomerField) -> u16 {
 pub(super) fn counts(tx: &Tx<'_>, store: StoreId, now_ms: u64) -> Result<BTreeMap<String, u64>> {
     let sql =
         "SELECT kind, count(*) FROM customer_change WHERE store = $1 AND at_ms >= $2 GROUP BY kind";
-    let rows: Vec<(String, u64)> = tx.fetch(sql, params![store, now_ms - now_ms % HOUR_MS])?;
+    let rows = tx.fetch(sql, params![store, now_ms - now_ms % HOUR_MS])?;
     Ok(rows.into_iter().collect())
 }
 
@@ -52,7 +52,7 @@ pub(super) fn counts(tx: &Tx<'_>, store: StoreId, now_ms: u64) -> Result<BTreeMa
 pub(super) fn wipe(tx: &Tx<'_>, id: &CustomerId) -> Result<()> {
     let sql =
         "SELECT version, kept_bytes FROM customer_change WHERE customer = $1 AND kept_bytes > 0";
-    for (version, bytes) in tx.fetch::<(u64, usize)>(sql, params![id.0])? {
+    for (version, bytes) in tx.fetch(sql, params![id.0])? {
         wipe_version(tx, version, bytes)?;
     }
 
@@ -63,7 +63,7 @@ pub(super) fn wipe(tx: &Tx<'_>, id: &CustomerId) -> Result<()> {
 /// Drops the changes that are too old to revert.
 pub(super) fn expire(tx: &Tx<'_>, now_ms: u64) -> Result<()> {
     let sql = "DELETE FROM customer_change WHERE at_ms < $1 RETURNING version, kept_bytes";
-    let expired: Vec<(u64, usize)> = tx.fetch(sql, params![now_ms.saturating_sub(KEPT_MS)])?;
+    let expired = tx.fetch(sql, params![now_ms.saturating_sub(KEPT_MS)])?;
     for (version, bytes) in expired {
         if bytes > 0 {
             wipe_version(tx, version, bytes)?;
@@ -109,14 +109,14 @@ pub(crate) fn revert(
                    WHERE c.store = $1 AND c.lane = $2 AND c.at_ms >= $3 AND c.at_ms < $4
                      AND c.kept_bytes > 0
                    ORDER BY c.version DESC";
-        let changes: Vec<(Vec<u8>, Cbor<Written>)> = tx.fetch(
+        let changes: Vec<(_, Cbor<Written>)> = tx.fetch(
             sql,
             params![sender.store, sender.lane, period_ms.start, period_ms.end],
         )?;
 
         let mut reverted = 0;
         for (bytes, Cbor(written)) in changes {
-            if let Some(before) = decode(&bytes)?.customer()
+            if let Some(before) = decode(bytes)?.customer()
                 && let Some(stored) = load(tx, &before.id)?
                 && let Some(current) = stored.record.customer()
             {

@@ -47,7 +47,7 @@ pub(crate) fn numbers_of(tx: &Tx<'_>, id: &CustomerId) -> Result<Vec<CustomerId>
                JOIN merged_customer b ON b.store = a.store AND b.family = a.family
                WHERE b.customer = $1 AND a.customer <> $1";
     let mut numbers = vec![id.clone()];
-    for alias in tx.query(sql, params![id.0], |row| row.get(0).map(CustomerId))? {
+    for alias in tx.query(sql, params![id.0], CustomerId)? {
         if resolve(tx, &alias)?.is_some_and(|it| it.record.id == *id) {
             numbers.push(alias);
         }
@@ -59,10 +59,7 @@ pub(crate) fn numbers_of(tx: &Tx<'_>, id: &CustomerId) -> Result<Vec<CustomerId>
 fn owes_money(tx: &Tx<'_>, numbers: &[CustomerId]) -> Result<bool> {
     let accounts = Vec::from_iter(numbers.iter().cloned().map(Account::Receivable));
     let codes: Vec<String> = tx.fetch("SELECT DISTINCT currency FROM store", params![])?;
-    for currency in codes
-        .iter()
-        .filter_map(|code| code.parse::<Currency>().ok())
-    {
+    for currency in codes.iter().flat_map(|code| code.parse()) {
         let movements = tx.reports(|db| {
             reports::balance_movements(db, &ReportScope::Chain, &accounts, currency)
         })?;
@@ -86,24 +83,6 @@ fn has_only(customer: &Customer, fields: &BTreeMap<CustomerField, String>) -> bo
         .all(|field| customer.field_text(*field) == wanted(field))
 }
 
-fn describe(tx: &Tx<'_>, id: &CustomerId, currency: Currency) -> Result<Option<ChainCustomer>> {
-    let Some(customer) = resolve(tx, id)?.and_then(|it| it.record.customer()) else {
-        return Ok(None);
-    };
-    let id = &customer.id;
-    let numbers = numbers_of(tx, id)?;
-    let sql = "SELECT history FROM customer_total WHERE customer = $1 AND currency = $2";
-    let mut history = PurchaseHistory::default();
-    for Cbor(part) in tx.fetch(sql, params![id.0, currency.code()])? {
-        history.merge(part);
-    }
-    Ok(Some(ChainCustomer {
-        customer,
-        numbers,
-        history,
-    }))
-}
-
 impl HeadOffice {
     /// Returns up to `limit` records whose numbers follow `after`, including aliases and erased customers.
     pub async fn customer_records_after(
@@ -114,9 +93,10 @@ impl HeadOffice {
         let sql = "SELECT v.record FROM customer c JOIN customer_version v ON v.version = c.version
                    WHERE c.customer > $1 ORDER BY c.customer LIMIT $2";
         self.read(move |tx| {
-            tx.query(sql, params![after, limit], |row| {
-                decode(&row.get::<Vec<u8>>(0)?)
-            })
+            tx.fetch(sql, params![after, limit])?
+                .into_iter()
+                .map(decode)
+                .collect()
         })
         .await
     }
@@ -127,7 +107,25 @@ impl HeadOffice {
         id: CustomerId,
         currency: Currency,
     ) -> Result<Option<ChainCustomer>> {
-        self.read(move |tx| describe(tx, &id, currency)).await
+        self.read(move |tx| {
+            let Some(customer) = resolve(tx, &id)?.and_then(|it| it.record.customer()) else {
+                return Ok(None);
+            };
+
+            let id = &customer.id;
+            let numbers = numbers_of(tx, id)?;
+            let sql = "SELECT history FROM customer_total WHERE customer = $1 AND currency = $2";
+            let mut history = PurchaseHistory::default();
+            for Cbor(part) in tx.fetch(sql, params![id.0, currency])? {
+                history.merge(part);
+            }
+            Ok(Some(ChainCustomer {
+                customer,
+                numbers,
+                history,
+            }))
+        })
+        .await
     }
 
     /// Adds or edits a customer, by the same rules as a register. It is safe to repeat.

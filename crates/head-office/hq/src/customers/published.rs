@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Customer, CustomerField, CustomerId, ImportKind, Record};
-use ledger::{CustomerRecord, short_digest};
+use catalog::{CustomerField, CustomerId, ImportKind, Record};
+use ledger::CustomerRecord;
 
 use super::{Directory, load};
 use crate::sql::{Tx, params};
@@ -47,8 +47,7 @@ impl CustomerRow {
         for field in &changed {
             record.write(*field, &new.field_text(*field), now_ms);
         }
-        let Customer { name, .. } = new;
-        (!name.is_empty() && record.merged_into().is_empty() && record.is_valid(now_ms))
+        (!new.name.is_empty() && record.merged_into().is_empty() && record.is_valid(now_ms))
             .then_some(changed)
     }
 }
@@ -121,7 +120,7 @@ impl PublishedCustomers {
         for row in &self.0 {
             rows.extend(others.by_ref().take(row.place - rows.len()));
             let old = load(tx, &row.id)?;
-            let digest = short_digest(&wire::encode(&row.fields).unwrap_or_default()).cast_signed();
+            let digest = crate::store_records::digest(&row.fields);
             // A program that sends the same row every night must not undo the stores' edits.
             if request.skips_unchanged && old.as_ref().is_some_and(|old| old.published == digest) {
                 preview.unchanged += 1;
@@ -152,7 +151,7 @@ impl PublishedCustomers {
             *count += 1;
             rows.push(result);
             if old.is_some() {
-                for field in changed.iter() {
+                for field in &changed {
                     let counts = if row.fields[field].is_empty() {
                         &mut preview.cleared
                     } else {

@@ -45,30 +45,6 @@ pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
     tx.run_each(sql, rows)
 }
 
-fn read(tx: &Tx<'_>, store: StoreId, numbers: &[CustomerId]) -> Result<Vec<HqPurchase>> {
-    // Only stores that report totals for the customer use the number for the same person.
-    let sql = "SELECT r.store, r.summary FROM customer_receipt r
-               JOIN customer_total t ON t.customer = r.customer AND t.store = r.store
-               WHERE r.customer = $1 AND r.store <> $2 ORDER BY r.at_ms DESC LIMIT $3";
-    let numbers = BTreeSet::from_iter(numbers.iter().take(NUMBERS_MAX));
-    let keys = numbers
-        .iter()
-        .map(|id| params![id.0, store, HQ_PURCHASES_MAX]);
-    let mut found = tx.query_each(sql, keys, |row| {
-        Ok((row.get::<StoreId>(0)?, row.cbor::<HqPurchase>(1)?))
-    })?;
-    found.sort_by_key(|(_, purchase)| Reverse(purchase.at.unix_ms));
-    found.truncate(HQ_PURCHASES_MAX);
-    let sql = "SELECT name FROM store WHERE store = $1";
-    let named = found.into_iter().map(|(store, purchase)| {
-        Ok(HqPurchase {
-            store_name: tx.fetch_one(sql, params![store])?,
-            ..purchase
-        })
-    });
-    named.collect()
-}
-
 impl HeadOffice {
     /// Returns a customer's latest purchases in stores other than `store`, newest first. `numbers` are the
     /// customer's number and its aliases.
@@ -77,6 +53,28 @@ impl HeadOffice {
         store: StoreId,
         numbers: Vec<CustomerId>,
     ) -> Result<Vec<HqPurchase>> {
-        self.read(move |tx| read(tx, store, &numbers)).await
+        self.read(move |tx| {
+            // Only stores that report totals for the customer use the number for the same person.
+            let sql = "SELECT r.store, r.summary FROM customer_receipt r
+               JOIN customer_total t ON t.customer = r.customer AND t.store = r.store
+               WHERE r.customer = $1 AND r.store <> $2 ORDER BY r.at_ms DESC LIMIT $3";
+            let numbers = BTreeSet::from_iter(numbers.iter().take(NUMBERS_MAX));
+            let keys = numbers
+                .iter()
+                .map(|id| params![id.0, store, HQ_PURCHASES_MAX]);
+            let mut found: Vec<(StoreId, Cbor<HqPurchase>)> = tx.fetch_each(sql, keys)?;
+            found.sort_by_key(|(_, Cbor(purchase))| Reverse(purchase.at.unix_ms));
+            found.truncate(HQ_PURCHASES_MAX);
+
+            let sql = "SELECT name FROM store WHERE store = $1";
+            let named = found.into_iter().map(|(store, Cbor(purchase))| {
+                Ok(HqPurchase {
+                    store_name: tx.fetch_one(sql, params![store])?,
+                    ..purchase
+                })
+            });
+            named.collect()
+        })
+        .await
     }
 }

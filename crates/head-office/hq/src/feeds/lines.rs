@@ -97,12 +97,10 @@ fn line(feed: Feed, store: StoreId, entry: &Entry) -> Option<Value> {
         }
         line["moves"] = moves.into();
     }
-    match &event {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) if feed == Feed::Stock => {
-            line["receipt_id"] = json!(receipt.id);
-        }
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => line["receipt"] = json!(receipt),
-        event => line["event"] = json!(event),
+    match event.receipt() {
+        Some(receipt) if feed == Feed::Stock => line["receipt_id"] = json!(receipt.id),
+        Some(receipt) => line["receipt"] = json!(receipt),
+        None => line["event"] = json!(event),
     }
     Some(line)
 }

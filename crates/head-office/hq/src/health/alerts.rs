@@ -10,6 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use itertools::Itertools;
 use ledger::StoreId;
 use model::{BusinessDay, LocalTime};
 use schemars::JsonSchema;
@@ -134,7 +135,10 @@ impl Check {
         }
         if let Some(&since_ms) = self.unapplied.get(&store) {
             // A store that is switched off or has just reconnected has not had time to apply it.
-            let back_ms = contact_since(tx, store)?.max(since_ms);
+            let sql =
+                "SELECT until_ms FROM silence WHERE store = $1 ORDER BY since_ms DESC LIMIT 1";
+            let reconnected_ms = tx.fetch_opt(sql, params![store])?;
+            let back_ms = reconnected_ms.unwrap_or(facts.enrolled_ms).max(since_ms);
             let wait_ms = back_ms.saturating_add(PATIENCE_MS) - since_ms;
             let wait_ms = facts.is_in_contact(now_ms).then_some(wait_ms);
             let detail = "See `lanemesh hq publications`.".to_owned();
@@ -149,8 +153,8 @@ impl Check {
             let faulty = lanes.filter_map(|(number, it)| Some((number, *it.faults.get(&fault)?)));
             let (numbers, since): (Vec<&u32>, Vec<u64>) = faulty.unzip();
             if let Some(since_ms) = since.into_iter().min() {
-                let lanes = Vec::from_iter(numbers.iter().map(|it| format!("Lane {it}.")));
-                add(cause, since_ms, Some(SETTLE_MS), lanes.join(" "));
+                let lanes = numbers.iter().map(|it| format!("Lane {it}.")).join(" ");
+                add(cause, since_ms, Some(SETTLE_MS), lanes);
             }
         }
         if heartbeat.incident_ms > 0 && now_ms < heartbeat.incident_ms + DAY_MS {
@@ -189,22 +193,12 @@ impl Check {
                     DayFindingKind::Quarantined | DayFindingKind::Forked
                 )
             });
-            let reasons = Vec::from_iter(verdict.reasons.into_iter().map(|it| it.message));
+            let reasons = verdict.reasons.into_iter().map(|it| it.message).join(" ");
             let is_new_problem = day == due && is_expected && has_own_cause;
-            found.push((day, is_new_problem, reasons.join(" ")));
+            found.push((day, is_new_problem, reasons));
         }
         Ok(found)
     }
-}
-
-/// Returns since when a store has been in contact without a pause.
-fn contact_since(tx: &Tx<'_>, store: StoreId) -> Result<u64> {
-    let until_ms = tx.fetch_opt(
-        "SELECT until_ms FROM silence WHERE store = $1 ORDER BY since_ms DESC LIMIT 1",
-        params![store],
-    )?;
-    let enrolled = "SELECT enrolled_ms FROM store WHERE store = $1";
-    until_ms.map_or_else(|| tx.fetch_one(enrolled, params![store]), Ok)
 }
 
 /// Locks the alerts, destinations and outbox. Returns when the latest check started, and since when checks
@@ -307,9 +301,8 @@ fn reconcile(tx: &Tx<'_>, stores: &[StoreId], problems: &[Problem], now_ms: u64)
             // Stores lose a shared line a few seconds apart. Do not report the later ones separately.
             group.retain(|it| is_due(it, now_ms + SETTLE_MS));
             group.sort_by_key(|it| it.since.unix_ms);
-            let select = "SELECT max(id) FROM alert";
-            let last: Option<u64> = tx.fetch_one(select, params![])?;
-            let alert = new_alert(last.unwrap_or(0) + 1, &group, now_ms);
+            let id = tx.fetch_one("SELECT coalesce(max(id), 0) + 1 FROM alert", params![])?;
+            let alert = new_alert(id, &group, now_ms);
             save(tx, &alert)?;
             outbox::announce(tx, &group[0].region, &NoticeBody::Raised { alert }, now_ms)?;
         }
@@ -404,7 +397,7 @@ impl HeadOffice {
             let stores = stores.to_vec();
             let read = self.read(move |tx| {
                 let found = stores.iter().map(|store| check.problems(tx, *store));
-                found.collect::<Result<Vec<_>, _>>()
+                found.collect::<Result<Vec<_>>>()
             });
             problems.extend(read.await?.into_iter().flatten());
         }
@@ -437,7 +430,7 @@ impl HeadOffice {
                  ORDER BY id DESC LIMIT $4",
                 params![before, ended_ms_max, region, limit + 1],
             )?;
-            Ok(Paged::from_rows(rows, limit, |last| last.id.to_string()))
+            Ok(Paged::from_rows(rows, limit, |last| last.id))
         })
         .await
     }

@@ -141,16 +141,18 @@ impl StoreFacts {
         row: &LaneDayRow,
     ) -> Result<Vec<DayFinding>> {
         let mut found = Vec::new();
+        let mut add = |kind, text: &str| found.push(lane.finding(kind, text));
+
         if row.is_open {
-            found.push(lane.finding(DayFindingKind::NotClosed, "has not closed the day"));
+            add(DayFindingKind::NotClosed, "has not closed the day");
         } else if row.unreported > 0 {
             let text = "closed the day without a Z report for all of its receipts";
-            found.push(lane.finding(DayFindingKind::NoReport, text));
+            add(DayFindingKind::NoReport, text);
         }
         if row.wrong_report > 0 {
             let number = row.wrong_report;
             let text = format!("has receipts that do not add up to its Z report {number}");
-            found.push(lane.finding(DayFindingKind::WrongReport, &text));
+            add(DayFindingKind::WrongReport, &text);
         }
         // The next entry of an open day belongs to it, even if it could not be stored.
         let last_seq = if row.is_open {
@@ -164,13 +166,17 @@ impl StoreFacts {
                  WHERE store = $1 AND lane = $2 AND seq >= $3 AND seq <= $4",
                 params![self.store, lane.lane, row.first_seq, last_seq],
             )?;
-            let text = first.map(|seq| format!("has its entry {seq} in quarantine"));
-            found.extend(text.map(|text| lane.finding(DayFindingKind::Quarantined, &text)));
+            if let Some(seq) = first {
+                add(
+                    DayFindingKind::Quarantined,
+                    &format!("has its entry {seq} in quarantine"),
+                );
+            }
         }
         let mut forks = lane.forks.iter();
         if forks.any(|fork| fork.start <= last_seq && row.first_seq < fork.end) {
             let text = "has a forked journal, and only one branch is counted";
-            found.push(lane.finding(DayFindingKind::Forked, text));
+            add(DayFindingKind::Forked, text);
         }
         Ok(found)
     }
@@ -215,7 +221,7 @@ impl HeadOffice {
     ) -> Result<Paged<DayVerdict>> {
         let cursor = query.after.as_deref();
         let cursor = cursor.map(|after| after.split_once('.').unwrap_or((after, "")));
-        let after_store = parse_cursor::<StoreId>(cursor.map(|parts| parts.0))?;
+        let after_store = parse_cursor(cursor.map(|parts| parts.0))?;
         let after = after_store.zip(parse_cursor::<BusinessDay>(cursor.map(|parts| parts.1))?);
         if query.from.zip(query.to).is_some_and(|(from, to)| from > to) {
             bail!(Invalid, "`from` is after `to`: swap them");

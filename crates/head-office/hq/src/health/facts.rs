@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use wire::{LaneFault, LaneVitals};
 
 use super::{DAY_MS, printable};
-use crate::sql::{Cbor, Tx, from_columns, params};
+use crate::sql::{Cbor, Tx, params, sql_row};
 use crate::{HqError, Result};
 
 const NAME_CHARS_MAX: usize = 80;
@@ -73,11 +73,26 @@ pub(super) struct LaneDayRow {
     pub is_trading: bool,
 }
 
+sql_row!(LaneDayRow {
+    lane,
+    first_seq,
+    last_seq,
+    last_ms,
+    last_sale_ms,
+    receipts,
+    unreported,
+    wrong_report,
+    is_open,
+    is_trading,
+    day
+});
+
 pub(super) struct StoreFacts {
     pub store: StoreId,
     pub name: String,
     pub region: String,
     pub time_zone: String,
+    pub enrolled_ms: u64,
     pub last_seen_ms: u64,
     pub heartbeat: Option<HeartbeatRecord>,
     pub lanes: Vec<HeldLane>,
@@ -106,79 +121,71 @@ pub(super) fn day_rows(
     from: BusinessDay,
     to: BusinessDay,
 ) -> Result<Vec<LaneDayRow>> {
-    tx.query(
+    tx.fetch(
         "SELECT lane, first_seq, last_seq, last_ms, last_sale_ms, receipts,
              unreported, wrong_report, is_open, is_trading, day
          FROM lane_day WHERE store = $1 AND day >= $2 AND day <= $3",
         params![store, from, to],
-        from_columns!(LaneDayRow {
-            lane,
-            first_seq,
-            last_seq,
-            last_ms,
-            last_sale_ms,
-            receipts,
-            unreported,
-            wrong_report,
-            is_open,
-            is_trading,
-            day
-        }),
     )
 }
 
 fn held_lanes(tx: &Tx<'_>, store: StoreId) -> Result<Vec<HeldLane>> {
-    tx.query(
-        "SELECT l.lane, l.number, l.name, l.next_seq, l.quarantined, p.is_off, p.at_ms, l.forks
+    let rows = tx.fetch(
+        "SELECT l.lane, l.number, l.name, l.next_seq, l.quarantined, coalesce(p.is_off, 0),
+            coalesce(p.at_ms, 0), l.forks
          FROM lane l LEFT JOIN lane_power p ON p.store = l.store AND p.lane = l.lane
          WHERE l.store = $1 ORDER BY l.number, l.lane",
         params![store],
-        |row| {
-            let lane = row.get(0)?;
-            let mut forks = Vec::new();
-            if row.get::<Option<Vec<u8>>>(7)?.is_some() {
-                forks = tx.query(
-                    "SELECT min(first_seq), max(next_seq) FROM segment
-                     WHERE store = $1 AND lane = $2 AND branch > 0 GROUP BY branch",
-                    params![store, lane],
-                    |row| Ok(row.get(0)?..row.get(1)?),
-                )?;
-            }
-            Ok(HeldLane {
-                lane,
-                number: row.get(1)?,
-                name: printable(&row.get::<String>(2)?, NAME_CHARS_MAX),
-                next_seq: row.get(3)?,
-                quarantined: row.get(4)?,
-                forks,
-                is_off: row.get::<Option<bool>>(5)?.unwrap_or(false),
-                power_ms: row.get::<Option<u64>>(6)?.unwrap_or(0),
-            })
-        },
-    )
+    )?;
+
+    let mut lanes = Vec::new();
+    for (lane, number, name, next_seq, quarantined, is_off, power_ms, stored_forks) in rows {
+        let sql = "SELECT min(first_seq), max(next_seq) FROM segment
+                   WHERE store = $1 AND lane = $2 AND branch > 0 GROUP BY branch";
+        let forks = match stored_forks {
+            None::<Vec<u8>> => Vec::new(),
+            Some(_) => tx.query(sql, params![store, lane], |(from, to)| from..to)?,
+        };
+        lanes.push(HeldLane {
+            lane,
+            number,
+            name: printable_name(name),
+            next_seq,
+            quarantined,
+            forks,
+            is_off,
+            power_ms,
+        });
+    }
+    Ok(lanes)
+}
+
+fn printable_name(name: String) -> String {
+    printable(&name, NAME_CHARS_MAX)
 }
 
 impl StoreFacts {
     /// Reads a store's facts, with the days around `at_ms` or its last contact, whichever is earlier.
     pub fn read(tx: &Tx<'_>, store: StoreId, at_ms: u64) -> Result<StoreFacts> {
-        let found = tx.query_opt(
-            "SELECT s.name, s.region, s.time_zone, s.last_seen_ms, h.record
+        let found = tx.fetch_opt(
+            "SELECT s.name, s.region, s.time_zone, s.last_seen_ms, h.record, s.enrolled_ms
              FROM store s LEFT JOIN heartbeat h ON h.store = s.store WHERE s.store = $1",
             params![store],
-            |row| {
-                Ok(StoreFacts {
-                    store,
-                    name: printable(&row.get::<String>(0)?, NAME_CHARS_MAX),
-                    region: row.get(1)?,
-                    time_zone: row.get(2)?,
-                    last_seen_ms: row.get(3)?,
-                    heartbeat: row.get::<Option<Cbor<_>>>(4)?.map(|record| record.0),
-                    lanes: held_lanes(tx, store)?,
-                    recent: Vec::new(),
-                })
-            },
         )?;
-        let mut facts = found.ok_or(HqError::UnknownStore(store))?;
+        let (name, region, time_zone, last_seen_ms, heartbeat, enrolled_ms) =
+            found.ok_or(HqError::UnknownStore(store))?;
+
+        let mut facts = StoreFacts {
+            store,
+            name: printable_name(name),
+            region,
+            time_zone,
+            last_seen_ms,
+            heartbeat: Option::map(heartbeat, Cbor::into_inner),
+            enrolled_ms,
+            lanes: held_lanes(tx, store)?,
+            recent: Vec::new(),
+        };
         let day = facts.day_at(at_ms.min(facts.last_seen_ms));
         facts.recent = day_rows(tx, store, day.previous(), day.next())?;
         Ok(facts)

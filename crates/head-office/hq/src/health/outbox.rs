@@ -121,7 +121,7 @@ struct Destination {
 
 fn destinations(tx: &Tx<'_>) -> Result<BTreeMap<String, Destination>> {
     let select = "SELECT name, record FROM alert_destination";
-    let rows = tx.query(select, params![], |row| Ok((row.get(0)?, row.cbor(1)?)))?;
+    let rows = tx.query(select, params![], |(name, Cbor(record))| (name, record))?;
     Ok(rows.into_iter().collect())
 }
 

@@ -4,11 +4,10 @@ use ledger::{ExceptionRecord, LaneId, StoreId};
 use serde_json::json;
 use wire::HqException;
 
-use super::AlertCause;
-use crate::sql::{Cbor, Tx, params};
+use super::{AlertCause, HOUR_MS};
+use crate::sql::{Cbor, Tx, params, sql_row};
 use crate::{HeadOffice, Result, feeds};
 
-pub(crate) const HOUR_MS: u64 = 60 * super::MINUTE_MS;
 const INCIDENTS_MAX: usize = 100;
 
 /// Something that a lane has done to the rest of the chain, and that an operator should review.
@@ -22,6 +21,13 @@ pub struct LaneIncident {
     /// The number of changed customers, or the list of repudiated balances. It is the same in every language.
     pub detail: String,
 }
+
+sql_row!(LaneIncident {
+    lane,
+    cause: Cbor::into_inner,
+    at_ms: |unix_hour: u64| unix_hour * HOUR_MS,
+    detail
+});
 
 impl LaneIncident {
     pub(crate) fn save(&self, tx: &Tx<'_>, store: StoreId) -> Result<()> {
@@ -42,18 +48,7 @@ impl LaneIncident {
 pub(super) fn incidents(tx: &Tx<'_>, store: StoreId, since_ms: u64) -> Result<Vec<LaneIncident>> {
     let sql = "SELECT lane, cause, unix_hour, detail FROM lane_incident
                WHERE store = $1 AND unix_hour >= $2 ORDER BY unix_hour DESC, lane LIMIT $3";
-    tx.query(
-        sql,
-        params![store, since_ms / HOUR_MS, INCIDENTS_MAX],
-        |row| {
-            Ok(LaneIncident {
-                lane: row.get(0)?,
-                cause: row.cbor(1)?,
-                at_ms: row.get::<u64>(2)? * HOUR_MS,
-                detail: row.get(3)?,
-            })
-        },
-    )
+    tx.fetch(sql, params![store, since_ms / HOUR_MS, INCIDENTS_MAX])
 }
 
 /// Saves the exceptions of a heartbeat, and adds those that are new or changed to the feed.

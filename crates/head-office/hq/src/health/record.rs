@@ -8,15 +8,14 @@ use wire::{HqHeartbeat, LaneFault, LanePresence};
 
 use super::facts::{HeartbeatRecord, StoreFacts};
 use super::{CONTACT_TIMEOUT_MS, printable};
-use crate::Result;
 use crate::ingest::NewEntry;
 use crate::sql::{Cbor, Tx, params};
+use crate::{Result, journals};
 
 /// Totals are added modulo this number, so that no receipt can overflow a column.
 const SUM_MODULUS: i64 = 1 << 60;
 const LANES_MAX: usize = 1_000;
 const TEXT_CHARS_MAX: usize = 64;
-const RECOUNT_PAGE_ENTRIES: usize = 1_000;
 
 fn add_to_sum(sum: i64, amount: i64) -> i64 {
     (sum + amount.rem_euclid(SUM_MODULUS)) % SUM_MODULUS
@@ -40,8 +39,8 @@ struct Activity {
     is_open: bool,
 }
 
-struct Recorder<'a, 'b> {
-    tx: &'a Tx<'b>,
+struct Recorder<'a> {
+    tx: &'a Tx<'a>,
     store: StoreId,
     pending: BTreeMap<(BusinessDay, LaneId), Activity>,
 }
@@ -66,7 +65,7 @@ pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry], now_ms: 
     recorder.flush()
 }
 
-impl Recorder<'_, '_> {
+impl Recorder<'_> {
     fn apply(&mut self, mark: Mark, event: &Event) -> Result<()> {
         match event {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
@@ -210,7 +209,7 @@ pub(crate) fn recount(tx: &Tx<'_>, store: StoreId, lane: LaneId, now_ms: u64) ->
 
     let mut from = 1;
     loop {
-        let page = crate::journals::entries(tx, store, lane, from, RECOUNT_PAGE_ENTRIES)?;
+        let page = journals::entries(tx, store, lane, from, journals::PAGE_ENTRIES_MAX)?;
         let Some(last) = page.last() else {
             return Ok(());
         };
@@ -308,7 +307,7 @@ pub(crate) fn heartbeat(
     }
     if let Ok(currency) = heartbeat.currency.parse::<money::Currency>() {
         let update = "UPDATE store SET currency = $2 WHERE store = $1 AND currency = ''";
-        tx.execute(update, params![store, currency.code()])?;
+        tx.execute(update, params![store, currency])?;
     }
     Ok(())
 }

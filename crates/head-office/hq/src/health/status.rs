@@ -1,15 +1,15 @@
-//! The current state of each store and its lanes, and the store's past outages.
+//! The current state of each store and its lanes, the completeness of its recent days, and its past outages.
 
 use ledger::{LaneId, StoreId};
-use model::LocalTime;
+use model::{BusinessDay, LaneContactState, LocalTime};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use wire::LaneFault;
 
-use super::facts::{HeldLane, StoreFacts, store_ids};
-use super::{CONTACT_TIMEOUT_MS, MINUTE_MS, parse_cursor};
+use super::facts::{HeldLane, StoreFacts, day_rows, store_ids};
+use super::{CONTACT_TIMEOUT_MS, DayVerdict, MINUTE_MS, parse_cursor};
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, Paged, Result, page_limit};
+use crate::{HeadOffice, Paged, Result, ScopeStore, page_limit};
 
 /// A store counts as selling for this long after a receipt.
 const SELLING_MS: u64 = 15 * MINUTE_MS;
@@ -41,17 +41,6 @@ pub struct StoreHealthSummary {
     pub unsent_sales: u64,
     pub open_exceptions: u64,
     pub lanes: Vec<LaneHealth>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum LaneContactState {
-    Running,
-    SwitchedOff,
-    /// The store cannot reach the lane.
-    Unreachable,
-    /// There is no recent heartbeat that mentions the lane.
-    Unknown,
 }
 
 /// A lane's state and its last report about itself.
@@ -159,7 +148,51 @@ impl StoreFacts {
     }
 }
 
+/// One row of the completeness grid.
+#[derive(Clone, Debug)]
+pub struct StoreStanding {
+    pub health: StoreHealthSummary,
+    /// Consecutive days, oldest first.
+    pub days: Vec<DayVerdict>,
+}
+
+impl ScopeStore {
+    pub fn is_in_contact(&self, now_ms: u64) -> bool {
+        now_ms.saturating_sub(self.last_seen_ms) <= CONTACT_TIMEOUT_MS
+    }
+}
+
 impl HeadOffice {
+    /// Returns each store's standing for `days` days up to `last`, which defaults to the store's yesterday.
+    /// This takes a few queries for each store.
+    pub async fn standings(
+        &self,
+        stores: Vec<StoreId>,
+        last: Option<BusinessDay>,
+        days: usize,
+        now_ms: u64,
+    ) -> Result<Vec<StoreStanding>> {
+        self.read(move |tx| {
+            let standing = |store: &StoreId| {
+                let facts = StoreFacts::read(tx, *store, now_ms)?;
+                let last = last.unwrap_or_else(|| facts.day_at(now_ms).previous());
+                let earlier = std::iter::successors(Some(last), |day| Some(day.previous()));
+                let days = Vec::from_iter(earlier.take(days));
+                let mut rows = day_rows(tx, *store, *days.last().unwrap_or(&last), last)?;
+                let verdicts = days.into_iter().rev().map(|day| {
+                    let rows = rows.extract_if(.., |row| row.day == day).collect();
+                    facts.verdict_from(tx, day, rows, now_ms)
+                });
+                Ok(StoreStanding {
+                    days: verdicts.collect::<Result<_>>()?,
+                    health: facts.health(tx, now_ms)?,
+                })
+            };
+            stores.iter().map(standing).collect()
+        })
+        .await
+    }
+
     /// Lists the health of the stores in `region`, or of all stores.
     pub async fn store_health(
         &self,
@@ -168,14 +201,14 @@ impl HeadOffice {
         limit: Option<usize>,
         now_ms: u64,
     ) -> Result<Paged<StoreHealthSummary>> {
-        let after = parse_cursor::<StoreId>(after)?;
+        let after = parse_cursor(after)?;
         let limit = page_limit(limit);
         self.read(move |tx| {
             let stores = store_ids(tx, region.as_deref(), after, limit + 2)?.into_iter();
             let stores = stores.filter(|store| Some(*store) != after).take(limit + 1);
             let rows = stores.map(|store| StoreFacts::read(tx, store, now_ms)?.health(tx, now_ms));
-            let rows = rows.collect::<Result<Vec<_>, _>>()?;
-            Ok(Paged::from_rows(rows, limit, |last| last.store.to_string()))
+            let rows = rows.collect::<Result<_>>()?;
+            Ok(Paged::from_rows(rows, limit, |last| last.store))
         })
         .await
     }
@@ -205,15 +238,12 @@ impl HeadOffice {
                          AND d.first_ms > s.since_ms AND d.first_ms < s.until_ms - $3))
                  ORDER BY s.since_ms DESC LIMIT $4",
                 params![store, before_ms, CONTACT_TIMEOUT_MS, limit + 1],
-                |row| {
-                    Ok(StoreOutage {
-                        since: facts.local_time(row.get(0)?),
-                        until: facts.local_time(row.get(1)?),
-                    })
+                |(since_ms, until_ms)| StoreOutage {
+                    since: facts.local_time(since_ms),
+                    until: facts.local_time(until_ms),
                 },
             )?;
-            let cursor = |last: &StoreOutage| last.since.unix_ms.to_string();
-            Ok(Paged::from_rows(rows, limit, cursor))
+            Ok(Paged::from_rows(rows, limit, |last| last.since.unix_ms))
         })
         .await
     }

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::{CountedReceipts, DayTotal, Entry, EntryBody, Epoch, Head, LaneId, ReceiptHash, Seq};
-use model::{BusinessDay, Event, SaleEvent};
+use model::BusinessDay;
 use serde::{Deserialize, Serialize};
 use wire::HqFork;
 
@@ -58,13 +58,6 @@ impl Displaced {
         }
         self.receipts.extend(body.receipt_hash());
     }
-}
-
-fn is_receipt(entry: &Entry) -> bool {
-    matches!(
-        entry.event(),
-        Some(Event::Sale(SaleEvent::Completed { .. }))
-    )
 }
 
 impl Journal {
@@ -165,7 +158,7 @@ impl Journal {
     fn extend_fork(&mut self, tx: &Tx<'_>, id: i64, entries: &[Entry]) -> Result<()> {
         self.main.fork(id).append(tx, entries)?;
         let head = entries[entries.len() - 1].head();
-        let sales = entries.iter().filter(|entry| is_receipt(entry)).count() as u64;
+        let sales = entries.iter().filter_map(Entry::receipt).count() as u64;
         if let Some(fork) = self.forks.iter_mut().find(|fork| fork.id == id) {
             fork.position.head = head;
             fork.sales += sales;

@@ -18,6 +18,15 @@ pub(crate) struct NewEntry {
     pub body: EntryBody,
 }
 
+impl NewEntry {
+    pub fn event(&self) -> Option<&Event> {
+        match &self.body.fact {
+            Fact::Register { event, .. } => Some(event),
+            _ => None,
+        }
+    }
+}
+
 /// Returns the register event in an entry, with the business day of its postings, if it may have any.
 pub(super) fn posted_event(body: &EntryBody) -> Option<(&Event, BusinessDay)> {
     match &body.fact {

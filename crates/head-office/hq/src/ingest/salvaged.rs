@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use ledger::{CountedReceipts, EntryBody, LaneId, ReceiptHash, Seq, StoreId};
+use ledger::{CountedReceipts, LaneId, ReceiptHash, Seq, StoreId};
 
 use super::NewEntry;
 use crate::sql::{Cbor, Tx, params};
@@ -37,7 +37,7 @@ pub(super) fn admit<'a>(
 
     if !rows.is_empty() || new.iter().any(|entry| entry.body.receipt().is_some()) {
         let select = "SELECT hash FROM salvaged_receipt WHERE store = $1";
-        let hashes = tx.query(select, params![store], |row| row.get(0).map(ReceiptHash))?;
+        let hashes = tx.query(select, params![store], ReceiptHash)?;
         counted.salvaged.extend(hashes);
     }
     if rows.is_empty() && counted.salvaged.is_empty() {
@@ -58,8 +58,7 @@ pub(super) fn admit<'a>(
 /// Returns the hash of the receipt with this number on a main branch.
 fn journaled_hash(tx: &Tx<'_>, store: StoreId, id: &str) -> Result<Option<ReceiptHash>> {
     let select = "SELECT lane, seq FROM receipt WHERE store = $1 AND id = $2";
-    let position: Option<(LaneId, Seq)> = tx.fetch_opt(select, params![store, id])?;
-    let Some((lane, seq)) = position else {
+    let Some((lane, seq)) = tx.fetch_opt(select, params![store, id])? else {
         return Ok(None);
     };
 
@@ -71,12 +70,10 @@ fn journaled_hash(tx: &Tx<'_>, store: StoreId, id: &str) -> Result<Option<Receip
 pub(super) fn list(tx: &Tx<'_>, store: StoreId) -> Result<Vec<NewEntry>> {
     let select =
         "SELECT lane, seq, original FROM salvaged_receipt WHERE store = $1 ORDER BY lane, seq";
-    tx.query(select, params![store], |row| {
-        Ok(NewEntry {
-            lane: row.get(0)?,
-            seq: row.get(1)?,
-            body: row.cbor::<EntryBody>(2)?,
-        })
+    tx.query(select, params![store], |(lane, seq, Cbor(body))| NewEntry {
+        lane,
+        seq,
+        body,
     })
 }
 

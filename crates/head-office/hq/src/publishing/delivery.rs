@@ -10,7 +10,6 @@ use ledger::StoreId;
 use wire::{ChunkHash, HQ_CHUNK_RECORDS_MAX, HqChunk, HqChunkSource, HqManifest, HqTopic};
 
 use super::log::{PublicationLock, PublicationSummary, first_after, latest_number};
-use super::records::is_partial;
 use super::scopes::ScopeStore;
 use super::slots::ScopedWrite;
 use crate::sql::{Cbor, Tx, params};
@@ -30,7 +29,6 @@ const CHUNK_BYTES_MAX: usize = 1024 * 1024;
 const CACHE_MS: u64 = 7 * 24 * 3_600_000;
 
 /// What head office knows about a store's position.
-#[derive(Clone, Copy)]
 pub(super) struct StorePosition {
     pub applied: u64,
     offered: u64,
@@ -41,16 +39,6 @@ impl StorePosition {
         let sql = "SELECT applied, offered FROM publication_progress WHERE store = $1";
         let (applied, offered) = tx.fetch_opt(sql, params![store])?.unwrap_or_default();
         Ok(StorePosition { applied, offered })
-    }
-
-    fn save(self, tx: &Tx<'_>, store: StoreId) -> Result<()> {
-        tx.run(
-            "INSERT INTO publication_progress (store, applied, offered) VALUES ($1, $2, $3)
-             ON CONFLICT (store) DO UPDATE SET applied = excluded.applied,
-                 offered = CASE WHEN excluded.offered > publication_progress.offered
-                     THEN excluded.offered ELSE publication_progress.offered END",
-            params![store, self.applied, self.offered],
-        )
     }
 }
 
@@ -87,11 +75,15 @@ impl HeadOffice {
             if ScopeStore::load(tx, store)?.region != target.region {
                 bail!(Contended, "the store's region changed");
             }
-            let position = StorePosition {
-                applied: after,
-                offered: manifest.as_ref().map_or(after, |next| next.number),
-            };
-            position.save(tx, store)?;
+
+            let offered = manifest.as_ref().map_or(after, |next| next.number);
+            tx.run(
+                "INSERT INTO publication_progress (store, applied, offered) VALUES ($1, $2, $3)
+                 ON CONFLICT (store) DO UPDATE SET applied = excluded.applied,
+                    offered = CASE WHEN excluded.offered > publication_progress.offered
+                        THEN excluded.offered ELSE publication_progress.offered END",
+                params![store, after, offered],
+            )?;
             Ok(manifest)
         })
         .await
@@ -152,7 +144,7 @@ fn next_manifest(
     }
     let summary = PublicationSummary::load(tx, number)?;
     let chunks = if is_snapshot {
-        cached_chunks(tx, store, (number, true), now_ms, || {
+        cached_chunks(tx, store, number, true, now_ms, || {
             let [chain, region, own] = store.scopes();
             tx.decode(
                 "SELECT body FROM published_write WHERE scope IN ($1, $2, $3)
@@ -163,7 +155,7 @@ fn next_manifest(
     } else if summary.is_withdrawn {
         Vec::new()
     } else if summary.records > UNCACHED_RECORDS_MAX {
-        cached_chunks(tx, store, (number, false), now_ms, || {
+        cached_chunks(tx, store, number, false, now_ms, || {
             writes_for(tx, store, &summary)
         })?
     } else {
@@ -194,7 +186,8 @@ fn writes_for(
 fn cached_chunks(
     tx: &Tx<'_>,
     store: &ScopeStore,
-    (number, is_snapshot): (u64, bool),
+    number: u64,
+    is_snapshot: bool,
     now_ms: u64,
     prepare: impl FnOnce() -> Result<Vec<ScopedWrite>>,
 ) -> Result<Vec<HqChunkSource>> {
@@ -213,15 +206,12 @@ fn cached_chunks(
     if let Some(chunks) = cached {
         return Ok(chunks);
     }
-    let expired = || params![now_ms.saturating_sub(CACHE_MS)];
-    tx.execute(
+    for sql in [
         "DELETE FROM publication_manifest WHERE used_ms < $1",
-        expired(),
-    )?;
-    tx.execute(
         "DELETE FROM publication_chunk WHERE used_ms < $1",
-        expired(),
-    )?;
+    ] {
+        tx.execute(sql, params![now_ms.saturating_sub(CACHE_MS)])?;
+    }
     let chunks = store_chunks(tx, prepare()?, now_ms)?;
     tx.execute(
         "INSERT INTO publication_manifest (number, audience, is_snapshot, chunks, used_ms)
@@ -240,7 +230,7 @@ fn store_chunks(
     // A store applies resets first, and then the oldest writes. It cannot use a row before its record exists.
     let mut created = BTreeMap::new();
     for it in &writes {
-        if it.write.action == SlotAction::Set && !is_partial(&it.record) {
+        if it.creates() {
             let first = created.entry(it.key.clone()).or_insert(u64::MAX);
             *first = it.write.origin.min(*first);
         }

@@ -12,7 +12,7 @@ use super::scopes::{pack, unpack};
 use super::{PublishOutcome, PublishRequest, PublishScope};
 use crate::access::authorize;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, Result, bail};
+use crate::{HeadOffice, Result, bail};
 
 /// The maximum number of drafts that wait for approval.
 const WAITING_MAX: usize = 200;
@@ -143,8 +143,9 @@ impl HeadOffice {
     ) -> Result<PublicationDraft> {
         self.write(move |tx| {
             let mut lock = PublicationLock::acquire(tx)?;
-            let unknown = || HqError::NotFound("there is no such draft".to_owned());
-            let mut draft = find(tx, &id)?.ok_or_else(unknown)?;
+            let Some(mut draft) = find(tx, &id)? else {
+                bail!(NotFound, "there is no such draft");
+            };
             for permit in &draft.permits {
                 authorize(tx, &actor, *permit, &draft.scope)?;
             }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{ConflictRule, Layer, Record, SlotAction};
+use catalog::{ConflictRule, Layer, Record};
 use ledger::StoreId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -12,7 +12,7 @@ use super::records::{MergeContext, RecordKey, RecordSection};
 use super::scopes::{PublishScope, ScopeStore};
 use super::slots::{self, OwnWrite, ScopedWrite, Slots};
 use super::state::resolve_settings;
-use crate::sql::{Tx, params};
+use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, Result};
 
 /// The maximum number of differences that are listed for one store.
@@ -69,14 +69,13 @@ fn own_writes<'a>(
     keys: impl Iterator<Item = &'a RecordKey>,
     since_ms: u64,
 ) -> Result<OwnWrites> {
-    let rows: Vec<(StoreId, OwnWrite)> = tx.query_each(
+    let rows: Vec<(StoreId, Cbor<OwnWrite>)> = tx.fetch_each(
         "SELECT store, body FROM store_write WHERE section = $1 AND id = $2 AND ms >= $3",
         keys.map(|key| params![key.0, key.1, since_ms]),
-        |row| Ok((row.get(0)?, row.cbor(1)?)),
     )?;
 
     let mut all = OwnWrites::new();
-    for (store, write) in rows {
+    for (store, Cbor(write)) in rows {
         let key = super::key_of(&write.change.record);
         all.entry(store)
             .or_default()
@@ -129,7 +128,7 @@ impl Recipient {
         {
             // A write that ends a pilot has no value of its own, unlike one that removes a promotion.
             let is_removal = matches!(&write.record, Record::Promotion(it) if it.is_removed());
-            if write.write.action != SlotAction::Set && !is_removal {
+            if !write.is_set() && !is_removal {
                 continue;
             }
 
@@ -161,8 +160,7 @@ impl Recipient {
             Some(winner) => &winner.record,
             None => slots.own_value(&field, at_ms)?.1,
         };
-        if write.write.action != SlotAction::Set || self.context.agree(kept, &write.record, &field)
-        {
+        if !write.is_set() || self.context.agree(kept, &write.record, &field) {
             return None;
         }
 
@@ -198,7 +196,7 @@ pub(super) struct Recipients(Vec<Recipient>);
 impl Recipients {
     pub fn load(tx: &Tx<'_>, now_ms: u64) -> Result<Recipients> {
         let key = (RecordSection::Settings, String::new());
-        let mut standing = slots::standing(tx, [&key].into_iter())?;
+        let mut standing = slots::standing(tx, [&key])?;
         for writes in standing.values_mut() {
             writes.retain(|it| it.record.stated_fields().contains(Record::CONFLICTS));
         }
@@ -240,7 +238,7 @@ impl Recipients {
     ) -> Result<Vec<StoreEffect>> {
         let number = summary.number;
         let now_ms = now_ms.max(summary.published_ms);
-        let mut standing = slots::standing(tx, keys.iter())?;
+        let mut standing = slots::standing(tx, keys)?;
         standing.retain(|_, writes| writes.iter().any(|it| it.write.origin == number));
 
         // Under the other rules, an edit prevails only if it is later than this publication or than an override.
@@ -266,13 +264,11 @@ impl Recipients {
         // A new store applies many publications in one step, so only the ids tell which of them failed.
         let sql =
             "SELECT store, previous, ids FROM store_rejection WHERE number >= $1 AND previous < $1";
-        let rejecting = tx.query(sql, params![number], |row| {
-            let ids: BTreeSet<String> = row.cbor(2)?;
-            let is_affected = row.get::<u64>(1)? > 0
-                || ids.is_empty()
-                || keys.iter().any(|it| ids.contains(&it.1));
-            Ok(is_affected.then_some(row.get::<StoreId>(0)?))
-        })?;
+        let mut rejections: Vec<(StoreId, u64, Cbor<BTreeSet<String>>)> =
+            tx.fetch(sql, params![number])?;
+        rejections.retain(|(_, previous, Cbor(ids))| {
+            *previous > 0 || ids.is_empty() || keys.iter().any(|it| ids.contains(&it.1))
+        });
 
         let mut effects = Vec::new();
         for store in self
@@ -312,7 +308,7 @@ impl Recipients {
                 _ if store.applied < number || may_have_moved => EffectStage::Waiting,
                 None if !keys.is_empty() && store.is_behind.contains(&true) => EffectStage::Waiting,
                 None if !keys.is_empty() => EffectStage::Replaced,
-                _ if rejecting.contains(&Some(id)) => EffectStage::Rejected,
+                _ if rejections.iter().any(|it| it.0 == id) => EffectStage::Rejected,
                 Some(ms) if ms > now_ms => EffectStage::Scheduled,
                 _ if !differences.is_empty() => EffectStage::Differs,
                 _ => EffectStage::InEffect,

@@ -78,13 +78,12 @@ pub(super) struct PublicationLock<'a> {
 
 impl<'a> PublicationLock<'a> {
     pub fn acquire(tx: &'a Tx<'a>) -> Result<PublicationLock<'a>> {
-        tx.execute(
+        let (issued, reserved, last_ms) = tx.fetch_one(
             "INSERT INTO publication_counter (id, issued, reserved, last_ms) VALUES (0, 0, 0, 0)
-             ON CONFLICT (id) DO UPDATE SET issued = publication_counter.issued",
+             ON CONFLICT (id) DO UPDATE SET issued = publication_counter.issued
+             RETURNING issued, reserved, last_ms",
             params![],
         )?;
-        let sql = "SELECT issued, reserved, last_ms FROM publication_counter WHERE id = 0";
-        let (issued, reserved, last_ms) = tx.fetch_one(sql, params![])?;
         Ok(PublicationLock {
             tx,
             issued,

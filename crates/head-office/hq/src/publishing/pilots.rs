@@ -1,6 +1,6 @@
 //! Recognizes a promotion that rolls out a pilot: it is new to its scope, and a narrower scope has the same offer.
 
-use catalog::{PromotionRecord, Record, SlotAction};
+use catalog::{PromotionRecord, Record};
 use promotions::PromotionFile;
 use toml::Value;
 
@@ -66,7 +66,7 @@ pub(super) fn adopt(
     state: &ScopeState<'_>,
 ) -> Result<Vec<ScopedWrite>> {
     let mut added = Vec::from_iter(writes);
-    added.retain(|it| it.write.action == SlotAction::Set && is_new_promotion(&it.key, state));
+    added.retain(|it| it.is_set() && is_new_promotion(&it.key, state));
     if added.is_empty() {
         return Ok(Vec::new());
     }
@@ -76,7 +76,7 @@ pub(super) fn adopt(
     let ids = tx.fetch::<String>(sql, params![RecordSection::Promotions])?;
     let mut keys = Vec::from_iter(ids.iter().map(|id| (RecordSection::Promotions, id.clone())));
     keys.retain(|key| is_new_promotion(key, state) && added.iter().all(|it| it.key != *key));
-    let standing = slots::standing(tx, keys.iter())?;
+    let standing = slots::standing(tx, &keys)?;
     let local = standing.values().flatten();
     let mut pilots = Vec::from_iter(local.filter_map(|it| Some((it, Offer::of(&it.record)?))));
 

@@ -6,6 +6,7 @@ use admin::{AdminCommand, ChangedRecord, Decision, Permit, Question};
 use catalog::{
     ImportKind, Layer, LayerWrite, PromotionRecord, Record, Reference, RowPatch, SlotAction, TaxId,
 };
+use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -313,19 +314,17 @@ fn to_writes(
         for promotion in PromotionRecord::split(file).ok_or_else(unreadable)? {
             promotions.insert(indexable(&promotion.id), (SlotAction::Set, promotion));
         }
-        writes.extend(
-            promotions
-                .into_iter()
-                .map(|(id, (action, promotion))| ScopedWrite {
-                    scope: scope.clone(),
-                    key: (RecordSection::Promotions, id),
-                    write: LayerWrite {
-                        action,
-                        ..write.clone()
-                    },
-                    record: Record::Promotion(promotion),
-                }),
-        );
+        for (id, (action, promotion)) in promotions {
+            writes.push(ScopedWrite {
+                scope: scope.clone(),
+                key: (RecordSection::Promotions, id),
+                write: LayerWrite {
+                    action,
+                    ..write.clone()
+                },
+                record: Record::Promotion(promotion),
+            });
+        }
     }
 
     writes.sort_by(|one, other| {
@@ -421,14 +420,12 @@ fn to_patch(
         return Ok(None);
     }
 
-    let currencies = || {
-        state
-            .stores
-            .iter()
-            .map(|it| &it.currency)
-            .filter(|it| !it.is_empty())
-    };
-    if matches!(record.validate(), Ok(Some(_))) && currencies().min() != currencies().max() {
+    let mut currencies = state
+        .stores
+        .iter()
+        .map(|it| &it.currency)
+        .filter(|it| !it.is_empty());
+    if matches!(record.validate(), Ok(Some(_))) && !currencies.all_equal() {
         bail!(
             BadPublication,
             "some of these stores use another currency: choose a region or a store"
@@ -582,7 +579,6 @@ impl PublishPlan {
         earlier: &[ScopedWrite],
         state: &mut ScopeState<'_>,
     ) -> Result<RowOutcome> {
-        let is_set = new.write.action == SlotAction::Set;
         let is_stock = new.key.0 == RecordSection::Stock;
         let may_skip =
             request.skips_unchanged || (request.is_form && new.key.0 == RecordSection::Promotions);
@@ -594,7 +590,7 @@ impl PublishPlan {
 
         // A form repeats a promotion in order to overrule a store's own version of it.
         if may_skip
-            && is_set
+            && new.is_set()
             && trim_repetition(&mut new, earlier, &state.context)
             && (!request.is_form || before.as_ref() == Some(&new.record))
         {
@@ -646,7 +642,7 @@ impl PublishPlan {
         self.permits.insert(change.permit());
         self.changes.push(change);
 
-        if is_set && !new.key.0.is_permanent() {
+        if new.is_set() && !new.key.0.is_permanent() {
             self.writes.extend(end_pilots(&new, earlier, state));
         }
         self.writes.push(new);
@@ -684,14 +680,12 @@ impl PublishPlan {
         )?;
 
         // Stores have refused the rows for a record that they lacked until now.
-        let creates =
-            |it: &ScopedWrite| it.write.action == SlotAction::Set && !is_partial(&it.record);
         let mut refused = Vec::new();
-        for new in writes.iter().filter(|it| creates(it)) {
+        for new in writes.iter().filter(|it| it.creates()) {
             let mut earlier = self.standing.get(&new.key).into_iter().flatten();
-            if !earlier
-                .any(|it| creates(it) && (it.scope == new.scope || it.scope == PublishScope::Chain))
-            {
+            if !earlier.any(|it| {
+                it.creates() && (it.scope == new.scope || it.scope == PublishScope::Chain)
+            }) {
                 refused.extend(self.standing.remove(&new.key).into_iter().flatten());
             }
         }

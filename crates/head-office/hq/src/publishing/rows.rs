@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use catalog::{Import, ImportKind, Record};
+use itertools::Itertools;
 use money::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::{PUBLICATION_RECORDS_MAX, RowOutcome};
-use crate::{HqError, Result};
+use crate::{HqError, Result, bail};
 
 /// The columns that a price list may have.
 const PRICE_COLUMNS: [&str; 7] = [
@@ -86,7 +87,7 @@ impl SubmittedRows {
         for (object, place) in objects.into_iter().zip(1..) {
             let header = csv_line(object.keys().map(|name| Some(name.clone())));
             let Some((header, line)) = header.zip(csv_line(object.values().map(cell_text))) else {
-                rows.reject(place, "a value is an object or has a line break".to_owned());
+                rows.add_problem(place, "a value is an object or has a line break".to_owned());
                 continue;
             };
             let (file, places) = files.entry(header.clone()).or_insert((header, Vec::new()));
@@ -109,22 +110,22 @@ impl SubmittedRows {
             }
         }
         // If two objects set the same field, the later one wins.
-        let mut ordered = Vec::from_iter(rows.rows.into_iter().zip(rows.records));
-        ordered.sort_by_key(|(row, _)| *row);
-        (rows.rows, rows.records) = ordered.into_iter().unzip();
+        let numbered = rows.rows.into_iter().zip(rows.records);
+        (rows.rows, rows.records) = numbered.sorted_by_key(|(row, _)| *row).unzip();
         Ok(rows)
     }
 
     /// Reads a promotion file, which is accepted or refused as a whole.
     pub fn from_promotions(bytes: &[u8]) -> Result<SubmittedRows> {
-        let refused = |reason: &str| HqError::BadPublication(reason.to_owned());
-        let text = std::str::from_utf8(bytes).map_err(|_| refused("the file is not UTF-8"))?;
-        let record = Record::Promotions(text.to_owned());
+        let Ok(text) = str::from_utf8(bytes) else {
+            bail!(BadPublication, "the file is not UTF-8");
+        };
         if text.trim().is_empty() {
-            return Err(refused("the file is empty"));
+            bail!(BadPublication, "the file is empty");
         }
+
         Ok(SubmittedRows {
-            records: vec![record],
+            records: vec![Record::Promotions(text.to_owned())],
             rows: vec![1],
             problems: BTreeMap::new(),
         })
@@ -174,7 +175,7 @@ impl SubmittedRows {
                 Err(problem) => {
                     let column = problem.column.map(|name| format!("{name}: "));
                     let reason = column.unwrap_or_default() + &problem.message;
-                    self.reject(row_of(problem.row), reason);
+                    self.add_problem(row_of(problem.row), reason);
                 }
             }
             if self.rows.len() + self.problems.len() > PUBLICATION_RECORDS_MAX {
@@ -183,33 +184,37 @@ impl SubmittedRows {
         }
 
         for (line, note) in import.into_omissions() {
-            self.problems.entry(row_of(line)).or_default().push(note);
+            self.add_problem(row_of(line), note);
         }
         Ok(())
     }
 
-    fn reject(&mut self, row: u64, reason: String) {
+    fn add_problem(&mut self, row: u64, reason: String) {
         self.problems.entry(row).or_default().push(reason);
     }
 
     /// Returns the result of each row in order, given the outcome of each record.
     pub fn into_results(mut self, outcomes: Vec<RowOutcome>) -> Vec<RowResult> {
-        let accepted = self.rows.into_iter().zip(outcomes);
-        let accepted = Vec::from_iter(accepted.map(|(row, outcome)| {
-            let problem = "the record is invalid, or the customer was erased or merged";
-            let problem = (outcome == RowOutcome::Rejected).then(|| problem.to_owned());
+        let mut results = Vec::new();
+        for (row, outcome) in self.rows.into_iter().zip(outcomes) {
             let mut problems = self.problems.remove(&row).unwrap_or_default();
-            problems.extend(problem);
-            (row, outcome, problems)
-        }));
-        let rejected = self.problems.into_iter();
-        let rejected = rejected.map(|(row, problems)| (row, RowOutcome::Rejected, problems));
-        let all = accepted.into_iter().chain(rejected);
-        let mut results = Vec::from_iter(all.map(|(row, outcome, problems)| RowResult {
-            row,
-            outcome,
-            problems,
-        }));
+            if outcome == RowOutcome::Rejected {
+                problems.push("the record is invalid, or the customer was erased or merged".into());
+            }
+            results.push(RowResult {
+                row,
+                outcome,
+                problems,
+            });
+        }
+        for (row, problems) in self.problems {
+            results.push(RowResult {
+                row,
+                outcome: RowOutcome::Rejected,
+                problems,
+            });
+        }
+
         results.sort_by_key(|result| result.row);
         results
     }

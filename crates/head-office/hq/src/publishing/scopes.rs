@@ -1,7 +1,6 @@
 //! The scopes of publications, and the stores in them.
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::str::FromStr;
 
 use catalog::{Layer, Settings};
@@ -10,17 +9,31 @@ use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::sql::{SqlValue, ToSqlValue, Tx, from_columns, params};
+use crate::sql::{SqlValue, ToSqlValue, Tx, params, sql_row};
 use crate::{HqError, Result, bail};
 
 /// The stores that a publication is for, written as `chain`, `region:NAME` or `store:ID`. If several scopes
 /// set the same field, the most specific one wins.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    derive_more::Display,
+)]
 #[serde(try_from = "String", into = "String")]
 #[schemars(with = "String")]
 pub enum PublishScope {
+    #[display("chain")]
     Chain,
+    #[display("region:{_0}")]
     Region(String),
+    #[display("store:{_0}")]
     Store(StoreId),
 }
 
@@ -30,16 +43,6 @@ impl PublishScope {
             PublishScope::Chain => Layer::Chain,
             PublishScope::Region(_) => Layer::Region,
             PublishScope::Store(_) => Layer::Store,
-        }
-    }
-}
-
-impl fmt::Display for PublishScope {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            PublishScope::Chain => f.write_str("chain"),
-            PublishScope::Region(region) => write!(f, "region:{region}"),
-            PublishScope::Store(store) => write!(f, "store:{store}"),
         }
     }
 }
@@ -54,14 +57,14 @@ impl FromStr for PublishScope {
     type Err = String;
 
     fn from_str(text: &str) -> Result<PublishScope, String> {
-        let scope = match text.split_once(':') {
-            None if text == "chain" => Some(PublishScope::Chain),
-            Some(("region", name)) if !name.is_empty() => Some(PublishScope::Region(name.into())),
-            Some(("store", id)) => id.parse().ok().map(PublishScope::Store),
-            _ => None,
-        };
-        scope
-            .ok_or_else(|| format!("'{text}' is not a scope: write chain, region:NAME or store:ID"))
+        match text.split_once(':') {
+            None if text == "chain" => Ok(PublishScope::Chain),
+            Some(("region", name)) if !name.is_empty() => Ok(PublishScope::Region(name.into())),
+            Some(("store", id)) if let Ok(id) = id.parse() => Ok(PublishScope::Store(id)),
+            _ => Err(format!(
+                "'{text}' is not a scope: write chain, region:NAME or store:ID"
+            )),
+        }
     }
 }
 
@@ -91,34 +94,28 @@ pub struct ScopeStore {
     pub last_seen_ms: u64,
 }
 
-impl ScopeStore {
-    fn select(tx: &Tx<'_>, sql: &'static str, params: Vec<SqlValue>) -> Result<Vec<ScopeStore>> {
-        tx.query(
-            sql,
-            params,
-            from_columns!(ScopeStore {
-                store,
-                name,
-                region,
-                time_zone,
-                currency,
-                enrolled_ms,
-                last_seen_ms
-            }),
-        )
-    }
+sql_row!(ScopeStore {
+    store,
+    name,
+    region,
+    time_zone,
+    currency,
+    enrolled_ms,
+    last_seen_ms
+});
 
+impl ScopeStore {
     pub(super) fn load(tx: &Tx<'_>, store: StoreId) -> Result<ScopeStore> {
         let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms, last_seen_ms
                    FROM store WHERE store = $1 AND revoked_ms = 0";
-        let found = ScopeStore::select(tx, sql, params![store])?.pop();
+        let found = tx.fetch_opt(sql, params![store])?;
         found.ok_or(HqError::UnknownStore(store))
     }
 
     pub(super) fn all(tx: &Tx<'_>) -> Result<Vec<ScopeStore>> {
         let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms, last_seen_ms
                    FROM store WHERE revoked_ms = 0 ORDER BY store";
-        ScopeStore::select(tx, sql, params![])
+        tx.fetch(sql, params![])
     }
 
     pub(super) fn in_scope(tx: &Tx<'_>, scope: &PublishScope) -> Result<Vec<ScopeStore>> {
@@ -180,15 +177,6 @@ impl crate::HeadOffice {
         stores.sort_by(|one, other| one.name.cmp(&other.name));
         Ok(stores)
     }
-}
-
-/// Returns the scopes whose records apply throughout `scope`, from the least specific to `scope` itself.
-pub(super) fn lineage(tx: &Tx<'_>, scope: &PublishScope) -> Result<Vec<PublishScope>> {
-    Ok(match scope {
-        PublishScope::Chain => vec![PublishScope::Chain],
-        PublishScope::Region(_) => vec![PublishScope::Chain, scope.clone()],
-        PublishScope::Store(store) => ScopeStore::load(tx, *store)?.scopes().into(),
-    })
 }
 
 pub(super) fn pack<T: Serialize>(value: &T) -> Result<Vec<u8>> {

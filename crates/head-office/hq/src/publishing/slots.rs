@@ -27,6 +27,17 @@ pub(super) struct ScopedWrite {
     pub record: Record,
 }
 
+impl ScopedWrite {
+    pub fn is_set(&self) -> bool {
+        self.write.action == SlotAction::Set
+    }
+
+    /// Returns whether a store can use this write even if it lacks the record.
+    pub fn creates(&self) -> bool {
+        self.is_set() && !is_partial(&self.record)
+    }
+}
+
 /// A change that a store has made to one of its records.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct OwnWrite {
@@ -40,14 +51,13 @@ pub(super) type Standing = BTreeMap<RecordKey, Vec<ScopedWrite>>;
 
 pub(super) fn standing<'a>(
     tx: &Tx<'_>,
-    keys: impl Iterator<Item = &'a RecordKey>,
+    keys: impl IntoIterator<Item = &'a RecordKey>,
 ) -> Result<Standing> {
     let keys = BTreeSet::from_iter(keys);
-    let writes = tx.query_each(
+    let writes = tx.decode_each::<ScopedWrite>(
         "SELECT body FROM published_write
          WHERE section = $1 AND id = $2 AND replaced_by = 0 AND number > 0 ORDER BY number, place",
         keys.iter().map(|key| params![key.0, key.1]),
-        |row| row.cbor::<ScopedWrite>(0),
     )?;
 
     let mut standing = Standing::new();
@@ -92,10 +102,7 @@ pub(super) fn save(tx: &Tx<'_>, writes: &[ScopedWrite], earlier: &Standing) -> R
         let same = earlier.get(&new.key).into_iter().flatten();
         let same = Vec::from_iter(same.filter(|it| it.scope == new.scope).chain([new]));
         let has_started = |it: &ScopedWrite| start_range(&it.write).1 <= new.write.at_ms;
-        let Some(latest) = same
-            .iter()
-            .rfind(|it| it.write.action == SlotAction::Set && has_started(it))
-        else {
+        let Some(latest) = same.iter().rfind(|it| it.is_set() && has_started(it)) else {
             continue;
         };
 
@@ -200,10 +207,7 @@ impl Slots {
         let mut values = vec![None; self.published.len()];
         for _ in 0..2 {
             for (value, it) in values.iter_mut().zip(&self.published) {
-                if value.is_none()
-                    && it.write.action == SlotAction::Set
-                    && (base.is_some() || !is_partial(&it.record))
-                {
+                if value.is_none() && it.is_set() && (base.is_some() || !is_partial(&it.record)) {
                     *value = context.apply(base.as_ref(), &it.record);
                     base = value.clone().or(base);
                 }

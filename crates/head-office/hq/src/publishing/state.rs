@@ -16,7 +16,7 @@ use ledger::StoreId;
 use model::LocalTime;
 
 use super::records::{MergeContext, RecordKey, RecordSection, indexable, lookups};
-use super::scopes::{PublishScope, ScopeStore, lineage};
+use super::scopes::{PublishScope, ScopeStore};
 use super::slots::{OwnWrite, ScopedWrite, Slots};
 use crate::sql::{Cbor, Tx, params};
 use crate::{HqError, Result};
@@ -78,7 +78,13 @@ impl<'a> ScopeState<'a> {
         let sample = stores.iter().min_by_key(|store| store.enrolled_ms);
         let mut defaults = sample.map(ScopeStore::default_settings).unwrap_or_default();
 
-        let mut scopes = lineage(tx, scope)?.into_iter().map(String::from);
+        // The scopes whose records apply throughout `scope`, from the least specific to `scope` itself.
+        let lineage = match scope {
+            PublishScope::Chain => vec![PublishScope::Chain],
+            PublishScope::Region(_) => vec![PublishScope::Chain, scope.clone()],
+            PublishScope::Store(store) => ScopeStore::load(tx, *store)?.scopes().into(),
+        };
+        let mut scopes = lineage.into_iter().map(String::from);
         let mut state = ScopeState {
             tx,
             now_ms,
@@ -137,11 +143,10 @@ impl<'a> ScopeState<'a> {
                  AND scope IN ($3, $4, $5) AND replaced_by = 0 ORDER BY number, place",
                 params![section, id, chain, region, store],
             )?,
-            own: self.tx.query_each(
+            own: self.tx.decode_each(
                 "SELECT body FROM store_write WHERE store = $1 AND section = $2 AND id = $3",
                 self.owner(*section)
                     .map(|store| params![store, section, id]),
-                |row| row.cbor(0),
             )?,
         })
     }
@@ -164,10 +169,7 @@ impl<'a> ScopeState<'a> {
 
         if let Some(store) = self.owner(section) {
             let sql = "SELECT id, body FROM store_write WHERE store = $1 AND section = $2";
-            for (id, Cbor(write)) in self
-                .tx
-                .fetch::<(String, Cbor<OwnWrite>)>(sql, params![store, section])?
-            {
+            for (id, Cbor(write)) in self.tx.fetch(sql, params![store, section])? {
                 all.entry((section, id)).or_default().own.push(write);
             }
         }
@@ -210,11 +212,9 @@ impl<'a> ScopeState<'a> {
     pub fn load_catalog(&self) {
         let mut codes = BTreeMap::new();
         for item in all!(self, Items, Item) {
-            codes.extend(
-                item.codes
-                    .iter()
-                    .map(|code| (code.clone(), item.id.clone())),
-            );
+            for code in item.codes {
+                codes.insert(code, item.id.clone());
+            }
         }
         self.codes.get_or_init(|| codes);
     }
@@ -350,15 +350,10 @@ impl AdminState for ScopeState<'_> {
             number,
         };
 
-        let lookups = [
-            (
-                "SELECT balance FROM balance_gain WHERE balance = $1",
-                &card.to_string(),
-            ),
-            ("SELECT customer FROM customer WHERE customer = $1", number),
-        ];
-        lookups
-            .into_iter()
-            .any(|(sql, key)| self.or_default(self.tx.exists(sql, params![key])))
+        let exists = |sql, key: &str| self.or_default(self.tx.exists(sql, params![key]));
+        exists(
+            "SELECT balance FROM balance_gain WHERE balance = $1",
+            &card.to_string(),
+        ) || exists("SELECT customer FROM customer WHERE customer = $1", number)
     }
 }

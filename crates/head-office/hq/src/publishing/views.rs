@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Item, ItemId, Record, Reference, Settings, SlotAction};
+use catalog::{Item, ItemId, Record, Reference, Settings};
 use ledger::StoreId;
 
 use super::effects::{Recipients, StoreEffect, changed_keys};
@@ -108,10 +108,8 @@ fn read_update(
     let state = ScopeState::load(tx, scope, now_ms)?;
     let settings = state.settings();
     let sql = "SELECT version, removals FROM store_write_counter WHERE store = $1";
-    let counters = state
-        .sample
-        .map(|store| tx.fetch_opt::<(u64, u64)>(sql, params![store]));
-    let (own, removals) = counters.transpose()?.flatten().unwrap_or_default();
+    let sample = state.sample.map(|store| params![store]);
+    let (own, removals): (u64, u64) = tx.fetch_each(sql, sample)?.pop().unwrap_or_default();
 
     let stores = (
         &state.lineage,
@@ -186,7 +184,7 @@ fn read_update(
             let starts_ms = it.write.in_zone(&settings.time_zone).ms;
             starts.push(starts_ms);
             version.timed.insert(key.1.clone());
-            if starts_ms > now_ms && it.write.action == SlotAction::Set {
+            if starts_ms > now_ms && it.is_set() {
                 let number = it.write.origin;
                 let later = slots.resolve(&state.context, starts_ms);
                 upcoming.extend(later.map(|record| UpcomingRecord {
@@ -255,11 +253,10 @@ impl HeadOffice {
 
         let mut names = BTreeMap::new();
         for it in writes.await? {
+            let is_set = it.is_set();
             let key = (it.scope, it.key);
             match it.record {
-                Record::Promotion(one)
-                    if it.write.action == SlotAction::Set && one.keys().is_some() =>
-                {
+                Record::Promotion(one) if is_set && one.keys().is_some() => {
                     names.insert(key, one.name())
                 }
                 _ => names.remove(&key),

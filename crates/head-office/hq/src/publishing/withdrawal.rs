@@ -13,7 +13,7 @@ use super::slots::{self, ScopedWrite};
 use super::{PublishedChange, RecordSection, indexable};
 use crate::access::authorize;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, Result, bail};
+use crate::{HeadOffice, Result, bail};
 
 /// The result of withdrawing a publication.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -29,11 +29,9 @@ fn released_codes(tx: &Tx<'_>, summary: &PublicationSummary) -> Result<Vec<Scope
     let mut codes = Vec::new();
     for change in &changes {
         if let Record::Item(item) = &change.after {
-            codes.extend(
-                item.codes
-                    .iter()
-                    .map(|code| params![indexable(&code.key()), indexable(&item.id.0)]),
-            );
+            for code in &item.codes {
+                codes.push(params![indexable(&code.key()), indexable(&item.id.0)]);
+            }
         }
     }
 
@@ -134,13 +132,10 @@ impl HeadOffice {
                     void.push(it);
                 }
             }
-            if void.is_empty() {
-                let reason = if added_taxes.is_empty() {
-                    "recalls, stock counts and costs cannot be withdrawn: publish new ones"
-                } else {
-                    "a new tax cannot be withdrawn: change its rate, or give its items another tax"
-                };
-                return Err(HqError::Conflict(reason.to_owned()));
+            if void.is_empty() && added_taxes.is_empty() {
+                bail!(Conflict, "recalls, stock counts and costs cannot be withdrawn: publish new ones");
+            } else if void.is_empty() {
+                bail!(Conflict, "a new tax cannot be withdrawn: change its rate, or give its items another tax");
             }
 
             tx.execute_each("UPDATE published_write SET replaced_by = CASE WHEN number = $4 THEN -1 ELSE 0 END
@@ -160,7 +155,7 @@ impl HeadOffice {
             }
 
             // A store that skips the withdrawn publication still needs the taxes that remain.
-            let remaining = slots::standing(tx, added_taxes.iter())?;
+            let remaining = slots::standing(tx, &added_taxes)?;
             let mut writes = slots::restate(tx, void, &lock.stamp(now_ms))?;
             writes.extend(remaining.into_values().flatten());
 

@@ -16,11 +16,12 @@ use model::{CustomerEvent, Event};
 use wire::{HQ_TRANSFERS_MAX, HqTopic};
 
 use super::{
-    AMOUNT_MAX, Lookup, count_lookup, custody, event, holdings, is_storable, lock_names, receipts,
+    AMOUNT_MAX, Lookup, count_lookup, custody, holdings, is_storable, lock_names, receipts,
+    single_use,
 };
 use crate::Result;
 use crate::ingest::NewEntry;
-use crate::sql::{SqlRow, Tx, from_columns, params};
+use crate::sql::{Tx, params, sql_row};
 
 /// How long a store has to transfer a requested balance. After that the customer has probably left, so the
 /// balance stays where it is.
@@ -35,14 +36,14 @@ const FAMILY_MAX: usize = 100;
 pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<Vec<String>> {
     let mut changes: BTreeMap<String, (i64, i64)> = BTreeMap::new();
     for entry in entries {
-        let postings = event(entry).and_then(Event::postings);
+        let postings = entry.event().and_then(Event::postings);
         for (balance, added) in postings.iter().flat_map(balance_changes) {
             let (gained, spent) = changes.entry(balance).or_default();
             let sum = if added > 0 { gained } else { spent };
             *sum = sum.saturating_add(added.saturating_abs()).min(AMOUNT_MAX);
         }
         if let Some(Event::Customer(CustomerEvent::CustomersMerged { from, into, .. })) =
-            event(entry)
+            entry.event()
         {
             record_merge(tx, store, &from.0, &into.0)?;
         }
@@ -95,8 +96,10 @@ pub(super) fn customer_of(balance: &str) -> Option<&str> {
     }
 }
 
+/// An amount of one balance for each store.
+pub(super) type Amounts = BTreeMap<StoreId, i128>;
+
 /// The cumulative amounts of one balance that one store has sent to another.
-#[derive(Clone, Copy, Debug)]
 struct Flow {
     sender: StoreId,
     receiver: StoreId,
@@ -104,9 +107,17 @@ struct Flow {
     released: i64,
 }
 
+sql_row!(Flow {
+    sender,
+    receiver,
+    sent,
+    released
+});
+
 /// Everything that head office knows about one balance.
 struct Account {
-    gains: BTreeMap<StoreId, i128>,
+    /// How much more may be released from each store that has ever held part of the balance.
+    allowances: Amounts,
     flows: Vec<Flow>,
 }
 
@@ -114,43 +125,31 @@ impl Account {
     fn load(tx: &Tx<'_>, balance: &str) -> Result<Account> {
         let sql = "SELECT store, gained FROM balance_gain WHERE balance = $1
                    UNION ALL SELECT store, -gained FROM repudiated_gain WHERE balance = $1";
-        let parts: Vec<(StoreId, i128)> = tx.query(sql, params![balance], |row| {
-            Ok((row.get(0)?, i128::from(row.get::<i64>(1)?)))
-        })?;
+        let parts: Vec<(StoreId, i64)> = tx.fetch(sql, params![balance])?;
         let sql = "SELECT sender, receiver, sent, released FROM transfer
                    WHERE balance = $1 AND sent > 0 ORDER BY receiver, sender";
-        let flows = tx.query(
-            sql,
-            params![balance],
-            from_columns!(Flow {
-                sender,
-                receiver,
-                sent,
-                released
-            }),
-        )?;
+        let flows: Vec<Flow> = tx.fetch(sql, params![balance])?;
         let issued = custody::issuer(tx, balance)?.map(|issuer| (issuer, 1));
-        let mut gains = BTreeMap::<StoreId, i128>::new();
-        for (store, gained) in parts.into_iter().chain(issued) {
-            *gains.entry(store).or_default() += gained;
-        }
-        Ok(Account { gains, flows })
-    }
 
-    /// Returns how much more may be released from each store that has ever held part of the balance.
-    fn allowances(&self) -> BTreeMap<StoreId, i128> {
-        let mut allowances = self.gains.clone();
-        for flow in self.flows.iter().filter(|flow| flow.released > 0) {
-            *allowances.entry(flow.sender).or_default() -= i128::from(flow.released);
-            *allowances.entry(flow.receiver).or_default() += i128::from(flow.released);
+        let mut allowances = Amounts::new();
+        for (store, gained) in parts.into_iter().chain(issued) {
+            *allowances.entry(store).or_default() += i128::from(gained);
         }
-        allowances
+        for flow in flows.iter().filter(|flow| flow.released > 0) {
+            shift(&mut allowances, flow, flow.released);
+        }
+        Ok(Account { allowances, flows })
     }
 }
 
+fn shift(allowances: &mut Amounts, flow: &Flow, amount: i64) {
+    *allowances.entry(flow.sender).or_default() -= i128::from(amount);
+    *allowances.entry(flow.receiver).or_default() += i128::from(amount);
+}
+
 /// Returns how much more of a balance may be released from each store that has ever held part of it.
-pub(super) fn allowances(tx: &Tx<'_>, balance: &str) -> Result<BTreeMap<StoreId, i128>> {
-    Ok(Account::load(tx, balance)?.allowances())
+pub(super) fn allowances(tx: &Tx<'_>, balance: &str) -> Result<Amounts> {
+    Ok(Account::load(tx, balance)?.allowances)
 }
 
 /// Returns the store that holds a balance of which there is exactly one.
@@ -174,8 +173,8 @@ fn merged_allowance(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<i128> 
     let prefix = &balance[..balance.len() - customer.len()];
     let mut sum = 0;
     for other in members.iter().filter(|other| *other != customer) {
-        let account = Account::load(tx, &format!("{prefix}{other}"))?;
-        sum += account.allowances().get(&store).copied().unwrap_or(0);
+        let allowances = allowances(tx, &format!("{prefix}{other}"))?;
+        sum += allowances.get(&store).copied().unwrap_or(0);
     }
     Ok(sum)
 }
@@ -184,12 +183,8 @@ fn merged_allowance(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<i128> 
 ///
 /// This starts from releasing everything and then cuts back. Releasing one flow at a time would get stuck
 /// when the tables are rebuilt, because a balance that went back and forth is then a cycle of flows.
-fn releasable(flows: &[Flow], mut allowances: BTreeMap<StoreId, i128>) -> Vec<i64> {
+fn releasable(flows: &[Flow], mut allowances: Amounts) -> Vec<i64> {
     let mut more = Vec::from_iter(flows.iter().map(|flow| flow.sent - flow.released));
-    let shift = |allowances: &mut BTreeMap<StoreId, i128>, flow: &Flow, amount: i64| {
-        *allowances.entry(flow.sender).or_default() -= i128::from(amount);
-        *allowances.entry(flow.receiver).or_default() += i128::from(amount);
-    };
     for (flow, amount) in flows.iter().zip(&more) {
         shift(&mut allowances, flow, *amount);
     }
@@ -212,18 +207,17 @@ fn releasable(flows: &[Flow], mut allowances: BTreeMap<StoreId, i128>) -> Vec<i6
 /// Releases as much of a balance's transfers as the invariant allows, and returns the stores that have ever
 /// held part of it. The balance must be locked.
 fn release(tx: &Tx<'_>, balance: &str) -> Result<BTreeSet<StoreId>> {
-    let account = Account::load(tx, balance)?;
-    let mut allowances = account.allowances();
+    let Account {
+        mut allowances,
+        flows,
+    } = Account::load(tx, balance)?;
     let mut holders = BTreeSet::from_iter(allowances.keys().copied());
-    let waiting = account
-        .flows
-        .iter()
-        .filter(|flow| flow.sent > flow.released);
+    let waiting = flows.iter().filter(|flow| flow.sent > flow.released);
     for sender in BTreeSet::from_iter(waiting.map(|flow| flow.sender)) {
         *allowances.entry(sender).or_default() += merged_allowance(tx, sender, balance)?;
     }
-    let more = releasable(&account.flows, allowances);
-    for (flow, more) in account.flows.iter().zip(more).filter(|(_, more)| *more > 0) {
+    let more = releasable(&flows, allowances);
+    for (flow, more) in flows.iter().zip(more).filter(|(_, more)| *more > 0) {
         let sql =
             "UPDATE transfer SET released = $4, sent = CASE WHEN sent < $4 THEN $4 ELSE sent END
                    WHERE balance = $1 AND receiver = $2 AND sender = $3";
@@ -267,10 +261,13 @@ pub(super) fn request(tx: &Tx<'_>, store: StoreId, balance: &str, now_ms: u64) -
     count_request(tx, store, balance, now_ms)?;
     let names = names_of(balance);
     lock_names(tx, &names)?;
-    if custody::is_used(tx, store, balance)? {
-        return Ok(false);
+    if let Some(ChainBalance::SingleUse(key)) = ChainBalance::parse(balance) {
+        if single_use::other_use(tx, store, key)?.is_some() {
+            return Ok(false);
+        }
+        custody::issue(tx, store, balance)?;
     }
-    custody::issue(tx, store, balance)?;
+
     for name in &names {
         let mut holders = release(tx, name)?;
         // Only one store has a coupon, voucher or receipt, so an earlier holder that is offline delays nobody.
@@ -306,16 +303,17 @@ fn ask(
     let sql =
         "UPDATE transfer SET is_wanted = 1 WHERE balance = $1 AND is_wanted = 0 AND released > 0
                RETURNING receiver";
-    let receivers: Vec<StoreId> = tx.fetch(sql, params![balance])?;
-    (BTreeSet::from_iter(receivers).into_iter())
-        .try_for_each(|store| tx.signal(store, HqTopic::Balances))
+    for receiver in BTreeSet::from_iter(tx.fetch(sql, params![balance])?) {
+        tx.signal(receiver, HqTopic::Balances)?;
+    }
+    Ok(())
 }
 
 /// Asks the stores that may hold part of a balance to send it back to `store`, even if they connect only later.
 /// The balance must be locked.
 pub(super) fn recall(tx: &Tx<'_>, store: StoreId, balance: &str, now_ms: u64) -> Result<()> {
     // Nothing comes back from a revoked store, so a card goes there only if it carries repudiated value.
-    let allowance = Account::load(tx, balance)?.allowances().remove(&store);
+    let allowance = allowances(tx, balance)?.remove(&store);
     if allowance.unwrap_or(0) >= 0 && !is_active(tx, store)? {
         return Ok(());
     }
@@ -419,9 +417,10 @@ fn add_returns(tx: &Tx<'_>, store: StoreId, waiting: Vec<Transfer>) -> Result<Ve
     for mut one in waiting {
         if let Some(ChainBalance::Receipt(code)) = ChainBalance::parse(&one.balance) {
             // A store records these returns permanently, so only a store that held the receipt is believed.
-            let holders = Account::load(tx, &one.balance)?.allowances();
+            let holders = allowances(tx, &one.balance)?;
             one.returns = receipts::reported_returns(tx, code)?;
-            (one.returns).retain(|by, _| *by != store && holders.contains_key(by));
+            one.returns
+                .retain(|by, _| *by != store && holders.contains_key(by));
             bytes += one
                 .returns
                 .values()
@@ -450,10 +449,6 @@ pub(super) fn requested_from(tx: &Tx<'_>, store: StoreId, now_ms: u64) -> Result
     )
 }
 
-fn read_transfer(row: &SqlRow) -> Result<Transfer> {
-    Ok(Transfer::new(
-        row.get::<String>(0)?,
-        row.get(1)?,
-        row.get(2)?,
-    ))
+fn read_transfer((balance, store, total): (String, StoreId, i64)) -> Transfer {
+    Transfer::new(balance, store, total)
 }

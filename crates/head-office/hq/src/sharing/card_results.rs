@@ -17,12 +17,10 @@ pub(super) fn find(tx: &Tx<'_>, references: &[String]) -> Result<Vec<CardResult>
         .filter(|it| is_storable(it))
         .map(|it| params![it]);
     let sql = "SELECT merchant_reference, outcome FROM card_result WHERE merchant_reference = $1";
-    tx.query_each(sql, keys, |row| {
-        Ok(CardResult {
-            reference: row.get(0)?,
-            outcome: row.cbor(1)?,
-        })
-    })
+    let rows = tx.fetch_each(sql, keys)?.into_iter();
+    Ok(rows
+        .map(|(reference, Cbor(outcome))| CardResult { reference, outcome })
+        .collect())
 }
 
 impl HeadOffice {
@@ -36,7 +34,7 @@ impl HeadOffice {
             let mut added = 0;
             for result in results.iter().filter(|it| is_storable(&it.reference)) {
                 let outcome = result.outcome.clone().sanitized();
-                let is_approved = i64::from(matches!(outcome, CardOutcome::Approved { .. }));
+                let is_approved = matches!(outcome, CardOutcome::Approved { .. });
                 added += tx.execute(
                     sql,
                     params![result.reference, is_approved, Cbor(&outcome), now_ms],

@@ -6,7 +6,7 @@
 use ledger::{ChainBalance, StoreId};
 use wire::HqCustody;
 
-use super::{balances, receipts, single_use};
+use super::{balances, receipts};
 use crate::Result;
 use crate::sql::{Tx, params};
 
@@ -26,22 +26,8 @@ pub(super) fn issuer(tx: &Tx<'_>, balance: &str) -> Result<Option<StoreId>> {
     })
 }
 
-/// Returns whether a store other than `store` has uploaded a receipt that uses this coupon or voucher.
-pub(super) fn is_used(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<bool> {
-    Ok(match ChainBalance::parse(balance) {
-        Some(ChainBalance::SingleUse(key)) => single_use::other_use(tx, store, key)?.is_some(),
-        _ => false,
-    })
-}
-
 /// Sends a coupon or voucher to `store`, unless some store already has it. The balance must be locked.
 pub(super) fn issue(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<()> {
-    if !matches!(
-        ChainBalance::parse(balance),
-        Some(ChainBalance::SingleUse(_))
-    ) {
-        return Ok(());
-    }
     let sql = "SELECT sent FROM transfer WHERE balance = $1 AND sender = $2 AND sent > 0 LIMIT 1";
     if !tx.exists(sql, params![balance, HEAD_OFFICE])? {
         let sql = "INSERT INTO transfer (balance, receiver, sender, sent) VALUES ($1, $2, $3, 1)

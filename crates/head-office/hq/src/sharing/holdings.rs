@@ -4,13 +4,11 @@
 //! has accepted a closed store's gift card, or has been paid for another store's charge. The other stores are
 //! then asked to transfer their parts, however long they stay closed, until it is covered.
 
-use std::collections::BTreeMap;
-
 use catalog::CustomerId;
 use ledger::{ChainBalance, StoreId};
 use wire::HqTopic;
 
-use super::balances::{allowances, customer_of, is_active, names_of};
+use super::balances::{Amounts, allowances, customer_of, is_active, names_of};
 use crate::Result;
 use crate::customers::numbers_of;
 use crate::sql::{Tx, params};
@@ -20,7 +18,7 @@ use crate::sql::{Tx, params};
 pub(super) const COVER_RETRY_MS: u64 = 60_000;
 
 /// Returns each store's part of a balance, including its parts under the other numbers of a merged customer.
-fn holdings(tx: &Tx<'_>, balance: &str) -> Result<BTreeMap<StoreId, i128>> {
+fn holdings(tx: &Tx<'_>, balance: &str) -> Result<Amounts> {
     let mut names = vec![balance.to_owned()];
     if let Some(customer) = customer_of(balance) {
         let prefix = &balance[..balance.len() - customer.len()];
@@ -28,7 +26,7 @@ fn holdings(tx: &Tx<'_>, balance: &str) -> Result<BTreeMap<StoreId, i128>> {
         names = Vec::from_iter(numbers.iter().map(|number| format!("{prefix}{number}")));
     }
 
-    let mut parts = BTreeMap::<StoreId, i128>::new();
+    let mut parts = Amounts::new();
     for name in &names {
         for (store, allowance) in allowances(tx, name)? {
             *parts.entry(store).or_default() += allowance;

@@ -9,7 +9,7 @@ use ledger::{ChainBalance, Entry, Fact, LaneId, Seq, StoreId, Transfer, is_later
 use model::{BASE32_ALPHABET, Event, MaskCodes, Portion, Receipt, ReceiptCode, SaleEvent};
 use wire::HqReceipt;
 
-use super::{Lookup, balances, completed_receipt, count_lookup, is_storable};
+use super::{Lookup, balances, count_lookup, is_storable, sales};
 use crate::ingest::NewEntry;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, Result, journals};
@@ -22,10 +22,8 @@ pub(super) fn encoded_len(portion: &Portion) -> usize {
 }
 
 pub(super) fn index(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<()> {
-    let rows = entries.iter().filter_map(|entry| {
-        let id = completed_receipt(entry)?.id.as_str();
-        Some(params![store, id, entry.lane, entry.seq])
-    });
+    let rows = sales(entries)
+        .map(|(entry, receipt)| params![store, receipt.id.as_str(), entry.lane, entry.seq]);
     // If a cloned disk produced two receipts with the same number, the later one wins, as in the store's own
     // ledger.
     let sql = "INSERT INTO receipt (store, id, lane, seq) VALUES ($1, $2, $3, $4)
@@ -118,11 +116,9 @@ pub(super) fn record_reports(tx: &Tx<'_>, store: StoreId, sent: &[Transfer]) -> 
 
 fn sum_by_store(tx: &Tx<'_>, sql: &'static str, code: &str) -> Result<BTreeMap<StoreId, Portion>> {
     let mut sums: BTreeMap<StoreId, Portion> = BTreeMap::new();
-    tx.query(sql, params![code], |row| {
-        let portion: Portion = row.cbor(1)?;
-        sums.entry(row.get(0)?).or_default().add(&portion);
-        Ok(())
-    })?;
+    for (store, Cbor(portion)) in tx.fetch(sql, params![code])? {
+        sums.entry(store).or_default().add(&portion);
+    }
     Ok(sums)
 }
 
@@ -208,7 +204,7 @@ fn position(
     requester: Option<StoreId>,
 ) -> Result<Option<(StoreId, LaneId, Seq)>> {
     let own = requester.filter(|store| code.mark == Some(store.mark().as_str()));
-    let stores: Vec<StoreId> = match (own, code.mark.and_then(ids_with_mark)) {
+    let stores = match (own, code.mark.and_then(ids_with_mark)) {
         (Some(own), _) => vec![own],
         (None, Some((lowest, highest))) => {
             let sql = "SELECT store FROM store WHERE store >= $1 AND store <= $2";
@@ -243,18 +239,11 @@ fn sold(tx: &Tx<'_>, code: &str, requester: StoreId) -> Result<Option<Sold>> {
     let Some((by, lane, seq)) = position(tx, &code, Some(requester))? else {
         return Ok(None);
     };
-    let id = code.id;
     let entry = journals::entries(tx, by, lane, seq, 1)?.pop();
-    Ok(entry.and_then(|entry| match entry.event()? {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) if receipt.id.as_str() == id => {
-            Some(Sold { by, entry, receipt })
-        }
-        _ => None,
+    Ok(entry.and_then(|entry| {
+        let receipt = entry.receipt()?;
+        (receipt.id.as_str() == code.id).then_some(Sold { by, entry, receipt })
     }))
-}
-
-fn is_own(code: &str, store: StoreId) -> bool {
-    ReceiptCode::to_local_id(code, store) != code
 }
 
 fn find_receipt(tx: &Tx<'_>, store: StoreId, code: &str) -> Result<Option<HqReceipt>> {
@@ -285,7 +274,8 @@ impl HeadOffice {
         now_ms: u64,
     ) -> Result<Option<HqReceipt>> {
         let code = ReceiptCode::to_full_code(code, store);
-        if is_own(&code, store) {
+        let is_own = ReceiptCode::to_local_id(&code, store) != code;
+        if is_own {
             return self.read(move |tx| find_receipt(tx, store, &code)).await;
         }
         self.write(move |tx| {

@@ -102,10 +102,7 @@ pub(super) fn freeze(
         let sql =
             "INSERT INTO repudiated_gain (balance, store, lane, gained) VALUES ($1, $2, $3, $4)";
         tx.execute(sql, params![balance, store, lane, gained])?;
-        if matches!(
-            ChainBalance::parse(balance),
-            Some(ChainBalance::GiftCard { .. })
-        ) {
+        if let Some(ChainBalance::GiftCard { .. }) = ChainBalance::parse(balance) {
             balances::recall(tx, store, balance, now_ms)?;
         }
         listed.extend(describe(balance, *gained));

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use ledger::{ChainBalance, Decision, Fact, StoreId, Transfer};
+use ledger::{ChainBalance, Decision, Fact, StoreId};
 use model::{BusinessDay, PostingSums};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -75,7 +75,9 @@ pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
             };
             let total = flows.entry(key).or_default();
             *total = one.total.max(*total);
-            if is_posted(one) {
+            let is_posted =
+                ChainBalance::parse(&one.balance).is_some_and(|it| it.currency().is_some());
+            if is_posted {
                 let total = one.total.min(REPORTED_MAX);
                 days.push(params![store, one.balance, one.store, is_sent, day, total]);
             }
@@ -110,15 +112,12 @@ pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
     tx.run_each(sql, flows)
 }
 
-fn is_posted(transfer: &Transfer) -> bool {
-    ChainBalance::parse(&transfer.balance).is_some_and(|balance| balance.currency().is_some())
-}
-
 /// Returns the postings of a store's transfers by business day, as `StoreView::transfer_postings` does.
 pub(crate) fn transfer_postings(
     tx: &Tx<'_>,
     store: StoreId,
-    (from, to): (&str, &str),
+    from: &str,
+    to: &str,
 ) -> Result<BTreeMap<BusinessDay, PostingSums>> {
     let sql = "SELECT t.day, t.balance, t.other, t.is_sent, t.total - coalesce((
                  SELECT max(e.total) FROM transfer_day e
@@ -126,21 +125,19 @@ pub(crate) fn transfer_postings(
                    AND e.is_sent = t.is_sent AND e.day < t.day), 0)
                FROM transfer_day t WHERE t.store = $1 AND t.day >= $2 AND t.day <= $3";
     let mut days: BTreeMap<BusinessDay, PostingSums> = BTreeMap::new();
-    tx.query(sql, params![store, from, to], |row| {
-        let name = row.get::<String>(1)?;
-        let units = row.get::<i64>(4)?.max(0);
-        let other = row.get(2)?;
-        let gained = if row.get(3)? { -units } else { units };
+    let rows: Vec<(_, String, _, bool, i64)> = tx.fetch(sql, params![store, from, to])?;
+    for (day, name, other, is_sent, units) in rows {
+        let units = units.max(0);
+        let gained = if is_sent { -units } else { units };
         if let Some(posting) = ChainBalance::parse(&name).and_then(|b| b.posting(other, gained)) {
-            days.entry(row.get(0)?).or_default().add(&posting);
+            days.entry(day).or_default().add(&posting);
         }
-        Ok(())
-    })?;
+    }
     Ok(days)
 }
 
 /// Returns the settlement of every pair of stores that has exchanged money or points.
-pub(crate) fn settlements(tx: &Tx<'_>) -> Result<Vec<StoreSettlement>> {
+fn settlements(tx: &Tx<'_>) -> Result<Vec<StoreSettlement>> {
     // The first eight characters of a name give the currency and the kind, as in `USD/gift`.
     let sql = "SELECT sender, receiver, substr(balance, 1, 8),
                  CAST(sum(journaled_sent) AS BIGINT), CAST(sum(journaled_received) AS BIGINT),
@@ -148,30 +145,29 @@ pub(crate) fn settlements(tx: &Tx<'_>) -> Result<Vec<StoreSettlement>> {
                    THEN journaled_received - journaled_sent ELSE 0 END) AS BIGINT)
                FROM transfer WHERE substr(balance, 4, 1) = '/' AND journaled_sent + journaled_received > 0
                GROUP BY 1, 2, 3 ORDER BY 1, 2, 3";
-    let rows = tx.query(sql, params![], |row| {
-        let prefix: String = row.get(2)?;
+    let rows: Vec<(_, _, String, i64, i64, i64)> = tx.fetch(sql, params![])?;
+
+    let mut pairs = Vec::new();
+    for (sender, receiver, prefix, sent, received, unmatched) in rows {
         let (currency, kind) = match prefix.split_once('/') {
             Some((currency, "gift")) => (currency, SettledBalance::GiftCards),
             Some((currency, "poin")) => (currency, SettledBalance::Points),
             Some((currency, "owed")) => (currency, SettledBalance::PointsOwed),
             Some((currency, "acco")) => (currency, SettledBalance::Accounts),
-            _ => return Ok(None),
+            _ => continue,
         };
-        let sent: i64 = row.get(3)?;
-        let received: i64 = row.get(4)?;
-        let unmatched: i64 = row.get(5)?;
-        Ok(Some(StoreSettlement {
-            sender: row.get(0)?,
-            receiver: row.get(1)?,
+        pairs.push(StoreSettlement {
+            sender,
+            receiver,
             currency: currency.to_owned(),
             kind,
             sent,
             received,
             in_transit: sent - received + unmatched,
             unmatched,
-        }))
-    })?;
-    Ok(rows.into_iter().flatten().collect())
+        });
+    }
+    Ok(pairs)
 }
 
 impl HeadOffice {

@@ -15,7 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use wire::HqTopic;
 
-use super::{chain_store, create_transfer, document};
+use super::create_transfer;
 use crate::access::require_for_chain;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, Result, bail};
@@ -110,7 +110,7 @@ fn find_store(stores: &[ChainStore], text: &str) -> Result<ChainStore> {
 fn pending_changes(tx: &Tx<'_>) -> Result<BTreeMap<(StoreId, ItemId), i64>> {
     let sql = "SELECT document FROM stock_transfer WHERE is_open = 1 AND is_sender = 1";
     let mut changes = BTreeMap::new();
-    for transfer in tx.query(sql, params![], document)? {
+    for transfer in tx.decode::<StockTransfer>(sql, params![])? {
         let is_unshipped = transfer.stage() == StockTransferStage::Requested;
         for line in transfer.lines() {
             let milli = line.quantity.milli();
@@ -138,25 +138,26 @@ fn allocate(
     let pending = |store, item: &ItemId| pending.get(&(store, item.clone())).copied().unwrap_or(0);
     let sql =
         "SELECT item, unit, milli FROM stock_level WHERE store = $1 AND milli > 0 ORDER BY item";
-    let mut stocked: Vec<(ItemId, Cbor<Unit>, i64)> = tx.query(sql, params![warehouse], |row| {
-        Ok((ItemId(row.get(0)?), row.get(1)?, row.get(2)?))
-    })?;
+    let mut stocked: Vec<(ItemId, Unit, i64)> =
+        tx.query(sql, params![warehouse], |(item, Cbor(unit), milli)| {
+            (ItemId(item), unit, milli)
+        })?;
     stocked.retain(|(item, ..)| request.items.is_empty() || request.items.contains(item));
     let mut lines = BTreeMap::<_, Vec<_>>::new();
     let mut count = 0;
-    for (item, Cbor(unit), milli) in stocked {
+    for (item, unit, milli) in stocked {
         let sql = "SELECT store, milli, daily_milli FROM stock_level
                    WHERE item = $1 AND unit = $2 AND daily_milli > 0 ORDER BY store";
-        let mut selling = tx.query(sql, params![item.0, Cbor(unit)], |row| {
-            let store: StoreId = row.get(0)?;
-            let milli = row
-                .get::<i64>(1)?
-                .max(0)
-                .saturating_add(pending(store, &item));
-            let milli = milli.max(0);
-            let daily_milli = row.get(2)?;
-            Ok((store, StoreSupply { milli, daily_milli }))
-        })?;
+        let mut selling = tx.query(
+            sql,
+            params![item.0, Cbor(unit)],
+            |(store, milli, daily_milli)| {
+                let milli = i64::max(milli, 0)
+                    .saturating_add(pending(store, &item))
+                    .max(0);
+                (store, StoreSupply { milli, daily_milli })
+            },
+        )?;
         selling.retain(|(store, _)| stores.contains_key(store));
         // Items that are still on their way to the warehouse cannot be shipped yet.
         let available = milli
@@ -188,10 +189,10 @@ fn allocate(
 
 fn plan(tx: &Tx<'_>, request: &AllocationRequest, now_ms: u64) -> Result<Vec<StockTransfer>> {
     let sql = "SELECT store, name FROM store WHERE revoked_ms = 0";
-    let all = tx.query(sql, params![], chain_store)?;
+    let all = tx.query(sql, params![], |(store, name)| ChainStore { store, name })?;
     let warehouse = find_store(&all, &request.warehouse)?;
     let named = request.stores.iter().map(|name| find_store(&all, name));
-    let named: Vec<ChainStore> = named.collect::<Result<_, _>>()?;
+    let named: Vec<ChainStore> = named.collect::<Result<_>>()?;
     let stores = if named.is_empty() { all } else { named };
     let mut stores = BTreeMap::from_iter(stores.into_iter().map(|one| (one.store, one)));
     stores.remove(&warehouse.store);
@@ -238,13 +239,15 @@ impl HeadOffice {
         let is_dry_run = request.dry_run;
         // Planning reads every level of the warehouse, which must not hold up uploads.
         let transfers = self.read(move |tx| plan(tx, &request, now_ms)).await?;
-        if is_dry_run {
+        if is_dry_run || transfers.is_empty() {
             return Ok(transfers);
         }
-        let Some(first) = transfers.first() else {
-            return Ok(transfers);
-        };
-        let detail = format!("{} transfers from {}", transfers.len(), first.from.name);
+
+        let detail = format!(
+            "{} transfers from {}",
+            transfers.len(),
+            transfers[0].from.name
+        );
         let actor = actor.clone();
         let create = move |tx: &Tx<'_>| {
             for transfer in &transfers {

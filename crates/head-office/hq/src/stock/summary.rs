@@ -9,7 +9,7 @@ use model::{BusinessDay, StockDayTotals, StockTransfer, StoreId};
 use money::{Currency, UnitCost};
 use reports::ReportScope;
 
-use crate::sql::{SqlRow, SqlValue, Tx, params};
+use crate::sql::{Cbor, SqlValue, Tx, params};
 use crate::{HeadOffice, Result};
 
 const TRANSFERS_MAX: usize = 2000;
@@ -31,30 +31,27 @@ const STORE_LEVELS: &str =
 /// An item and the currency of its cost, with the values of [`AMOUNTS`].
 type Summand = ((String, String), [i64; 6]);
 
-fn read_level(row: &SqlRow) -> Result<Summand> {
-    let amount = |column| {
-        row.get(column)
-            .map(|it: i64| it.clamp(-AMOUNT_MAX, AMOUNT_MAX))
-    };
-    let milli = amount(2)?;
+fn read_level(row: (String, String, i64, i64, i64, i64)) -> Summand {
+    let (item, currency, milli, daily_milli, value_minor, cost) = row;
+    let bounded = |amount: i64| amount.clamp(-AMOUNT_MAX, AMOUNT_MAX);
+    let milli = bounded(milli);
 
     // A store without stock still contributes its cost.
     let weight = milli.max(1);
-    let cost = i128::from(amount(5)?) * i128::from(weight);
+    let cost = i128::from(bounded(cost)) * i128::from(weight);
     let high = (cost / i128::from(AMOUNT_MAX)) as i64;
     let low = (cost % i128::from(AMOUNT_MAX)) as i64;
-    Ok((
-        (row.get(0)?, row.get(1)?),
-        [milli, amount(3)?, amount(4)?, weight, high, low],
-    ))
-}
-
-fn read_sum(row: &SqlRow) -> Result<Summand> {
-    let mut amounts = [0; 6];
-    for (amount, column) in amounts.iter_mut().zip(2..) {
-        *amount = row.get(column)?;
-    }
-    Ok(((row.get(0)?, row.get(1)?), amounts))
+    (
+        (item, currency),
+        [
+            milli,
+            bounded(daily_milli),
+            bounded(value_minor),
+            weight,
+            high,
+            low,
+        ],
+    )
 }
 
 impl Tx<'_> {
@@ -72,16 +69,16 @@ impl Tx<'_> {
             let Some((region, 0)) = self.fetch_opt::<(String, u64)>(lock, params![store])? else {
                 return Ok(());
             };
-            let levels = match items {
-                None => self.query(STORE_LEVELS, params![store], read_level)?,
-                Some(items) => self.query_each(
+            let rows = match items {
+                None => self.fetch(STORE_LEVELS, params![store])?,
+                Some(items) => self.fetch_each(
                     "SELECT item, currency, milli, daily_milli, value_minor, cost FROM stock_level
                      WHERE store = $1 AND item = $2",
                     items.iter().map(|item| params![store, item]),
-                    read_level,
                 )?,
             };
 
+            let levels = Vec::from_iter(rows.into_iter().map(read_level));
             for scope in params![ReportScope::Chain, ReportScope::Region(region)] {
                 let sums = changes.entry(scope).or_default();
                 for (key, amounts) in &levels {
@@ -98,16 +95,9 @@ impl Tx<'_> {
         let mut rows = Vec::new();
         for (scope, sums) in changes {
             for ((item, currency), amounts) in sums.into_iter().filter(|it| it.1 != [0; 6]) {
-                let key = [
-                    scope.clone(),
-                    SqlValue::Text(item),
-                    SqlValue::Text(currency),
-                ];
-                rows.push(
-                    key.into_iter()
-                        .chain(amounts.map(SqlValue::Integer))
-                        .collect(),
-                );
+                let mut row = params![scope, item, currency];
+                row.extend(amounts.map(SqlValue::Integer));
+                rows.push(row);
             }
         }
         self.reports(|db| {
@@ -137,16 +127,6 @@ fn within(scope: ReportScope) -> (&'static str, Vec<SqlValue>) {
     }
 }
 
-fn query<T>(
-    tx: &Tx<'_>,
-    sql: &str,
-    values: &[SqlValue],
-    map: impl FnMut(&SqlRow) -> Result<T>,
-) -> Result<Vec<T>> {
-    let rows = tx.connection().query_each(sql, &[values.to_vec()])?;
-    rows.iter().map(map).collect()
-}
-
 impl HeadOffice {
     /// Returns each item's stock, as the scope's stores last reported it.
     pub async fn summed_stock(
@@ -159,7 +139,14 @@ impl HeadOffice {
                     FROM stock_sum WHERE scope = $1 AND weight > 0 ORDER BY item";
         let rows = self.read(move |tx| match scope {
             ReportScope::Store(store) => tx.query(STORE_LEVELS, params![store], read_level),
-            _ => tx.query(sums, params![scope], read_sum),
+            _ => tx.query(
+                sums,
+                params![scope],
+                |(item, code, milli, daily_milli, value_minor, weight, high, low)| {
+                    let amounts = [milli, daily_milli, value_minor, weight, high, low];
+                    ((item, code), amounts)
+                },
+            ),
         });
 
         let mut all = Vec::<SummedStock>::new();
@@ -205,12 +192,9 @@ impl HeadOffice {
         );
         self.read(move |tx| {
             let mut days = BTreeMap::<BusinessDay, StockDayTotals>::new();
-            query(tx, &sql, &values, |row| {
-                days.entry(row.get(0)?)
-                    .or_default()
-                    .add(&row.cbor::<StockDayTotals>(1)?);
-                Ok(())
-            })?;
+            for (day, Cbor(totals)) in tx.fetch_built(&sql, &values)? {
+                days.entry(day).or_default().add(&totals);
+            }
             Ok(days.into_iter().collect())
         })
         .await
@@ -228,7 +212,7 @@ impl HeadOffice {
             "SELECT t.document FROM stock_transfer t JOIN store s ON s.store = t.store
              WHERE {within} AND t.is_open = 1 AND t.is_sender = $2 ORDER BY t.number LIMIT $3"
         );
-        self.read(move |tx| query(tx, &sql, &values, super::document))
-            .await
+        let rows = self.read(move |tx| tx.fetch_built(&sql, &values)).await?;
+        Ok(rows.into_iter().map(Cbor::into_inner).collect())
     }
 }

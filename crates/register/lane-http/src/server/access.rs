@@ -1,23 +1,22 @@
 //! The local API's access control endpoints: managers, badges and program tokens.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use admin::Actor;
 use api::{BackOfficeReply, BackOfficeRequest, LaneProblem, QueryReply};
-use axum::extract::{FromRequestParts, Path, State};
+use axum::extract::{FromRequestParts, Path};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use catalog::{EmployeeId, TokenScope};
-use lane::Authorization;
 use lane::QueryCaller::Verified;
+use lane::{Authorization, Lane};
 use model::Pin;
 use openapi::{DescribeRequest, Operation};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{ApiError, Json, JsonResult, Route, ServerState, Shared};
+use super::{ApiError, Json, JsonResult, Route, Shared, verify_manager};
 use crate::client::{MANAGER_HEADER, PIN_HEADER, TOKEN_HEADER};
 
 const NAME_BYTES_MAX: usize = 40;
@@ -69,13 +68,10 @@ pub(super) fn routes() -> Vec<Route> {
 /// The manager or program that sent a request, as authenticated by the request's headers.
 pub(super) struct Author(pub Actor);
 
-impl FromRequestParts<Arc<ServerState>> for Author {
+impl FromRequestParts<Lane> for Author {
     type Rejection = ApiError;
 
-    async fn from_request_parts(
-        parts: &mut Parts,
-        local: &Arc<ServerState>,
-    ) -> Result<Author, ApiError> {
+    async fn from_request_parts(parts: &mut Parts, lane: &Lane) -> Result<Author, ApiError> {
         if let Some(program) = parts.extensions.remove::<Actor>() {
             return Ok(Author(program));
         }
@@ -91,12 +87,12 @@ impl FromRequestParts<Arc<ServerState>> for Author {
             }
             _ => Authorization::None,
         };
-        match local.lane.authorize(&credentials).await {
+        match lane.authorize(&credentials).await {
             Ok(author) => Ok(Author(author)),
             Err(problem @ LaneProblem::Refused { .. }) => {
                 Err(ApiError(StatusCode::FORBIDDEN, problem))
             }
-            Err(problem) => Err(ApiError::from(problem)),
+            Err(problem) => Err(problem.into()),
         }
     }
 }
@@ -122,7 +118,7 @@ impl DescribeRequest for Author {
     }
 }
 
-async fn author(_: Shared, Author(author): Author) -> JsonResult<String> {
+async fn author(Author(author): Author) -> JsonResult<String> {
     Ok(Json(author.name))
 }
 
@@ -135,29 +131,29 @@ struct EnrollStoreRequest {
 
 /// Returns head office's URL.
 async fn enroll(
-    State(local): Shared,
+    lane: Shared,
     Author(author): Author,
     Json(request): Json<EnrollStoreRequest>,
 ) -> JsonResult<String> {
     let query = api::Query::Enroll { code: request.code };
-    ask!(local, Verified(author), query, QueryReply::Enrolled(url) => Ok(Json(url)))
+    ask!(lane, Verified(author), query, QueryReply::Enrolled(url) => Ok(Json(url)))
 }
 
 async fn office_access(
-    State(local): Shared,
+    lane: Shared,
     Author(author): Author,
     Json(request): Json<BackOfficeRequest>,
 ) -> JsonResult<BackOfficeReply> {
     let query = api::Query::BackOffice { request };
-    ask!(local, Verified(author), query, QueryReply::BackOffice(reply) => Ok(Json(reply)))
+    ask!(lane, Verified(author), query, QueryReply::BackOffice(reply) => Ok(Json(reply)))
 }
 
-async fn office_link(State(local): Shared, Author(author): Author) -> JsonResult<String> {
-    ask!(local, Verified(author), api::Query::OfficeLink, QueryReply::Issued(link) => Ok(Json(link.0)))
+async fn office_link(lane: Shared, Author(author): Author) -> JsonResult<String> {
+    ask!(lane, Verified(author), api::Query::OfficeLink, QueryReply::Issued(link) => Ok(Json(link.0)))
 }
 
-async fn tokens(State(local): Shared, Author(author): Author) -> JsonResult<Vec<api::IssuedToken>> {
-    ask!(local, Verified(author), api::Query::Tokens, QueryReply::Tokens(all) => Ok(Json(all)))
+async fn tokens(lane: Shared, Author(author): Author) -> JsonResult<Vec<api::IssuedToken>> {
+    ask!(lane, Verified(author), api::Query::Tokens, QueryReply::Tokens(all) => Ok(Json(all)))
 }
 
 /// A manager's request to issue or revoke a badge or a token.
@@ -180,19 +176,19 @@ struct IssuedCredential {
 }
 
 async fn badge(
-    State(local): Shared,
-    Path(number): Path<EmployeeId>,
+    lane: Shared,
+    Path(employee): Path<EmployeeId>,
     Json(request): Json<CredentialRequest>,
 ) -> JsonResult<IssuedCredential> {
     let query = api::Query::Badge {
-        employee: number,
+        employee,
         revoke: request.revoke,
     };
-    update_credential(&local, query, request).await
+    update_credential(&lane, query, request).await
 }
 
 async fn token(
-    State(local): Shared,
+    lane: Shared,
     Path(name): Path<String>,
     Json(request): Json<CredentialRequest>,
 ) -> JsonResult<IssuedCredential> {
@@ -206,16 +202,16 @@ async fn token(
     } else {
         request.scopes.clone()
     };
-    update_credential(&local, api::Query::Token { name, scopes }, request).await
+    update_credential(&lane, api::Query::Token { name, scopes }, request).await
 }
 
 async fn update_credential(
-    local: &ServerState,
+    lane: &Lane,
     query: api::Query,
     request: CredentialRequest,
 ) -> JsonResult<IssuedCredential> {
-    let manager = local.manager(&request.manager.0, request.pin).await?;
-    let secret = match local.lane.answer(manager, query).await? {
+    let manager = verify_manager(lane, &request.manager.0, request.pin).await?;
+    let secret = match lane.answer(manager, query).await? {
         QueryReply::Issued(secret) => Some(secret.0),
         _ => None,
     };

@@ -1,7 +1,7 @@
 //! The local API's endpoints for approval requests.
 
 use api::CommandOutput;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::response::NoContent;
 use catalog::EmployeeId;
 use model::{ApprovalRequest, Command, Pin};
@@ -64,35 +64,35 @@ struct ApproveBody {
     pin: Pin,
 }
 
-async fn approvals(State(local): Shared) -> Json<Vec<ApprovalRequest>> {
-    Json(local.lane.approval_requests())
+async fn approvals(lane: Shared) -> Json<Vec<ApprovalRequest>> {
+    Json(lane.approval_requests())
 }
 
 async fn request_approval(
-    State(local): Shared,
+    lane: Shared,
     Json(body): Json<RequestApprovalBody>,
 ) -> JsonResult<ApprovalRequest> {
-    let asked = local.lane.request_approval(&body.command, &body.reason);
+    let asked = lane.request_approval(&body.command, &body.reason);
     Ok(Json(asked?))
 }
 
 async fn approve(
-    State(local): Shared,
+    lane: Shared,
     Path(id): Path<String>,
     Json(body): Json<ApproveBody>,
 ) -> JsonResult<CommandOutput> {
-    to_response(local.lane.approve(&id, body.employee, body.pin).await)
+    to_response(lane.approve(&id, body.employee, body.pin).await)
 }
 
 async fn decline(
-    State(local): Shared,
+    lane: Shared,
     Path(id): Path<String>,
     Json(body): Json<ApproveBody>,
 ) -> JsonResult<CommandOutput> {
-    to_response(local.lane.decline(&id, body.employee, body.pin).await)
+    to_response(lane.decline(&id, body.employee, body.pin).await)
 }
 
-async fn withdraw(State(local): Shared, Path(id): Path<String>) -> Result<NoContent, ApiError> {
-    local.lane.withdraw_approval(&id).await?;
+async fn withdraw(lane: Shared, Path(id): Path<String>) -> Result<NoContent, ApiError> {
+    lane.withdraw_approval(&id).await?;
     Ok(NoContent)
 }

@@ -1,7 +1,6 @@
 //! The local API's backups.
 
 use api::{BackupReply, BackupRequest, BackupStatus, QueryReply};
-use axum::extract::State;
 use lane::QueryCaller::Verified;
 
 use super::access::Author;
@@ -28,27 +27,25 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-async fn status(State(local): Shared) -> JsonResult<BackupStatus> {
-    Ok(Json(local.lane.backup_status()?))
+async fn status(lane: Shared) -> JsonResult<BackupStatus> {
+    Ok(Json(lane.backup_status()?))
 }
 
-async fn start(State(local): Shared) -> JsonResult<BackupStatus> {
+async fn start(lane: Shared) -> JsonResult<BackupStatus> {
     let request = BackupRequest::Start;
-    local
-        .lane
-        .answer(
-            Verified(admin::Actor::default()),
-            api::Query::Backup { request },
-        )
-        .await?;
-    status(State(local)).await
+    lane.answer(
+        Verified(admin::Actor::default()),
+        api::Query::Backup { request },
+    )
+    .await?;
+    status(lane).await
 }
 
 async fn change(
-    State(local): Shared,
+    lane: Shared,
     Author(author): Author,
     Json(request): Json<BackupRequest>,
 ) -> JsonResult<BackupReply> {
     let query = api::Query::Backup { request };
-    ask!(local, Verified(author), query, QueryReply::Backup(reply) => Ok(Json(reply)))
+    ask!(lane, Verified(author), query, QueryReply::Backup(reply) => Ok(Json(reply)))
 }

@@ -1,7 +1,7 @@
 //! The local API's customer endpoints. They require a signed-in employee, and each access is journaled.
 
 use api::{CustomerMatch, CustomerProfile, PurchaseSummary};
-use axum::extract::{Path, Query, State};
+use axum::extract::{Path, Query};
 use catalog::CustomerId;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -37,17 +37,14 @@ struct CustomerQuery {
 }
 
 async fn search(
-    State(local): Shared,
+    lane: Shared,
     Query(query): Query<CustomerQuery>,
 ) -> JsonResult<Vec<CustomerMatch>> {
-    Ok(Json(local.lane.find_customers(&query.search).await?))
+    Ok(Json(lane.find_customers(&query.search).await?))
 }
 
-async fn customer(
-    State(local): Shared,
-    Path(number): Path<CustomerId>,
-) -> JsonResult<CustomerProfile> {
-    Ok(Json(local.lane.customer_profile(&number).await?))
+async fn customer(lane: Shared, Path(number): Path<CustomerId>) -> JsonResult<CustomerProfile> {
+    Ok(Json(lane.customer_profile(&number).await?))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -62,15 +59,13 @@ struct ReceiptsQuery {
 }
 
 async fn receipts(
-    State(local): Shared,
+    lane: Shared,
     Path(number): Path<CustomerId>,
     Query(query): Query<ReceiptsQuery>,
 ) -> JsonResult<Vec<PurchaseSummary>> {
     if query.other_stores {
-        return Ok(Json(local.lane.purchases_elsewhere(&number).await?));
+        return Ok(Json(lane.purchases_elsewhere(&number).await?));
     }
-    let page = local
-        .lane
-        .customer_purchases(&number, query.after.as_deref(), query.limit);
+    let page = lane.customer_purchases(&number, query.after.as_deref(), query.limit);
     Ok(Json(page.await?))
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use axum::extract::{Path, Query, State};
+use axum::extract::{Path, Query};
 use catalog::EmployeeId;
 use devices::DocumentTitle;
 use model::{LocalTime, Tally};
@@ -59,10 +59,10 @@ struct ReportZ {
 }
 
 async fn report_x(
-    State(local): Shared,
+    lane: Shared,
     Query(query): Query<FormatQuery>,
 ) -> Result<Rendered<ReportX>, ApiError> {
-    let x = local.lane.x_report()?;
+    let x = lane.x_report()?;
     let json = || {
         let report = x.totals.clone();
         if x.is_training {
@@ -74,19 +74,19 @@ async fn report_x(
             ReportX::Totals(report)
         }
     };
-    render(&local, &query, &x.title(), json, || x.lay_out_for_print())
+    render(&lane, &query, &x.title(), json, || x.lay_out_for_print())
 }
 
 async fn report_z(
-    State(local): Shared,
+    lane: Shared,
     Path(number): Path<u64>,
     Query(query): Query<FormatQuery>,
 ) -> Result<Rendered<ReportZ>, ApiError> {
-    let stored = local.lane.z_report(number)?;
+    let stored = lane.z_report(number)?;
     render(
-        &local,
+        &lane,
         &query,
-        &DocumentTitle::ReportZ(number).localize(local.locale()),
+        &DocumentTitle::ReportZ(number).localize(lane.locale()),
         || ReportZ {
             number,
             report: stored.totals.clone().into(),
@@ -94,6 +94,6 @@ async fn report_z(
             at: stored.at,
             journal_head: stored.head.to_string(),
         },
-        || local.lane.z_report_document(&stored),
+        || lane.z_report_document(&stored),
     )
 }

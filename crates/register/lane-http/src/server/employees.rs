@@ -2,7 +2,7 @@
 
 use admin::{Actor, AdminCommand, AdminRequest, EmployeeEdit};
 use api::{AdminReply, Query, QueryReply};
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::response::NoContent;
 use catalog::{Employee, EmployeeId, Role};
 use lane::{Lane, QueryCaller};
@@ -10,7 +10,7 @@ use model::Pin;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Json, ManagerConfirmation, Route, Shared};
+use super::{ApiError, Json, ManagerConfirmation, Route, Shared, verify_manager};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -43,21 +43,20 @@ struct NewPin {
 }
 
 async fn change_pin(
-    State(local): Shared,
+    lane: Shared,
     Path(number): Path<EmployeeId>,
     Json(body): Json<NewPin>,
 ) -> Result<NoContent, ApiError> {
-    let lane = &local.lane;
     let Some(manager) = body.manager else {
         // Every employee may change their own PIN, and nothing else is changed here.
         let own = lane.authenticate(&number, &body.pin, Role::Cashier).await?;
         let caller = QueryCaller::Verified(Actor::unrestricted(&own.id.0));
-        return save(lane, caller, own, Some(body.new_pin)).await;
+        return save(&lane, caller, own, Some(body.new_pin)).await;
     };
 
-    let caller = local.manager(&manager.0, body.pin).await?;
+    let caller = verify_manager(&lane, &manager.0, body.pin).await?;
     save(
-        lane,
+        &lane,
         caller,
         lane.find_employee(&number)?,
         Some(body.new_pin),
@@ -66,14 +65,14 @@ async fn change_pin(
 }
 
 async fn leave(
-    State(local): Shared,
+    lane: Shared,
     Path(number): Path<EmployeeId>,
     Json(body): Json<ManagerConfirmation>,
 ) -> Result<NoContent, ApiError> {
-    let manager = local.manager(&body.manager, body.pin).await?;
-    let mut employee = local.lane.find_employee(&number)?;
+    let manager = verify_manager(&lane, &body.manager, body.pin).await?;
+    let mut employee = lane.find_employee(&number)?;
     employee.left = true;
-    save(&local.lane, manager, employee, None).await
+    save(&lane, manager, employee, None).await
 }
 
 async fn save(

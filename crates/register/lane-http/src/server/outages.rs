@@ -1,7 +1,7 @@
 //! The local API's outage history and flight recordings.
 
 use api::OutageHistory;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -31,14 +31,10 @@ struct OutageQuery {
     days: Option<u32>,
 }
 
-async fn outages(
-    State(local): Shared,
-    Query(query): Query<OutageQuery>,
-) -> JsonResult<OutageHistory> {
+async fn outages(lane: Shared, Query(query): Query<OutageQuery>) -> JsonResult<OutageHistory> {
     let days = query.days.unwrap_or(DEFAULT_DAYS);
     let runtime = tokio::runtime::Handle::current();
-    let read =
-        tokio::task::spawn_blocking(move || runtime.block_on(local.lane.outage_history(days)));
+    let read = tokio::task::spawn_blocking(move || runtime.block_on(lane.outage_history(days)));
 
     let history = read.await.map_err(unavailable)?;
     history
@@ -47,12 +43,11 @@ async fn outages(
 }
 
 async fn recordings(
-    State(local): Shared,
+    lane: Shared,
     Query(query): Query<OutageQuery>,
 ) -> JsonResult<recording::FlightBundle> {
     let period_ms = u64::from(query.days.unwrap_or(DEFAULT_DAYS)) * recording::DAY_MS;
     let runtime = tokio::runtime::Handle::current();
-    let read =
-        tokio::task::spawn_blocking(move || runtime.block_on(local.lane.flight_bundle(period_ms)));
+    let read = tokio::task::spawn_blocking(move || runtime.block_on(lane.flight_bundle(period_ms)));
     Ok(Json(read.await.map_err(unavailable)?))
 }

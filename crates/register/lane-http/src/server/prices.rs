@@ -1,7 +1,7 @@
 //! The local API's endpoints for prices and gift card balances.
 
 use api::QueryReply;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use lane::QueryCaller::Register;
 use model::{PriceCheck, PromotionVerdict};
 use money::Money;
@@ -33,13 +33,13 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-async fn price(State(local): Shared, Path(code): Path<String>) -> JsonResult<PriceCheck> {
-    ask!(local, Register, api::Query::Price { code }, QueryReply::Price(it) => Ok(Json(*it)))
+async fn price(lane: Shared, Path(code): Path<String>) -> JsonResult<PriceCheck> {
+    ask!(lane, Register, api::Query::Price { code }, QueryReply::Price(it) => Ok(Json(*it)))
 }
 
-async fn why(State(local): Shared) -> JsonResult<Vec<ExplainedVerdict>> {
+async fn why(lane: Shared) -> JsonResult<Vec<ExplainedVerdict>> {
     let verdicts =
-        ask!(local, Register, api::Query::ExplainPrice, QueryReply::ExplainPrice(all) => all);
+        ask!(lane, Register, api::Query::ExplainPrice, QueryReply::ExplainPrice(all) => all);
     let explained = verdicts.into_iter().map(|verdict| ExplainedVerdict {
         explanation: verdict.why.to_string(),
         verdict,
@@ -55,8 +55,8 @@ struct ExplainedVerdict {
     explanation: String,
 }
 
-async fn gift_card(State(local): Shared, Path(number): Path<String>) -> JsonResult<GiftCard> {
-    let balance = local.lane.gift_card_balance(&number).await?;
+async fn gift_card(lane: Shared, Path(number): Path<String>) -> JsonResult<GiftCard> {
+    let balance = lane.gift_card_balance(&number).await?;
     Ok(Json(GiftCard { number, balance }))
 }
 

@@ -1,16 +1,16 @@
 //! The local API's endpoints for printing and for emailing receipts.
 
 use api::{PrinterStatus, QueryReply};
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::StatusCode;
 use devices::DocumentTitle;
 use devices::ReceiptAttachment::{CardSlip, GiftReceipt, StoreCredit};
 use i18n::missing;
-use lane::{PrintRequestError, RedirectError, RedirectedJobs};
+use lane::{Lane, PrintRequestError, RedirectError, RedirectedJobs};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{ApiError, Json, JsonResult, Route, ServerState, Shared, not_found, tickets};
+use super::{ApiError, Json, JsonResult, Route, Shared, not_found, tickets};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -94,8 +94,8 @@ struct PrinterView {
     jobs: Vec<QueuedJob>,
 }
 
-async fn printer(State(local): Shared) -> Json<PrinterView> {
-    let print = local.lane.print_queue();
+async fn printer(lane: Shared) -> Json<PrinterView> {
+    let print = lane.print_queue();
     let jobs = print.jobs();
     let jobs = jobs.iter().map(|job| QueuedJob {
         number: job.number,
@@ -110,15 +110,14 @@ async fn printer(State(local): Shared) -> Json<PrinterView> {
 }
 
 /// Queues a document for printing and responds with the job number, without waiting for the printer.
-async fn print(State(local): Shared, Json(request): Json<Printable>) -> JsonResult<JobNumber> {
-    let lane = &local.lane;
+async fn print(lane: Shared, Json(request): Json<Printable>) -> JsonResult<JobNumber> {
     let queue = lane.print_queue();
     let queued = match request {
         Printable::Receipt(id) => lane.print_receipt(&id).await,
         Printable::GiftReceipt(id) => lane.print_attachment(GiftReceipt, &id).await,
         Printable::CardSlip(id) => lane.print_attachment(CardSlip, &id).await,
         Printable::StoreCredit(id) => {
-            check_store_credit_reprint(&local)?;
+            check_store_credit_reprint(&lane)?;
             lane.print_attachment(StoreCredit, &id).await
         }
         Printable::DeliveryNote(number) => {
@@ -126,7 +125,7 @@ async fn print(State(local): Shared, Json(request): Json<Printable>) -> JsonResu
             queue.print(title, note).await
         }
         Printable::Ticket(ticket) => {
-            let (title, ticket) = tickets::ticket_document(&local, &ticket)?;
+            let (title, ticket) = tickets::ticket_document(&lane, &ticket)?;
             queue.print(title, ticket).await
         }
         Printable::ReportX => {
@@ -136,18 +135,17 @@ async fn print(State(local): Shared, Json(request): Json<Printable>) -> JsonResu
                 .await
         }
         Printable::ReportZ(number) => {
-            let title = DocumentTitle::ReportZ(number).localize(local.locale());
+            let title = DocumentTitle::ReportZ(number).localize(lane.locale());
             let document = lane.z_report_document(&lane.z_report(number)?);
             queue.print(title, document).await
         }
     };
 
-    let number = queued.map_err(|error| print_error(&local, &error))?;
+    let number = queued.map_err(|error| print_error(&lane, &error))?;
     Ok(Json(JobNumber { number }))
 }
 
-pub(super) fn print_error(local: &ServerState, error: &PrintRequestError) -> ApiError {
-    let message = error.localize(local.locale());
+pub(super) fn print_error(lane: &Lane, error: &PrintRequestError) -> ApiError {
     let status = match error {
         PrintRequestError::UnknownReceipt
         | PrintRequestError::OtherStore(_)
@@ -158,7 +156,7 @@ pub(super) fn print_error(local: &ServerState, error: &PrintRequestError) -> Api
         | PrintRequestError::Closing
         | PrintRequestError::Unreadable(_) => StatusCode::SERVICE_UNAVAILABLE,
     };
-    ApiError::new(status, message)
+    ApiError::new(status, error.localize(lane.locale()))
 }
 
 /// A request to redirect the queued print jobs to another lane.
@@ -169,11 +167,8 @@ struct RedirectRequest {
     lane: Option<u32>,
 }
 
-async fn redirect(
-    State(local): Shared,
-    Json(to): Json<RedirectRequest>,
-) -> JsonResult<RedirectedJobs> {
-    let sent = local.lane.redirect_print_jobs(to.lane).await;
+async fn redirect(lane: Shared, Json(to): Json<RedirectRequest>) -> JsonResult<RedirectedJobs> {
+    let sent = lane.redirect_print_jobs(to.lane).await;
     sent.map(Json).map_err(|error| {
         let status = match error {
             RedirectError::NoLane => StatusCode::NOT_FOUND,
@@ -182,16 +177,15 @@ async fn redirect(
             }
             RedirectError::Unreadable(_) => StatusCode::SERVICE_UNAVAILABLE,
         };
-        let message = error.localize(local.locale());
-        ApiError::new(status, message)
+        ApiError::new(status, error.localize(lane.locale()))
     })
 }
 
-async fn cancel(State(local): Shared, Path(number): Path<u64>) -> JsonResult<JobNumber> {
-    match local.lane.print_queue().cancel_job(number).await {
+async fn cancel(lane: Shared, Path(number): Path<u64>) -> JsonResult<JobNumber> {
+    match lane.print_queue().cancel_job(number).await {
         Some(true) => Ok(Json(JobNumber { number })),
-        Some(false) => Err(not_found(&local, missing::PRINT_JOB)),
-        None => Err(print_error(&local, &PrintRequestError::Closing)),
+        Some(false) => Err(not_found(&lane, missing::PRINT_JOB)),
+        None => Err(print_error(&lane, &PrintRequestError::Closing)),
     }
 }
 
@@ -211,25 +205,18 @@ struct Recipient {
     to: String,
 }
 
-async fn email(State(local): Shared, Json(request): Json<EmailRequest>) -> JsonResult<Recipient> {
+async fn email(lane: Shared, Json(request): Json<EmailRequest>) -> JsonResult<Recipient> {
     let EmailRequest { receipt, to } = request;
-    match local
-        .lane
-        .handle_query(api::Query::Email { receipt, to })
-        .await
-    {
+    match lane.handle_query(api::Query::Email { receipt, to }).await {
         Ok(QueryReply::Emailing(to)) => Ok(Json(Recipient { to })),
         Ok(_) => Err(super::unavailable("the email was not queued")),
-        Err(problem) => Err(ApiError(StatusCode::CONFLICT, problem)),
+        Err(problem) => Err(super::conflict(problem)),
     }
 }
 
 /// Checks that a supervisor is signed in. This is required because a reprinted store credit voucher can be
 /// spent like the original.
-pub(super) fn check_store_credit_reprint(local: &ServerState) -> Result<(), ApiError> {
-    local
-        .lane
-        .require_permit(admin::Permit::Customers)
-        .map(drop)
-        .map_err(ApiError::from)
+pub(super) fn check_store_credit_reprint(lane: &Lane) -> Result<(), ApiError> {
+    lane.require_permit(admin::Permit::Customers)?;
+    Ok(())
 }

@@ -1,7 +1,7 @@
 //! The local API's receipt endpoint. It also serves a receipt's attachments and the returns made against it.
 
 use api::ReceiptLookup;
-use axum::extract::{Path, Query, State};
+use axum::extract::{Path, Query};
 use devices::{DocumentTitle, PrintKind, ReceiptAttachment};
 use i18n::missing;
 use lane::receipt_document;
@@ -30,7 +30,7 @@ struct AttachmentQuery {
 }
 
 async fn receipt(
-    State(local): Shared,
+    lane: Shared,
     Path(id): Path<String>,
     Query(query): Query<FormatQuery>,
     Query(AttachmentQuery { attachment }): Query<AttachmentQuery>,
@@ -38,23 +38,23 @@ async fn receipt(
     let format = query.format.as_deref();
     if let Some(attachment) = attachment {
         if matches!(attachment, ReceiptAttachment::StoreCredit) {
-            printer::check_store_credit_reprint(&local)?;
+            printer::check_store_credit_reprint(&lane)?;
         }
-        let laid_out = local.lane.masked_attachment_document(attachment, &id);
-        let (title, document) = laid_out.map_err(|error| printer::print_error(&local, &error))?;
+        let laid_out = lane.masked_attachment_document(attachment, &id);
+        let (title, document) = laid_out.map_err(|error| printer::print_error(&lane, &error))?;
         return match format {
-            Some("json") => Err(not_found(&local, missing::JSON_FORM)),
-            format => render_document(&local, format.unwrap_or("text"), &title, || document),
+            Some("json") => Err(not_found(&lane, missing::JSON_FORM)),
+            format => render_document(&lane, format.unwrap_or("text"), &title, || document),
         };
     }
-    let failed = |error| printer::print_error(&local, &error);
+    let failed = |error| printer::print_error(&lane, &error);
     let Some(format) = format.filter(|format| *format != "json") else {
-        let found = local.lane.look_up_receipt(&id).await;
+        let found = lane.look_up_receipt(&id).await;
         return found.map(Rendered::Json).map_err(failed);
     };
-    let (sold, settings) = local.lane.find_receipt(&id).await.map_err(failed)?;
+    let (sold, settings) = lane.find_receipt(&id).await.map_err(failed)?;
     let title = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
-    render_document(&local, format, &title, || {
+    render_document(&lane, format, &title, || {
         receipt_document(&sold.receipt.masked(), settings, PrintKind::Reprint)
     })
 }

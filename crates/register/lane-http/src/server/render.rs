@@ -1,17 +1,16 @@
 //! The formats in which the local API returns documents.
 
-use std::collections::BTreeMap;
-
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use devices::{Document, DocumentFormat};
 use i18n::missing;
+use lane::Lane;
 use openapi::{DescribeResponse, Operation};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::{ApiError, Json, ServerState, not_found};
+use super::{ApiError, Json, not_found};
 
 #[derive(Deserialize, JsonSchema)]
 pub(super) struct FormatQuery {
@@ -47,20 +46,18 @@ impl<T: Serialize> IntoResponse for Rendered<T> {
 impl<T: JsonSchema> DescribeResponse for Rendered<T> {
     fn describe(operation: &mut Operation<'_>) {
         let schema = operation.schemas.response::<T>();
-        let document_formats = DocumentFormat::ALL.map(|format| {
-            let media_type = format.media_type();
-            let media_type = media_type.split(';').next().unwrap_or(media_type);
-            (media_type, json!({}))
-        });
-        let mut content: BTreeMap<&str, Value> = document_formats.into();
-        content.insert("application/json", json!({ "schema": schema }));
-        operation.set_response(json!(content));
+        let mut content = json!({ "application/json": { "schema": schema } });
+        for format in DocumentFormat::ALL {
+            let media_type = format.media_type().split(';').next().unwrap_or_default();
+            content[media_type] = json!({});
+        }
+        operation.set_response(content);
     }
 }
 
 /// Responds in the requested format. `title` names the page or file.
 pub(super) fn render<T>(
-    local: &ServerState,
+    lane: &Lane,
     query: &FormatQuery,
     title: &str,
     value: impl FnOnce() -> T,
@@ -68,20 +65,20 @@ pub(super) fn render<T>(
 ) -> Result<Rendered<T>, ApiError> {
     match query.format.as_deref() {
         None | Some("json") => Ok(Rendered::Json(value())),
-        Some(format) => render_document(local, format, title, document),
+        Some(format) => render_document(lane, format, title, document),
     }
 }
 
 /// Responds with a document rendered in the named format.
 pub(super) fn render_document<T>(
-    local: &ServerState,
+    lane: &Lane,
     format: &str,
     title: &str,
     document: impl FnOnce() -> Document,
 ) -> Result<Rendered<T>, ApiError> {
     let mut formats = DocumentFormat::ALL.into_iter();
     let format = formats.find(|known| known.name() == format);
-    let format = format.ok_or_else(|| not_found(local, missing::FORMAT))?;
+    let format = format.ok_or_else(|| not_found(lane, missing::FORMAT))?;
     let bytes = format.render(&document(), title);
     Ok(Rendered::Document(format, bytes))
 }

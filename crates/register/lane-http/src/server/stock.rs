@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use api::{QueryReply, StockList, StockListKind};
-use axum::extract::{Path, Query, State};
+use axum::extract::{Path, Query};
 use catalog::{ItemId, Permission, Reference};
-use i18n::missing;
 use lane::QueryCaller::Register;
 use ledger::{StockLevel, StoreView};
 use model::{BusinessDay, StockDayTotals};
@@ -13,7 +12,7 @@ use money::{Unit, UnitCost};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Json, JsonResult, Route, Shared, find_item, not_found};
+use super::{Json, JsonResult, Route, Shared, find_item};
 
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 1000;
@@ -102,11 +101,10 @@ impl StockRow {
     }
 }
 
-async fn stock_of(State(local): Shared, Path(code): Path<String>) -> JsonResult<StockRow> {
-    let item = find_item(&local, &code)?;
-    let item = item.ok_or_else(|| not_found(&local, missing::ITEM))?.id;
-    let with_cost = local.lane.may_see_costs();
-    let row = local.lane.query(|queries| {
+async fn stock_of(lane: Shared, Path(code): Path<String>) -> JsonResult<StockRow> {
+    let item = find_item(&lane, &code)?.id;
+    let with_cost = lane.may_see_costs();
+    let row = lane.query(|queries| {
         let store = &queries.store;
         Ok(StockRow {
             lots: store.lots(&item, ROWS_MAX)?,
@@ -130,10 +128,10 @@ struct StockQuery {
     limit: Option<usize>,
 }
 
-async fn stock(State(local): Shared, Query(query): Query<StockQuery>) -> JsonResult<Vec<StockRow>> {
+async fn stock(lane: Shared, Query(query): Query<StockQuery>) -> JsonResult<Vec<StockRow>> {
     let limit = query.limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
-    let with_cost = local.lane.may_see_costs();
-    let rows = local.lane.query(|queries| {
+    let with_cost = lane.may_see_costs();
+    let rows = lane.query(|queries| {
         let store = &queries.store;
         let page = store.stock_after(query.after.as_ref(), limit)?.into_iter();
         let rows = page.map(|(id, level)| StockRow::new(store, id, Some(level), with_cost));
@@ -142,11 +140,8 @@ async fn stock(State(local): Shared, Query(query): Query<StockQuery>) -> JsonRes
     Ok(Json(rows))
 }
 
-async fn stock_list(
-    State(local): Shared,
-    Path(list): Path<StockListKind>,
-) -> JsonResult<StockList> {
-    ask!(local, Register, api::Query::StockList { list }, QueryReply::StockList(it) => Ok(Json(it)))
+async fn stock_list(lane: Shared, Path(list): Path<StockListKind>) -> JsonResult<StockList> {
+    ask!(lane, Register, api::Query::StockList { list }, QueryReply::StockList(it) => Ok(Json(it)))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -157,12 +152,9 @@ struct StockDayReport {
     inventory_value: i64,
 }
 
-async fn stock_day(
-    State(local): Shared,
-    Path(day): Path<BusinessDay>,
-) -> JsonResult<StockDayReport> {
-    local.lane.require_permission(Permission::ReceiveStock)?;
-    let report = local.lane.query(|queries| {
+async fn stock_day(lane: Shared, Path(day): Path<BusinessDay>) -> JsonResult<StockDayReport> {
+    lane.require_permission(Permission::ReceiveStock)?;
+    let report = lane.query(|queries| {
         Ok(StockDayReport {
             changes: queries.store.stock_day(&day)?,
             inventory_value: queries.store.inventory_value_minor(&day)?,

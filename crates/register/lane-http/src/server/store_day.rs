@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use catalog::EmployeeId;
 use i18n::missing;
 use lane::StoreDay;
@@ -84,19 +84,19 @@ impl DayReport {
 }
 
 pub(super) async fn report_day(
-    State(local): Shared,
+    lane: Shared,
     Query(query): Query<DayQuery>,
     Query(format): Query<FormatQuery>,
 ) -> Result<Rendered<DayReport>, ApiError> {
     let day = query.day.map(|day| day.parse()).transpose();
-    let day = day.map_err(|_| not_found(&local, missing::DAY))?;
-    let found = local.lane.store_day(day)?;
-    let locale = local.lane.locale();
+    let day = day.map_err(|_| not_found(&lane, missing::DAY))?;
+    let found = lane.store_day(day)?;
+    let locale = lane.locale();
     render(
-        &local,
+        &lane,
         &format,
         &found.title(locale),
         || DayReport::new(&found),
-        || local.lane.store_day_document(&found),
+        || lane.store_day_document(&found),
     )
 }

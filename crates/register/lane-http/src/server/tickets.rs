@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use api::SuspendedSaleSummary;
-use axum::extract::{Path, Query, State};
+use axum::extract::{Path, Query};
 use catalog::ResourceKind;
 use devices::{Document, DocumentTitle};
 use i18n::missing;
+use lane::Lane;
 use ledger::ReservationTotals;
 use model::{Cart, MaskCodes, Refusal};
 use sale::StoreQueries as _;
@@ -14,7 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::render::{FormatQuery, Rendered, render};
-use super::{ApiError, Json, JsonResult, Route, ServerState, Shared, not_found, unavailable};
+use super::{ApiError, Json, JsonResult, Route, Shared, not_found};
 
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 1000;
@@ -56,66 +57,61 @@ struct TicketsQuery {
 }
 
 async fn tickets(
-    State(local): Shared,
+    lane: Shared,
     Query(query): Query<TicketsQuery>,
 ) -> JsonResult<Vec<SuspendedSaleSummary>> {
     let limit = query.limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
-    let page = local.lane.suspended_sales(query.after.as_deref(), limit);
-    page.map(Json).map_err(unavailable)
+    let page = lane.suspended_sales(query.after.as_deref(), limit);
+    Ok(Json(page?))
 }
 
 async fn ticket(
-    State(local): Shared,
+    lane: Shared,
     Path(number): Path<String>,
     Query(query): Query<FormatQuery>,
 ) -> Result<Rendered<Cart>, ApiError> {
-    let open = find_suspended(&local, &number)?.masked();
+    let open = find_suspended(&lane, &number)?.masked();
     render(
-        &local,
+        &lane,
         &query,
-        &ticket_title(&local, &number),
+        &ticket_title(&lane, &number),
         || open.clone(),
-        || render_ticket(&local, &number, &open),
+        || render_ticket(&lane, &number, &open),
     )
 }
 
 /// Returns a suspend ticket as a document, with its title.
-pub(super) fn ticket_document(
-    local: &ServerState,
-    number: &str,
-) -> Result<(String, Document), ApiError> {
-    let open = find_suspended(local, number)?;
+pub(super) fn ticket_document(lane: &Lane, number: &str) -> Result<(String, Document), ApiError> {
+    let open = find_suspended(lane, number)?;
     Ok((
-        ticket_title(local, number),
-        render_ticket(local, number, &open),
+        ticket_title(lane, number),
+        render_ticket(lane, number, &open),
     ))
 }
 
-fn ticket_title(local: &ServerState, number: &str) -> String {
-    DocumentTitle::SuspendTicket(number).localize(local.locale())
+fn ticket_title(lane: &Lane, number: &str) -> String {
+    DocumentTitle::SuspendTicket(number).localize(lane.locale())
 }
 
-fn find_suspended(local: &ServerState, number: &str) -> Result<Cart, ApiError> {
-    let found = local
-        .lane
-        .query(|queries| Ok(queries.suspended_sale(number)));
+fn find_suspended(lane: &Lane, number: &str) -> Result<Cart, ApiError> {
+    let found = lane.query(|queries| Ok(queries.store.suspended_sale(number)));
     if let Some(cart) = found? {
         return Ok(cart);
     }
 
     let slip = number.to_owned();
     let unknown = Refusal::UnknownTicket { slip };
-    local.lane.confirm_missing(&unknown)?;
-    Err(not_found(local, missing::TICKET))
+    lane.confirm_missing(&unknown)?;
+    Err(not_found(lane, missing::TICKET))
 }
 
-fn render_ticket(local: &ServerState, number: &str, open: &Cart) -> Document {
-    let view = local.lane.current_view();
+fn render_ticket(lane: &Lane, number: &str, open: &Cart) -> Document {
+    let view = lane.current_view();
     devices::suspend_ticket_document(number, open, &view.store_name, view.now, view.locale())
 }
 
-async fn open_sales(State(local): Shared) -> JsonResult<Vec<SuspendedSaleSummary>> {
-    local.lane.open_sales().map(Json).map_err(unavailable)
+async fn open_sales(lane: Shared) -> JsonResult<Vec<SuspendedSaleSummary>> {
+    Ok(Json(lane.open_sales()?))
 }
 
 /// A report on the store's limited resources.
@@ -129,13 +125,11 @@ struct ReservationsReport {
     waited_us: u64,
 }
 
-async fn reservations(State(local): Shared) -> JsonResult<ReservationsReport> {
-    let kinds = local
-        .lane
-        .view_committed(|store| store.reservation_totals());
-    let (round_trips, waited) = local.lane.reservation_wait_stats();
+async fn reservations(lane: Shared) -> JsonResult<ReservationsReport> {
+    let kinds = lane.view_committed(|store| store.reservation_totals())?;
+    let (round_trips, waited) = lane.reservation_wait_stats();
     Ok(Json(ReservationsReport {
-        kinds: kinds?,
+        kinds,
         round_trips,
         waited_us: u64::try_from(waited.as_micros()).unwrap_or(u64::MAX),
     }))

@@ -13,6 +13,7 @@ use backup::{
 };
 use catalog::Reference;
 use futures::future::BoxFuture;
+use itertools::Itertools;
 use ledger::{
     Entry, Head, LaneId, LaneSigner, Rows, Seq, StoreEnrollment, StoreView, Table, Tables,
 };
@@ -84,9 +85,7 @@ impl CapturedState {
             ));
         }
         let mut rows = BackupChunker::default();
-        let mut all = Table::ALL.to_vec();
-        all.sort();
-        for table in all {
+        for &table in Table::ALL.iter().sorted() {
             for row in Rows::new(tables, table) {
                 let (key, value) = row.map_err(BackupError::failed)?;
                 rows.push(&key, &BackupRow(table as u8, &key, &value))?;

@@ -7,6 +7,7 @@ use backup::{BackupError, RecoveryKey, WrittenBackup};
 use catalog::{Employee, EmployeeId, Locale, Reference};
 use ledger::{LaneId, StoreView, TableError};
 use providers::{Random, SharedDisk};
+use recording::DAY_MS;
 use replica::StoreTime;
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +15,6 @@ use crate::Identity;
 
 pub(super) const KEYS_FILE: &str = "backup.key";
 const LOG_FILE: &str = "backups.json";
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const OVERDUE_MS: u64 = 3 * DAY_MS;
 
 /// The reason why a backup failed or is incomplete.
@@ -232,9 +232,8 @@ impl BackupRecords {
 
     pub(super) fn add(&mut self, destination: &BackupDestination) {
         if !self.destinations().contains(destination) {
-            let destination = destination.clone();
             self.log.own.targets.push(Target {
-                destination,
+                destination: destination.clone(),
                 last: None,
                 bytes_written: 0,
                 trouble: None,
@@ -386,6 +385,8 @@ impl BackupRecords {
 
 #[cfg(test)]
 mod tests {
+    use api::BackupDestination::HeadOffice;
+
     use super::*;
 
     fn on_day(day: u64, marker: &str) -> Occasion {
@@ -397,12 +398,8 @@ mod tests {
 
     fn backed_up_on(day: u64) -> BackupRecords {
         let mut records = BackupRecords::default();
-        records.add(&BackupDestination::HeadOffice);
-        records.record(
-            &BackupDestination::HeadOffice,
-            &on_day(day, "a"),
-            Ok(WrittenBackup::default()),
-        );
+        records.add(&HeadOffice);
+        records.record(&HeadOffice, &on_day(day, "a"), Ok(WrittenBackup::default()));
         records.log.own.version = day;
         records
     }
@@ -420,11 +417,7 @@ mod tests {
             occasions.map(|now| records.targets()[0].is_due(&now)),
             [false, true, true, true]
         );
-        records.record(
-            &BackupDestination::HeadOffice,
-            &on_day(12, "a"),
-            Err(Trouble::Full),
-        );
+        records.record(&HeadOffice, &on_day(12, "a"), Err(Trouble::Full));
         assert!(records.targets()[0].is_due(&on_day(10, "a")) && records.is_overdue(13 * DAY_MS));
     }
 
@@ -440,7 +433,7 @@ mod tests {
         assert!(!records.has_lost_destinations(&BTreeSet::from([peer])));
         assert!(records.has_lost_destinations(&both));
 
-        records.add(&BackupDestination::HeadOffice);
+        records.add(&HeadOffice);
         assert!(!records.has_lost_destinations(&both));
     }
 
@@ -488,6 +481,6 @@ mod tests {
         assert_eq!(overdue_on(&records, [12, 13]), [false, true]);
         let mut lost = BackupRecords::default();
         lost.merge(peer, own, records);
-        assert_eq!(lost.destinations(), [BackupDestination::HeadOffice]);
+        assert_eq!(lost.destinations(), [HeadOffice]);
     }
 }

@@ -15,12 +15,12 @@ use tokio::sync::{Mutex, watch};
 use super::job::Job;
 use super::records::{Occasion, Trouble};
 use super::{BackupMedia, BackupRecords, on_worker, peers, update};
+use crate::Core;
 use crate::start::LaneDeps;
-use crate::{Core, MembershipFault};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 const RETRY_DELAY_MIN: Duration = Duration::from_secs(30);
-const RETRY_DELAY_MAX: Duration = Duration::from_secs(60 * 60);
+const RETRY_DELAY_MAX: Duration = Duration::from_hours(1);
 /// How long a closing lane waits for a backup that is due.
 const FINISH_TIMEOUT: Duration = Duration::from_secs(7);
 
@@ -78,24 +78,15 @@ impl BackupService {
     }
 }
 
-pub(crate) fn start(
-    core: &Core,
-    fault: &watch::Receiver<Option<MembershipFault>>,
-    tasks: &mut Tasks,
-) {
+pub(crate) fn start(core: &Core, tasks: &mut Tasks) {
     if let Some(media) = core.backups.media.clone() {
-        let core = core.clone();
-        let fault = fault.clone();
+        let scheduler = Scheduler {
+            core: core.clone(),
+            media,
+            retries: Vec::new(),
+        };
         tasks.spawn(peers::exchange(core.clone()));
-        tasks.spawn(
-            Scheduler {
-                core,
-                media,
-                fault,
-                retries: Vec::new(),
-            }
-            .run(),
-        );
+        tasks.spawn(scheduler.run());
     }
 }
 
@@ -103,7 +94,7 @@ pub(crate) fn start(
 pub(crate) async fn finish(core: &Core) {
     if !core.backups.records().targets().is_empty() {
         core.backups.activity.send_modify(|it| it.is_woken = true);
-        timeout(core.clock.as_ref(), FINISH_TIMEOUT, core.backups.idle()).await;
+        core.timeout(FINISH_TIMEOUT, core.backups.idle()).await;
     }
 }
 
@@ -118,7 +109,6 @@ struct Retry {
 struct Scheduler {
     core: Core,
     media: Arc<dyn BackupMedia>,
-    fault: watch::Receiver<Option<MembershipFault>>,
     retries: Vec<Retry>,
 }
 
@@ -201,7 +191,7 @@ impl Scheduler {
         is_thorough: bool,
     ) -> Result<WrittenBackup, Trouble> {
         // A clone would share its blobs with the original, and a member may be pruning those of a lane that left.
-        if self.fault.borrow().is_some() {
+        if self.core.fault.borrow().is_some() {
             return Err(Trouble::Other(
                 "this lane is no longer part of the store".to_owned(),
             ));

@@ -10,13 +10,11 @@ use std::time::Duration;
 use api::PurchaseSummary;
 use catalog::{CustomerId, Reference};
 use ledger::{CustomerCursor, CustomerRecord, StoreView};
-use providers::timeout;
 use serde::{Deserialize, Serialize};
 use sync::{HqLink, HqLinkError, TopicWatch};
 use wire::{CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, HqCustomerPage, HqCustomerSync};
 
-use super::HistoryPosition;
-use super::SyncError;
+use super::{HistoryPosition, SyncError};
 use crate::{Core, LaneError};
 
 /// How long new totals accumulate, and how soon a failed request or a deferred record is sent again.
@@ -123,7 +121,7 @@ impl Exchange {
             None
         };
         let sent = self.link.sync_customers(self.core.identity.store, request);
-        let page = timeout(self.core.clock.as_ref(), EXCHANGE_TIMEOUT, sent).await;
+        let page = self.core.timeout(EXCHANGE_TIMEOUT, sent).await;
         let page = page.unwrap_or(Err(HqLinkError::timed_out(EXCHANGE_TIMEOUT)))?;
         let is_new = page.cursor.generation != self.position.received.generation;
         let has_more = page.has_more || is_new || has_more_records || has_more_totals;
@@ -225,7 +223,7 @@ impl Core {
             next += 1;
         }
         let fetched = link.customer_purchases(self.identity.store, numbers);
-        let found = timeout(self.clock.as_ref(), PURCHASES_TIMEOUT, fetched).await;
+        let found = self.timeout(PURCHASES_TIMEOUT, fetched).await;
         let mut found = found.unwrap_or(Err(HqLinkError::timed_out(PURCHASES_TIMEOUT)))?;
         found.sort_by_key(|purchase| Reverse(purchase.at.unix_ms));
         let summaries = found.into_iter().map(|purchase| PurchaseSummary {

@@ -6,15 +6,16 @@
 
 use std::time::Duration;
 
-use catalog::{CustomerField, EmployeeId, Reference};
-use ledger::{CustomerRecord, Fact, StoreView};
+use catalog::{CustomerField, Reference};
+use itertools::Itertools;
+use ledger::{CustomerRecord, StoreView};
 use model::{CustomerConcern, CustomerEvent, Event, LocalTime};
 use replica::StoreTime;
 use serde::{Deserialize, Serialize};
 
-use super::HistoryPosition;
-use super::SyncError;
+use super::{HistoryPosition, SyncError};
 use crate::register::RegisterHandle;
+use crate::register::handle::event_fact;
 use crate::{Core, LaneError};
 
 /// A change is reviewed one to two intervals after it arrives, when its own journal entry has arrived too.
@@ -36,16 +37,11 @@ struct Position {
 }
 
 pub async fn run(core: Core, register: RegisterHandle) {
-    let raft = core.replica.watch_status();
     let mut position: Position = core.customers.load_position(POSITION_NOTE);
     let mut settled = 0;
     loop {
         providers::next_tick(core.clock.as_ref(), REVIEW_INTERVAL).await;
-        let is_leader = {
-            let status = raft.borrow();
-            status.is_leader && status.has_quorum
-        };
-        if !is_leader {
+        if !core.is_leading() {
             continue;
         }
         let before = position;
@@ -98,9 +94,7 @@ async fn review_records(
             );
             flags += usize::from(is_duplicate);
             if !is_duplicate || flags <= FLAGS_MAX {
-                let event = Event::Customer(event);
-                let request = None;
-                facts.push(Fact::Register { event, request });
+                facts.push(event_fact(Event::Customer(event)));
             }
         }
         if !facts.is_empty() {
@@ -123,13 +117,12 @@ fn findings(
         return Ok(Vec::new());
     };
     let customer = || record.id.clone();
-    let by = || EmployeeId::from(AUTHOR);
-    let reason = REASON;
+
     if record.is_erased() {
         return Ok(vec![CustomerEvent::CustomerErased {
             customer: customer(),
-            reason: reason.to_owned(),
-            by: by(),
+            reason: REASON.to_owned(),
+            by: AUTHOR.into(),
             at,
         }]);
     }
@@ -142,8 +135,8 @@ fn findings(
             events.push(CustomerEvent::CustomersMerged {
                 from: customer(),
                 into: into.clone(),
-                reason: reason.to_owned(),
-                by: by(),
+                reason: REASON.to_owned(),
+                by: AUTHOR.into(),
                 at,
             });
         }
@@ -201,11 +194,9 @@ async fn follow_journals(core: &Core, position: &mut HistoryPosition) -> Result<
         next.position = *last;
         let records = core.tentative.view(|store| {
             let behind = |(_, id): &(u64, _)| store.record_behind_journals(id, core.identity.store);
-            changed.iter().map(behind).collect::<Result<Vec<_>, _>>()
+            changed.iter().map(behind).flatten_ok().collect()
         })?;
-        core.customers
-            .add(records.into_iter().flatten().collect())
-            .await?;
+        core.customers.add(records).await?;
         *position = next;
         tokio::task::yield_now().await;
     }

@@ -268,8 +268,7 @@ impl PendingChanges {
             change.outage_ms = change.outage_ms.saturating_add(latest.outage_ms);
             change.merged = (change.merged.saturating_add(latest.merged)).saturating_add(1);
         }
-        self.pending.push(change);
-        &self.pending[self.pending.len() - 1]
+        self.pending.push_mut(change)
     }
 
     /// Removes and returns the pending changes if it is time to journal them.

@@ -5,8 +5,7 @@
 use catalog::ResourceKind;
 use model::{
     CardEvent, CardOperation, CardResponse, Cart, CartCommand, CartEvent, CartPhase, Command,
-    Event, ItemCommand, Refusal, SaleEvent, SessionCommand, TenderCommand, UnavailablePromotion,
-    UnavailableReason,
+    Event, ItemCommand, Refusal, SaleEvent, TenderCommand, UnavailablePromotion, UnavailableReason,
 };
 use money::Money;
 use recording::{FlightEvent, FlightOutcome, FlightRequest};
@@ -28,7 +27,7 @@ impl FlightRequestKey {
         FlightRequestKey {
             kind,
             cart: cart.map(|cart| cart.id),
-            command: cart.is_none().then(|| without_approvals(command).clone()),
+            command: cart.is_none().then(|| command.without_approvals().clone()),
         }
     }
 }
@@ -59,24 +58,13 @@ pub fn outage_reason(refusal: &Refusal) -> Option<(&str, &'static str)> {
     })
 }
 
-fn without_approvals(mut command: &Command) -> &Command {
-    while let Command::Session(
-        SessionCommand::Approved { command: inner, .. }
-        | SessionCommand::AtRisk { command: inner, .. },
-    ) = command
-    {
-        command = inner;
-    }
-    command
-}
-
 fn kind_of(command: &Command, cart: Option<&Cart>) -> Option<ResourceKind> {
-    match without_approvals(command) {
-        Command::Cart(CartCommand::Resume { .. } | CartCommand::TakeOver { .. }) => {
+    match command.without_approvals() {
+        // The only scan that an outage refuses is that of a suspend ticket.
+        Command::Item(ItemCommand::Scan { .. })
+        | Command::Cart(CartCommand::Resume { .. } | CartCommand::TakeOver { .. }) => {
             Some(ResourceKind::Sale)
         }
-        // The only scan that an outage refuses is that of a suspend ticket.
-        Command::Item(ItemCommand::Scan { .. }) => Some(ResourceKind::Sale),
         Command::Tender(_) if refund_minor(cart) > 0 => Some(ResourceKind::Refund),
         Command::Tender(TenderCommand::Tender { with, .. }) => {
             let resource = with.tender_kind().properties().resource;
@@ -113,7 +101,7 @@ fn tender_minor(
     total: Money,
     queries: &dyn StoreQueries,
 ) -> Option<i64> {
-    let Command::Tender(TenderCommand::Tender { with, amount, .. }) = without_approvals(command)
+    let Command::Tender(TenderCommand::Tender { with, amount, .. }) = command.without_approvals()
     else {
         return None;
     };
@@ -249,10 +237,7 @@ impl FlightRecorder {
 
     /// Records a completed sale, and whether it missed an offer because the lane was offline.
     pub fn record_sale(&self, events: &[Event], unavailable: &[UnavailablePromotion]) {
-        if events
-            .iter()
-            .any(|event| matches!(event, Event::Sale(SaleEvent::Completed { .. })))
-        {
+        if events.iter().any(|event| event.receipt().is_some()) {
             if unavailable
                 .iter()
                 .any(|offer| offer.reason == UnavailableReason::Offline)

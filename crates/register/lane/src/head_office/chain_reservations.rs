@@ -15,7 +15,6 @@ use futures::future::select;
 use ledger::{Outcome, Proposal, StoreView, TableError};
 use model::{BusinessDay, LimitedResource};
 use parking_lot::Mutex;
-use providers::timeout;
 use replica::StoreTime;
 use sale::BalanceElsewhere;
 use sync::TopicWatch;
@@ -89,11 +88,10 @@ pub struct ChainReservations {
 
 impl ChainReservations {
     pub fn new(core: Core, reservations: ReservationClient) -> Arc<ChainReservations> {
-        let cache = Mutex::default();
         Arc::new(ChainReservations {
             core,
             reservations,
-            cache,
+            cache: Mutex::default(),
             failed: Notify::new(),
         })
     }
@@ -134,7 +132,7 @@ impl ChainReservations {
         let is_awaited = self.cache.lock().is_worth_waiting();
         let mut answer = None;
         if is_awaited {
-            let finished = timeout(self.core.clock.as_ref(), limit, request).await;
+            let finished = self.core.timeout(limit, request).await;
             answer = finished.and_then(|joined| joined.ok().flatten());
         }
 
@@ -198,7 +196,7 @@ impl ChainReservations {
         let request = providers::spawn(self.clone().recall_balance(resource));
         let is_awaited = is_receipt || self.cache.lock().is_worth_waiting();
         if is_awaited {
-            timeout(self.core.clock.as_ref(), limit, request).await;
+            self.core.timeout(limit, request).await;
         }
     }
 
@@ -372,11 +370,10 @@ impl ChainReservations {
     /// fails, head office requests it again.
     pub async fn run_exchange(self: Arc<Self>, mut news: watch::Receiver<Option<HqNews>>) {
         let mut topic = TopicWatch::new(&news, HqTopic::Balances);
-        let raft = self.core.replica.watch_status();
         let clock = &self.core.clock;
         let mut done = (Vec::new(), Vec::new());
         while topic.connected().await {
-            if !raft.borrow().has_quorum {
+            if !self.core.has_quorum() {
                 clock.sleep(RETRY_DELAY).await;
                 continue;
             }

@@ -10,7 +10,6 @@ use std::time::Duration;
 use api::LaneProblem;
 use i18n::enroll;
 use ledger::{LaneRecord, Outcome, Proposal, StoreEnrollment};
-use providers::timeout;
 use replica::EnrollAttempt;
 use sync::{HqLink, HqLinkError, TopicWatch};
 use wire::{HqLaneKey, HqLaneKeys, HqStoreProfile, LaneContact};
@@ -37,9 +36,10 @@ fn lane_keys(lanes: Vec<LaneRecord>) -> HqLaneKeys {
         } else {
             &mut keys.retired
         };
-        let lane = record.lane;
-        let peer = record.peer;
-        list.push(HqLaneKey { lane, peer });
+        list.push(HqLaneKey {
+            lane: record.lane,
+            peer: record.peer,
+        });
     }
     keys
 }
@@ -56,12 +56,12 @@ pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWat
             loop {
                 topic.mark_seen();
                 let sent = link.report_lanes(core.identity.store, keys.clone());
-                let pause = match timeout(core.clock.as_ref(), REPORT_TIMEOUT, sent).await {
+                let pause = match core.timeout(REPORT_TIMEOUT, sent).await {
                     Some(Ok(revoked)) if revoked.is_empty() => {
                         if topic.is_connected() {
                             topic.changed().await;
                         } else {
-                            timeout(core.clock.as_ref(), REPEAT_INTERVAL, topic.changed()).await;
+                            core.timeout(REPEAT_INTERVAL, topic.changed()).await;
                         }
                         THROTTLE_INTERVAL
                     }
@@ -73,7 +73,7 @@ pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWat
                         // No enrolled lane may be left to endorse this one. The next report shows the result.
                         if let Some(certificate) = &core.identity.certificate {
                             let sent = link.present_certificate(certificate);
-                            drop(timeout(core.clock.as_ref(), REPORT_TIMEOUT, sent).await);
+                            drop(core.timeout(REPORT_TIMEOUT, sent).await);
                         }
                         RETRY_DELAY
                     }
@@ -104,7 +104,7 @@ pub(crate) fn retire_revoked_lanes(shared: &Arc<Shared>) {
         {
             let revoked = reports.borrow_and_update().clone();
             let this = Lane { shared };
-            for record in lane_records(&this.shared.core) {
+            for record in lane_records(&this.core) {
                 if record.is_member()
                     && revoked.contains(&record.lane)
                     && let Err(error) = this.retire_lane(record.lane, HEAD_OFFICE).await
@@ -147,7 +147,7 @@ impl Lane {
     ///
     /// No program's token is sufficient, because head office can publish managers.
     pub async fn enroll_as(&self, author: &str, code: &str) -> Result<String, LaneProblem> {
-        let core = &self.shared.core;
+        let core = &self.core;
         // Do not spend the code if its result cannot be committed.
         if !core.replica.watch_custody().borrow().waiting_for.is_empty() {
             return Err(unavailable(ProposeFailure::NoQuorum));
@@ -164,7 +164,7 @@ impl Lane {
                 store: core.identity.store,
                 currency: settings.currency.to_string(),
                 time_zone: settings.time_zone.clone(),
-                lanes: lane_keys(core.replica.lanes().map_err(unavailable)?),
+                lanes: lane_keys(core.replica.lanes()?),
             },
             has_remote_lanes: has_remote_lanes(&core.replica.contacts()),
         };
@@ -174,8 +174,7 @@ impl Lane {
         let enrollment = StoreEnrollment::after(current.as_ref(), address);
         let url = enrollment.url().to_owned();
         // Journal the change before proposing it, so that a crash cannot hide who made it.
-        self.journal_change(author, "head office".to_owned(), &url)
-            .await?;
+        self.journal_change(author, "head office", &url).await?;
         match self.propose(&Proposal::Enroll(enrollment)).await {
             Ok(Outcome::Refused { reason }) => Err(unavailable(reason)),
             Ok(_) => Ok(url),

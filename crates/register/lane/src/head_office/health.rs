@@ -10,7 +10,6 @@ use std::time::Duration;
 use api::{LaneView, Mode};
 use ledger::{LaneId, StoreView};
 use parking_lot::Mutex;
-use replica::MembershipFault;
 use tokio::sync::watch;
 use wire::{HqException, HqHeartbeat, LaneFault, LanePresence, LaneVitals};
 
@@ -25,7 +24,6 @@ const EXCEPTIONS_MAX: usize = 1000;
 struct VitalsSources {
     release: String,
     view: watch::Receiver<Arc<LaneView>>,
-    membership_fault: watch::Receiver<Option<MembershipFault>>,
 }
 
 #[derive(Default)]
@@ -34,13 +32,7 @@ pub struct HealthCollector {
     sources: OnceLock<VitalsSources>,
     pub release_status: Mutex<wire::ReleaseStatus>,
     /// The latest vitals of each peer, with the monotonic time at which they arrived.
-    peers: Mutex<BTreeMap<LaneId, (Duration, LaneVitals)>>,
-}
-
-impl HealthCollector {
-    pub fn record_peer(&self, lane: LaneId, now: Duration, vitals: LaneVitals) {
-        self.peers.lock().insert(lane, (now, vitals));
-    }
+    pub(super) peers: Mutex<BTreeMap<LaneId, (Duration, LaneVitals)>>,
 }
 
 /// Starts reporting the health of a lane that has finished starting.
@@ -48,7 +40,6 @@ pub fn connect(shared: &Shared, release: String) {
     shared.core.health.sources.get_or_init(|| VitalsSources {
         release,
         view: shared.view.clone(),
-        membership_fault: shared.fault.clone(),
     });
 }
 
@@ -58,7 +49,7 @@ pub fn vitals(core: &Core) -> Option<LaneVitals> {
     let view = sources.view.borrow().clone();
     let is_stopped = matches!(view.status.mode, Mode::Stopped { .. });
     // A member stops selling only if it cannot write to its journal.
-    let is_disk_failing = (is_stopped && sources.membership_fault.borrow().is_none())
+    let is_disk_failing = (is_stopped && core.fault.borrow().is_none())
         || core.replica.recent_repairs(core.clock.wall_ms()).is_some()
         || core.replica.unrepaired_damage().is_some();
     let printer = view.status.printer.as_ref();

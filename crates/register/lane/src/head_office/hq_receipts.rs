@@ -2,7 +2,7 @@
 //! another. The right to refund them arrives separately. See [`super::chain_reservations`].
 //!
 //! The register never makes requests itself. The data it needs ([`sale::Need`]) is fetched on its behalf and
-//! cached here, where `sale::decide` reads it through [`sale::StoreQueries`]. A late response is still cached.
+//! cached here, where `sale::decide` reads it through [`sale::LiveQueries`]. A late response is still cached.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -11,11 +11,11 @@ use std::time::Duration;
 use catalog::Settings;
 use futures::future::join_all;
 use ledger::StoreId;
-use model::{Event, Portion, Receipt, ReceiptCode, SaleEvent, SoldReceipt};
+use model::{Portion, Receipt, ReceiptCode, SoldReceipt};
 use parking_lot::Mutex;
 use peripherals::PrintRequestError;
 use providers::{SharedClock, timeout};
-use sale::StoreQueries as _;
+use sale::LiveQueries as _;
 use sync::{HqLink, HqLinkError};
 use wire::HqReceipt;
 
@@ -79,14 +79,9 @@ impl HqReceiptCache {
     pub fn is_unanswered(&self, receipt: &str) -> bool {
         let code = ReceiptCode::to_full_code(receipt, self.store);
         let state = self.state.lock();
-        let mut lookup = state.iter();
-        lookup.any(|lookup| lookup.code == code && !lookup.is_answered)
-    }
-
-    /// Returns the full receipt code for typed or scanned text, or `None` if the text is not a receipt code.
-    fn parse_code(&self, text: &str) -> Option<String> {
-        ReceiptCode::parse(text)?;
-        Some(ReceiptCode::to_full_code(text, self.store))
+        state
+            .iter()
+            .any(|lookup| lookup.code == code && !lookup.is_answered)
     }
 
     fn is_from_other_store(&self, code: &str) -> bool {
@@ -127,7 +122,11 @@ impl HqReceiptCache {
         match answer {
             Ok(found) => {
                 let remote = found.and_then(|found| self.decode(code, found));
-                self.mark_answered(code, remote);
+                let mut state = self.state.lock();
+                if let Some(lookup) = state.iter_mut().find(|lookup| lookup.code == code) {
+                    lookup.remote = remote;
+                    lookup.is_answered = true;
+                }
             }
             Err(error) => {
                 tracing::warn!(%error, code, "failed to fetch a receipt from head office")
@@ -138,7 +137,7 @@ impl HqReceiptCache {
     /// Decodes head office's response. Returns `None` for a receipt that is invalid or was written by a newer
     /// release. Also returns `None` for another store's receipt if the code printed on it differs from `code`.
     fn decode(&self, code: &str, found: HqReceipt) -> Option<RemoteReceipt> {
-        let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = found.entry.event() else {
+        let Some(receipt) = found.entry.receipt() else {
             let error = found.entry.body().err().map(|error| error.to_string());
             tracing::warn!(
                 error,
@@ -152,9 +151,7 @@ impl HqReceiptCache {
         let returns = found.returns;
         is_match.then_some(RemoteReceipt { receipt, returns })
     }
-}
 
-impl HqReceiptCache {
     fn mark_requested(&self, codes: &[String]) {
         let mut state = self.state.lock();
         for code in codes {
@@ -170,15 +167,6 @@ impl HqReceiptCache {
             state.pop_front();
         }
     }
-
-    fn mark_answered(&self, code: &str, remote: Option<RemoteReceipt>) {
-        let mut state = self.state.lock();
-        let lookup = state.iter_mut().find(|lookup| lookup.code == code);
-        if let Some(lookup) = lookup {
-            lookup.remote = remote;
-            lookup.is_answered = true;
-        }
-    }
 }
 
 impl Lane {
@@ -188,10 +176,12 @@ impl Lane {
         &self,
         lookup: &str,
     ) -> Result<(SoldReceipt, Settings), PrintRequestError> {
-        let cache = &self.shared.register.sources.hq_receipts;
-        let Some(code) = cache.parse_code(lookup) else {
+        let cache = &self.register.sources.hq_receipts;
+        if ReceiptCode::parse(lookup).is_none() {
             return self.find_receipt(lookup).await;
-        };
+        }
+
+        let code = ReceiptCode::to_full_code(lookup, cache.store);
         cache.fetch(vec![code.clone()]).await;
         if !cache.is_from_other_store(&code) {
             return self.find_receipt(lookup).await;
@@ -229,13 +219,9 @@ mod tests {
     /// A store whose receipt codes end in `K7QF`.
     const STORE: StoreId = StoreId([0x99, 0xee, 0xf0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
 
-    fn cache() -> Arc<HqReceiptCache> {
-        HqReceiptCache::new(STORE, Arc::default(), Arc::new(StoppedClock))
-    }
-
     #[test]
     fn a_lookup_stays_unanswered_until_head_office_responds() {
-        let others = cache();
+        let others = HqReceiptCache::new(STORE, Arc::default(), Arc::new(StoppedClock));
         let code = "1-000042-K7QG";
         assert!(!others.is_unanswered(code));
         others.mark_requested(&[code.to_owned()]);

@@ -8,6 +8,7 @@ use catalog::{
     ImportKind, Layer, LayerWrite, Merger, PublishedSlot, Record, Reference, Settings, SlotAction,
     TaxCategory,
 };
+use itertools::Itertools;
 use ledger::{AppliedPublication, Edit, StagedPublication, StoreId, StoreView, TableError};
 use providers::run_on_worker;
 use sync::{CommittedStateError, PublicationSink};
@@ -17,33 +18,21 @@ use crate::edits;
 use crate::head_office::validation;
 use crate::register::RegisterHandle;
 
-/// Applies publications to this lane's tentative state.
-pub struct PublicationJournal(pub RegisterHandle);
-
 fn sink_error(error: impl ToString) -> CommittedStateError {
     CommittedStateError(error.to_string())
 }
 
-impl PublicationJournal {
-    fn read<T>(
-        &self,
-        read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
-    ) -> Result<T, CommittedStateError> {
-        let tentative = &self.0.sources.core.tentative;
-        let result = tentative.view(read);
-        result.map_err(sink_error)
-    }
-}
-
+/// Applies publications to this lane's tentative state.
 #[async_trait]
-impl PublicationSink for PublicationJournal {
+impl PublicationSink for RegisterHandle {
     fn last_applied(&self) -> Result<Option<(StoreId, u64)>, CommittedStateError> {
-        self.read(|view| {
+        let last = self.sources.core.tentative.view(|view| {
             let Some(store) = view.store()? else {
                 return Ok(None);
             };
             Ok(Some((store.store, view.applied_publications()?.last)))
-        })
+        });
+        last.map_err(sink_error)
     }
 
     async fn apply_publication(
@@ -52,8 +41,8 @@ impl PublicationSink for PublicationJournal {
         publication: HqPublication,
     ) -> Result<(), CommittedStateError> {
         let number = publication.number;
-        let journal = PublicationJournal(self.0.clone());
-        let core = &self.0.sources.core;
+        let core = &self.sources.core;
+        let tentative = core.tentative.clone();
         // A lane that doubts its clock leaves every start time to the scheduler.
         let now_ms = if core.time.is_in_doubt() {
             0
@@ -63,13 +52,13 @@ impl PublicationSink for PublicationJournal {
 
         // Merging a catalog takes too long to run on the threads that also send heartbeats.
         let work = async move {
-            journal.read(|store| publication_edits(&publication, after, store, now_ms))
+            tentative.view(|store| publication_edits(&publication, after, store, now_ms))
         };
         let built = run_on_worker(&core.disk, "edit", work)
             .await
-            .map_err(sink_error)??;
-        for edit in built {
-            edits::submit(&self.0, edit).await.map_err(sink_error)?;
+            .map_err(sink_error)?;
+        for edit in built.map_err(sink_error)? {
+            edits::submit(self, edit).await.map_err(sink_error)?;
         }
 
         // An error makes the downloader back off instead of journaling the publication again at once.
@@ -205,9 +194,9 @@ fn merge(
 ) -> Result<Vec<Record>, String> {
     let settings = store.settings();
     let mut records = match record {
-        Record::Row(row) => merger.merge_row(*row, Some(store)).map_err(|problems| {
-            Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
-        })?,
+        Record::Row(row) => merger
+            .merge_row(*row, Some(store))
+            .map_err(|problems| problems.iter().join("; "))?,
         Record::SettingsPatch(text) => {
             let mut old = Settings::clone(&settings);
             if let Record::Settings(own) = store.in_layer(Record::Settings(old.clone())) {

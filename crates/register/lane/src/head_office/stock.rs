@@ -10,7 +10,7 @@ use std::time::Duration;
 use catalog::{ItemId, Reference};
 use ledger::{Fact, Head, LaneId, StockNews, StoreView, TableError};
 use model::{BusinessDay, StockDayTotals};
-use providers::timeout;
+use recording::DAY_MS;
 use sync::{HqLink, TopicWatch, UploaderHandle};
 use wire::{
     HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockLevel, HqStockReport, HqStockRequest,
@@ -29,12 +29,11 @@ const PAUSE_AFTER_CHANGES: Duration = Duration::from_secs(3);
 /// How soon the store confirms its levels after any activity, or tries again after a failure.
 const CONFIRM_DELAY: Duration = Duration::from_secs(10);
 /// How often an idle store confirms its levels. Other stores are shown the age of the last confirmation.
-const CONFIRM_INTERVAL: Duration = Duration::from_secs(15 * 60);
+const CONFIRM_INTERVAL: Duration = Duration::from_mins(15);
 /// The shortest time between two fetches of the list of stores that nobody has asked for.
 const STORES_INTERVAL: Duration = Duration::from_secs(600);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 const TRANSFER_PAGE_ROWS: usize = 1000;
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 fn read<T>(core: &Core, read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>) -> Option<T> {
     core.tentative.view(read).ok()
@@ -47,9 +46,7 @@ pub(crate) async fn request(
     request: HqStockRequest,
 ) -> Option<HqStockResponse> {
     let response = link.request_stock(core.identity.store, request);
-    timeout(core.clock.as_ref(), REQUEST_TIMEOUT, response)
-        .await?
-        .ok()
+    core.timeout(REQUEST_TIMEOUT, response).await?.ok()
 }
 
 async fn journal(register: &RegisterHandle, news: StockNews) -> Option<()> {
@@ -136,15 +133,17 @@ impl Reporter {
         }
         self.tokens[0] = report.token;
         let reported = &mut self.reported;
-        let levels = report.levels.into_iter();
-        reported
-            .levels
-            .extend(levels.map(|it| (it.item, (it.stock, it.daily_milli))));
+        for level in report.levels {
+            reported
+                .levels
+                .insert(level.item, (level.stock, level.daily_milli));
+        }
         reported.days.extend(report.days);
-        let transfers = report.transfers.iter();
-        reported
-            .transfers
-            .extend(transfers.map(|it| (it.number.clone(), it.step_times())));
+        for transfer in report.transfers {
+            reported
+                .transfers
+                .insert(transfer.number.clone(), transfer.step_times());
+        }
         for number in announced {
             reported.transfers.remove(&number);
             reported.state = None;

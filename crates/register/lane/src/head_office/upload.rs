@@ -22,28 +22,20 @@ const REPORT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Returns the lanes in the committed state, or none if it cannot be read.
 pub fn lane_records(core: &Core) -> Vec<LaneRecord> {
-    let lanes = core.state.view(|store| store.lanes());
-    lanes.unwrap_or_default()
+    core.state.view(|store| store.lanes()).unwrap_or_default()
 }
 
 pub fn saved_heads(core: &Core) -> HqJournals {
     let bytes = storage::read_checked(core.disk.as_ref(), HEADS_FILE)
         .ok()
         .flatten();
-    bytes
-        .and_then(|bytes| wire::decode(&bytes).ok())
-        .unwrap_or_default()
+    wire::decode(&bytes.unwrap_or_default()).unwrap_or_default()
 }
 
 /// The journals on this lane: its own and the replicas.
-pub struct LocalJournals {
-    pub core: Core,
-    pub fault: watch::Receiver<Option<MembershipFault>>,
-}
-
-impl UploadSource for LocalJournals {
+impl UploadSource for Core {
     fn heads(&self) -> Heads {
-        self.core.journal.heads()
+        self.journal.heads()
     }
 
     fn read(
@@ -53,26 +45,26 @@ impl UploadSource for LocalJournals {
         entries_max: usize,
         bytes_max: usize,
     ) -> Result<Vec<Entry>, CommittedStateError> {
-        let entries = self.core.journal.read(lane, from, entries_max, bytes_max);
+        let entries = self.journal.read(lane, from, entries_max, bytes_max);
         entries.map_err(|error| CommittedStateError(error.to_string()))
     }
 
     fn sealed_position(&self, lane: LaneId, next_seq: Seq) -> Option<Head> {
-        let journal = &self.core.journal;
+        let journal = &self.journal;
         let is_sealed = next_seq <= journal.base(lane).ok()?.next_seq;
         is_sealed.then(|| journal.base_until(lane, next_seq).ok())?
     }
 
     fn sign(&self, entries: &mut [Entry]) {
-        self.core.replica.sign_own_entries(entries);
+        self.replica.sign_own_entries(entries);
     }
 
     fn committed_head(&self, lane: LaneId) -> Option<(ledger::Epoch, Head)> {
-        if !self.core.replica.may_switch_branch(lane) {
+        if !self.replica.may_switch_branch(lane) {
             return None;
         }
 
-        let found = self.core.state.read_with_index(|index, tables| {
+        let found = self.state.read_with_index(|index, tables| {
             let record = StoreView::new(tables).lane(lane).ok()??;
             Some((ledger::Epoch::of(index), record.head))
         });
@@ -80,7 +72,7 @@ impl UploadSource for LocalJournals {
     }
 
     fn roster(&self) -> HqRoster {
-        let lanes = self.core.replica.known_lanes().unwrap_or_default();
+        let lanes = self.replica.known_lanes().unwrap_or_default();
         let lanes = lanes.into_iter().map(|record| HqLane {
             lane: record.lane,
             number: record.number,
@@ -88,27 +80,25 @@ impl UploadSource for LocalJournals {
             peer: record.peer,
         });
         HqRoster {
-            store_name: self.core.identity.store_name.clone(),
+            store_name: self.identity.store_name.clone(),
             lanes: lanes.collect(),
         }
     }
 
     fn heartbeat(&self) -> Option<HqHeartbeat> {
-        health::heartbeat(&self.core)
+        health::heartbeat(self)
     }
 
     fn awaits_card_results(&self) -> bool {
         let mut cursor = PaymentCursor::default();
-        !cursor.next_references(&self.core).is_empty() || !cursor.is_at_start()
+        !cursor.next_references(self).is_empty() || !cursor.is_at_start()
     }
 
     fn record_time(&self, unix_ms: u64) {
-        super::record_time(&self.core, Some(unix_ms));
+        super::record_time(self, Some(unix_ms));
     }
 
     fn role(&self) -> SyncRole {
-        let raft = self.core.replica.watch_status();
-        let raft = raft.borrow();
         if self
             .fault
             .borrow()
@@ -116,7 +106,7 @@ impl UploadSource for LocalJournals {
             .is_some_and(MembershipFault::stops_selling)
         {
             SyncRole::Excluded
-        } else if raft.is_leader && raft.has_quorum {
+        } else if self.is_leading() {
             SyncRole::Leader
         } else {
             SyncRole::Member
@@ -125,7 +115,7 @@ impl UploadSource for LocalJournals {
 
     fn save(&self, journals: &HqJournals) {
         let bytes = wire::encode(journals).unwrap_or_default();
-        if let Err(error) = storage::write_checked(self.core.disk.as_ref(), HEADS_FILE, &bytes) {
+        if let Err(error) = storage::write_checked(self.disk.as_ref(), HEADS_FILE, &bytes) {
             tracing::debug!(%error, "failed to save head office's heads");
         }
     }
@@ -149,7 +139,7 @@ pub async fn send_reports(core: Core, mut reports: watch::Receiver<HqSyncReport>
             if let Ok(LaneResponse::HqSyncNoted(Some(vitals))) = response
                 && let Some(record) = lanes.iter().find(|record| record.peer == peer.0)
             {
-                core.health.record_peer(record.lane, now, vitals);
+                core.health.peers.lock().insert(record.lane, (now, vitals));
             }
         }
     }

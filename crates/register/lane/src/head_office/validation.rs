@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 pub use admin::card_data_error;
 use catalog::{Record, Settings};
 use devices::{Bitmap, QR_BYTES_MAX};
+use itertools::Itertools;
 use money::Currency;
 
 /// Returns a human-readable reason if this release cannot use the record.
@@ -75,7 +76,7 @@ pub fn summarize_promotion_changes(
         summary
             .cleared
             .insert("promotions".to_owned(), old.len() as u64);
-        let ids = Vec::from_iter(old.keys().take(NAMED_MAX).map(String::as_str)).join(", ");
+        let ids = old.keys().take(NAMED_MAX).join(", ");
         let more = if old.len() > NAMED_MAX {
             " and more"
         } else {

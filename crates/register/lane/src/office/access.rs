@@ -33,7 +33,7 @@ use codes::{Answer, Codes, Progress};
 pub const OFFICE_SESSION_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 /// How often a request that waits for the back office process checks on it.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-const KIOSK_IDLE_MAX: Duration = Duration::from_secs(5 * 60);
+const KIOSK_IDLE_MAX: Duration = Duration::from_mins(5);
 
 /// The state of back office access that is lost when the lane stops.
 #[derive(Default)]
@@ -60,12 +60,6 @@ struct Kiosk {
     secret: blake3::Hash,
     is_redeemed: bool,
     used_at: Duration,
-}
-
-impl OfficeAccess {
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock()
-    }
 }
 
 /// An employee who is signed in to the back office.
@@ -195,15 +189,17 @@ fn sensitive_changes(records: &[Record], store: &StoreView<'_>) -> Result<Vec<St
 
 impl Lane {
     fn access_state(&self) -> MutexGuard<'_, State> {
-        self.shared.core.office_access.lock()
+        self.core.office_access.state.lock()
     }
 
-    fn credentials(&self) -> Result<BTreeMap<CredentialHolder, Credential>, LaneProblem> {
+    pub(crate) fn credentials(
+        &self,
+    ) -> Result<BTreeMap<CredentialHolder, Credential>, LaneProblem> {
         Ok(self.view_tentative(|store| store.credentials())?)
     }
 
     pub(crate) fn new_secret(&self) -> String {
-        let random = self.providers().random.next_id();
+        let random = self.providers.random.next_id();
         format!("{:032x}", u128::from_be_bytes(random))
     }
 
@@ -238,7 +234,7 @@ impl Lane {
     }
 
     fn live_session(&self, holder: CredentialHolder) -> Option<BrowserSession> {
-        let now_ms = self.clock().wall_ms();
+        let now_ms = self.core.clock.wall_ms();
         match holder {
             CredentialHolder::Browser(session) if now_ms < session.expires_ms => Some(session),
             _ => None,
@@ -251,8 +247,8 @@ impl Lane {
     }
 
     fn kiosk(&self) -> Option<Kiosk> {
-        let now = self.clock().monotonic_time();
-        let is_locked = self.shared.register.state.borrow().register.locked;
+        let now = self.core.clock.monotonic_time();
+        let is_locked = self.register.state.borrow().register.locked;
         let kiosk = &mut self.access_state().kiosk;
         kiosk.take_if(|kiosk| is_locked || now >= kiosk.used_at + KIOSK_IDLE_MAX);
         kiosk.clone()
@@ -270,8 +266,8 @@ impl Lane {
         device: String,
     ) -> Result<String, LaneProblem> {
         let session = CredentialHolder::Browser(BrowserSession {
-            expires_ms: self.clock().wall_ms() + OFFICE_SESSION_MS,
-            id: self.providers().random.next_u64() as u32,
+            expires_ms: self.core.clock.wall_ms() + OFFICE_SESSION_MS,
+            id: self.providers.random.next_u64() as u32,
             employee: employee.clone(),
             device,
         });
@@ -309,8 +305,8 @@ impl Lane {
                 if self.kiosk_with(&token).is_some()
                     && let Some(kiosk) = &mut self.access_state().kiosk
                 {
-                    kiosk.used_at = self.clock().monotonic_time();
-                    self.shared.idle_lock.record_activity();
+                    kiosk.used_at = self.core.clock.monotonic_time();
+                    self.idle_lock.record_activity();
                 }
             }
             AccessCall::Devices { token } => {
@@ -405,9 +401,9 @@ impl Lane {
             BrowserRequest::Pairing { .. } => String::new(),
             BrowserRequest::Change { summary, .. } => summary.clone(),
         };
-        let now = self.clock().monotonic_time();
+        let now = self.core.clock.monotonic_time();
         let key = blake3::hash(secret);
-        let random = self.providers().random.next_u64();
+        let random = self.providers.random.next_u64();
         match self.access_state().codes.poll(key, request, now, random) {
             Progress::Answered(Answer::Confirmed { by, pin }) => Ok((by, pin)),
             Progress::Answered(Answer::Declined) => Err(ApprovalStop::Declined),

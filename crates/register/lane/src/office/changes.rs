@@ -28,8 +28,8 @@ impl Lane {
     /// Makes a change in the caller's name, at most once for each form. The reply is
     /// [`QueryReply::Acknowledged`] if there is nothing left to undo.
     pub(super) async fn change_once(&self, caller: &OfficeCaller, query: Query) -> QueryResult {
-        let _turn = self.shared.form_turn.lock().await;
-        self.shared.core.tentative.refresh_changes()?;
+        let _turn = self.form_turn.lock().await;
+        self.core.tentative.refresh_changes()?;
         if let Some(progress) = self.change_progress(&caller.form)? {
             return Ok(QueryReply::Changed(progress));
         }

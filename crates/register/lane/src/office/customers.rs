@@ -8,6 +8,7 @@ use model::{CustomerCommand, Refusal};
 use sale::OfficeClerk;
 
 use super::OfficeCaller;
+use crate::register::handle::event_fact;
 use crate::{Lane, QueryError, QueryResult};
 
 /// The reason that is journaled for a merge or an erasure. Free text could hold personal details.
@@ -71,16 +72,16 @@ async fn change(
         Err(Refusal::CustomerUnchanged { .. }) => return Ok(()),
         Err(refusal) => {
             lane.confirm_missing(&refusal)?;
-            return Err(lane.refusal_problem(refusal).into());
+            return lane.refuse(refusal);
         }
     };
     if let CustomerCommand::EraseCustomer { customer, .. } = command {
         lane.require_office_approval(caller, &caller.summary, &("erase", customer))?;
     }
 
-    let mut facts = Vec::from_iter(events.into_iter().map(super::stock::event_fact));
+    let mut facts = Vec::from_iter(events.into_iter().map(event_fact));
     facts.push(caller.form_fact());
-    let written = lane.shared.register.change_customers(facts).await;
+    let written = lane.register.change_customers(facts).await;
     written.map(drop).map_err(QueryError::technical)
 }
 
@@ -97,7 +98,7 @@ fn numbers_of(lane: &Lane, id: &CustomerId) -> Result<Vec<String>, crate::LaneEr
     let mut numbers = vec![id.0.clone()];
     let mut done = 0;
     while let Some(number) = numbers.get(done) {
-        let mut aliases = lane.shared.core.customers.db.aliases_of(number)?;
+        let mut aliases = lane.core.customers.db.aliases_of(number)?;
         aliases.retain(|alias| !numbers.contains(alias));
         numbers.extend(aliases);
         done += 1;

@@ -14,7 +14,7 @@ const VITALS_TIMEOUT: Duration = Duration::from_millis(300);
 impl Lane {
     /// Returns the vitals of each lane that responds, by number.
     pub async fn vitals(&self) -> Result<BTreeMap<u32, LaneVitals>, LaneError> {
-        let core = &self.shared.core;
+        let core = &self.core;
         let view = self.current_view();
         let mut peers = self.view_committed(|store| store.lanes())?;
         let reachable = || {

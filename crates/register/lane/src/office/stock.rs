@@ -5,8 +5,8 @@ mod worksheets;
 
 use admin::Permit;
 use api::{QueryReply, StockTaskReply};
-use catalog::{Permission, Reference, Role};
-use ledger::{AuditAction, EntryBody, Fact, LaneId, Seq, StoreView, TableError};
+use catalog::{Permission, Role};
+use ledger::{AuditAction, EntryBody, Fact, LaneId, Seq};
 use model::{
     EnteredStockLine, Event, LocalTime, Refusal, StockEvent, StockOperation, StockTask,
     StockTaskLine, format_milli,
@@ -14,6 +14,7 @@ use model::{
 use sale::{Context, OfficeClerk};
 
 use super::OfficeCaller;
+use crate::register::handle::event_fact;
 use crate::{Lane, QueryError, QueryResult};
 
 /// The maximum number of rows that are read or written at once, so that a scan never waits long.
@@ -53,13 +54,6 @@ fn entered(line: &StockTaskLine) -> EnteredStockLine {
     }
 }
 
-pub(super) fn event_fact(event: Event) -> Fact {
-    Fact::Register {
-        event,
-        request: None,
-    }
-}
-
 impl StockDesk<'_> {
     async fn run(&self, task: StockTask) -> TaskResult {
         match task {
@@ -93,15 +87,8 @@ impl StockDesk<'_> {
         }
     }
 
-    fn read<T>(
-        &self,
-        read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
-    ) -> Result<T, QueryError> {
-        Ok(self.lane.view_tentative(read)?)
-    }
-
     fn require(&self, permission: Permission) -> Result<(), QueryError> {
-        let needs = self.read(|store| Ok(store.settings().required_role(permission)))?;
+        let needs = self.lane.settings()?.required_role(permission);
         if self.caller.employee.role < needs {
             return Err(super::forbidden(needs));
         }
@@ -110,7 +97,7 @@ impl StockDesk<'_> {
 
     fn refuse_card_data(&self, text: &str) -> Result<(), QueryError> {
         if catalog::contains_card_data(text) {
-            return Err(self.lane.refusal_problem(Refusal::CardData).into());
+            return self.lane.refuse(Refusal::CardData);
         }
         Ok(())
     }
@@ -119,15 +106,14 @@ impl StockDesk<'_> {
         &self,
         decide: impl FnOnce(&OfficeClerk<'_>) -> Result<Vec<Event>, Refusal>,
     ) -> Result<Vec<Event>, QueryError> {
-        let decided = self.lane.with_context(|_, context| {
+        Ok(self.lane.try_with_context(|context| {
             // All events of a task have the same time, by which an undo recognizes them.
             let context = Context {
                 now: self.now,
                 ..*context
             };
             decide(&OfficeClerk::new(&self.caller.employee, &context))
-        })?;
-        Ok(decided.map_err(|refusal| self.lane.refusal_problem(refusal))?)
+        })?)
     }
 
     fn movement(
@@ -148,7 +134,7 @@ impl StockDesk<'_> {
     }
 
     async fn append(&self, facts: Vec<Fact>) -> Result<Seq, QueryError> {
-        let written = self.lane.shared.register.append_facts(facts);
+        let written = self.lane.register.append_facts(facts);
         written.await.map_err(QueryError::technical)
     }
 
@@ -246,7 +232,9 @@ impl StockDesk<'_> {
                 written_ms = counted_ms.max(count.replaces_ms.saturating_add(1));
 
                 // Late sales may have corrected the variance since.
-                let latest = self.read(|store| store.latest_count(item, lot.as_deref()))?;
+                let latest = self
+                    .lane
+                    .view_tentative(|store| store.latest_count(item, lot.as_deref()))?;
                 if let Some(variance) = latest.and_then(|it| it.variance_milli) {
                     *before_milli = Some(count.milli.saturating_sub(variance));
                 }
@@ -255,7 +243,9 @@ impl StockDesk<'_> {
             StockEvent::TransferRecorded { .. } => return Err(super::forbidden(Role::Manager)),
         };
 
-        let counted_ms = self.read(|store| store.count_rank_ms(item, lot.as_deref()))?;
+        let counted_ms = self
+            .lane
+            .view_tentative(|store| store.count_rank_ms(item, lot.as_deref()))?;
         Ok((counted_ms <= written_ms).then_some(event))
     }
 

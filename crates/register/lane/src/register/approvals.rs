@@ -16,6 +16,7 @@ use api::{CommandRequest, CommandResult, LaneProblem};
 use catalog::{Employee, EmployeeId, Language, Reference, Role};
 use futures::future::join_all;
 use i18n::approval;
+use itertools::Itertools;
 use ledger::LaneId;
 use model::{
     ApprovalOutcome, ApprovalRequest, Approver, ClosedApproval, Command, Event, Pin, Refusal,
@@ -25,7 +26,7 @@ use parking_lot::Mutex;
 use providers::{PeerId, StreamClass};
 use sale::OpenApprovalRequest;
 use tokio::sync::watch;
-use wire::LaneRequest;
+use wire::{LaneRequest, LaneResponse};
 
 use crate::register::inputs::{ApprovedBy, Input};
 use crate::register::{RegisterHandle, RegisterState};
@@ -72,7 +73,8 @@ pub struct Approvals {
     register: RegisterHandle,
     own: watch::Sender<Option<LocalRequest>>,
     remote: Mutex<BTreeMap<LaneId, RemoteRequest>>,
-    open_requests: watch::Sender<ApprovalState>,
+    /// The open requests and the outcome of this lane's last one.
+    pub open_requests: watch::Sender<ApprovalState>,
     /// Held while this lane's request is being answered or withdrawn, so that it has exactly one outcome.
     turn: tokio::sync::Mutex<()>,
 }
@@ -106,31 +108,20 @@ impl Approvals {
         })
     }
 
-    /// Subscribes to the open requests and to the outcome of this lane's last one.
-    pub fn open_requests(&self) -> watch::Receiver<ApprovalState> {
-        self.open_requests.subscribe()
-    }
-
     /// Records another lane's current approval request. `None` means that the lane has no open request.
     pub fn receive_request(&self, lane: LaneId, peer: PeerId, asked: Option<ApprovalRequest>) {
         let received_at = self.core.clock.monotonic_time();
-        let mut remote = self.remote.lock();
         match asked {
             Some(asked) => {
-                remote.insert(
-                    lane,
-                    RemoteRequest {
-                        asked,
-                        peer,
-                        received_at,
-                    },
-                );
+                let request = RemoteRequest {
+                    asked,
+                    peer,
+                    received_at,
+                };
+                self.remote.lock().insert(lane, request)
             }
-            None => {
-                remote.remove(&lane);
-            }
-        }
-        drop(remote);
+            None => self.remote.lock().remove(&lane),
+        };
         self.publish();
     }
 
@@ -140,18 +131,18 @@ impl Approvals {
         Some((found.asked.clone(), found.peer.clone()))
     }
 
+    fn own_request(&self) -> Option<ApprovalRequest> {
+        Some(self.own.borrow().as_ref()?.open.request.clone())
+    }
+
     fn publish(&self) {
-        let own = self
-            .own
-            .borrow()
-            .as_ref()
-            .map(|own| own.open.request.clone());
+        let own = self.own_request();
         let remote = self.remote.lock();
         let others = remote.values().map(|other| other.asked.clone());
-        let mut asked: Vec<ApprovalRequest> = others.collect();
+        let others = others.sorted_by_key(|asked| asked.lane_number);
         drop(remote);
-        asked.sort_by_key(|asked| asked.lane_number);
-        let asked: Vec<ApprovalRequest> = own.into_iter().chain(asked).collect();
+
+        let asked = own.into_iter().chain(others).collect_vec();
         self.open_requests.send_if_modified(|shown| {
             let changed = shown.open != asked;
             shown.open = asked;
@@ -225,7 +216,7 @@ impl Approvals {
     /// Expires old requests and broadcasts this lane's request to its peers.
     pub async fn run(self: Arc<Self>) {
         let mut own = self.own.subscribe();
-        let mut shown = self.open_requests();
+        let mut shown = self.open_requests.subscribe();
         let mut register = self.register.state.clone();
         let mut has_broadcast = false;
         loop {
@@ -243,11 +234,7 @@ impl Approvals {
                 () = self.core.clock.sleep(BROADCAST_INTERVAL), if !is_quiet => true,
             };
             self.expire_requests(&register.borrow_and_update().clone());
-            let asked = self
-                .own
-                .borrow()
-                .as_ref()
-                .map(|own| own.open.request.clone());
+            let asked = self.own_request();
             if (asked.is_some() && is_due) || (asked.is_none() && has_broadcast) {
                 has_broadcast = asked.is_some();
                 self.broadcast(asked).await;
@@ -291,7 +278,7 @@ impl Approvals {
 impl Lane {
     /// Returns the open approval requests from this lane and its reachable peers.
     pub fn approval_requests(&self) -> Vec<ApprovalRequest> {
-        self.shared.approvals.open_requests.borrow().open.clone()
+        self.approvals.open_requests.borrow().open.clone()
     }
 
     /// Asks for an authorized employee to approve a command, at this lane or at any reachable lane. This
@@ -302,11 +289,11 @@ impl Lane {
         reason: &str,
     ) -> Result<ApprovalRequest, LaneProblem> {
         let mut id = [0; 8];
-        self.shared.providers.random.fill(&mut id);
+        self.providers.random.fill(&mut id);
         let id = format!("{:016x}", u64::from_be_bytes(id));
         // The dry run reveals whether a code in the command is right, so it counts as a guess.
-        let limit = crate::guesses::has_guessable_code(command).then_some(&self.shared.guesses);
-        let now = self.clock().monotonic_time();
+        let limit = crate::guesses::has_guessable_code(command).then_some(&self.guesses);
+        let now = self.core.clock.monotonic_time();
         let open = self.with_context(|register, context| {
             limit.map_or(Ok(()), |limit| limit.check_allowed(now))?;
             OpenApprovalRequest::new(register, id, command, reason, context)
@@ -320,10 +307,10 @@ impl Lane {
             self.refusal_problem(refusal)
         })?;
         let request = open.request.clone();
-        let approvals = &self.shared.approvals;
+        let approvals = &self.approvals;
         approvals.own.send_replace(Some(LocalRequest {
             open: Arc::new(open),
-            until: approvals.core.clock.monotonic_time() + REQUEST_TTL,
+            until: self.core.clock.monotonic_time() + REQUEST_TTL,
         }));
         approvals.publish();
         Ok(request)
@@ -332,7 +319,7 @@ impl Lane {
     /// Approves the request with the given id. The request may come from any lane. Returns once the
     /// requesting lane has executed the command.
     pub async fn approve(&self, id: &str, employee: EmployeeId, pin: Pin) -> CommandResult {
-        let approvals = &self.shared.approvals;
+        let approvals = &self.approvals;
         let Some((asked, peer)) = approvals.find_remote(id) else {
             let by = ApprovedBy::Local { employee, pin };
             let answer = approvals.approve_own(id, by).await;
@@ -343,7 +330,7 @@ impl Lane {
             employee,
             pin,
         };
-        let done = approvals.register.submit(input).await?;
+        let done = self.register.submit(input).await?;
         let by = done.events.iter().find_map(answered_by);
         let by = by.ok_or_else(|| self.approval_gone())?;
         let request = LaneRequest::Approve { id: asked.id, by };
@@ -354,13 +341,13 @@ impl Lane {
     /// Executes a command. If it answers this lane's approval request, it takes turns with the answers from
     /// other lanes, so that only one of them executes the requested command.
     pub(crate) async fn execute_in_turn(&self, mut request: CommandRequest) -> CommandResult {
-        let approvals = &self.shared.approvals;
+        let approvals = &self.approvals;
         let answered = match &mut request.command {
             Command::Session(SessionCommand::Approved { request, .. }) => request.take(),
             _ => None,
         };
         let Some(id) = answered else {
-            return approvals.register.execute(request).await;
+            return self.register.execute(request).await;
         };
         let turn = approvals.turn.lock().await;
         let closed = approvals.open_requests.borrow().closed.clone();
@@ -369,17 +356,17 @@ impl Lane {
         }) {
             return Err(self.approval_gone());
         }
-        let result = approvals.register.execute(request).await;
+        let result = self.register.execute(request).await;
         drop(turn);
         // The request could not expire while the turn was held.
-        let state = approvals.register.state.borrow().clone();
+        let state = self.register.state.borrow().clone();
         approvals.expire_requests(&state);
         result
     }
 
     /// Declines the request with the given id. The request may come from any lane.
     pub async fn decline(&self, id: &str, employee: EmployeeId, pin: Pin) -> CommandResult {
-        let approvals = &self.shared.approvals;
+        let approvals = &self.approvals;
         let asked = self
             .approval_requests()
             .into_iter()
@@ -390,7 +377,7 @@ impl Lane {
             employee,
             pin,
         };
-        let done = approvals.register.submit(input).await?;
+        let done = self.register.submit(input).await?;
         let by = done.events.iter().find_map(answered_by);
         let by = by.ok_or_else(|| self.approval_gone())?;
         if let Some((asked, peer)) = approvals.find_remote(id) {
@@ -407,8 +394,8 @@ impl Lane {
 
     /// Withdraws this lane's request with the given id. An approval that arrives later executes nothing.
     pub async fn withdraw_approval(&self, id: &str) -> Result<(), LaneProblem> {
-        let approvals = &self.shared.approvals;
-        let was_open = approvals
+        let was_open = self
+            .approvals
             .close_in_turn(id, ApprovalOutcome::Withdrawn)
             .await;
         if was_open {
@@ -425,16 +412,16 @@ impl Lane {
         lane: String,
         request: LaneRequest,
     ) -> Result<(), LaneProblem> {
-        let rpc = &self.shared.core.rpc;
+        let rpc = &self.core.rpc;
         let answer = rpc.call(peer, StreamClass::Control, request, EXECUTE_TIMEOUT);
         match answer.await {
-            Ok(wire::LaneResponse::Approved { refused: None }) => Ok(()),
-            Ok(wire::LaneResponse::Approved {
+            Ok(LaneResponse::Approved { refused: None }) => Ok(()),
+            Ok(LaneResponse::Approved {
                 refused: Some(message),
             }) => Err(LaneProblem::Unavailable { message }),
             other => {
                 tracing::debug!(?other, "the requesting lane did not confirm the approval");
-                let language = self.shared.view.borrow().language;
+                let language = self.view.borrow().language;
                 let message = approval::Unconfirmed { lane }.localize(language);
                 Err(LaneProblem::Unavailable { message })
             }
@@ -454,18 +441,18 @@ impl Lane {
             pin: pin.clone(),
             min_role,
         };
-        self.shared.register.submit(proof).await?;
+        self.register.submit(proof).await?;
         let found = self.view_tentative(|store| {
             Ok(store
                 .badge_holder(&pin.0)
                 .or_else(|| store.employee(employee)))
         })?;
-        let language = self.shared.view.borrow().language;
+        let language = self.view.borrow().language;
         found.ok_or_else(|| LaneProblem::from_refusal(Refusal::WrongPin, language))
     }
 
     fn approval_gone(&self) -> LaneProblem {
-        let language = self.shared.view.borrow().language;
+        let language = self.view.borrow().language;
         LaneProblem::from_refusal(Refusal::ApprovalWithdrawn, language)
     }
 }

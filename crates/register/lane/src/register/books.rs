@@ -5,7 +5,11 @@ use std::sync::Arc;
 
 use catalog::{BookVersion, Reference};
 use ledger::{StoreView, TableError};
+use model::{LocalTime, Register};
 use promotions::{CompiledBook, PromotionFile};
+use sale::Context;
+
+use crate::LaneQueries;
 
 /// The maximum number of compiled books to cache. An older book is recompiled if a cart needs it.
 const CACHED_BOOKS_MAX: usize = 4;
@@ -22,6 +26,37 @@ pub struct BookCache {
 }
 
 impl BookCache {
+    /// Calls `compute` with a context that fetches nothing and assumes that every reservation is granted. It has
+    /// no terminal and accepts no PIN.
+    pub fn with_context<T>(
+        &mut self,
+        register: &Register,
+        queries: &LaneQueries<'_>,
+        now: LocalTime,
+        compute: impl FnOnce(Context<'_>) -> T,
+    ) -> Result<T, TableError> {
+        let store = &queries.store;
+        let cart = register.active_register().cart.as_ref();
+        let pinned = cart.map_or_else(|| store.version(), |cart| cart.book);
+        let book = self.get_or_compile(pinned, store)?;
+        let newest = self.get_or_compile(store.version(), store)?;
+
+        let identity = &queries.sources.core.identity;
+        Ok(compute(Context {
+            latest_book: &newest,
+            lane_name: &identity.lane_name,
+            ..Context::new(
+                store,
+                queries,
+                &book,
+                now,
+                identity.store,
+                identity.lane,
+                identity.number,
+            )
+        }))
+    }
+
     /// Returns the promotion book in effect at `version`, compiling it if it is not cached.
     ///
     /// A file that fails to compile is treated as having no promotions. Files are validated on import, so

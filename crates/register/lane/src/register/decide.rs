@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use api::LaneProblem;
 use catalog::{Reference, Settings};
-use ledger::{StoreView, TableError, contain_panic};
+use ledger::{TableError, contain_panic};
 use model::{
     CardEvent, CartEvent, Event, Keys, LimitedResource, LocalTime, Refusal, Register, SaleEvent,
     SessionEvent,
 };
 use replica::LaneTables;
-use sale::{Context, DecideError, Need, Reservations, price_cart};
+use sale::{Context, DecideError, Need, price_cart};
 
 use super::books::BookCache;
 use super::handle::CATCH_UP_INTERVAL;
@@ -32,10 +32,8 @@ pub(super) struct Display {
     pub keys: Keys,
 }
 
-pub fn unreadable_problem(error: &dyn std::fmt::Display) -> LaneProblem {
-    LaneProblem::Unavailable {
-        message: i18n::details(format!("The store's data cannot be read: {error}")),
-    }
+pub fn unreadable_problem(error: impl std::fmt::Display) -> LaneProblem {
+    crate::replies::unavailable(format!("The store's data cannot be read: {error}"))
 }
 
 /// Marks the counts that need a recount because this lane's time may be wrong.
@@ -59,24 +57,20 @@ pub enum DecideOutcome {
 
 impl RegisterTask {
     pub(super) fn store_snapshot<'a>(&mut self, tables: &'a LaneTables<'a>) -> StoreSnapshot<'a> {
-        let parts = &self.parts;
-        let queries = LaneQueries::new(tables, &parts.sources);
-        self.update_cluster_version(&queries.store);
+        let queries = LaneQueries::new(tables, &self.parts.sources);
+        // If the cluster version cannot be read, the previous value is kept, which is safe because the version
+        // never decreases.
+        if let Ok(version) = queries.store.cluster_version() {
+            self.cluster_version = version;
+        }
+
         let settings = queries.store.settings();
-        let wall_ms = self.parts.core.clock.wall_ms();
+        let wall_ms = self.core.clock.wall_ms();
         let now = self.time.local_time(wall_ms, &settings.time_zone);
         StoreSnapshot {
             queries,
             settings,
             now,
-        }
-    }
-
-    /// Updates the cluster version. If it cannot be read, the previous value is kept, which is safe because
-    /// the version never decreases.
-    fn update_cluster_version(&mut self, store: &StoreView<'_>) {
-        if let Ok(version) = store.cluster_version() {
-            self.cluster_version = version;
         }
     }
 
@@ -95,8 +89,7 @@ impl RegisterTask {
         // The window resends an unanswered command, so restarting after a panic here would only repeat it.
         let decided = contain_panic(|| self.try_decide(snapshot, request)).unwrap_or_else(|| {
             let message = i18n::register::INTERNAL_ERROR.localize(snapshot.settings.locale());
-            let message = message.to_owned();
-            Err(LaneProblem::Unavailable { message })
+            Err(LaneProblem::unavailable(message))
         });
         if let Ok(DecideOutcome::Made(events, problem)) = &decided {
             contain_panic(|| self.record_decision(snapshot, request, events, problem.as_ref()));
@@ -116,13 +109,19 @@ impl RegisterTask {
             return;
         }
 
-        let recorder = &self.parts.core.flight;
+        let recorder = &self.core.flight;
         let cart = register.cart.as_ref();
         let priced = self.priced.as_ref();
         if let super::inputs::Input::Command(api::CommandRequest { command, .. }) = &request.input {
             if let Some(LaneProblem::Refused { refusal, .. }) = problem {
                 let total = priced.map(|priced| priced.totals.total);
-                return recorder.record_refusal(command, refusal, cart, total, &snapshot.queries);
+                return recorder.record_refusal(
+                    command,
+                    refusal,
+                    cart,
+                    total,
+                    &snapshot.queries.store,
+                );
             }
             recorder.record_success(command, events, cart);
         }
@@ -146,9 +145,7 @@ impl RegisterTask {
         } = snapshot;
         let store = &queries.store;
         let shares = parts.sources.reservations.shares();
-        let reservations = parts
-            .core
-            .reservations(&parts.raft.borrow(), &shares, store);
+        let reservations = self.core.reservations(&shares, store);
 
         let books = &mut self.books;
         let decision = with_context(parts, books, register, snapshot, |context| {
@@ -159,16 +156,18 @@ impl RegisterTask {
             };
             input.decide(register, &context)
         });
-        let decision = decision.map_err(|e| unreadable_problem(&e))?;
+        let decision = decision.map_err(unreadable_problem)?;
         let decision = unless_receipt_unavailable(decision, queries);
-        store
-            .check_read_errors()
-            .map_err(|e| unreadable_problem(&e))?;
+        store.check_read_errors().map_err(unreadable_problem)?;
         Ok(match decision {
             Ok(events) => {
-                let saved = (self.outbox).save_events(&parts.core, store, events, input.id());
-                let mut events = saved.map_err(|error| unsaved_problem(&error, settings))?;
-                doubt_counts(&mut events, &parts.core);
+                let saved = (self.outbox).save_events(&self.core, store, events, input.id());
+                let mut events = saved.map_err(|reason| {
+                    LaneProblem::unavailable(
+                        i18n::register::CannotSave { reason }.localize(settings.locale()),
+                    )
+                })?;
+                doubt_counts(&mut events, &self.core);
                 let terminal = parts.sources.devices.terminal.borrow().clone();
                 set_terminal_route(&mut events, terminal.as_deref());
                 parts.sources.reservations.spend_shares(&events);
@@ -192,7 +191,7 @@ impl RegisterTask {
                 let events = with_context(parts, books, register, snapshot, |context| {
                     input.events_of_refusal(register, &refusal, &context)
                 });
-                let mut events = events.map_err(|e| unreadable_problem(&e))?;
+                let mut events = events.map_err(unreadable_problem)?;
                 if refusal == Refusal::WrongPin
                     && events
                         .iter()
@@ -252,15 +251,7 @@ impl RegisterTask {
                 (snapshot.now, total)
             }
         };
-        let used_up = sale::unavailable_promotions(
-            cart,
-            &book,
-            at,
-            self.parts
-                .core
-                .replica
-                .is_offline(&self.parts.raft.borrow()),
-        );
+        let used_up = sale::unavailable_promotions(cart, &book, at, self.core.is_offline());
         let totals = price_cart(cart, &book, at, snapshot.settings.currency);
         let hints = sale::promotion_hints(cart, &book, at, &totals);
         Ok(Some(CartPricing {
@@ -272,7 +263,7 @@ impl RegisterTask {
     }
 }
 
-/// Calls `compute` with a context that fetches nothing and assumes that every reservation is granted.
+/// Like [`BookCache::with_context`], with the register's terminal, hash key and PIN check.
 fn with_context<T>(
     parts: &RegisterDeps,
     books: &mut BookCache,
@@ -280,31 +271,15 @@ fn with_context<T>(
     snapshot: &StoreSnapshot<'_>,
     compute: impl FnOnce(Context<'_>) -> T,
 ) -> Result<T, TableError> {
-    let store = &snapshot.queries.store;
-    let cart = register.active_register().cart.as_ref();
-    let pinned = cart.map_or_else(|| store.version(), |cart| cart.book);
-    let book = books.get_or_compile(pinned, store)?;
-    let newest = books.get_or_compile(store.version(), store)?;
-
-    let identity = &parts.core.identity;
-    let terminal = parts.sources.devices.terminal.borrow().clone();
-    Ok(compute(Context {
-        reference: store,
-        book: &book,
-        latest_book: &newest,
-        in_training: false,
-        now: snapshot.now,
-        store: identity.store,
-        lane: identity.lane,
-        lane_number: identity.number,
-        lane_name: &identity.lane_name,
-        queries: &snapshot.queries,
-        lookups: None,
-        reservations: Reservations::UNCONTENDED,
-        terminal: terminal.as_ref().map(|terminal| terminal.name()),
-        keyed_hash: &|text| keyed_hash(&parts.hash_key, text),
-        pin_matches: parts.pin_check.as_ref(),
-    }))
+    books.with_context(register, &snapshot.queries, snapshot.now, |context| {
+        let terminal = parts.sources.devices.terminal.borrow().clone();
+        compute(Context {
+            terminal: terminal.as_ref().map(|terminal| terminal.name()),
+            keyed_hash: &|text| keyed_hash(&parts.hash_key, text),
+            pin_matches: parts.pin_check.as_ref(),
+            ..context
+        })
+    })
 }
 
 /// Asks the cashier to try again if a sealed receipt is still being fetched. Without it, a refund cannot be
@@ -335,11 +310,6 @@ fn unless_receipt_unavailable(
 /// Whether an event counts a wrong PIN against an employee whom this lane may not have received yet.
 fn blames_missing_employee(event: &Event, queries: &LaneQueries<'_>) -> bool {
     matches!(event, Event::Session(SessionEvent::SignInFailed { employee, .. }) if queries.may_lack_employee(employee))
-}
-
-fn unsaved_problem(reason: &crate::LaneError, settings: &Settings) -> LaneProblem {
-    let message = i18n::register::CannotSave { reason }.localize(settings.locale());
-    LaneProblem::Unavailable { message }
 }
 
 fn keyed_hash(key: &[u8; 32], text: &str) -> u64 {

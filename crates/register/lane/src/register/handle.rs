@@ -57,7 +57,7 @@ pub struct RegisterHandle {
     pub(super) requests: mpsc::Sender<Request>,
     pub(super) fact_writes: mpsc::Sender<FactWrite>,
     pub state: watch::Receiver<Arc<RegisterState>>,
-    pub(super) events: broadcast::Sender<Arc<LaneEvent>>,
+    pub events: broadcast::Sender<Arc<LaneEvent>>,
     pub sources: Arc<NeedSources>,
     pub(crate) flush_signal: FlushSignal,
     /// Held while an edit is being journaled, so that each edit sees the one before it.
@@ -74,9 +74,7 @@ impl RegisterHandle {
     /// commands. Returns once the resulting events are durable or the input has been refused. [`Lookups`]
     /// limits the number of fetch rounds.
     pub async fn submit(&self, input: Input) -> CommandResult {
-        let closing = || LaneProblem::Unavailable {
-            message: self.closing_message(),
-        };
+        let closing = || LaneProblem::unavailable(self.closing_message());
         let wait_budget = if input.awaits_store() {
             TENDER_WAIT_MAX
         } else {
@@ -186,10 +184,6 @@ impl RegisterHandle {
             payments: Arc::new(self.clone()),
         }
     }
-
-    pub fn events(&self) -> broadcast::Receiver<Arc<LaneEvent>> {
-        self.events.subscribe()
-    }
 }
 
 #[async_trait::async_trait]
@@ -220,6 +214,14 @@ impl CardPayments for RegisterHandle {
 
     async fn catch_up(&self, limit: Duration) {
         self.sources.reservations.catch_up(limit).await;
+    }
+}
+
+/// Returns the fact for an event that no request has caused.
+pub fn event_fact(event: model::Event) -> Fact {
+    Fact::Register {
+        event,
+        request: None,
     }
 }
 

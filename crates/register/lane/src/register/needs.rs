@@ -102,7 +102,7 @@ impl NeedSources {
         let core = self.core.clone();
         let cache = self.sealed_receipts.clone();
         let load = providers::spawn(async move { core.replica.cache_receipt(&cache, &code).await });
-        providers::timeout(self.core.clock.as_ref(), EXTERNAL_WAIT_MAX, load).await;
+        self.core.timeout(EXTERNAL_WAIT_MAX, load).await;
     }
 
     async fn weight(&self, is_needed: bool) -> Option<Quantity> {

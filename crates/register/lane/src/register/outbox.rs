@@ -44,10 +44,7 @@ impl RegisterOutbox {
     pub fn keep_wrong_pins<'a>(&mut self, events: impl Iterator<Item = &'a Event>) {
         let wrong =
             events.filter(|it| matches!(it, Event::Session(SessionEvent::SignInFailed { .. })));
-        self.facts.extend(wrong.map(|event| Fact::Register {
-            event: event.clone(),
-            request: None,
-        }));
+        self.facts.extend(wrong.cloned().map(super::event_fact));
     }
 
     /// Carries out the customer events among `facts`, and adds all of the facts to the outbox. Returns them as they

@@ -30,67 +30,47 @@ impl Lane {
         &self,
         compute: impl FnOnce(&Register, &Context<'_>) -> T,
     ) -> Result<T, LaneError> {
-        let shared = &self.shared;
-        let state = shared.register.state.borrow().clone();
-        let mut caches = shared.prices.0.lock();
+        let state = self.register.state.borrow().clone();
+        let mut caches = self.prices.0.lock();
         let (books, time) = &mut *caches;
         self.query(|queries| {
-            let store = &queries.store;
-            let open = state.register.active_register().cart.as_ref();
-            let pinned = open.map_or_else(|| store.version(), |cart| cart.book);
-            let book = books.get_or_compile(pinned, store)?;
-            let newest = books.get_or_compile(store.version(), store)?;
-            let wall_ms = shared.providers.clock.wall_ms();
-            // A read-only query does not request reservations, so a connected lane assumes that they would be
-            // granted.
-            let shares = shared.register.sources.reservations.shares();
-            let reservations = if shared
-                .core
-                .replica
-                .is_offline(&shared.core.replica.watch_status().borrow())
-            {
-                Reservations::from_shares(&shares, true)
-            } else {
-                Reservations::UNCONTENDED
-            };
-            let result = compute(
-                &state.register,
-                &Context {
-                    reference: store,
-                    book: &book,
-                    latest_book: &newest,
-                    in_training: false,
-                    now: time.local_time(wall_ms, &store.settings().time_zone),
-                    store: shared.core.identity.store,
-                    lane: shared.core.identity.lane,
-                    lane_number: shared.core.identity.number,
-                    lane_name: &shared.core.identity.lane_name,
-                    queries,
-                    lookups: None,
-                    reservations,
-                    terminal: None,
-                    keyed_hash: &|_| 0,
-                    pin_matches: &|_, _| false,
-                },
+            let now = time.local_time(
+                self.core.clock.wall_ms(),
+                &queries.store.settings().time_zone,
             );
-            Ok(result)
+            books.with_context(&state.register, queries, now, |context| {
+                // A read-only query does not request reservations, so a connected lane assumes that they would be
+                // granted.
+                let shares = self.spendable_shares();
+                let reservations = if self.core.is_offline() {
+                    Reservations::from_shares(&shares, true)
+                } else {
+                    Reservations::UNCONTENDED
+                };
+                compute(
+                    &state.register,
+                    &Context {
+                        reservations,
+                        ..context
+                    },
+                )
+            })
         })
     }
 
     /// Explains why each promotion was or was not applied to the open sale. Only promotions that match the
     /// sale's lines are included.
     pub fn explain_promotions(&self) -> Result<Vec<PromotionVerdict>, LaneProblem> {
-        let shared = &self.shared;
-        let state = shared.register.state.borrow().clone();
+        let state = self.register.state.borrow().clone();
         let Some(cart) = &state.register.active_register().cart else {
             return self.refuse(Refusal::NoSale);
         };
-        let mut caches = shared.prices.0.lock();
+        let mut caches = self.prices.0.lock();
         let (books, time) = &mut *caches;
         self.view_tentative(|store| {
             let book = books.get_or_compile(cart.book, store)?;
             let settings = store.settings();
-            let now = time.local_time(shared.providers.clock.wall_ms(), &settings.time_zone);
+            let now = time.local_time(self.providers.clock.wall_ms(), &settings.time_zone);
             store.check_read_errors()?;
             Ok(explain_promotions(cart, &book, now, settings.currency))
         })
@@ -99,7 +79,7 @@ impl Lane {
 
     /// Returns the total of a sale that is suspended or open at another lane, or `None` if it is invalid.
     pub(crate) fn cart_total(&self, cart: &model::Cart) -> Result<Option<Money>, LaneError> {
-        let mut caches = self.shared.prices.0.lock();
+        let mut caches = self.prices.0.lock();
         let (books, time) = &mut *caches;
         self.view_tentative(|store| {
             let settings = store.settings();
@@ -110,7 +90,7 @@ impl Lane {
                 return Ok(Some(due));
             }
             let book = books.get_or_compile(cart.book, store)?;
-            let now = time.local_time(self.clock().wall_ms(), &settings.time_zone);
+            let now = time.local_time(self.core.clock.wall_ms(), &settings.time_zone);
             Ok(Some(
                 sale::price_cart(cart, &book, now, settings.currency).total,
             ))

@@ -1,7 +1,7 @@
 //! Rebuilds the register from its journal at startup, and writes the checkpoints that keep rebuilding fast.
 
 use ledger::{Entry, EntryError, Fact, Head, Hlc, Seq};
-use model::{Event, Register, SaleEvent};
+use model::Register;
 use replica::StoreTime;
 use sale::{evolve, skip_quarantined};
 use serde::{Deserialize, Serialize};
@@ -35,27 +35,26 @@ impl RegisterTask {
         receipts: mpsc::UnboundedSender<ReceiptMark>,
     ) -> Result<(RegisterTask, u64), LaneError> {
         let mut task = RegisterTask {
-            current: WorkingState {
-                register: Register::default(),
-                head: Head::default(),
-            },
+            state: Default::default(),
+            core: parts.sources.core.clone(),
+            current: WorkingState::default(),
             time: StoreTime::default(),
             books: BookCache::default(),
             cluster_version: 0,
             responses: ResponseCache::default(),
-            outbox: super::RegisterOutbox::load(&parts.core)?,
+            outbox: super::RegisterOutbox::load(&parts.sources.core)?,
             stopped: None,
             unwritten_start: None,
             priced: None,
             keys: model::Keys::default(),
             checkpointed: 0,
-            events: broadcast::channel(1).0,
+            events: broadcast::Sender::new(super::EVENT_BUFFER_SIZE),
             receipts,
             parts,
         };
         if let Some(checkpoint) = task.read_checkpoint()? {
             task.checkpointed = checkpoint.head.next_seq - 1;
-            task.parts.core.hybrid_clock.resume_from(checkpoint.hlc);
+            task.core.hybrid_clock.resume_from(checkpoint.hlc);
             task.current = WorkingState {
                 register: checkpoint.register,
                 head: checkpoint.head,
@@ -82,7 +81,7 @@ impl RegisterTask {
             }
         })
         .await?;
-        let store = task.parts.core.tentative.clone();
+        let store = task.core.tentative.clone();
         let display = store.read(|tables| {
             let snapshot = task.store_snapshot(tables);
             task.prepare_display(&snapshot)
@@ -95,7 +94,7 @@ impl RegisterTask {
     fn fold_entry(&mut self, entry: &Entry, fact: Option<&Fact>) {
         self.current.head = entry.head();
         let timestamp = entry.timestamp().unwrap_or_default();
-        self.parts.core.hybrid_clock.resume_from(timestamp);
+        self.core.hybrid_clock.resume_from(timestamp);
         let register = &mut self.current.register;
         match fact {
             Some(Fact::Register { event, .. }) => evolve(register, event),
@@ -115,9 +114,9 @@ impl RegisterTask {
         mut from: Seq,
         mut each: impl FnMut(&mut RegisterTask, &Entry, Option<Fact>),
     ) -> Result<(), LaneError> {
-        let lane = self.parts.core.identity.lane;
+        let lane = self.core.identity.lane;
         loop {
-            let core = &self.parts.core;
+            let core = &self.core;
             let page = match core
                 .journal
                 .read(lane, from, REPLAY_PAGE_ENTRIES, REPLAY_PAGE_BYTES)
@@ -158,8 +157,7 @@ impl RegisterTask {
 
     /// Returns the checkpoint, if one exists and belongs to this journal.
     fn read_checkpoint(&self) -> Result<Option<Checkpoint>, LaneError> {
-        let Some(bytes) = storage::read_checked(self.parts.core.disk.as_ref(), CHECKPOINT_FILE)?
-        else {
+        let Some(bytes) = storage::read_checked(self.core.disk.as_ref(), CHECKPOINT_FILE)? else {
             return Ok(None);
         };
         // A bad checkpoint can be ignored, because the journal has all the data.
@@ -167,8 +165,8 @@ impl RegisterTask {
             return Ok(None);
         };
         let last = checkpoint.head.next_seq - 1;
-        let lane = self.parts.core.identity.lane;
-        let entries = self.parts.core.journal.read(lane, last.max(1), 1, 1)?;
+        let lane = self.core.identity.lane;
+        let entries = self.core.journal.read(lane, last.max(1), 1, 1)?;
         let fits = entries
             .first()
             .is_some_and(|entry| entry.seq == last && entry.hash() == checkpoint.head.hash);
@@ -177,11 +175,18 @@ impl RegisterTask {
 
     pub(super) async fn receipts_from(&mut self, from: Seq) -> Result<Vec<ReceiptMark>, LaneError> {
         // Sealed entries were applied, even if this lane's state has yet to catch up with them.
-        let core = &self.parts.core;
+        let core = &self.core;
         let from = from.max(core.journal.base(core.identity.lane)?.next_seq);
         let mut marks = Vec::new();
         self.replay(from, |_, entry, fact| {
-            marks.extend(fact.and_then(|fact| receipt_mark(entry.seq, &fact)));
+            if let Some(Fact::Register { event, .. }) = fact
+                && let Some(receipt) = event.receipt()
+            {
+                marks.push(ReceiptMark {
+                    seq: entry.seq,
+                    at: receipt.priced_at,
+                });
+            }
         })
         .await?;
         Ok(marks)
@@ -189,38 +194,23 @@ impl RegisterTask {
 
     /// Writes a checkpoint if one is due. This happens only between sales, so that no cashier waits for it.
     pub(super) fn checkpoint_if_due(&mut self) {
-        let seq = self.current.head.next_seq - 1;
-        let due = self.checkpointed + self.parts.core.timeouts.checkpoint_entries;
+        let seq = self.last_seq();
+        let due = self.checkpointed + self.core.timeouts.checkpoint_entries;
         if self.current.register.cart.is_some() || seq < due {
             return;
         }
         let checkpoint = Checkpoint {
             format: 1,
             head: self.current.head,
-            hlc: self.parts.core.hybrid_clock.latest_timestamp(),
+            hlc: self.core.hybrid_clock.latest_timestamp(),
             register: self.current.register.clone(),
         };
         let bytes = cbor4ii::serde::to_vec(Vec::new(), &checkpoint);
         let bytes = bytes.expect("plain data always encodes");
         self.checkpointed = seq;
-        if let Err(error) =
-            storage::write_checked(self.parts.core.disk.as_ref(), CHECKPOINT_FILE, &bytes)
+        if let Err(error) = storage::write_checked(self.core.disk.as_ref(), CHECKPOINT_FILE, &bytes)
         {
             tracing::warn!(%error, "the register's checkpoint was not written");
         }
-    }
-}
-
-/// Returns the receipt's position and time if the fact is a completed sale.
-fn receipt_mark(seq: Seq, fact: &Fact) -> Option<ReceiptMark> {
-    match fact {
-        Fact::Register {
-            event: Event::Sale(SaleEvent::Completed { receipt, .. }),
-            ..
-        } => Some(ReceiptMark {
-            seq,
-            at: receipt.priced_at,
-        }),
-        _ => None,
     }
 }

@@ -10,7 +10,6 @@ use consensus::RaftStatus;
 use ledger::{Entry, Fact, Grant, LaneId, Outcome, Proposal, ShareRequest, StoreView, Wallet};
 use model::{CartEvent, Event, LimitedResource, Reservation, Share, Shortage};
 use parking_lot::{Mutex, MutexGuard};
-use providers::timeout;
 use sale::Lookups;
 
 use crate::register::RegisterHandle;
@@ -42,10 +41,10 @@ impl Core {
     /// Returns what a command may spend, given this lane's `shares`.
     pub(crate) fn reservations<'a>(
         &self,
-        raft: &RaftStatus,
         shares: &'a [Share],
         store: &StoreView<'_>,
     ) -> sale::Reservations<'a> {
+        let raft = self.raft.borrow();
         let missing = store.defer_error(store.missing_lanes());
         // Until its first snapshot arrives, a lane does not know why the epoch was started.
         let newest = self.replica.newest_epoch();
@@ -57,7 +56,7 @@ impl Core {
                 .defer_error(store.absent_since_opening())
                 .is_some_and(|lanes| !lanes.is_empty());
 
-        sale::Reservations::from_shares(shares, self.replica.is_offline(raft))
+        sale::Reservations::from_shares(shares, self.replica.is_offline(&raft))
             .at_accepted_risk(is_in_doubt && !failpoints::is("missing-lane-risk-not-capped"))
             .provisional(self.replica.lineage().is_provisional() || is_unjoined)
     }
@@ -187,11 +186,10 @@ impl ReservationClient {
 
     /// Completes when this lane has gone offline, and is still offline after the time that an election takes.
     async fn wait_until_cut_off(&self) {
-        let raft = self.core.replica.watch_status();
         let mut offline_for = Duration::ZERO;
         while offline_for < ELECTION_WAIT_MAX {
             self.core.clock.sleep(CLAIM_RETRY_DELAY).await;
-            if self.core.replica.is_offline(&raft.borrow()) {
+            if self.core.is_offline() {
                 offline_for += CLAIM_RETRY_DELAY;
             } else {
                 offline_for = Duration::ZERO;
@@ -204,7 +202,7 @@ impl ReservationClient {
     /// The only voter needs just its own disk to grant a claim. It waits longer for a disk that is slow, but
     /// not for one that rejects writes.
     async fn wait_until_overdue(&self, limit: Duration) {
-        let clock = self.core.clock.as_ref();
+        let clock = &self.core.clock;
         let replica = &self.core.replica;
         clock.sleep(limit).await;
 
@@ -257,7 +255,8 @@ impl ReservationClient {
     fn unapplied_entries(&self, lane: LaneId) -> Result<Vec<Entry>, LaneError> {
         let record = self.core.state.view(|store| store.lane(lane))?;
         let from = record.map_or(1, |record| record.head.next_seq);
-        Ok((self.core)
+        Ok(self
+            .core
             .replica
             .read_signed(lane, from, ENTRIES_MAX, ENTRIES_BYTES_MAX)?)
     }
@@ -278,7 +277,7 @@ impl ReservationClient {
                 self.core.clock.sleep(REVIEW_INTERVAL).await;
             }
         };
-        timeout(self.core.clock.as_ref(), limit, current).await;
+        self.core.timeout(limit, current).await;
     }
 
     /// Runs the background task that periodically does the following:
@@ -287,12 +286,11 @@ impl ReservationClient {
     /// - Gives up the open sale if another lane has taken it over.
     /// - Reverses any card charge made for that sale after the takeover.
     pub async fn run(self, register: RegisterHandle) {
-        let raft = self.core.replica.watch_status();
         let mut wakeups = self.core.replica.wakeups();
         loop {
             // An offline lane keeps its shares.
             let mut has_work = false;
-            if raft.borrow().has_quorum {
+            if self.core.has_quorum() {
                 has_work = self.review(&register).await.unwrap_or_else(|error| {
                     tracing::warn!(%error, "failed to review this lane's shares");
                     true
@@ -309,9 +307,7 @@ impl ReservationClient {
         loop {
             let before = register.state.borrow().seq;
             self.core.clock.sleep(IDLE_THRESHOLD).await;
-            if register.state.borrow().seq != before
-                || !self.core.replica.watch_status().borrow().has_quorum
-            {
+            if register.state.borrow().seq != before || !self.core.has_quorum() {
                 continue;
             }
             let found = self
@@ -345,7 +341,7 @@ impl ReservationClient {
             // journal.
             let is_applied = store
                 .lane(lane)?
-                .is_some_and(|record| record.head == self.core.journal.head(lane));
+                .is_some_and(|record| record.head == self.core.own_head());
             if is_applied {
                 wallet.forget_returned();
             }
@@ -398,13 +394,13 @@ impl ReservationClient {
 impl crate::Lane {
     /// Returns the shares that this lane can spend now without asking the store.
     pub fn spendable_shares(&self) -> Vec<Share> {
-        self.shared.register.sources.reservations.shares()
+        self.register.sources.reservations.shares()
     }
 
     /// Returns the number of reservation requests that commands have sent to the store, and the total time
     /// spent waiting for them. Both are counted since this process started.
     pub fn reservation_wait_stats(&self) -> (u64, Duration) {
-        let counted = &self.shared.register.sources.reservations.round_trips;
+        let counted = &self.register.sources.reservations.round_trips;
         *counted.lock()
     }
 }

@@ -12,7 +12,7 @@ use ledger::StoreView;
 use replica::TentativeReader;
 use tokio::sync::Mutex;
 
-use crate::LaneError;
+use crate::{Lane, LaneError};
 
 /// The number of items read at a time, so that searching a large catalog does not block other tasks for long.
 pub const PAGE_SIZE: usize = 1000;
@@ -21,7 +21,7 @@ const RESULTS_MAX: usize = 30;
 /// The maximum number of items that are read in order to list their products.
 const VARIANT_RESULTS_MAX: usize = 300;
 
-/// Searches for items, using an index that is cached between keystrokes.
+/// The item index, which is cached between keystrokes.
 #[derive(Default)]
 pub struct ItemSearch {
     cached: Mutex<Option<Arc<ItemIndex>>>,
@@ -31,29 +31,24 @@ pub struct ItemSearch {
     pub(crate) editing: Mutex<()>,
 }
 
-impl ItemSearch {
-    pub async fn find(
+impl Lane {
+    pub(crate) async fn find_items(
         &self,
-        state: &TentativeReader,
         words: &str,
         with_archived: bool,
     ) -> Result<Vec<ItemMatch>, LaneError> {
-        let index = self.index(state).await?;
-        Ok(state.view(|store| {
+        let index = self.item_index().await?;
+        self.view_tentative(|store| {
             let items = matching_items(&index, store, words, RESULTS_MAX, with_archived);
             let found = Vec::from_iter(items.iter().map(|item| to_item_match(item, store)));
             store.check_read_errors().map(|()| found)
-        })?)
+        })
     }
 
     /// Searches for items on sale, and lists a product with variants once.
-    pub async fn find_products(
-        &self,
-        state: &TentativeReader,
-        words: &str,
-    ) -> Result<Vec<ItemMatch>, LaneError> {
-        let index = self.index(state).await?;
-        Ok(state.view(|store| {
+    pub(crate) async fn find_products(&self, words: &str) -> Result<Vec<ItemMatch>, LaneError> {
+        let index = self.item_index().await?;
+        self.view_tentative(|store| {
             let mut items = matching_items(&index, store, words, RESULTS_MAX, false);
             // The variants of two products could fill the list.
             if items.len() == RESULTS_MAX && items.iter().any(|item| item.product().is_some()) {
@@ -63,50 +58,46 @@ impl ItemSearch {
             let mut found = api::group_variants(&items, words, &|item| to_item_match(item, store));
             found.truncate(RESULTS_MAX);
             store.check_read_errors().map(|()| found)
-        })?)
+        })
     }
 
-    pub async fn variants(
+    pub(crate) async fn variants(
         &self,
-        state: &TentativeReader,
         choice: &api::VariantChoice,
     ) -> Result<Vec<ItemMatch>, LaneError> {
-        let index = self.index(state).await?;
-        Ok(state.view(|store| {
+        let index = self.item_index().await?;
+        self.view_tentative(|store| {
             let ids = index.variants_of(&choice.product);
             let items = Vec::from_iter(ids.iter().filter_map(|id| store.item(id)));
             let stock = |id: &ItemId| sale::StoreQueries::stock_milli(store, id);
             let found = choice.next_entries(&items, &stock, &|item| to_item_match(item, store));
             store.check_read_errors().map(|()| found)
-        })?)
+        })
     }
 
-    async fn index(&self, state: &TentativeReader) -> Result<Arc<ItemIndex>, LaneError> {
-        let cached = self.cached.lock().await.clone();
+    async fn item_index(&self) -> Result<Arc<ItemIndex>, LaneError> {
+        let cached = self.items.cached.lock().await.clone();
         if let Some(cached) = cached
-            && self.building.try_lock().is_err()
+            && self.items.building.try_lock().is_err()
         {
             return Ok(cached);
         }
-        self.refresh_index(state).await
+        self.refresh_index().await
     }
 
     /// Returns an up-to-date index, rebuilding it if necessary.
-    pub async fn refresh_index(
-        &self,
-        state: &TentativeReader,
-    ) -> Result<Arc<ItemIndex>, LaneError> {
-        let _building = self.building.lock().await;
-        let version = state.read(|tables| StoreView::new(tables).version())?;
-        let cached = self.cached.lock().await.clone();
+    pub(crate) async fn refresh_index(&self) -> Result<Arc<ItemIndex>, LaneError> {
+        let _building = self.items.building.lock().await;
+        let version = self.view_tentative(|store| Ok(store.version()))?;
+        let cached = self.items.cached.lock().await.clone();
         if let Some(cached) = cached.filter(|cached| cached.version == version) {
             return Ok(cached);
         }
-        let language = state.read(|tables| StoreView::new(tables).settings().language)?;
+        let language = self.settings()?.language;
         let mut index = ItemIndex::new(version, language);
-        let mut after: Option<ItemId> = None;
+        let mut after = None;
         loop {
-            let page = state.view(|store| store.items_after(after.as_ref(), PAGE_SIZE))?;
+            let page = self.view_tentative(|store| store.items_after(after.as_ref(), PAGE_SIZE))?;
             let Some(last) = page.last() else {
                 break;
             };
@@ -115,7 +106,7 @@ impl ItemSearch {
             tokio::task::yield_now().await;
         }
         let index = Arc::new(index);
-        *self.cached.lock().await = Some(index.clone());
+        *self.items.cached.lock().await = Some(index.clone());
         Ok(index)
     }
 }
@@ -152,8 +143,8 @@ pub async fn find_customers(
     // The number may be an alias left behind when two customers were merged.
     let by_number = tentative.view(|store| store.resolve_customer(&number))?;
     let by_number = by_number.map(|customer| (customer.id.clone(), customer));
-    let mut found: BTreeMap<CustomerId, Customer> = by_number.into_iter().collect();
-    let mut after: Option<CustomerId> = None;
+    let mut found = BTreeMap::from_iter(by_number);
+    let mut after = None;
     while found.len() < RESULTS_MAX {
         after = tentative.view(|store| {
             let mut page = store.customer_records_after(after.as_ref(), PAGE_SIZE)?;

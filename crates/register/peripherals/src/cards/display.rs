@@ -1,47 +1,25 @@
 //! Uses the card terminal as a customer display, showing the sale's total after each scan and during payment.
 //! It never delays a payment: an update that cannot be shown immediately is skipped.
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
-use providers::SharedClock;
-use replica::TentativeReader;
-
-use super::CardTerminal;
-use crate::register::RegisterState;
+use crate::{RegisterState, Services};
 
 /// The delay before trying again after the terminal failed to show text. Many terminals have no customer
 /// display.
 const RETRY_DELAY: Duration = Duration::from_secs(60);
 
+#[derive(Default)]
 pub struct CustomerDisplay {
-    terminal: Arc<dyn CardTerminal>,
-    state: TentativeReader,
-    clock: SharedClock,
     /// The rows currently displayed. Empty if the terminal is showing its own content.
     rows: Vec<String>,
     retry_at: Duration,
 }
 
 impl CustomerDisplay {
-    pub fn new(
-        terminal: Arc<dyn CardTerminal>,
-        state: TentativeReader,
-        clock: SharedClock,
-    ) -> CustomerDisplay {
-        CustomerDisplay {
-            terminal,
-            state,
-            clock,
-            rows: Vec::new(),
-            retry_at: Duration::ZERO,
-        }
-    }
-
-    /// Updates the display if its content has changed. The returned future reports whether that succeeded.
-    pub fn update(&mut self, now: &RegisterState) -> Option<BoxFuture<'static, bool>> {
-        if self.clock.monotonic_time() < self.retry_at {
+    /// Returns the rows to show, if the display's content has changed.
+    pub fn update(&mut self, now: &RegisterState, services: &Services) -> Option<Vec<String>> {
+        if services.clock.monotonic_time() < self.retry_at {
             return None;
         }
         // Between sales, show the store's name if a sale was displayed before.
@@ -49,7 +27,7 @@ impl CustomerDisplay {
         if totals.is_none() && self.rows.len() <= 1 {
             return None;
         }
-        let settings = self.state.settings().ok()?;
+        let settings = services.tentative.settings().ok()?;
         let rows = match totals {
             Some(totals) => devices::customer_display_rows(totals, settings.locale()),
             None => vec![settings.store_name.clone()],
@@ -58,13 +36,11 @@ impl CustomerDisplay {
             return None;
         }
         self.rows.clone_from(&rows);
-        Some(self.terminal.show_text(rows))
+        Some(rows)
     }
 
-    pub fn on_shown(&mut self, was_shown: bool) {
-        if !was_shown {
-            self.rows.clear();
-            self.retry_at = self.clock.monotonic_time() + RETRY_DELAY;
-        }
+    pub fn on_failure(&mut self, now: Duration) {
+        self.rows.clear();
+        self.retry_at = now + RETRY_DELAY;
     }
 }

@@ -11,17 +11,15 @@ use i18n::printout;
 use ledger::{StoreView, TableError};
 use model::{DrawerEvent, Event, LocalTime, Receipt, SaleEvent, Tally, TrainingEvent};
 use promotions::PromotionFile;
-use replica::TentativeReader;
+use replica::{Identity, TentativeReader};
 
-use super::ReprintLog;
-use crate::StoreDay;
+use crate::{ReprintLog, StoreDay};
 
 /// Lays out the documents that are printed automatically.
 pub struct Layout {
     pub state: TentativeReader,
     pub reprint_log: Arc<ReprintLog>,
-    pub lane_name: String,
-    pub lane_number: u32,
+    pub identity: Arc<Identity>,
 }
 
 impl Layout {
@@ -35,20 +33,20 @@ impl Layout {
                 let is_printed = !settings.receipts_on_request || receipt.detail.voids.is_some();
                 // Always print the store credit, which is worth money, and the card slip, which must be
                 // signed.
-                let due = [
-                    ReceiptAttachment::StoreCredit
-                        .applies_to(receipt)
-                        .then_some(ReceiptAttachment::StoreCredit),
-                    devices::requires_signature(receipt).then_some(ReceiptAttachment::CardSlip),
-                ];
-                let due: Vec<ReceiptAttachment> = due.into_iter().flatten().collect();
+                let mut due = Vec::new();
+                if ReceiptAttachment::StoreCredit.applies_to(receipt) {
+                    due.push(ReceiptAttachment::StoreCredit);
+                }
+                if devices::requires_signature(receipt) {
+                    due.push(ReceiptAttachment::CardSlip);
+                }
                 if !is_printed && due.is_empty() {
                     return Vec::new();
                 }
                 let style = receipt_style(settings, PrintKind::Original);
-                let due = due.into_iter();
-                let due =
-                    due.filter_map(|attachment| attachment_document(attachment, receipt, &style));
+                let due = due
+                    .into_iter()
+                    .filter_map(|attachment| attachment_document(attachment, receipt, &style));
                 let receipt = is_printed.then(|| {
                     self.reprint_log
                         .record_receipt(&receipt.id, Some(&receipt.id));
@@ -81,7 +79,7 @@ impl Layout {
                     *number,
                     report,
                     *at,
-                    &self.lane_name,
+                    &self.identity.lane_name,
                     &settings,
                     reprint,
                     names,
@@ -95,8 +93,7 @@ impl Layout {
 
     /// Returns the slip for a refunded prepayment, or the store's Z report.
     fn drawer_documents(&self, event: &DrawerEvent) -> Vec<(String, Document)> {
-        let read = self.state.read(|tables| {
-            let store = StoreView::new(tables);
+        let documents = self.state.view(|store| {
             let settings = store.settings();
             let name = |id: &EmployeeId| store.employee(id).map_or(id.to_string(), |of| of.name);
             match event {
@@ -109,7 +106,7 @@ impl Layout {
                 } => {
                     let slip = RefundSlip {
                         store_name: &settings.store_name,
-                        lane_name: &self.lane_name,
+                        lane_name: &self.identity.lane_name,
                         tenders,
                         cashier_name: &name(cashier),
                         approver_name: &name(by),
@@ -125,16 +122,14 @@ impl Layout {
                     at,
                     ..
                 } => {
-                    let report = StoreDay::read(&store, *day, lanes, *unreplicated_receipts)?;
-                    let names = report_names(&report.sum, &store)?;
+                    let report = StoreDay::read(store, *day, lanes, *unreplicated_receipts)?;
+                    let names = report_names(&report.sum, store)?;
                     let document = report.lay_out(&settings, &names, *at, &self.reprint_log);
                     Ok(vec![(report.title(settings.locale()), document)])
                 }
                 _ => Ok(Vec::new()),
             }
         });
-        let read = read.map_err(|error| error.to_string());
-        let documents = read.and_then(|read| read.map_err(|error: TableError| error.to_string()));
         documents.unwrap_or_else(|error| {
             tracing::warn!(%error, "failed to read the store's data; a document was not printed");
             Vec::new()
@@ -143,16 +138,12 @@ impl Layout {
 
     /// Ends a Z report with the head of the journal, which is the report's own `entry`.
     pub fn append_journal_head(&self, report: &mut Document, entry: &ledger::Entry) {
-        let lines = ledger::JournalMark::new(self.lane_number, entry).lines();
+        let lines = ledger::JournalMark::new(self.identity.number, entry).lines();
         devices::append_journal_head(report, &lines, self.settings().locale());
     }
 
     fn read_report_names(&self, report: &Tally) -> ReportNames {
-        let read = self
-            .state
-            .read(|tables| report_names(report, &StoreView::new(tables)));
-        let read = read.map_err(|error| error.to_string());
-        let names = read.and_then(|names| names.map_err(|error| error.to_string()));
+        let names = self.state.view(|store| report_names(report, store));
         names.unwrap_or_else(|error| {
             tracing::warn!(%error, "failed to read the names for a report");
             ReportNames::default()

@@ -39,7 +39,7 @@ pub struct PrintJobInfo {
     pub started: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Serialize, Deserialize)]
 struct PrintJob {
     #[serde(flatten)]
     info: PrintJobInfo,
@@ -57,7 +57,7 @@ struct PrintJob {
 }
 
 /// The contents of the queue file.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 struct QueueState {
     format: u32,
     /// The number of the most recent job.
@@ -118,11 +118,7 @@ impl PrintQueue {
     pub fn open(disk: SharedDisk, printing_from: Option<Seq>) -> PrintQueue {
         let nothing = QueueState {
             format: QUEUE_FORMAT,
-            last: 0,
-            through: None,
-            jobs: Vec::new(),
-            logos: Vec::new(),
-            received: VecDeque::new(),
+            ..Default::default()
         };
         let mut state = read(&disk).unwrap_or(nothing);
         for job in &mut state.jobs {
@@ -164,8 +160,7 @@ impl PrintQueue {
     }
 
     pub fn jobs(&self) -> Vec<PrintJobInfo> {
-        let jobs = self.state.jobs.iter();
-        jobs.map(|job| job.info.clone()).collect()
+        self.state.jobs.iter().map(|job| job.info.clone()).collect()
     }
 
     /// Queues all of the documents or none of them, and returns the last job number.
@@ -227,8 +222,10 @@ impl PrintQueue {
             job.reprint |= std::mem::replace(&mut job.info.started, true);
         }
         self.save();
-        let jobs = self.state.jobs.iter();
-        jobs.map(|job| (job.info.clone(), self.state.full_document(job)))
+        self.state
+            .jobs
+            .iter()
+            .map(|job| (job.info.clone(), self.state.full_document(job)))
             .collect()
     }
 
@@ -273,33 +270,29 @@ impl PrintQueue {
 
     /// Removes the expired jobs, unless they are partly printed. Returns how many there were.
     pub fn expire(&mut self, now_ms: u64) -> usize {
-        let before = self.state.jobs.len();
         self.retain(|job| {
             let is_old = now_ms.saturating_sub(job.info.made_at_ms) > JOB_LIFETIME_MS;
             !(job.expires && is_old) || job.info.started
-        });
-        before - self.state.jobs.len()
+        })
     }
 
     /// Removes a job and returns whether it existed.
     pub fn remove(&mut self, number: u64) -> bool {
-        self.retain(|job| job.info.number != number)
+        self.retain(|job| job.info.number != number) > 0
     }
 
-    /// Returns whether any job was removed.
-    fn retain(&mut self, keep: impl Fn(&PrintJob) -> bool) -> bool {
-        let before = self.state.jobs.len();
+    /// Returns how many jobs were removed.
+    fn retain(&mut self, keep: impl Fn(&PrintJob) -> bool) -> usize {
         let jobs = &mut self.state.jobs;
-        jobs.retain(keep);
-        let was_there = jobs.len() < before;
-        if was_there {
+        let removed = jobs.extract_if(.., |job| !keep(job)).count();
+        if removed > 0 {
             // Clear the logos only when no job uses any of them, because jobs refer to logos by index.
             if jobs.iter().all(|job| job.logo.is_none()) {
                 self.state.logos.clear();
             }
             self.save();
         }
-        was_there
+        removed
     }
 
     /// Saves the queue. A failure is only logged, because losing a print job loses no money.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{Language, Settings};
+use catalog::{Language, Locale, Settings};
 use devices::Document;
 use i18n::{Text, unsent};
 use ledger::LaneRecord;
@@ -45,7 +45,8 @@ impl RedirectedJobs {
 }
 
 /// The reason that no print job could be redirected.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{}", self.localize(Locale::default()))]
 pub enum RedirectError {
     NoJobs,
     InProgress,
@@ -80,16 +81,14 @@ impl PrintRedirector {
     }
 
     fn candidate_lanes(&self, to: Option<u32>) -> Result<Vec<LaneRecord>, RedirectError> {
-        let lanes = self
+        let mut lanes = self
             .services
             .state
             .view(|store| store.lanes())
             .map_err(|error| RedirectError::Unreadable(error.to_string()))?;
-        let others = lanes
-            .into_iter()
-            .filter(|lane| lane.is_member() && lane.lane != self.services.identity.lane);
-        let wanted = others.filter(|lane| to.is_none_or(|number| lane.number == number));
-        Ok(wanted.collect())
+        lanes.retain(|lane| lane.is_member() && lane.lane != self.services.identity.lane);
+        lanes.retain(|lane| to.is_none_or(|number| lane.number == number));
+        Ok(lanes)
     }
 
     /// Offers the jobs to each lane in turn until one accepts some of them.
@@ -105,14 +104,14 @@ impl PrintRedirector {
             .map(|(listed, document)| self.to_wire(listed, &document))
             .collect();
         let mut refusals = Vec::new();
-        let mut gone: BTreeMap<u64, Option<RedirectOutcome>> = BTreeMap::new();
+        let mut gone = BTreeMap::new();
         let mut sent = None;
         for lane in lanes {
             let refusal = self.send_to_lane(lane, &jobs, &mut gone).await;
             let taken = gone
                 .values()
-                .filter(|gone| **gone == Some(RedirectOutcome::Accepted));
-            let taken = taken.count();
+                .filter(|gone| **gone == RedirectOutcome::Accepted)
+                .count();
             if taken > 0 {
                 sent = Some(RedirectedJobs {
                     lane_number: lane.number,
@@ -125,13 +124,8 @@ impl PrintRedirector {
                 break;
             }
         }
-        let numbers = jobs.iter().map(|job| job.number);
-        let known = numbers.filter_map(|number| {
-            let gone = gone.get(&number).copied();
-            Some((number, gone.unwrap_or(Some(RedirectOutcome::NotSent))?))
-        });
         // This fails only if the lane is shutting down.
-        drop(outcomes.send(known.collect()));
+        drop(outcomes.send(gone));
         sent.ok_or_else(|| RedirectError::Refused(refusals.join("; ")))
     }
 
@@ -156,7 +150,7 @@ impl PrintRedirector {
         &self,
         lane: &LaneRecord,
         jobs: &[ForwardedPrintJob],
-        outcomes: &mut BTreeMap<u64, Option<RedirectOutcome>>,
+        outcomes: &mut BTreeMap<u64, RedirectOutcome>,
     ) -> Option<String> {
         let language = self.settings().language;
         let why = |text: Text| Some(text.localize(language).to_owned());
@@ -172,13 +166,13 @@ impl PrintRedirector {
                     .call(&peer, StreamClass::Control, request, ACCEPT_TIMEOUT);
             match response.await {
                 Ok(LaneResponse::PrintJobQueued) => {
-                    outcomes.insert(job.number, Some(RedirectOutcome::Accepted));
+                    outcomes.insert(job.number, RedirectOutcome::Accepted);
                 }
                 Ok(LaneResponse::Refused { reason }) => return Some(reason),
                 Ok(_) => return why(unsent::OTHER_VERSION),
                 Err(error) => {
                     if may_have_arrived(&error) {
-                        outcomes.insert(job.number, None);
+                        outcomes.insert(job.number, RedirectOutcome::Unknown);
                     }
                     tracing::warn!(%error, lane = lane.name, "a redirected print job may not have arrived");
                     return why(unsent::NO_RESPONSE);

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use derive_more::{Deref, DerefMut};
 use devices::{Bitmap, Document};
 use model::{Event, Tender, TrainingEvent};
 use providers::SharedDisk;
@@ -11,16 +12,42 @@ use tempfile::TempDir;
 use super::PrintProgress;
 use super::queue::{JOB_LIFETIME_MS, JOBS_MAX, JobOrigin, PrintQueue, QueueFull};
 
-fn folder() -> TempDir {
-    tempfile::tempdir().expect("a temporary folder")
+/// A print queue in a temporary folder.
+#[derive(Deref, DerefMut)]
+struct TestQueue {
+    #[deref]
+    #[deref_mut]
+    queue: PrintQueue,
+    disk: SharedDisk,
+    folder: TempDir,
 }
 
-fn disk(folder: &TempDir) -> SharedDisk {
-    Arc::new(FileDisk::new(folder.path()).expect("the folder can be used"))
+impl TestQueue {
+    fn restart(&mut self, printing_from: Option<ledger::Seq>) {
+        self.queue = PrintQueue::open(self.disk.clone(), printing_from);
+    }
+
+    /// Returns the text of the next job to print.
+    fn next_text(&mut self) -> String {
+        let (_, document) = self.start_next_job().expect("a job");
+        devices::render_text(&document)
+    }
+
+    fn file(&self) -> String {
+        let file = self.disk.read("print-queue.json").unwrap().unwrap();
+        String::from_utf8(file).unwrap()
+    }
 }
 
-fn open(folder: &TempDir, printing_from: Option<ledger::Seq>) -> PrintQueue {
-    PrintQueue::open(disk(folder), printing_from)
+fn open(printing_from: Option<ledger::Seq>) -> TestQueue {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let disk: SharedDisk = Arc::new(FileDisk::new(folder.path()).expect("the folder can be used"));
+    let queue = PrintQueue::open(disk.clone(), printing_from);
+    TestQueue {
+        queue,
+        disk,
+        folder,
+    }
 }
 
 fn text_document(text: &str) -> Document {
@@ -34,37 +61,27 @@ fn one(title: &str, text: &str) -> Vec<(String, Document)> {
     vec![(title.to_owned(), text_document(text))]
 }
 
-fn queue_with_a_job(printing_from: ledger::Seq) -> (TempDir, PrintQueue) {
-    let folder = folder();
-    let mut queue = open(&folder, Some(printing_from));
+fn queue_with_a_job(printing_from: ledger::Seq) -> TestQueue {
+    let mut queue = open(Some(printing_from));
     queue.push(one("Receipt 1", "one"), 5).unwrap();
-    (folder, queue)
-}
-
-/// Returns the text of the next job to print.
-fn next(queue: &mut PrintQueue) -> Option<String> {
     queue
-        .start_next_job()
-        .map(|(_, document)| devices::render_text(&document))
 }
 
 #[test]
 fn jobs_survive_a_restart_and_print_in_order() {
-    let folder = folder();
-    let mut queue = open(&folder, Some(7));
+    let mut queue = open(Some(7));
     assert_eq!(queue.push(one("Receipt 1", "one"), 5), Ok(1));
     assert_eq!(queue.push(one("Receipt 2", "two"), 6), Ok(2));
-    drop(queue);
-    let mut queue = open(&folder, Some(9));
+    queue.restart(Some(9));
     assert_eq!(
         queue.last_processed_seq(),
         Some(7),
         "later entries still need to be printed"
     );
-    assert_eq!(next(&mut queue).as_deref(), Some("one\n"));
+    assert_eq!(queue.next_text(), "one\n");
     assert!(queue.remove(1));
     assert!(!queue.remove(1));
-    assert_eq!(next(&mut queue).as_deref(), Some("two\n"));
+    assert_eq!(queue.next_text(), "two\n");
     assert!(queue.remove(2));
     assert!(queue.is_empty());
     // Job numbers are never reused.
@@ -79,27 +96,20 @@ fn logo() -> Bitmap {
 
 #[test]
 fn a_logo_is_stored_once_for_all_jobs() {
-    let folder = folder();
-    let disk = disk(&folder);
-    let mut queue = PrintQueue::open(disk.clone(), Some(7));
+    let mut queue = open(Some(7));
     let with_logo = text_document("with").with_logo(logo());
     let jobs = vec![("Receipt 1".to_owned(), with_logo.clone()); 3];
     queue.push(jobs, 5).unwrap();
     queue.push(one("Receipt 2", "without"), 5).unwrap();
-    let written = || {
-        let file = disk.read("print-queue.json").unwrap().unwrap();
-        String::from_utf8(file).unwrap()
-    };
-    assert_eq!(written().matches("iVBOR").count(), 1, "{}", written());
-    drop(queue);
-    let mut queue = PrintQueue::open(disk.clone(), Some(7));
+    assert_eq!(queue.file().matches("iVBOR").count(), 1, "{}", queue.file());
+    queue.restart(Some(7));
     for number in 1..=3 {
         assert_eq!(queue.start_next_job(), Some((number, with_logo.clone())));
         assert!(queue.remove(number));
     }
-    assert_eq!(next(&mut queue).as_deref(), Some("without\n"));
+    assert_eq!(queue.next_text(), "without\n");
     assert!(
-        !written().contains("iVBOR"),
+        !queue.file().contains("iVBOR"),
         "no job uses the logo any more"
     );
 }
@@ -121,35 +131,35 @@ fn golden() -> String {
 
 #[test]
 fn the_queue_file_round_trips() {
-    let folder = folder();
-    let disk = disk(&folder);
-    disk.write("print-queue.json", golden().as_bytes()).unwrap();
-    let mut queue = PrintQueue::open(disk.clone(), Some(7));
+    let mut queue = open(None);
+    queue
+        .disk
+        .write("print-queue.json", golden().as_bytes())
+        .unwrap();
+    queue.restart(Some(7));
     let kept: Vec<_> = queue.jobs().iter().map(|p| (p.number, p.started)).collect();
     assert_eq!(kept, [(1, false), (2, false)]);
     queue.save();
-    let written = disk.read("print-queue.json").unwrap().unwrap();
     // A job that may have been partly printed becomes a reprint.
     let reprints = golden()
         .replace(r#""started":true,"#, "")
         .replace(r#""logo":0}"#, r#""logo":0,"reprint":true}"#);
-    assert_eq!(String::from_utf8(written).unwrap(), reprints);
-    assert!(next(&mut queue).unwrap().contains("NACHDRUCK"));
+    assert_eq!(queue.file(), reprints);
+    assert!(queue.next_text().contains("NACHDRUCK"));
 }
 
 #[test]
 fn a_possibly_printed_job_is_marked_as_a_reprint() {
     let check = |progress: Option<PrintProgress>, restarts: bool, expected: bool| {
-        let (folder, mut queue) = queue_with_a_job(1);
-        assert_eq!(next(&mut queue).as_deref(), Some("one\n"));
+        let mut queue = queue_with_a_job(1);
+        assert_eq!(queue.next_text(), "one\n");
         if let Some(progress) = progress {
             queue.record_failure(1, progress);
         }
         if restarts {
-            drop(queue);
-            queue = open(&folder, Some(1));
+            queue.restart(Some(1));
         }
-        let again = next(&mut queue).unwrap();
+        let again = queue.next_text();
         assert_eq!(
             again.contains("REPRINT"),
             expected,
@@ -169,18 +179,17 @@ fn a_possibly_printed_job_is_marked_as_a_reprint() {
 #[test]
 fn a_job_possibly_printed_at_another_lane_is_marked_as_a_reprint() {
     let check = |progress: Option<PrintProgress>, expected: bool| {
-        let (folder, mut queue) = queue_with_a_job(1);
+        let mut queue = queue_with_a_job(1);
         let handed = queue.begin_redirect();
         assert_eq!(devices::render_text(&handed[0].1), "one\n");
         match progress {
             Some(progress) => queue.record_failure(1, progress),
             // The lane stopped before it learned the outcome.
             None => {
-                drop(queue);
-                queue = open(&folder, Some(1));
+                queue.restart(Some(1));
             }
         }
-        let again = next(&mut queue).unwrap();
+        let again = queue.next_text();
         assert_eq!(again.contains("REPRINT"), expected, "{progress:?}");
     };
     check(Some(PrintProgress::Nothing), false);
@@ -190,40 +199,36 @@ fn a_job_possibly_printed_at_another_lane_is_marked_as_a_reprint() {
 
 #[test]
 fn a_job_from_another_lane_is_accepted_only_once() {
-    let folder = folder();
-    let mut queue = open(&folder, Some(1));
-    let origin = |number, made_at_ms| JobOrigin {
-        lane: ledger::LaneId([7; 16]),
-        number,
-        made_at_ms,
-    };
-    let take = |queue: &mut PrintQueue, origin| {
+    let mut queue = open(Some(1));
+    let take = |queue: &mut TestQueue, number, made_at_ms| {
+        let origin = JobOrigin {
+            lane: ledger::LaneId([7; 16]),
+            number,
+            made_at_ms,
+        };
         let title = "Receipt 2-1".to_owned();
         queue
             .receive_job(origin, title, text_document("one"), 5)
             .unwrap();
         queue.jobs().len()
     };
-    assert_eq!(take(&mut queue, origin(1, 5)), 1);
-    assert_eq!(take(&mut queue, origin(1, 5)), 1);
+    assert_eq!(take(&mut queue, 1, 5), 1);
+    assert_eq!(take(&mut queue, 1, 5), 1);
     queue.remove(1);
-    drop(queue);
-    let mut queue = open(&folder, Some(1));
-    assert_eq!(take(&mut queue, origin(1, 5)), 0, "it was already printed");
-    assert_eq!(take(&mut queue, origin(2, 5)), 1);
+    queue.restart(Some(1));
+    assert_eq!(take(&mut queue, 1, 5), 0, "it was already printed");
+    assert_eq!(take(&mut queue, 2, 5), 1);
     // A lane that lost its queue restarts its job numbers at 1.
-    assert_eq!(take(&mut queue, origin(1, 99)), 2);
+    assert_eq!(take(&mut queue, 1, 99), 2);
 }
 
 #[test]
 fn a_lane_without_a_printer_keeps_old_jobs_but_queues_no_new_ones() {
-    let (folder, queue) = queue_with_a_job(7);
-    drop(queue);
-    let queue = open(&folder, None);
+    let mut queue = queue_with_a_job(7);
+    queue.restart(None);
     assert_eq!((queue.last_processed_seq(), queue.jobs().len()), (None, 1));
-    drop(queue);
     // Sales made while there was no printer are not printed when one is attached again.
-    let queue = open(&folder, Some(90));
+    queue.restart(Some(90));
     assert_eq!(
         (queue.last_processed_seq(), queue.jobs().len()),
         (Some(90), 1)
@@ -232,15 +237,14 @@ fn a_lane_without_a_printer_keeps_old_jobs_but_queues_no_new_ones() {
 
 #[test]
 fn a_position_past_the_end_of_the_journal_is_discarded() {
-    let folder = folder();
-    drop(open(&folder, Some(90)));
-    assert_eq!(open(&folder, Some(3)).last_processed_seq(), Some(3));
+    let mut queue = open(Some(90));
+    queue.restart(Some(3));
+    assert_eq!(queue.last_processed_seq(), Some(3));
 }
 
 #[test]
 fn old_receipts_expire_after_a_printer_outage_but_reports_wait() {
-    let folder = folder();
-    let mut queue = open(&folder, Some(1));
+    let mut queue = open(Some(1));
     let receipt = devices::badge_document("Receipt", "1-000001");
     let receipts = |count| vec![("Receipt".to_owned(), receipt.clone()); count];
     queue.push(receipts(60), 0).unwrap();
@@ -249,8 +253,7 @@ fn old_receipts_expire_after_a_printer_outage_but_reports_wait() {
     assert_eq!(queue.expire(u64::MAX), 0, "the printer has not failed");
 
     queue.record_outage();
-    drop(queue);
-    let mut queue = open(&folder, Some(1));
+    queue.restart(Some(1));
     assert_eq!(queue.expire(JOB_LIFETIME_MS + 1), 60);
     let left = queue.jobs().into_iter().map(|job| job.number);
     assert!(left.eq([61, 62]));
@@ -258,8 +261,7 @@ fn old_receipts_expire_after_a_printer_outage_but_reports_wait() {
 
 #[test]
 fn the_queue_is_bounded() {
-    let folder = folder();
-    let mut queue = open(&folder, Some(1));
+    let mut queue = open(Some(1));
     for _ in 0..JOBS_MAX {
         queue.push(one("Receipt", "one"), 5).unwrap();
     }
@@ -270,16 +272,17 @@ fn the_queue_is_bounded() {
 
 #[test]
 fn a_file_from_a_newer_release_is_quarantined() {
-    let folder = folder();
-    let check = |bytes: &[u8]| {
-        storage::write_checked(&*disk(&folder), "print-queue.json", bytes).unwrap();
-        let queue = open(&folder, Some(3));
+    let mut queue = open(None);
+    for file in [
+        r#"{"format":4,"last":1,"through":1,"jobs":[]}"#,
+        "nothing like it",
+    ] {
+        storage::write_checked(&*queue.disk, "print-queue.json", file.as_bytes()).unwrap();
+        queue.restart(Some(3));
         assert!(queue.is_empty());
-        drop(queue);
-    };
-    check(br#"{"format":4,"last":1,"through":1,"jobs":[]}"#);
-    check(b"nothing like it");
-    let files = folder.path().read_dir().unwrap();
+    }
+
+    let files = queue.folder.path().read_dir().unwrap();
     let aside = files.filter(|file| {
         let name = file.as_ref().unwrap().file_name();
         name.to_string_lossy()
@@ -298,7 +301,7 @@ fn the_drawer_opens_for_tenders_that_are_kept_in_it() {
         });
         assert!(!event.opens_drawer(), "{event:?}");
     };
-    let money = money::Money::from_minor(500, money::Currency::USD);
+    let amount = money::Money::from_minor(500, money::Currency::USD);
     let tendered = |tender: &Tender| {
         let cart = model::CartId {
             lane: ledger::LaneId([1; 16]),
@@ -306,16 +309,15 @@ fn the_drawer_opens_for_tenders_that_are_kept_in_it() {
         };
         serde_json::json!({ "tendered": { "cart": cart, "tender": tender } }).to_string()
     };
-    check(&tendered(&Tender::Cash { amount: money }), true);
-    let number = "17".to_owned();
+    check(&tendered(&Tender::Cash { amount }), true);
     let by_check = Tender::Check {
-        number: number.clone(),
-        amount: money,
+        number: "17".to_owned(),
+        amount,
     };
     check(&tendered(&by_check), true);
     let credit = Tender::StoreCredit {
-        number: number.into(),
-        amount: money,
+        number: "17".into(),
+        amount,
     };
     check(&tendered(&credit), false);
     let at = r#""at":{"unix_ms":1,"offset_minutes":0}"#;

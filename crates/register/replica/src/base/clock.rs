@@ -19,6 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use itertools::Itertools;
 use ledger::{Fact, LaneId};
 use model::LocalTime;
 use parking_lot::{Mutex, MutexGuard};
@@ -52,15 +53,15 @@ pub enum Witness {
 }
 
 /// Where the lane's time comes from.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Default, PartialEq)]
 enum Source {
+    #[default]
     Machine,
     Witnesses,
     Person,
     Guess,
 }
 
-#[derive(Clone, Copy)]
 struct Vote {
     /// The witness's wall time minus this lane's monotonic time.
     base_ms: i64,
@@ -68,6 +69,7 @@ struct Vote {
     is_confirmed: bool,
 }
 
+#[derive(Default)]
 struct State {
     source: Source,
     /// The last readings of the machine's wall clock and monotonic clock.
@@ -158,15 +160,6 @@ impl State {
         own.into_iter().chain(others).collect()
     }
 
-    /// Returns whether any two clocks agree.
-    fn has_agreement(&self) -> bool {
-        let mut times = self.times();
-        times.sort_unstable();
-        times
-            .windows(2)
-            .any(|pair| pair[1].0 - pair[0].0 <= TOLERANCE_MS)
-    }
-
     /// Returns the times with the most votes. If this lane's time is among them, it comes first. Each clock
     /// has one vote, or one and a half if a person confirmed its time.
     fn majority_times(&self) -> Vec<i64> {
@@ -179,9 +172,9 @@ impl State {
                 .map(|(_, is_confirmed)| 2 + u32::from(*is_confirmed))
                 .sum()
         };
-        let times = all.iter().map(|(ms, _)| *ms);
-        let most = times.clone().map(support).max();
-        times.filter(|ms| Some(support(*ms)) == most).collect()
+        all.iter()
+            .map(|(ms, _)| *ms)
+            .max_set_by_key(|ms| support(*ms))
     }
 }
 
@@ -207,22 +200,17 @@ impl LaneClock {
         let machine_ms = machine.wall_ms();
         let floor_ms = to_signed_ms(last_ms.unwrap_or(machine_ms).max(LocalTime::EARLIEST_MS));
         let mut state = State {
-            source: Source::Machine,
             machine_ms: to_signed_ms(machine_ms),
             monotonic_ms: to_signed_ms(machine.monotonic_time().as_millis()),
-            offset_ms: 0,
             floor_ms,
-            votes: BTreeMap::new(),
-            paused_ms: 0,
-            has_jumped: false,
+            ..State::default()
         };
         let matches_journal =
             last_ms.is_some() && (state.machine_ms - floor_ms).abs() <= TOLERANCE_MS;
         state.validate_machine_time(floor_ms, OFF_MS_MAX);
-        let state = Mutex::new(state);
         Arc::new(LaneClock {
             machine,
-            state,
+            state: Mutex::new(state),
             matches_journal,
         })
     }
@@ -301,8 +289,13 @@ impl LaneClock {
         }
     }
 
+    /// Returns whether any two clocks agree.
     pub(crate) fn has_agreement(&self) -> bool {
-        self.state().has_agreement()
+        let mut times = self.state().times();
+        times.sort_unstable();
+        times
+            .array_windows()
+            .any(|[earlier, later]| later.0 - earlier.0 <= TOLERANCE_MS)
     }
 
     /// Whether this lane's time would win the vote without head office, even if one more clock went wrong.
@@ -440,9 +433,8 @@ mod tests {
 
     #[test]
     fn startup_waits_until_two_clocks_agree() {
-        let has_agreement = |machine, reported: &[u64], now| {
-            check(&[machine], reported, now).state().has_agreement()
-        };
+        let has_agreement =
+            |machine, reported: &[u64], now| check(&[machine], reported, now).has_agreement();
         assert!(!has_agreement(NOW, &[], Some(NOW)));
         assert!(has_agreement(NOW, &[NOW + 1000], Some(NOW)));
         assert!(!has_agreement(NOW + DAY, &[NOW], None));

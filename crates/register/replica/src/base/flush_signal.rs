@@ -10,7 +10,6 @@
 //! ([`FlushSignal::replicate_now`]). Receipts do not skip this delay, because committing a receipt already
 //! puts it on a majority of disks. The extra writes would only slow that commit down.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use ledger::{Fact, Seq};
@@ -60,19 +59,19 @@ pub fn is_deferrable(fact: &Fact) -> bool {
 pub struct FlushSignal {
     clock: SharedClock,
     /// The highest sequence number that must not be deferred.
-    due: Arc<watch::Sender<Seq>>,
-    urgent: Arc<watch::Sender<Seq>>,
+    due: watch::Sender<Seq>,
+    urgent: watch::Sender<Seq>,
     /// The highest sequence number that a caller is waiting to have replicated.
-    awaited: Arc<watch::Sender<Seq>>,
+    awaited: watch::Sender<Seq>,
 }
 
 impl FlushSignal {
     pub(crate) fn new(clock: SharedClock) -> FlushSignal {
         FlushSignal {
             clock,
-            due: Arc::new(watch::Sender::new(0)),
-            urgent: Arc::new(watch::Sender::new(0)),
-            awaited: Arc::new(watch::Sender::new(0)),
+            due: watch::Sender::new(0),
+            urgent: watch::Sender::new(0),
+            awaited: watch::Sender::new(0),
         }
     }
 
@@ -133,8 +132,7 @@ fn raise(mark: &watch::Sender<Seq>, seq: Seq) {
 
 #[cfg(test)]
 mod tests {
-    use std::future::Future;
-    use std::task::Poll;
+    use futures::FutureExt;
 
     use super::*;
     use crate::base::manual_clock::ManualClock;
@@ -144,18 +142,25 @@ mod tests {
         let check = |urgent: Seq, from: Seq, end: Seq, at_once: bool| {
             let flush_signal = FlushSignal::new(ManualClock::at(0));
             flush_signal.flush(urgent);
-            let mut gather = std::pin::pin!(flush_signal.wait_to_offer(from, end));
-            let mut context = std::task::Context::from_waker(std::task::Waker::noop());
-            let polled = gather.as_mut().poll(&mut context);
-            let is_ready = matches!(polled, Poll::Ready(()));
+            let is_ready = flush_signal
+                .wait_to_offer(from, end)
+                .now_or_never()
+                .is_some();
             assert_eq!(is_ready, at_once, "urgent {urgent}, {from}..{end}");
             // Offering an entry immediately does not also replicate it immediately.
-            let mut copies = std::pin::pin!(flush_signal.wait_to_replicate(from, end));
-            let are_many = copies.as_mut().poll(&mut context).is_ready();
-            assert_eq!(are_many, end - from >= PENDING_MAX, "copies {from}..{end}");
+            let replicates = || {
+                flush_signal
+                    .wait_to_replicate(from, end)
+                    .now_or_never()
+                    .is_some()
+            };
+            assert_eq!(
+                replicates(),
+                end - from >= PENDING_MAX,
+                "copies {from}..{end}"
+            );
             flush_signal.replicate_now(from);
-            let mut awaited = std::pin::pin!(flush_signal.wait_to_replicate(from, end));
-            assert!(awaited.as_mut().poll(&mut context).is_ready());
+            assert!(replicates());
         };
         check(0, 1, 2, false);
         check(4, 5, 6, false);
@@ -170,8 +175,6 @@ mod tests {
         let flush_signal = FlushSignal::new(ManualClock::at(0));
         flush_signal.flush(7);
         flush_signal.flush(3);
-        let mut gather = std::pin::pin!(flush_signal.wait_to_offer(7, 8));
-        let mut context = std::task::Context::from_waker(std::task::Waker::noop());
-        assert!(gather.as_mut().poll(&mut context).is_ready());
+        assert!(flush_signal.wait_to_offer(7, 8).now_or_never().is_some());
     }
 }

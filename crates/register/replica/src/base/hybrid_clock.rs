@@ -137,42 +137,34 @@ impl HybridClock {
 #[cfg(test)]
 mod tests {
     use futures::executor::block_on;
-    use ledger::{CLUSTER_VERSION, EntryBody, Fact, Head, StoreId};
-    use storage::FileDisk;
+    use ledger::{CLUSTER_VERSION, Fact, Head};
 
     use super::*;
+    use crate::base::fixtures::{OWN, PEER, STORE, next_entry, temporary_disk};
     use crate::base::manual_clock::ManualClock;
 
-    const STORE: StoreId = StoreId([1; 16]);
-    const OWN: LaneId = LaneId([2; 16]);
-    const PEER: LaneId = LaneId([3; 16]);
     const NOW_MS: u64 = 1_795_000_000_000;
+
+    fn stamp(ahead_ms: u64) -> Hlc {
+        Hlc {
+            wall_ms: NOW_MS + ahead_ms,
+            counter: 0,
+        }
+    }
 
     /// Builds a peer's journal with one entry per element of `ahead_ms`. Each entry's timestamp is that many
     /// milliseconds ahead.
     fn journal(ahead_ms: &[u64]) -> Vec<Entry> {
         let mut head = Head::default();
         let entries = ahead_ms.iter().map(|ahead_ms| {
-            let entry = Entry::from_body(&EntryBody {
-                v: CLUSTER_VERSION,
-                store: STORE,
-                lane: PEER,
-                seq: head.next_seq,
-                prev: head.hash,
-                hlc: Hlc {
-                    wall_ms: NOW_MS + ahead_ms,
-                    counter: 0,
-                },
-                fact: Fact::LaneStarted {
-                    name: "Lane 2".to_owned(),
-                    release: String::new(),
-                    supports: CLUSTER_VERSION,
-                    incarnation: ledger::Incarnation(1),
-                    node: 7,
-                },
-            });
-            head = entry.check_follows(STORE, &head).unwrap();
-            entry
+            let fact = Fact::LaneStarted {
+                name: "Lane 2".to_owned(),
+                release: String::new(),
+                supports: CLUSTER_VERSION,
+                incarnation: ledger::Incarnation(1),
+                node: 7,
+            };
+            next_entry(PEER, &mut head, stamp(*ahead_ms), fact)
         });
         entries.collect()
     }
@@ -182,16 +174,11 @@ mod tests {
         const FAR: u64 = Hlc::AHEAD_MS_MAX + 1;
         let check = |ahead_ms: &[u64], followed_ms: Option<u64>| {
             let entries = journal(ahead_ms);
-            let floor = followed_ms.map(|ahead_ms| Hlc {
-                wall_ms: NOW_MS + ahead_ms,
-                counter: 0,
-            });
-            let floor = floor.unwrap_or_default();
-
-            let folder = tempfile::tempdir().unwrap();
-            let disk = Arc::new(FileDisk::new(folder.path().join("lane")).unwrap());
+            let floor = followed_ms.map(stamp).unwrap_or_default();
+            let (_folder, disk) = temporary_disk();
             let (held, _) = Journal::open(disk, STORE).unwrap();
-            let running = HybridClock::from_journal(OWN, &held, ManualClock::at(NOW_MS)).unwrap();
+            let start = || HybridClock::from_journal(OWN, &held, ManualClock::at(NOW_MS)).unwrap();
+            let running = start();
             running.observe_entries(&entries);
             assert_eq!(
                 running.latest_timestamp(),
@@ -200,9 +187,8 @@ mod tests {
             );
 
             block_on(held.store_replicas(entries)).unwrap();
-            let started = HybridClock::from_journal(OWN, &held, ManualClock::at(NOW_MS)).unwrap();
             assert_eq!(
-                started.latest_timestamp(),
+                start().latest_timestamp(),
                 floor,
                 "at a start: {ahead_ms:?}"
             );

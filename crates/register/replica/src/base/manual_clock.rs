@@ -8,24 +8,24 @@ use futures::future::BoxFuture;
 use providers::Clock;
 
 /// A clock that changes only when the test sets it. A sleep never ends.
-pub(crate) struct ManualClock {
+pub struct ManualClock {
     wall_ms: AtomicU64,
     monotonic_s: AtomicU64,
 }
 
 impl ManualClock {
-    pub(crate) fn at(wall_ms: u64) -> Arc<ManualClock> {
+    pub fn at(wall_ms: u64) -> Arc<ManualClock> {
         Arc::new(ManualClock {
             wall_ms: wall_ms.into(),
             monotonic_s: AtomicU64::new(0),
         })
     }
 
-    pub(crate) fn set_wall_ms(&self, wall_ms: u64) {
+    pub fn set_wall_ms(&self, wall_ms: u64) {
         self.wall_ms.store(wall_ms, Ordering::Relaxed);
     }
 
-    pub(crate) fn set_monotonic_s(&self, seconds: u64) {
+    pub fn set_monotonic_s(&self, seconds: u64) {
         self.monotonic_s.store(seconds, Ordering::Relaxed);
     }
 }

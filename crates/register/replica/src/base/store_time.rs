@@ -25,8 +25,8 @@ impl StoreTime {
     /// Converts a Unix time to the store's local time. Zones are validated when they are set, so an unknown
     /// zone simply falls back to UTC.
     pub fn local_time(&mut self, unix_ms: u64, zone: &str) -> LocalTime {
-        let known = self.known.take().filter(|(name, _)| name == zone);
-        let (name, time_zone) = known.unwrap_or_else(|| {
+        self.known.take_if(|(name, _)| name != zone);
+        let (_, time_zone) = self.known.get_or_insert_with(|| {
             let found = TimeZone::get(zone).unwrap_or(TimeZone::UTC);
             (zone.to_owned(), found)
         });
@@ -35,7 +35,7 @@ impl StoreTime {
             .and_then(|ms| Timestamp::from_millisecond(ms).ok())
             .unwrap_or(Timestamp::MAX);
         let offset_minutes = time_zone.to_offset(timestamp).seconds() / 60;
-        self.known = Some((name, time_zone));
+
         LocalTime {
             unix_ms,
             offset_minutes,

@@ -16,6 +16,9 @@ pub struct LaneTimeouts {
     pub scrub_interval: Duration,
     /// The number of journal entries between the register's checkpoints.
     pub checkpoint_entries: u64,
+    /// How long the leader watches a day-old card payment before it reports it. A store that was closed needs this time
+    /// to switch on its terminals and to fetch the results that arrived in the meantime.
+    pub overdue_grace: Duration,
 }
 
 impl Default for LaneTimeouts {
@@ -26,7 +29,8 @@ impl Default for LaneTimeouts {
             scrub_interval: Duration::from_secs(15),
             journal_check: Duration::from_millis(500),
             seal_interval: Duration::from_secs(60),
-            history_day: Duration::from_secs(24 * 60 * 60),
+            history_day: Duration::from_hours(24),
+            overdue_grace: Duration::from_mins(5),
         }
     }
 }

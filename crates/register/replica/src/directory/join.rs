@@ -92,13 +92,18 @@ pub fn join(parts: JoinDeps) -> BoxFuture<'static, Result<Identity, JoinError>> 
 }
 
 async fn find_and_join(parts: JoinDeps) -> Result<Identity, JoinError> {
-    let clock = parts.providers.clock.clone();
-    let rpc = RpcClient::new(parts.providers.network.clone(), clock.clone(), None);
+    let clock = &parts.providers.clock;
+    let rpc = RpcClient::new(&parts.providers, None);
     let lane = joining_lane_id(&parts.providers)?;
     let deadline = clock.monotonic_time() + parts.limit;
-    let mut candidates: BTreeMap<PeerId, u32> = BTreeMap::new();
+    let mut candidates = BTreeMap::new();
     for contact in &parts.known_lanes {
-        add_candidate(&parts, &mut candidates, contact);
+        add_candidate(
+            &parts,
+            &mut candidates,
+            PeerId(contact.peer.clone()),
+            &contact.addresses,
+        );
     }
     let mut last = None;
     let mut refusal = None;
@@ -109,11 +114,7 @@ async fn find_and_join(parts: JoinDeps) -> Result<Identity, JoinError> {
             && let Some(Some(found)) =
                 timeout(clock.as_ref(), LISTEN_INTERVAL, parts.discovery.next_lane()).await
         {
-            let contact = LaneContact {
-                peer: found.peer.0,
-                addresses: found.addresses,
-            };
-            add_candidate(&parts, &mut candidates, &contact);
+            add_candidate(&parts, &mut candidates, found.peer, &found.addresses);
         }
         let mut timed_out = None;
         for (peer, tries) in candidates.iter_mut().filter(|(_, t)| **t < TRIES_PER_LANE) {
@@ -144,17 +145,16 @@ async fn find_and_join(parts: JoinDeps) -> Result<Identity, JoinError> {
         let out_of_time = clock.monotonic_time() >= deadline;
         // A refusal is final once every lane has been tried the maximum number of times. Unreachable lanes
         // are retried until the deadline, because they may come online.
-        match last {
-            Some(JoinError::Refused(_) | JoinError::Impostor) if all_tried => {}
-            _ if out_of_time => {}
-            _ => {
-                if all_tried || timed_out.is_some() {
-                    candidates.values_mut().for_each(|tries| *tries = 0);
-                }
-                clock.sleep(LISTEN_INTERVAL).await;
-                continue;
+        let is_final =
+            all_tried && matches!(last, Some(JoinError::Refused(_) | JoinError::Impostor));
+        if !is_final && !out_of_time {
+            if all_tried || timed_out.is_some() {
+                candidates.values_mut().for_each(|tries| *tries = 0);
             }
+            clock.sleep(LISTEN_INTERVAL).await;
+            continue;
         }
+
         // A refusal explains more than the silence of another lane, which may belong to another store.
         if matches!(last, Some(JoinError::Unreachable(_))) {
             last = refusal.or(last);
@@ -166,10 +166,14 @@ async fn find_and_join(parts: JoinDeps) -> Result<Identity, JoinError> {
     }
 }
 
-fn add_candidate(parts: &JoinDeps, candidates: &mut BTreeMap<PeerId, u32>, contact: &LaneContact) {
+fn add_candidate(
+    parts: &JoinDeps,
+    candidates: &mut BTreeMap<PeerId, u32>,
+    peer: PeerId,
+    addresses: &[String],
+) {
     const CANDIDATES_MAX: usize = 64;
-    let peer = PeerId(contact.peer.clone());
-    for address in &contact.addresses {
+    for address in addresses {
         parts.providers.network.add_address(&peer, address);
     }
     if candidates.len() < CANDIDATES_MAX {
@@ -263,16 +267,15 @@ pub fn reset_for_rejoin(disk: &SharedDisk) -> Result<(), DiskError> {
 
 /// Returns the lane id to use for the join. If there was an earlier attempt, its id is reused, because the
 /// store may have admitted that id even though the response was lost.
-fn joining_lane_id(providers: &Providers) -> Result<LaneId, JoinError> {
+fn joining_lane_id(providers: &Providers) -> Result<LaneId, IdentityError> {
     let disk = &providers.disk;
-    let saved = disk.read(JOINING_FILE).map_err(IdentityError::from)?;
+    let saved = disk.read(JOINING_FILE)?;
     if let Some(lane) = saved.and_then(|bytes| serde_json::from_slice(&bytes).ok()) {
         return Ok(lane);
     }
     let lane = LaneId(providers.random.next_id());
     let bytes = serde_json::to_vec(&lane).unwrap_or_default();
-    disk.write(JOINING_FILE, &bytes)
-        .map_err(IdentityError::from)?;
+    disk.write(JOINING_FILE, &bytes)?;
     Ok(lane)
 }
 
@@ -280,7 +283,6 @@ fn joining_lane_id(providers: &Providers) -> Result<LaneId, JoinError> {
 mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    use futures::future::BoxFuture;
     use providers::{Disk, SqliteLocation, WorkerHandle};
     use storage::FileDisk;
 
@@ -298,7 +300,7 @@ mod tests {
             let left = self
                 .left
                 .fetch_update(Ordering::Relaxed, Ordering::Relaxed, taken);
-            left.map(|_| ()).map_err(|_| DiskError {
+            left.map(drop).map_err(|_| DiskError {
                 action: "move",
                 file: file.to_owned(),
                 source: std::io::Error::other("the machine was switched off"),

@@ -18,10 +18,9 @@ use backup::{BackupError, BackupManifest, Vault, segment_address};
 use catalog::Reference as _;
 use futures::future::BoxFuture;
 use ledger::{
-    Entry, Epoch, Fact, LaneId, LaneRecord, Seq, StoreEnrollment, StoreId, StoreView, Table,
-    TableError, Tables, WitnessRequest,
+    Entry, Epoch, LaneId, LaneRecord, Seq, StoreEnrollment, StoreId, StoreView, Table, TableError,
+    Tables, WitnessRequest,
 };
-use model::{Event, SaleEvent};
 use providers::{DiskError, PeerId, Random, SharedClock, SharedDisk, timeout};
 use storage::{CustomerDb, Journal, Segment, SegmentId, StateDb, StorageError};
 use sync::{HqLink, HqLinkError};
@@ -32,6 +31,7 @@ use crate::base::identity::{Identity, LANE_FILE};
 use crate::base::store_time::StoreTime;
 use crate::services::download::{Downloader, Sink, Source};
 use crate::services::head_office::{EnrollAttempt, EnrollError, HqConnector};
+use crate::services::host::SECRET_FILES;
 
 /// Marks an unfinished restore, and holds the new lane's id. Head office accepts an enrollment code again only
 /// from the same lane.
@@ -111,9 +111,11 @@ pub fn restore_store(
                 }
                 Err(error) => return Err(error.into()),
                 Ok(()) => {
-                    let mut attempt = Attempt::begin(&deps, manifest, add_destination)?;
+                    let mut attempt = Attempt::begin(&deps, manifest)?;
                     let missing = attempt.load().await?;
-                    return attempt.finish(&listing.generations, damaged, missing).await;
+                    return attempt
+                        .finish(&listing.generations, damaged, missing, add_destination)
+                        .await;
                 }
             }
         }
@@ -156,7 +158,7 @@ pub fn discard_unfinished_restore(disk: &SharedDisk) -> Result<(), DiskError> {
     }
     if disk.read(LANE_FILE)?.is_none() {
         remove_files(disk, &DATABASES)?;
-        remove_files(disk, &crate::services::host::SECRET_FILES)?;
+        remove_files(disk, &SECRET_FILES)?;
     }
     disk.remove(RESTORING_FILE)
 }
@@ -180,21 +182,10 @@ fn remove_files(disk: &SharedDisk, files: &[&str]) -> Result<(), DiskError> {
     Ok(())
 }
 
-fn is_receipt(fact: &Fact) -> bool {
-    matches!(
-        fact,
-        Fact::Register {
-            event: Event::Sale(SaleEvent::Completed { .. }),
-            ..
-        }
-    )
-}
-
 /// The restore of one generation.
 struct Attempt<'a> {
     deps: &'a RestoreDeps,
     manifest: &'a BackupManifest,
-    add_destination: AddDestination,
     lane: LaneId,
     journal: Journal,
     state: StateDb,
@@ -226,7 +217,7 @@ impl Sink for Attempt<'_> {
                 && next.get(&entry.lane) > Some(&entry.seq)
                 && let Ok(body) = entry.body()
             {
-                self.receipts += u64::from(is_receipt(&body.fact));
+                self.receipts += u64::from(body.receipt().is_some());
                 for admission in entry.certificate().iter().flat_map(|it| it.admissions()) {
                     self.lanes
                         .entry(admission.lane)
@@ -243,11 +234,7 @@ impl Sink for Attempt<'_> {
 }
 
 impl<'a> Attempt<'a> {
-    fn begin(
-        deps: &'a RestoreDeps,
-        manifest: &'a BackupManifest,
-        add_destination: AddDestination,
-    ) -> Result<Attempt<'a>, RestoreError> {
+    fn begin(deps: &'a RestoreDeps, manifest: &'a BackupManifest) -> Result<Self, RestoreError> {
         let disk = &deps.disk;
         let earlier = disk.read(RESTORING_FILE)?.and_then(|id| id.try_into().ok());
         let lane = LaneId(earlier.unwrap_or_else(|| deps.random.next_id()));
@@ -256,7 +243,6 @@ impl<'a> Attempt<'a> {
         Ok(Attempt {
             deps,
             manifest,
-            add_destination,
             lane,
             journal: Journal::open(disk.clone(), manifest.header.store)?.0,
             state: StateDb::open(disk.clone())?.0,
@@ -316,6 +302,7 @@ impl<'a> Attempt<'a> {
                 ids.extend(page.iter().map(SegmentId::from));
             }
         }
+
         let store = self.manifest.header.store;
         let mut missing = 0;
         for (done, id) in ids.iter().enumerate() {
@@ -408,6 +395,7 @@ impl<'a> Attempt<'a> {
         generations: &[BackupManifest],
         damaged_backups: u64,
         missing_segments: u64,
+        add_destination: AddDestination,
     ) -> Result<RestoreSummary, RestoreError> {
         let deps = self.deps;
         let header = &self.manifest.header;
@@ -447,7 +435,15 @@ impl<'a> Attempt<'a> {
         {
             tracing::warn!(%error, "cannot record the new lane's number beside the backup");
         }
-        self.write_settings()?;
+
+        // Restore the secrets, and make the new lane back up to where its backup came from.
+        for file in SECRET_FILES {
+            if let Some(bytes) = self.manifest.files.get(file) {
+                storage::write_checked(deps.disk.as_ref(), file, bytes)?;
+            }
+        }
+        add_destination(&deps.disk, deps.source.clone())?;
+
         let summary = RestoreSummary {
             store_name: header.store_name.clone(),
             number: record.number,
@@ -481,18 +477,6 @@ impl<'a> Attempt<'a> {
         deps.disk.remove(RESTORING_FILE)?;
         (deps.progress)(100);
         Ok(summary)
-    }
-
-    /// Restores the secrets, and makes the new lane back up to where its backup came from.
-    fn write_settings(&self) -> Result<(), RestoreError> {
-        let deps = self.deps;
-        for file in crate::services::host::SECRET_FILES {
-            if let Some(bytes) = self.manifest.files.get(file) {
-                storage::write_checked(deps.disk.as_ref(), file, bytes)?;
-            }
-        }
-        (self.add_destination)(&deps.disk, deps.source.clone())?;
-        Ok(())
     }
 
     fn last_entry_time(&self, lane: LaneId) -> Option<model::LocalTime> {

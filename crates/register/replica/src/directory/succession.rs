@@ -120,7 +120,7 @@ fn read_lanes(disk: &SharedDisk) -> Result<Vec<LaneRecord>, LaneError> {
     if let Some(quarantined) = quarantined {
         quarantined.leave_note(disk.as_ref());
     }
-    Ok(state.reader.view(|store| store.lanes())?)
+    Ok(state.reader.lanes()?)
 }
 
 /// Returns a random lane number. Its short form differs from those of `taken`, unless all of them are in use.

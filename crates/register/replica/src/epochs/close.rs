@@ -36,7 +36,7 @@ const QUIET_PERIOD: Duration = Duration::from_millis(500);
 const DEPOSIT_RETRY_DELAY: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(PartialEq)]
 enum Exit {
     /// The store continues without this lane.
     Released,
@@ -53,7 +53,7 @@ pub async fn leave(
     hq_sync: &watch::Receiver<Option<HqSync>>,
 ) {
     // A vote that was left at End of day stays at head office, unless this lane can take it back now.
-    if core.consensus.is_frozen() && core.fault.borrow().is_none() {
+    if core.consensus.is_frozen() && !core.has_fault() {
         core.reclaim_vote().await;
     }
     // No vote is claimed from now on, and a claim in progress is completed first.
@@ -61,11 +61,10 @@ pub async fn leave(
     if let Some(mut is_closing) = timeout(core.clock.as_ref(), CLAIM_TIMEOUT, claim).await {
         *is_closing = true;
     }
-    let is_member = core.fault.borrow().is_none();
-    let exit = if is_member {
-        Some(give_up_vote(core, register).await)
-    } else {
+    let exit = if core.has_fault() {
         None
+    } else {
+        Some(give_up_vote(core, register).await)
     };
     core.consensus.shutdown().await;
     if let Some(exit) = exit {
@@ -171,8 +170,7 @@ fn holds_idle_vote(core: &Core) -> bool {
     }
 
     // A lane may have started, or begun a sale, without committing that yet.
-    let is_over = core.tentative.view(|store| store.is_day_over());
-    matches!(is_over, Ok(true))
+    core.tentative.view(|store| store.is_day_over()) == Ok(true)
 }
 
 async fn wait_for_release(core: &Core) -> Exit {

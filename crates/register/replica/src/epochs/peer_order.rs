@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::future::join_all;
-use ledger::{AppliedOrder, Epoch, LaneId, Seq, StoreView};
+use ledger::{Epoch, LaneId, Seq, StoreView};
 use providers::{PeerId, StreamClass};
 use storage::StateReader;
 use wire::{LaneRequest, LaneResponse};
@@ -53,15 +53,4 @@ pub fn read_order(
         let order = StoreView::new(tables).applied_order(from);
         order.map(|order| LaneResponse::AppliedOrder { index, order })
     })??)
-}
-
-/// Returns the orders that were collected for `epoch`.
-pub fn collected_orders(core: &Core, epoch: Epoch) -> Vec<AppliedOrder> {
-    let kept = core.peer_orders.lock();
-    let (founded, orders) = &*kept;
-    if *founded == epoch {
-        orders.clone()
-    } else {
-        Vec::new()
-    }
 }

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use futures::future::try_join_all;
 use ledger::{
     ClosingRecord, Entry, Epoch, EpochCause, Fact, Head, Hlc, LaneId, LaneRecord, Outcome,
     Proposal, ReplayOrder, Seq, StoreView, TableError,
@@ -14,7 +15,7 @@ use providers::timeout;
 use crate::base::error::LaneError;
 use crate::context::Core;
 use crate::epochs::bootstrap::local_member;
-use crate::epochs::peer_order::{collect_orders, collected_orders};
+use crate::epochs::peer_order::collect_orders;
 use crate::replication::backfill::fetch_journal;
 use crate::replication::fork_rescue::has_diverged;
 use crate::services::host::JournalWriter;
@@ -83,17 +84,8 @@ pub async fn fetch_closing_journals(
         let is_held = core.journal.head(*lane).next_seq >= head.next_seq;
         Ok::<_, LaneError>(is_held && !has_diverged(&core.journal, *lane, *head)?)
     });
-    let held = futures::future::try_join_all(fetches).await?;
-    Ok(held.into_iter().all(|is_held| is_held))
-}
-
-async fn fetch_journals(core: &Core, lanes: impl IntoIterator<Item = LaneId>) {
-    let fetches = lanes
-        .into_iter()
-        .map(|lane| fetch_journal(core, lane, Seq::MAX));
-    if let Err(error) = futures::future::try_join_all(fetches).await {
-        tracing::warn!(%error, "failed to download the journals of absent lanes");
-    }
+    let held = try_join_all(fetches).await?;
+    Ok(!held.contains(&false))
 }
 
 /// The unapplied part of one journal.
@@ -121,11 +113,8 @@ struct JournalMerge {
 }
 
 impl JournalMerge {
-    fn new(
-        core: &Core,
-        ends: &BTreeMap<LaneId, Head>,
-        order: ReplayOrder,
-    ) -> Result<JournalMerge, LaneError> {
+    fn new(core: &Core, order: ReplayOrder) -> Result<JournalMerge, LaneError> {
+        let ends = core.journal.heads();
         let backlogs = core.known_lanes()?.into_iter().map(|lane| {
             let backlog = Backlog {
                 next: lane.head.next_seq,
@@ -207,12 +196,15 @@ async fn replay(core: &Core, epoch: Epoch, cause: &EpochCause) -> Result<bool, L
         fetch_closing_journals(core, closing).await?;
         order.follow(&closing.order);
     }
-    for applied in collected_orders(core, epoch) {
-        order.follow(&applied);
+    if let (founded, collected) = &*core.peer_orders.lock()
+        && *founded == epoch
+    {
+        for applied in collected {
+            order.follow(applied);
+        }
     }
 
-    let ends = core.journal.heads();
-    let mut merge = JournalMerge::new(core, &ends, order)?;
+    let mut merge = JournalMerge::new(core, order)?;
     loop {
         let proposal = merge.next_proposal(core)?;
         let is_last = matches!(proposal, Proposal::EndReplay);
@@ -301,8 +293,14 @@ async fn review(
 
 /// Downloads what can be had of these lanes' journals within `limit`.
 pub async fn collect_journals(core: &Core, lanes: &[LaneRecord], limit: Duration) {
-    let download = fetch_journals(core, lanes.iter().map(|lane| lane.lane));
-    timeout(core.clock.as_ref(), limit, download).await;
+    let download = try_join_all(
+        lanes
+            .iter()
+            .map(|lane| fetch_journal(core, lane.lane, Seq::MAX)),
+    );
+    if let Some(Err(error)) = timeout(core.clock.as_ref(), limit, download).await {
+        tracing::warn!(%error, "failed to download the journals of absent lanes");
+    }
 }
 
 /// Starts an epoch without the store's vote, unless the store works again by the time that the journals have
@@ -310,7 +308,7 @@ pub async fn collect_journals(core: &Core, lanes: &[LaneRecord], limit: Duration
 /// get the old vote before it hears of the new epoch.
 pub async fn force_epoch(core: &Core, by: &str) -> Result<bool, LaneError> {
     let cause = |lanes: &[LaneRecord]| {
-        if core.raft_status().has_quorum {
+        if core.has_quorum() {
             return None;
         }
 

@@ -3,7 +3,6 @@
 //! A segment supplies only a receipt's contents. Its returns always come from the state, so a cached receipt
 //! is never out of date.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
@@ -168,7 +167,7 @@ impl Core {
                 let mut more = self.receipts_of_part(part.clone()).await?;
                 more.retain(|one| after.is_none_or(|after| position(one) < position(after)));
                 page.append(&mut more);
-                page.sort_by(|one, other| Reverse(position(one)).cmp(&Reverse(position(other))));
+                page.sort_by(|one, other| position(other).cmp(&position(one)));
                 // A receipt may have been sealed since the page was read.
                 page.dedup_by(|one, other| one.id == other.id);
                 page.truncate(limit);

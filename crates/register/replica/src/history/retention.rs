@@ -44,7 +44,7 @@ pub async fn run(core: Core, mut missing: watch::Receiver<()>) {
 }
 
 async fn list(core: &Core, presence: SegmentPresence) -> Result<Vec<SegmentId>, LaneError> {
-    let mut ids: Vec<SegmentId> = Vec::new();
+    let mut ids = Vec::new();
     loop {
         let page = core
             .journal

@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use ledger::{Entry, LaneId, Seq};
 use providers::{PeerId, StreamClass};
 use storage::{Segment, SegmentId, SegmentPresence, StorageError};
-use wire::{LaneRequest, LaneResponse, PackedEntries};
+use wire::{LaneRequest, LaneResponse};
 
 use crate::base::error::LaneError;
 use crate::context::Core;
@@ -57,18 +57,6 @@ impl Core {
         Ok(segment)
     }
 
-    /// Answers a peer's [`LaneRequest::Segment`] from this lane's disk.
-    pub(crate) async fn serve_segment(&self, id: SegmentId) -> LaneResponse {
-        match self.local_segment(id).await {
-            Some(segment) => {
-                LaneResponse::Segment(PackedEntries::from_bytes(segment.bytes().to_vec()))
-            }
-            None => LaneResponse::Refused {
-                reason: StorageError::SegmentMissing(id).to_string(),
-            },
-        }
-    }
-
     async fn find_segment(&self, id: SegmentId) -> Option<Segment> {
         if let Some(segment) = self.local_segment(id).await {
             return Some(segment);
@@ -114,7 +102,8 @@ impl Core {
         }
     }
 
-    async fn local_segment(&self, id: SegmentId) -> Option<Segment> {
+    /// Reads a segment from this lane's disk.
+    pub async fn local_segment(&self, id: SegmentId) -> Option<Segment> {
         let found = self.on_history_worker(|core| async move {
             Ok(core
                 .journal
@@ -165,15 +154,13 @@ impl Core {
             let store = core.identity.store;
             let segment = Segment::from_bytes(store, id, bytes)?;
             let author = core.state.view(|store| store.lane(id.lane))?;
-            let signed = || {
-                segment
-                    .entries()
-                    .iter()
-                    .filter(|entry| entry.signature.is_some())
-            };
-            if author.is_some_and(|author| {
-                !signed().all(|entry| entry.is_signed_by(store, &author.peer, core.key.as_ref()))
-            }) {
+            let mut signed = segment
+                .entries()
+                .iter()
+                .filter(|entry| entry.signature.is_some());
+            if let Some(author) = author
+                && !signed.all(|entry| entry.is_signed_by(store, &author.peer, core.key.as_ref()))
+            {
                 let reason = "it has an invalid signature".to_owned();
                 return Err(StorageError::BadSegment {
                     file: id.file(),

@@ -43,16 +43,16 @@ pub struct Heartbeat {
 impl Heartbeat {
     /// Runs until this lane doubts its identity.
     pub async fn run(self) {
+        let core = &self.core;
         for round in 0_u64.. {
             let mut peers = match round % FORMER_MEMBER_ROUNDS {
-                0 => self.core.address_book.allowed_peers(),
-                _ => self.core.address_book.members(),
+                0 => core.address_book.allowed_peers(),
+                _ => core.address_book.members(),
             };
-            peers.remove(&self.core.network.local_peer());
+            peers.remove(&core.network.local_peer());
 
             let answers = join_all(peers.iter().map(|peer| self.send_hello(peer))).await;
-            if self
-                .core
+            if core
                 .fault
                 .borrow()
                 .iter()
@@ -61,7 +61,7 @@ impl Heartbeat {
                 return;
             }
 
-            self.core.time.adopt_majority_time();
+            core.time.adopt_majority_time();
             if answers.iter().any(Option::is_some) {
                 self.is_accepted.send_replace(true);
             }
@@ -71,7 +71,7 @@ impl Heartbeat {
                 .filter_map(|(peer, answer)| Some((peer, answer?.state?)));
             self.digests.send_replace(digests.collect());
 
-            self.core.clock.sleep(HELLO_INTERVAL).await;
+            core.clock.sleep(HELLO_INTERVAL).await;
         }
     }
 
@@ -109,7 +109,7 @@ impl Heartbeat {
             if let Some(fault) =
                 detect_fault(&hello.verdict, is_current, |proof| self.is_foreign(proof))
             {
-                publish_fault(&self.core.fault, fault);
+                publish_fault(&core.fault, fault);
             }
 
             // A lane that has left the store has no say in its epoch and forwards nothing.
@@ -124,16 +124,15 @@ impl Heartbeat {
         if let Some(member) = member {
             let report = &member.cluster;
             if member.verdict == MembershipVerdict::Member {
-                self.core
-                    .consensus
+                core.consensus
                     .meet_epoch(report.epoch, report.lineage.clone());
             } else {
-                self.core.consensus.observe_epoch(report.epoch);
+                core.consensus.observe_epoch(report.epoch);
             }
         }
-        self.core.custody.record_hello(peer, member);
+        core.custody.record_hello(peer, member);
         let detours = member.map(|member| member.cluster.detours.clone());
-        self.core.router.record_hello(peer, detours);
+        core.router.record_hello(peer, detours);
         response
     }
 }

@@ -26,7 +26,7 @@ pub async fn run(core: Core) {
     };
 
     let mut wakeups = core.wakeups();
-    while core.fault.borrow().is_none() {
+    while !core.has_fault() {
         let mut peers = core.address_book.members();
         peers.retain(|peer| !core.custody.has_answered(peer));
         peers.remove(&core.network.local_peer());
@@ -60,7 +60,7 @@ async fn introduce(core: &Core, certificate: &Certificate, peer: &PeerId) -> Opt
         return None;
     };
     match response {
-        LaneResponse::Introduced(Some(theirs)) if core.fault.borrow().is_none() => {
+        LaneResponse::Introduced(Some(theirs)) if !core.has_fault() => {
             receive(core, peer, *theirs, Vec::new()).ok()?;
         }
         LaneResponse::JoinRefused(refusal) if core.address_book.members().contains(peer) => {

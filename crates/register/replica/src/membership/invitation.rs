@@ -29,7 +29,6 @@ pub struct InvitationCode([u8; CODE_BYTES]);
 pub struct InvalidInvitationCode(String);
 
 /// The side of a join that produced a proof.
-#[derive(Clone, Copy)]
 pub enum Side {
     Joining,
     Store,
@@ -55,19 +54,15 @@ impl InvitationCode {
                 other => other,
             };
             let digit = ALPHABET.iter().position(|a| char::from(*a) == char);
-            let digit = u128::try_from(digit.ok_or_else(bad)?).map_err(|_| bad())?;
+            bits = (bits << 5) | digit.ok_or_else(bad)? as u128;
             chars += 1;
-            if chars > CODE_CHARS {
-                return Err(bad());
-            }
-            bits = (bits << 5) | digit;
         }
         if chars != CODE_CHARS {
             return Err(bad());
         }
-        let bytes = bits.to_be_bytes();
+
         let mut code = [0; CODE_BYTES];
-        code.copy_from_slice(&bytes[16 - CODE_BYTES..]);
+        code.copy_from_slice(&bits.to_be_bytes()[16 - CODE_BYTES..]);
         Ok(InvitationCode(code))
     }
 
@@ -87,8 +82,7 @@ impl InvitationCode {
 
     /// Returns an id that identifies the invitation without revealing the code.
     pub fn id(&self) -> u32 {
-        let hash = blake3::derive_key("lanemesh invitation id v1", &self.0);
-        u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]])
+        derive_u32("lanemesh invitation id v1", &self.0)
     }
 
     /// Derives the key that the store replicates in place of the code.
@@ -97,15 +91,17 @@ impl InvitationCode {
     }
 }
 
+fn derive_u32(context: &str, secret: &[u8]) -> u32 {
+    let [a, b, c, d, ..] = blake3::derive_key(context, secret);
+    u32::from_be_bytes([a, b, c, d])
+}
+
 /// Returns a fingerprint of the current PIN or token of everyone who could invite, by their name as an author.
 ///
 /// An invitation is stored under its code's id combined with its issuer's fingerprint. No lane can therefore
 /// find it after the issuer's dismissal, new PIN or revoked token.
 pub(crate) fn issuers(store: &StoreView<'_>) -> Result<BTreeMap<String, u32>, TableError> {
-    let fingerprint = |secret: &[u8]| {
-        let hash = blake3::derive_key("lanemesh invitation issuer v1", secret);
-        u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]])
-    };
+    let fingerprint = |secret: &[u8]| derive_u32("lanemesh invitation issuer v1", secret);
 
     let mut issuers = BTreeMap::new();
     for employee in store.employees()? {

@@ -13,7 +13,6 @@ use wire::{LaneRequest, LaneResponse};
 
 use crate::base::error::LaneError;
 use crate::base::fault::{MembershipFault, publish_fault};
-use crate::base::identity::Identity;
 use crate::context::Core;
 use crate::replication::fork_rescue::has_foreign_entries;
 use crate::replication::journal_mirror::JournalMirror;
@@ -29,42 +28,29 @@ pub struct MembershipTracker {
     pub mirror: Arc<JournalMirror>,
 }
 
-/// The id of every lane, paired with whether it is still a member. The network and the journal mirror are
-/// updated when this list changes.
-type Memberships = Vec<(LaneId, bool)>;
-
-fn memberships(lanes: &[LaneRecord]) -> Memberships {
-    let memberships = lanes.iter();
-    memberships
-        .map(|lane| (lane.lane, lane.is_member()))
-        .collect()
-}
-
-/// The list of lanes as last read from the state.
+/// The list of lanes as last read from the state, and what has been derived from it.
+#[derive(Default)]
 struct LaneList {
-    /// A lower bound on the applied log index at the time the list was read.
-    applied: u64,
-    lanes: Arc<Vec<LaneRecord>>,
-    /// The number of local journals. Another one may certify a new lane.
-    journals: usize,
-}
-
-/// Returns the store's short id for discovery. It is long enough to tell stores apart and is not secret.
-pub fn announced_store_id(identity: &Identity) -> String {
-    identity.store.short()
+    /// A lower bound on the applied log index at the time the list was read, and the number of local journals.
+    /// Another journal may certify a new lane.
+    read_at: Option<(u64, usize)>,
+    lanes: Vec<LaneRecord>,
+    /// The id of every lane, paired with whether it is still a member. The journal mirror is updated when this
+    /// list changes.
+    memberships: Vec<(LaneId, bool)>,
+    /// The peers that the network lets connect.
+    admitted: BTreeSet<PeerId>,
 }
 
 impl MembershipTracker {
     /// Tracks changes to the list of lanes. Runs forever.
     pub async fn run(self, mut admissions: watch::Receiver<u64>) {
-        let mut known: Memberships = Memberships::new();
-        let mut listed = None;
-        let mut admitted = BTreeSet::new();
+        let mut list = LaneList::default();
         let mut gossip_at = self.core.clock.monotonic_time() + REVIEW_INTERVAL;
         let mut wakeups = self.core.wakeups();
         loop {
-            let has_work = match self.refresh(&mut listed, &mut known, &mut admitted) {
-                Ok(lanes) => self.reconcile_group(&lanes).await,
+            let has_work = match self.refresh(&mut list) {
+                Ok(()) => self.reconcile_group(&list.lanes).await,
                 Err(error) => {
                     tracing::error!(%error, "failed to read the store's lanes");
                     true
@@ -74,7 +60,7 @@ impl MembershipTracker {
                 self.gossip().await;
                 // A lane that does not have the store's list yet depends on gossip to learn about the
                 // members.
-                let next = if known.is_empty() {
+                let next = if list.memberships.is_empty() {
                     REVIEW_INTERVAL
                 } else {
                     GOSSIP_INTERVAL
@@ -104,69 +90,48 @@ impl MembershipTracker {
         drop(status.wait_for(|status| status.applied >= index).await);
     }
 
-    /// Returns the list of lanes and whether it was reread.
-    fn read_lanes(&self, before: Option<LaneList>) -> Result<(LaneList, bool), LaneError> {
+    fn refresh(&self, list: &mut LaneList) -> Result<(), LaneError> {
+        let core = &self.core;
         // Read the index before the state, so that entries applied in between trigger another read next time.
-        let applied = self.core.consensus.watch_status().borrow().applied;
-        let journals = self.core.journal.heads().len();
-        if let Some(listed) = before.filter(|it| (it.applied, it.journals) == (applied, journals)) {
-            return Ok((listed, false));
+        let applied = core.consensus.watch_status().borrow().applied;
+        let position = Some((applied, core.journal.heads().len()));
+        let mut certified = None;
+        if list.read_at.take() != position {
+            list.lanes = core.lanes()?;
+            let known = certified.insert(core.known_lanes()?);
+            core.consensus
+                .set_closed_lanes(applied, core.closed_nodes(&list.lanes));
+            self.apply_lane_list(known);
         }
+        list.read_at = position;
 
-        let listed = LaneList {
-            applied,
-            lanes: Arc::new(self.core.lanes()?),
-            journals,
-        };
-        Ok((listed, true))
-    }
-
-    fn refresh(
-        &self,
-        listed: &mut Option<LaneList>,
-        known: &mut Memberships,
-        admitted: &mut BTreeSet<PeerId>,
-    ) -> Result<Arc<Vec<LaneRecord>>, LaneError> {
-        let (now, is_new) = self.read_lanes(listed.take())?;
-        let lanes = now.lanes.clone();
-        let applied = now.applied;
-        let certified = if is_new {
-            self.core.known_lanes()?
-        } else {
-            Vec::new()
-        };
-        *listed = Some(now);
-        if is_new {
-            self.core
-                .consensus
-                .set_closed_lanes(applied, self.core.closed_nodes(&lanes));
-            self.apply_lane_list(&certified);
-        }
         // A stopped clone must stay disconnected, or a peer keeps preferring it to the original. Holding this
         // guard ensures that the clone does not withdraw in the middle of the update.
-        let fault = self.core.fault.borrow();
+        let fault = core.fault.borrow();
         if fault.iter().any(MembershipFault::stops_selling) {
-            self.core.network.set_joining_allowed(false);
-            return Ok(lanes);
+            core.network.set_joining_allowed(false);
+            return Ok(());
         }
-        let known_lanes = self.core.address_book.allowed_peers();
-        let has_changed = known_lanes != *admitted;
+        let known_lanes = core.address_book.allowed_peers();
+        let has_changed = known_lanes != list.admitted;
         if has_changed {
-            self.core.network.set_members(known_lanes.clone());
-            *admitted = known_lanes;
+            core.network.set_members(known_lanes.clone());
+            list.admitted = known_lanes;
         }
-        if is_new {
-            self.core.network.set_joining_allowed(true);
-        }
-        if is_new && memberships(&certified) != *known {
-            self.mirror.set_peers(&certified);
-            *known = memberships(&certified);
+        if let Some(certified) = certified {
+            core.network.set_joining_allowed(true);
+            let memberships =
+                Vec::from_iter(certified.iter().map(|lane| (lane.lane, lane.is_member())));
+            if memberships != list.memberships {
+                self.mirror.set_peers(&certified);
+                list.memberships = memberships;
+            }
         }
         drop(fault);
         if has_changed {
-            self.core.address_book.save();
+            core.address_book.save();
         }
-        Ok(lanes)
+        Ok(())
     }
 
     /// Propagates the list of lanes to the other parts of this lane.
@@ -175,13 +140,13 @@ impl MembershipTracker {
         // Keep allowing the peers that another member told us about, so that they can deliver the missing log
         // entries.
         let peers = |member: bool| {
-            let lanes = lanes.iter().filter(move |lane| lane.is_member() == member);
-            lanes.map(|lane| PeerId(lane.peer.clone()))
+            let lanes = lanes.iter().filter(|lane| lane.is_member() == member);
+            BTreeSet::from_iter(lanes.map(|lane| PeerId(lane.peer.clone())))
         };
-        let listed: BTreeSet<PeerId> = peers(true).collect();
+        let listed = peers(true);
         self.core
             .address_book
-            .set_former_members(peers(false).filter(|peer| !listed.contains(peer)).collect());
+            .set_former_members(&peers(false) - &listed);
         self.core.address_book.add_members(listed);
         let own = lanes
             .iter()
@@ -194,10 +159,7 @@ impl MembershipTracker {
     }
 
     /// Returns the reason why this machine cannot remain the lane that the store knows as `own`, if there is one.
-    fn find_doubt(
-        &self,
-        own: &LaneRecord,
-    ) -> Result<Option<SuccessionCause>, crate::base::error::LaneError> {
+    fn find_doubt(&self, own: &LaneRecord) -> Result<Option<SuccessionCause>, LaneError> {
         if has_foreign_entries(&self.core.journal, own.lane, own.head)? {
             return Ok(Some(SuccessionCause::Overtaken));
         }
@@ -252,19 +214,19 @@ impl MembershipTracker {
     /// Exchanges addresses with every reachable lane. On networks that block multicast, this is how lanes
     /// learn about a new lane.
     async fn gossip(&self) {
-        let mut peers = self.core.address_book.members();
-        peers.extend(self.core.network.connected_peers());
-        peers.retain(|peer| !self.core.address_book.has_left(peer));
-        peers.remove(&self.core.network.local_peer());
+        let core = &self.core;
+        let mut peers = core.address_book.members();
+        peers.extend(core.network.connected_peers());
+        peers.retain(|peer| !core.address_book.has_left(peer));
+        peers.remove(&core.network.local_peer());
         let requests = peers.iter().map(|peer| async move {
-            let known = self.core.address_book.contacts();
+            let known = core.address_book.contacts();
             let request = LaneRequest::Contacts { known };
-            let response = self
-                .core
+            let response = core
                 .rpc
                 .call(peer, StreamClass::Control, request, GOSSIP_TIMEOUT);
             if let Ok(LaneResponse::Contacts { known }) = response.await {
-                self.core.address_book.merge(&known);
+                core.address_book.merge(&known);
             }
         });
         join_all(requests).await;
@@ -283,7 +245,8 @@ pub async fn announce_lane(core: Core, discovery: Arc<dyn Discovery>) {
         let addresses = network.local_addresses();
         if announced.as_ref() != Some(&addresses) {
             discovery.announce(Announcement {
-                store: announced_store_id(&identity),
+                // The short id is long enough to tell stores apart and is not secret.
+                store: identity.store.short(),
                 peer: network.local_peer(),
                 lane_name: identity.lane_name.clone(),
                 addresses: addresses.clone(),
@@ -296,7 +259,7 @@ pub async fn announce_lane(core: Core, discovery: Arc<dyn Discovery>) {
 
 /// Adds discovered lanes of this store to the address book.
 pub async fn discover_peers(core: Core, discovery: Arc<dyn Discovery>) {
-    let store = announced_store_id(&core.identity);
+    let store = core.identity.store.short();
     let contacts = core.address_book;
     while let Some(found) = discovery.next_lane().await {
         if found.may_belong_to(&store) && contacts.add_addresses(&found.peer, &found.addresses) {

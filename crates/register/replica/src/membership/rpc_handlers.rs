@@ -3,12 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use consensus::{ProposeError, VoteRelease};
 use ledger::{Admission, Entry, LaneId, LaneRecord, Outcome, Proposal, SignedHead};
 use parking_lot::Mutex;
 use providers::{PeerId, StreamClass};
-use serde_bytes::ByteBuf;
 use wire::{
     Hello, HelloResponse, JoinRefusal, JoinRequest, JoinWelcome, LaneRequest, LaneResponse,
     MembershipVerdict, RelayedRequest,
@@ -42,7 +40,7 @@ pub struct RpcHandlers {
     pub digest: Mutex<(u64, Option<wire::StateDigest>)>,
 }
 
-fn refused(reason: impl ToString) -> LaneResponse {
+pub fn refused(reason: impl ToString) -> LaneResponse {
     LaneResponse::Refused {
         reason: reason.to_string(),
     }
@@ -69,8 +67,7 @@ impl RpcHandlers {
             Err(reason) => return refused(reason),
         };
         // There is no record if this lane has not applied the sender's admission yet.
-        let record = record.as_ref();
-        if record.is_some_and(|record| record.peer != peer.0) {
+        if record.as_ref().is_some_and(|record| record.peer != peer.0) {
             return refused("this is not your lane");
         }
 
@@ -78,7 +75,7 @@ impl RpcHandlers {
         let verdict =
             if let Some(proof) = core.incarnations.introduce(peer, hello.lane, hello.started) {
                 MembershipVerdict::Overtaken(Box::new(proof))
-            } else if let Some(left) = record.and_then(|record| record.departure.as_ref()) {
+            } else if let Some(left) = record.and_then(|record| record.departure) {
                 let reason = left.reason.description().localize(core.locale()).to_owned();
                 MembershipVerdict::Left { reason }
             } else {
@@ -157,16 +154,19 @@ impl RpcHandlers {
         lane: LaneId,
         lane_request: LaneRequest,
     ) -> LaneResponse {
+        let core = &self.core;
         match lane_request {
             LaneRequest::Raft(request) => {
-                let request = Bytes::from(request.into_vec());
-                let answer = self.core.consensus.handle_request(request).await;
-                LaneResponse::Raft(ByteBuf::from(answer.to_vec()))
+                let answer = core
+                    .consensus
+                    .handle_request(request.into_vec().into())
+                    .await;
+                LaneResponse::Raft(answer.to_vec().into())
             }
             LaneRequest::AppliedOrder { from } => {
-                read_order(&self.core.state, &from).unwrap_or_else(refused)
+                read_order(&core.state, &from).unwrap_or_else(refused)
             }
-            LaneRequest::Heads => LaneResponse::Heads(self.core.journal.heads()),
+            LaneRequest::Heads => LaneResponse::Heads(core.journal.heads()),
             LaneRequest::Entries { lane, from } => self.entries(lane, from),
             LaneRequest::Segment {
                 lane,
@@ -178,14 +178,19 @@ impl RpcHandlers {
                     first_seq,
                     end,
                 };
-                Box::pin(self.core.serve_segment(id)).await
+                match Box::pin(core.local_segment(id)).await {
+                    Some(segment) => LaneResponse::Segment(wire::PackedEntries::from_bytes(
+                        segment.bytes().to_vec(),
+                    )),
+                    None => refused(storage::StorageError::SegmentMissing(id)),
+                }
             }
             LaneRequest::Replicate { entries } => self.store_replicas(entries).await,
             LaneRequest::Propose(payload) => self.propose(payload.into_vec()).await,
             LaneRequest::Contacts { known } => {
-                self.core.address_book.merge(&known);
+                core.address_book.merge(&known);
                 LaneResponse::Contacts {
-                    known: self.core.address_book.contacts(),
+                    known: core.address_book.contacts(),
                 }
             }
             LaneRequest::ReleaseVote => Box::pin(self.release_vote(lane)).await,
@@ -253,10 +258,9 @@ impl RpcHandlers {
 
     fn entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
         const ENTRIES_MAX: usize = 500;
-        match (self.core).read_signed(lane, from.max(1), ENTRIES_MAX, PAGE_BYTES_MAX) {
-            Ok(entries) => LaneResponse::Entries(entries),
-            Err(error) => refused(error),
-        }
+        self.core
+            .read_signed(lane, from.max(1), ENTRIES_MAX, PAGE_BYTES_MAX)
+            .map_or_else(refused, LaneResponse::Entries)
     }
 
     async fn store_replicas(&self, entries: Vec<Entry>) -> LaneResponse {
@@ -284,7 +288,7 @@ impl RpcHandlers {
             return refused(error);
         }
         match self.core.consensus.propose(payload).await {
-            Ok(outcome) => LaneResponse::Proposed(ByteBuf::from(outcome)),
+            Ok(outcome) => LaneResponse::Proposed(outcome.into()),
             Err(ProposeError::NotLeader { leader }) => LaneResponse::NotLeader {
                 leader: leader.map(|member| member.peer),
             },
@@ -300,7 +304,7 @@ impl RpcHandlers {
             .core
             .state
             .view(|store| store.has_open_invitation(now_ms));
-        if !matches!(is_open, Ok(true)) && !self.core.address_book.allowed_peers().contains(peer) {
+        if is_open != Ok(true) && !self.core.address_book.allowed_peers().contains(peer) {
             return refused("it has no open invitation");
         }
 
@@ -337,24 +341,25 @@ impl RpcHandlers {
     }
 
     async fn admit(&self, peer: &PeerId, request: &JoinRequest) -> Result<JoinWelcome, String> {
+        let core = &self.core;
         let id = self.stored_invitation(request.invitation);
-        let invitation = self.core.state.view(|store| store.invitation(id));
+        let invitation = core.state.view(|store| store.invitation(id));
         let invitation = invitation
             .map_err(|e| e.to_string())?
             .ok_or(JOIN_REFUSED_MESSAGE)?;
         let key = &invitation.code_hash;
-        let me = self.core.network.local_peer();
+        let me = core.network.local_peer();
         let expected = compute_proof(key, Side::Joining, peer, &me, request.lane);
         if !proof_matches(&expected, &request.proof) {
             return Err(JOIN_REFUSED_MESSAGE.to_owned());
         }
-        let version = self.core.state.view(|store| store.cluster_version());
+        let version = core.state.view(|store| store.cluster_version());
         let version = version.map_err(|e| e.to_string())?;
         if request.supports < version {
             return Err(OLDER_RELEASE_MESSAGE.to_owned());
         }
 
-        let now_ms = self.core.clock.wall_ms();
+        let now_ms = core.clock.wall_ms();
         let command = Proposal::Admit {
             invitation: id,
             lane: request.lane,
@@ -362,14 +367,14 @@ impl RpcHandlers {
             peer: peer.0.clone(),
             now_ms,
         };
-        let outcome = self.core.proposer.propose(&command, ADMIT_TIMEOUT).await;
+        let outcome = core.proposer.propose(&command, ADMIT_TIMEOUT).await;
         let number = match outcome.map_err(|e| e.to_string())? {
             Outcome::Admitted { number } => number,
             Outcome::Refused { reason } => return Err(reason),
             other => return Err(format!("The store answered {other:?}.")),
         };
 
-        let sponsor = &self.core.identity;
+        let sponsor = &core.identity;
         let admission = Admission {
             store: sponsor.store,
             lane: request.lane,
@@ -380,12 +385,12 @@ impl RpcHandlers {
             at_ms: now_ms,
             succession: None,
         };
-        let certificate = admission.sign(self.core.key.as_ref(), sponsor.certificate.as_ref());
+        let certificate = admission.sign(core.key.as_ref(), sponsor.certificate.as_ref());
         Ok(JoinWelcome {
             store_name: sponsor.store_name.clone(),
             certificate: Box::new(certificate),
-            members: self.core.address_book.contacts(),
-            hq: self.core.hq.enrollment(),
+            members: core.address_book.contacts(),
+            hq: core.hq.enrollment(),
             proof: compute_proof(key, Side::Store, peer, &me, request.lane),
         })
     }

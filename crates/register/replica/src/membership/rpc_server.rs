@@ -3,18 +3,18 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use providers::{FrameSource, Incoming, PeerId, SharedNetwork, StreamClass};
+use providers::{FrameSource, Incoming, PeerId, StreamClass};
 use tokio::sync::{Semaphore, mpsc};
-use wire::{Frame, Hello, LaneRequest, LaneResponse};
+use wire::{Frame, LaneRequest, LaneResponse};
 
-use crate::membership::rpc_handlers::RpcHandlers;
+use crate::membership::rpc_handlers::{RpcHandlers, refused};
 
 /// The maximum number of concurrent requests per stream. Further requests are not read until one finishes.
 const CONCURRENT_REQUESTS_MAX: usize = 64;
 
 /// Accepts and serves streams until the network shuts down.
-pub async fn serve(network: SharedNetwork, handler: Arc<RpcHandlers>) {
-    while let Some(incoming) = network.accept().await {
+pub async fn serve(handler: Arc<RpcHandlers>) {
+    while let Some(incoming) = handler.core.network.accept().await {
         providers::spawn(serve_stream(incoming, handler.clone()));
     }
 }
@@ -26,7 +26,7 @@ async fn serve_stream(incoming: Incoming, handler: Arc<RpcHandlers>) {
         stream,
     } = incoming;
     let mut sink = stream.sink;
-    let (responses, mut outbox) = mpsc::channel::<Bytes>(CONCURRENT_REQUESTS_MAX);
+    let (responses, mut outbox) = mpsc::channel(CONCURRENT_REQUESTS_MAX);
     let reading = read_requests(stream.source, peer.clone(), class, handler, responses);
     let writing = async {
         while let Some(frame) = outbox.recv().await {
@@ -52,7 +52,7 @@ async fn read_requests(
     responses: mpsc::Sender<Bytes>,
 ) {
     let permits = Arc::new(Semaphore::new(CONCURRENT_REQUESTS_MAX));
-    let mut caller: Option<Hello> = None;
+    let mut caller = None;
     loop {
         let frame = match source.recv().await {
             Ok(Some(frame)) => frame,
@@ -75,8 +75,7 @@ async fn read_requests(
                 let Some(id) = wire::peek_request_id(&frame) else {
                     return;
                 };
-                let reason = error.to_string();
-                send(&responses, id, LaneResponse::Refused { reason }).await;
+                send(&responses, id, refused(error)).await;
                 continue;
             }
         };
@@ -107,14 +106,8 @@ async fn read_requests(
 
 /// Queues a response for sending. A response that is too large is replaced with a refusal.
 async fn send(responses: &mpsc::Sender<Bytes>, id: u64, response: LaneResponse) {
-    let frame = Frame::encode(&Frame::Response { id, response }).or_else(|error| {
-        let reason = error.to_string();
-        Frame::encode(&Frame::Response {
-            id,
-            response: LaneResponse::Refused { reason },
-        })
-    });
-    if let Ok(frame) = frame {
+    let encode = |response| Frame::Response { id, response }.encode();
+    if let Ok(frame) = encode(response).or_else(|error| encode(refused(error))) {
         // The stream may have ended meanwhile.
         let _ = responses.send(Bytes::from(frame)).await;
     }

@@ -13,15 +13,9 @@ const WITNESS_POLL_INTERVAL: Duration = Duration::from_millis(10);
 const CORRECTION_POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 impl Core {
-    fn has_peers(&self) -> bool {
+    pub fn has_peers(&self) -> bool {
         let me = self.network.local_peer();
         self.address_book.members().iter().any(|peer| *peer != me)
-    }
-
-    /// Whether this lane's time may differ from its peers' without being corrected, because the vote is tied or
-    /// nobody has witnessed a jump. That stops no sale, but a count cannot be ordered by such a time.
-    pub(crate) fn is_time_unconfirmed(&self) -> bool {
-        self.has_peers() && self.time.may_differ()
     }
 }
 

@@ -29,7 +29,7 @@ const TURN_DELAY: Duration = Duration::from_millis(1_500);
 /// How much longer a lane waits for each reason to prefer another lane's state.
 const DEFERENCE_DELAY: Duration = Duration::from_secs(8);
 /// Repairs become less frequent if the states keep diverging, down to one in this time.
-const BACKOFF_MAX: Duration = Duration::from_secs(60 * 60);
+const BACKOFF_MAX: Duration = Duration::from_hours(1);
 
 /// The digest of each peer that answered the last round of hellos, if this lane accepts that process.
 pub type PeerDigests = BTreeMap<PeerId, StateDigest>;
@@ -54,15 +54,6 @@ struct Comparison {
 }
 
 impl Comparison {
-    fn new(digest: StateDigest) -> Comparison {
-        Comparison {
-            digest,
-            is_pending: true,
-            overtaken_rounds: 0,
-            is_equal: None,
-        }
-    }
-
     fn update(&mut self, core: &Core, latest: StateDigest) -> Result<(), LaneError> {
         if latest != self.digest && (!self.is_pending || latest.index < self.digest.index) {
             self.digest = latest;
@@ -129,7 +120,12 @@ pub async fn run(core: Core, mut digests: watch::Receiver<PeerDigests>) {
         latest.retain(|_, digest| is_current(digest));
         peers.retain(|peer, known| latest.contains_key(peer) && is_current(&known.digest));
         for (peer, digest) in latest {
-            let comparison = peers.entry(peer).or_insert(Comparison::new(digest));
+            let comparison = peers.entry(peer).or_insert(Comparison {
+                digest,
+                is_pending: true,
+                overtaken_rounds: 0,
+                is_equal: None,
+            });
             if let Err(error) = comparison.update(&core, digest) {
                 tracing::debug!(%error, "failed to compare this lane's state with a peer's");
             }
@@ -170,7 +166,7 @@ pub async fn run(core: Core, mut digests: watch::Receiver<PeerDigests>) {
             .any(|lane| *lane != core.identity.lane);
         // The lineage is empty, so that no lane refuses the epoch for having a longer history.
         let cause = |_: &[LaneRecord]| {
-            let is_needed = core.consensus.newest_epoch() == epoch && core.fault.borrow().is_none();
+            let is_needed = core.consensus.newest_epoch() == epoch && !core.has_fault();
             is_needed.then(|| EpochCause::Opening {
                 founder: core.identity.lane,
                 lineage: Lineage::default(),

@@ -49,7 +49,7 @@ pub async fn run(core: Core) {
     let mut stuck_since = core.clock.monotonic_time();
 
     let mut raft = core.consensus.watch_status();
-    while core.fault.borrow().is_none() {
+    while !core.has_fault() {
         if raft.borrow().has_quorum {
             drop(raft.wait_for(|raft| !raft.has_quorum).await);
             stuck_since = core.clock.monotonic_time();
@@ -72,7 +72,7 @@ pub async fn run(core: Core) {
         let cause = |_: &[LaneRecord]| {
             if core.consensus.newest_epoch() != epoch
                 || repair_delay(&core).is_none()
-                || core.fault.borrow().is_some()
+                || core.has_fault()
             {
                 return None;
             }

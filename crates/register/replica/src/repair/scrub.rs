@@ -99,10 +99,8 @@ impl Scrubber {
 fn random_position(core: &Core) -> Option<SegmentId> {
     let heads = core.journal.heads();
     let random = core.incarnation.0;
-    let (lane, mut end) = heads
-        .iter()
-        .nth(random as usize % heads.len().max(1))
-        .map(|(lane, head)| (*lane, *head))?;
+    let position = random as usize % heads.len().max(1);
+    let (lane, mut end) = heads.into_iter().nth(position)?;
     end.next_seq = (random >> 16) % end.next_seq;
     Some(SegmentId {
         lane,

@@ -69,7 +69,7 @@ pub async fn report(core: Core, register: JournalWriter) {
             Vec::new()
         });
         // Without a quorum, this lane may be the one that is cut off. If the write fails, the next poll retries it.
-        let is_due = !facts.is_empty() && core.raft_status().has_quorum;
+        let is_due = !facts.is_empty() && core.has_quorum();
         if is_due && let Ok(seq) = register.append_facts(facts).await {
             written = seq;
         }

@@ -14,9 +14,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::future::{join_all, try_join_all};
 use ledger::{Entry, LaneId, LaneRecord, Seq};
-use providers::{PeerId, StreamClass};
+use providers::PeerId;
 use tokio::sync::watch;
-use wire::{Heads, LaneRequest, LaneResponse};
+use wire::Heads;
 
 use crate::base::error::LaneError;
 use crate::context::Core;
@@ -101,7 +101,7 @@ async fn fill_replica(
     Ok(core.journal.head(lane).next_seq >= until)
 }
 
-/// Like [`fill_replica`], but counts for [`Core::is_downloading`].
+/// Like [`fill_replica`], but counts for [`crate::Replica::is_downloading`].
 async fn fill_with_progress(
     core: &Core,
     lane: LaneId,
@@ -281,19 +281,8 @@ impl Backfill {
 
     /// Returns no heads if the peer does not answer.
     async fn peer_heads(&self, peer: PeerId) -> (PeerId, Heads) {
-        let rpc = &self.core.rpc;
-        let response = rpc
-            .call(
-                &peer,
-                StreamClass::Replication,
-                LaneRequest::Heads,
-                HEADS_TIMEOUT,
-            )
-            .await;
-        match response {
-            Ok(LaneResponse::Heads(heads)) => (peer, heads),
-            _ => (peer, Heads::new()),
-        }
+        let heads = self.core.rpc.heads(&peer, HEADS_TIMEOUT).await;
+        (peer, heads.unwrap_or_default())
     }
 
     /// Returns the ends of head office's journals, if this lane syncs for the store. Its peers get the

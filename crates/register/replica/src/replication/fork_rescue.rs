@@ -15,9 +15,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ledger::{
-    ENTRY_BYTES_MAX, Entry, Fact, Head, LaneId, SignedHead, TableError, end_at_signature,
-};
+use ledger::{ENTRY_BYTES_MAX, Entry, Fact, Head, LaneId, SignedHead, end_at_signature};
 use storage::{Journal, StateReader, StorageError};
 use tokio::sync::watch;
 
@@ -40,8 +38,6 @@ const WRAPPER_BYTES_MAX: usize = 1024;
 pub enum BranchError {
     #[error(transparent)]
     Storage(#[from] StorageError),
-    #[error(transparent)]
-    Table(#[from] TableError),
     #[error(transparent)]
     Lane(#[from] LaneError),
     #[error("entry {0:?} is too large to salvage; it is left in place")]
@@ -171,17 +167,18 @@ impl ForkRescue {
 
     /// Checks the replica of a lane's journal and salvages any forked branch. `end` is the replica's head.
     async fn check_replica(&self, lane: LaneId, end: Head) -> Result<ReplicaStatus, BranchError> {
-        let applied = self.core.state.view(|store| store.lane(lane))?;
+        let core = &self.core;
+        let applied = core.state.view(|store| store.lane(lane))?;
         let Some(applied) = applied.map(|record| record.head) else {
             return Ok(ReplicaStatus::Undecided);
         };
         let may_differ = if end.next_seq >= applied.next_seq {
-            has_diverged(&self.core.journal, lane, applied)?
+            has_diverged(&core.journal, lane, applied)?
         } else {
-            self.core.journal.unverified_lanes().contains(&lane)
+            core.journal.unverified_lanes().contains(&lane)
         };
         if !may_differ && end == applied {
-            self.core.journal.mark_verified(lane);
+            core.journal.mark_verified(lane);
             return Ok(ReplicaStatus::Matches);
         }
         if !may_differ {
@@ -189,13 +186,13 @@ impl ForkRescue {
         }
         let common = self.common_prefix(lane, end).await?;
         if common == end {
-            self.core.journal.mark_verified(lane);
+            core.journal.mark_verified(lane);
             return Ok(ReplicaStatus::Undecided);
         }
         if !failpoints::is("fork-not-salvaged") {
             self.salvage(lane, common, end).await?;
         }
-        if self.core.journal.delete_branch(lane, common, end).await? {
+        if core.journal.delete_branch(lane, common, end).await? {
             let count = end.next_seq - common.next_seq;
             tracing::warn!(
                 lane = %lane.short(),

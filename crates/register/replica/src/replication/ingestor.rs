@@ -9,11 +9,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use consensus::BatchSizer;
-use ledger::{Entry, Epoch, Head, LaneId, Outcome, Proposal, Seq};
-use providers::{PeerId, StreamClass};
-use storage::StorageError;
+use ledger::{Entry, Epoch, LaneId, LaneRecord, Outcome, Proposal, Seq};
+use providers::PeerId;
 use tokio::sync::watch;
-use wire::{LaneRequest, LaneResponse};
 
 use crate::base::flush_signal::{DEFERRAL_MAX, DEFERRED_ENTRIES_MAX, is_deferrable};
 use crate::context::Core;
@@ -45,12 +43,6 @@ pub struct Ingestor {
     pub committed_seq: watch::Sender<Seq>,
 }
 
-/// A lane's applied journal head and its peer id.
-struct AppliedLane {
-    head: Head,
-    peer: PeerId,
-}
-
 /// A peer's entries that this lane holds and the store has not applied.
 struct WaitingReplicas {
     from: Seq,
@@ -62,11 +54,13 @@ struct WaitingReplicas {
 
 impl Ingestor {
     /// Offers this lane's entries to the store's log as they become durable.
-    pub async fn offer_own_entries(self, mut commits: watch::Receiver<u64>) {
-        let own = self.core.identity.lane;
+    pub async fn offer_own_entries(self) {
+        let core = &self.core;
+        let mut commits = core.journal.subscribe();
+        let own = core.identity.lane;
         let mut next = self.applied_next();
         let mut batch = BatchSizer::large();
-        let mut applied = self.core.consensus.watch_applied_index();
+        let mut applied = core.consensus.watch_applied_index();
         let mut epoch = Epoch::of(*applied.borrow());
         loop {
             // A new epoch may lack entries that the previous one had committed.
@@ -76,7 +70,7 @@ impl Ingestor {
                 self.committed_seq.send_replace(next - 1);
             }
             commits.mark_unchanged();
-            let end = self.core.own_head().next_seq;
+            let end = core.own_head().next_seq;
             if end <= next {
                 let is_open = tokio::select! {
                     biased;
@@ -91,16 +85,16 @@ impl Ingestor {
             if self.defer(next, end, &mut commits).await {
                 continue;
             }
-            self.core.flush_signal.wait_to_offer(next, end).await;
-            let entries = match self.read(own, next, &batch) {
+            core.flush_signal.wait_to_offer(next, end).await;
+            let entries = match core.read_signed(own, next, OFFER_ENTRIES_MAX, batch.bytes_max()) {
                 Ok(entries) => entries,
                 Err(error) => {
                     tracing::error!(%error, "failed to read this lane's entries to offer them");
                     // A lane that has lost its state cannot fetch a segment before its start is committed.
-                    if let Ok(sealed) = self.core.journal.base(own) {
+                    if let Ok(sealed) = core.journal.base(own) {
                         next = next.max(sealed.next_seq);
                     }
-                    self.core.clock.sleep(POLL_INTERVAL).await;
+                    core.clock.sleep(POLL_INTERVAL).await;
                     continue;
                 }
             };
@@ -110,7 +104,7 @@ impl Ingestor {
                 Ok(wanted)
                     if wanted.get(&own).is_some_and(|seq| {
                         // Entries appended after `end` was read may have been included in the offer.
-                        *seq != next && *seq <= self.core.own_head().next_seq
+                        *seq != next && *seq <= core.own_head().next_seq
                     }) =>
                 {
                     self.committed_seq.send_replace(wanted[&own] - 1);
@@ -119,11 +113,11 @@ impl Ingestor {
                 Ok(_) => {
                     // The offer was not accepted, possibly because this lane's admission has not been applied
                     // yet.
-                    self.core.clock.sleep(RETRY_DELAY).await;
+                    core.clock.sleep(RETRY_DELAY).await;
                     next = self.applied_next();
                 }
                 Err(ProposeFailure::NoQuorum) => {
-                    self.core.clock.sleep(RETRY_DELAY).await;
+                    core.clock.sleep(RETRY_DELAY).await;
                     next = self.skip_applied(next);
                 }
                 Err(ProposeFailure::Closing) => return,
@@ -145,7 +139,7 @@ impl Ingestor {
     /// Waits for as long as the entries from `next` on can be deferred, and returns whether it had to wait.
     async fn defer(&self, next: Seq, mut end: Seq, commits: &mut watch::Receiver<u64>) -> bool {
         let core = &self.core;
-        let mut due = self.core.flush_signal.watch_due();
+        let mut due = core.flush_signal.watch_due();
         if *due.borrow() >= next {
             return false;
         }
@@ -175,7 +169,7 @@ impl Ingestor {
                 Ok(()) = commits.changed() => end = core.own_head().next_seq,
             }
         }
-        self.core.flush_signal.flush(end - 1);
+        core.flush_signal.flush(end - 1);
         true
     }
 
@@ -229,11 +223,11 @@ impl Ingestor {
             let next = applied.head.next_seq;
             let holds_more = held.get(&lane).is_some_and(|head| head.next_seq > next);
             let is_skipped = failpoints::is("replicas-not-offered");
+            let known = waiting_since.remove(&lane).filter(|it| it.from == next);
             if lane == self.core.identity.lane || !holds_more || is_skipped {
-                waiting_since.remove(&lane);
                 continue;
             }
-            let known = waiting_since.remove(&lane).filter(|it| it.from == next);
+
             let waiting = waiting_since
                 .entry(lane)
                 .or_insert(known.unwrap_or(WaitingReplicas {
@@ -241,10 +235,11 @@ impl Ingestor {
                     examined: next,
                     deadline: now + DEFERRAL_MAX + PEER_GRACE_PERIOD,
                 }));
+            let peer = PeerId(applied.peer);
             let end = held[&lane].next_seq;
             let examined = std::mem::replace(&mut waiting.examined, end);
             if end - next >= DEFERRED_ENTRIES_MAX
-                || self.core.incarnations.live_process(&applied.peer).is_none()
+                || self.core.incarnations.live_process(&peer).is_none()
                 || (examined < end && !self.are_deferrable(lane, examined))
             {
                 waiting.deadline = waiting.deadline.min(now + PEER_GRACE_PERIOD);
@@ -253,7 +248,7 @@ impl Ingestor {
             if !has_quorum {
                 waiting.deadline = waiting.deadline.max(now + PEER_GRACE_PERIOD);
             }
-            if !connected.contains(&applied.peer) || now > waiting.deadline {
+            if !connected.contains(&peer) || now > waiting.deadline {
                 overdue.push((lane, next));
             }
         }
@@ -275,25 +270,18 @@ impl Ingestor {
     /// If `lane` is reachable but does not have those entries, a clone of its disk wrote them. Committing
     /// them would conflict with the entries that `lane` itself writes later.
     async fn may_offer_for(&self, lane: LaneId, from: Seq) -> bool {
-        let applied = self.applied_lanes();
-        let peer = applied.get(&lane).map(|applied| &applied.peer);
-        let Some(peer) = peer.filter(|peer| self.core.network.connected_peers().contains(peer))
-        else {
-            return true;
-        };
-        let response = self.core.rpc.call(
-            peer,
-            StreamClass::Replication,
-            LaneRequest::Heads,
-            HEADS_TIMEOUT,
-        );
-        match response.await {
-            Ok(LaneResponse::Heads(heads)) => {
-                heads.get(&lane).is_some_and(|head| head.next_seq > from)
-            }
-            // The lane is not responding, so it cannot offer the entries itself either.
-            _ => true,
+        if let Some(peer) = self
+            .applied_lanes()
+            .remove(&lane)
+            .map(|record| PeerId(record.peer))
+            && self.core.network.connected_peers().contains(&peer)
+            && let Some(heads) = self.core.rpc.heads(&peer, HEADS_TIMEOUT).await
+        {
+            return heads.get(&lane).is_some_and(|head| head.next_seq > from);
         }
+
+        // The lane is not responding, so it cannot offer the entries itself either.
+        true
     }
 
     async fn offer_replicas(
@@ -303,7 +291,10 @@ impl Ingestor {
         batch: &mut BatchSizer,
     ) -> Result<(), ProposeFailure> {
         loop {
-            let entries = match self.read(lane, next, batch) {
+            let page = self
+                .core
+                .read_signed(lane, next, OFFER_ENTRIES_MAX, batch.bytes_max());
+            let entries = match page {
                 Ok(entries) if !entries.is_empty() => entries,
                 Ok(_) => return Ok(()),
                 Err(error) => {
@@ -318,16 +309,6 @@ impl Ingestor {
             }
             tracing::info!(lane = %lane.short(), count, "offered replicas on behalf of their lane");
         }
-    }
-
-    fn read(
-        &self,
-        lane: LaneId,
-        from: Seq,
-        batch: &BatchSizer,
-    ) -> Result<Vec<Entry>, StorageError> {
-        self.core
-            .read_signed(lane, from, OFFER_ENTRIES_MAX, batch.bytes_max())
     }
 
     async fn offer(
@@ -350,15 +331,14 @@ impl Ingestor {
         }
     }
 
-    fn applied_lanes(&self) -> BTreeMap<LaneId, AppliedLane> {
+    fn applied_lanes(&self) -> BTreeMap<LaneId, LaneRecord> {
         let lanes = self.core.known_lanes().unwrap_or_else(|error| {
             tracing::error!(%error, "failed to read the store's lanes");
             Vec::new()
         });
-        BTreeMap::from_iter(lanes.into_iter().map(|record| {
-            let head = record.head;
-            let peer = PeerId(record.peer);
-            (record.lane, AppliedLane { head, peer })
-        }))
+        lanes
+            .into_iter()
+            .map(|record| (record.lane, record))
+            .collect()
     }
 }

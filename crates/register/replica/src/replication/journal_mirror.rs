@@ -103,14 +103,6 @@ impl JournalMirror {
         self.progress.subscribe()
     }
 
-    pub fn replica_watch(&self) -> ReplicaWatch {
-        ReplicaWatch {
-            progress: self.progress(),
-            flush_signal: self.flush_signal.clone(),
-            clock: self.clock.clone(),
-        }
-    }
-
     /// Starts a sender for each new peer and stops the senders for lanes that have left, whose replicas no longer count.
     pub fn set_peers(self: &Arc<Self>, lanes: &[LaneRecord]) {
         let mut senders = self.senders.lock();
@@ -124,9 +116,7 @@ impl JournalMirror {
         let members = lanes.iter().filter(|record| record.is_member());
         for record in members.filter(|record| record.lane != self.lane) {
             senders.entry(record.lane).or_insert_with(|| {
-                let mirror = self.clone();
-                let record = record.clone();
-                providers::spawn(mirror.send_to(record)).abort_handle()
+                providers::spawn(self.clone().send_to(record.clone())).abort_handle()
             });
         }
     }
@@ -140,12 +130,9 @@ impl JournalMirror {
     }
 
     async fn send_to(self: Arc<Self>, target: LaneRecord) {
-        let peer = PeerId(target.peer.clone());
-        let mut commits = self.journal.subscribe();
         let mut batch = BatchSizer::large();
         loop {
-            let sent = self.bring_up_to_date(&target, &peer, &mut commits, &mut batch);
-            if let Err(reason) = sent.await {
+            if let Err(reason) = self.bring_up_to_date(&target, &mut batch).await {
                 batch.record_failure();
                 tracing::debug!(
                     peer = target.name,
@@ -161,17 +148,15 @@ impl JournalMirror {
     async fn bring_up_to_date(
         &self,
         target: &LaneRecord,
-        peer: &PeerId,
-        commits: &mut watch::Receiver<u64>,
         batch: &mut BatchSizer,
     ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
-        let response = self.rpc.call(
-            peer,
-            StreamClass::Replication,
-            LaneRequest::Heads,
-            RESPONSE_TIMEOUT,
-        );
-        let head = match response.await? {
+        let peer = PeerId(target.peer.clone());
+        let call = |request| {
+            self.rpc
+                .call(&peer, StreamClass::Replication, request, RESPONSE_TIMEOUT)
+        };
+
+        let head = match call(LaneRequest::Heads).await? {
             LaneResponse::Heads(heads) => heads.get(&self.lane).copied().unwrap_or_default(),
             other => return Err(format!("unexpected response: {other:?}").into()),
         };
@@ -183,6 +168,7 @@ impl JournalMirror {
         } else if next >= own.next_seq {
             return Err("the peer holds another branch of this journal".into());
         }
+        let mut commits = self.journal.subscribe();
         loop {
             commits.mark_unchanged();
             let end = self.journal.head(self.lane).next_seq;
@@ -208,11 +194,7 @@ impl JournalMirror {
                     .read_cached(self.lane, next, BATCH_ENTRIES_MAX, batch.bytes_max())?;
             sign_entries(self.store, self.lane, self.key.as_ref(), &mut entries);
             let bytes = entries.iter().map(|entry| entry.bytes.len()).sum();
-            let request = LaneRequest::Replicate { entries };
-            let response = self
-                .rpc
-                .call(peer, StreamClass::Replication, request, RESPONSE_TIMEOUT);
-            let held = match response.await? {
+            let held = match call(LaneRequest::Replicate { entries }).await? {
                 LaneResponse::Replicated { next } => next.get(&self.lane).copied(),
                 other => return Err(format!("unexpected response: {other:?}").into()),
             };

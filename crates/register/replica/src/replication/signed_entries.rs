@@ -21,16 +21,17 @@ impl Core {
         bytes_max: usize,
     ) -> Result<Vec<Entry>, StorageError> {
         let end = self.journal.head(lane).next_seq;
-        let read = |from: Seq, bytes_max| match usize::try_from(end.saturating_sub(from)) {
-            Ok(0) => Ok(Vec::new()),
+        let read = |from| match end.saturating_sub(from) {
+            0 => Ok(Vec::new()),
             left => {
-                let count = left.map_or(entries_max, |left| left.min(entries_max));
+                let count = left.min(entries_max as u64) as usize;
                 self.journal.read_cached(lane, from, count, bytes_max)
             }
         };
-        let mut page = read(from, bytes_max)?;
+
+        let mut page = read(from)?;
         self.sign_own_entries(&mut page);
-        end_at_signature(page, |from| read(from, bytes_max))
+        end_at_signature(page, read)
     }
 
     /// Stores the entries that their lanes signed, like [`storage::Journal::store_replicas`]. A lane with no

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use parking_lot::Mutex;
-use providers::{PeerId, SharedDisk, SharedNetwork};
+use providers::{PeerId, Providers, SharedDisk, SharedNetwork};
 use wire::LaneContact;
 
 const CONTACTS_FILE: &str = "contacts.json";
@@ -36,15 +36,15 @@ impl AddressBook {
     }
 
     /// Loads the saved addresses. An unreadable file is treated as empty, because addresses are only hints.
-    pub fn open(disk: SharedDisk, network: SharedNetwork) -> AddressBook {
+    pub fn open(providers: &Providers) -> AddressBook {
         let contacts = AddressBook {
             known: Mutex::default(),
             members: Mutex::default(),
             left: Mutex::default(),
-            disk: Mutex::new(disk.clone()),
-            network,
+            disk: Mutex::new(providers.disk.clone()),
+            network: providers.network.clone(),
         };
-        let saved = storage::read_checked(disk.as_ref(), CONTACTS_FILE)
+        let saved = storage::read_checked(providers.disk.as_ref(), CONTACTS_FILE)
             .ok()
             .flatten();
         let saved = saved.and_then(|bytes| serde_json::from_slice::<Vec<LaneContact>>(&bytes).ok());
@@ -84,14 +84,9 @@ impl AddressBook {
     pub fn merge(&self, contacts: &[LaneContact]) {
         let mut changed = false;
         for contact in contacts.iter().take(CONTACTS_MAX) {
-            let addresses: Vec<String> = contact
-                .addresses
-                .iter()
-                .take(ADDRESSES_MAX)
-                .cloned()
-                .collect();
+            let count = contact.addresses.len().min(ADDRESSES_MAX);
             let peer = PeerId(contact.peer.clone());
-            changed |= self.add_addresses(&peer, &addresses);
+            changed |= self.add_addresses(&peer, &contact.addresses[..count]);
             changed |= self.add_members([peer]);
         }
         if changed {

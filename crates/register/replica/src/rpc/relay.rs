@@ -232,12 +232,9 @@ mod tests {
         let peer = |name: &str| PeerId(name.to_owned());
         let neighbor = |failures, hops_to_z: Option<Option<u8>>| Link {
             failures,
-            detours: Some(
-                hops_to_z
-                    .map(|hops| ("z".to_owned(), hops))
-                    .into_iter()
-                    .collect(),
-            ),
+            detours: Some(BTreeMap::from_iter(
+                hops_to_z.map(|hops| ("z".to_owned(), hops)),
+            )),
             relayed_at: None,
         };
         let mut links = Links(BTreeMap::from([
@@ -250,7 +247,7 @@ mod tests {
         assert_eq!(links.next_hop(&peer("z"), &[]), None);
         links.0.insert(peer("z"), neighbor(FAILURES_MAX, None));
         let via = |visited: &[&str]| {
-            let visited: Vec<String> = visited.iter().map(|name| (*name).to_owned()).collect();
+            let visited = Vec::from_iter(visited.iter().map(ToString::to_string));
             links.next_hop(&peer("z"), &visited)
         };
         assert_eq!(via(&[]), Some(peer("c")));

@@ -11,11 +11,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use bytes::Bytes;
 use ledger::Head;
 use parking_lot::Mutex;
 use providers::{
-    FrameSink, FrameSource, NetworkError, PeerId, SharedClock, SharedNetwork, StreamClass, timeout,
+    FrameSink, FrameSource, NetworkError, PeerId, Providers, SharedClock, SharedNetwork,
+    StreamClass, timeout,
 };
 use tokio::sync::{mpsc, oneshot, watch};
 use wire::{Frame, Hello, LaneRequest, LaneResponse, WireError};
@@ -40,14 +40,16 @@ pub enum RpcError {
     Wire(#[from] WireError),
 }
 
-type InFlight = Arc<Mutex<BTreeMap<u64, oneshot::Sender<Result<LaneResponse, RpcError>>>>>;
+type Reply = oneshot::Sender<Result<LaneResponse, RpcError>>;
+type InFlight = Arc<Mutex<BTreeMap<u64, Reply>>>;
 
 struct Call {
     request: LaneRequest,
-    reply: oneshot::Sender<Result<LaneResponse, RpcError>>,
+    reply: Reply,
 }
 
 /// The data that a running lane needs to introduce itself and to decide which processes it accepts.
+#[derive(Clone)]
 pub struct Introduction {
     /// Nothing is sent until this is set, which happens once the process has journaled its start.
     pub hello: watch::Receiver<Option<Hello>>,
@@ -58,21 +60,17 @@ pub struct Introduction {
 pub struct RpcClient {
     network: SharedNetwork,
     clock: SharedClock,
-    introduction: Option<Arc<Introduction>>,
+    introduction: Option<Introduction>,
     calls: Mutex<BTreeMap<(PeerId, StreamClass), mpsc::Sender<Call>>>,
 }
 
 impl RpcClient {
     /// Creates a client that sends the introduction, if there is one, on every stream.
-    pub(crate) fn new(
-        network: SharedNetwork,
-        clock: SharedClock,
-        introduction: Option<Introduction>,
-    ) -> Arc<RpcClient> {
+    pub(crate) fn new(providers: &Providers, introduction: Option<Introduction>) -> Arc<RpcClient> {
         Arc::new(RpcClient {
-            network,
-            clock,
-            introduction: introduction.map(Arc::new),
+            network: providers.network.clone(),
+            clock: providers.clock.clone(),
+            introduction,
             calls: Mutex::default(),
         })
     }
@@ -94,6 +92,15 @@ impl RpcClient {
             Some(Ok(result)) => result,
             Some(Err(_)) => Err(closed("the link was shut down").into()),
             None => Err(RpcError::Timeout(peer.clone(), limit)),
+        }
+    }
+
+    /// Returns a peer's journal heads, or `None` if it does not answer.
+    pub(crate) async fn heads(&self, peer: &PeerId, limit: Duration) -> Option<wire::Heads> {
+        let response = self.call(peer, StreamClass::Replication, LaneRequest::Heads, limit);
+        match response.await {
+            Ok(LaneResponse::Heads(heads)) => Some(heads),
+            _ => None,
         }
     }
 
@@ -134,7 +141,7 @@ struct Link {
     clock: SharedClock,
     peer: PeerId,
     class: StreamClass,
-    introduction: Option<Arc<Introduction>>,
+    introduction: Option<Introduction>,
     calls: mpsc::Receiver<Call>,
     next_id: u64,
 }
@@ -188,8 +195,7 @@ impl Link {
     }
 
     async fn fail_until_redial(&mut self, error: &NetworkError) {
-        let pause = self.clock.sleep(REDIAL_DELAY);
-        tokio::pin!(pause);
+        let mut pause = self.clock.sleep(REDIAL_DELAY);
         loop {
             tokio::select! {
                 biased;
@@ -210,11 +216,14 @@ impl Link {
         mut sink: Box<dyn FrameSink>,
         source: Box<dyn FrameSource>,
     ) -> Option<Call> {
-        let in_flight: InFlight = Arc::default();
+        let in_flight = InFlight::default();
         let mut remote = None;
         let mut sent = Ok(());
-        if let Some(introduction) = self.introduction.clone() {
-            let mut hello = introduction.hello.clone();
+        if let Some(Introduction {
+            mut hello,
+            incarnations,
+        }) = self.introduction.clone()
+        {
             let hello = (*hello.wait_for(Option::is_some).await.ok()?)?;
             let call = Call {
                 request: LaneRequest::Hello(hello),
@@ -224,7 +233,7 @@ impl Link {
 
             remote = Some(Arc::new(Remote {
                 peer: self.peer.clone(),
-                incarnations: introduction.incarnations.clone(),
+                incarnations,
                 started: OnceLock::new(),
             }));
         }
@@ -281,7 +290,7 @@ impl Link {
             id,
             request: call.request,
         }) {
-            Ok(bytes) => Bytes::from(bytes),
+            Ok(bytes) => bytes.into(),
             Err(error) => {
                 let _ = call.reply.send(Err(error.into()));
                 return Ok(());

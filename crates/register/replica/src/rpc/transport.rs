@@ -7,7 +7,6 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use consensus::{Member, Transport, TransportError};
 use providers::{PeerId, StreamClass};
-use serde_bytes::ByteBuf;
 use wire::{LaneRequest, LaneResponse};
 
 use crate::rpc::relay::Router;
@@ -24,7 +23,7 @@ impl Transport for RaftTransport {
         request: Bytes,
         limit: Duration,
     ) -> Result<Bytes, TransportError> {
-        let lane_request = LaneRequest::Raft(ByteBuf::from(request.to_vec()));
+        let lane_request = LaneRequest::Raft(request.to_vec().into());
         let peer = PeerId(to.peer.clone());
         match self.0.call(&peer, class, lane_request, limit).await {
             Ok(LaneResponse::Raft(answer)) => Ok(Bytes::from(answer.into_vec())),

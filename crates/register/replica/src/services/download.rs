@@ -240,13 +240,13 @@ mod tests {
 
     use futures::executor::block_on;
     use futures::future::BoxFuture;
-    use ledger::{CLUSTER_VERSION, EntryBody, Fact, Head, Hlc, LaneSignature, Proposal};
-    use storage::{FileDisk, StateDb};
+    use ledger::{Fact, Head, Hlc, LaneSignature, Proposal};
+    use storage::StateDb;
 
     use super::*;
-
-    const STORE: StoreId = StoreId([1; 16]);
-    const LANE: LaneId = LaneId([2; 16]);
+    use crate::base::fixtures::{
+        OWN, PEER, STORE, commit, create_store, next_entry, temporary_disk,
+    };
 
     /// A clock on which every sleep ends at once.
     struct InstantClock;
@@ -290,19 +290,9 @@ mod tests {
     fn journal(lane: LaneId, branch: u64, part: Range<Seq>) -> Vec<Entry> {
         let mut head = Head::default();
         let entries = (1..part.end).map(|seq| {
-            let mut entry = Entry::from_body(&EntryBody {
-                v: CLUSTER_VERSION,
-                store: STORE,
-                lane,
-                seq,
-                prev: head.hash,
-                hlc: Hlc::default(),
-                fact: Fact::Rejoined {
-                    epoch: ledger::Epoch::of(branch << 32),
-                },
-            });
+            let epoch = ledger::Epoch::of(branch << 32);
+            let mut entry = next_entry(lane, &mut head, Hlc::default(), Fact::Rejoined { epoch });
             entry.signature = seq.is_multiple_of(10).then_some(LaneSignature([0; 64]));
-            head = entry.check_follows(STORE, &head).unwrap();
             entry
         });
         entries.filter(|entry| entry.seq >= part.start).collect()
@@ -315,12 +305,12 @@ mod tests {
     #[track_caller]
     fn check(sources: &[Source], until: Seq, next_seq: Seq, pages: usize) {
         let mut chain = Chain::default();
-        assert!(block_on(downloader().fill(LANE, until, sources, &mut chain)).unwrap());
+        assert!(block_on(downloader().fill(OWN, until, sources, &mut chain)).unwrap());
         assert_eq!((chain.head.next_seq, chain.pages), (next_seq, pages));
     }
 
     fn copy(part: Range<Seq>) -> Source {
-        Source::Backup(journal(LANE, 0, part))
+        Source::Backup(journal(OWN, 0, part))
     }
 
     #[test]
@@ -338,40 +328,25 @@ mod tests {
 
     #[test]
     fn a_source_that_does_not_continue_the_journal_is_asked_once() {
-        let fork = Source::Backup(journal(LANE, 1, 1..20));
+        let fork = Source::Backup(journal(OWN, 1, 1..20));
         check(&[copy(1..4), fork, copy(1..9)], Seq::MAX, 9, 3);
         check(&[copy(1..4), copy(6..20), copy(1..9)], Seq::MAX, 9, 3);
 
-        let other_lane = Source::Backup(journal(LaneId([3; 16]), 0, 1..20));
+        let other_lane = Source::Backup(journal(PEER, 0, 1..20));
         check(&[other_lane], Seq::MAX, 1, 0);
     }
 
     #[test]
     fn the_committed_state_serves_any_entry_up_to_the_last_signature() {
-        let folder = tempfile::tempdir().unwrap();
-        let disk = FileDisk::new(folder.path().join("lane")).unwrap();
-        let (mut state, _) = StateDb::open(Arc::new(disk)).unwrap();
-        let create = Proposal::CreateStore {
-            store: STORE,
-            name: "Corner shop".to_owned(),
-            lane: LANE,
-            lane_name: "Lane 1".to_owned(),
-            peer: "peer-1".to_owned(),
-            supports: CLUSTER_VERSION,
-        };
-        let entries = journal(LANE, 0, 1..425);
-        let ingest = Proposal::Ingest { entries };
-        let applied = state.writer.transaction(|tables| {
-            ledger::apply(tables, 1, &create)?;
-            ledger::apply(tables, 2, &ingest)?;
-            tables.set_applied_index(2)?;
-            Ok::<_, LaneError>(())
-        });
-        applied.unwrap();
+        let (_folder, disk) = temporary_disk();
+        let (mut state, _) = StateDb::open(disk).unwrap();
+        let entries = journal(OWN, 0, 1..425);
+        commit(&mut state, 1, &create_store());
+        commit(&mut state, 2, &Proposal::Ingest { entries });
 
         let source = Source::committed(&state.reader());
         for from in [420, 1, 220, 221, 421, 425] {
-            let page = block_on(downloader().page(&source, LANE, from)).unwrap();
+            let page = block_on(downloader().page(&source, OWN, from)).unwrap();
             assert!(page.iter().map(|entry| entry.seq).eq(from..421), "{from}");
         }
         check(&[source, copy(400..430)], Seq::MAX, 430, 2);

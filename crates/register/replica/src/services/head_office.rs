@@ -8,7 +8,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use i18n::enroll;
 use ledger::StoreEnrollment;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use sync::{HqLink, HqLinkError};
 use tokio::sync::watch;
 use wire::{HqNews, HqStoreProfile};
@@ -69,27 +69,26 @@ pub struct HqTarget {
 /// Holds the link to head office, which appears when the store enrolls and changes with its address.
 #[derive(Default)]
 pub struct HqSlot {
-    target: Mutex<Option<HqTarget>>,
+    pub(crate) target: Mutex<Option<HqTarget>>,
     pub(crate) news: Mutex<Option<watch::Receiver<Option<HqNews>>>>,
 }
 
 impl HqSlot {
-    pub(crate) fn lock(&self) -> MutexGuard<'_, Option<HqTarget>> {
-        self.target.lock()
-    }
-
     /// See [`sync::UploaderHandle::news`].
     pub(crate) fn news(&self) -> Option<HqNews> {
         *self.news.lock().as_ref()?.borrow()
     }
 
     pub fn target(&self) -> Option<HqTarget> {
-        self.lock().clone()
+        self.target.lock().clone()
     }
 
     /// Returns `None` if the store is not enrolled.
     pub fn link(&self) -> Option<Arc<dyn HqLink>> {
-        self.lock().as_ref().map(|target| target.link.clone())
+        self.target
+            .lock()
+            .as_ref()
+            .map(|target| target.link.clone())
     }
 
     pub fn enrollment(&self) -> Option<StoreEnrollment> {

@@ -9,10 +9,8 @@ use providers::{PeerId, SharedClock, StreamClass};
 use serde_bytes::ByteBuf;
 use wire::{LaneRequest, LaneResponse};
 
-use crate::base::identity::Identity;
 use crate::rpc::relay::Router;
 use crate::services::custody::Custody;
-use crate::services::host::ReplicaDeps;
 
 /// How long one attempt may take before the leader is looked up again.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -37,34 +35,16 @@ pub enum ProposeFailure {
 /// Proposes commands on behalf of this lane.
 #[derive(Clone)]
 pub struct Proposer {
-    consensus: Consensus,
-    router: Arc<Router>,
-    custody: Arc<Custody>,
-    clock: SharedClock,
-    store: StoreId,
-    lane: LaneId,
-    key: Arc<dyn LaneSigner>,
+    pub consensus: Consensus,
+    pub router: Arc<Router>,
+    pub custody: Arc<Custody>,
+    pub clock: SharedClock,
+    pub store: StoreId,
+    pub lane: LaneId,
+    pub key: Arc<dyn LaneSigner>,
 }
 
 impl Proposer {
-    pub fn new(
-        consensus: Consensus,
-        router: Arc<Router>,
-        custody: Arc<Custody>,
-        parts: &ReplicaDeps,
-        identity: &Identity,
-    ) -> Proposer {
-        Proposer {
-            consensus,
-            router,
-            custody,
-            clock: parts.providers.clock.clone(),
-            store: identity.store,
-            lane: identity.lane,
-            key: parts.key.clone(),
-        }
-    }
-
     /// Signs `command` in this lane's name, and returns the payload for the log.
     pub fn sign(&self, command: &Proposal) -> Vec<u8> {
         command.encode_signed(self.store, self.lane, self.key.as_ref())
@@ -83,10 +63,8 @@ impl Proposer {
         let mut delay = RETRY_DELAY;
         loop {
             let tried = status.borrow().leader.clone();
-            match self.attempt(&payload).await {
-                Ok(Some(outcome)) => return Ok(outcome),
-                Ok(None) => {}
-                Err(failure) => return Err(failure),
+            if let Some(outcome) = self.attempt(&payload).await? {
+                return Ok(outcome);
             }
             if matches!(command, Proposal::Ingest { .. })
                 && let Some(outcome) = Box::pin(self.offer_from_outside(&payload)).await
@@ -110,14 +88,16 @@ impl Proposer {
     async fn attempt(&self, payload: &[u8]) -> Result<Option<Outcome>, ProposeFailure> {
         let leader = match self.consensus.propose(payload.to_vec()).await {
             Ok(outcome) => return Ok(decode(&outcome)),
-            Err(ProposeError::NotLeader { leader }) => leader,
-            Err(ProposeError::NoQuorum) => return Ok(None),
+            Err(ProposeError::NotLeader {
+                leader: Some(leader),
+            }) => leader,
+            Err(ProposeError::NotLeader { leader: None } | ProposeError::NoQuorum) => {
+                return Ok(None);
+            }
             Err(ProposeError::Stopped { .. }) => return Err(ProposeFailure::Closing),
         };
-        let Some(leader) = leader else {
-            return Ok(None);
-        };
-        let request = LaneRequest::Propose(ByteBuf::from(payload.to_vec()));
+
+        let request = LaneRequest::Propose(ByteBuf::from(payload));
         let peer = PeerId(leader.peer);
         let limit =
             failpoints::instead("dead-leader-awaited", 3 * ATTEMPT_TIMEOUT, ATTEMPT_TIMEOUT);
@@ -153,7 +133,7 @@ impl Proposer {
 
         let mut peer = self.custody.peer_with_quorum(newest)?;
         for _ in 0..2 {
-            let request = LaneRequest::Propose(ByteBuf::from(payload.to_vec()));
+            let request = LaneRequest::Propose(ByteBuf::from(payload));
             let response =
                 self.router
                     .call(&peer, StreamClass::Replication, request, ATTEMPT_TIMEOUT);

@@ -28,14 +28,6 @@ struct EditRun {
 }
 
 impl CartEdits {
-    /// Whether the last check included every journal. It skips lanes that the committed state does not know.
-    pub fn covers(&self, journal: &Journal) -> bool {
-        journal
-            .heads()
-            .keys()
-            .all(|lane| self.lanes.contains_key(lane))
-    }
-
     /// Returns `true` only if every entry that `journal` holds beyond `applied` is a cart edit.
     pub fn are_all_that_is_pending(
         &mut self,
@@ -64,10 +56,16 @@ impl CartEdits {
             }
             self.applied_index = applied_index;
         }
-        Ok(self
+        let are_edits = self
             .lanes
             .iter_mut()
-            .all(|(lane, run)| run.extend(journal, *lane)))
+            .all(|(lane, run)| run.extend(journal, *lane));
+        // A lane that the committed state does not know has not been checked.
+        Ok(are_edits
+            && journal
+                .heads()
+                .keys()
+                .all(|lane| self.lanes.contains_key(lane)))
     }
 }
 

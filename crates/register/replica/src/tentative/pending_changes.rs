@@ -170,12 +170,10 @@ fn search(
     range.from = from;
     range.found.retain(|entry| entry.seq >= from);
     while range.end.next_seq < end.next_seq {
-        let page = journal.read_cached(lane.lane, range.end.next_seq, PAGE_ENTRIES, PAGE_BYTES)?;
+        let mut page =
+            journal.read_cached(lane.lane, range.end.next_seq, PAGE_ENTRIES, PAGE_BYTES)?;
         // Entries at or after the head are not durable yet.
-        let page = Vec::from_iter(
-            page.into_iter()
-                .take_while(|entry| entry.seq < end.next_seq),
-        );
+        page.retain(|entry| entry.seq < end.next_seq);
         let Some(last) = page.last() else {
             break;
         };

@@ -1,6 +1,6 @@
 //! Message framing on a TCP connection: a four-byte big-endian length, followed by JSON.
 
-use std::io::{self, Read, Write};
+use std::io::{self, ErrorKind, Read, Write};
 
 use serde_json::Value;
 
@@ -19,7 +19,7 @@ pub(crate) fn write_message(stream: &mut impl Write, message: &Value) -> io::Res
 
 pub(crate) fn tls_expected_error() -> io::Error {
     io::Error::new(
-        io::ErrorKind::PermissionDenied,
+        ErrorKind::PermissionDenied,
         "the terminal appears to expect TLS",
     )
 }
@@ -34,11 +34,11 @@ pub(crate) fn read_message(stream: &mut impl Read) -> io::Result<Value> {
     }
     let length = usize::try_from(u32::from_be_bytes(length)).map_err(io::Error::other)?;
     if length > MESSAGE_BYTES_MAX {
-        return Err(io::ErrorKind::InvalidData.into());
+        return Err(ErrorKind::InvalidData.into());
     }
     let mut body = vec![0; length];
     stream.read_exact(&mut body)?;
-    serde_json::from_slice(&body).map_err(|_| io::ErrorKind::InvalidData.into())
+    serde_json::from_slice(&body).map_err(|_| ErrorKind::InvalidData.into())
 }
 
 #[cfg(test)]
@@ -47,14 +47,14 @@ mod tests {
 
     #[test]
     fn tells_a_malformed_frame_from_a_broken_connection() {
-        let check = |bytes: &[u8], expected: io::ErrorKind| {
+        let check = |bytes: &[u8], expected: ErrorKind| {
             let error = read_message(&mut &bytes[..]).unwrap_err();
             assert_eq!(error.kind(), expected, "{bytes:?}");
         };
-        check(b"", io::ErrorKind::UnexpectedEof);
-        check(b"\x00\x00\x00\x09{}", io::ErrorKind::UnexpectedEof);
-        check(b"\x00\x00\x00\x01{", io::ErrorKind::InvalidData);
-        check(b"\xff\xff\xff\xff", io::ErrorKind::InvalidData);
-        check(b"\x00\x00\x00\x02\xff\xfe", io::ErrorKind::InvalidData);
+        check(b"", ErrorKind::UnexpectedEof);
+        check(b"\x00\x00\x00\x09{}", ErrorKind::UnexpectedEof);
+        check(b"\x00\x00\x00\x01{", ErrorKind::InvalidData);
+        check(b"\xff\xff\xff\xff", ErrorKind::InvalidData);
+        check(b"\x00\x00\x00\x02\xff\xfe", ErrorKind::InvalidData);
     }
 }

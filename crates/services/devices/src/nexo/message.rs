@@ -6,6 +6,7 @@
 //!
 //! Source: nexo standards, Sale to POI Protocol Specifications 3.1, and Adyen's `TerminalAPI-v1.json`.
 
+use itertools::Itertools;
 use money::{Currency, Money};
 use serde_json::{Value, json};
 
@@ -94,7 +95,7 @@ pub(super) fn prompt_text(display: &Value) -> Option<String> {
 
     let outputs = list(&display["DisplayOutput"]).iter();
     let rows = rows(outputs.min_by_key(|output| output["Device"] != "CashierDisplay")?);
-    let text = Vec::from_iter(rows.iter().flat_map(|row| row.split_whitespace())).join(" ");
+    let text = rows.join(" ").split_whitespace().join(" ");
     (!text.is_empty() && !catalog::contains_card_data(&text))
         .then(|| text.chars().take(CHARS_MAX).collect())
 }

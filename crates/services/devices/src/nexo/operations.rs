@@ -14,15 +14,6 @@ use super::message::{TIP_PROMPT_OPTION, decimal, derived_id};
 use super::response::{error_condition, failure_reason, payment_outcome, reversal_outcome};
 use super::terminal::{Terminal, TerminalError};
 
-/// A message that moves money.
-struct Transaction {
-    /// `Payment` or `Reversal`.
-    category: &'static str,
-    service_id: String,
-    /// `None` if the message may have been sent before, so that only its outcome is queried.
-    body: Option<Value>,
-}
-
 /// The reason why a transaction has no response.
 enum NoResponse {
     NeverReceived,
@@ -168,22 +159,22 @@ impl Terminal {
     ) -> Result<CardResponse, NoResponse> {
         let language = self.language();
         let pay = |body: Value, total: Money| {
-            let response = self.transact(Transaction {
-                category: "Payment",
-                service_id: payment_id(request.number),
-                body: is_new.then_some(body),
-            })?;
+            let response = self.transact(
+                "Payment",
+                payment_id(request.number),
+                is_new.then_some(body),
+            )?;
             Ok(payment_outcome(&response, total.currency(), language))
         };
         // Several lanes send reversals to one terminal under its own lane's sale id, so their request numbers
         // would collide.
         let reverse = |mut body: Value| {
             body["ReversalReason"] = json!("MerchantCancel");
-            self.transact(Transaction {
-                category: "Reversal",
-                service_id: derived_id(&request.reference, 10),
-                body: is_new.then_some(body),
-            })
+            self.transact(
+                "Reversal",
+                derived_id(&request.reference, 10),
+                is_new.then_some(body),
+            )
         };
         let reverse_in_full = |original: &CardTransaction| {
             let named = original_transaction(original, &self.settings.poi_id);
@@ -246,10 +237,16 @@ impl Terminal {
     }
 
     /// Returns the body of a transaction's response. If that is lost, polls for it until the recovery timeout
-    /// expires.
-    fn transact(&self, mut transaction: Transaction) -> Result<Value, NoResponse> {
-        if let Some(body) = transaction.body.take()
-            && let Ok(response) = self.exchange(transaction.category, &transaction.service_id, body)
+    /// expires. `category` is `Payment` or `Reversal`. `body` is `None` if the message may have been sent before, so
+    /// that only its outcome is queried.
+    fn transact(
+        &self,
+        category: &str,
+        service_id: String,
+        body: Option<Value>,
+    ) -> Result<Value, NoResponse> {
+        if let Some(body) = body
+            && let Ok(response) = self.exchange(category, &service_id, body)
         {
             return Ok(response);
         }
@@ -257,7 +254,7 @@ impl Terminal {
         let started = Instant::now();
         let mut had_no_record = false;
         loop {
-            let status = self.query_status(&transaction);
+            let status = self.query_status(category, &service_id);
             let has_no_record = matches!(status, Err(NoResponse::NeverReceived));
             let reason = match status {
                 Err(NoResponse::InDoubt(reason)) => reason,
@@ -276,18 +273,12 @@ impl Terminal {
         }
     }
 
-    fn query_status(&self, transaction: &Transaction) -> Result<Value, NoResponse> {
-        let Transaction {
-            category,
-            service_id,
-            ..
-        } = transaction;
-
+    fn query_status(&self, category: &str, service_id: &str) -> Result<Value, NoResponse> {
         // The status request needs its own id, which only has to differ from the transaction's.
         let body = json!({ "MessageReference": self.message_reference(category, service_id) });
-        let status = self.exchange("TransactionStatus", &format!("s{}", &service_id[1..]), body);
-        let status =
-            status.map_err(|error| NoResponse::InDoubt(error.localize(self.language())))?;
+        let status = self
+            .exchange("TransactionStatus", &format!("s{}", &service_id[1..]), body)
+            .map_err(|error| NoResponse::InDoubt(error.localize(self.language())))?;
 
         let repeated = &status["RepeatedMessageResponse"]["RepeatedResponseMessageBody"];
         let repeated = &repeated[format!("{category}Response")];

@@ -159,6 +159,5 @@ fn approval_with_slips(body: &Value, amount: Money, transaction: CardTransaction
 /// discarded.
 fn last_four(masked: &str) -> Option<String> {
     let digits: Vec<char> = masked.chars().filter(char::is_ascii_digit).collect();
-    let from = digits.len().checked_sub(4)?;
-    Some(digits[from..].iter().collect())
+    digits.last_chunk::<4>().map(String::from_iter)
 }

@@ -171,7 +171,7 @@ impl Simulator {
     }
 
     pub fn address(&self) -> SocketAddr {
-        self.server.address()
+        self.server.address
     }
 
     /// Sets the function that decides which responses are dropped.
@@ -276,29 +276,27 @@ fn reply(request: &Value, state: &Mutex<TerminalState>) -> Option<Value> {
     let header = &message["MessageHeader"];
     let category = header["MessageCategory"].as_str()?;
     let body = &message[format!("{category}Request")];
-    let known = state.responses.get(&message_key(header));
+    let known = state.responses.get(&message_key(header)).cloned();
 
+    let respond = |body| message::response(request, body);
     let mut behavior = PaymentBehavior::Approve;
-    let response = match (category, known) {
+    let response = match category {
         // A repeated id refers to the same transaction.
-        (_, Some(known)) => known.clone(),
-        ("Payment", None) => {
+        _ if let Some(known) = known => known,
+        "Payment" => {
             let index = state.payment_count;
             state.payment_count += 1;
             behavior = (state.script)(index);
-            message::response(request, state.pay(header, body, behavior)?)
+            respond(state.pay(header, body, behavior)?)
         }
-        ("Reversal", None) => message::response(request, state.reverse(header, body)?),
-        ("TransactionStatus", None) => message::response(request, state.status(body)),
-        ("Login", None) => message::response(request, json!({ "Response": success() })),
-        ("Diagnosis", None) => {
+        "Reversal" => respond(state.reverse(header, body)?),
+        "TransactionStatus" => respond(state.status(body)),
+        "Login" => respond(json!({ "Response": success() })),
+        "Diagnosis" => {
             let host = json!({ "AcquirerID": 1, "IsReachableFlag": !state.unreachable });
-            message::response(
-                request,
-                json!({ "Response": success(), "HostStatus": [host] }),
-            )
+            respond(json!({ "Response": success(), "HostStatus": [host] }))
         }
-        ("Display", None) => {
+        "Display" => {
             let outputs = list(&body["DisplayOutput"]).iter();
             state.displayed.extend(outputs.flat_map(message::rows));
             message::acknowledgment(request)?

@@ -66,18 +66,19 @@ pub enum TerminalError {
 
 impl TerminalError {
     pub fn localize(&self, language: Language) -> String {
-        match self {
+        let text = match self {
             TerminalError::Connection(reason)
                 if reason.kind() == io::ErrorKind::PermissionDenied =>
             {
-                terminal::UNTRUSTED.localize(language).to_owned()
+                terminal::UNTRUSTED
             }
-            TerminalError::Connection(_) => terminal::UNREACHABLE.localize(language).to_owned(),
-            TerminalError::InvalidResponse(_) => {
-                terminal::UNEXPECTED_RESPONSE.localize(language).to_owned()
+            TerminalError::Connection(_) => terminal::UNREACHABLE,
+            TerminalError::InvalidResponse(_) => terminal::UNEXPECTED_RESPONSE,
+            TerminalError::Refused(reason) => {
+                return terminal::Refused { reason }.localize(language);
             }
-            TerminalError::Refused(reason) => terminal::Refused { reason }.localize(language),
-        }
+        };
+        text.localize(language).to_owned()
     }
 }
 
@@ -142,10 +143,6 @@ impl Terminal {
     /// in progress.
     pub fn prompt(&self) -> Option<String> {
         self.prompt.lock().clone()
-    }
-
-    fn set_prompt(&self, prompt: Option<String>) {
-        *self.prompt.lock() = prompt;
     }
 
     /// Returns the language of messages to staff.
@@ -237,7 +234,7 @@ impl Terminal {
             Some(transport) => transport.exchange(&self.settings, &request)?,
             None => {
                 let response = self.exchange_over_tcp(&request);
-                self.set_prompt(None);
+                *self.prompt.lock() = None;
                 response.map_err(|error| self.explain_hangup(error))?
             }
         };
@@ -292,7 +289,7 @@ impl Terminal {
             let asked = &received[REQUEST];
             has_stray_response |= !asked.is_object();
             if let Some(display) = asked.get("DisplayRequest") {
-                self.set_prompt(message::prompt_text(display));
+                *self.prompt.lock() = message::prompt_text(display);
             }
             slips.extend(asked["PrintRequest"].get("PrintOutput").cloned());
             if let Some(response) = message::acknowledgment(&received) {

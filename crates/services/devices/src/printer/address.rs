@@ -52,6 +52,7 @@ impl FromStr for PrinterAddress {
     type Err = PrinterAddressError;
 
     fn from_str(text: &str) -> Result<PrinterAddress, PrinterAddressError> {
+        let invalid = || PrinterAddressError(text.to_owned());
         let mut address = text;
         let mut roll = Roll::WIDTH_80_MM;
         while let Some((rest, suffix)) = address.rsplit_once(',') {
@@ -61,12 +62,11 @@ impl FromStr for PrinterAddress {
                 None if suffix == NO_CUTTER => roll.has_cutter = false,
                 None if suffix == IMAGE => roll.mode = PrintMode::Image,
                 None if suffix == STAR => roll.mode = PrintMode::Star,
-                _ => return Err(PrinterAddressError(text.to_owned())),
+                _ => return Err(invalid()),
             }
             address = rest;
         }
-        let endpoint =
-            parse_endpoint(address).ok_or_else(|| PrinterAddressError(text.to_owned()))?;
+        let endpoint = parse_endpoint(address).ok_or_else(invalid)?;
         Ok(PrinterAddress { endpoint, roll })
     }
 }
@@ -153,14 +153,7 @@ mod tests {
 
     #[test]
     fn printer_addresses_parse_and_round_trip() {
-        let check = |text: &str, expected: Option<&str>| {
-            let read = text.parse::<PrinterAddress>();
-            let shown = read.as_ref().map(ToString::to_string).ok();
-            assert_eq!(shown.as_deref(), expected, "{text}");
-            if let Ok(address) = read {
-                assert_eq!(address.to_string().parse(), Ok(address), "{text}");
-            }
-        };
+        let check = crate::wire::check_address::<PrinterAddress>;
         check("192.168.1.50", Some("192.168.1.50:9100"));
         check("192.168.1.50:9101", Some("192.168.1.50:9101"));
         check("printer.local", Some("printer.local:9100"));

@@ -1,18 +1,18 @@
 //! Reads from and writes to a printer, with timeouts.
 
 use std::fs::{File, OpenOptions};
-use std::io::{self, ErrorKind, Read, Write};
+use std::io::{self, ErrorKind};
 use std::net::{Shutdown, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use serialport::{DataBits, FlowControl, Parity, SerialPort, StopBits};
+use serialport::SerialPort;
 
 use super::PrinterAddress;
 use super::address::Endpoint;
 use crate::escpos::{AutomaticStatus, StatusByte};
 use crate::star;
-use crate::wire::{DevicePort, IO_TIMEOUT, connect_tcp, none_if_retryable};
+use crate::wire::{DevicePort, IO_TIMEOUT, Stream, connect_tcp, none_if_retryable};
 
 /// An open connection to a printer.
 pub(super) struct PrinterConnection {
@@ -22,7 +22,7 @@ pub(super) struct PrinterConnection {
     /// The part of an automatic status message that has been received so far.
     partial_status: Vec<u8>,
     /// The most recent complete automatic status message.
-    automatic_status: Option<AutomaticStatus>,
+    pub automatic_status: Option<AutomaticStatus>,
 }
 
 enum Transport {
@@ -35,23 +35,15 @@ enum Transport {
 }
 
 impl PrinterConnection {
-    pub(super) fn open(
-        address: &PrinterAddress,
-        timeout: Duration,
-    ) -> io::Result<PrinterConnection> {
+    pub fn open(address: &PrinterAddress, timeout: Duration) -> io::Result<PrinterConnection> {
         let transport = match &address.endpoint {
             Endpoint::Port(DevicePort::Network { host, port }) => {
                 Transport::Tcp(connect_tcp(host, *port, timeout)?)
             }
-            Endpoint::Port(DevicePort::Serial { path, baud }) => Transport::Serial(
-                serialport::new(path.as_str(), *baud)
-                    .data_bits(DataBits::Eight)
-                    .parity(Parity::None)
-                    .stop_bits(StopBits::One)
-                    .flow_control(FlowControl::None)
-                    .timeout(IO_TIMEOUT)
-                    .open()?,
-            ),
+            // The defaults are 8 data bits, no parity, 1 stop bit and no flow control.
+            Endpoint::Port(DevicePort::Serial { path, baud }) => {
+                Transport::Serial(serialport::new(path, *baud).timeout(IO_TIMEOUT).open()?)
+            }
             Endpoint::Usb(name) => {
                 let path = platform::machine::usb_printers(Path::new("/")).remove(name);
                 Transport::Device(open_device(&path.ok_or(ErrorKind::NotFound)?)?)
@@ -69,22 +61,25 @@ impl PrinterConnection {
         })
     }
 
-    pub(super) fn can_respond(&self) -> bool {
+    fn stream(&mut self) -> &mut dyn Stream {
+        match &mut self.transport {
+            Transport::Tcp(stream) => stream,
+            Transport::Serial(port) => port,
+            Transport::Device(file) | Transport::RegularFile(file) => file,
+        }
+    }
+
+    pub fn can_respond(&self) -> bool {
         !matches!(self.transport, Transport::RegularFile(_))
     }
 
     /// Sends bytes to the printer and returns how many were sent. Stops early if the printer accepts no data
     /// for `timeout`.
-    pub(super) fn send_some(&mut self, bytes: &[u8], timeout: Duration) -> io::Result<usize> {
-        let transport: &mut dyn Write = match &mut self.transport {
-            Transport::Tcp(stream) => stream,
-            Transport::Serial(port) => port,
-            Transport::Device(file) | Transport::RegularFile(file) => file,
-        };
+    pub fn send_some(&mut self, bytes: &[u8], timeout: Duration) -> io::Result<usize> {
         let mut sent = 0;
         let mut deadline = Instant::now() + timeout;
-        while let Some(rest) = bytes.get(sent..).filter(|rest| !rest.is_empty()) {
-            match none_if_retryable(transport.write(rest))? {
+        while sent < bytes.len() {
+            match none_if_retryable(self.stream().write(&bytes[sent..]))? {
                 Some(0) => return Err(ErrorKind::WriteZero.into()),
                 Some(written) => {
                     sent += written;
@@ -98,12 +93,11 @@ impl PrinterConnection {
     }
 
     /// Waits up to `timeout` for the response to a real-time status request.
-    pub(super) fn read_status(&mut self, timeout: Duration) -> io::Result<Option<u8>> {
+    pub fn read_status(&mut self, timeout: Duration) -> io::Result<Option<u8>> {
         let deadline = Instant::now() + timeout;
         while Instant::now() < deadline {
-            let received = self.next_byte()?;
-            if let Some(byte) =
-                received.filter(|byte| StatusByte::classify(*byte) == StatusByte::RealTime)
+            if let Some(byte) = self.next_byte()?
+                && StatusByte::classify(byte) == StatusByte::RealTime
             {
                 return Ok(Some(byte));
             }
@@ -112,10 +106,7 @@ impl PrinterConnection {
     }
 
     /// Asks a Star printer for its status, and waits up to `timeout` for it.
-    pub(super) fn read_star_status(
-        &mut self,
-        timeout: Duration,
-    ) -> io::Result<Option<AutomaticStatus>> {
+    pub fn read_star_status(&mut self, timeout: Duration) -> io::Result<Option<AutomaticStatus>> {
         self.send_some(star::STATUS_REQUEST, timeout)?;
 
         let deadline = Instant::now() + timeout;
@@ -127,16 +118,12 @@ impl PrinterConnection {
     }
 
     /// Waits up to `timeout` for the printer to report that the job is complete, and returns whether it did.
-    pub(super) fn wait_until_finished(&mut self, timeout: Duration) -> io::Result<bool> {
+    pub fn wait_until_finished(&mut self, timeout: Duration) -> io::Result<bool> {
         let deadline = Instant::now() + timeout;
         while !self.finished && Instant::now() < deadline {
             self.next_byte()?;
         }
         Ok(self.finished)
-    }
-
-    pub(super) fn automatic_status(&self) -> Option<AutomaticStatus> {
-        self.automatic_status
     }
 
     /// Processes a status byte, distinguishing the completion response from automatic status messages.
@@ -157,14 +144,11 @@ impl PrinterConnection {
 
     /// Waits briefly for one byte.
     fn next_byte(&mut self) -> io::Result<Option<u8>> {
-        let transport: &mut dyn Read = match &mut self.transport {
-            Transport::Tcp(stream) => stream,
-            Transport::Serial(port) => port,
-            Transport::Device(file) | Transport::RegularFile(file) => file,
-        };
         let mut byte = [0];
-        let received = none_if_retryable(transport.read(&mut byte))?;
-        if received == Some(0) {
+        let Some(count) = none_if_retryable(self.stream().read(&mut byte))? else {
+            return Ok(None);
+        };
+        if count == 0 {
             if matches!(self.transport, Transport::Tcp(_)) {
                 return Err(io::Error::new(
                     ErrorKind::ConnectionReset,
@@ -176,19 +160,16 @@ impl PrinterConnection {
             return Ok(None);
         }
         let [byte] = byte;
-        if received.is_some() {
-            self.handle_status_byte(byte);
-        }
-        Ok(received.map(|_| byte))
+        self.handle_status_byte(byte);
+        Ok(Some(byte))
     }
 
     /// Closes the connection gracefully, so that all sent data is delivered.
-    pub(super) fn close(mut self, timeout: Duration) {
+    pub fn close(mut self, timeout: Duration) {
         // Anything else that the printer sends is ignored.
         drop(match &mut self.transport {
             Transport::Tcp(stream) => stream.shutdown(Shutdown::Write),
-            Transport::Serial(port) => port.flush(),
-            Transport::Device(file) | Transport::RegularFile(file) => file.flush(),
+            _ => self.stream().flush(),
         });
         let deadline = Instant::now() + timeout;
         while matches!(self.transport, Transport::Tcp(_)) && Instant::now() < deadline {
@@ -204,9 +185,8 @@ impl PrinterConnection {
 fn open_device(path: &Path) -> io::Result<File> {
     let mut options = platform::files::nonblocking_device();
     match options.read(true).write(true).open(path) {
-        Ok(file) => Ok(file),
         // Some devices are write-only.
         Err(error) if error.kind() == ErrorKind::PermissionDenied => options.read(false).open(path),
-        Err(error) => Err(error),
+        opened => opened,
     }
 }

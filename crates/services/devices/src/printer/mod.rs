@@ -182,8 +182,7 @@ impl Printer {
 
     /// Returns whether the job with this number is partly printed and will be resumed.
     pub fn is_in_progress(&self, number: u64) -> bool {
-        let in_progress = self.in_progress.as_ref();
-        in_progress.is_some_and(|(_, job)| job.number == number)
+        matches!(&self.in_progress, Some((_, job)) if job.number == number)
     }
 
     /// Opens the cash drawer attached to the printer. With ESC/POS, this works even while the printer cannot
@@ -250,46 +249,36 @@ impl Printer {
     fn check_ready(&self, connection: &mut PrinterConnection) -> Result<bool, PrintError> {
         if self.address.roll.mode == PrintMode::Star && connection.can_respond() {
             let status = connection.read_star_status(self.timeouts.status)?;
-            return status
-                .map_or(Ok(()), check_automatic_status)
-                .map(|()| false);
+            return check_automatic_status(status).map(|()| false);
         }
 
-        match self.query_status(connection, StatusQuery::Printer)? {
-            None => connection
-                .automatic_status()
-                .map_or(Ok(()), check_automatic_status)
-                .map(|()| false),
-            Some(state) => self.check_status(connection, state).map(|()| true),
-        }
+        self.check_status(connection)
     }
 
-    /// Checks the printer's response to [`StatusQuery::Printer`], and fails if the printer cannot print.
-    fn check_status(
-        &self,
-        connection: &mut PrinterConnection,
-        state: u8,
-    ) -> Result<(), PrintError> {
+    /// Asks for the ESC/POS status, and fails if the printer cannot print. Returns whether it responded.
+    fn check_status(&self, connection: &mut PrinterConnection) -> Result<bool, PrintError> {
         const PAPER_END: u8 = 0b0110_0000;
         const COVER_OPEN: u8 = 0b0000_0100;
         const CUTTER: u8 = 0b0000_1000;
-        let has = |response: Option<u8>, bits: u8| response.is_some_and(|byte| byte & bits != 0);
-        if has(
-            self.query_status(connection, StatusQuery::Paper)?,
-            PAPER_END,
-        ) {
+
+        let Some(state) = self.query_status(connection, StatusQuery::Printer)? else {
+            return check_automatic_status(connection.automatic_status).map(|()| false);
+        };
+
+        let mut has = |query, bits: u8| {
+            let response = self.query_status(connection, query);
+            response.map(|byte| byte.unwrap_or(0) & bits != 0)
+        };
+        if has(StatusQuery::Paper, PAPER_END)? {
             return Err(PrintError::PaperOut);
         }
         if !is_offline(state) {
-            return Ok(());
+            return Ok(true);
         }
-        if has(
-            self.query_status(connection, StatusQuery::OfflineCause)?,
-            COVER_OPEN,
-        ) {
+        if has(StatusQuery::OfflineCause, COVER_OPEN)? {
             return Err(PrintError::CoverOpen);
         }
-        if has(self.query_status(connection, StatusQuery::Error)?, CUTTER) {
+        if has(StatusQuery::Error, CUTTER)? {
             return Err(PrintError::Cutter);
         }
         Err(PrintError::Offline)
@@ -313,8 +302,8 @@ impl Printer {
         if job.expects_confirmation {
             bytes.extend(QUEUED_STATUS_REQUEST);
         }
-        while let Some(rest) = bytes.get(job.sent..).filter(|rest| !rest.is_empty()) {
-            match connection.send_some(rest, self.timeouts.stall)? {
+        while job.sent < bytes.len() {
+            match connection.send_some(&bytes[job.sent..], self.timeouts.stall)? {
                 0 => return Err(PrintError::Stalled),
                 sent => job.sent += sent,
             }
@@ -336,17 +325,11 @@ impl Printer {
             if connection.wait_until_finished(self.timeouts.status)? {
                 return Ok(());
             }
-            let state = self.query_status(connection, StatusQuery::Printer)?;
-            match state {
-                Some(state) => self.check_status(connection, state)?,
-                None => connection
-                    .automatic_status()
-                    .map_or(Ok(()), check_automatic_status)?,
-            }
+            let responds = self.check_status(connection)?;
             if Instant::now() < deadline {
                 continue;
             }
-            if state.is_none() {
+            if !responds {
                 let reason = "the printer stopped responding".to_owned();
                 return Err(PrintError::ConnectionLost { reason });
             }
@@ -364,19 +347,20 @@ fn is_offline(state: u8) -> bool {
 }
 
 /// Fails if an automatic status message says that the printer cannot print.
-fn check_automatic_status([state, error, paper, _]: AutomaticStatus) -> Result<(), PrintError> {
+fn check_automatic_status(status: Option<AutomaticStatus>) -> Result<(), PrintError> {
     const OFFLINE: u8 = 0b0000_1000;
     const COVER_OPEN: u8 = 0b0010_0000;
     const CUTTER: u8 = 0b0000_1000;
     const PAPER_END: u8 = 0b0000_1100;
+
+    let [state, error, paper, _] = status.unwrap_or_default();
     let faults = [
         (paper & PAPER_END, PrintError::PaperOut),
         (state & COVER_OPEN, PrintError::CoverOpen),
         (error & CUTTER, PrintError::Cutter),
         (state & OFFLINE, PrintError::Offline),
     ];
-    let mut faults = faults.into_iter();
-    match faults.find(|(bits, _)| *bits != 0) {
+    match faults.into_iter().find(|(bits, _)| *bits != 0) {
         Some((_, fault)) => Err(fault),
         None => Ok(()),
     }

@@ -2,7 +2,6 @@
 //! printed. It can run out of paper, have its cover open, stop responding, send automatic status messages,
 //! and drop the connection in the middle of a job. Like printers made for China, it starts in Kanji mode.
 
-use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::sync::Arc;
@@ -46,8 +45,7 @@ impl State {
     }
 
     fn end_row(&mut self) {
-        let row = std::mem::take(&mut self.row);
-        self.uncut_output.push_str(&row);
+        self.uncut_output += &std::mem::take(&mut self.row);
         self.uncut_output.push('\n');
         self.rows_left = self.rows_left.map(|left| left.saturating_sub(1));
         self.disconnect_after_rows = self
@@ -96,7 +94,7 @@ impl PrinterSimulator {
     }
 
     pub fn address(&self) -> SocketAddr {
-        self.server.address()
+        self.server.address
     }
 
     /// Returns the completed printouts as text.
@@ -143,14 +141,14 @@ impl PrinterSimulator {
 fn serve(mut stream: TcpStream, state: &Mutex<State>, shutdown: &ShutdownFlag) -> io::Result<()> {
     stream.set_read_timeout(Some(POLL_INTERVAL))?;
     state.lock().last_status = None;
-    let mut buffer = VecDeque::new();
+    let mut buffer = Vec::new();
     let mut bytes = [0; 512];
     let mut has_ended = false;
     loop {
         if !has_ended {
             match stream.read(&mut bytes) {
                 Ok(0) => has_ended = true,
-                Ok(count) => buffer.extend(bytes.iter().take(count)),
+                Ok(count) => buffer.extend_from_slice(&bytes[..count]),
                 Err(e) if matches!(e.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {}
                 Err(error) => return Err(error),
             }
@@ -178,41 +176,37 @@ fn serve(mut stream: TcpStream, state: &Mutex<State>, shutdown: &ShutdownFlag) -
 
 /// Executes the real-time commands in the buffer and removes them from it.
 fn run_real_time_commands(
-    buffer: &mut VecDeque<u8>,
+    buffer: &mut Vec<u8>,
     state: &mut State,
     stream: &mut TcpStream,
 ) -> io::Result<()> {
-    let bytes: Vec<u8> = buffer.drain(..).collect();
+    let bytes = std::mem::take(buffer);
     let mut rest = bytes.as_slice();
     while let Some((first, tail)) = rest.split_first() {
-        match rest {
+        rest = match rest {
             [DLE, EOT, query, tail @ ..] => {
                 if !state.is_silent {
                     stream.write_all(&[state.real_time_status(*query)])?;
                 }
-                rest = tail;
+                tail
             }
             [DLE, 0x14, 1, _, _, tail @ ..] => {
                 state.drawer_pulses += 1;
-                rest = tail;
+                tail
             }
             _ => {
-                buffer.push_back(*first);
-                rest = tail;
+                buffer.push(*first);
+                tail
             }
-        }
+        };
     }
     Ok(())
 }
 
 /// Executes the next command or prints the next character. Returns `false` if the buffer holds no complete
 /// command or character.
-fn print_next(
-    buffer: &mut VecDeque<u8>,
-    state: &mut State,
-    stream: &mut TcpStream,
-) -> io::Result<bool> {
-    let bytes = &*buffer.make_contiguous();
+fn print_next(buffer: &mut Vec<u8>, state: &mut State, stream: &mut TcpStream) -> io::Result<bool> {
+    let bytes = buffer.as_slice();
     let consumed = match *bytes {
         [] | [ESC | GS | DLE | FS] => return Ok(false),
         [ESC, b'@', ..] | [FS, b'.', ..] => {

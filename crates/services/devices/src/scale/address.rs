@@ -1,6 +1,5 @@
 //! Parses the user-facing syntax for a scale's address.
 
-use std::fmt;
 use std::str::FromStr;
 
 use crate::wire::{DevicePort, SERIAL};
@@ -9,7 +8,8 @@ use crate::wire::{DevicePort, SERIAL};
 const IN_POUNDS: &str = ",lb";
 
 /// A scale's address, such as `192.168.1.60:4001`, or `192.168.1.60:4001,lb` if it weighs in pounds.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, derive_more::Display)]
+#[display("{endpoint}{}", if self.in_pounds { IN_POUNDS } else { "" })]
 pub struct ScaleAddress {
     pub endpoint: DevicePort,
     /// Whether the scale weighs in pounds instead of kilograms.
@@ -45,27 +45,13 @@ impl FromStr for ScaleAddress {
     }
 }
 
-impl fmt::Display for ScaleAddress {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.endpoint.fmt(f)?;
-        f.write_str(if self.in_pounds { IN_POUNDS } else { "" })
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn scale_addresses_parse_and_round_trip() {
-        let check = |text: &str, expected: Option<&str>| {
-            let read = text.parse::<ScaleAddress>();
-            let shown = read.as_ref().map(ToString::to_string).ok();
-            assert_eq!(shown.as_deref(), expected, "{text}");
-            if let Ok(address) = read {
-                assert_eq!(address.to_string().parse(), Ok(address), "{text}");
-            }
-        };
+        let check = crate::wire::check_address::<ScaleAddress>;
         check("192.168.1.60:4001", Some("192.168.1.60:4001"));
         check("[fe80::1]:4001", Some("[fe80::1]:4001"));
         check("serial:/dev/ttyS0", Some("serial:/dev/ttyS0:9600"));

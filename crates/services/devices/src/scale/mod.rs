@@ -8,16 +8,16 @@
 mod address;
 mod simulator;
 
-use std::io::{self, ErrorKind, Read, Write};
+use std::io::{self, ErrorKind};
 use std::time::{Duration, Instant};
 
 use money::{Quantity, Unit};
-use serialport::{DataBits, FlowControl, Parity, StopBits};
+use serialport::{DataBits, Parity};
 
 pub use address::{ScaleAddress, ScaleAddressError};
 pub use simulator::{ScaleLoad, ScaleSimulator};
 
-use crate::wire::{DevicePort, IO_TIMEOUT, connect_tcp, none_if_retryable};
+use crate::wire::{DevicePort, IO_TIMEOUT, Stream, connect_tcp, none_if_retryable};
 
 const STX: u8 = 0x02;
 const CR: u8 = b'\r';
@@ -51,8 +51,7 @@ pub fn read_weight(address: &ScaleAddress, timeout: Duration) -> Result<Quantity
     let mut transport = open(address, timeout)?;
     let mut has_responded = false;
     loop {
-        let response = write_all(&mut transport, &[REQUEST_WEIGHT], deadline)
-            .and_then(|()| read_response(&mut transport, deadline));
+        let response = request_weight(&mut transport, deadline);
         if has_responded && matches!(response, Err(ScaleError::NoResponse)) {
             // The scale was responding but never stabilized before the deadline.
             return Err(ScaleError::Unstable);
@@ -67,43 +66,28 @@ pub fn read_weight(address: &ScaleAddress, timeout: Duration) -> Result<Quantity
     }
 }
 
-trait Transport: Read + Write {}
-
-impl<T: Read + Write> Transport for T {}
-
 /// Connects to the scale. Serial ports use 7 data bits, even parity and 1 stop bit.
-fn open(address: &ScaleAddress, timeout: Duration) -> io::Result<Box<dyn Transport>> {
+fn open(address: &ScaleAddress, timeout: Duration) -> io::Result<Box<dyn Stream>> {
     match &address.endpoint {
         DevicePort::Network { host, port } => Ok(Box::new(connect_tcp(host, *port, timeout)?)),
         DevicePort::Serial { path, baud } => {
-            let port = serialport::new(path.as_str(), *baud)
+            let port = serialport::new(path, *baud)
                 .data_bits(DataBits::Seven)
                 .parity(Parity::Even)
-                .stop_bits(StopBits::One)
-                .flow_control(FlowControl::None)
                 .timeout(IO_TIMEOUT);
             Ok(Box::new(port.open()?))
         }
     }
 }
 
-fn write_all(
-    transport: &mut dyn Transport,
-    mut bytes: &[u8],
-    deadline: Instant,
-) -> Result<(), ScaleError> {
-    while !bytes.is_empty() {
-        match none_if_retryable(transport.write(bytes))? {
-            Some(sent) => bytes = bytes.get(sent..).unwrap_or_default(),
-            None if Instant::now() >= deadline => return Err(ScaleError::NoResponse),
-            None => {}
+/// Requests the weight, and reads the bytes between the next STX and the following CR.
+fn request_weight(transport: &mut dyn Stream, deadline: Instant) -> Result<Vec<u8>, ScaleError> {
+    while none_if_retryable(transport.write(&[REQUEST_WEIGHT]))? != Some(1) {
+        if Instant::now() >= deadline {
+            return Err(ScaleError::NoResponse);
         }
     }
-    Ok(())
-}
 
-/// Reads the bytes between the next STX and the following CR.
-fn read_response(transport: &mut dyn Transport, deadline: Instant) -> Result<Vec<u8>, ScaleError> {
     let mut received: Option<Vec<u8>> = None;
     loop {
         let mut byte = [0];
@@ -141,15 +125,16 @@ fn parse_response(response: &[u8], in_pounds: bool) -> Result<Quantity, ScaleErr
     const OVER_CAPACITY: u8 = 1 << 1;
     const UNDER_ZERO: u8 = 1 << 2;
     if let [b'?', status] = response {
-        return match *status {
-            status if status & OVER_CAPACITY != 0 => Err(ScaleError::Overloaded),
-            status if status & UNDER_ZERO != 0 => Err(ScaleError::Empty),
-            status if status & IN_MOTION != 0 => Err(ScaleError::Unstable),
-            _ => Err(ScaleError::Empty),
-        };
+        return Err(if status & OVER_CAPACITY != 0 {
+            ScaleError::Overloaded
+        } else if status & (UNDER_ZERO | IN_MOTION) == IN_MOTION {
+            ScaleError::Unstable
+        } else {
+            ScaleError::Empty
+        });
     }
     // A net weight ends in `N`.
-    let text = std::str::from_utf8(response).unwrap_or_default();
+    let text = str::from_utf8(response).unwrap_or_default();
     let number = text.trim().trim_end_matches('N');
     // A scale without a decimal point sends five digits: grams, or hundredths of a pound.
     let number = match number.split_at_checked(if in_pounds { 3 } else { 2 }) {
@@ -164,8 +149,8 @@ fn parse_response(response: &[u8], in_pounds: bool) -> Result<Quantity, ScaleErr
     } else {
         Unit::Kilogram
     };
-    match Quantity::parse(number, unit).ok() {
-        Some(weight) if is_weight => Ok(weight),
+    match Quantity::parse(number, unit) {
+        Ok(weight) if is_weight => Ok(weight),
         _ if is_weight && number.bytes().all(|b| matches!(b, b'0' | b'.')) => {
             Err(ScaleError::Empty)
         }
@@ -177,16 +162,17 @@ fn parse_response(response: &[u8], in_pounds: bool) -> Result<Quantity, ScaleErr
 mod tests {
     use super::*;
 
-    fn describe(reading: Result<Quantity, ScaleError>) -> String {
-        reading.map_or_else(|error| error.to_string(), |weight| weight.to_string())
+    fn checker(in_pounds: bool) -> impl Fn(&[u8], &str) {
+        move |answer, expected| {
+            let reading = parse_response(answer, in_pounds)
+                .map_or_else(|error| error.to_string(), |weight| weight.to_string());
+            assert!(reading.starts_with(expected), "{reading}");
+        }
     }
 
     #[test]
     fn parses_weights_in_pounds() {
-        let check = |answer: &[u8], expected: &str| {
-            let reading = describe(parse_response(answer, true));
-            assert!(reading.starts_with(expected), "{reading}");
-        };
+        let check = checker(true);
         check(b"01.00", "1.000 lb");
         check(b"12.345N", "12.345 lb");
         check(b"01250", "12.500 lb");
@@ -198,10 +184,7 @@ mod tests {
 
     #[test]
     fn parses_weights_and_status_bytes() {
-        let check = |answer: &[u8], expected: &str| {
-            let reading = describe(parse_response(answer, false));
-            assert!(reading.starts_with(expected), "{reading}");
-        };
+        let check = checker(false);
         check(b"00.455", "0.455 kg");
         check(b" 1.250N", "1.250 kg");
         check(b"12.34", "12.340 kg");

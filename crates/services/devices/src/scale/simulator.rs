@@ -35,10 +35,9 @@ impl FromStr for ScaleLoad {
             "nothing" => Ok(ScaleLoad::Empty),
             "moving" => Ok(ScaleLoad::Unstable),
             "too-much" => Ok(ScaleLoad::Overloaded),
-            weight => match Quantity::parse(weight, Unit::Kilogram) {
-                Ok(weight) => Ok(ScaleLoad::Weight(weight)),
-                Err(error) => Err(error.to_string()),
-            },
+            weight => Quantity::parse(weight, Unit::Kilogram)
+                .map(ScaleLoad::Weight)
+                .map_err(|error| error.to_string()),
         }
     }
 }
@@ -83,7 +82,7 @@ impl ScaleSimulator {
     }
 
     pub fn address(&self) -> SocketAddr {
-        self.server.address()
+        self.server.address
     }
 
     pub fn set_load(&self, load: ScaleLoad) {

@@ -6,23 +6,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use catalog::{
-    BookVersion, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId,
-    OfflineCards, Reference, Role, Settings, TaxCategory, TaxId,
-};
 use devices::nexo::{PaymentBehavior, PaymentScript, Simulator, Terminal};
 use fastrand::Rng;
+use itertools::Itertools;
 use model::{
-    CardEvent, CardOperation, CardRequest, CardResponse, CartPhase, Command, Event, ItemCommand,
-    LaneId, LocalTime, PaymentMethod, PendingCardRequest, Pin, Receipt, Refusal, Register,
-    SaleEvent, SessionCommand, StoreId, Tender, TenderCommand,
+    CardEvent, CardOperation, CardRequest, CardResponse, CartPhase, Event, PendingCardRequest,
+    Register, Tender,
 };
-use money::Rate;
-use promotions::CompiledBook;
-use sale::{
-    Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, handle_card_response,
-};
-use testkit::journals;
+use sale::{evolve, handle_card_response};
+use testkit::register::{Lane, usd};
 use testkit::totals::assert_receipt_balances;
 
 /// The number of payments per lane.
@@ -36,75 +28,14 @@ const OFFLINE_MAX_MINOR: i64 = 700;
 /// The maximum number of abandoned requests to accumulate before querying their outcomes.
 const ABANDONED_MAX: usize = 50;
 
-/// Reference data with one item and two employees.
-struct TestReference;
-
-impl Reference for TestReference {
-    fn version(&self) -> BookVersion {
-        BookVersion(1)
-    }
-
-    fn item(&self, id: &ItemId) -> Option<Item> {
-        (id.0 == "soup").then(|| Item {
-            tax: "food".into(),
-            ..journals::item("soup", 137, &[])
-        })
-    }
-
-    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
-        match code {
-            ItemCode::Internal(number) => self.item(&ItemId(number.clone())),
-            _ => None,
-        }
-    }
-
-    fn department(&self, _id: &DepartmentId) -> Option<Department> {
-        None
-    }
-
-    fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
-        Some(TaxCategory {
-            id: id.clone(),
-            name: "Food".to_owned(),
-            rate: Rate::from_percent(2),
-            included: true,
-            parts: Vec::new(),
-        })
-    }
-
-    fn employee(&self, id: &EmployeeId) -> Option<Employee> {
-        let role = match id.0.as_str() {
-            "101" => Role::Cashier,
-            "102" => Role::Supervisor,
-            _ => return None,
-        };
-        Some(Employee {
-            id: id.clone(),
-            name: "Ada".to_owned(),
-            role,
-            pin_hash: "1111".to_owned(),
-            left: false,
-        })
-    }
-
-    fn settings(&self) -> Arc<Settings> {
-        Arc::new(Settings {
-            offline_cards: OfflineCards {
-                sum_max_minor: Some(OFFLINE_MAX_MINOR),
-            },
-            ..Settings::default()
-        })
-    }
-}
-
 /// A register and its terminal, with a journal that survives crashes.
+#[derive(derive_more::Deref, derive_more::DerefMut)]
 struct TestLane {
-    register: Register,
-    journal: Vec<Event>,
+    #[deref]
+    #[deref_mut]
+    lane: Lane,
     /// The register state after the last replay, and the number of events replayed.
     replayed: (Register, usize),
-    now: LocalTime,
-    book: CompiledBook,
     terminal: Terminal,
     /// Whether the network to the terminal is down.
     network_down: Arc<AtomicBool>,
@@ -117,51 +48,9 @@ struct TestLane {
 }
 
 impl TestLane {
-    fn with_context<T>(&self, read: impl FnOnce(&Context<'_>) -> T) -> T {
-        read(&Context {
-            reference: &TestReference,
-            book: &self.book,
-            latest_book: &self.book,
-            in_training: false,
-            now: self.now,
-            store: StoreId([9; 16]),
-            lane: LaneId([1; 16]),
-            lane_number: 1,
-            lane_name: "Lane 1",
-            queries: &NoOtherLanes,
-            lookups: None,
-            reservations: Reservations::UNCONTENDED,
-            terminal: Some("POI-1"),
-            keyed_hash: &|_| 0,
-            pin_matches: &|employee, pin| employee.pin_hash == pin.0,
-        })
-    }
-
-    fn append(&mut self, events: Vec<Event>) {
-        self.now.unix_ms += 1000;
-        for event in events {
-            evolve(&mut self.register, &event);
-            self.journal.push(event);
-        }
-    }
-
-    fn submit(&mut self, command: &Command) -> Result<(), Refusal> {
-        let events =
-            self.with_context(|context| decide_without_fetching(&self.register, command, context))?;
-        self.append(events);
-        Ok(())
-    }
-
-    fn submit_ok(&mut self, command: &Command) {
-        if let Err(refusal) = self.submit(command) {
-            panic!("{command:?}: {refusal}");
-        }
-    }
-
     fn record_response(&mut self, number: u64, response: &CardResponse) {
-        let events = self.with_context(|context| {
-            handle_card_response(&self.register, number, response, context)
-        });
+        self.now.unix_ms += 1000;
+        let events = handle_card_response(&self.register, number, response, &self.context());
         self.append(events.expect("the request is pending or abandoned"));
     }
 
@@ -174,7 +63,7 @@ impl TestLane {
         assert_eq!(register, self.register);
         self.replayed = (register, self.journal.len());
         // Any journaled request may have reached the terminal.
-        let cards = &self.register.cards;
+        let cards = &self.lane.register.cards;
         let pending = cards
             .in_flight
             .as_deref()
@@ -194,6 +83,10 @@ impl TestLane {
         }
     }
 
+    fn chance(&mut self, percent: u8) -> bool {
+        self.rng.u8(..100) < percent
+    }
+
     fn restore_network(&mut self) {
         self.network_down.store(false, Ordering::SeqCst);
     }
@@ -202,28 +95,19 @@ impl TestLane {
     fn advance_request(&mut self, open: &PendingCardRequest) {
         let number = open.request.number;
         if open.unknown_reason.is_some() {
-            if self.rng.u8(..100) < 50 {
+            if self.chance(50) {
                 self.restore_network()
             } else {
-                let left = Command::Tender(TenderCommand::DeferCard {
-                    reason: "the customer has to go".to_owned(),
-                });
-                self.submit_ok(&Command::Session(SessionCommand::Approved {
-                    employee: "102".into(),
-                    pin: Pin("1111".to_owned()),
-                    command: Box::new(left),
-                    reason: "asked for".to_owned(),
-                    request: None,
-                }));
+                self.run("102: leave card the customer has to go");
                 return;
             }
-        } else if !open.canceled && self.rng.u8(..100) < 2 {
-            self.submit_ok(&Command::Tender(TenderCommand::CancelCard));
-        } else if self.rng.u8(..100) < 1 {
+        } else if !open.canceled && self.chance(2) {
+            self.run("cancel card");
+        } else if self.chance(1) {
             self.crash();
         }
         let response = self.send(&open.request);
-        if self.rng.u8(..100) < 1 {
+        if self.chance(1) {
             // Crash before the response is journaled.
             self.crash();
             return;
@@ -234,70 +118,63 @@ impl TestLane {
     /// Queries the outcome of every abandoned request.
     fn recover_abandoned(&mut self) {
         self.restore_network();
-        let left: Vec<CardRequest> = self
-            .register
-            .cards
-            .deferred
-            .values()
-            .map(|o| o.request.clone())
-            .collect();
-        for request in left {
+        for PendingCardRequest { request, .. } in self.register.cards.deferred.clone().into_values()
+        {
             let response = self.send(&request);
             self.record_response(request.number, &response);
         }
     }
 
     fn sell(&mut self) {
-        if self.rng.u8(..100) < 70 {
+        if self.chance(70) {
             self.restore_network();
         }
         let pieces = 1 + self.rng.u64(..9);
-        self.submit_ok(&Command::Item(ItemCommand::Scan {
-            code: "soup".to_owned(),
-            quantity: Some(pieces.to_string()),
-        }));
+        self.run(&format!("scan book x {pieces}"));
+
         let mut tried = 0;
         while let Some(cart) = self.register.cart.clone() {
             if let Some(open) = self.register.cards.in_flight.clone() {
                 self.advance_request(&open);
                 continue;
             }
-            let by_card = |tender: &Tender| matches!(tender, Tender::Card { .. });
-            if cart.tenders.iter().any(by_card) && self.rng.u8(..100) < 20 {
+            let by_card = |tender: &Tender| tender.card().is_some();
+            if cart.tenders.iter().any(by_card) && self.chance(20) {
                 // Random loss alone rarely leaves a reversal in doubt, and some runs would flag none.
-                if self.rng.u8(..100) < 60 {
+                if self.chance(60) {
                     self.restore_network();
                     self.outage_is_due.store(true, Ordering::SeqCst);
                 }
-                self.submit_ok(&Command::Tender(TenderCommand::VoidTender { number: 1 }));
+                self.run("untender 1");
                 continue;
             }
             if tried == CARDS_TRIED_MAX {
-                self.submit_ok(&Command::Tender(TenderCommand::TenderCash {
-                    amount: None,
-                    expect: None,
-                }));
+                self.run("cash");
                 continue;
             }
             tried += 1;
             let is_first = matches!(cart.phase, CartPhase::Selling);
-            let part = is_first && pieces > 1 && self.rng.u8(..100) < 20;
-            self.submit_ok(&Command::Tender(TenderCommand::Tender {
-                with: PaymentMethod::Card { tip: None },
-                amount: part.then(|| "1.37".to_owned()),
-                expect: None,
-            }));
+            let part = is_first && pieces > 1 && self.chance(20);
+            self.run(if part { "with card 1.37" } else { "with card" });
         }
+
+        // Forget the receipt, so that every sale has the whole offline limit.
+        self.shared.receipts.clear();
+    }
+
+    fn card_events(&self) -> impl Iterator<Item = &CardEvent> {
+        self.journal.iter().filter_map(|event| match event {
+            Event::Card(event) => Some(event),
+            _ => None,
+        })
     }
 
     fn payment_count(&self) -> u64 {
-        let requests = self.journal.iter().filter(|event| match event {
-            Event::Card(CardEvent::CardRequested { request }) => {
-                matches!(request.operation, CardOperation::Pay { .. })
-            }
-            _ => false,
+        let payments = self.card_events().filter(|event| {
+            matches!(event, CardEvent::CardRequested { request }
+                if matches!(request.operation, CardOperation::Pay { .. }))
         });
-        u64::try_from(requests.count()).expect("few")
+        payments.count() as u64
     }
 }
 
@@ -320,12 +197,8 @@ fn script(mut rng: Rng, network_down: Arc<AtomicBool>) -> PaymentScript {
     })
 }
 
-fn count(journal: &[Event], predicate: impl Fn(&Event) -> bool) -> usize {
-    journal.iter().filter(|event| predicate(event)).count()
-}
-
 /// Statistics for one or more lanes.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, derive_more::AddAssign)]
 struct Counts {
     payments: u64,
     charges: usize,
@@ -350,23 +223,12 @@ fn card_payments_on_receipts_match_the_terminal_charges() {
     let seed = 0x0ff1_ce0f_cafe;
     println!("seeds {seed:#x} and after");
     // Run the lanes in parallel, because they spend most of their time waiting for their terminals.
-    let lanes: Vec<_> = (0..LANES)
+    let lanes = (0..LANES)
         .map(|lane| std::thread::spawn(move || run_lane(seed + 3 * lane)))
-        .collect();
+        .collect_vec();
     let mut sum = Counts::default();
     for lane in lanes {
-        let counts = lane.join().expect("the lane's totals are correct");
-        sum.payments += counts.payments;
-        sum.charges += counts.charges;
-        sum.reversed += counts.reversed;
-        sum.receipts += counts.receipts;
-        sum.crashes += counts.crashes;
-        sum.in_doubt += counts.in_doubt;
-        sum.abandoned += counts.abandoned;
-        sum.resolved_late += counts.resolved_late;
-        sum.flagged += counts.flagged;
-        sum.offline += counts.offline;
-        sum.rejected += counts.rejected;
+        sum += lane.join().expect("the lane's totals are correct");
     }
     println!("{sum:#?}");
     // Check that every kind of failure actually occurred.
@@ -390,15 +252,14 @@ fn run_lane(seed: u64) -> Counts {
         let was_down = is_network_down.fetch_or(goes_down, Ordering::SeqCst);
         was_down || losses.u8(..100) < 5
     }));
+
+    let mut lane = Lane::after("in 101 7391").with_promotions("schema = 1");
+    lane.terminal = Some("POI-1");
+    lane.item_mut("book").price = usd(137);
+    lane.reference.settings.offline_cards.sum_max_minor = Some(OFFLINE_MAX_MINOR);
     let mut lane = TestLane {
-        register: Register::default(),
-        journal: Vec::new(),
+        lane,
         replayed: (Register::default(), 0),
-        now: LocalTime {
-            unix_ms: 1_795_773_600_000,
-            offset_minutes: 0,
-        },
-        book: testkit::register::promotion_book("schema = 1"),
         terminal: Terminal::new(crate::nexo::settings(&simulator, Duration::from_millis(3))),
         network_down,
         outage_is_due,
@@ -406,13 +267,10 @@ fn run_lane(seed: u64) -> Counts {
         rng: Rng::with_seed(seed ^ 2),
         crashes: 0,
     };
-    lane.submit_ok(&Command::Session(SessionCommand::SignIn {
-        employee: "101".into(),
-        pin: Pin("1111".to_owned()),
-    }));
+
     while lane.payment_count() < PAYMENTS {
         lane.sell();
-        if lane.rng.u8(..100) < 3 || lane.register.cards.deferred.len() > ABANDONED_MAX {
+        if lane.chance(3) || lane.register.cards.deferred.len() > ABANDONED_MAX {
             lane.recover_abandoned();
         }
     }
@@ -427,34 +285,37 @@ fn run_lane(seed: u64) -> Counts {
 fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
     let charges = simulator.charges();
     // Collect the reversals that were flagged for review because their outcome is unknown.
-    let flagged: BTreeSet<String> = lane
-        .journal
-        .iter()
-        .filter_map(|event| match event {
-            Event::Card(CardEvent::CardDeferred { request, .. }) => match &request.operation {
-                CardOperation::Reverse { original, .. } => Some(original.original_id()),
-                _ => None,
-            },
-            _ => None,
-        })
-        .collect();
-    let receipts: Vec<&Receipt> = lane
-        .journal
-        .iter()
-        .filter_map(|event| match event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.as_ref()),
-            _ => None,
-        })
-        .collect();
-    let mut paid: BTreeMap<String, &str> = BTreeMap::new();
-    let mut offline = 0;
+    let mut flagged = BTreeSet::new();
+    let mut counts = Counts::default();
+    for event in lane.card_events() {
+        match event {
+            CardEvent::CardDeferred { request, .. } => {
+                counts.abandoned += 1;
+                if let CardOperation::Reverse { original, .. } = &request.operation {
+                    flagged.insert(original.original_id());
+                }
+            }
+            CardEvent::CardResponded { response, late, .. } => {
+                counts.in_doubt += usize::from(matches!(response, CardResponse::Unknown { .. }));
+                counts.resolved_late += usize::from(*late);
+            }
+            CardEvent::CardRequested { request } => {
+                counts.rejected +=
+                    usize::from(matches!(request.operation, CardOperation::Reject { .. }));
+            }
+            _ => {}
+        }
+    }
+
+    let receipts = lane.journal.iter().filter_map(Event::receipt).collect_vec();
+    let mut paid = BTreeMap::new();
     for receipt in &receipts {
         assert_receipt_balances(receipt);
         for tender in &receipt.tenders {
             let Tender::Card { amount, card } = tender else {
                 continue;
             };
-            offline += usize::from(card.approval.offline);
+            counts.offline += usize::from(card.approval.offline);
             assert!(!card.approval.offline || amount.minor() <= OFFLINE_MAX_MINOR);
 
             let id = card.approval.transaction.original_id();
@@ -472,8 +333,8 @@ fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
     }
     for charge in &charges {
         let id = &charge.transaction;
-        let counts = paid.contains_key(id) || charge.reversed || flagged.contains(id);
-        assert!(counts, "{charge:?} belongs to no receipt");
+        let is_accounted_for = paid.contains_key(id) || charge.reversed || flagged.contains(id);
+        assert!(is_accounted_for, "{charge:?} belongs to no receipt");
     }
     Counts {
         payments: lane.payment_count(),
@@ -481,26 +342,7 @@ fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
         reversed: charges.iter().filter(|charge| charge.reversed).count(),
         receipts: receipts.len(),
         crashes: lane.crashes,
-        in_doubt: count(&lane.journal, |event| match event {
-            Event::Card(CardEvent::CardResponded { response, .. }) => {
-                matches!(response, CardResponse::Unknown { .. })
-            }
-            _ => false,
-        }),
-        abandoned: count(&lane.journal, |e| {
-            matches!(e, Event::Card(CardEvent::CardDeferred { .. }))
-        }),
-        resolved_late: count(&lane.journal, |event| {
-            matches!(
-                event,
-                Event::Card(CardEvent::CardResponded { late: true, .. })
-            )
-        }),
         flagged: flagged.len(),
-        offline,
-        rejected: count(&lane.journal, |event| {
-            matches!(event, Event::Card(CardEvent::CardRequested { request })
-                if matches!(request.operation, CardOperation::Reject { .. }))
-        }),
+        ..counts
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use devices::printer::{PrintError, Printer, PrinterAddress, PrinterSimulator, PrinterTimeouts};
 use devices::{Document, render_text};
+use serde_json::json;
 
 const SHORT_TIMEOUTS: PrinterTimeouts = PrinterTimeouts {
     connect: Duration::from_secs(2),
@@ -22,13 +23,11 @@ const LONG_TIMEOUTS: PrinterTimeouts = PrinterTimeouts {
     finish: Duration::from_secs(30),
 };
 
-fn document(rows: &[&str]) -> Document {
-    let blocks = rows.iter().map(
-        |text| serde_json::json!({ "row": { "align": "left", "emphasis": "plain", "text": text } }),
-    );
-    let blocks: Vec<_> = blocks.collect();
-    let document = serde_json::json!({ "language": "en", "blocks": blocks });
-    serde_json::from_value(document).unwrap()
+/// Returns a document with a row for each line of `text`.
+fn document(text: &str) -> Document {
+    let row = |text: &str| json!({ "row": { "align": "left", "emphasis": "plain", "text": text } });
+    let blocks = Vec::from_iter(text.lines().map(row));
+    serde_json::from_value(json!({ "language": "en", "blocks": blocks })).unwrap()
 }
 
 fn start_printer(timeouts: PrinterTimeouts) -> (PrinterSimulator, Printer) {
@@ -37,13 +36,10 @@ fn start_printer(timeouts: PrinterTimeouts) -> (PrinterSimulator, Printer) {
     (simulator, Printer::new(address, timeouts))
 }
 
-/// A function that injects a fault, a function that clears it, and the expected error text.
-type FaultCase = (fn(&PrinterSimulator), fn(&PrinterSimulator), &'static str);
-
 #[test]
 fn the_printout_matches_the_layout() {
     let (simulator, mut printer) = start_printer(LONG_TIMEOUTS);
-    let job = document(&["Brötchen  2 €", "Total"]);
+    let job = document("Brötchen  2 €\nTotal");
     printer.print(1, &job).unwrap();
     printer.print(2, &job).unwrap();
     assert_eq!(
@@ -55,39 +51,29 @@ fn the_printout_matches_the_layout() {
 
 #[test]
 fn a_fault_is_reported_and_the_job_prints_once_it_is_cleared() {
-    let faults: [FaultCase; 2] = [
-        (
-            |printer| printer.set_rows_left(Some(0)),
-            |printer| printer.set_rows_left(None),
-            "out of paper",
-        ),
-        (
-            |printer| printer.set_cover_open(true),
-            |printer| printer.set_cover_open(false),
-            "cover is open",
-        ),
-    ];
-    for (inject, repair, expected_text) in faults {
+    let check = |set_fault: fn(&PrinterSimulator, bool), expected_text: &str| {
         let (simulator, mut printer) = start_printer(LONG_TIMEOUTS);
-        inject(&simulator);
+        set_fault(&simulator, true);
         for _ in 0..2 {
-            let error = printer
-                .print(1, &document(&["one"]))
-                .unwrap_err()
-                .to_string();
+            let error = printer.print(1, &document("one")).unwrap_err().to_string();
             assert!(error.contains(expected_text), "{error}");
         }
-        repair(&simulator);
-        printer.print(1, &document(&["one"])).unwrap();
+        set_fault(&simulator, false);
+        printer.print(1, &document("one")).unwrap();
         assert_eq!(simulator.printouts(), ["one\n"]);
-    }
+    };
+    check(
+        |printer, is_out| printer.set_rows_left(is_out.then_some(0)),
+        "out of paper",
+    );
+    check(PrinterSimulator::set_cover_open, "cover is open");
 }
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn a_job_resumes_after_the_paper_runs_out() {
     let (simulator, mut printer) = start_printer(LONG_TIMEOUTS);
-    let job = document(&["one", "two", "three", "four"]);
+    let job = document("one\ntwo\nthree\nfour");
     simulator.set_rows_left(Some(2));
     for _ in 0..2 {
         let error = printer.print(7, &job).unwrap_err();
@@ -106,7 +92,7 @@ fn a_job_resumes_after_the_paper_runs_out() {
 fn automatic_status_is_not_mistaken_for_completion() {
     let (simulator, mut printer) = start_printer(LONG_TIMEOUTS);
     simulator.set_automatic_status(true);
-    let job = document(&["one", "two", "three", "four"]);
+    let job = document("one\ntwo\nthree\nfour");
     simulator.set_rows_left(Some(2));
     let error = printer.print(1, &job).unwrap_err();
     assert!(matches!(error, PrintError::PaperOut), "{error}");
@@ -119,7 +105,7 @@ fn automatic_status_is_not_mistaken_for_completion() {
 #[test]
 fn a_connection_lost_during_a_job_is_reported() {
     let (simulator, mut printer) = start_printer(LONG_TIMEOUTS);
-    let job = document(&["one", "two", "three"]);
+    let job = document("one\ntwo\nthree");
     simulator.disconnect_after(2);
     let error = printer.print(1, &job).unwrap_err();
     assert!(
@@ -136,9 +122,9 @@ fn a_connection_lost_during_a_job_is_reported() {
 fn a_printer_without_status_responses_is_assumed_to_print() {
     let (simulator, mut printer) = start_printer(SHORT_TIMEOUTS);
     simulator.set_ignores_status_requests(true);
-    printer.print(1, &document(&["one"])).unwrap();
+    printer.print(1, &document("one")).unwrap();
     printer.open_drawer().unwrap();
-    printer.print(2, &document(&["two"])).unwrap();
+    printer.print(2, &document("two")).unwrap();
     assert_eq!(simulator.printouts(), ["one\n", "two\n"]);
     assert_eq!(simulator.drawer_pulse_count(), 1);
 }
@@ -169,7 +155,7 @@ fn a_star_printer_reports_its_faults_before_a_job() {
         });
 
         let mut printer = Printer::new(address.parse().unwrap(), LONG_TIMEOUTS);
-        let printed = printer.print(1, &document(&[]));
+        let printed = printer.print(1, &document(""));
         assert_eq!(format!("{printed:?}"), expected);
         star.join().unwrap();
     };
@@ -181,13 +167,10 @@ fn a_star_printer_reports_its_faults_before_a_job() {
 
 #[test]
 fn an_unreachable_printer_is_reported_with_its_address() {
-    let address = {
-        let simulator = PrinterSimulator::start(0).unwrap();
-        simulator.address().to_string()
-    };
+    let address = PrinterSimulator::start(0).unwrap().address().to_string();
     let mut printer = Printer::new(address.parse().unwrap(), SHORT_TIMEOUTS);
     for error in [
-        printer.print(1, &document(&["one"])).unwrap_err(),
+        printer.print(1, &document("one")).unwrap_err(),
         printer.open_drawer().unwrap_err(),
     ] {
         assert!(matches!(error, PrintError::Unreachable { .. }), "{error}");
@@ -203,7 +186,7 @@ fn jobs_are_appended_to_a_file() {
         let address: PrinterAddress = path.to_str().unwrap().parse().unwrap();
         for text in ["one", "two"] {
             let mut printer = Printer::new(address.clone(), SHORT_TIMEOUTS);
-            printer.print(1, &document(&[text])).unwrap();
+            printer.print(1, &document(text)).unwrap();
             printer.open_drawer().unwrap();
         }
         let written = std::fs::read(&path).unwrap();
@@ -243,7 +226,7 @@ fn prints_over_a_serial_port() {
     });
     let address: PrinterAddress = format!("serial:{name}:19200").parse().unwrap();
     let mut printer = Printer::new(address, SHORT_TIMEOUTS);
-    printer.print(1, &document(&["one"])).unwrap();
+    printer.print(1, &document("one")).unwrap();
     let received = reading.join().unwrap();
     assert!(
         received.windows(4).any(|part| part == b"one\n"),

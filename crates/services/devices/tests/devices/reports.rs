@@ -5,25 +5,35 @@ use devices::{
     Document, ReportHeader, ReportKind, ReportNames, StoreReportHeader, StoreReportLane,
     render_text, report_document, store_report_document,
 };
-use model::{BusinessDay, DrawerCountTotals, Figures, LaneDayStatus, LocalTime, Sum, Sums, Tally};
+use itertools::Itertools;
+use model::{DrawerCountTotals, Figures, LaneDayStatus, Sum, Sums, Tally};
 use money::Currency;
+use testkit::journals::{business_day, fixed_time};
 
-const AT: LocalTime = LocalTime {
-    unix_ms: 1_795_773_600_000,
-    offset_minutes: -300,
-};
+fn sum(count: u64, amount: i64) -> Sum {
+    Sum { count, amount }
+}
+
+fn report(kind: ReportKind, language: Language, names: ReportNames, tally: &Tally) -> Document {
+    let header = ReportHeader {
+        store_name: "Corner shop".to_owned(),
+        kind,
+        lane_name: "Lane 1".to_owned(),
+        at: fixed_time(),
+        reprint: false,
+        locale: language.into(),
+        names,
+    };
+    report_document(&header, tally, Currency::USD)
+}
 
 /// Asserts that the document contains these rows, ignoring the spacing between columns.
 #[track_caller]
 fn check(document: &Document, rows: &[&str]) {
     let text = render_text(document);
-    let got = text.lines().map(|row| {
-        let words: Vec<&str> = row.split_whitespace().collect();
-        words.join(" ")
-    });
-    let got: Vec<String> = got.collect();
     for row in rows {
-        assert!(got.iter().any(|got| got == row), "{row}:\n{text}");
+        let is_row = |line: &str| line.split_whitespace().join(" ") == *row;
+        assert!(text.lines().any(is_row), "{row}:\n{text}");
     }
 }
 
@@ -44,18 +54,9 @@ fn a_report_shows_the_count_for_each_currency_and_tender() {
         .into(),
         ..Tally::default()
     };
-    let header = |language: Language| ReportHeader {
-        store_name: "Corner shop".to_owned(),
-        kind: ReportKind::Z(7),
-        lane_name: "Lane 1".to_owned(),
-        at: AT,
-        reprint: false,
-        locale: language.into(),
-        names: ReportNames::default(),
-    };
-    let document = report_document(&header(Language::English), &tally, Currency::USD);
+    let z_report = |language| report(ReportKind::Z(7), language, ReportNames::default(), &tally);
     check(
-        &document,
+        &z_report(Language::English),
         &[
             "EUR, expected 15.00",
             "EUR, counted 10.00",
@@ -64,20 +65,17 @@ fn a_report_shows_the_count_for_each_currency_and_tender() {
             "Check, over/short 0.00",
         ],
     );
-    let document = report_document(&header(Language::German), &tally, Currency::USD);
     check(
-        &document,
+        &z_report(Language::German),
         &["EUR, Differenz -5,00", "Scheck, gezählt 20,00"],
     );
 }
 
 #[test]
 fn a_report_separates_sales_from_returns_voids_and_liabilities() {
-    let sum = |count, amount| Sum { count, amount };
     let sums = |of: &[(&str, u64, i64)]| -> Sums {
-        let named = of.iter();
-        named
-            .map(|(id, count, amount)| ((*id).to_owned(), sum(*count, *amount)))
+        of.iter()
+            .map(|&(id, count, amount)| (id.to_owned(), sum(count, amount)))
             .collect()
     };
     let tally = Tally {
@@ -107,20 +105,12 @@ fn a_report_separates_sales_from_returns_voids_and_liabilities() {
         ..Tally::default()
     };
     let named = |id: &str, name: &str| [(id.to_owned(), name.to_owned())].into();
-    let header = ReportHeader {
-        store_name: "Corner shop".to_owned(),
-        kind: ReportKind::X,
-        lane_name: "Lane 1".to_owned(),
-        at: AT,
-        reprint: false,
-        locale: Language::English.into(),
-        names: ReportNames {
-            cashiers: named("101", "Ada"),
-            departments: named("dairy", "Dairy & eggs"),
-            promotions: named("p-1", "Yogurt week"),
-        },
+    let names = ReportNames {
+        cashiers: named("101", "Ada"),
+        departments: named("dairy", "Dairy & eggs"),
+        promotions: named("p-1", "Yogurt week"),
     };
-    let document = report_document(&header, &tally, Currency::USD);
+    let document = report(ReportKind::X, Language::English, names, &tally);
     check(
         &document,
         &[
@@ -146,9 +136,8 @@ fn a_report_separates_sales_from_returns_voids_and_liabilities() {
 
 #[test]
 fn a_store_report_shows_lane_status_and_late_receipts() {
-    let day = "2026-11-27".parse::<BusinessDay>().unwrap();
+    let day = business_day();
     let by = "103".into();
-    let sum = |count, amount| Sum { count, amount };
     let lane = |name, status, late| StoreReportLane {
         name,
         status,
@@ -162,8 +151,8 @@ fn a_store_report_shows_lane_status_and_late_receipts() {
     let header = StoreReportHeader {
         store_name: "Corner shop",
         day: &day,
-        closed: Some((&by, AT)),
-        at: AT,
+        closed: Some((&by, fixed_time())),
+        at: fixed_time(),
         reprint: false,
         locale: Language::English.into(),
         unreplicated_receipts: 2,

@@ -1,12 +1,11 @@
 //! Helpers for the mesh tests: lanes with fixed keys on loopback, and waits with timeouts.
 
-use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use mesh::{LaneKey, ListenOn, Mesh, MeshConfig, MeshError, Transports};
-use providers::{FrameStream, Incoming, Network, PeerId, Random, StreamClass};
+use providers::{FrameStream, Incoming, Network, PeerId, StreamClass};
 
 /// The timeout for every wait, so that a failing test terminates. It is far longer than any step takes.
 const WAIT_MAX: Duration = Duration::from_secs(30);
@@ -17,29 +16,26 @@ pub async fn within<T>(description: &str, work: impl Future<Output = T>) -> T {
         .unwrap_or_else(|_| panic!("waited too long for: {description}"))
 }
 
-struct Seed(u8);
-
-impl Random for Seed {
-    fn fill(&self, bytes: &mut [u8]) {
-        bytes.fill(self.0);
-    }
-}
-
 pub fn key(number: u8) -> LaneKey {
-    LaneKey::generate(&Seed(number))
+    LaneKey::from_bytes(&[number; 32]).unwrap()
 }
 
 pub async fn lane(number: u8, transports: Transports) -> Arc<Mesh> {
-    start_lane_on_port(number, 0, transports).await
+    start_lane_on_port(number, 0, transports)
+        .await
+        .expect("failed to listen on loopback")
 }
 
-pub async fn start_lane_on_port(number: u8, port: u16, transports: Transports) -> Arc<Mesh> {
+pub async fn start_lane_on_port(
+    number: u8,
+    port: u16,
+    transports: Transports,
+) -> Result<Arc<Mesh>, MeshError> {
     let config = MeshConfig {
         listen: ListenOn::loopback(port),
         transports,
     };
-    let started = within("listening", Mesh::start(key(number), config)).await;
-    started.expect("failed to listen on loopback")
+    within("listening", Mesh::start(key(number), config)).await
 }
 
 /// Starts a lane on a port that will stay free while the lane restarts. The port is below the ephemeral range
@@ -49,11 +45,7 @@ pub async fn start_restartable_lane(number: u8, transports: Transports) -> Arc<M
     const COUNT: u32 = 10_000;
     for attempt in 0..100 {
         let port = FIRST + (std::process::id() * 7 + attempt) % COUNT;
-        let config = MeshConfig {
-            listen: ListenOn::loopback(u16::try_from(port).expect("below 30,000")),
-            transports,
-        };
-        match within("listening", Mesh::start(key(number), config)).await {
+        match start_lane_on_port(number, port as u16, transports).await {
             Err(MeshError::PortInUse { .. }) => {}
             started => return started.expect("failed to listen on loopback"),
         }
@@ -68,8 +60,8 @@ pub fn share_addresses(lane: &Mesh, other: &Mesh) {
     }
 }
 
-pub fn set_members(lane: &Mesh, members: &[PeerId]) {
-    lane.set_members(members.iter().cloned().collect());
+pub fn set_members(lane: &Mesh, members: &[&Mesh]) {
+    lane.set_members(members.iter().map(|it| it.local_peer()).collect());
 }
 
 /// Starts two lanes of one store that know each other's addresses.
@@ -81,10 +73,9 @@ pub async fn start_two_lanes(transports: Transports) -> (Arc<Mesh>, Arc<Mesh>) {
 }
 
 pub fn introduce(one: &Mesh, two: &Mesh) {
-    let both = [one.local_peer(), two.local_peer()];
     for (lane, other) in [(one, two), (two, one)] {
         share_addresses(lane, other);
-        set_members(lane, &both);
+        set_members(lane, &[one, two]);
     }
 }
 

@@ -21,8 +21,8 @@ use tokio::sync::watch;
 async fn start_without_addresses(first: Transports, second: Transports) -> (Arc<Mesh>, Arc<Mesh>) {
     let one = lane(1, first).await;
     let two = lane(2, second).await;
-    set_members(&one, &[two.local_peer()]);
-    set_members(&two, &[one.local_peer()]);
+    set_members(&one, &[&two]);
+    set_members(&two, &[&one]);
     (one, two)
 }
 
@@ -63,12 +63,8 @@ async fn check_every_class_both_ways(transports: Transports) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_class_carries_frames_both_ways_over_quic() {
+async fn every_class_carries_frames_both_ways() {
     check_every_class_both_ways(Transports::QuicOnly).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_class_carries_frames_both_ways_over_tcp() {
     check_every_class_both_ways(Transports::TcpOnly).await;
 }
 
@@ -81,10 +77,7 @@ async fn a_lane_without_quic_and_one_with_both_meet_over_tcp() {
         tcp.local_addresses(),
         [format!("/ip4/127.0.0.1/tcp/{}", tcp.port())]
     );
-    for (from, to) in [(&both, &tcp), (&tcp, &both)] {
-        set_members(from, &[to.local_peer()]);
-        share_addresses(from, to);
-    }
+    introduce(&both, &tcp);
     for (from, to) in [(&both, &tcp), (&tcp, &both)] {
         let _ends = connect(from, to, StreamClass::Control).await;
     }
@@ -117,11 +110,10 @@ async fn an_unresponsive_address_does_not_block_later_dials() {
 async fn simultaneous_dials_break_no_streams() {
     const STREAMS: usize = 8;
     let (one, two) = start_two_lanes(Transports::QuicThenTcp).await;
-    let exchange = async |from: Arc<Mesh>, to: PeerId| {
+    let exchange = async |from: &Mesh, to: &Mesh| {
         let mut streams = Vec::new();
         for _ in 0..STREAMS {
-            let opened = from.open(&to, StreamClass::Control).await;
-            streams.push(opened.expect("a member that listens"));
+            streams.push(open(from, to, StreamClass::Control).await);
         }
         for stream in &mut streams {
             send(stream, b"hello").await;
@@ -130,10 +122,10 @@ async fn simultaneous_dials_break_no_streams() {
             assert_receives(stream, b"hello").await;
         }
     };
-    let echo = async |lane: Arc<Mesh>| {
+    let echo = async |lane: &Mesh| {
         let mut streams = Vec::new();
         for _ in 0..STREAMS {
-            let mut incoming = accept(&lane).await;
+            let mut incoming = accept(lane).await;
             let frame = receive(&mut incoming.stream).await.expect("a frame");
             send(&mut incoming.stream, &frame).await;
             streams.push(incoming.stream);
@@ -145,10 +137,10 @@ async fn simultaneous_dials_break_no_streams() {
     };
     within("all streams", async {
         tokio::join!(
-            exchange(Arc::clone(&one), two.local_peer()),
-            exchange(Arc::clone(&two), one.local_peer()),
-            echo(Arc::clone(&one)),
-            echo(Arc::clone(&two)),
+            exchange(&one, &two),
+            exchange(&two, &one),
+            echo(&one),
+            echo(&two),
         )
     })
     .await;
@@ -193,14 +185,12 @@ async fn removing_a_member_ends_its_streams_at_once() {
         let (mut near, mut far) = connect(&one, &two, StreamClass::Control).await;
 
         set_members(&one, &[]);
-        let expected = "its peer is no longer allowed to talk to this lane";
-        assert_eq!(
-            read_until_error(&mut near).await,
-            NetworkError::Closed(expected.to_owned())
-        );
+        let expected =
+            NetworkError::Closed("its peer is no longer allowed to talk to this lane".to_owned());
+        assert_eq!(read_until_error(&mut near).await, expected);
         read_until_error(&mut far.stream).await;
         let refused = within("a send", near.sink.send(Bytes::from_static(b"more"))).await;
-        assert_eq!(refused, Err(NetworkError::Closed(expected.to_owned())));
+        assert_eq!(refused, Err(expected));
         wait_until("nobody is connected", || {
             one.connected_peers().is_empty() && two.connected_peers().is_empty()
         })
@@ -235,8 +225,8 @@ async fn a_lane_that_was_restarted_is_found_again() {
         read_until_error(&mut near).await;
         wait_until("it is gone", || one.connected_peers().is_empty()).await;
 
-        let two = start_lane_on_port(2, port, transports).await;
-        set_members(&two, &[one.local_peer()]);
+        let two = start_lane_on_port(2, port, transports).await.unwrap();
+        set_members(&two, &[&one]);
         let _ends = connect(&one, &two, StreamClass::Control).await;
         assert_eq!(one.connected_peers(), BTreeSet::from([two.local_peer()]));
     }
@@ -302,16 +292,13 @@ async fn a_canceled_send_does_not_corrupt_frames() {
         }
         let read = async {
             let mut frames = Vec::new();
-            while let Some(frame) = far.stream.source.recv().await.expect("whole frames") {
+            while let Some(frame) = receive(&mut far.stream).await {
                 frames.push(frame);
             }
             frames
         };
         let finish = async {
-            near.sink
-                .send(Bytes::from_static(b"last"))
-                .await
-                .expect("open");
+            send(&mut near, b"last").await;
             drop(near);
         };
         let (frames, ()) = within("the rest", async { tokio::join!(read, finish) }).await;
@@ -324,8 +311,10 @@ async fn a_canceled_send_does_not_corrupt_frames() {
 #[tokio::test]
 async fn the_port_in_use_error_includes_a_hint() {
     let one = lane(1, Transports::QuicThenTcp).await;
-    let config = MeshConfig::new(ListenOn::loopback(one.port()));
-    let error = Mesh::start(key(2), config).await.err().expect("in use");
+    let error = start_lane_on_port(2, one.port(), Transports::QuicThenTcp)
+        .await
+        .err()
+        .expect("in use");
     assert_eq!(
         error.to_string(),
         format!(
@@ -348,8 +337,10 @@ async fn a_wildcard_listener_advertises_concrete_addresses() {
         assert!(address.contains(&one.port().to_string()), "{address}");
     }
     let of = |carrier: &str| {
-        let all = addresses.iter();
-        all.filter(|address| address.contains(carrier)).count()
+        addresses
+            .iter()
+            .filter(|address| address.contains(carrier))
+            .count()
     };
     assert_eq!(of("/quic-v1"), of("/tcp/"));
     assert_eq!(of("/quic-v1") + of("/tcp/"), addresses.len());

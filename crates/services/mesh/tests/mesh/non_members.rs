@@ -73,12 +73,8 @@ impl RawPeer {
     }
 
     /// Drives the swarm in the background to keep its streams alive.
-    fn run(mut self) {
-        tokio::spawn(async move {
-            loop {
-                self.swarm.select_next_some().await;
-            }
-        });
+    fn run(self) {
+        tokio::spawn(self.swarm.for_each(|_| async {}));
     }
 }
 
@@ -106,7 +102,7 @@ async fn a_lane_of_another_store_gets_no_stream() {
         let one = lane(1, transports).await;
         let two = lane(2, transports).await;
         share_addresses(&two, &one);
-        set_members(&two, &[one.local_peer()]);
+        set_members(&two, &[&one]);
         for class in StreamClass::ALL {
             assert_refused(
                 &two,
@@ -130,11 +126,14 @@ async fn join_streams_are_accepted_only_while_joining_is_open() {
         let two = lane(2, transports).await;
         share_addresses(&two, &one);
         let join = StreamClass::Join;
-        let closed = within("a refusal", two.open(&one.local_peer(), join)).await;
-        assert!(matches!(
-            closed.err(),
-            Some(NetworkError::Unreachable { .. })
-        ));
+        let assert_closed = async || {
+            let closed = within("a refusal", two.open(&one.local_peer(), join)).await;
+            assert!(matches!(
+                closed.err(),
+                Some(NetworkError::Unreachable { .. })
+            ));
+        };
+        assert_closed().await;
 
         one.set_joining_allowed(true);
         let (mut near, mut far) = connect(&two, &one, join).await;
@@ -149,11 +148,7 @@ async fn join_streams_are_accepted_only_while_joining_is_open() {
         one.set_joining_allowed(false);
         read_until_error(&mut far.stream).await;
         read_until_error(&mut near).await;
-        let closed = within("a refusal", two.open(&one.local_peer(), join)).await;
-        assert!(matches!(
-            closed.err(),
-            Some(NetworkError::Unreachable { .. })
-        ));
+        assert_closed().await;
     }
 }
 
@@ -165,11 +160,11 @@ async fn a_guest_keeps_its_connection_after_becoming_a_member() {
     one.set_joining_allowed(true);
     let (mut near, mut far) = connect(&two, &one, StreamClass::Join).await;
 
-    set_members(&one, &[two.local_peer()]);
+    set_members(&one, &[&two]);
     one.set_joining_allowed(false);
     send(&mut far.stream, b"welcome").await;
     assert_receives(&mut near, b"welcome").await;
-    set_members(&two, &[one.local_peer()]);
+    set_members(&two, &[&one]);
     // Lane 1 has no address for lane 2, so this must reuse the connection that lane 2 made.
     let _ends = connect(&one, &two, StreamClass::Control).await;
 }
@@ -217,7 +212,7 @@ async fn the_number_of_guests_is_limited() {
 #[tokio::test]
 async fn a_malformed_frame_ends_only_its_own_stream() {
     let one = lane(1, Transports::TcpOnly).await;
-    set_members(&one, &[key(9).peer_id()]);
+    one.set_members([key(9).peer_id()].into());
     let mut member = RawPeer::dial(9, &one);
     let mut good = member.stream(PROTOCOLS[1]).await.expect("a member");
     let mut oversize = member.stream(PROTOCOLS[0]).await.expect("a member");
@@ -241,10 +236,7 @@ async fn a_malformed_frame_ends_only_its_own_stream() {
         .expect("an end");
     assert_eq!(nothing, b"", "not even an answer");
 
-    truncated
-        .write_all(&[0, 0, 0, 9, 1])
-        .await
-        .expect("a writable stream");
+    write(&mut truncated, &[0, 0, 0, 9, 1]).await;
     truncated.close().await.expect("a writable stream");
     assert_eq!(
         read_until_error(&mut incoming_truncated.stream).await,

@@ -3,9 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::ReceiptHash;
-use model::{
-    Account, Event, Figures, ItemLine, LaneId, Line, Posting, Receipt, SaleEvent, Tally, TaxRows,
-};
+use model::{Account, Event, Figures, ItemLine, LaneId, Line, Posting, Receipt, Tally, TaxRows};
 use money::Currency;
 
 use super::Derived;
@@ -98,13 +96,10 @@ fn tags(receipt: &Receipt) -> String {
     );
     for tender in &receipt.tenders {
         tags.insert(Tag::Tender.line(tender.kind()));
-        if let Some(card) = tender.card() {
-            tags.extend(
-                card.approval
-                    .last_four
-                    .iter()
-                    .map(|digits| Tag::Card.line(digits)),
-            );
+        if let Some(card) = tender.card()
+            && let Some(digits) = &card.approval.last_four
+        {
+            tags.insert(Tag::Card.line(digits));
         }
     }
     String::from_iter(tags)
@@ -120,7 +115,7 @@ impl Derived {
         tally.add(event);
         self.add_tenders(origin, currency, event, &tally);
 
-        if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
+        if let Some(receipt) = event.receipt() {
             self.add_receipt(&origin.by(&receipt.cashier.0), receipt, &tally);
         } else if tally.sales.tips != 0 {
             // A tip on a suspended sale counts when it is paid, as on a Z report.
@@ -171,7 +166,7 @@ impl Derived {
         }
     }
 
-    fn add_total(&mut self, receipt: &Receipt, kind: Kind, id: &str, more: Measures) {
+    pub(super) fn add_total(&mut self, receipt: &Receipt, kind: Kind, id: &str, more: Measures) {
         self.rollup
             .add(receipt.day, Some(receipt.change.currency()), kind, id, more);
     }

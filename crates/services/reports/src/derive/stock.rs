@@ -66,8 +66,7 @@ impl Derived {
             .into_iter()
             .chain(super::receipt_groups(origin, &receipt.id))
         {
-            self.rollup
-                .add(receipt.day, Some(currency), kind, &id, more);
+            self.add_total(receipt, kind, &id, more);
         }
     }
 

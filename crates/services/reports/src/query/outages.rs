@@ -32,7 +32,9 @@ fn sightings(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<Sighting>> 
     let last = args.bind(filter.last);
     // A lane that was cut off lost all of its peers, which says nothing about them. A lane that went silent
     // during an outage never reports its end, so that outage is not listed for later days.
-    let silent_ms = crate::rollup::to_date(filter.first)
+    let silent_ms = filter
+        .first
+        .date()
         .duration_since(jiff::civil::date(1970, 1, 2))
         .as_secs()
         * 1000;
@@ -113,21 +115,12 @@ pub fn outages(
 }
 
 fn count_sales(db: &dyn ReportDb, outages: &mut [OutageReportRow]) -> Result<()> {
-    let day = |unix_ms| {
-        LocalTime {
-            unix_ms,
-            offset_minutes: 0,
-        }
-        .business_day()
-    };
+    let day = |unix_ms| LocalTime::utc(unix_ms).business_day();
     let keys = outages.iter().map(|one| {
         let from_ms = one.from_ms;
         let until_ms = one.until_ms.unwrap_or(u64::MAX);
-        let [first, last] = [
-            from_ms.saturating_sub(DAY_MARGIN_MS),
-            until_ms.saturating_add(DAY_MARGIN_MS),
-        ]
-        .map(day);
+        let first = day(from_ms.saturating_sub(DAY_MARGIN_MS));
+        let last = day(until_ms.saturating_add(DAY_MARGIN_MS));
         params![one.store, first, last, from_ms, until_ms]
     });
     let sql = "SELECT count(*), CAST(sum(total) AS BIGINT), CASE WHEN min(currency) = max(currency) THEN min(currency) END

@@ -4,13 +4,14 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use catalog::{EmployeeId, ItemId};
+use itertools::Itertools;
 use jiff::ToSpan;
 use model::{Figures, StoreId};
 use money::{Currency, Money, Rate};
 
 use super::{local_names, names, store_column};
-use crate::db::{Bindings, Result, key_text, query_each};
-use crate::rollup::{Kind, Measures, Span, cover, period_start, to_date};
+use crate::db::{Bindings, Columns, Result, key_text, query_each};
+use crate::rollup::{Kind, Measures, Span, cover, period_start};
 use crate::value::FromSqlValue;
 use crate::{
     CashierLossRow, LossCounts, PromotionReportRow, ReportDb, ReportFilter, ReportScope, RowRange,
@@ -66,15 +67,15 @@ impl Rollups {
         ids: &[&String],
     ) -> Rollups {
         let mut shared = format!("{table} AND kind = {}", kind as u8);
-        let ids = Vec::from_iter(ids.iter().map(|id| args.bind(id))).join(", ");
+        let ids = ids.iter().map(|id| args.bind(id)).join(", ");
         if let Some(currency) = filter.currency {
             shared += &format!(" AND currency IN ({}, '')", args.bind(currency));
         }
-        let mut ranges = cover(to_date(filter.first), to_date(filter.last), longest);
+        let mut ranges = cover(filter.first.date(), filter.last.date(), longest);
         if ranges.is_empty() {
             ranges.push((0, 0));
         }
-        let selects = ranges.into_iter().map(|(first, last)| {
+        let mut selects = ranges.into_iter().map(|(first, last)| {
             // A single period is already sorted by id.
             let mut periods = if first == last {
                 format!("= {}", args.bind(first))
@@ -91,15 +92,15 @@ impl Rollups {
             }
             format!("SELECT * FROM {shared} AND period {periods}")
         });
-        let from = format!("({}) r", Vec::from_iter(selects).join(" UNION ALL "));
+        let from = format!("({}) r", selects.join(" UNION ALL "));
         Rollups { args, from }
     }
 
     fn sum<K: FromSqlValue>(self, db: &dyn ReportDb, key: &str, order: &str) -> Result<Sums<K>> {
         let sums = Measures::NAMES
             .iter()
-            .map(|name| format!("CAST(sum({name}) AS BIGINT)"));
-        let sums = Vec::from_iter(sums).join(", ");
+            .map(|name| format!("CAST(sum({name}) AS BIGINT)"))
+            .join(", ");
         let from = self.from;
         let sql = format!(
             "SELECT {key}, currency, {sums} FROM {from} GROUP BY {key}, currency ORDER BY {order}"
@@ -307,8 +308,7 @@ pub fn item_sales(
     let sql = format!(
         "SELECT id, currency FROM {from} GROUP BY id, currency ORDER BY currency, {by} DESC, id {range}"
     );
-    let page: Vec<(String, Currency)> =
-        args.query(db, &sql, |row| Ok((row.take()?, row.take()?)))?;
+    let page: Vec<(String, Currency)> = args.query(db, &sql, Columns::take_pair)?;
     if page.is_empty() {
         return Ok(Vec::new());
     }
@@ -321,13 +321,13 @@ pub fn item_sales(
 
 /// Extends a filter to the end of its last year, if that adds no receipts and lets it use the yearly rollup.
 fn to_year_end(db: &dyn ReportDb, filter: &ReportFilter) -> Result<ReportFilter> {
-    let date = to_date(filter.last);
+    let date = filter.last.date();
     let mut wider = filter.clone();
     let last = filter
         .last
         .after_days((date.days_in_year() - date.day_of_year()).unsigned_abs());
     let rest = ReportFilter::new(&filter.scope, filter.last.next(), last);
-    if to_date(filter.first) <= date.first_of_year()
+    if filter.first.date() <= date.first_of_year()
         && sales(db, &rest, SalesGroup::Total)?.is_empty()
     {
         wider.last = last;
@@ -341,15 +341,18 @@ pub fn daily_quantities(
     filter: &ReportFilter,
     items: &[ItemId],
 ) -> Result<BTreeMap<ItemId, Vec<i64>>> {
-    let dates = to_date(filter.first).series(1.day());
-    let last = to_date(filter.last);
+    let dates = filter.first.date().series(1.day());
+    let last = filter.last.date();
     let dates = dates
         .take(DAILY_QUANTITIES_MAX)
         .take_while(|date| *date <= last);
     let periods = Vec::from_iter(dates.map(|date| Span::Day.period(date)));
     let mut args = Bindings::default();
-    let list =
-        Vec::from_iter(periods.iter().chain(&[0]).map(|period| args.bind(period))).join(", ");
+    let list = periods
+        .iter()
+        .chain(&[0])
+        .map(|period| args.bind(period))
+        .join(", ");
     let table = args.totals(&filter.scope);
     let kind = Kind::Item as u8;
     let id = args.0.len() + 1;

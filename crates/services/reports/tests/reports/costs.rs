@@ -1,15 +1,16 @@
 //! Runs stock work through the real register and ledger, and compares the reports with the accounting export.
 
-use catalog::{Record, Role, TaxCategory};
+use catalog::{Record, Role};
 use ledger::{Edit, Entry, ExceptionKind, Fact, Hlc, StockNews, StoreId};
 use model::{
-    AccountClass, ChainStore, EnteredStockLine, Event, LocalTime, MaskCodes, Register, SaleEvent,
+    AccountClass, ChainStore, EnteredStockLine, Event, LocalTime, MaskCodes, Register,
     StockOperation, StockTransfer, StockTransferAction, StockTransferLine, StockTransferStep,
 };
 use money::{Currency, Quantity, Rate, UnitCost};
 use reports::{RowRange, SalesGroup};
-use sale::{Context, OfficeClerk, Reservations};
+use sale::{Context, OfficeClerk};
 use testkit::journals::{self, Journal, STORE, TestStore, register_fact};
+use testkit::register::{decide_step, promotion_book};
 
 use crate::shop::{TempReports, assert_same};
 
@@ -62,13 +63,7 @@ impl Shop {
             tasks: Vec::new(),
         };
 
-        let tax = TaxCategory {
-            id: "standard".into(),
-            name: "None".to_owned(),
-            rate: Rate::ZERO,
-            included: false,
-            parts: Vec::new(),
-        };
+        let tax = journals::tax("standard", "None", Rate::ZERO);
         let lamp = journals::item("lamp", 5000, &["i:lamp"]);
         shop.import(
             0,
@@ -127,28 +122,14 @@ impl Shop {
     }
 
     fn decide(&self, side: usize, decide: impl FnOnce(&Context<'_>) -> Vec<Event>) -> Vec<Event> {
-        let view = self.sides[side].store.view();
-        let fake = testkit::register::Lane::new();
-        decide(&Context {
-            reference: &view,
-            queries: &view,
-            now: self.now,
-            store: STORE,
-            lane: self.sides[side].journal.lane,
-            lane_number: side as u32 + 1,
-            reservations: Reservations::UNCONTENDED,
-            pin_matches: &|_, _| true,
-            ..fake.context()
-        })
+        let Side { store, journal, .. } = &self.sides[side];
+        decide(&journal.context(&store.view(), &promotion_book("schema = 1"), self.now))
     }
 
     fn run(&mut self, side: usize, commands: &str) {
         for text in commands.split(" / ") {
-            let command = testkit::syntax::command(text);
             let register = &self.sides[side].register;
-            for event in self.decide(side, |ctx| {
-                sale::decide(register, &command, ctx).expect(text)
-            }) {
+            for event in self.decide(side, |ctx| decide_step(register, text, ctx).expect(text)) {
                 sale::evolve(&mut self.sides[side].register, &event);
                 self.write(side, register_fact(event));
             }
@@ -159,8 +140,8 @@ impl Shop {
         let events = self.decide(side, |ctx| task(&OfficeClerk::new(&manager(), ctx)));
         let entries = events
             .into_iter()
-            .map(|event| self.write(side, register_fact(event)));
-        let entries = Vec::from_iter(entries);
+            .map(|event| self.write(side, register_fact(event)))
+            .collect();
         self.tasks.push(entries);
     }
 
@@ -179,12 +160,9 @@ impl Shop {
         match Vec::from_iter(step.split(' '))[..] {
             ["split"] => self.is_split = true,
             ["sell", quantity] => self.run(side, &format!("scan lamp x {quantity} / cash")),
-            ["receive", quantity] => {
-                self.task(side, |clerk| moved(clerk, &receive, quantity, None))
-            }
-            ["receive", quantity, cost] => {
-                self.task(side, |clerk| moved(clerk, &receive, quantity, Some(cost)))
-            }
+            ["receive", quantity, ref cost @ ..] => self.task(side, |clerk| {
+                moved(clerk, &receive, quantity, cost.first().copied())
+            }),
             ["count", quantity] => self.task(side, |clerk| {
                 moved(clerk, &StockOperation::Count, quantity, None)
             }),
@@ -453,10 +431,10 @@ fn an_unconfirmed_cost_above_the_price_needs_attention() {
 #[test]
 fn a_masked_receipt_shows_no_costs() {
     let shop = Shop::after("receive 1 20, sell 1");
-    let event = shop.sides[0].journal.entries.last().and_then(Entry::event);
-    let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = event else {
-        panic!("the last entry is a receipt");
-    };
+    let last = shop.sides[0].journal.entries.last();
+    let receipt = last
+        .and_then(Entry::receipt)
+        .expect("the last entry is a receipt");
     assert_eq!(receipt.line_costs(1), [Some(-2000)]);
     assert_eq!(receipt.masked().line_costs(1), []);
 }

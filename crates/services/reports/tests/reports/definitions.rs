@@ -1,8 +1,6 @@
 //! Checks each figure against amounts that are worked out by hand, on every surface.
 
-use ledger::DayTotal;
-use model::{AccountClass, Figures, Tally};
-use money::Currency;
+use model::{AccountClass, Figures};
 use testkit::journals::usd;
 
 use crate::shop::{Shop, TempReports};
@@ -19,12 +17,7 @@ fn sell(settings: &str, commands: &str) -> (Figures, TempReports) {
     shop.lane.item_mut("maple").deposit = Some(usd(112));
     shop.run(0, 103, commands);
 
-    let mut z = Tally::default();
-    let mut day = DayTotal::zero(Currency::USD);
-    for event in shop.entries.iter().filter_map(ledger::Entry::event) {
-        z.add(&event);
-        day.add_event(&event).unwrap();
-    }
+    let (z, day) = shop.totals();
     let sales = z.sales;
     assert_eq!(day.figures().sales, sales, "{commands}");
     let others = sales.tax + sales.deposits + sales.gift_cards + sales.accounts_paid;
@@ -40,7 +33,7 @@ fn sell(settings: &str, commands: &str) -> (Figures, TempReports) {
     let exported = income.iter().sum::<i64>() - balance(AccountClass::Discounts);
     assert_eq!(exported, sales.net, "{commands}");
 
-    let file = TempReports::of(&shop.entries);
+    let file = shop.reports();
     let total = file.total();
     assert_eq!(
         [

@@ -3,48 +3,23 @@
 use std::collections::BTreeMap;
 
 use catalog::Record;
-use ledger::{DayTotal, Edit, Fact, Proposal};
-use model::{
-    Event, LaneCondition, ModeKind, PeerLink, PriceCheck, Refusal, Register, SaleEvent, Tally,
-    Totals,
-};
+use itertools::assert_equal;
+use ledger::{Edit, Fact};
+use model::{LaneCondition, ModeKind, PeerLink, Tally};
 use money::{Currency, UnitCost};
 use reports::{
-    OutageSubject, ReceiptClass, ReceiptCriteria, ReportFilter, RowRange, SalesGroup, SalesRow,
-    TrailCriteria,
+    OutageSubject, ReceiptClass, ReceiptCriteria, RowRange, SalesGroup, SalesRow, TrailCriteria,
 };
 use testkit::journals::{self, DAY, TestStore, admission, signing_key, usd};
 use testkit::register::Lane;
-use testkit::scenario::{self, ScenarioTarget};
+use testkit::scenario;
 
-use crate::shop::{SCOPE, Shop, TempReports};
-
-impl ScenarioTarget for Shop {
-    fn submit(&mut self, text: &str) -> Result<Vec<Event>, Refusal> {
-        self.lane.submit(text)
-    }
-
-    fn price_check(&mut self, code: &str) -> Result<PriceCheck, Refusal> {
-        self.lane.price_check(code)
-    }
-
-    fn register(&self) -> Register {
-        self.lane.register.clone()
-    }
-
-    fn totals(&self) -> Option<Totals> {
-        self.lane.register.cart.as_ref().map(|_| self.lane.totals())
-    }
-
-    fn invariant_violation(&self) -> Option<String> {
-        None
-    }
-}
+use crate::shop::{SCOPE, Shop, TempReports, between};
 
 /// Returns a store that has played every scenario of the register's tests that is in dollars.
 fn all_scenarios() -> Shop {
     let mut shop = Shop::new();
-    let scripts = scenario::load_all()
+    let scripts = scenario::load_for_lane(3)
         .into_iter()
         .flat_map(|(_, scripts)| scripts);
     for (number, script) in scripts
@@ -53,7 +28,7 @@ fn all_scenarios() -> Shop {
     {
         shop.lane = Lane::new();
         shop.lane.reference.settings = script.settings.clone();
-        scenario::run(&script, &mut shop);
+        scenario::run(&script, &mut shop.lane);
         shop.flush(number % 3);
     }
     shop
@@ -62,18 +37,11 @@ fn all_scenarios() -> Shop {
 #[test]
 fn every_scenario_agrees_with_the_z_report_and_the_day_total() {
     let shop = all_scenarios();
-    let mut z = Tally::default();
-    let mut day = DayTotal::zero(Currency::USD);
-    let mut paid = 0;
-    for event in shop.entries.iter().filter_map(ledger::Entry::event) {
-        z.add(&event);
-        day.add_event(&event).unwrap();
-        if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
-            paid += receipt.totals.total.minor();
-        }
-    }
+    let (z, day) = shop.totals();
+    let receipts = shop.entries.iter().filter_map(ledger::Entry::receipt);
+    let paid = receipts.map(|receipt| receipt.totals.total.minor()).sum();
     assert!(z.receipts.count > 100 && z.voided_receipts > 0 && z.sales.tips != 0 && z.prepaid != 0);
-    let file = TempReports::of(&shop.entries);
+    let file = shop.reports();
     let day = day.figures();
     let total = file.total();
     assert_eq!(day.sales, z.sales);
@@ -167,16 +135,11 @@ fn check_controls(file: &TempReports, z: &Tally) {
 fn cost_equals_the_ledgers_and_a_missing_cost_gives_no_margin() {
     let shop = Shop::busy();
     let mut store = TestStore::with_lanes("abc");
-    let file = TempReports::of(&shop.entries);
-    store.apply(&Proposal::Ingest {
-        entries: shop.entries,
-    });
+    let file = shop.reports();
+    store.ingest(&shop.entries);
     let days = file.sales(SalesGroup::Day);
     // Two rolls at 0.40, less the return of one of them. Later, one at 0.5575.
-    assert_eq!(
-        Vec::from_iter(days.iter().map(|day| day.cost.minor())),
-        [40, 56]
-    );
+    assert_equal(days.iter().map(|day| day.cost.minor()), [40, 56]);
     for day in days {
         assert_eq!(
             day.cost.minor(),
@@ -258,7 +221,7 @@ fn a_salvaged_receipt_is_added_once_in_any_order() {
     for at in [0, 4] {
         let mut entries = salvaged.to_vec();
         entries.insert(at, chosen.clone());
-        let file = TempReports::of(&shop.entries);
+        let file = shop.reports();
         for batch in entries.chunks(1) {
             file.file.apply(&lanes, batch).unwrap();
         }
@@ -270,13 +233,9 @@ fn a_salvaged_receipt_is_added_once_in_any_order() {
 #[test]
 fn invalid_and_foreign_receipts_are_not_added() {
     let mut shop = Shop::new();
-    let cart = model::CartId {
-        lane: shop.journals[1].lane,
-        number: 1,
-    };
-    let euro: Currency = "EUR".parse().unwrap();
+    let cart = journals::cart_id('b', 1);
     let mut mixed = journals::receipt(cart, DAY, &[("roll", 1000, 900)]);
-    mixed.change = money::Money::zero(euro);
+    mixed.change = money::Money::zero(Currency::EUR);
     shop.write(0, journals::completed_fact(mixed));
     shop.run(0, 101, "scan roll / cash");
     let mut foreign = shop.journals[2].sell(DAY, &[("roll", 1000, 300)]);
@@ -284,17 +243,17 @@ fn invalid_and_foreign_receipts_are_not_added() {
         foreign.bytes[at..at + 3].copy_from_slice(b"EUR");
     }
     shop.entries.push(foreign);
-    let rows = TempReports::of(&shop.entries).sales(SalesGroup::Total);
-    assert_eq!(
-        Vec::from_iter(rows.iter().map(|row| (row.currency(), row.net.minor()))),
-        [(euro, 300), (Currency::USD, 100)]
+    let rows = shop.reports().sales(SalesGroup::Total);
+    assert_equal(
+        rows.iter().map(|row| (row.currency(), row.net.minor())),
+        [(Currency::EUR, 300), (Currency::USD, 100)],
     );
 }
 
 #[test]
 fn searches_find_receipts_and_their_entries() {
     let shop = Shop::busy();
-    let file = TempReports::of(&shop.entries);
+    let file = shop.reports();
     let check = |set: fn(&mut ReceiptCriteria), expected: &str| {
         let mut criteria = ReceiptCriteria::default();
         set(&mut criteria);
@@ -330,40 +289,31 @@ fn searches_find_receipts_and_their_entries() {
         .entries
         .iter()
         .find(|entry| (entry.lane, entry.seq) == (hit.source.lane, hit.source.seq));
-    assert!(
-        matches!(entry.unwrap().event(), Some(Event::Sale(SaleEvent::Completed { receipt, .. })) if receipt.id == hit.number)
-    );
+    assert_eq!(entry.unwrap().receipt().unwrap().id, hit.number);
 }
 
 #[test]
 fn lists_history_by_item_period_and_cashier() {
-    let file = TempReports::of(&Shop::busy().entries);
+    let file = Shop::busy().reports();
     let criteria = TrailCriteria {
         subject: Some("item roll".to_owned()),
         ..TrailCriteria::default()
     };
     let trail = file.query(|db, all| reports::audit_trail(db, all, &criteria, RowRange::ALL));
-    assert_eq!(
-        Vec::from_iter(trail.iter().map(|row| (&*row.what, row.is_unconfirmed))),
-        [("item roll price", true)]
+    assert_equal(
+        trail.iter().map(|row| (&*row.what, row.is_unconfirmed)),
+        [("item roll price", true)],
     );
     let moves = file.query(|db, all| reports::stock_movements(db, all, None, None, RowRange::ALL));
-    assert_eq!(
-        Vec::from_iter(moves.iter().map(|row| row.milli / 1000)),
-        [6, -8, 4, 11]
-    );
+    assert_equal(moves.iter().map(|row| row.milli / 1000), [6, -8, 4, 11]);
     let weeks = file.sales(SalesGroup::Week);
-    assert_eq!(
-        Vec::from_iter(weeks.iter().map(|row| &row.key)),
-        ["2026-11-23", "2027-01-04"]
+    assert_equal(
+        weeks.iter().map(|row| &row.key),
+        ["2026-11-23", "2027-01-04"],
     );
-    let days = ReportFilter::new(
-        &SCOPE,
-        "2026-11-25".parse().unwrap(),
-        "2026-11-28".parse().unwrap(),
-    );
+    let days = between(&SCOPE, "2026-11-25", "2026-11-28");
     let sold = file.query(|db, _| reports::daily_quantities(db, &days, &["roll".into()]));
-    assert_eq!(Vec::from_iter(sold.into_values()), [[0, 0, 2000, 0]]);
+    assert_equal(sold.into_values(), [[0, 0, 2000, 0]]);
     assert_eq!(
         file.query(|db, all| reports::day_closes(db, all, RowRange::ALL))
             .len(),
@@ -390,7 +340,7 @@ fn loss_prevention_shows_each_cashiers_unverified_value() {
     }
     shop.run(0, 102, "scan book / with check 1");
 
-    let rows = TempReports::of(&shop.entries).query(reports::loss_prevention);
+    let rows = shop.reports().query(reports::loss_prevention);
     let unverified = |cashier| {
         rows.iter()
             .find(|row| row.cashier.0 == cashier)
@@ -418,8 +368,9 @@ fn an_outage_is_listed_once_with_its_sales() {
     }
     shop.observe(0, LaneCondition::HeadOffice { reachable: false });
     shop.run(1, 101, "scan book / cash");
-    let rows =
-        TempReports::of(&shop.entries).query(|db, all| reports::outages(db, all, RowRange::ALL));
+    let rows = shop
+        .reports()
+        .query(|db, all| reports::outages(db, all, RowRange::ALL));
     let found = Vec::from_iter(
         rows.iter()
             .map(|row| (row.subject, row.until_ms.is_some(), row.receipts, row.total)),
@@ -436,9 +387,9 @@ fn an_outage_is_listed_once_with_its_sales() {
 
 #[test]
 fn a_page_of_items_is_a_slice_of_the_whole_ranking() {
-    let file = TempReports::of(&Shop::busy().entries);
+    let file = Shop::busy().reports();
     for (last, items) in [("2026-11-26", 0), ("2027-01-05", 3), ("2027-01-06", 4)] {
-        let days = ReportFilter::new(&SCOPE, "2026-02-10".parse().unwrap(), last.parse().unwrap());
+        let days = between(&SCOPE, "2026-02-10", last);
         let list = |range| {
             file.query(|db, _| reports::item_sales(db, &days, reports::SalesRanking::Net, range))
         };
@@ -467,7 +418,8 @@ fn the_drawers_report_keeps_a_replaced_count_and_shows_every_difference() {
     shop.run(0, 103, "count 20x10 1x1");
     shop.run(0, 101, "drawer 190");
 
-    let rows = TempReports::of(&shop.entries)
+    let rows = shop
+        .reports()
         .query(|db, all| reports::cash_counts(db, all, RowRange::ALL));
     let rows = rows.iter().map(|row| {
         let amounts = [row.counted, row.over_short, row.deposit].map(|amount| amount.minor());
@@ -478,5 +430,5 @@ fn the_drawers_report_keeps_a_replaced_count_and_shows_every_difference() {
         (Count, "102", [20_100, -100, 100]),
         (Replaced, "102", [200_000, 0, 0]),
     ];
-    assert_eq!(Vec::from_iter(rows), expected);
+    assert_equal(rows, expected);
 }

@@ -97,10 +97,7 @@ fn check(hq: &HeadOffice, rival: &HeadOffice) {
         assert_eq!(lag(SCOPE), journal.entries.len() as u64);
         project();
     }
-    assert_same(
-        &read(ReportScope::Chain),
-        &TempReports::of(&shop.entries).everything(),
-    );
+    assert_same(&read(ReportScope::Chain), &shop.reports().everything());
 
     // A clone's branch arrives first. It is shorter than the real one, equally long, or longer.
     for (journal, sales) in shop.journals.iter_mut().zip(1..) {

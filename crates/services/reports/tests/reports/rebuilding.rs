@@ -1,5 +1,6 @@
 //! Tests that the rows depend only on the journals.
 
+use itertools::Itertools;
 use reports::ReportFile;
 use testkit::journals::STORE;
 
@@ -8,18 +9,15 @@ use crate::shop::{Shop, TempReports, assert_same};
 #[test]
 fn the_order_and_size_of_batches_do_not_matter() {
     let shop = Shop::busy();
-    let expected = TempReports::of(&shop.entries).everything();
-    let orders = [
-        [0, 1, 2],
-        [0, 2, 1],
-        [1, 0, 2],
-        [1, 2, 0],
-        [2, 0, 1],
-        [2, 1, 0],
-    ];
-    for (order, size) in orders.into_iter().zip([1, 2, 3, 5, 8, 100]) {
+    let expected = shop.reports().everything();
+    let orders = shop
+        .journals
+        .iter()
+        .map(|journal| &journal.entries)
+        .permutations(3);
+    for (order, size) in orders.zip([1, 2, 3, 5, 8, 100]) {
         let reports = TempReports::of(&[]);
-        for entries in order.map(|journal| &shop.journals[journal].entries) {
+        for entries in order {
             // Entries after a gap are ignored, and so are repeated ones.
             reports.file.apply(&[], &entries[1..]).unwrap();
             for batch in entries.chunks(size) {
@@ -34,7 +32,7 @@ fn the_order_and_size_of_batches_do_not_matter() {
 fn a_damaged_or_outdated_file_is_rebuilt() {
     let shop = Shop::busy();
     let check = |damage: fn(&mut Vec<u8>), journals_kept: usize| {
-        let reports = TempReports::of(&shop.entries);
+        let reports = shop.reports();
         let expected = reports.everything();
         let path = reports.dir.path().join("reports.db");
         drop(reports.file);
@@ -62,7 +60,7 @@ fn a_damaged_or_outdated_file_is_rebuilt() {
     check(|bytes| bytes[63] ^= 1, 3);
 
     // The file's version covers the store's id as well as the schema.
-    let TempReports { file, dir } = TempReports::of(&shop.entries);
+    let TempReports { file, dir } = shop.reports();
     drop(file);
     let path = dir.path().join("reports.db");
     let other = model::StoreId([77; 16]);

@@ -1,7 +1,7 @@
 //! A store with three journals, and helpers for reading its reports.
 
-use ledger::{AuditAction, AuditedChange, Entry, Fact, Hlc};
-use model::{LaneCondition, StatusChange};
+use ledger::{AuditAction, AuditedChange, DayTotal, Entry, Fact, Hlc};
+use model::{LaneCondition, StatusChange, Tally};
 use reports::{
     ReceiptClass, ReceiptCriteria, ReportDb, ReportError, ReportFile, ReportFilter, ReportScope,
     RowRange, SalesGroup, SalesRanking, TrailCriteria,
@@ -74,6 +74,21 @@ impl Shop {
         );
     }
 
+    pub fn reports(&self) -> TempReports {
+        TempReports::of(&self.entries)
+    }
+
+    /// Adds up all events, as a Z report and the ledger do.
+    pub fn totals(&self) -> (Tally, DayTotal) {
+        let mut z = Tally::default();
+        let mut day = DayTotal::zero(money::Currency::USD);
+        for event in self.entries.iter().filter_map(Entry::event) {
+            z.add(&event);
+            day.add_event(&event).unwrap();
+        }
+        (z, day)
+    }
+
     /// Returns a store that traded on November 27, 2026 and January 6, 2027.
     pub fn busy() -> Shop {
         let mut shop = Shop::new();
@@ -132,6 +147,10 @@ impl Shop {
     }
 }
 
+pub fn between(scope: &ReportScope, first: &str, last: &str) -> ReportFilter {
+    ReportFilter::new(scope, first.parse().unwrap(), last.parse().unwrap())
+}
+
 pub struct TempReports {
     pub file: ReportFile,
     pub dir: tempfile::TempDir,
@@ -173,11 +192,7 @@ impl TempReports {
 /// Returns the result of every query, followed by the store's rows in every table.
 pub fn everything(db: &dyn ReportDb, scope: &ReportScope) -> Result<Vec<String>, ReportError> {
     use SalesGroup::*;
-    let days = &ReportFilter::new(
-        scope,
-        "2026-10-15".parse().unwrap(),
-        "2027-01-20".parse().unwrap(),
-    );
+    let days = &between(scope, "2026-10-15", "2027-01-20");
     let mut lines = Vec::new();
     let all = RowRange::ALL;
     let roll = catalog::ItemId::from("roll");

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use ::checksums::SalvagedValue::{self, Bytes, Unsigned};
+use checksums::SalvagedValue::{self, Bytes, Unsigned};
 use ledger::{Entry, EntryHash, Head, LaneSignature, Seq};
 use model::LaneId;
 use providers::{Disk, DiskError};
@@ -56,10 +56,9 @@ impl JournalRemains {
         let mut remains = JournalRemains::default();
         if let Some((database, log)) = String::from_utf8_lossy(&names).split_once('\n') {
             let read = |file| disk.read(file).map(Option::unwrap_or_default);
-            let damaged =
-                ::checksums::salvage_records(read(database)?, read(log)?, &mut |record| {
-                    remains.add(record);
-                });
+            let damaged = checksums::salvage_records(read(database)?, read(log)?, &mut |record| {
+                remains.add(record);
+            });
             remains.are_ends_known = damaged.is_some_and(|pages| pages <= 1);
         }
         Ok(Some(remains))

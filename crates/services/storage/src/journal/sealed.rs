@@ -14,10 +14,10 @@ use ledger::{Entry, EntryHash, Head, Seq};
 use model::{LaneId, StoreId};
 use parking_lot::Mutex;
 use rusqlite::{Connection, OptionalExtension, Row, params};
-use tokio::sync::Notify;
 
-use super::{Journal, Writer};
-use crate::{Segment, SegmentId, Segments, StorageError};
+use super::{Journal, Shared, Writer, head_in};
+use crate::database::query_value;
+use crate::{Result, Segment, SegmentId, Segments, StorageError};
 
 /// The number of decompressed segments that are kept for sequential reads.
 const CACHED_SEGMENTS_MAX: usize = 4;
@@ -42,8 +42,8 @@ impl SegmentCache {
     pub fn get_or_load(
         &self,
         id: &SegmentId,
-        load: impl FnOnce() -> Result<Segment, StorageError>,
-    ) -> Result<Segment, StorageError> {
+        load: impl FnOnce() -> Result<Segment>,
+    ) -> Result<Segment> {
         if let Some(cached) = self.0.lock().iter().find(|cached| cached.id() == *id) {
             return Ok(cached.clone());
         }
@@ -58,25 +58,9 @@ impl SegmentCache {
     }
 }
 
-pub(super) struct SealedFiles {
-    files: Segments,
-    cache: SegmentCache,
-    wanted: Mutex<VecDeque<SegmentId>>,
-    has_wanted: Notify,
-}
-
-impl SealedFiles {
-    pub fn new(files: Segments) -> SealedFiles {
-        SealedFiles {
-            files,
-            cache: SegmentCache::default(),
-            wanted: Mutex::default(),
-            has_wanted: Notify::new(),
-        }
-    }
-
+impl Shared {
     /// Reads a segment's file. If there is none, asks for it to be fetched.
-    fn load(&self, id: &SegmentId) -> Result<Segment, StorageError> {
+    fn load_segment(&self, id: &SegmentId) -> Result<Segment> {
         self.files.get(id)?.ok_or_else(|| {
             let mut wanted = self.wanted.lock();
             if wanted.len() < WANTED_SEGMENTS_MAX && !wanted.contains(id) {
@@ -105,8 +89,8 @@ pub(crate) enum PageSource {
 /// Assembles a page from segments and rows. It ends early at a missing segment.
 pub(crate) fn read_through(
     mut left: PageLimits,
-    find: &dyn Fn(PageLimits) -> Result<PageSource, StorageError>,
-) -> Result<Vec<Entry>, StorageError> {
+    find: &dyn Fn(PageLimits) -> Result<PageSource>,
+) -> Result<Vec<Entry>> {
     let mut page = Vec::new();
     while left.entries_max > 0 {
         let source = match find(left) {
@@ -149,29 +133,18 @@ pub(crate) fn repack(
     store: StoreId,
     id: &SegmentId,
     entries: Vec<Entry>,
-) -> Result<Option<Segment>, StorageError> {
+) -> Result<Option<Segment>> {
     let is_whole =
         entries.len() == id.entry_count() && entries.last().map(Entry::head) == Some(id.end);
-    if !is_whole {
-        return Ok(None);
-    }
-    Segment::pack(store, entries).map(Some)
+    is_whole.then(|| Segment::pack(store, entries)).transpose()
 }
 
 impl Journal {
-    fn query<T>(
-        &self,
-        query: impl FnOnce(&Connection) -> rusqlite::Result<T>,
-    ) -> Result<T, StorageError> {
-        query(&self.shared.reader.lock())
-            .map_err(|error| self.shared.database.classify_error("read", &error))
+    fn query<T>(&self, query: impl FnOnce(&Connection) -> rusqlite::Result<T>) -> Result<T> {
+        self.shared.reader.lock().attempt("read", query)
     }
 
-    pub(super) fn find_page(
-        &self,
-        lane: LaneId,
-        limits: PageLimits,
-    ) -> Result<PageSource, StorageError> {
+    pub(super) fn find_page(&self, lane: LaneId, limits: PageLimits) -> Result<PageSource> {
         let from = limits.from;
 
         let locate = || self.query(|reader| locate_pruned(reader, lane, from));
@@ -192,34 +165,29 @@ impl Journal {
             }
         };
 
-        let sealed = &self.shared.sealed;
-        sealed
+        self.shared
             .cache
-            .get_or_load(&id, || sealed.load(&id))
+            .get_or_load(&id, || self.shared.load_segment(&id))
             .map(PageSource::Sealed)
     }
 
     pub fn segment_files(&self) -> &Segments {
-        &self.shared.sealed.files
+        &self.shared.files
     }
 
     /// Returns the end of the sealed part of a lane's journal.
-    pub fn base(&self, lane: LaneId) -> Result<Head, StorageError> {
+    pub fn base(&self, lane: LaneId) -> Result<Head> {
         self.base_until(lane, Seq::MAX)
     }
 
     /// Returns the last boundary between segments that is not after the entry `next_seq`.
-    pub fn base_until(&self, lane: LaneId, next_seq: Seq) -> Result<Head, StorageError> {
+    pub fn base_until(&self, lane: LaneId, next_seq: Seq) -> Result<Head> {
         self.query(|reader| base_until(reader, lane, next_seq))
     }
 
     /// Returns the hash of the entry before `next_seq`, if the journal has one. At the end of a segment, this
     /// works without the segment's file.
-    pub fn hash_before(
-        &self,
-        lane: LaneId,
-        next_seq: Seq,
-    ) -> Result<Option<EntryHash>, StorageError> {
+    pub fn hash_before(&self, lane: LaneId, next_seq: Seq) -> Result<Option<EntryHash>> {
         if next_seq <= 1 {
             return Ok(None);
         }
@@ -242,7 +210,7 @@ impl Journal {
 
     /// Returns a segment from its file, or packs it from the journal. Returns `None` if this lane lacks some of
     /// its entries.
-    pub fn segment(&self, id: &SegmentId) -> Result<Option<Segment>, StorageError> {
+    pub fn segment(&self, id: &SegmentId) -> Result<Option<Segment>> {
         self.segment_signed_with(id, &|_| {})
     }
 
@@ -251,7 +219,7 @@ impl Journal {
         &self,
         id: &SegmentId,
         sign: &dyn Fn(&mut [Entry]),
-    ) -> Result<Option<Segment>, StorageError> {
+    ) -> Result<Option<Segment>> {
         if let Some(segment) = self.segment_files().get(id)? {
             return Ok(Some(segment));
         }
@@ -284,36 +252,41 @@ impl Journal {
         presence: SegmentPresence,
         after: Option<SegmentId>,
         limit: usize,
-    ) -> Result<Vec<SegmentId>, StorageError> {
+    ) -> Result<Vec<SegmentId>> {
         self.query(|reader| list(reader, presence, after, limit))
     }
 
     /// Returns whether this lane holds a segment, or `None` if the segment is not listed.
-    pub fn segment_presence(
-        &self,
-        id: &SegmentId,
-    ) -> Result<Option<SegmentPresence>, StorageError> {
-        self.query(|reader| presence(reader, id))
+    pub fn segment_presence(&self, id: &SegmentId) -> Result<Option<SegmentPresence>> {
+        let sql = "SELECT presence FROM segment WHERE lane = ?1 AND next_seq = ?2 AND hash = ?3 AND first_seq = ?4";
+        let key = (id.lane.0, id.end.next_seq, id.end.hash.0, id.first_seq);
+        let stored = self.query(|reader| query_value(reader, sql, key))?;
+
+        Ok(stored.map(|stored: u8| match stored {
+            1 => SegmentPresence::Held,
+            2 => SegmentPresence::Dropped,
+            _ => SegmentPresence::Missing,
+        }))
     }
 
     /// Verifies a segment's file. One that is missing or damaged goes to [`Journal::next_wanted_segment`].
-    pub fn check_segment(&self, id: &SegmentId) -> Result<(), StorageError> {
-        self.shared.sealed.load(id).map(drop)
+    pub fn check_segment(&self, id: &SegmentId) -> Result<()> {
+        self.shared.load_segment(id).map(drop)
     }
 
     /// Waits until a read has failed for lack of a segment, and returns that segment.
     pub async fn next_wanted_segment(&self) -> SegmentId {
         loop {
-            if let Some(id) = self.shared.sealed.wanted.lock().pop_front() {
+            if let Some(id) = self.shared.wanted.lock().pop_front() {
                 return id;
             }
-            self.shared.sealed.has_wanted.notified().await;
+            self.shared.has_wanted.notified().await;
         }
     }
 
     /// Frees the memory of the segments that were read recently.
     pub fn clear_segment_cache(&self) {
-        self.shared.sealed.cache.0.lock().clear();
+        self.shared.cache.0.lock().clear();
     }
 
     /// Stores a segment, and deletes its rows except those from `keep_from` on. The segment must be listed
@@ -321,7 +294,7 @@ impl Journal {
     ///
     /// Fails with [`StorageError::BadSegment`] if the journal is on another branch. Blocks like
     /// [`Journal::append`].
-    pub async fn seal(&self, segment: &Segment, keep_from: Seq) -> Result<(), StorageError> {
+    pub async fn seal(&self, segment: &Segment, keep_from: Seq) -> Result<()> {
         let id = segment.id();
         if !failpoints::is("segment-not-stored") {
             self.segment_files().put(segment)?;
@@ -335,7 +308,7 @@ impl Journal {
         }
 
         let mut writer = self.writer.lock().await;
-        let head = writer.heads.get(&id.lane).copied().unwrap_or_default();
+        let head = head_in(&writer.heads, id.lane);
         if !(id.first_seq..id.end.next_seq).contains(&self.base(id.lane)?.next_seq) {
             return Err(id.unusable("it does not continue the sealed part of the journal"));
         }
@@ -362,13 +335,13 @@ impl Journal {
 
     /// Extends a journal with consecutive segments whose files will be fetched later. `from` is the position
     /// before the first one. Returns `false` and does nothing unless the journal ends there and is fully sealed.
-    pub async fn skip_sealed(&self, from: Head, ids: &[SegmentId]) -> Result<bool, StorageError> {
+    pub async fn skip_sealed(&self, from: Head, ids: &[SegmentId]) -> Result<bool> {
         let Some(first) = ids.first() else {
             return Ok(true);
         };
 
         let mut writer = self.writer.lock().await;
-        let head = writer.heads.get(&first.lane).copied().unwrap_or_default();
+        let head = head_in(&writer.heads, first.lane);
         let is_consecutive = first.first_seq == from.next_seq
             && ids.is_sorted_by(|one, next| {
                 (one.lane, one.end.next_seq) == (next.lane, next.first_seq)
@@ -389,7 +362,7 @@ impl Journal {
         &self,
         ids: &[SegmentId],
         presence: SegmentPresence,
-    ) -> Result<(), StorageError> {
+    ) -> Result<()> {
         // After a crash in between, the segment is dropped again. In the other order, its file would stay.
         if presence == SegmentPresence::Dropped {
             ids.iter()
@@ -415,11 +388,9 @@ impl Writer {
         &mut self,
         bytes: usize,
         write: &dyn Fn(&Connection) -> rusqlite::Result<()>,
-    ) -> Result<(), StorageError> {
-        let database = &self.shared.database;
-        database.write(&self.connection, write)?;
-        self.checkpointer
-            .record_commit(bytes, database, &self.connection);
+    ) -> Result<()> {
+        self.connection.write(write)?;
+        self.checkpointer.record_commit(bytes, &self.connection);
         Ok(())
     }
 
@@ -429,7 +400,7 @@ impl Writer {
         ids: &[SegmentId],
         presence: SegmentPresence,
         prune_to: Seq,
-    ) -> Result<(), StorageError> {
+    ) -> Result<()> {
         /// An estimate of the size of a row.
         const ROW_BYTES: usize = 512;
 
@@ -547,23 +518,4 @@ pub(crate) fn list(
     let (lane, next_seq) = after.map_or(([0; 16], 0), |id| (id.lane.0, id.end.next_seq));
     let ids = select.query_map(params![presence as u8, lane, next_seq], id_from_row)?;
     ids.take(limit).collect()
-}
-
-pub(crate) fn presence(
-    connection: &Connection,
-    id: &SegmentId,
-) -> rusqlite::Result<Option<SegmentPresence>> {
-    let mut select = connection.prepare_cached(
-        "SELECT presence FROM segment WHERE lane = ?1 AND next_seq = ?2 AND hash = ?3 AND first_seq = ?4",
-    )?;
-
-    let key = params![id.lane.0, id.end.next_seq, id.end.hash.0, id.first_seq];
-    Ok(select
-        .query_row(key, |row| row.get(0))
-        .optional()?
-        .map(|stored: u8| match stored {
-            1 => SegmentPresence::Held,
-            2 => SegmentPresence::Dropped,
-            _ => SegmentPresence::Missing,
-        }))
 }

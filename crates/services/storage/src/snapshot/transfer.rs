@@ -10,13 +10,13 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use rusqlite::Connection;
+use rusqlite::{Connection, OpenFlags};
 
 use super::{
-    Digest, RawRow, RowKey, RowRange, Slot, SnapshotFile, SnapshotSeal, make_durable, read_rows,
-    write_row,
+    Digest, RawRow, RowKey, RowRange, STATE, Slot, SnapshotFile, SnapshotSeal, Snapshots,
+    make_durable, read_rows, write_row,
 };
-use crate::{StateReader, StorageError, state};
+use crate::{Result, StateReader, state};
 
 /// The size of the rows that one chunk of hashes covers. The receiver holds one such window in memory.
 const WINDOW_BYTES: usize = 1024 * 1024;
@@ -43,7 +43,7 @@ fn range_hash(rows: &[u8]) -> Vec<u8> {
 
 impl SnapshotFile {
     /// Returns the chunk that the receiver of this snapshot has requested.
-    pub fn read_chunk(&self, request: &ChunkRequest) -> Result<Vec<u8>, StorageError> {
+    pub fn read_chunk(&self, request: &ChunkRequest) -> Result<Vec<u8>> {
         let connection = self.connect()?;
         let chunk = match request {
             ChunkRequest::Hashes(start) => chunk_of_hashes(&connection, start.clone()),
@@ -99,18 +99,37 @@ pub struct IncomingSnapshot {
     window_end: RowKey,
 }
 
-impl IncomingSnapshot {
-    pub(super) fn new(slot: Arc<Slot>, connection: Connection, seal: SnapshotSeal) -> Self {
-        IncomingSnapshot {
+impl Snapshots {
+    /// Starts receiving the snapshot that `seal` describes.
+    pub fn start_receiving(&self, seal: SnapshotSeal) -> Result<IncomingSnapshot> {
+        let slot = self.take_slot()?;
+        let begin = || -> rusqlite::Result<Connection> {
+            let connection =
+                slot.open(OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_CREATE)?;
+            // An incomplete snapshot is discarded after a crash, so syncing is unnecessary.
+            connection.execute_batch(&format!(
+                "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; {};
+                 PRAGMA application_id = {}; PRAGMA user_version = {}",
+                STATE.schema,
+                STATE.application_id,
+                STATE.newest_version()
+            ))?;
+            Ok(connection)
+        };
+        let connection = begin().map_err(|error| slot.bad_snapshot_error(error))?;
+
+        Ok(IncomingSnapshot {
             connection,
             slot,
             seal,
             digest: Digest::default(),
             window: VecDeque::new(),
             window_end: RowKey::default(),
-        }
+        })
     }
+}
 
+impl IncomingSnapshot {
     /// Returns the sender's seal.
     pub fn seal(&self) -> SnapshotSeal {
         self.seal
@@ -133,7 +152,7 @@ impl IncomingSnapshot {
     }
 
     /// Takes the response to [`IncomingSnapshot::next_request`]. After an error, the transfer must start over.
-    pub fn receive(&mut self, chunk: &[u8], own: &StateReader) -> Result<(), StorageError> {
+    pub fn receive(&mut self, chunk: &[u8], own: &StateReader) -> Result<()> {
         let records = self.decode(chunk)?;
         if self.window.is_empty() {
             self.start_window(&records, own);
@@ -148,7 +167,7 @@ impl IncomingSnapshot {
     }
 
     /// Rejects empty input too, so that every chunk makes progress.
-    fn decode<'a>(&self, bytes: &'a [u8]) -> Result<Vec<RawRow<'a>>, StorageError> {
+    fn decode<'a>(&self, bytes: &'a [u8]) -> Result<Vec<RawRow<'a>>> {
         match read_rows(bytes) {
             Some(rows) if !rows.is_empty() => Ok(rows),
             _ => Err(self
@@ -170,9 +189,8 @@ impl IncomingSnapshot {
     }
 
     /// Writes the ranges before the first missing one, because the seal covers the rows in key order.
-    fn write_ready_ranges(&mut self) -> Result<(), StorageError> {
-        let slot = self.slot.clone();
-        let failed = |error: rusqlite::Error| slot.bad_snapshot_error(error);
+    fn write_ready_ranges(&mut self) -> Result<()> {
+        let failed = |error| self.slot.bad_snapshot_error(error);
 
         self.connection.execute_batch("BEGIN").map_err(failed)?;
         while let Some(rows) = self.window.front_mut().and_then(|range| range.rows.take()) {
@@ -187,7 +205,7 @@ impl IncomingSnapshot {
 
     /// Verifies the rows against the sender's seal and makes them durable. Call [`crate::Snapshots::adopt`]
     /// afterward to make the snapshot current.
-    pub fn finish(self) -> Result<SnapshotFile, StorageError> {
+    pub fn finish(self) -> Result<SnapshotFile> {
         if self.digest.seal() != self.seal {
             return Err(self
                 .slot

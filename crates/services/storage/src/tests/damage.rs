@@ -8,11 +8,11 @@ use futures::executor::block_on;
 use ledger::{Table, TableError, Tables};
 use rusqlite::params;
 
-use super::{LANE, STORE, TestDir, Writer, overwrite, truncate};
-use crate::database::{self, DatabaseLimits};
+use super::{LANE, STORE, TestDir, append, chain, open_journal, overwrite, truncate};
+use crate::database;
 use crate::raft_log::RAFT_LOG;
 use crate::{
-    Journal, OfflineJournal, QuarantinedFile, RaftLogDb, RaftWrite, Snapshots, StateDb,
+    Journal, OfflineJournal, QuarantinedFile, RaftLogDb, RaftWrite, Result, Snapshots, StateDb,
     StorageError, WriteRetry, check_databases,
 };
 
@@ -24,15 +24,13 @@ fn populated_dir() -> TestDir {
     let dir = TestDir::new();
     let disk = dir.disk();
     let (journal, _) = Journal::open(disk.clone(), STORE).unwrap();
-    block_on(journal.append(Writer::new(LANE).entries(ENTRIES))).unwrap();
+    append(&journal, &chain(LANE, ENTRIES));
     let (mut state, _) = StateDb::open(disk.clone()).unwrap();
     state
         .writer
         .transaction(|tables| {
             for i in 0..2000_u32 {
-                tables
-                    .set(Table::Item, &i.to_be_bytes(), Some(&[7; 50]))
-                    .unwrap();
+                tables.set(Table::Item, &i.to_be_bytes(), Some(&[7; 50]))?;
             }
             tables.set_applied_index(1)
         })
@@ -48,33 +46,10 @@ fn populated_dir() -> TestDir {
 }
 
 /// Opens the database `file`, reads all of it, and closes it again.
-fn open_and_read(dir: &TestDir, file: &str) -> Result<Option<QuarantinedFile>, StorageError> {
-    let disk = dir.disk();
-    match file {
-        "journal.db" => {
-            let (journal, quarantined) = Journal::open(disk, STORE)?;
-            journal.read(LANE, 1, ENTRIES, usize::MAX)?;
-            Ok(quarantined)
-        }
-        "store.db" => {
-            let (state, quarantined) = StateDb::open(disk)?;
-            let rows = state
-                .reader
-                .read(|tables| tables.scan(Table::Item, &[], 5000))?;
-            match rows {
-                Ok(_) => Ok(quarantined),
-                Err(error) => Err(StorageError::Damaged {
-                    file: file.to_owned(),
-                    reason: error.to_string(),
-                }),
-            }
-        }
-        _ => {
-            let (log, quarantined) = RaftLogDb::open(disk, WriteRetry::disabled())?;
-            log.read(0..u64::MAX, usize::MAX)?;
-            Ok(quarantined)
-        }
-    }
+fn open_and_read(dir: &TestDir, file: &str) -> Result<Option<QuarantinedFile>> {
+    let (read, quarantined) = open_reader(dir, file)?;
+    read()?;
+    Ok(quarantined)
 }
 
 fn check_quarantined(
@@ -101,8 +76,7 @@ const FILES: [&str; 3] = ["journal.db", "store.db", "raft.db"];
 fn closing_connections_concurrently_still_checkpoints_the_wal() {
     let dir = TestDir::new();
     for _ in 0..100 {
-        let (database, writer, _) =
-            database::open(&dir.disk(), &RAFT_LOG, DatabaseLimits::default()).unwrap();
+        let (database, writer, _) = database::open(&dir.disk(), &RAFT_LOG, None).unwrap();
         let reader = database.connect_reader().unwrap();
         let ready = AtomicUsize::new(0);
         std::thread::scope(|scope| {
@@ -156,7 +130,7 @@ fn reports_later_damage_and_quarantines_the_file_at_the_next_start() {
         overwrite(&path, pages / 2 * 4096, &[0x55; 4096]);
         let damaged = fs::read(&path).unwrap();
         let error = open_and_read(&dir, file).unwrap_err();
-        assert!(matches!(error, StorageError::Damaged { .. }), "{error}");
+        assert!(error.is_damaged(), "{error}");
         let quarantined = open_and_read(&dir, file).unwrap().unwrap();
         check_quarantined(file, &quarantined, &dir, Some(&damaged));
     }
@@ -176,17 +150,14 @@ fn never_returns_a_corrupted_entry() {
     };
     for seq in [1, 2, ENTRIES / 2, ENTRIES - 1, ENTRIES] {
         let dir = populated_dir();
-        let (journal, _) = Journal::open(dir.disk(), STORE).unwrap();
+        let journal = open_journal(&dir);
         flip(&dir, seq);
         let at = seq as u64;
         let read = |from: u64, count: usize| journal.read(LANE, from, count, usize::MAX);
         for error in [read(1, ENTRIES), read(at, 1), read(at, 2)] {
             let error = error.unwrap_err();
-            assert!(matches!(error, StorageError::Damaged { .. }), "{error}");
-            assert!(matches!(
-                journal.first_damage(),
-                Some(StorageError::Damaged { .. })
-            ));
+            assert!(error.is_damaged(), "{error}");
+            assert!(journal.first_damage().unwrap().is_damaged());
         }
         // Earlier entries are still readable, except for the one just before the corrupted entry. It cannot
         // be verified, because its hash is stored in the corrupted entry.
@@ -254,13 +225,13 @@ fn a_newer_format_is_refused_and_left_alone() {
 #[test]
 fn an_offline_reader_reports_damage_and_changes_nothing() {
     let dir = populated_dir();
-    let checked = |dir: &TestDir| check_databases(&dir.path);
-    assert!(checked(&dir).iter().all(|(_, outcome)| outcome.is_ok()));
+    let checked = || check_databases(&dir.path);
+    assert!(checked().iter().all(|(_, outcome)| outcome.is_ok()));
     overwrite(&dir.file("journal.db"), 0, &[0x55; 100]);
     overwrite(&dir.file("store.db"), 3 * 4096, &[0x55; 4096]);
     let error = OfflineJournal::open(&dir.path).err().unwrap();
-    assert!(matches!(error, StorageError::Damaged { .. }), "{error}");
-    for (file, outcome) in checked(&dir) {
+    assert!(error.is_damaged(), "{error}");
+    for (file, outcome) in checked() {
         match (file, outcome) {
             ("raft.db", outcome) => assert_eq!(outcome, Ok(())),
             (_, Err(StorageError::Damaged { .. })) => {}
@@ -277,23 +248,24 @@ fn an_offline_reader_reports_damage_and_changes_nothing() {
 type Content = Vec<(Vec<u8>, Vec<u8>)>;
 
 /// A closure that owns an open database and reads all of its contents.
-type ReadAll = Box<dyn Fn() -> Result<Content, StorageError>>;
+type ReadAll = Box<dyn Fn() -> Result<Content>>;
 
-fn open_reader(dir: &TestDir, file: &str) -> Result<ReadAll, StorageError> {
+fn open_reader(dir: &TestDir, file: &str) -> Result<(ReadAll, Option<QuarantinedFile>)> {
     let disk = dir.disk();
     Ok(match file {
         "journal.db" => {
-            let (journal, _) = Journal::open(disk, STORE)?;
-            Box::new(move || {
+            let (journal, quarantined) = Journal::open(disk, STORE)?;
+            let read = move || {
                 let entries = journal.read(LANE, 1, ENTRIES, usize::MAX)?.into_iter();
                 Ok(entries
                     .map(|entry| (entry.seq.to_be_bytes().to_vec(), entry.bytes))
                     .collect())
-            })
+            };
+            (Box::new(read), quarantined)
         }
         "store.db" => {
-            let (state, _) = StateDb::open(disk)?;
-            Box::new(move || {
+            let (state, quarantined) = StateDb::open(disk)?;
+            let read = move || {
                 let got = state.reader.read(|tables| {
                     let mut rows = tables.scan(Table::Item, &[], 5000)?;
                     for key in (0..2000_u32).step_by(50).map(u32::to_be_bytes) {
@@ -304,18 +276,20 @@ fn open_reader(dir: &TestDir, file: &str) -> Result<ReadAll, StorageError> {
                 })?;
                 state.reader.applied_index()?;
                 Ok(got.unwrap())
-            })
+            };
+            (Box::new(read), quarantined)
         }
         _ => {
-            let (log, _) = RaftLogDb::open(disk, WriteRetry::disabled())?;
-            Box::new(move || {
+            let (log, quarantined) = RaftLogDb::open(disk, WriteRetry::disabled())?;
+            let read = move || {
                 let entries = log.read(0..u64::MAX, usize::MAX)?.into_iter();
                 let vote = log.read_value("vote")?.map(|vote| (b"vote".to_vec(), vote));
                 Ok(entries
                     .map(|(index, bytes)| (index.to_be_bytes().to_vec(), bytes))
                     .chain(vote)
                     .collect())
-            })
+            };
+            (Box::new(read), quarantined)
         }
     })
 }
@@ -333,9 +307,9 @@ fn flip(path: &Path, seed: u64) {
 /// of the data, and the scrubber must leave the file as it was.
 fn check_flipped_bits(file: &str) {
     let dir = populated_dir();
-    let written = open_reader(&dir, file).unwrap()().unwrap();
+    let written = open_reader(&dir, file).unwrap().0().unwrap();
     for seed in 0..20 {
-        let read = open_reader(&dir, file).unwrap();
+        let (read, _) = open_reader(&dir, file).unwrap();
         let whole = fs::read(dir.file(file)).unwrap();
         flip(&dir.file(file), seed);
         assert!(read().unwrap() == written, "seed {seed}");
@@ -350,18 +324,8 @@ fn check_flipped_bits(file: &str) {
 }
 
 #[test]
-fn bit_flips_in_the_journal_never_yield_corrupted_data() {
-    check_flipped_bits("journal.db");
-}
-
-#[test]
-fn bit_flips_in_the_state_never_yield_corrupted_data() {
-    check_flipped_bits("store.db");
-}
-
-#[test]
-fn bit_flips_in_the_raft_log_never_yield_corrupted_data() {
-    check_flipped_bits("raft.db");
+fn bit_flips_never_yield_corrupted_data() {
+    FILES.into_iter().for_each(check_flipped_bits);
 }
 
 #[test]
@@ -381,7 +345,7 @@ fn refuses_to_snapshot_a_corrupted_state() {
 }
 
 /// Scrubs a whole database the way a running lane does.
-fn scrub_all(dir: &TestDir, file: &str) -> Result<(), StorageError> {
+fn scrub_all(dir: &TestDir, file: &str) -> Result<()> {
     let disk = dir.disk();
     let mut scrub = crate::PageScrub::default();
     (0..3).try_for_each(|_| scrub.step(&*disk, file))

@@ -3,13 +3,13 @@
 use std::fs::OpenOptions;
 use std::io::{Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
-use ledger::{Entry, EntryBody, Fact, Head, Hlc};
+use futures::executor::block_on;
+use ledger::{Entry, Fact, Head, Hlc};
 use model::{LaneId, StoreId};
 use providers::SharedDisk;
 
-use crate::FileDisk;
+use crate::{FileDisk, Journal};
 
 mod damage;
 mod journal;
@@ -21,13 +21,13 @@ const STORE: StoreId = StoreId([1; 16]);
 const LANE: LaneId = LaneId([2; 16]);
 const PEER: LaneId = LaneId([3; 16]);
 
-struct TestDir {
+pub struct TestDir {
     path: PathBuf,
     _temporary: tempfile::TempDir,
 }
 
 impl TestDir {
-    fn new() -> TestDir {
+    pub fn new() -> TestDir {
         let temporary = tempfile::tempdir().unwrap();
         TestDir {
             path: temporary.path().join("lane"),
@@ -36,21 +36,32 @@ impl TestDir {
     }
 
     /// Locks the directory, first waiting for the previous owner's workers to exit.
-    fn disk(&self) -> SharedDisk {
-        loop {
-            match FileDisk::new(&self.path) {
-                Ok(disk) => return Arc::new(disk),
-                Err(error) if error.source.kind() == std::io::ErrorKind::ResourceBusy => {
-                    std::thread::yield_now();
-                }
-                Err(error) => panic!("{error}"),
-            }
-        }
+    pub fn disk(&self) -> SharedDisk {
+        FileDisk::once_released(&self.path)
     }
 
-    fn file(&self, name: &str) -> PathBuf {
+    pub fn file(&self, name: &str) -> PathBuf {
         self.path.join(name)
     }
+}
+
+fn open_journal(dir: &TestDir) -> Journal {
+    let (journal, quarantined) = Journal::open(dir.disk(), STORE).unwrap();
+    assert_eq!(quarantined, None);
+    journal
+}
+
+fn append(journal: &Journal, entries: &[Entry]) {
+    block_on(journal.append(entries.to_vec())).unwrap();
+}
+
+fn read_all(journal: &Journal, lane: LaneId) -> Vec<Entry> {
+    journal.read(lane, 1, 100, 1 << 20).unwrap()
+}
+
+/// Returns the first entries of a lane's journal.
+fn chain(lane: LaneId, count: usize) -> Vec<Entry> {
+    Writer::new(lane).entries(count)
 }
 
 fn overwrite(file: &Path, at: u64, bytes: &[u8]) {
@@ -65,6 +76,7 @@ fn truncate(file: &Path, bytes: u64) {
 }
 
 /// Generates a chain of entries for one lane.
+#[derive(Clone)]
 struct Writer {
     lane: LaneId,
     head: Head,
@@ -79,23 +91,20 @@ impl Writer {
     }
 
     fn entry(&mut self, name: &str) -> Entry {
-        let entry = Entry::from_body(&EntryBody {
-            v: ledger::CLUSTER_VERSION,
-            store: STORE,
-            lane: self.lane,
-            seq: self.head.next_seq,
-            prev: self.head.hash,
-            hlc: Hlc::default(),
-            fact: Fact::LaneStarted {
-                name: name.to_owned(),
-                release: String::new(),
-                supports: ledger::CLUSTER_VERSION,
-                incarnation: ledger::Incarnation(1),
-                node: 7,
-            },
-        });
-        self.head = entry.check_follows(STORE, &self.head).unwrap();
-        entry
+        let fact = Fact::LaneStarted {
+            name: name.to_owned(),
+            release: String::new(),
+            supports: ledger::CLUSTER_VERSION,
+            incarnation: ledger::Incarnation(1),
+            node: 7,
+        };
+        self.head.append(
+            ledger::CLUSTER_VERSION,
+            STORE,
+            self.lane,
+            Hlc::default(),
+            fact,
+        )
     }
 
     fn entries(&mut self, count: usize) -> Vec<Entry> {

@@ -11,7 +11,6 @@ use providers::Clock;
 use tokio::sync::oneshot;
 
 use super::TestDir;
-use crate::database::DatabaseLimits;
 use crate::{RaftLogDb, RaftWrite, StorageError, WriteRetry};
 
 fn open(dir: &TestDir) -> RaftLogDb {
@@ -20,10 +19,14 @@ fn open(dir: &TestDir) -> RaftLogDb {
     log
 }
 
-async fn write(log: &RaftLogDb, write: RaftWrite) -> Result<(), StorageError> {
+fn try_write(log: &RaftLogDb, write: RaftWrite) -> Result<(), StorageError> {
     let (done, outcome) = oneshot::channel();
-    log.submit(write, |result| done.send(result).unwrap()).await;
-    outcome.await.unwrap()
+    block_on(log.submit(write, |result| done.send(result).unwrap()));
+    block_on(outcome).unwrap()
+}
+
+fn write(log: &RaftLogDb, write: RaftWrite) {
+    try_write(log, write).unwrap();
 }
 
 fn append(range: Range<u64>) -> RaftWrite {
@@ -47,20 +50,12 @@ fn writes_survive_an_abrupt_drop() {
     let dir = TestDir::new();
     let log = open(&dir);
     assert_eq!(log.last_index().unwrap(), None);
-    block_on(async {
-        write(&log, RaftWrite::Set("vote", b"one".to_vec()))
-            .await
-            .unwrap();
-        write(&log, append(0..6)).await.unwrap();
-        write(&log, RaftWrite::TruncateFrom(4)).await.unwrap();
-        write(&log, append(4..5)).await.unwrap();
-        write(&log, RaftWrite::Set("vote", b"two".to_vec()))
-            .await
-            .unwrap();
-        write(&log, RaftWrite::SetLazily("committed", b"3".to_vec()))
-            .await
-            .unwrap();
-    });
+    write(&log, RaftWrite::Set("vote", b"one".to_vec()));
+    write(&log, append(0..6));
+    write(&log, RaftWrite::TruncateFrom(4));
+    write(&log, append(4..5));
+    write(&log, RaftWrite::Set("vote", b"two".to_vec()));
+    write(&log, RaftWrite::SetLazily("committed", b"3".to_vec()));
     drop(log);
     let log = open(&dir);
     assert_eq!(log.read_value("vote").unwrap(), Some(b"two".to_vec()));
@@ -77,23 +72,21 @@ fn writes_complete_in_submission_order() {
     let dir = TestDir::new();
     let log = open(&dir);
     let order = Arc::new(Mutex::new(Vec::new()));
-    block_on(async {
-        let writes = (0..500).map(|i| {
-            let order = order.clone();
-            let log = &log;
-            async move {
-                let (done, outcome) = oneshot::channel();
-                log.submit(append(i..i + 1), move |result| {
-                    order.lock().unwrap().push(i);
-                    done.send(result).unwrap();
-                })
-                .await;
-                outcome.await.unwrap().unwrap();
-            }
-        });
-        join_all(writes).await;
+    let writes = (0..500).map(|i| {
+        let order = order.clone();
+        let log = &log;
+        async move {
+            let (done, outcome) = oneshot::channel();
+            log.submit(append(i..i + 1), move |result| {
+                order.lock().unwrap().push(i);
+                done.send(result).unwrap();
+            })
+            .await;
+            outcome.await.unwrap().unwrap();
+        }
     });
-    assert_eq!(*order.lock().unwrap(), (0..500).collect::<Vec<_>>());
+    block_on(join_all(writes));
+    assert_eq!(*order.lock().unwrap(), Vec::from_iter(0..500));
     assert_eq!(indexes(&log).len(), 500);
 }
 
@@ -101,18 +94,16 @@ fn writes_complete_in_submission_order() {
 fn purged_entries_are_hidden_immediately() {
     let dir = TestDir::new();
     let log = open(&dir);
-    block_on(async {
-        write(&log, append(0..5000)).await.unwrap();
-        let purge = RaftWrite::PurgeTo(4989, "purged", b"id".to_vec());
-        write(&log, purge).await.unwrap();
-        assert_eq!(indexes(&log), (4990..5000).collect::<Vec<_>>());
-        assert_eq!(log.read_value("purged").unwrap(), Some(b"id".to_vec()));
-        write(&log, append(5000..5001)).await.unwrap();
-        let all = RaftWrite::PurgeTo(6000, "purged", b"id".to_vec());
-        write(&log, all).await.unwrap();
-        assert_eq!(log.last_index().unwrap(), None);
-        write(&log, append(6001..6002)).await.unwrap();
-    });
+    write(&log, append(0..5000));
+    let purge = RaftWrite::PurgeTo(4989, "purged", b"id".to_vec());
+    write(&log, purge);
+    assert_eq!(indexes(&log), Vec::from_iter(4990..5000));
+    assert_eq!(log.read_value("purged").unwrap(), Some(b"id".to_vec()));
+    write(&log, append(5000..5001));
+    let all = RaftWrite::PurgeTo(6000, "purged", b"id".to_vec());
+    write(&log, all);
+    assert_eq!(log.last_index().unwrap(), None);
+    write(&log, append(6001..6002));
     drop(log);
     let log = open(&dir);
     assert_eq!(indexes(&log), [6001]);
@@ -151,19 +142,19 @@ fn on_a_full_disk_a_write_waits_until_the_lane_closes() {
     });
     let retry = WriteRetry::new(clock.clone());
     *clock.retry.lock().unwrap() = retry.clone();
-    let limits = DatabaseLimits { pages_max: Some(8) };
-    let (log, _) = RaftLogDb::open_with_limits(dir.disk(), retry, limits).unwrap();
-    let written = block_on(write(&log, append_large(0)));
-    let failed = block_on(async {
-        let mut index = 1;
-        while write(&log, append_large(index)).await.is_ok() {
-            index += 1;
-        }
-        index
-    });
-    assert_eq!(written, Ok(()));
+    let pages_max = Some(8);
+    let (log, _) = RaftLogDb::open_with_limits(dir.disk(), retry, pages_max).unwrap();
+    write(&log, append_large(0));
+    let (failed, _) = fill_disk(&log, 1);
     assert_eq!(clock.sleeps_left.load(Ordering::Relaxed), 0);
     assert_eq!(log.last_index().unwrap(), Some(failed - 1));
+}
+
+/// Appends entries until one fails, and returns its index and the error.
+fn fill_disk(log: &RaftLogDb, from: u64) -> (u64, StorageError) {
+    (from..)
+        .find_map(|index| Some((index, try_write(log, append_large(index)).err()?)))
+        .unwrap()
 }
 
 fn append_large(index: u64) -> RaftWrite {
@@ -173,29 +164,13 @@ fn append_large(index: u64) -> RaftWrite {
 #[test]
 fn after_a_failed_write_nothing_more_is_written() {
     let dir = TestDir::new();
-    let limits = DatabaseLimits { pages_max: Some(8) };
-    let (log, _) = RaftLogDb::open_with_limits(dir.disk(), WriteRetry::disabled(), limits).unwrap();
-    block_on(async {
-        let mut index = 0;
-        let error = loop {
-            match write(&log, append_large(index)).await {
-                Ok(()) => index += 1,
-                Err(error) => break error,
-            }
-        };
-        assert!(
-            matches!(
-                error,
-                StorageError::NotDurable {
-                    is_retryable: true,
-                    ..
-                }
-            ),
-            "{error}"
-        );
-        // A smaller write that would fit must also fail, or the log would have a hole.
-        let later = write(&log, RaftWrite::Append(vec![(index + 1, vec![])])).await;
-        assert_eq!(later, Err(error));
-        assert_eq!(log.last_index().unwrap(), index.checked_sub(1));
-    });
+    let pages_max = Some(8);
+    let (log, _) =
+        RaftLogDb::open_with_limits(dir.disk(), WriteRetry::disabled(), pages_max).unwrap();
+    let (index, error) = fill_disk(&log, 0);
+    assert!(error.is_retryable(), "{error}");
+    // A smaller write that would fit must also fail, or the log would have a hole.
+    let later = try_write(&log, RaftWrite::Append(vec![(index + 1, vec![])]));
+    assert_eq!(later, Err(error));
+    assert_eq!(log.last_index().unwrap(), index.checked_sub(1));
 }

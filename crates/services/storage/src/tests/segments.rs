@@ -1,19 +1,19 @@
 //! Tests of segments, and of journals that are partly sealed.
 
-use futures::executor::block_on;
 use ledger::Seq;
 
 use super::*;
 use crate::{Journal, OfflineJournal, SEGMENTS_FOLDER, Segment, StorageError, request_check};
 
 fn open(dir: &TestDir) -> Journal {
-    let disk = dir.disk();
     if dir.file("journal.db").exists() {
-        request_check(&*disk, "journal.db", "a test").unwrap();
+        request_check(&*dir.disk(), "journal.db", "a test").unwrap();
     }
-    let (journal, quarantined) = Journal::open(disk, STORE).unwrap();
-    assert_eq!(quarantined, None);
-    journal
+    open_journal(dir)
+}
+
+fn seal(journal: &Journal, segment: &Segment) {
+    block_on(journal.seal(segment, Seq::MAX)).unwrap();
 }
 
 fn pack(entries: &[Entry]) -> Segment {
@@ -23,9 +23,9 @@ fn pack(entries: &[Entry]) -> Segment {
 #[test]
 fn every_page_reads_the_same_after_sealing() {
     let dir = TestDir::new();
-    let entries = Writer::new(LANE).entries(12);
+    let entries = chain(LANE, 12);
     let journal = open(&dir);
-    block_on(journal.append(entries.clone())).unwrap();
+    append(&journal, &entries);
     let pages = |read: &dyn Fn(Seq, usize, usize) -> Result<Vec<Entry>, StorageError>| {
         let limits = [(1, 1), (3, 9_999), (99, 700), (99, 9_999)];
         Vec::from_iter(
@@ -55,7 +55,7 @@ fn every_page_reads_the_same_after_sealing() {
 #[test]
 fn a_journal_continues_from_a_base_before_it_has_the_segments() {
     let dir = TestDir::new();
-    let entries = Writer::new(PEER).entries(9);
+    let entries = chain(PEER, 9);
     let segment = pack(&entries[..6]);
     let id = segment.id();
     assert_eq!(
@@ -71,36 +71,36 @@ fn a_journal_continues_from_a_base_before_it_has_the_segments() {
         Err(StorageError::SegmentMissing(id))
     );
     assert_eq!(block_on(journal.next_wanted_segment()), id);
-    block_on(journal.seal(&segment, Seq::MAX)).unwrap();
-    assert_eq!(journal.read(PEER, 1, 99, 9_999).unwrap(), entries);
+    seal(&journal, &segment);
+    assert_eq!(read_all(&journal, PEER), entries);
     assert_eq!(journal.first_damage(), None);
 }
 
 #[test]
 fn the_rows_of_another_branch_are_never_pruned() {
-    let sealed = pack(&Writer::new(PEER).entries(4));
+    let sealed = pack(&chain(PEER, 4));
     for count in [1, 2, 5] {
         let dir = TestDir::new();
         let mut clone = Writer::new(PEER);
         let branch = [clone.entries(2), clone.entries(count)].concat();
         let journal = open(&dir);
-        block_on(journal.append(branch.clone())).unwrap();
+        append(&journal, &branch);
         block_on(journal.seal(&sealed, Seq::MAX)).unwrap_err();
         assert_eq!(
             block_on(journal.skip_sealed(Head::default(), &[sealed.id()])),
             Ok(false)
         );
-        assert_eq!(journal.read(PEER, 1, 99, 9_999).unwrap(), branch);
+        assert_eq!(read_all(&journal, PEER), branch);
     }
 }
 
 #[test]
 fn a_sealed_branch_can_be_replaced() {
     let dir = TestDir::new();
-    let entries = Writer::new(PEER).entries(8);
+    let entries = chain(PEER, 8);
     let journal = open(&dir);
     for part in entries.chunks(4) {
-        block_on(journal.seal(&pack(part), Seq::MAX)).unwrap();
+        seal(&journal, &pack(part));
     }
     let keep = pack(&entries[..6]).id().end;
     assert_eq!(
@@ -108,19 +108,19 @@ fn a_sealed_branch_can_be_replaced() {
         Ok(true)
     );
     drop(journal);
-    assert_eq!(open(&dir).read(PEER, 1, 99, 9_999).unwrap(), entries[..4]);
+    assert_eq!(read_all(&open(&dir), PEER), entries[..4]);
 }
 
 #[test]
 fn a_damaged_segment_is_corrected_or_quarantined() {
     let dir = TestDir::new();
-    let entries = Writer::new(PEER).entries(8);
+    let entries = chain(PEER, 8);
     let journal = open(&dir);
     let segment = pack(&entries);
     let id = segment.id();
     let file = dir.file(SEGMENTS_FOLDER).join(segment.id().file());
     Segment::from_bytes(STORE, id, pack(&entries[..7]).bytes().to_vec()).unwrap_err();
-    block_on(journal.seal(&segment, Seq::MAX)).unwrap();
+    seal(&journal, &segment);
     let good = std::fs::read(&file).unwrap();
     overwrite(&file, 50, &[!good[50]]);
     journal.check_segment(&id).unwrap();
@@ -140,8 +140,8 @@ fn the_space_of_pruned_rows_is_reused() {
     let sizes = [(); 4].map(|()| {
         let journal = open(&dir);
         let day = writer.entries(500);
-        block_on(journal.append(day.clone())).unwrap();
-        block_on(journal.seal(&pack(&day), Seq::MAX)).unwrap();
+        append(&journal, &day);
+        seal(&journal, &pack(&day));
         drop(journal);
         drop(dir.disk());
         dir.file("journal.db").metadata().unwrap().len()

@@ -10,32 +10,70 @@ use crate::{
     OfflineState, SnapshotFile, Snapshots, StateDb, StateReader, StateWriter, StorageError,
 };
 
-fn open(dir: &TestDir) -> StateDb {
-    let (state, quarantined) = StateDb::open(dir.disk()).unwrap();
-    assert_eq!(quarantined, None);
-    state
+/// A lane's state and snapshots.
+struct Lane {
+    writer: StateWriter,
+    reader: StateReader,
+    snapshots: Snapshots,
+    dir: TestDir,
 }
 
-fn open_with_snapshots(dir: &TestDir) -> (StateDb, Snapshots) {
-    let disk = dir.disk();
-    let (state, _) = StateDb::open(disk.clone()).unwrap();
-    (state, Snapshots::open(disk).unwrap())
-}
+impl Lane {
+    fn new() -> Lane {
+        Lane::open(TestDir::new())
+    }
 
-/// Writes `rows` rows with the value `index`, and sets the applied index to `index`.
-fn apply(writer: &mut StateWriter, index: u64, rows: u32) {
-    let value = index.to_be_bytes();
-    writer
-        .transaction(|tables| {
-            for row in 0..rows {
-                tables
-                    .set(Table::Item, &row.to_be_bytes(), Some(&value))
-                    .unwrap();
+    fn open(dir: TestDir) -> Lane {
+        let disk = dir.disk();
+        let (StateDb { writer, reader }, quarantined) = StateDb::open(disk.clone()).unwrap();
+        assert_eq!(quarantined, None);
+        Lane {
+            writer,
+            reader,
+            snapshots: Snapshots::open(disk).unwrap(),
+            dir,
+        }
+    }
+
+    fn close(self) -> TestDir {
+        self.dir
+    }
+
+    fn snapshot(&self) -> SnapshotFile {
+        self.snapshots.build(&self.reader).unwrap()
+    }
+
+    /// Writes `rows` rows with the value `index`, and sets the applied index to `index`.
+    fn apply(&mut self, index: u64, rows: u32) {
+        let value = index.to_be_bytes();
+        self.writer
+            .transaction(|tables| {
+                for row in 0..rows {
+                    tables.set(Table::Item, &row.to_be_bytes(), Some(&value))?;
+                }
+                tables.set_private("members", &value)?;
+                tables.set_applied_index(index)
+            })
+            .unwrap();
+    }
+
+    /// Fills the rows with these keys with `byte`, or deletes them.
+    fn fill(&mut self, table: Table, keys: Range<u32>, byte: Option<u8>) {
+        let value = byte.map(|byte| vec![byte; 500]);
+        let written = self.writer.transaction(|tables| {
+            for key in keys {
+                tables.set(table, &key.to_be_bytes(), value.as_deref())?;
             }
-            tables.set_private("members", &value)?;
-            tables.set_applied_index(index)
-        })
-        .unwrap();
+            tables.set_applied_index(1)
+        });
+        written.unwrap();
+    }
+
+    fn hash(&self) -> String {
+        self.reader
+            .read(|tables| compute_hash(tables).unwrap().to_string())
+            .unwrap()
+    }
 }
 
 /// Checks that all rows have the same value, and returns that value and the row count.
@@ -56,20 +94,19 @@ fn common_value(reader: &StateReader) -> (u64, usize) {
 
 #[test]
 fn transactions_are_atomic_and_persistent() {
-    let dir = TestDir::new();
-    let mut state = open(&dir);
+    let mut state = Lane::new();
     assert_eq!(state.reader.applied_index().unwrap(), 0);
-    apply(&mut state.writer, 7, 10);
+    state.apply(7, 10);
     let failed = state.writer.transaction(|tables| {
-        tables.set(Table::Item, &0_u32.to_be_bytes(), None).unwrap();
+        tables.set(Table::Item, &0_u32.to_be_bytes(), None)?;
         tables.set_applied_index(8)?;
         assert_eq!(tables.get(Table::Item, &0_u32.to_be_bytes()).unwrap(), None);
         Err::<(), _>(StorageError::Closed { file: "x".into() })
     });
     assert!(failed.is_err());
     assert_eq!(common_value(&state.reader), (7, 10));
-    drop(state);
-    let state = open(&dir);
+
+    let state = Lane::open(state.close());
     assert_eq!(common_value(&state.reader), (7, 10));
     assert_eq!(state.writer.applied_index().unwrap(), 7);
     assert_eq!(
@@ -81,9 +118,9 @@ fn transactions_are_atomic_and_persistent() {
 
 #[test]
 fn the_list_of_lanes_follows_writes_and_snapshots() {
-    let dir = TestDir::new();
-    let (StateDb { mut writer, reader }, snapshots) = open_with_snapshots(&dir);
-    let empty = snapshots.build(&reader).unwrap();
+    let mut state = Lane::new();
+    let reader = &state.reader;
+    let empty = state.snapshot();
     let create = ledger::Proposal::CreateStore {
         store: super::STORE,
         name: "Shop".to_owned(),
@@ -93,28 +130,27 @@ fn the_list_of_lanes_follows_writes_and_snapshots() {
         supports: ledger::CLUSTER_VERSION,
     };
 
-    let during = writer.transaction(|tables| {
+    let during = state.writer.transaction(|tables| {
         ledger::apply(tables, 1, &create)?;
         reader.lanes()
     });
     assert!(during.unwrap().is_empty());
     assert_eq!(reader.lanes().unwrap().len(), 1);
 
-    writer.replace_with(&empty).unwrap();
+    state.writer.replace_with(&empty).unwrap();
     assert!(reader.lanes().unwrap().is_empty());
 }
 
 #[test]
 fn tables_are_isolated_and_scans_are_ordered() {
-    let dir = TestDir::new();
-    let mut state = open(&dir);
+    let mut state = Lane::new();
     state
         .writer
         .transaction(|tables| {
             for (table, key) in [(Table::Item, "b"), (Table::Stock, "a"), (Table::Item, "a")] {
-                tables.set(table, key.as_bytes(), Some(b"1")).unwrap();
+                tables.set(table, key.as_bytes(), Some(b"1"))?;
             }
-            tables.set(Table::Item, b"c", Some(b"")).unwrap();
+            tables.set(Table::Item, b"c", Some(b""))?;
             tables.set_applied_index(1)
         })
         .unwrap();
@@ -123,9 +159,10 @@ fn tables_are_isolated_and_scans_are_ordered() {
             .reader
             .read(|tables| tables.scan(table, from.as_bytes(), limit).unwrap())
             .unwrap();
-        let keys: Vec<&[u8]> = rows.iter().map(|(key, _)| key.as_slice()).collect();
-        let expected: Vec<&[u8]> = expected.iter().map(|key| key.as_bytes()).collect();
-        assert_eq!(keys, expected);
+        itertools::assert_equal(
+            rows.iter().map(|(key, _)| &key[..]),
+            expected.iter().map(|key| key.as_bytes()),
+        );
     };
     check(Table::Item, "", 9, &["a", "b", "c"]);
     check(Table::Item, "b", 9, &["b", "c"]);
@@ -140,18 +177,16 @@ fn tables_are_isolated_and_scans_are_ordered() {
 
 #[test]
 fn readers_see_whole_transactions_while_the_writer_writes() {
-    let dir = TestDir::new();
-    let StateDb { mut writer, reader } = open(&dir);
-    apply(&mut writer, 1, 50);
-    let stop = Stop::default();
+    let mut state = Lane::new();
+    let reader = state.reader.clone();
+    state.apply(1, 50);
+    let stop = AtomicBool::default();
     std::thread::scope(|scope| {
         let _stop_in_the_end = StopGuard(&stop);
         for _ in 0..3 {
-            let reader = reader.clone();
-            let stop = &stop;
-            scope.spawn(move || {
+            scope.spawn(|| {
                 let mut last = 0;
-                while !stop.0.load(Ordering::Relaxed) {
+                while !stop.load(Ordering::Relaxed) {
                     let (index, rows) = common_value(&reader);
                     assert!(index >= last && rows == 50);
                     last = index;
@@ -159,63 +194,40 @@ fn readers_see_whole_transactions_while_the_writer_writes() {
             });
         }
         for index in 2..300 {
-            apply(&mut writer, index, 50);
+            state.apply(index, 50);
         }
     });
     assert_eq!(common_value(&reader), (299, 50));
 }
 
-/// A flag that tells threads to stop, even if the test fails.
-#[derive(Default)]
-struct Stop(AtomicBool);
-
-struct StopGuard<'a>(&'a Stop);
+/// Sets a flag that tells threads to stop, even if the test fails.
+struct StopGuard<'a>(&'a AtomicBool);
 
 impl Drop for StopGuard<'_> {
     fn drop(&mut self) {
-        self.0.0.store(true, Ordering::Relaxed);
+        self.0.store(true, Ordering::Relaxed);
     }
 }
 
 /// Transfers a snapshot to another data directory. Also returns the size of each chunk.
-fn transfer(
-    snapshot: &SnapshotFile,
-    to: &Snapshots,
-    own: &StateReader,
-) -> (SnapshotFile, Vec<usize>) {
-    let mut incoming = to.start_receiving(snapshot.seal()).unwrap();
+fn transfer(snapshot: &SnapshotFile, to: &Lane) -> (SnapshotFile, Vec<usize>) {
+    let mut incoming = to.snapshots.start_receiving(snapshot.seal()).unwrap();
     let mut sizes = Vec::new();
     while let Some(request) = incoming.next_request() {
         let chunk = snapshot.read_chunk(&request).unwrap();
-        incoming.receive(&chunk, own).unwrap();
+        incoming.receive(&chunk, &to.reader).unwrap();
         sizes.push(chunk.len());
     }
     (incoming.finish().unwrap(), sizes)
 }
 
-/// Fills the rows with these keys with `byte`, or deletes them.
-fn fill(state: &mut StateDb, table: Table, keys: Range<u32>, byte: Option<u8>) {
-    let value = byte.map(|byte| vec![byte; 500]);
-    let written = state.writer.transaction(|tables| {
-        for key in keys {
-            tables
-                .set(table, &key.to_be_bytes(), value.as_deref())
-                .unwrap();
-        }
-        tables.set_applied_index(1)
-    });
-    written.unwrap();
-}
-
 #[test]
 fn a_transfer_costs_only_the_difference() {
-    let here = TestDir::new();
-    let there = TestDir::new();
-    let (mut from, snapshots) = open_with_snapshots(&here);
-    let (mut to, received) = open_with_snapshots(&there);
-    fill(&mut from, Table::Item, 0..3_000, Some(1));
-    let snapshot = snapshots.build(&from.reader).unwrap();
-    let hash = all_hash(&from.reader);
+    let mut from = Lane::new();
+    let mut to = Lane::new();
+    from.fill(Table::Item, 0..3_000, Some(1));
+    let snapshot = from.snapshot();
+    let hash = from.hash();
 
     // Columns: the receiver's edit (table, keys, value), and the budget in kB and chunks. It starts out empty.
     let cases = [
@@ -229,33 +241,32 @@ fn a_transfer_costs_only_the_difference() {
         (Table::Stock, 0..30, Some(2), 17, 3),
     ];
     for (case, (table, keys, byte, kb_max, chunks_max)) in cases.into_iter().enumerate() {
-        fill(&mut to, table, keys, byte);
-        let (file, sizes) = transfer(&snapshot, &received, &to.reader);
+        to.fill(table, keys, byte);
+        let (file, sizes) = transfer(&snapshot, &to);
         let sent: usize = sizes.iter().sum();
         assert!(sent <= kb_max * 1_000, "case {case}: {sizes:?}");
         assert!(sizes.len() <= chunks_max, "case {case}: {sizes:?}");
 
-        let log_bytes = || there.file("store.db-wal").metadata().unwrap().len() as usize;
+        let log_bytes = || to.dir.file("store.db-wal").metadata().unwrap().len() as usize;
         let before = log_bytes();
         to.writer.replace_with(&file).unwrap();
         let written = log_bytes() - before;
         assert!(written <= 100_000 + 2 * sent, "case {case}: {written}");
-        assert_eq!(all_hash(&to.reader), hash, "case {case}");
+        assert_eq!(to.hash(), hash, "case {case}");
     }
 }
 
 #[test]
 fn a_transfer_tolerates_a_state_that_is_damaged_or_changing() {
-    let dir = TestDir::new();
-    let (mut state, snapshots) = open_with_snapshots(&dir);
-    fill(&mut state, Table::Item, 0..100, Some(1));
-    let snapshot = snapshots.build(&state.reader).unwrap();
+    let mut state = Lane::new();
+    state.fill(Table::Item, 0..100, Some(1));
+    let snapshot = state.snapshot();
 
     let connection = state.reader.database().connect().unwrap();
     let damage = "UPDATE kv SET value = x'08' WHERE key = x'00000020'";
     assert_eq!(connection.execute(damage, []).unwrap(), 1);
 
-    let mut incoming = snapshots.start_receiving(snapshot.seal()).unwrap();
+    let mut incoming = state.snapshots.start_receiving(snapshot.seal()).unwrap();
     while let Some(request) = incoming.next_request() {
         let chunk = snapshot.read_chunk(&request).unwrap();
         incoming.receive(&chunk, &state.reader).unwrap();
@@ -264,24 +275,15 @@ fn a_transfer_tolerates_a_state_that_is_damaged_or_changing() {
     incoming.finish().unwrap().verify().unwrap();
 }
 
-fn all_hash(reader: &StateReader) -> String {
-    reader
-        .read(|tables| compute_hash(tables).unwrap().to_string())
-        .unwrap()
-}
-
 /// Long reads occur in practice: verifying a running lane keeps a read transaction open for minutes.
 #[test]
 fn a_long_read_does_not_block_installing_a_snapshot() {
-    let here = TestDir::new();
-    let there = TestDir::new();
-    let (mut from, snapshots) = open_with_snapshots(&here);
-    let (mut to, received) = open_with_snapshots(&there);
-    apply(&mut from.writer, 40, 30);
-    apply(&mut to.writer, 3, 10);
-    let snapshot = snapshots.build(&from.reader);
-    let (file, _) = transfer(&snapshot.unwrap(), &received, &to.reader);
-    received.adopt(&file).unwrap();
+    let mut from = Lane::new();
+    let mut to = Lane::new();
+    from.apply(40, 30);
+    to.apply(3, 10);
+    let (file, _) = transfer(&from.snapshot(), &to);
+    to.snapshots.adopt(&file).unwrap();
     let read = to.reader.read(|tables| {
         let before = compute_hash(tables).unwrap();
         to.writer.replace_with(&file).unwrap();
@@ -292,52 +294,50 @@ fn a_long_read_does_not_block_installing_a_snapshot() {
         );
     });
     read.unwrap();
-    assert_eq!(all_hash(&to.reader), all_hash(&from.reader));
+    assert_eq!(to.hash(), from.hash());
 }
 
 #[test]
 fn a_snapshot_is_consistent_and_replaces_another_lanes_state() {
-    let here = TestDir::new();
-    let there = TestDir::new();
-    let (mut from, snapshots) = open_with_snapshots(&here);
-    let (mut to, received) = open_with_snapshots(&there);
-    apply(&mut from.writer, 40, 30_000);
-    apply(&mut to.writer, 3, 10);
+    let mut from = Lane::new();
+    let mut to = Lane::new();
+    from.apply(40, 30_000);
+    to.apply(3, 10);
 
-    let snapshot = snapshots.build(&from.reader).unwrap();
-    let hash = all_hash(&from.reader);
-    apply(&mut from.writer, 41, 5);
+    let snapshot = from.snapshot();
+    let hash = from.hash();
+    from.apply(41, 5);
     assert_eq!(snapshot.seal().applied_index, 40);
-    let (file, _) = transfer(&snapshot, &received, &to.reader);
-    assert!(received.current().is_none());
-    let reader = to.reader();
-    let stop = Stop::default();
+    let (file, _) = transfer(&snapshot, &to);
+    assert!(to.snapshots.current().is_none());
+    let reader = to.reader.clone();
+    let stop = AtomicBool::default();
     std::thread::scope(|scope| {
         let _stop_in_the_end = StopGuard(&stop);
         scope.spawn(|| {
-            while !stop.0.load(Ordering::Relaxed) {
+            while !stop.load(Ordering::Relaxed) {
                 let seen = common_value(&reader);
                 assert!([(3, 10), (40, 30_000)].contains(&seen), "{seen:?}");
             }
         });
-        received.adopt(&file).unwrap();
-        received.adopt(&file).unwrap();
+        to.snapshots.adopt(&file).unwrap();
+        to.snapshots.adopt(&file).unwrap();
         to.writer.replace_with(&file).unwrap();
     });
-    assert_eq!(all_hash(&reader), hash);
+    assert_eq!(to.hash(), hash);
     assert_eq!(to.writer.applied_index().unwrap(), 40);
     assert_eq!(
         file.read_private("members").unwrap(),
         Some(40_u64.to_be_bytes().to_vec())
     );
-    drop((to, reader, received, file));
+    drop((reader, file));
 
     // Both the state and its snapshot survive a restart.
-    let (to, received) = open_with_snapshots(&there);
-    assert_eq!(all_hash(&to.reader), hash);
-    let kept = received.current().unwrap();
+    let to = Lane::open(to.close());
+    assert_eq!(to.hash(), hash);
+    let kept = to.snapshots.current().unwrap();
     assert_eq!(kept.seal(), snapshot.seal());
-    let offline = OfflineState::open(&there.path).unwrap();
+    let offline = OfflineState::open(&to.dir.path).unwrap();
     assert_eq!(offline.applied_index().unwrap(), 40);
     assert_eq!(
         offline
@@ -351,12 +351,11 @@ fn a_snapshot_is_consistent_and_replaces_another_lanes_state() {
 
 #[test]
 fn rejects_a_snapshot_that_does_not_match_its_seal() {
-    let dir = TestDir::new();
-    let (mut state, snapshots) = open_with_snapshots(&dir);
-    apply(&mut state.writer, 5, 2000);
-    let snapshot = snapshots.build(&state.reader).unwrap();
+    let mut state = Lane::new();
+    state.apply(5, 2000);
+    let snapshot = state.snapshot();
 
-    let mut incoming = snapshots.start_receiving(snapshot.seal()).unwrap();
+    let mut incoming = state.snapshots.start_receiving(snapshot.seal()).unwrap();
     while let Some(request) = incoming.next_request() {
         let mut changed = snapshot.read_chunk(&request).unwrap();
         *changed.last_mut().unwrap() ^= 1;
@@ -364,7 +363,7 @@ fn rejects_a_snapshot_that_does_not_match_its_seal() {
     }
     assert!(incoming.finish().is_err());
 
-    let mut incoming = snapshots.start_receiving(snapshot.seal()).unwrap();
+    let mut incoming = state.snapshots.start_receiving(snapshot.seal()).unwrap();
     assert!(incoming.receive(&[], &state.reader).is_err());
     assert!(incoming.receive(&[7; 20], &state.reader).is_err());
     drop(incoming);
@@ -380,47 +379,39 @@ fn rejects_a_snapshot_that_does_not_match_its_seal() {
             .unwrap();
     overwrite(snapshot.path(), at as u64 + 6, &[6, 6]);
     let refused = state.writer.replace_with(&snapshot).unwrap_err();
-    assert!(
-        matches!(refused, StorageError::BadSnapshot { .. }),
-        "{refused}"
-    );
+    assert!(refused.is_bad_snapshot(), "{refused}");
     assert_eq!(common_value(&state.reader), (5, 2000));
 }
 
 #[test]
 fn only_adopted_snapshots_count_and_the_newest_is_kept() {
-    let dir = TestDir::new();
-    let disk = dir.disk();
-    let (mut state, _) = StateDb::open(disk.clone()).unwrap();
-    let snapshots = Snapshots::open(disk.clone()).unwrap();
-    assert!(snapshots.current().is_none());
+    let mut state = Lane::new();
+    assert!(state.snapshots.current().is_none());
     for index in 1..=6 {
-        apply(&mut state.writer, index, 10);
-        let built = snapshots.build(&state.reader).unwrap();
-        let _unfinished = snapshots.start_receiving(built.seal()).unwrap();
+        state.apply(index, 10);
+        let built = state.snapshot();
+        let _unfinished = state.snapshots.start_receiving(built.seal()).unwrap();
     }
-    let again = Snapshots::open(disk).unwrap();
-    for snapshots in [snapshots, again] {
-        let seal = snapshots.current().unwrap().seal();
-        assert_eq!(seal.applied_index, 6);
-    }
+
+    let newest = |lane: &Lane| lane.snapshots.current().unwrap().seal().applied_index;
+    assert_eq!(newest(&state), 6);
+    assert_eq!(newest(&Lane::open(state.close())), 6);
 }
 
 #[test]
 fn a_snapshot_being_sent_is_never_overwritten() {
-    let dir = TestDir::new();
-    let (mut state, snapshots) = open_with_snapshots(&dir);
+    let mut state = Lane::new();
     let mut held = Vec::new();
     for index in 1..=4 {
-        apply(&mut state.writer, index, 10);
-        held.push(snapshots.build(&state.reader).unwrap());
+        state.apply(index, 10);
+        held.push(state.snapshot());
     }
-    let full = snapshots.build(&state.reader).err().unwrap();
+    let full = state.snapshots.build(&state.reader).err().unwrap();
     assert!(full.to_string().contains("too many"), "{full}");
     for (snapshot, index) in held.iter().zip(1..) {
         snapshot.verify().unwrap();
         assert_eq!(snapshot.seal().applied_index, index);
     }
     held.clear();
-    snapshots.build(&state.reader).unwrap();
+    state.snapshot();
 }

@@ -20,8 +20,7 @@ fn synced_store() -> World {
     let mut world = World::new(3);
     world.set_leader(2, true);
     world.append(9);
-    world.run_for(5 * SECOND);
-    world.assert_in_sync();
+    world.assert_syncs_within(5 * SECOND);
     world.hq().senders.clear();
     world.hq().heartbeats.clear();
     world.hq().is_silent = true;
@@ -33,8 +32,7 @@ fn only_the_leader_uploads_and_every_lane_knows_it() {
     let mut world = synced_store();
     for _ in 0..30 {
         world.append(2);
-        world.run_for(SECOND);
-        world.assert_in_sync();
+        world.assert_syncs_within(SECOND);
     }
     assert_eq!(world.senders(), [2]);
     for lane in 0..3 {
@@ -72,8 +70,7 @@ fn an_overloaded_head_office_receives_fewer_batches_from_the_same_lane() {
         world.run_for(SECOND / 2);
     }
 
-    world.run_for(3 * SECOND);
-    world.assert_in_sync();
+    world.assert_syncs_within(3 * SECOND);
     assert_eq!(world.senders(), [2]);
     assert!(world.hq().senders.len() <= 11);
 }
@@ -86,8 +83,7 @@ fn an_idle_store_sends_only_heartbeats_and_still_notices_silent_faults() {
     assert_eq!(world.hq().calls, 20);
 
     world.hq().held.clear();
-    world.run_for(wire::HQ_HEARTBEAT_INTERVAL);
-    world.assert_in_sync();
+    world.assert_syncs_within(wire::HQ_HEARTBEAT_INTERVAL);
 
     world.hq().offline = [0, 1, 2].into();
     world.run_for(37 * SECOND);
@@ -116,11 +112,9 @@ fn an_open_sale_waits_for_its_end_or_for_a_pause() {
         "another lane's entry does not take them along"
     );
     world.write(0, Fact::LaneClosed, None);
-    world.run_for(SECOND);
-    world.assert_in_sync();
+    world.assert_syncs_within(SECOND);
     scan(&mut world);
-    world.run_for(9 * SECOND);
-    world.assert_in_sync();
+    world.assert_syncs_within(9 * SECOND);
 }
 
 #[test]
@@ -130,8 +124,7 @@ fn any_single_lane_with_a_wan_takes_over_within_ten_seconds() {
         world.set_leader(2, has_leader);
         world.hq().offline = (0..3).filter(|lane| *lane != online).collect();
         world.append(3);
-        world.run_for(10 * SECOND);
-        world.assert_in_sync();
+        world.assert_syncs_within(10 * SECOND);
         assert_eq!(world.status(2).syncing_lane, Some(lane_id(online)));
         world.hq().offline.clear();
         world.set_leader(2, true);
@@ -164,8 +157,7 @@ fn every_lane_reports_an_outage_and_one_uploads_when_it_ends() {
             );
         }
         world.hq().offline.clear();
-        world.run_for(4 * SECOND);
-        world.assert_in_sync();
+        world.assert_syncs_within(4 * SECOND);
         assert_eq!((world.senders().len(), world.hq().duplicates), (1, 0));
     }
 }
@@ -174,8 +166,7 @@ fn every_lane_reports_an_outage_and_one_uploads_when_it_ends() {
 fn a_lane_uploads_entries_that_the_syncing_lane_lacks() {
     let mut world = synced_store();
     world.write(0, Fact::LaneClosed, Some(0));
-    world.run_for(7 * SECOND);
-    world.assert_in_sync();
+    world.assert_syncs_within(7 * SECOND);
     assert_eq!(world.senders(), [0]);
 }
 
@@ -189,8 +180,7 @@ fn a_head_office_restored_from_a_backup_heals_within_ten_seconds() {
             .values_mut()
             .for_each(|journal| journal.truncate(length));
         world.hq().restarts += 1;
-        world.run_for(10 * SECOND);
-        world.assert_in_sync();
+        world.assert_syncs_within(10 * SECOND);
     }
 }
 
@@ -210,8 +200,7 @@ fn a_refused_journal_is_reported_and_blocks_no_other() {
     }
     assert!(!world.flush(2).0);
     world.hq().refused = None;
-    world.run_for(25 * SECOND);
-    world.assert_in_sync();
+    world.assert_syncs_within(25 * SECOND);
     assert_eq!(
         (world.status(0).problem, world.status(2).problem),
         (None, None)
@@ -278,8 +267,7 @@ proptest! {
             world.run_for(SECOND);
             prop_assert!((0..3).all(|lane| world.reported_missing(lane) >= world.missing()));
         }
-        world.run_for(2 * MINUTE);
-        world.assert_in_sync();
+        world.assert_syncs_within(2 * MINUTE);
         prop_assert!((0..3).all(|lane| world.reported_missing(lane) == 0));
     }
 }
@@ -292,7 +280,6 @@ fn replicas_whose_signatures_are_far_apart_drain_over_a_slow_line() {
     world.hq().offline.extend([0, 1]);
     world.set_leader(2, true);
     (0..360).for_each(|n| world.write_noise(n % 3, 1_000));
-    world.run_for(10 * MINUTE);
-    world.assert_in_sync();
+    world.assert_syncs_within(10 * MINUTE);
     assert_eq!(world.status(2).problem, None);
 }

@@ -10,16 +10,17 @@ use futures::channel::oneshot;
 use futures::executor::LocalPool;
 use futures::future::{BoxFuture, RemoteHandle, join3};
 use futures::task::LocalSpawnExt;
-use ledger::{Entry, EntryBody, EntryHash, Fact, Head, Hlc, LaneId, Seq, StoreId};
+use ledger::{Entry, EntryHash, Fact, Head, Hlc, LaneId, Seq, StoreId};
 use providers::{Clock, Random};
 use sync::{
-    CommittedStateError, Downloader, DownloaderDeps, HqLink, HqLinkError, PeerSyncReports,
-    PublicationSink, SyncRole, UploadSource, UploadStatus, Uploader, UploaderDeps, UploaderHandle,
+    CommittedStateError, Downloader, DownloaderDeps, HqLinkError, LinkResult, PeerSyncReports,
+    PublicationSink, SyncLink, SyncRole, UploadSource, UploadStatus, Uploader, UploaderDeps,
+    UploaderHandle,
 };
 use tokio::sync::watch;
 use wire::{
     ChunkHash, Heads, HqAck, HqBatch, HqChunk, HqChunkSource, HqJournal, HqJournals, HqManifest,
-    HqPublication, HqReceipt, HqRoster, journals_digest,
+    HqPublication, HqRoster, journals_digest,
 };
 
 const STORE: StoreId = StoreId([7; 16]);
@@ -34,10 +35,7 @@ pub fn lane_id(lane: usize) -> LaneId {
 }
 
 fn head_of(journal: &[Entry]) -> Head {
-    journal.last().map_or(Head::default(), |last| Head {
-        next_seq: last.seq + 1,
-        hash: last.hash(),
-    })
+    journal.last().map(Entry::head).unwrap_or_default()
 }
 
 /// A clock that advances only when all tasks are waiting.
@@ -98,7 +96,7 @@ impl Random for SeededRandom {
 }
 
 /// The fault to inject into one delivery.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub enum Fault {
     /// The batch is lost.
     Lost,
@@ -163,12 +161,9 @@ impl FakeHq {
         }
         let held = self.held.iter().filter(|(_, journal)| !journal.is_empty());
         let journals = HqJournals::from_iter(held.map(|(lane, journal)| {
-            let head = head_of(journal);
-            let forks = Vec::new();
             let journal = HqJournal {
-                head,
-                forks,
-                quarantined: 0,
+                head: head_of(journal),
+                ..HqJournal::default()
             };
             (*lane, journal)
         }));
@@ -187,60 +182,21 @@ struct FakeLink {
     clock: Arc<VirtualClock>,
 }
 
-/// The unreachable requests are those that neither the uploader nor the downloader makes.
+impl FakeLink {
+    fn hq(&self) -> MutexGuard<'_, FakeHq> {
+        self.hq.lock().unwrap()
+    }
+}
+
+fn line_down() -> HqLinkError {
+    HqLinkError::Unreachable("the line is down".to_owned())
+}
+
 #[async_trait]
-impl HqLink for FakeLink {
-    async fn report_lanes(
-        &self,
-        _: StoreId,
-        _: wire::HqLaneKeys,
-    ) -> Result<Vec<LaneId>, HqLinkError> {
-        unreachable!()
-    }
-
-    async fn sync_customers(
-        &self,
-        _: StoreId,
-        _: wire::HqCustomerSync,
-    ) -> Result<wire::HqCustomerPage, HqLinkError> {
-        unreachable!()
-    }
-
-    async fn customer_purchases(
-        &self,
-        _: StoreId,
-        _: Vec<wire::CustomerId>,
-    ) -> Result<Vec<wire::HqPurchase>, HqLinkError> {
-        unreachable!()
-    }
-
-    async fn request_stock(
-        &self,
-        _: StoreId,
-        _: wire::HqStockRequest,
-    ) -> Result<wire::HqStockResponse, HqLinkError> {
-        unreachable!()
-    }
-
-    async fn witness(
-        &self,
-        _: StoreId,
-        _: ledger::WitnessRequest,
-    ) -> Result<ledger::WitnessRecord, HqLinkError> {
-        unreachable!()
-    }
-
-    async fn request_reservations(
-        &self,
-        _: StoreId,
-        _: wire::HqReservationRequest,
-    ) -> Result<wire::HqReservationResponse, HqLinkError> {
-        unreachable!()
-    }
-
-    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
+impl SyncLink for FakeLink {
+    async fn deliver(&self, batch: HqBatch) -> LinkResult<HqAck> {
         let (fault, line) = {
-            let mut hq = self.hq.lock().unwrap();
+            let mut hq = self.hq();
             hq.calls += 1;
             let offline = hq.offline.contains(&self.lane).then_some(Fault::Hangs);
             (offline.or_else(|| hq.faults.pop_front()), hq.line)
@@ -249,39 +205,26 @@ impl HqLink for FakeLink {
             let transfer = Duration::from_secs_f64(batch.entries.len() as f64 / rate as f64);
             self.clock.sleep(round_trip + transfer).await;
         }
-        let unreachable = HqLinkError::Unreachable("the line is down".to_owned());
+
         match fault {
-            None => Ok(self.hq.lock().unwrap().ingest(self.lane, batch)),
-            Some(Fault::Lost) => Err(unreachable),
+            None => Ok(self.hq().ingest(self.lane, batch)),
+            Some(Fault::Lost) => Err(line_down()),
             Some(Fault::Refused) => Err(HqLinkError::Refused("the token is wrong".to_owned())),
             Some(Fault::AckLost) => {
-                self.hq.lock().unwrap().ingest(self.lane, batch);
-                Err(unreachable)
+                self.hq().ingest(self.lane, batch);
+                Err(line_down())
             }
             Some(Fault::Hangs) => std::future::pending().await,
         }
     }
 
-    async fn fetch_entries(
-        &self,
-        _: StoreId,
-        _: LaneId,
-        _: Seq,
-    ) -> Result<Vec<Entry>, HqLinkError> {
-        unreachable!()
-    }
-
-    async fn next_publication(
-        &self,
-        store: StoreId,
-        after: u64,
-    ) -> Result<Option<HqManifest>, HqLinkError> {
+    async fn next_publication(&self, store: StoreId, after: u64) -> LinkResult<Option<HqManifest>> {
         assert_eq!(store, STORE);
-        let mut hq = self.hq.lock().unwrap();
+        let mut hq = self.hq();
         hq.requests.push(after);
         if hq.requests_to_lose > 0 || hq.offline.contains(&self.lane) {
             hq.requests_to_lose = hq.requests_to_lose.saturating_sub(1);
-            return Err(HqLinkError::Unreachable("the line is down".to_owned()));
+            return Err(line_down());
         }
 
         let next = hq.published.iter().find(|number| **number > after);
@@ -294,15 +237,11 @@ impl HqLink for FakeLink {
         }))
     }
 
-    async fn poll(
-        &self,
-        store: StoreId,
-        poll: wire::HqPoll,
-    ) -> Result<wire::HqPollResponse, HqLinkError> {
+    async fn poll(&self, store: StoreId, poll: wire::HqPoll) -> LinkResult<wire::HqPollResponse> {
         let until = self.clock.monotonic_time() + Duration::from_millis(poll.wait_ms);
         let mut response = wire::HqPollResponse::default();
         let restarts = {
-            let mut hq = self.hq.lock().unwrap();
+            let mut hq = self.hq();
             hq.calls += 1;
             hq.heartbeats.extend(poll.heartbeat.map(|_| self.lane));
             let held = hq
@@ -316,10 +255,10 @@ impl HqLink for FakeLink {
 
         loop {
             {
-                let hq = self.hq.lock().unwrap();
+                let hq = self.hq();
                 let is_offline = hq.offline.contains(&self.lane);
                 if hq.restarts != restarts || (is_offline && !hq.is_silent) {
-                    return Err(HqLinkError::Unreachable("the line is down".to_owned()));
+                    return Err(line_down());
                 }
 
                 response.versions.topics[wire::HqTopic::Publications as usize] =
@@ -333,17 +272,13 @@ impl HqLink for FakeLink {
         }
     }
 
-    async fn fetch_chunk(&self, _: StoreId, hash: ChunkHash) -> Result<HqChunk, HqLinkError> {
-        let mut hq = self.hq.lock().unwrap();
+    async fn fetch_chunk(&self, _: StoreId, hash: ChunkHash) -> LinkResult<HqChunk> {
+        let mut hq = self.hq();
         hq.chunk_requests += 1;
         let found = hq.chunks.iter().find(|chunk| chunk.hash() == hash);
         let mut chunk = found.unwrap().clone();
         chunk.0[0] ^= u8::from(hq.chunk_requests == hq.damaged_response);
         Ok(chunk)
-    }
-
-    async fn fetch_receipt(&self, _: StoreId, _: &str) -> Result<Option<HqReceipt>, HqLinkError> {
-        unreachable!()
     }
 }
 
@@ -361,7 +296,6 @@ pub struct FakeStore {
     pub refused: u32,
 }
 
-#[derive(Clone)]
 struct FakeCommitted(Arc<Mutex<FakeStore>>);
 
 #[async_trait]
@@ -393,26 +327,14 @@ impl PublicationSink for FakeCommitted {
 }
 
 /// A lane's disk and role, and the channels into its uploader.
+#[derive(Default)]
 struct FakeLane {
-    id: LaneId,
+    index: usize,
     journals: Mutex<Journals>,
     saved: Mutex<HqJournals>,
     is_leader: Mutex<bool>,
     commits: watch::Sender<u64>,
     peers: watch::Sender<PeerSyncReports>,
-}
-
-impl FakeLane {
-    fn new(lane: usize) -> Arc<FakeLane> {
-        Arc::new(FakeLane {
-            id: lane_id(lane),
-            journals: Mutex::default(),
-            saved: Mutex::default(),
-            is_leader: Mutex::default(),
-            commits: watch::Sender::default(),
-            peers: watch::Sender::default(),
-        })
-    }
 }
 
 impl UploadSource for FakeLane {
@@ -436,7 +358,10 @@ impl UploadSource for FakeLane {
     }
 
     fn sign(&self, entries: &mut [Entry]) {
-        for entry in entries.iter_mut().filter(|entry| entry.lane == self.id) {
+        for entry in entries
+            .iter_mut()
+            .filter(|entry| entry.lane == lane_id(self.index))
+        {
             entry.signature = Some(SIGNATURE);
         }
     }
@@ -466,6 +391,7 @@ impl UploadSource for FakeLane {
     }
 }
 
+#[derive(Default)]
 pub struct World {
     pub hq: Arc<Mutex<FakeHq>>,
     pub store: Arc<Mutex<FakeStore>>,
@@ -484,14 +410,16 @@ impl World {
     /// Creates a store with `lanes` lanes and no leader.
     pub fn new(lanes: usize) -> World {
         let mut world = World {
-            hq: Arc::default(),
-            store: Arc::default(),
-            written: Journals::new(),
-            lanes: (0..lanes).map(FakeLane::new).collect(),
+            lanes: (0..lanes)
+                .map(|index| {
+                    Arc::new(FakeLane {
+                        index,
+                        ..FakeLane::default()
+                    })
+                })
+                .collect(),
             span: 1,
-            processes: BTreeMap::new(),
-            clock: Arc::default(),
-            pool: LocalPool::new(),
+            ..World::default()
         };
         (0..lanes).for_each(|lane| world.restart(lane));
         world
@@ -549,16 +477,9 @@ impl World {
     /// Writes an entry in a lane's journal, and stores it on every lane or `only_at` one.
     pub fn write(&mut self, lane: usize, fact: Fact, only_at: Option<usize>) {
         let journal = self.written.entry(lane_id(lane)).or_default();
-        let head = head_of(journal);
-        let entry = Entry::from_body(&EntryBody {
-            v: 1,
-            store: STORE,
-            lane: lane_id(lane),
-            seq: head.next_seq,
-            prev: head.hash,
-            hlc: Hlc::default().tick(self.clock.wall_ms()),
-            fact,
-        });
+        let hlc = Hlc::default().tick(self.clock.wall_ms());
+        let entry = head_of(journal).append(1, STORE, lane_id(lane), hlc, fact);
+
         for (index, holder) in self.lanes.iter().enumerate() {
             if only_at.is_none_or(|only| only == index) {
                 let mut journals = holder.journals.lock().unwrap();
@@ -652,6 +573,13 @@ impl World {
             .iter()
             .map(|(lane, head)| status.missing_entries(*lane, head.next_seq))
             .sum()
+    }
+
+    /// Runs for `duration`, after which head office must hold every entry.
+    #[track_caller]
+    pub fn assert_syncs_within(&mut self, duration: Duration) {
+        self.run_for(duration);
+        self.assert_in_sync();
     }
 
     #[track_caller]

@@ -9,7 +9,7 @@ use std::sync::{Arc, mpsc};
 use anyhow::{Context as _, Result, anyhow, ensure};
 use harness::history::{EntryChain, ROWS_MAX, copy_tables, lane_started, to_fact};
 use ledger::{
-    Decision, Departure, DepartureReason, Ed25519LaneKey, Entry, Fact, Hlc, MemoryTables, Outcome,
+    Decision, Departure, DepartureReason, Ed25519LaneKey, Entry, Fact, MemoryTables, Outcome,
     Proposal, StoreView,
 };
 use model::{Command, DrawerCommand, LocalTime, StoreId};
@@ -31,12 +31,11 @@ struct PastLane<'a> {
     register: BenchRegister<'a>,
     key: Ed25519LaneKey,
     chain: EntryChain,
-    hlc: Hlc,
     unsealed: Vec<Entry>,
 }
 
 impl PastLane<'_> {
-    fn write(&mut self, store: StoreId, facts: impl IntoIterator<Item = Fact>) -> Vec<Entry> {
+    fn write(&mut self, facts: impl IntoIterator<Item = Fact>) -> Vec<Entry> {
         let lane = self.register.lane();
         let mut entries = Vec::new();
         let mut at_ms = self.register.now.unix_ms;
@@ -51,10 +50,9 @@ impl PastLane<'_> {
             }
             // Even intervals would compress unrealistically well.
             at_ms += 500 + 7 * u64::from(self.chain.head.hash.0[0]);
-            self.hlc = self.hlc.tick(at_ms);
-            entries.push(self.chain.append(self.hlc, fact));
+            entries.push(self.chain.append(at_ms, fact));
         }
-        ledger::sign_entries(store, lane, &self.key, &mut entries);
+        ledger::sign_entries(self.register.store, lane, &self.key, &mut entries);
         self.unsealed.extend_from_slice(&entries);
         entries
     }
@@ -88,31 +86,26 @@ impl<'a> PastStore<'a> {
         let name = format!("Lane {}", lane.0[0]);
         let key = Ed25519LaneKey::from_secret(&[lane.0[0]; 32]).context("invalid key")?;
         let by = StoreView::new(&self.tables).lanes()?[0].lane;
-        let code_hash = [0; 32];
-        let expires_ms = now_ms + 60_000;
         self.apply(&Proposal::Invite {
             invitation,
-            code_hash,
-            expires_ms,
+            code_hash: [0; 32],
+            expires_ms: now_ms + 60_000,
             by,
         })?;
-        let lane_name = name.clone();
-        let peer = key.peer().to_owned();
         self.apply(&Proposal::Admit {
             invitation,
             lane,
-            lane_name,
-            peer,
+            lane_name: name.clone(),
+            peer: key.peer().to_owned(),
             now_ms,
         })?;
         let mut lane = PastLane {
             register,
             key,
             chain: EntryChain::new(self.id, lane),
-            hlc: Hlc::default(),
             unsealed: Vec::new(),
         };
-        self.ingest(lane.write(self.id, [lane_started(name)]))?;
+        self.ingest(lane.write([lane_started(name)]))?;
         self.lanes.push(lane);
         Ok(())
     }
@@ -126,13 +119,13 @@ impl<'a> PastStore<'a> {
             lane.register.now.unix_ms =
                 day_ms + OPENS_AT_MS + offset_ms + 37 * u64::from(lane.chain.head.hash.0[1]);
             let events = lane.register.sell(basket)?;
-            entries.extend(lane.write(self.id, events.into_iter().map(to_fact)));
+            entries.extend(lane.write(events.into_iter().map(to_fact)));
         }
         for lane in &mut self.lanes {
             lane.register.now.unix_ms = day_ms + OPENS_AT_MS + OPEN_MS;
             for command in [DrawerCommand::CloseDay, DrawerCommand::ReportZ].map(Command::Drawer) {
                 let events = lane.register.submit(&command)?;
-                entries.extend(lane.write(self.id, events.into_iter().map(to_fact)));
+                entries.extend(lane.write(events.into_iter().map(to_fact)));
             }
         }
         self.ingest(entries)
@@ -160,7 +153,7 @@ impl<'a> PastStore<'a> {
             let lane = past.register.lane();
             let departure = Departure::new(DepartureReason::Retired, "bench", now_ms);
             let retired = Fact::Decided(Decision::Departed { lane, departure });
-            self.ingest(past.write(self.id, [retired]))?;
+            self.ingest(past.write([retired]))?;
 
             for entries in past.unsealed.chunks(500) {
                 self.journal.store_replicas(entries.to_vec()).await?;
@@ -177,11 +170,12 @@ impl<'a> PastStore<'a> {
 pub async fn write(
     dir: &Path,
     id: StoreId,
-    (data, inventory): (&Dataset, &InMemoryCatalog),
+    data: &Dataset,
+    inventory: &InMemoryCatalog,
     days: u64,
     sales_per_day: usize,
 ) -> Result<()> {
-    let now_ms = std::time::UNIX_EPOCH.elapsed()?.as_secs() * 1000;
+    let now_ms = hq_http::now_ms();
     let first_ms = (now_ms / DAY_MS - days) * DAY_MS;
     let book = data.sparse_book(100)?;
     let items = Vec::from_iter(inventory.items.keys());
@@ -211,10 +205,7 @@ pub async fn write(
         let mut register = BenchRegister::open(inventory, &book)?;
         register.store = id;
         register.lane_number = number;
-        register.now = LocalTime {
-            unix_ms: first_ms,
-            offset_minutes: 0,
-        };
+        register.now = LocalTime::utc(first_ms);
         store.admit(register)?;
     }
     let reports = ReportFile::open(&dir.join("reports.db"), id, "")?;

@@ -1,16 +1,13 @@
 //! Generates past sales. A real register prices each basket once, and its receipt is reused with other dates.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use anyhow::{Context as _, ensure};
 use catalog::{EmployeeId, Item};
 use harness::history::{EntryChain, to_fact};
-use ledger::{Entry, Hlc};
-use model::{Event, LocalTime, Receipt, SaleEvent, StockEvent, StockOperation, StoreId};
+use ledger::Entry;
+use model::{Event, LocalTime, Receipt, SaleEvent, StockEvent, StockOperation};
 use money::UnitCost;
 
 use super::BenchOfficeArgs;
-use crate::head_office::LANE;
 use crate::promotions::Dataset;
 use crate::sale::{BenchRegister, InMemoryCatalog};
 
@@ -20,33 +17,21 @@ const OPENS_AT_HOUR: u64 = 7;
 const OPEN_HOURS: u64 = 14;
 const BASKETS_MAX: u64 = 3_000;
 
-pub struct PastJournal(EntryChain);
-
 pub fn receipt_number(number: u64) -> String {
     format!("{}-{:06}", 1 + number % 3, 1 + number / 3)
 }
 
-impl PastJournal {
-    pub fn new(store: StoreId) -> PastJournal {
-        PastJournal(EntryChain::new(store, LANE))
-    }
-
-    fn write(&mut self, at: LocalTime, event: Event) -> Entry {
-        self.0
-            .append(Hlc::default().tick(at.unix_ms), to_fact(event))
-    }
-
-    fn sell(&mut self, mut receipt: Receipt, number: u64, at: LocalTime) -> Entry {
-        receipt.id = receipt_number(number).into();
-        receipt.cart.number = number + 1;
-        receipt.opened_at = at;
-        receipt.priced_at = at;
-        receipt.day = at.business_day();
-        receipt.cashier = EmployeeId((101 + number % 8).to_string());
-        let cart = receipt.cart;
-        let receipt = Box::new(receipt);
-        self.write(at, Event::Sale(SaleEvent::Completed { cart, receipt }))
-    }
+fn sell(journal: &mut EntryChain, mut receipt: Receipt, number: u64, at: LocalTime) -> Entry {
+    receipt.id = receipt_number(number).into();
+    receipt.cart.number = number + 1;
+    receipt.opened_at = at;
+    receipt.priced_at = at;
+    receipt.day = at.business_day();
+    receipt.cashier = EmployeeId((101 + number % 8).to_string());
+    let cart = receipt.cart;
+    let receipt = Box::new(receipt);
+    let event = Event::Sale(SaleEvent::Completed { cart, receipt });
+    journal.append(at.unix_ms, to_fact(event))
 }
 
 pub struct PastSales {
@@ -64,17 +49,19 @@ impl PastSales {
         let mut ring_up = |lines, count: u64| {
             let mut receipts = Vec::new();
             for basket in data.baskets_of_size(lines, count as usize) {
-                for event in register.sell(&basket)? {
-                    if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
-                        receipts.push(*receipt);
-                    }
-                }
+                receipts.extend(
+                    register
+                        .sell(&basket)?
+                        .iter()
+                        .filter_map(Event::receipt)
+                        .cloned(),
+                );
             }
             ensure!(!receipts.is_empty(), "there are too few baskets");
             Ok(receipts)
         };
         Ok(PastSales {
-            now_ms: SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs() * 1000,
+            now_ms: hq_http::now_ms(),
             receipts: ring_up(11, args.receipts.clamp(1, BASKETS_MAX))?,
             one_line: ring_up(1, 1)?.pop().context("no receipt")?,
             items: inventory
@@ -90,10 +77,7 @@ impl PastSales {
     pub fn time(&self, days_ago: u64, open_ms: u64) -> LocalTime {
         let unix_ms =
             (self.now_ms / DAY_MS - days_ago) * DAY_MS + OPENS_AT_HOUR * HOUR_MS + open_ms;
-        LocalTime {
-            unix_ms,
-            offset_minutes: 0,
-        }
+        LocalTime::utc(unix_ms)
     }
 
     pub fn item_file(&self) -> Vec<u8> {
@@ -112,7 +96,7 @@ impl PastSales {
     }
 
     /// Receives every item at 65% of its price.
-    pub fn deliveries(&self, journal: &mut PastJournal, days_ago: u64) -> Vec<Entry> {
+    pub fn deliveries(&self, journal: &mut EntryChain, days_ago: u64) -> Vec<Entry> {
         let at = self.time(days_ago, 0);
         let events = self.items.iter().map(|item| StockEvent::StockMoved {
             item: item.id.clone(),
@@ -130,12 +114,12 @@ impl PastSales {
             at,
         });
         events
-            .map(|event| journal.write(at, Event::Stock(event)))
+            .map(|event| journal.append(at.unix_ms, to_fact(Event::Stock(event))))
             .collect()
     }
 
     /// Writes one of `count` sales that are spread over `days` days, ending today.
-    pub fn sale(&self, journal: &mut PastJournal, number: u64, count: u64, days: u64) -> Entry {
+    pub fn sale(&self, journal: &mut EntryChain, number: u64, count: u64, days: u64) -> Entry {
         let open_ms = OPEN_HOURS * HOUR_MS;
         let elapsed_ms = days * open_ms / count * number;
         let mut receipt = self.receipts[number as usize % self.receipts.len()].clone();
@@ -143,7 +127,8 @@ impl PastSales {
         receipt.lines[0].item = self.items[number as usize * 7919 % self.items.len()]
             .id
             .clone();
-        journal.sell(
+        sell(
+            journal,
             receipt,
             number,
             self.time(days - 1 - elapsed_ms / open_ms, elapsed_ms % open_ms),
@@ -152,14 +137,13 @@ impl PastSales {
 
     /// Writes one sale in each hour of some days. The chain's Today reads only the hourly
     /// totals of two days, so more sales would not give it more rows to read.
-    pub fn hourly_sales(&self, journal: &mut PastJournal, days_ago: &[u64]) -> Vec<Entry> {
+    pub fn hourly_sales(&self, journal: &mut EntryChain, days_ago: &[u64]) -> Vec<Entry> {
         let times = days_ago
             .iter()
-            .copied()
-            .flat_map(|ago| (0..OPEN_HOURS).map(move |hour| self.time(ago, hour * HOUR_MS)));
+            .flat_map(|&ago| (0..OPEN_HOURS).map(move |hour| self.time(ago, hour * HOUR_MS)));
         (0..)
             .zip(times)
-            .map(|(number, at)| journal.sell(self.one_line.clone(), number, at))
+            .map(|(number, at)| sell(journal, self.one_line.clone(), number, at))
             .collect()
     }
 }

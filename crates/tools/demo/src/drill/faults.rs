@@ -3,7 +3,6 @@
 //! The fleet is always brought to the union of the faults in progress, so faults may overlap.
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use anyhow::{Result, bail, ensure};
 use workload::scenario::{FaultTarget, Link, SpanRange, links_across};
@@ -27,19 +26,19 @@ enum Effect {
     WanDown,
 }
 
-impl fmt::Display for Effect {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Effect {
+    fn describe(&self) -> String {
         match self {
             Effect::Cut(links) => {
                 let pairs = links.iter().filter(|link| link.from < link.to);
                 let pairs = Vec::from_iter(pairs.map(|link| format!("{}-{}", link.from, link.to)));
-                write!(f, "no link between lanes {}", pairs.join(", "))
+                format!("no link between lanes {}", pairs.join(", "))
             }
-            Effect::Killed(HQ) => f.write_str("head office is killed with SIGKILL"),
-            Effect::Killed(lane) => write!(f, "lane {lane} is killed with SIGKILL"),
-            Effect::Closed(lane) => write!(f, "lane {lane} shuts down"),
-            Effect::Frozen(lane) => write!(f, "lane {lane} is stopped with SIGSTOP"),
-            Effect::WanDown => f.write_str("no lane can reach head office"),
+            Effect::Killed(HQ) => "head office is killed with SIGKILL".to_owned(),
+            Effect::Killed(lane) => format!("lane {lane} is killed with SIGKILL"),
+            Effect::Closed(lane) => format!("lane {lane} shuts down"),
+            Effect::Frozen(lane) => format!("lane {lane} is stopped with SIGSTOP"),
+            Effect::WanDown => "no lane can reach head office".to_owned(),
         }
     }
 }
@@ -126,7 +125,7 @@ impl<'a> DrillSchedule<'a> {
                 }
                 None => match self.choose_effect(step.fault, leader, fleet) {
                     Some(effect) => {
-                        changes.push(format!("{kind} begins: {effect}"));
+                        changes.push(format!("{kind} begins: {}", effect.describe()));
                         let lasts_ms = self.draw(step.fault.duration).min(closing_ms - step.due_ms);
                         step.due_ms = now_ms + lasts_ms;
                         step.effect = Some(effect);

@@ -1,14 +1,14 @@
 //! Reads the part of a scenario file that real lanes can run.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
+use itertools::Itertools;
 use serde::Deserialize;
 use strum::VariantNames;
 use toml::Spanned;
 use workload::scenario::{
     CountRange, FaultTarget, Link, ScenarioError, Span, SpanRange, StartTime, links_across,
-    parse_minute_of_day,
+    parse_minute_of_day, read_file,
 };
 
 use crate::LANES_MAX;
@@ -99,14 +99,7 @@ impl DrillFault {
 
 impl DrillPlan {
     pub fn load(path: &Path) -> Result<DrillPlan, ScenarioError> {
-        let file = path.display().to_string();
-        match std::fs::read_to_string(path) {
-            Ok(text) => DrillPlan::parse(&file, &text),
-            Err(error) => Err(ScenarioError::Unreadable {
-                file,
-                reason: error.to_string(),
-            }),
-        }
+        DrillPlan::parse(&path.to_string_lossy(), &read_file(path)?)
     }
 
     fn parse(file: &str, text: &str) -> Result<DrillPlan, ScenarioError> {
@@ -165,13 +158,7 @@ impl DrillPlan {
 
     /// Returns the time from the opening of the store until a fault first starts.
     pub fn first_start(&self, fault: &DrillFault) -> SpanRange {
-        match fault.at {
-            StartTime::After(range) => range,
-            StartTime::At(ms) => {
-                let ms = ms.saturating_sub(self.opening_minute().unwrap_or(0) * 60_000);
-                SpanRange(ms, ms)
-            }
-        }
+        fault.at.after_opening(self.opening_minute())
     }
 
     fn time_error(&self, fault: &DrillFault) -> Option<&'static str> {
@@ -193,7 +180,6 @@ impl DrillPlan {
         use DrillFaultKind::{Crash, Freeze, Isolate, IsolateAll, Restart, Split};
         let kind = fault.kind;
         let links = fault.named_links();
-        let grouped = fault.groups.concat();
         let mut named = Vec::from_iter(links.iter().flat_map(|link| [link.from, link.to]));
         if let FaultTarget::Lane(number) = fault.lane {
             named.push(number);
@@ -212,7 +198,7 @@ impl DrillPlan {
             Some("this fault takes no lane")
         } else if !links.is_empty() && !matches!(kind, Split | Isolate) {
             Some("this fault takes no links or groups")
-        } else if BTreeSet::from_iter(&grouped).len() < grouped.len()
+        } else if !fault.groups.iter().flatten().all_unique()
             || (!fault.groups.is_empty() && links.is_empty())
         {
             Some("`groups` needs at least two groups without a common lane, such as [[1, 2], [3]]")

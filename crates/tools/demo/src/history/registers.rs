@@ -10,15 +10,12 @@ use harness::history::{EntryChain, copy_tables, lane_started, to_fact};
 use harness::wait::{POLL_INTERVAL, TIMEOUT, poll};
 use jiff::tz::TimeZone;
 use lane::Identity;
-use ledger::{
-    CustomerRecord, Entry, Fact, Head, Hlc, MemoryTables, Proposal, StoreView, Table, Tables,
-};
+use ledger::{CustomerRecord, Entry, Fact, Head, MemoryTables, Proposal, StoreView, Table, Tables};
 use model::{
-    CardApproval, CardResponse, CardTransaction, Command, Event, LocalTime, Pin, Refusal, Register,
-    SessionCommand,
+    CardApproval, CardResponse, CardTransaction, Command, Event, LocalTime, Refusal, Register,
 };
 use promotions::{CompiledBook, PromotionFile};
-use sale::{Context, Reservations};
+use sale::Context;
 use storage::{FileDisk, Journal, OfflineState};
 
 use harness::sample::{self, SampleEmployee};
@@ -37,8 +34,8 @@ pub(super) struct PastStore {
     index: u64,
     book: CompiledBook,
     manager: SampleEmployee,
-    hlc: Hlc,
-    unapplied: Vec<Entry>,
+    /// The number of `entries` that have been applied to `tables`.
+    applied: usize,
     pub zone: TimeZone,
     pub now_ms: u64,
 }
@@ -68,8 +65,7 @@ impl PastStore {
             index: state.applied_index()?,
             book: book.map_err(|problems| anyhow!("invalid promotions: {problems:?}"))?,
             manager: sample::employee(Role::Manager),
-            hlc: Hlc::default(),
-            unapplied: Vec::new(),
+            applied: 0,
             zone: zone.unwrap_or(TimeZone::UTC),
             now_ms: 0,
             chain: EntryChain::new(identity.store, identity.lane),
@@ -81,10 +77,7 @@ impl PastStore {
 
     /// Adds a fact to the lane's journal.
     pub fn record(&mut self, fact: Fact) {
-        self.hlc = self.hlc.tick(self.now_ms);
-        let entry = self.chain.append(self.hlc, fact);
-        self.entries.push(entry.clone());
-        self.unapplied.push(entry);
+        self.entries.push(self.chain.append(self.now_ms, fact));
     }
 
     pub fn start_lane(&mut self) {
@@ -93,27 +86,23 @@ impl PastStore {
 
     /// Makes the entries so far visible to later commands.
     pub fn commit(&mut self) -> Result<()> {
-        let entries = std::mem::take(&mut self.unapplied);
+        let entries = self.entries[self.applied..].to_vec();
+        self.applied = self.entries.len();
         self.index += 1;
         ledger::apply(&mut self.tables, self.index, &Proposal::Ingest { entries })?;
         Ok(())
     }
 
     /// Executes a command, with the manager's approval if the cashier alone is refused.
-    pub fn run(&mut self, command: Command) -> Result<()> {
+    pub fn run(&mut self, command: impl Into<Command>) -> Result<()> {
+        let command = command.into();
         if self
             .decide(|register, ctx| sale::decide_without_fetching(register, &command, ctx))
             .is_ok()
         {
             return Ok(());
         }
-        let approved = Command::Session(SessionCommand::Approved {
-            employee: self.manager.number.as_str().into(),
-            pin: Pin(self.manager.pin.clone()),
-            command: Box::new(command),
-            reason: "Routine".to_owned(),
-            request: None,
-        });
+        let approved = self.manager.approve(command, "Routine");
         self.decide(|register, ctx| sale::decide_without_fetching(register, &approved, ctx))
             .with_context(|| format!("{approved:?} was refused"))
     }
@@ -147,36 +136,30 @@ impl PastStore {
     ) -> Result<()> {
         self.now_ms += STEP_MS;
         let timestamp = jiff::Timestamp::from_millisecond(self.now_ms.try_into()?)?;
-        let PastStore {
-            identity,
-            register,
-            chain,
-            ..
-        } = &*self;
+        let identity = &self.identity;
         let store = StoreView::new(&self.tables);
+        let now = LocalTime {
+            unix_ms: self.now_ms,
+            offset_minutes: self.zone.to_offset(timestamp).seconds() / 60,
+        };
         let context = Context {
-            reference: &store,
-            book: &self.book,
-            latest_book: &self.book,
-            in_training: false,
-            now: LocalTime {
-                unix_ms: self.now_ms,
-                offset_minutes: self.zone.to_offset(timestamp).seconds() / 60,
-            },
-            store: identity.store,
-            lane: identity.lane,
-            lane_number: identity.number,
             lane_name: &identity.lane_name,
-            queries: &store,
-            lookups: None,
-            reservations: Reservations::UNCONTENDED,
             terminal: Some("sample"),
             keyed_hash: &|text| {
-                ledger::short_digest(&[&chain.head.hash.0, text.as_bytes()].concat())
+                ledger::short_digest(&[&self.chain.head.hash.0, text.as_bytes()].concat())
             },
             pin_matches: &|_, _| true,
+            ..Context::new(
+                &store,
+                &store,
+                &self.book,
+                now,
+                identity.store,
+                identity.lane,
+                identity.number,
+            )
         };
-        for event in rule(register, &context).map_err(|refusal| anyhow!("{refusal:?}"))? {
+        for event in rule(&self.register, &context).map_err(|refusal| anyhow!("{refusal:?}"))? {
             sale::evolve(&mut self.register, &event);
             self.record(to_fact(event));
         }

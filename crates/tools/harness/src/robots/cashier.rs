@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::CommandOutput;
-use catalog::{CustomerId, EmployeeId, Role};
+use catalog::Role;
 use fastrand::Rng;
 use model::{
-    Cart, CartCommand, CartEvent, CartId, Command, CustomerCommand, Event, ItemCommand,
-    LineCommand, Pin, Receipt, Refusal, Register, SaleEvent, SessionCommand, TenderCommand,
+    Cart, CartCommand, CartEvent, CartId, Command, Event, ItemCommand, LineCommand, Receipt,
+    Refusal, Register, SaleEvent, SessionCommand, TenderCommand,
 };
 use money::{Currency, Money};
 use tokio::sync::watch;
@@ -19,9 +19,9 @@ use tokio::time::sleep;
 use workload::baskets::{ShoppingTrip, TripScan};
 
 use super::crew::RobotReport;
-use super::retrying_client::{RetryingClient, RobotError};
+use super::retrying_client::{RetryingClient, RobotError, unless_refused};
 use super::work::{RobotJob, SuspendedJob, WorkQueue};
-use crate::commands::CASH;
+use crate::commands::{CASH, set_customer, void_cart};
 use crate::sample::{self, SampleEmployee};
 
 /// How often to check whether a person has finished their sale on the robot's lane.
@@ -130,43 +130,20 @@ impl RobotCashier {
             gift_cards: Vec::new(),
             current: Default::default(),
             rng: Rng::with_seed(ledger::short_digest(self.lane.as_bytes())),
-            stop: stop.clone(),
+            stop,
         };
-        while !*stop.borrow() {
-            if let Some(suspended) = work.take_suspended(&self.lane)
-                && let Err(lane_error) = shift.resume(suspended).await
-            {
-                shift
-                    .report
-                    .record_problem(format!("{}: {lane_error}", self.lane));
-                break;
-            }
-            let job = match work.claim_next(&self.lane) {
-                Ok(Some(job)) => job,
-                Ok(None) => break,
-                Err(error) => {
-                    let message = "cannot write the robots' progress file";
-                    shift.report.record_problem(format!("{message}: {error}"));
-                    break;
-                }
-            };
-            if let Err(problem) = shift.ring_up(job).await {
-                shift
-                    .report
-                    .record_problem(format!("{}: {problem}", self.lane));
-                break;
-            }
-            shift.pause(&self.pace.between_baskets_ms).await;
+
+        if let Err(problem) = shift.serve_shoppers().await {
+            shift.report.record_problem(problem);
         }
         if let Err(lane_error) = shift.end_shift().await {
             shift
                 .report
                 .record_problem(format!("{}: {lane_error}", self.lane));
         }
-        let Shift { lane, report, .. } = shift;
         RobotReport {
-            retries: lane.retry_count(),
-            ..report
+            retries: shift.lane.retries,
+            ..shift.report
         }
     }
 }
@@ -189,6 +166,29 @@ pub(super) struct Shift<'a> {
 }
 
 impl Shift<'_> {
+    async fn serve_shoppers(&mut self) -> Result<(), String> {
+        let lane = &self.cashier.lane;
+        while !*self.stop.borrow() {
+            if let Some(suspended) = self.work.take_suspended(lane) {
+                self.resume(suspended)
+                    .await
+                    .map_err(|error| format!("{lane}: {error}"))?;
+            }
+
+            let job = self
+                .work
+                .claim_next(lane)
+                .map_err(|error| format!("cannot write the robots' progress file: {error}"))?;
+            let Some(job) = job else { break };
+
+            self.ring_up(job)
+                .await
+                .map_err(|problem| format!("{lane}: {problem}"))?;
+            self.pause(&self.cashier.pace.between_baskets_ms).await;
+        }
+        Ok(())
+    }
+
     /// Rings up and completes a basket. Starts over if a person voids or completes the sale first.
     async fn ring_up(&mut self, job: RobotJob) -> Result<(), String> {
         let work = self.work;
@@ -239,9 +239,8 @@ impl Shift<'_> {
         self.report.lines += finished.lines;
         self.report.gross_minor += finished.gross.minor();
         let gross = finished.gross;
-        if let Some(expected) = basket
-            .expected_total()
-            .filter(|expected| *expected != gross)
+        if let Some(expected) = basket.expected_total()
+            && expected != gross
         {
             let id = &basket.id;
             let note = format!("basket {id} came to {gross} instead of the expected {expected}");
@@ -257,18 +256,10 @@ impl Shift<'_> {
         }
         self.current = (suspended.basket.id.clone(), suspended.attempt);
         let ticket = suspended.ticket.clone();
-        let resume = Command::Cart(CartCommand::Resume { ticket });
-        let resumed = self.run_step("again", resume);
-        let done = match resumed.await {
-            Ok(done) => done,
-            Err(RobotError::Refused { .. }) => {
-                self.work.requeue_suspended(suspended);
-                return Ok(());
-            }
-            Err(lane_error) => {
-                self.work.requeue_suspended(suspended);
-                return Err(lane_error);
-            }
+        let resumed = self.try_step("again", CartCommand::Resume { ticket }).await;
+        let Ok(Some(done)) = resumed else {
+            self.work.requeue_suspended(suspended);
+            return resumed.map(drop);
         };
         let cart = done.events.iter().find_map(|event| match event {
             Event::Sale(SaleEvent::Resumed { open, .. }) => Some(open.id),
@@ -303,31 +294,24 @@ impl Shift<'_> {
     /// possible if the attempt's sale is still open, or has already been paid for or suspended.
     async fn can_continue(&mut self, basket: &ShoppingTrip) -> Result<bool, RobotError> {
         let register = self.lane.fetch_view().await?.register;
-        if register
-            .cart
-            .as_ref()
-            .is_some_and(|cart| belongs_to(cart, basket))
-        {
-            return Ok(true);
-        }
-        if register.cart.is_some() {
+        if let Some(cart) = &register.cart {
+            if belongs_to(cart, basket) {
+                return Ok(true);
+            }
             self.wait_for_turn(basket).await?;
         }
         let last = register.last_receipt;
-        if last.is_some_and(|last| last.reference.as_deref() == Some(basket.id.as_str())) {
+        if last.is_some_and(|last| last.reference.as_ref() == Some(&basket.id)) {
             return Ok(true);
         }
         // Resend the attempt's final commands to find out whether they already ran. If so, the lane replays
         // the original response. Otherwise it refuses them, because no cart is open.
-        for (step, command) in [
-            ("pay", CASH),
-            ("aside", Command::Cart(CartCommand::Suspend)),
-        ] {
-            if self.try_step(step, command).await?.is_some() {
-                return Ok(true);
-            }
-        }
-        Ok(false)
+        let is_paid = self.try_step("pay", CASH).await?.is_some();
+        Ok(is_paid
+            || self
+                .try_step("aside", CartCommand::Suspend)
+                .await?
+                .is_some())
     }
 
     /// Rings up a basket. Returns `None` if the sale was suspended.
@@ -342,9 +326,8 @@ impl Shift<'_> {
         }
         let cart = self.open_cart(basket).await?;
         if let Some(customer) = &basket.customer {
-            let customer = CustomerId::from(customer.as_str());
-            let set = Command::Customer(CustomerCommand::SetCustomer { customer });
-            self.optional_step("customer", set).await?;
+            self.optional_step("customer", set_customer(customer))
+                .await?;
         }
         let mut ages = BTreeSet::new();
         let mut lines = Vec::new();
@@ -388,8 +371,7 @@ impl Shift<'_> {
                 // an earlier robot.
                 (Some(cart), Some(_)) if cart.reference.is_some() => {
                     self.cancel_tenders().await?;
-                    let reason = "left open by an earlier robot".to_owned();
-                    self.send_ignoring_refusal(Command::Cart(CartCommand::VoidCart { reason }))
+                    self.send_ignoring_refusal(void_cart("left open by an earlier robot"))
                         .await?;
                 }
                 // A person is selling.
@@ -407,20 +389,17 @@ impl Shift<'_> {
     /// Signs in, unless someone else already has. Retries if the PIN is rejected, because a lane that has
     /// just joined may not have the employee list yet.
     async fn sign_in(&mut self) -> Result<(), RobotError> {
-        let sign_in = self.cashier.person.sign_in();
         for tries in 1.. {
-            let response = self.lane.execute(None, sign_in.clone()).await;
-            match response {
+            match self.lane.execute(None, self.cashier.person.sign_in()).await {
                 Err(RobotError::Refused {
                     refusal: Refusal::NotReady | Refusal::WrongPin,
                     ..
                 }) if tries < SIGN_IN_TRIES => sleep(POLL_INTERVAL).await,
-                Ok(_)
-                | Err(RobotError::Refused {
+                Err(RobotError::Refused {
                     refusal: Refusal::AlreadySignedIn { .. },
                     ..
-                }) => return Ok(()),
-                Err(lane_error) => return Err(lane_error),
+                }) => break,
+                response => return response.map(drop),
             }
         }
         Ok(())
@@ -440,43 +419,30 @@ impl Shift<'_> {
 
     /// Sends a command and ignores any refusal. A refusal only means that the register's state has changed in
     /// the meantime.
-    pub(super) async fn send_ignoring_refusal(
-        &mut self,
-        command: Command,
-    ) -> Result<(), RobotError> {
-        match self.lane.execute(None, command).await {
-            Ok(_) | Err(RobotError::Refused { .. }) => Ok(()),
-            Err(lane_error) => Err(lane_error),
-        }
+    async fn send_ignoring_refusal(&mut self, command: Command) -> Result<(), RobotError> {
+        unless_refused(self.lane.execute(None, command).await).map(drop)
     }
 
     /// Executes one step of an attempt exactly once, adding an approval if the lane requires one.
     pub(super) async fn run_step(
         &mut self,
         step: &str,
-        command: Command,
+        command: impl Into<Command>,
     ) -> Result<CommandOutput, RobotError> {
         let (basket, attempt) = &self.current;
         let id = command_id(basket, *attempt, step);
-        let mut command = command;
+        let mut command: Command = command.into();
         loop {
             let response = self.lane.execute(Some(id.clone()), command.clone()).await;
-            let lane_error = match response {
-                Ok(done) => {
-                    self.apply_events(&done);
-                    return Ok(done);
-                }
-                Err(lane_error) => lane_error,
-            };
-            let RobotError::Refused { refusal, .. } = &lane_error else {
-                return Err(lane_error);
+            let Err(RobotError::Refused { refusal, .. }) = &response else {
+                return response.inspect(|done| self.apply_events(done));
             };
             if matches!(refusal, Refusal::NotSignedIn | Refusal::Locked) {
                 self.sign_in().await?;
             } else if let Some(approved) = with_approval(&command, refusal) {
                 command = approved;
             } else {
-                return Err(lane_error);
+                return response;
             }
         }
     }
@@ -508,9 +474,9 @@ impl Shift<'_> {
     }
 
     async fn open_cart(&mut self, basket: &ShoppingTrip) -> Result<CartId, BasketError> {
-        let open = Command::Cart(CartCommand::OpenCart {
+        let open = CartCommand::OpenCart {
             reference: Some(basket.id.clone()),
-        });
+        };
         match self.run_step("open", open).await {
             Ok(done) => done
                 .events
@@ -555,7 +521,7 @@ impl Shift<'_> {
             if let Refusal::AgeCheck { years, .. } = refusal
                 && ages.insert(*years)
             {
-                let confirm = Command::Item(ItemCommand::ConfirmAge { years: *years });
+                let confirm = ItemCommand::ConfirmAge { years: *years };
                 self.run_step(&format!("{place}-age"), confirm).await?;
             } else if let Some(answered) = answer_prompt(scan, refusal, &command, &basket.id, place)
             {
@@ -568,10 +534,10 @@ impl Shift<'_> {
         let Some(done) = self.note_refusal(response)? else {
             return Ok(None);
         };
-        let Some((number, price)) = added_line(&done, cart) else {
-            return Err(BasketError::CartGone);
-        };
-        if let Some(wanted) = scan.unit_price.filter(|wanted| *wanted != price) {
+        let (number, price) = added_line(&done, cart).ok_or(BasketError::CartGone)?;
+        if let Some(wanted) = scan.unit_price
+            && wanted != price
+        {
             let set = Command::Line(LineCommand::OverridePrice {
                 line: number,
                 unit_price: wanted.to_string(),
@@ -605,17 +571,10 @@ fn with_approval(command: &Command, refusal: &Refusal) -> Option<Command> {
         _ => return None,
     };
     let inner = match command {
-        Command::Session(SessionCommand::Approved { command, .. }) => command.clone(),
-        _ => Box::new(command.clone()),
+        Command::Session(SessionCommand::Approved { command, .. }) => command.as_ref(),
+        _ => command,
     };
-    let person = sample::employee(needs);
-    let approved = Command::Session(SessionCommand::Approved {
-        employee: EmployeeId(person.number),
-        pin: Pin(person.pin),
-        command: inner,
-        reason: APPROVED_REASON.to_owned(),
-        request: None,
-    });
+    let approved = sample::employee(needs).approve(inner.clone(), APPROVED_REASON);
     // Give up if this same approval was already refused.
     (approved != *command).then_some(approved)
 }
@@ -667,7 +626,7 @@ fn answer_prompt(
 }
 
 fn belongs_to(cart: &Cart, basket: &ShoppingTrip) -> bool {
-    cart.reference.as_deref() == Some(basket.id.as_str())
+    cart.reference.as_ref() == Some(&basket.id)
 }
 
 /// Returns a command id that is unique to this step and stable across retries.
@@ -679,10 +638,7 @@ fn command_id(basket: &str, attempt: u32, step: &str) -> String {
 }
 
 pub fn find_receipt(done: &CommandOutput) -> Option<&Receipt> {
-    done.events.iter().find_map(|event| match event {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.as_ref()),
-        _ => None,
-    })
+    done.events.iter().find_map(Event::receipt)
 }
 
 /// Returns the line number and price for the line that a scan added to the cart `to`.

@@ -55,11 +55,9 @@ impl RobotReport {
         for (activity, times) in other.mix {
             *self.mix.entry(activity).or_default() += times;
         }
-        let omitted = other.problem_count - other.problems.len() as u64;
-        for problem in other.problems {
-            self.record_problem(problem);
-        }
-        self.problem_count += omitted;
+        self.problem_count += other.problem_count;
+        self.problems.extend(other.problems);
+        self.problems.truncate(PROBLEMS_MAX);
     }
 }
 
@@ -72,10 +70,10 @@ pub struct RobotCrew {
 impl RobotCrew {
     pub fn start(cashiers: Vec<RobotCashier>, work: &Arc<WorkQueue>) -> RobotCrew {
         let (stop, stopping) = watch::channel(false);
-        let mut robots = JoinSet::new();
-        for cashier in cashiers {
-            robots.spawn(cashier.run_shift(work.clone(), stopping.clone()));
-        }
+        let robots = cashiers
+            .into_iter()
+            .map(|cashier| cashier.run_shift(work.clone(), stopping.clone()))
+            .collect();
         RobotCrew { stop, robots }
     }
 

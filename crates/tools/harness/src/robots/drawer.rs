@@ -11,7 +11,7 @@ use sale::evolve;
 use workload::baskets::ShoppingTrip;
 
 use super::cashier::{BasketError, Shift};
-use super::retrying_client::RobotError;
+use super::retrying_client::{RobotError, unless_refused};
 
 /// The opening float, in major units.
 const FLOAT: &str = "150";
@@ -27,26 +27,15 @@ impl Shift<'_> {
     pub(super) async fn manage_drawer(&mut self) -> Result<(), BasketError> {
         let digits = self.currency.minor_digits();
         let cash_minor = self.shadow_register.contents.cash_minor;
-        let step = match &self.shadow_register.drawer {
-            Some(_) if cash_minor <= DROP_THRESHOLD * 10_i64.pow(digits) => {
-                return Ok(());
-            }
-            Some(_) => {
-                let amount = DROP_AMOUNT.to_owned();
-                (
-                    "cash-drop",
-                    Command::Drawer(DrawerCommand::CashDrop { amount, kind: None }),
-                )
-            }
-            None => {
-                let float = FLOAT.to_owned();
-                (
-                    "float",
-                    Command::Drawer(DrawerCommand::OpenDrawer { float }),
-                )
-            }
-        };
-        self.try_step(step.0, step.1).await?;
+        if self.shadow_register.drawer.is_none() {
+            let float = FLOAT.to_owned();
+            self.try_step("float", DrawerCommand::OpenDrawer { float })
+                .await?;
+        } else if cash_minor > DROP_THRESHOLD * 10_i64.pow(digits) {
+            let amount = DROP_AMOUNT.to_owned();
+            self.try_step("cash-drop", DrawerCommand::CashDrop { amount, kind: None })
+                .await?;
+        }
         Ok(())
     }
 
@@ -57,20 +46,12 @@ impl Shift<'_> {
         }
         let drawer = std::mem::take(&mut self.shadow_register.contents);
         let counted = drawer_count(drawer.cash_minor, &drawer.others, self.currency);
-        match self
-            .lane
-            .execute(
-                None,
-                Command::Drawer(DrawerCommand::CountDrawer {
-                    counted,
-                    stays: None,
-                }),
-            )
-            .await
-        {
-            Ok(_) => self.report.count_activity("drawers-counted"),
-            Err(RobotError::Refused { .. }) => {}
-            Err(error) => return Err(error),
+        let count = Command::Drawer(DrawerCommand::CountDrawer {
+            counted,
+            stays: None,
+        });
+        if unless_refused(self.lane.execute(None, count).await)?.is_some() {
+            self.report.count_activity("drawers-counted");
         }
         Ok(())
     }
@@ -100,7 +81,7 @@ impl Shift<'_> {
             .iter()
             .filter_map(|line| line.detail.gift_card.as_ref())
         {
-            let mut numbers = (0..scans).map(|place| format!("{}-{place}", basket.id));
+            let mut numbers = (0..=scans).map(|place| format!("{}-{place}", basket.id));
             let is_card = |number: &String| number.to_ascii_uppercase().ends_with(card.last_four());
             self.gift_cards.extend(numbers.find(is_card));
         }

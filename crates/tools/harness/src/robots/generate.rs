@@ -2,7 +2,7 @@
 //!
 //! The same items and shopper number produce the same basket on every machine.
 
-use catalog::{Customer, EmbeddedLayout, EmbeddedValueKind, Gtin, Item, ItemCode, SellingOptions};
+use catalog::{Customer, EmbeddedLayout, EmbeddedValueKind, Gtin, Item, ItemCode};
 use fastrand::Rng;
 use money::{Money, Quantity, Rounding};
 use workload::baskets::{LineAmount, ShopperBehavior, ShoppingTrip, TripLine};
@@ -36,12 +36,9 @@ pub struct TripGenerator {
 
 impl TripGenerator {
     /// Creates a generator for these items and customers. Returns `None` if there are no items to buy.
-    pub fn new(items: Vec<Item>, customers: Vec<Customer>, seed: u64) -> Option<TripGenerator> {
+    pub fn new(mut items: Vec<Item>, customers: Vec<Customer>, seed: u64) -> Option<TripGenerator> {
         // Bottle deposits are never sold by themselves.
-        let items: Vec<Item> = items
-            .into_iter()
-            .filter(|item| !item.selling.is_deposit)
-            .collect();
+        items.retain(|item| !item.selling.is_deposit);
         let special = items.iter().filter(|item| !item.selling.is_default());
         let is_loaded = |item: &&Item| item.selling.gift_card && !item.price.is_zero();
         let regulars = customers.iter().filter(|known| !known.detail.is_empty());
@@ -105,7 +102,11 @@ impl TripGenerator {
             _ => choose(rng, &self.items),
         };
         let grams = rng.u64(GRAMS);
-        let (code, quantity) = match item.codes.iter().find(|code| is_label(code)) {
+        let (code, quantity) = match item
+            .codes
+            .iter()
+            .find(|code| matches!(code, ItemCode::Embedded(_)))
+        {
             Some(ItemCode::Embedded(number)) => (
                 price_barcode(*number, label_price(item, grams)),
                 LineAmount::InBarcode,
@@ -114,7 +115,8 @@ impl TripGenerator {
                 let weight = format!("{}.{:03}", grams / 1000, grams % 1000);
                 (code_of(item), LineAmount::Weighed(weight))
             }
-            _ if has_serial_number(&item.selling) || item.selling.fee => {
+            // A unit with its own serial number needs its own line.
+            _ if item.selling.ask_serial || item.selling.gift_card || item.selling.fee => {
                 (code_of(item), LineAmount::Pieces(1))
             }
             // Most items are bought singly. Larger quantities trigger the multi-buy offers.
@@ -123,12 +125,9 @@ impl TripGenerator {
                     0..=6 => 1,
                     7 => 2,
                     8 => 3,
-                    _ => 2 + rng.u64(..5),
+                    _ => 2 + rng.u64(..5) as u32,
                 };
-                (
-                    code_of(item),
-                    LineAmount::Pieces(u32::try_from(pieces).unwrap_or(1)),
-                )
+                (code_of(item), LineAmount::Pieces(pieces))
             }
         };
         TripLine {
@@ -162,15 +161,6 @@ fn pick_behavior(customer: Option<&Customer>, rng: &mut Rng) -> ShopperBehavior 
     }
 }
 
-/// Returns whether each unit has its own serial number.
-fn has_serial_number(selling: &SellingOptions) -> bool {
-    selling.ask_serial || selling.gift_card
-}
-
-fn is_label(code: &ItemCode) -> bool {
-    matches!(code, ItemCode::Embedded(_))
-}
-
 /// Returns the code that a scanner or cashier would enter for the item.
 fn code_of(item: &Item) -> String {
     match item.codes.first() {
@@ -184,7 +174,7 @@ fn code_of(item: &Item) -> String {
 /// Returns the price that a deli scale would print on the label. For an item without a catalog price, the
 /// weight in grams is used as the price in minor units.
 fn label_price(item: &Item, grams: u64) -> Money {
-    let grams = i64::try_from(grams).unwrap_or(1000);
+    let grams = grams.cast_signed();
     if item.price.is_zero() {
         Money::from_minor(grams, item.price.currency())
     } else {
@@ -225,34 +215,30 @@ mod tests {
     use crate::sample;
     use catalog::{CodeRules, ScannedCode, Settings};
 
-    fn shoppers(seed: u64) -> TripGenerator {
-        let items = sample::items();
-        TripGenerator::new(items, sample::customers(), seed).unwrap()
+    fn baskets(seed: u64, count: u64) -> Vec<ShoppingTrip> {
+        let shoppers = TripGenerator::new(sample::items(), sample::customers(), seed).unwrap();
+        (1..=count).map(|n| shoppers.generate_trip(n)).collect()
     }
 
     #[test]
     fn baskets_are_determined_by_seed_and_number() {
-        let baskets = |seed: u64| -> Vec<ShoppingTrip> {
-            let shoppers = shoppers(seed);
-            (1..=50).map(|n| shoppers.generate_trip(n)).collect()
-        };
-        assert_eq!(baskets(7), baskets(7));
-        assert_ne!(baskets(7), baskets(8));
-        let sizes: BTreeSet<usize> = baskets(7).iter().map(|basket| basket.lines.len()).collect();
+        assert_eq!(baskets(7, 50), baskets(7, 50));
+        assert_ne!(baskets(7, 50), baskets(8, 50));
+        let sizes: BTreeSet<usize> = baskets(7, 50)
+            .iter()
+            .map(|basket| basket.lines.len())
+            .collect();
         assert!(sizes.len() > 5, "{sizes:?}");
     }
 
     #[test]
     fn every_kind_of_line_is_bought() {
-        let shoppers = shoppers(1);
-        let baskets: Vec<ShoppingTrip> = (1..=300).map(|n| shoppers.generate_trip(n)).collect();
+        let baskets = baskets(1, 300);
         let lines = || baskets.iter().flat_map(|basket| &basket.lines);
-        let has =
-            |predicate: &dyn Fn(&LineAmount) -> bool| lines().any(|line| predicate(&line.quantity));
-        assert!(has(&|amount| matches!(amount, LineAmount::Pieces(1))));
-        assert!(has(&|amount| matches!(amount, LineAmount::Pieces(2..))));
-        assert!(has(&|amount| matches!(amount, LineAmount::Weighed(_))));
-        assert!(has(&|amount| matches!(amount, LineAmount::InBarcode)));
+        assert!(lines().any(|line| matches!(line.quantity, LineAmount::Pieces(1))));
+        assert!(lines().any(|line| matches!(line.quantity, LineAmount::Pieces(2..))));
+        assert!(lines().any(|line| matches!(line.quantity, LineAmount::Weighed(_))));
+        assert!(lines().any(|line| matches!(line.quantity, LineAmount::InBarcode)));
         assert!(baskets.iter().any(|basket| basket.customer.is_some()));
         assert!(baskets.iter().any(|basket| basket.customer.is_none()));
         let habits: BTreeSet<ShopperBehavior> =
@@ -263,13 +249,15 @@ mod tests {
     #[test]
     fn every_code_is_one_that_the_store_understands() {
         let settings = Settings::default();
-        let shoppers = shoppers(3);
-        let codes: BTreeSet<String> = (1..=300)
-            .flat_map(|n| shoppers.generate_trip(n).lines)
+        let mut items = sample::items();
+        items.retain(|item| !item.selling.is_deposit);
+        let codes: BTreeSet<String> = baskets(3, 300)
+            .into_iter()
+            .flat_map(|basket| basket.lines)
             .map(|line| line.code)
             .collect();
         for code in codes {
-            let known = shoppers.items.iter().any(|item| item.id.0 == code);
+            let known = items.iter().any(|item| item.id.0 == code);
             let rules = CodeRules {
                 layouts: &settings.embedded_codes,
                 currency: settings.currency,
@@ -278,9 +266,9 @@ mod tests {
             let found = match ScannedCode::parse(&code, &rules) {
                 Ok(ScannedCode::Item(read)) => {
                     let sold = read.price.is_none_or(|price| price.minor() > 0);
-                    sold && shoppers.items.iter().any(|i| i.codes.contains(&read.code))
+                    sold && items.iter().any(|i| i.codes.contains(&read.code))
                 }
-                Ok(ScannedCode::Coupon(_)) | Err(_) => false,
+                _ => false,
             };
             assert!(known || found, "{code}");
         }

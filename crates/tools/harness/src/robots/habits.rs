@@ -10,8 +10,8 @@ use money::Money;
 use workload::baskets::{ShopperBehavior, ShoppingTrip};
 
 use super::cashier::{BasketError, Shift, find_receipt};
-use super::retrying_client::RobotError;
-use crate::commands::CASH;
+use super::retrying_client::{RobotError, unless_refused};
+use crate::commands::{CASH, void_cart};
 
 const RETURN_REASON: &str = "not as expected";
 /// The discount for damaged packaging. It exceeds the cashier's limit, so it requires approval.
@@ -27,16 +27,16 @@ impl Shift<'_> {
     ) -> Result<Option<String>, BasketError> {
         match (basket.behavior, lines) {
             (ShopperBehavior::ChangesMind, [_, .., last]) => {
-                let void = Command::Line(LineCommand::VoidLine { line: *last });
+                let void = LineCommand::VoidLine { line: *last };
                 self.try_step("mind", void).await?;
             }
             (ShopperBehavior::FindsDamage, [.., last]) => {
-                let discount = Command::Pricing(PricingCommand::Discount {
+                let discount = PricingCommand::Discount {
                     line: Some(*last),
                     percent: Some(DAMAGED_PERCENT.to_owned()),
                     amount: None,
                     reason: "damaged packaging".to_owned(),
-                });
+                };
                 self.try_step("damage", discount).await?;
             }
             (ShopperBehavior::SuspendsSale, [_, ..]) => return self.suspend().await,
@@ -49,10 +49,10 @@ impl Shift<'_> {
     /// Rings up a bottle return for the first item that has a deposit.
     async fn return_bottles(&mut self, basket: &ShoppingTrip) -> Result<(), BasketError> {
         for (place, line) in basket.lines.iter().enumerate() {
-            let bottle_return = Command::Return(ReturnCommand::BottleReturn {
+            let bottle_return = ReturnCommand::BottleReturn {
                 code: line.code.clone(),
                 quantity: None,
-            });
+            };
             let step = format!("empties-{place}");
             let taken = self.try_step(&step, bottle_return).await?;
             if taken.is_some() {
@@ -64,8 +64,7 @@ impl Shift<'_> {
 
     /// Suspends the sale, as if the shopper forgot something, and returns the ticket number.
     async fn suspend(&mut self) -> Result<Option<String>, BasketError> {
-        let suspended = self.try_step("aside", Command::Cart(CartCommand::Suspend));
-        let done = suspended.await?;
+        let done = self.try_step("aside", CartCommand::Suspend).await?;
         let events = done.into_iter().flat_map(|done| done.events);
         let mut tickets = events.filter_map(|event| match event {
             Event::Sale(SaleEvent::Suspended { ticket, .. }) => Some(ticket),
@@ -104,9 +103,7 @@ impl Shift<'_> {
         for (step, command) in [("back-open", open), ("back", return_item), ("refund", CASH)] {
             done = self.try_step(step, command).await?;
             if done.is_none() {
-                let reason = RETURN_REASON.to_owned();
-                let void = Command::Cart(CartCommand::VoidCart { reason });
-                self.try_step("back-void", void).await?;
+                self.try_step("back-void", void_cart(RETURN_REASON)).await?;
                 break;
             }
         }
@@ -118,12 +115,8 @@ impl Shift<'_> {
     pub(super) async fn try_step(
         &mut self,
         step: &str,
-        command: Command,
+        command: impl Into<Command>,
     ) -> Result<Option<CommandOutput>, RobotError> {
-        match self.run_step(step, command).await {
-            Ok(done) => Ok(Some(done)),
-            Err(RobotError::Refused { .. }) => Ok(None),
-            Err(error) => Err(error),
-        }
+        unless_refused(self.run_step(step, command).await)
     }
 }

@@ -18,8 +18,7 @@ mod progress;
 mod retrying_client;
 mod work;
 
-pub use cashier::find_receipt;
-pub use cashier::{Pace, RobotCashier};
+pub use cashier::{Pace, RobotCashier, find_receipt};
 pub use crew::{RobotCrew, RobotReport};
 pub use generate::TripGenerator;
 pub use progress::{ProgressFile, SalesBaseline};

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use model::{CartCommand, CartId, Command, PaymentMethod, Receipt, Refusal, TenderCommand};
+use model::{CartId, PaymentMethod, Receipt, Refusal, TenderCommand};
 use money::{Currency, Money};
 use workload::baskets::{ShopperBehavior, ShoppingTrip};
 
 use super::cashier::{BasketError, FinishedBasket, Shift, find_receipt};
 use super::retrying_client::RobotError;
-use crate::commands::{CARD, CASH};
+use crate::commands::{CARD, CASH, tender, tender_cash, void_cart};
 
 /// How often to poll for the card terminal's response.
 const CARD_POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -67,12 +67,7 @@ impl Shift<'_> {
             _ => {}
         }
         for (step, with, amount) in tenders {
-            let pay = Command::Tender(TenderCommand::Tender {
-                with,
-                amount,
-                expect: None,
-            });
-            let done = self.try_step(step, pay).await?;
+            let done = self.try_step(step, tender(with, amount)).await?;
             if let Some(receipt) = done.as_ref().and_then(find_receipt) {
                 return Ok(Some(receipt.clone()));
             }
@@ -91,20 +86,20 @@ impl Shift<'_> {
         if register.cart.is_some_and(|open| open.id == cart) {
             return Ok(None);
         }
-        let receipt = register.last_receipt.filter(|last| last.cart == cart);
-        receipt
-            .map(|receipt| Some(*receipt))
-            .ok_or(BasketError::CartGone)
+        match register.last_receipt {
+            Some(last) if last.cart == cart => Ok(Some(*last)),
+            _ => Err(BasketError::CartGone),
+        }
     }
 
     /// Waits until the pending card payment is resolved.
-    pub(super) async fn wait_for_card(&mut self) -> Result<(), BasketError> {
+    async fn wait_for_card(&mut self) -> Result<(), BasketError> {
         let mut unknown_polls = 0;
         while let Some(open) = self.lane.fetch_view().await?.register.cards.in_flight {
             unknown_polls += u32::from(open.unknown_reason.is_some());
             if unknown_polls > UNKNOWN_POLLS_MAX {
                 let reason = "the terminal did not report a result".to_owned();
-                let leave = Command::Tender(TenderCommand::DeferCard { reason });
+                let leave = TenderCommand::DeferCard { reason };
                 self.try_step("defer-card", leave).await?;
             }
             tokio::time::sleep(CARD_POLL_INTERVAL).await;
@@ -118,14 +113,10 @@ impl Shift<'_> {
         basket: &ShoppingTrip,
         cart: CartId,
     ) -> Result<Option<Receipt>, BasketError> {
-        let amount = match self.due(cart).await? {
-            Some(due) => cash_for(due, &basket.id).map(|cash| cash.to_string()),
-            None => None,
-        };
-        let pay = Command::Tender(TenderCommand::TenderCash {
-            amount,
-            expect: None,
-        });
+        let due = self.due(cart).await?;
+        let cash = due.and_then(|due| cash_for(due, &basket.id));
+        let pay = tender_cash(cash.map(|cash| cash.to_string()));
+
         let mut done = self.run_step("pay", pay).await;
         if let Ok(part) = &done
             && find_receipt(part).is_none()
@@ -149,9 +140,7 @@ impl Shift<'_> {
     }
 
     async fn give_up(&mut self) -> Result<FinishedBasket, BasketError> {
-        let void = Command::Cart(CartCommand::VoidCart {
-            reason: "none of the items could be sold".to_owned(),
-        });
+        let void = void_cart("none of the items could be sold");
         self.run_step("void", void).await?;
         Ok(FinishedBasket {
             lines: 0,
@@ -163,13 +152,12 @@ impl Shift<'_> {
     async fn due(&mut self, cart: CartId) -> Result<Option<Money>, RobotError> {
         let view = self.lane.fetch_view().await?;
         let open = view.register.cart.filter(|open| open.id == cart);
-        let due = open.zip(view.totals).map(|(open, totals)| {
-            let paid = open
-                .amount_paid()
-                .unwrap_or(Money::zero(totals.total.currency()));
-            totals.total - paid
-        });
-        Ok(due)
+        Ok(open
+            .zip(view.totals)
+            .map(|(open, totals)| match open.amount_paid() {
+                Some(paid) => totals.total - paid,
+                None => totals.total,
+            }))
     }
 }
 
@@ -182,12 +170,7 @@ fn cash_for(due: Money, basket: &str) -> Option<Money> {
     if bill == 0 {
         return None;
     }
-    let minor = due.minor().div_euclid(bill) * bill;
-    let enough = if minor < due.minor() {
-        minor + bill
-    } else {
-        minor
-    };
+    let enough = (due.minor() + bill - 1).div_euclid(bill) * bill;
     Some(Money::from_minor(enough, due.currency()))
 }
 
@@ -200,17 +183,14 @@ mod tests {
     #[test]
     fn cash_covers_the_amount_due_and_is_deterministic() {
         let due = Money::parse("17.31", Currency::USD).unwrap();
+        let round = Money::parse("40.00", Currency::USD).unwrap();
         let mut paid = BTreeSet::new();
         for basket in (0..64).map(|n| n.to_string()) {
             let cash = cash_for(due, &basket);
             assert_eq!(cash, cash_for(due, &basket));
+            assert_eq!(cash_for(round, &basket).unwrap_or(round), round);
             paid.insert(cash.map_or("exact".to_owned(), |cash| cash.to_string()));
         }
-        let paid: Vec<&str> = paid.iter().map(String::as_str).collect();
-        assert_eq!(paid, ["20.00", "exact"]);
-        let round = Money::parse("40.00", Currency::USD).unwrap();
-        for basket in (0..64).map(|n| n.to_string()) {
-            assert_eq!(cash_for(round, &basket).unwrap_or(round), round);
-        }
+        assert_eq!(Vec::from_iter(paid), ["20.00", "exact"]);
     }
 }

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{File, OpenOptions};
-use std::io::{Read, Write};
+use std::io::{self, Write};
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -47,35 +47,32 @@ pub struct ProgressFile {
     baseline: Option<SalesBaseline>,
     /// Each lane's unfinished basket, keyed by the lane's directory name. A robot works on one basket at a
     /// time.
-    pending: BTreeMap<String, PendingBasket>,
-    taken: BTreeSet<String>,
-    done: usize,
+    pub(super) pending: BTreeMap<String, PendingBasket>,
+    /// The id of every basket that was ever claimed.
+    pub(super) claimed: BTreeSet<String>,
+    pub(super) finished_count: usize,
 }
 
 impl ProgressFile {
     /// Opens the file, creating it if necessary.
-    pub fn open(path: &Path) -> std::io::Result<ProgressFile> {
+    pub fn open(path: &Path) -> io::Result<ProgressFile> {
         if let Some(dir) = path.parent() {
             std::fs::create_dir_all(dir)?;
         }
-        let mut file = OpenOptions::new()
+        let file = OpenOptions::new()
             .read(true)
             .append(true)
             .create(true)
             .open(path)?;
-        let mut text = String::new();
-        file.read_to_string(&mut text)?;
+        let text = io::read_to_string(&file)?;
         let mut progress = ProgressFile {
             file,
             baseline: None,
             pending: BTreeMap::new(),
-            taken: BTreeSet::new(),
-            done: 0,
+            claimed: BTreeSet::new(),
+            finished_count: 0,
         };
-        for line in text
-            .lines()
-            .filter_map(|line| serde_json::from_str(line).ok())
-        {
+        for line in text.lines().flat_map(serde_json::from_str) {
             progress.apply(line);
         }
         if !text.is_empty() && !text.ends_with('\n') {
@@ -92,17 +89,17 @@ impl ProgressFile {
                 lane,
                 attempt,
             } => {
-                self.taken.insert(basket.clone());
+                self.claimed.insert(basket.clone());
                 self.pending.insert(lane, PendingBasket { basket, attempt });
             }
             Line::Done { basket } => {
                 self.pending.retain(|_, pending| pending.basket != basket);
-                self.done += 1;
+                self.finished_count += 1;
             }
         }
     }
 
-    fn write(&mut self, line: Line) -> std::io::Result<()> {
+    fn write(&mut self, line: Line) -> io::Result<()> {
         let mut text = serde_json::to_string(&line)?;
         text.push('\n');
         self.file.write_all(text.as_bytes())?;
@@ -114,35 +111,12 @@ impl ProgressFile {
         self.baseline
     }
 
-    pub fn record_baseline(&mut self, begin: SalesBaseline) -> std::io::Result<()> {
+    pub fn record_baseline(&mut self, begin: SalesBaseline) -> io::Result<()> {
         self.write(Line::Begin(begin))
     }
 
-    /// Returns the unfinished basket on the given lane, if any.
-    pub fn pending_basket(&self, lane: &str) -> Option<&PendingBasket> {
-        self.pending.get(lane)
-    }
-
-    /// Returns the lanes that have a basket in progress.
-    pub fn pending_lanes(&self) -> impl Iterator<Item = &str> {
-        self.pending.keys().map(String::as_str)
-    }
-
-    pub fn is_claimed(&self, basket: &str) -> bool {
-        self.taken.contains(basket)
-    }
-
-    /// Returns the id of every basket that was ever claimed.
-    pub fn claimed_ids(&self) -> impl Iterator<Item = &str> {
-        self.taken.iter().map(String::as_str)
-    }
-
-    pub fn finished_count(&self) -> usize {
-        self.done
-    }
-
     /// Records a claim. Call this before the first command of an attempt.
-    pub fn record_claim(&mut self, basket: &str, lane: &str, attempt: u32) -> std::io::Result<()> {
+    pub fn record_claim(&mut self, basket: &str, lane: &str, attempt: u32) -> io::Result<()> {
         self.write(Line::Taken {
             basket: basket.to_owned(),
             lane: lane.to_owned(),
@@ -150,7 +124,7 @@ impl ProgressFile {
         })
     }
 
-    pub fn record_finished(&mut self, basket: &str) -> std::io::Result<()> {
+    pub fn record_finished(&mut self, basket: &str) -> io::Result<()> {
         self.write(Line::Done {
             basket: basket.to_owned(),
         })
@@ -181,11 +155,12 @@ mod tests {
 
         let again = ProgressFile::open(&path).unwrap();
         assert_eq!(again.baseline(), Some(begin));
-        assert_eq!(again.finished_count(), 1);
-        assert_eq!(again.claimed_ids().collect::<Vec<_>>(), ["b1", "b2", "b3"]);
+        assert_eq!(again.finished_count, 1);
+        assert_eq!(Vec::from_iter(&again.claimed), ["b1", "b2", "b3"]);
         let pending = |lane: &str| {
             again
-                .pending_basket(lane)
+                .pending
+                .get(lane)
                 .map(|p| (p.basket.as_str(), p.attempt))
         };
         assert_eq!(pending("lane-1"), Some(("b3", 2)));
@@ -199,15 +174,13 @@ mod tests {
         let path = dir.path().join("a.jsonl");
         let mut progress = ProgressFile::open(&path).unwrap();
         progress.record_claim("b1", "lane-1", 1).unwrap();
+        progress.file.write_all(b"{\"done\":{\"bas").unwrap();
         drop(progress);
-        let mut text = std::fs::read_to_string(&path).unwrap();
-        text.push_str("{\"done\":{\"bas");
-        std::fs::write(&path, text).unwrap();
 
         let mut progress = ProgressFile::open(&path).unwrap();
-        assert_eq!(progress.finished_count(), 0);
+        assert_eq!(progress.finished_count, 0);
         progress.record_finished("b1").unwrap();
         drop(progress);
-        assert_eq!(ProgressFile::open(&path).unwrap().finished_count(), 1);
+        assert_eq!(ProgressFile::open(&path).unwrap().finished_count, 1);
     }
 }

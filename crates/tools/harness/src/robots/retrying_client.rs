@@ -8,6 +8,7 @@ use api::{CommandOutput, CommandRequest, LaneProblem, LaneView};
 use lane_http::{ClientError, LaneClient};
 use model::{Command, Refusal};
 use reqwest::StatusCode;
+use tokio::time::{sleep, timeout};
 
 /// How long to wait for a response before retrying.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -33,7 +34,7 @@ pub enum RobotError {
 pub struct RetryingClient {
     dir: PathBuf,
     client: Option<LaneClient>,
-    retries: u64,
+    pub retries: u64,
 }
 
 impl RetryingClient {
@@ -45,10 +46,6 @@ impl RetryingClient {
         }
     }
 
-    pub fn retry_count(&self) -> u64 {
-        self.retries
-    }
-
     /// Executes a command, retrying as needed. With an `id`, the command runs at most once.
     pub async fn execute(
         &mut self,
@@ -58,12 +55,8 @@ impl RetryingClient {
         let request = CommandRequest { id, command };
         let mut wait = BACKOFF_MIN;
         loop {
-            let sent = match self.client() {
-                Ok(client) => {
-                    tokio::time::timeout(RESPONSE_TIMEOUT, client.execute(&request)).await
-                }
-                Err(error) => Ok(Err(error)),
-            };
+            let send = async { self.client()?.execute(&request).await };
+            let sent = timeout(RESPONSE_TIMEOUT, send).await;
             match sent {
                 Ok(Ok(Ok(done))) => return Ok(done),
                 Ok(Ok(Err(LaneProblem::Refused {
@@ -89,10 +82,8 @@ impl RetryingClient {
     pub async fn fetch_view(&mut self) -> Result<LaneView, RobotError> {
         let mut wait = BACKOFF_MIN;
         loop {
-            let response = match self.client() {
-                Ok(client) => tokio::time::timeout(RESPONSE_TIMEOUT, client.view()).await,
-                Err(error) => Ok(Err(error)),
-            };
+            let fetch = async { self.client()?.view().await };
+            let response = timeout(RESPONSE_TIMEOUT, fetch).await;
             match response {
                 Ok(Ok(view)) => return Ok(view),
                 Ok(Err(error)) => self.handle_error(error)?,
@@ -130,7 +121,15 @@ impl RetryingClient {
 
     async fn back_off(&mut self, wait: &mut Duration) {
         self.retries += 1;
-        tokio::time::sleep(*wait).await;
+        sleep(*wait).await;
         *wait = (*wait * 2).min(BACKOFF_MAX);
+    }
+}
+
+/// Turns a refusal into `None`.
+pub fn unless_refused<T>(response: Result<T, RobotError>) -> Result<Option<T>, RobotError> {
+    match response {
+        Err(RobotError::Refused { .. }) => Ok(None),
+        response => response.map(Some),
     }
 }

@@ -1,6 +1,6 @@
 //! The queue of baskets to ring up, shared by all robots.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -64,47 +64,30 @@ pub struct WorkQueue {
 }
 
 struct State {
-    source: Baskets,
+    source: BasketSource,
+    /// The index of the next fixed basket, or the number of the last generated shopper.
+    position: u64,
     progress: ProgressFile,
     /// Suspended sales, oldest first. Any that remain when the robots stop are left for a person.
     suspended: VecDeque<SuspendedJob>,
 }
 
-enum Baskets {
-    Fixed {
-        baskets: BTreeMap<String, ShoppingTrip>,
-        /// The ids of the unclaimed baskets in reverse file order, so that the next one is last.
-        waiting: Vec<String>,
-    },
-    Generated {
-        shoppers: TripGenerator,
-        next: u64,
-    },
-}
-
 impl WorkQueue {
     /// Creates a queue from `source`, leaving out the baskets that `progress` lists as finished.
     pub fn new(source: BasketSource, progress: ProgressFile) -> WorkQueue {
-        let source = match source {
-            BasketSource::Fixed(given) => {
-                let untouched = given.iter().filter(|b| !progress.is_claimed(&b.id)).rev();
-                Baskets::Fixed {
-                    waiting: untouched.map(|basket| basket.id.clone()).collect(),
-                    baskets: given.into_iter().map(|b| (b.id.clone(), b)).collect(),
-                }
-            }
-            BasketSource::Generated(shoppers) => {
-                let last = progress
-                    .claimed_ids()
-                    .filter_map(TripGenerator::parse_shopper_number)
-                    .max();
-                let next = last.unwrap_or(0) + 1;
-                Baskets::Generated { shoppers, next }
-            }
+        let position = match source {
+            BasketSource::Fixed(_) => 0,
+            BasketSource::Generated(_) => progress
+                .claimed
+                .iter()
+                .filter_map(|id| TripGenerator::parse_shopper_number(id))
+                .max()
+                .unwrap_or(0),
         };
         WorkQueue {
             state: Mutex::new(State {
                 source,
+                position,
                 progress,
                 suspended: VecDeque::new(),
             }),
@@ -177,31 +160,27 @@ impl WorkQueue {
     pub fn remaining_count(&self) -> Option<usize> {
         let state = self.state();
         match &state.source {
-            Baskets::Fixed { baskets, .. } => Some(
-                baskets
-                    .len()
-                    .saturating_sub(state.progress.finished_count()),
-            ),
-            Baskets::Generated { .. } => None,
+            BasketSource::Fixed(baskets) => {
+                Some(baskets.len().saturating_sub(state.progress.finished_count))
+            }
+            BasketSource::Generated(_) => None,
         }
     }
 
     /// Returns the lanes that have an unfinished basket.
     pub fn pending_lanes(&self) -> Vec<String> {
-        self.state()
-            .progress
-            .pending_lanes()
-            .map(str::to_owned)
-            .collect()
+        self.state().progress.pending.keys().cloned().collect()
     }
 }
 
 impl State {
     fn unfinished_job(&self, lane: &str) -> Option<RobotJob> {
-        let pending = self.progress.pending_basket(lane)?;
+        let pending = self.progress.pending.get(lane)?;
         let basket = match &self.source {
-            Baskets::Fixed { baskets, .. } => baskets.get(&pending.basket)?.clone(),
-            Baskets::Generated { shoppers, .. } => {
+            BasketSource::Fixed(baskets) => {
+                baskets.iter().find(|it| it.id == pending.basket)?.clone()
+            }
+            BasketSource::Generated(shoppers) => {
                 shoppers.generate_trip(TripGenerator::parse_shopper_number(&pending.basket)?)
             }
         };
@@ -213,12 +192,17 @@ impl State {
     }
 
     fn next_unclaimed(&mut self) -> Option<ShoppingTrip> {
-        match &mut self.source {
-            Baskets::Fixed { baskets, waiting } => baskets.get(&waiting.pop()?).cloned(),
-            Baskets::Generated { shoppers, next } => {
-                let basket = shoppers.generate_trip(*next);
-                *next += 1;
-                Some(basket)
+        match &self.source {
+            BasketSource::Fixed(baskets) => loop {
+                let basket = baskets.get(self.position as usize)?;
+                self.position += 1;
+                if !self.progress.claimed.contains(&basket.id) {
+                    return Some(basket.clone());
+                }
+            },
+            BasketSource::Generated(shoppers) => {
+                self.position += 1;
+                Some(shoppers.generate_trip(self.position))
             }
         }
     }
@@ -245,9 +229,10 @@ mod tests {
         )
     }
 
-    fn take(work: &WorkQueue, lane: &str) -> Option<(String, bool)> {
-        let job = work.claim_next(lane).unwrap();
-        job.map(|job| (job.basket.id, job.is_started))
+    #[track_caller]
+    fn check_claim(work: &WorkQueue, lane: &str, id: &str, is_started: bool) {
+        let job = work.claim_next(lane).unwrap().unwrap();
+        assert_eq!((job.basket.id.as_str(), job.is_started), (id, is_started));
     }
 
     #[test]
@@ -256,20 +241,20 @@ mod tests {
         let path = dir.path().join("p.jsonl");
         let first = given(&path);
         assert_eq!(first.remaining_count(), Some(3));
-        assert_eq!(take(&first, "lane-1"), Some(("a".to_owned(), false)));
-        assert_eq!(take(&first, "lane-2"), Some(("b".to_owned(), false)));
+        check_claim(&first, "lane-1", "a", false);
+        check_claim(&first, "lane-2", "b", false);
         first.mark_finished("a").unwrap();
         drop(first);
 
         let second = given(&path);
         assert_eq!(second.remaining_count(), Some(2));
         assert_eq!(second.pending_lanes(), ["lane-2"]);
-        assert_eq!(take(&second, "lane-1"), Some(("c".to_owned(), false)));
-        assert_eq!(take(&second, "lane-2"), Some(("b".to_owned(), true)));
+        check_claim(&second, "lane-1", "c", false);
+        check_claim(&second, "lane-2", "b", true);
         second.record_retry("lane-2", "b", 2).unwrap();
         second.mark_finished("c").unwrap();
         second.mark_finished("b").unwrap();
-        assert_eq!(take(&second, "lane-1"), None);
+        assert_eq!(second.claim_next("lane-1").unwrap(), None);
         assert_eq!(second.remaining_count(), Some(0));
     }
 
@@ -277,7 +262,6 @@ mod tests {
     fn a_suspended_sale_goes_to_another_lane_first() {
         let dir = tempfile::tempdir().unwrap();
         let work = given(&dir.path().join("p.jsonl"));
-        let ticket = |suspended: Option<SuspendedJob>| suspended.map(|suspended| suspended.ticket);
         let put = |ticket: &str| {
             work.push_suspended(SuspendedJob::new(
                 &basket("a"),
@@ -287,24 +271,20 @@ mod tests {
             ));
         };
         put("S1-1");
-        assert_eq!(ticket(work.take_suspended("lane-1")), None);
+        assert_eq!(work.take_suspended("lane-1"), None);
         let suspended = work.take_suspended("lane-2").unwrap();
         assert_eq!(suspended.ticket, "S1-1");
         // The sale had not reached the other lane yet.
         work.requeue_suspended(suspended);
-        assert_eq!(
-            ticket(work.take_suspended("lane-2")),
-            Some("S1-1".to_owned())
-        );
+        assert_eq!(work.take_suspended("lane-2").unwrap().ticket, "S1-1");
         // No other robot takes the sale.
         put("S1-2");
-        let own = (0..3).map(|_| ticket(work.take_suspended("lane-1")));
-        assert_eq!(
-            own.collect::<Vec<_>>(),
-            [None, None, Some("S1-2".to_owned())]
-        );
+        for _ in 0..2 {
+            assert_eq!(work.take_suspended("lane-1"), None);
+        }
+        assert_eq!(work.take_suspended("lane-1").unwrap().ticket, "S1-2");
         put("S1-3");
-        assert_eq!(ticket(work.take_any_suspended()), Some("S1-3".to_owned()));
+        assert_eq!(work.take_any_suspended().unwrap().ticket, "S1-3");
         assert_eq!(work.take_any_suspended(), None);
     }
 
@@ -319,20 +299,13 @@ mod tests {
             WorkQueue::new(BasketSource::Generated(shoppers.clone()), progress)
         };
         let first = open();
-        let (id, _) = take(&first, "lane-1").unwrap();
-        first.mark_finished(&id).unwrap();
-        let (begun, _) = take(&first, "lane-1").unwrap();
-        assert_eq!(
-            (id.as_str(), begun.as_str()),
-            ("robot-000001", "robot-000002")
-        );
+        check_claim(&first, "lane-1", "robot-000001", false);
+        first.mark_finished("robot-000001").unwrap();
+        check_claim(&first, "lane-1", "robot-000002", false);
         drop(first);
 
         let second = open();
-        assert_eq!(take(&second, "lane-1"), Some((begun, true)));
-        assert_eq!(
-            take(&second, "lane-2"),
-            Some(("robot-000003".to_owned(), false))
-        );
+        check_claim(&second, "lane-1", "robot-000002", true);
+        check_claim(&second, "lane-2", "robot-000003", false);
     }
 }

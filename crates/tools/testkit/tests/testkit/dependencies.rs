@@ -336,8 +336,10 @@ fn crates_keep_to_their_boundaries() {
 fn simulator_depends_on_no_gui_or_real_network() {
     let reached = transitive_dependencies("simulations");
     assert!(reached.contains("lane"));
-    let forbidden = NOT_SIMULATED.iter().filter(|bad| reached.contains(**bad));
-    let forbidden: Vec<_> = forbidden.collect();
+    let forbidden: Vec<_> = NOT_SIMULATED
+        .iter()
+        .filter(|bad| reached.contains(**bad))
+        .collect();
     assert!(forbidden.is_empty(), "simulations depends on {forbidden:?}");
 }
 

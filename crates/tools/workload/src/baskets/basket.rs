@@ -98,13 +98,9 @@ impl TripLine {
             unit_price,
         };
         match (&self.quantity, self.extended) {
-            (LineAmount::Pieces(pieces), Some(extended)) => {
-                let split = split(i64::from(*pieces), extended);
-                split
-                    .into_iter()
-                    .map(|(pieces, unit_price)| scan(Some(pieces.to_string()), Some(unit_price)))
-                    .collect()
-            }
+            (LineAmount::Pieces(pieces), Some(extended)) => split(i64::from(*pieces), extended)
+                .map(|(pieces, unit_price)| scan(Some(pieces.to_string()), Some(unit_price)))
+                .collect(),
             (LineAmount::Pieces(pieces), None) => vec![scan(Some(pieces.to_string()), None)],
             (LineAmount::Weighed(kilograms), _) => vec![scan(Some(kilograms.clone()), None)],
             (LineAmount::InBarcode, _) => vec![scan(None, None)],
@@ -114,15 +110,14 @@ impl TripLine {
 
 /// Splits the line total `extended` into (pieces, unit price) pairs that add up to exactly that total.
 /// `pieces` must be positive.
-fn split(pieces: i64, extended: Money) -> Vec<(i64, Money)> {
+fn split(pieces: i64, extended: Money) -> impl Iterator<Item = (i64, Money)> {
     let currency = extended.currency();
     let low = extended.minor().div_euclid(pieces);
     let rest = extended.minor().rem_euclid(pieces);
     [(pieces - rest, low), (rest, low + 1)]
         .into_iter()
         .filter(|(count, _)| *count > 0)
-        .map(|(count, minor)| (count, Money::from_minor(minor, currency)))
-        .collect()
+        .map(move |(count, minor)| (count, Money::from_minor(minor, currency)))
 }
 
 #[cfg(test)]
@@ -130,28 +125,18 @@ mod tests {
     use super::*;
     use money::Currency;
 
-    fn check_split(pieces: u32, extended: &str, expected: &[(&str, &str)]) {
+    fn check_split(pieces: u32, extended: &str, expected: &[&str]) {
         let extended = Money::parse(extended, Currency::USD).unwrap();
         let line = TripLine {
             code: "1".to_owned(),
             quantity: LineAmount::Pieces(pieces),
             extended: Some(extended),
         };
-        let scans = line.scans();
-        let shown: Vec<(String, String)> = scans
-            .iter()
-            .map(|scan| {
-                let price = scan.unit_price.map(|price| price.to_string());
-                (scan.quantity.clone().unwrap(), price.unwrap())
-            })
-            .collect();
-        let shown: Vec<(&str, &str)> = shown
-            .iter()
-            .map(|(a, b)| (a.as_str(), b.as_str()))
-            .collect();
+        let show =
+            |scan: TripScan| format!("{} x {}", scan.quantity.unwrap(), scan.unit_price.unwrap());
+        let shown = Vec::from_iter(line.scans().into_iter().map(show));
         assert_eq!(shown, expected);
         let sum = split(i64::from(pieces), extended)
-            .into_iter()
             .fold(Money::zero(Currency::USD), |sum, (n, price)| {
                 sum + price.times(n)
             });
@@ -160,12 +145,12 @@ mod tests {
 
     #[test]
     fn splitting_a_line_preserves_its_total() {
-        check_split(1, "3.77", &[("1", "3.77")]);
-        check_split(2, "7.38", &[("2", "3.69")]);
-        check_split(3, "10.00", &[("2", "3.33"), ("1", "3.34")]);
-        check_split(3, "0.02", &[("1", "0.00"), ("2", "0.01")]);
-        check_split(54, "20.00", &[("52", "0.37"), ("2", "0.38")]);
-        check_split(4, "0.00", &[("4", "0.00")]);
+        check_split(1, "3.77", &["1 x 3.77"]);
+        check_split(2, "7.38", &["2 x 3.69"]);
+        check_split(3, "10.00", &["2 x 3.33", "1 x 3.34"]);
+        check_split(3, "0.02", &["1 x 0.00", "2 x 0.01"]);
+        check_split(54, "20.00", &["52 x 0.37", "2 x 0.38"]);
+        check_split(4, "0.00", &["4 x 0.00"]);
     }
 
     #[test]
@@ -177,10 +162,8 @@ mod tests {
         };
         let check = |lines: &[Option<i64>], expected: Option<i64>| {
             let basket = ShoppingTrip {
-                id: "b".to_owned(),
-                customer: None,
                 lines: lines.iter().map(|extended| line(*extended)).collect(),
-                behavior: ShopperBehavior::Plain,
+                ..ShoppingTrip::default()
             };
             assert_eq!(basket.expected_total().map(Money::minor), expected);
         };

@@ -5,7 +5,6 @@
 //! from the file's total.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::io::Read;
 
 use csv::{ReaderBuilder, StringRecord, Trim};
@@ -38,27 +37,9 @@ pub struct BasketFile {
     pub lines: usize,
 }
 
-/// An error in a row of a basket file.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FileProblem {
-    /// The 1-based line number.
-    pub row: u64,
-    pub column: Option<&'static str>,
-    pub message: String,
-}
-
-impl fmt::Display for FileProblem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}", self.row)?;
-        if let Some(column) = self.column {
-            write!(f, ", {column}")?;
-        }
-        write!(f, ": {}", self.message)
-    }
-}
-
-/// Reads the baskets in a file, interpreting amounts in `currency`. On failure, returns at most 20 problems.
-pub fn read_baskets(bytes: &[u8], currency: Currency) -> Result<BasketFile, Vec<FileProblem>> {
+/// Reads the baskets in a file, interpreting amounts in `currency`. On failure, returns at most 20 problems,
+/// each of which starts with its 1-based line number.
+pub fn read_baskets(bytes: &[u8], currency: Currency) -> Result<BasketFile, Vec<String>> {
     const GZIP: [u8; 2] = [0x1f, 0x8b];
     if bytes.starts_with(&GZIP) {
         read(MultiGzDecoder::new(bytes), currency)
@@ -67,7 +48,7 @@ pub fn read_baskets(bytes: &[u8], currency: Currency) -> Result<BasketFile, Vec<
     }
 }
 
-fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FileProblem>> {
+fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<String>> {
     let mut rows = ReaderBuilder::new().trim(Trim::All).from_reader(reader);
     let header = rows
         .headers()
@@ -75,7 +56,7 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
     let columns = columns(header).map_err(|problem| vec![problem])?;
 
     let mut baskets: Vec<ShoppingTrip> = Vec::new();
-    let mut places: BTreeMap<String, usize> = BTreeMap::new();
+    let mut places = BTreeMap::new();
     let mut problems = Vec::new();
     for row in rows.records() {
         if problems.len() >= PROBLEMS_MAX {
@@ -100,11 +81,7 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
         }
     }
     if baskets.is_empty() && problems.is_empty() {
-        problems.push(FileProblem {
-            row: 1,
-            column: None,
-            message: "the file contains no baskets".to_owned(),
-        });
+        problems.push("line 1: the file contains no baskets".to_owned());
     }
     if problems.is_empty() {
         Ok(BasketFile {
@@ -120,28 +97,21 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
     }
 }
 
-fn unreadable_row(row: u64, error: &csv::Error) -> FileProblem {
-    FileProblem {
-        row: error.position().map_or(row, csv::Position::line),
-        column: None,
-        message: format!("the row cannot be read: {error}"),
-    }
+fn unreadable_row(row: u64, error: &csv::Error) -> String {
+    let row = error.position().map_or(row, csv::Position::line);
+    format!("line {row}: the row cannot be read: {error}")
 }
 
 /// Returns the position of each of [`COLUMNS`] in the header.
-fn columns(header: &StringRecord) -> Result<[usize; COLUMNS.len()], FileProblem> {
+fn columns(header: &StringRecord) -> Result<[usize; COLUMNS.len()], String> {
     let mut found = [0; COLUMNS.len()];
     for (place, name) in found.iter_mut().zip(COLUMNS) {
         *place = header
             .iter()
             .position(|title| title == name)
-            .ok_or_else(|| FileProblem {
-                row: 1,
-                column: Some(name),
-                message: format!(
-                    "the column is missing: a basket file needs {}",
-                    COLUMNS.join(", ")
-                ),
+            .ok_or_else(|| {
+                let needed = COLUMNS.join(", ");
+                format!("line 1, {name}: the column is missing: a basket file needs {needed}")
             })?;
     }
     Ok(found)
@@ -151,13 +121,10 @@ fn line(
     row: &StringRecord,
     columns: &[usize; COLUMNS.len()],
     currency: Currency,
-) -> Result<(String, TripLine), FileProblem> {
+) -> Result<(String, TripLine), String> {
     let at = row.position().map_or(0, csv::Position::line);
-    let problem = |column: usize, message: String| FileProblem {
-        row: at,
-        column: Some(COLUMNS[column]),
-        message,
-    };
+    let problem =
+        |column: usize, message: String| format!("line {at}, {}: {message}", COLUMNS[column]);
     let text = |column: usize| row.get(columns[column]).unwrap_or_default();
     let amount = |column: usize| match text(column) {
         "" => Ok(Money::zero(currency)),
@@ -168,14 +135,10 @@ fn line(
             return Err(problem(column, "the value is empty".to_owned()));
         }
     }
-    let pieces = text(2)
-        .parse()
-        .ok()
-        .filter(|n| (1..=PIECES_MAX).contains(n));
-    let pieces = pieces.ok_or_else(|| {
+    let Ok(pieces @ 1..=PIECES_MAX) = text(2).parse::<u32>() else {
         let message = format!("'{}' is not a whole number from 1 to {PIECES_MAX}", text(2));
-        problem(2, message)
-    })?;
+        return Err(problem(2, message));
+    };
     let extended = amount(3)? + amount(4)?;
     if extended.is_negative() {
         return Err(problem(3, format!("the line total {extended} is negative")));
@@ -193,6 +156,7 @@ mod tests {
     use super::*;
     use flate2::Compression;
     use flate2::write::GzEncoder;
+    use itertools::Itertools;
     use std::io::Write;
 
     const HEADER: &str = "basket_id,household_id,store_id,transaction_timestamp,product_id,\
@@ -202,8 +166,8 @@ mod tests {
         let text = format!("{HEADER}{rows}");
         let shown = match read_baskets(text.as_bytes(), Currency::USD) {
             Ok(file) => {
-                let baskets = file.baskets.iter().map(|basket| {
-                    let lines = basket.lines.iter().map(|line| {
+                let mut baskets = file.baskets.iter().map(|basket| {
+                    let mut lines = basket.lines.iter().map(|line| {
                         format!(
                             "{} {:?} {}",
                             line.code,
@@ -211,20 +175,17 @@ mod tests {
                             line.extended.unwrap()
                         )
                     });
-                    format!("{}: {}", basket.id, lines.collect::<Vec<_>>().join(", "))
+                    format!("{}: {}", basket.id, lines.join(", "))
                 });
-                let baskets = baskets.collect::<Vec<_>>().join("; ");
+                let baskets = baskets.join("; ");
                 Ok(format!(
                     "{baskets} = {} in {}",
                     file.expected_total, file.lines
                 ))
             }
-            Err(problems) => {
-                let problems = problems.iter().map(FileProblem::to_string);
-                Err(problems.collect::<Vec<_>>().join("; "))
-            }
+            Err(problems) => Err(problems.join("; ")),
         };
-        let shown = shown.as_ref().map(String::as_str).map_err(String::as_str);
+        let shown = shown.as_deref().map_err(String::as_str);
         assert_eq!(shown, expected);
     }
 
@@ -264,7 +225,7 @@ mod tests {
     #[test]
     fn a_header_without_a_column_is_refused() {
         let problems = read_baskets(b"basket_id,quantity\n1,1\n", Currency::USD).unwrap_err();
-        assert_eq!(problems[0].column, Some("product_id"));
+        assert!(problems[0].starts_with("line 1, product_id:"));
     }
 
     #[test]

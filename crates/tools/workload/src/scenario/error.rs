@@ -1,49 +1,33 @@
 //! Errors in scenario files, with line numbers and suggestions.
 
+use std::fmt::Display;
+use std::path::Path;
+
+use serde::de::Unexpected;
+use toml::Value;
+
 /// The maximum edit distance at which a word counts as a typo.
 const TYPO_DISTANCE_MAX: usize = 3;
 
 #[derive(Debug, thiserror::Error)]
-pub enum ScenarioError {
-    #[error(
-        "unknown scenario '{name}'{hint}; built-in scenarios: {known}; a scenario file name \
-     must end in .toml"
-    )]
-    Unknown {
-        name: String,
-        hint: String,
-        known: String,
-    },
-    #[error("cannot read {file}: {reason}")]
-    Unreadable { file: String, reason: String },
-    #[error("cannot simulate this store: {0}")]
-    Store(String),
-    #[error("{file}, line {line}: {reason}{hint}")]
-    Invalid {
-        file: String,
-        line: usize,
-        reason: String,
-        hint: String,
-    },
-}
+#[error("{0}")]
+pub struct ScenarioError(pub String);
 
 impl ScenarioError {
     pub fn unknown_scenario(name: &str, known: &[&str]) -> ScenarioError {
-        ScenarioError::Unknown {
-            name: name.to_owned(),
-            hint: hint(name, known),
-            known: known.join(", "),
-        }
+        ScenarioError(format!(
+            "unknown scenario '{name}'{}; built-in scenarios: {}; a scenario file name \
+             must end in .toml",
+            hint(name, known),
+            known.join(", ")
+        ))
     }
 
     /// Creates an error that points to byte offset `at` in the file's text.
-    pub fn at_offset(file: &str, text: &str, at: usize, reason: String) -> ScenarioError {
-        ScenarioError::Invalid {
-            file: file.to_owned(),
-            line: line_at(text, at),
-            reason,
-            hint: String::new(),
-        }
+    pub fn at_offset(file: &str, text: &str, at: usize, reason: impl Display) -> ScenarioError {
+        let before = text.get(..at).unwrap_or(text);
+        let line = 1 + before.matches('\n').count();
+        ScenarioError(format!("{file}, line {line}: {reason}"))
     }
 
     pub fn from_toml(file: &str, text: &str, error: &toml::de::Error) -> ScenarioError {
@@ -54,18 +38,26 @@ impl ScenarioError {
             Some((unknown, known)) if message.starts_with("unknown") => hint(unknown, known),
             _ => String::new(),
         };
-        ScenarioError::Invalid {
-            file: file.to_owned(),
-            line: error.span().map_or(1, |span| line_at(text, span.start)),
-            reason: message.trim().to_owned(),
-            hint,
-        }
+
+        let at = error.span().unwrap_or_default().start;
+        ScenarioError::at_offset(file, text, at, format!("{}{hint}", message.trim()))
     }
 }
 
-fn line_at(text: &str, at: usize) -> usize {
-    let before = text.get(..at).unwrap_or(text);
-    1 + before.matches('\n').count()
+pub fn read_file(path: &Path) -> Result<String, ScenarioError> {
+    std::fs::read_to_string(path)
+        .map_err(|error| ScenarioError(format!("cannot read {}: {error}", path.display())))
+}
+
+/// Rejects a value that is neither a string nor an integer, in the words that serde uses for other keys.
+pub(super) fn invalid_type(value: &Value, expected: &str) -> String {
+    let found = match *value {
+        Value::Float(number) => Unexpected::Float(number),
+        Value::Boolean(flag) => Unexpected::Bool(flag),
+        Value::Array(_) => Unexpected::Seq,
+        _ => Unexpected::Map,
+    };
+    format!("invalid type: {found}, expected {expected}")
 }
 
 fn hint(word: &str, known: &[&str]) -> String {

@@ -3,8 +3,10 @@
 
 use std::fmt;
 
-use serde::de::{Error, SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize, Serializer};
+use toml::Value;
+
+use super::error::invalid_type;
 
 /// The longest allowed duration, one week, in milliseconds.
 const MS_MAX: u64 = 7 * 24 * 3_600_000;
@@ -12,11 +14,13 @@ const UNITS: [(&str, u64); 4] = [("ms", 1), ("min", 60_000), ("s", 1_000), ("h",
 const FORMAT_HINT: &str = "expected a value such as 250ms, 3s, 5min or 4h";
 
 /// A duration in milliseconds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default, Deserialize)]
+#[serde(try_from = "String")]
 pub struct Span(pub u64);
 
 /// An inclusive range of durations, in milliseconds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Deserialize)]
+#[serde(try_from = "Value")]
 pub struct SpanRange(pub u64, pub u64);
 
 impl SpanRange {
@@ -27,7 +31,8 @@ impl SpanRange {
 }
 
 /// When something starts: either an offset from the store's opening or a time of day.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "Value")]
 pub enum StartTime {
     After(SpanRange),
     /// Milliseconds since midnight.
@@ -36,7 +41,8 @@ pub enum StartTime {
 
 /// An inclusive range of integers to pick from. A single number stands for a range that contains only that
 /// number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "Value")]
 pub struct CountRange(pub u64, pub u64);
 
 impl Span {
@@ -69,16 +75,6 @@ impl Serialize for Span {
     }
 }
 
-impl fmt::Display for SpanRange {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.0 == self.1 {
-            write!(f, "\"{}\"", Span(self.0))
-        } else {
-            write!(f, "[\"{}\", \"{}\"]", Span(self.0), Span(self.1))
-        }
-    }
-}
-
 /// Parses a time such as `9:47` into minutes since midnight.
 pub fn parse_minute_of_day(text: &str) -> Option<u64> {
     let (hours, minutes) = text.trim().split_once(':')?;
@@ -87,155 +83,95 @@ pub fn parse_minute_of_day(text: &str) -> Option<u64> {
     (hours < 24 && minutes < 60).then_some(hours * 60 + minutes)
 }
 
-impl<'de> Deserialize<'de> for Span {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
-        let text = String::deserialize(deserializer)?;
-        span(&text)
-            .map(|range| Span(range.0))
-            .map_err(D::Error::custom)
+impl TryFrom<String> for Span {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Span, String> {
+        Span::parse(&text).ok_or_else(|| format!("'{text}' is not a duration: {FORMAT_HINT}"))
     }
 }
 
-/// A visitor that accepts either a single value or a two-element range.
-struct OneOrTwo<T> {
-    parse: fn(&str) -> Result<T, String>,
-    range: fn(T, T) -> Result<T, String>,
-    expected: &'static str,
+/// Returns the bounds of a two-element range. A single value is both bounds.
+fn parse_range<T: Ord + fmt::Display>(
+    value: &Value,
+    expected: &str,
+    parse: fn(String) -> Result<T, String>,
+) -> Result<(T, T), String> {
+    let (low, high, expected) = match value.as_array().map(Vec::as_slice) {
+        None => (value, value, expected),
+        Some([low, high]) => (low, high, "a time or a number"),
+        Some(_) => return Err("a range must have exactly two elements".to_owned()),
+    };
+    let parse_bound = |bound: &Value| match bound {
+        Value::String(text) => parse(text.clone()),
+        Value::Integer(number) => parse(number.to_string()),
+        _ => Err(invalid_type(bound, expected)),
+    };
+
+    let low = parse_bound(low)?;
+    let high = parse_bound(high)?;
+    if low > high {
+        return Err(format!("the range ends before it begins: {low} to {high}"));
+    }
+    Ok((low, high))
 }
 
-impl<'de, T> Visitor<'de> for OneOrTwo<T> {
-    type Value = T;
+impl TryFrom<Value> for SpanRange {
+    type Error = String;
 
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.expected)
-    }
-
-    fn visit_str<E: Error>(self, text: &str) -> Result<T, E> {
-        (self.parse)(text).map_err(E::custom)
-    }
-
-    fn visit_i64<E: Error>(self, number: i64) -> Result<T, E> {
-        (self.parse)(&number.to_string()).map_err(E::custom)
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<T, A::Error> {
-        let mut next = || -> Result<T, A::Error> {
-            let text: Text = list
-                .next_element()?
-                .ok_or_else(|| A::Error::custom("a range must have exactly two elements"))?;
-            (self.parse)(&text.0).map_err(A::Error::custom)
-        };
-        let low = next()?;
-        let high = next()?;
-        if list.next_element::<Text>()?.is_some() {
-            return Err(A::Error::custom("a range must have exactly two elements"));
-        }
-        (self.range)(low, high).map_err(A::Error::custom)
-    }
-}
-
-/// A string, or an integer converted to a string.
-struct Text(String);
-
-impl<'de> Deserialize<'de> for Text {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Text, D::Error> {
-        struct AsText;
-        impl Visitor<'_> for AsText {
-            type Value = Text;
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a time or a number")
-            }
-            fn visit_str<E: Error>(self, text: &str) -> Result<Text, E> {
-                Ok(Text(text.to_owned()))
-            }
-            fn visit_i64<E: Error>(self, number: i64) -> Result<Text, E> {
-                Ok(Text(number.to_string()))
-            }
-        }
-        deserializer.deserialize_any(AsText)
-    }
-}
-
-fn span(text: &str) -> Result<SpanRange, String> {
-    let Span(ms) =
-        Span::parse(text).ok_or_else(|| format!("'{text}' is not a duration: {FORMAT_HINT}"))?;
-    Ok(SpanRange(ms, ms))
-}
-
-fn span_range(low: SpanRange, high: SpanRange) -> Result<SpanRange, String> {
-    if low.0 <= high.0 {
+    fn try_from(value: Value) -> Result<SpanRange, String> {
+        let expected = "a duration such as \"3s\", or a range such as [\"3s\", \"10s\"]";
+        let (low, high) = parse_range(&value, expected, Span::try_from)?;
         Ok(SpanRange(low.0, high.0))
-    } else {
-        Err(format!(
-            "the range ends before it begins: {} to {}",
-            Span(low.0),
-            Span(high.0)
-        ))
     }
 }
 
-impl<'de> Deserialize<'de> for SpanRange {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<SpanRange, D::Error> {
-        deserializer.deserialize_any(OneOrTwo {
-            parse: span,
-            range: span_range,
-            expected: "a duration such as \"3s\", or a range such as [\"3s\", \"10s\"]",
-        })
-    }
-}
-
-fn parse_start_time(text: &str) -> Result<StartTime, String> {
-    match parse_ms_of_day(text) {
-        Some(ms) => Ok(StartTime::At(ms)),
-        None => span(text).map(StartTime::After),
-    }
-}
-
-fn start_time_range(low: StartTime, high: StartTime) -> Result<StartTime, String> {
-    match (low, high) {
-        (StartTime::After(low), StartTime::After(high)) => {
-            span_range(low, high).map(StartTime::After)
+impl Serialize for SpanRange {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match *self {
+            SpanRange(low, high) if low == high => Span(low).serialize(serializer),
+            SpanRange(low, high) => (Span(low), Span(high)).serialize(serializer),
         }
-        _ => Err("a time of day cannot be used in a range".to_owned()),
     }
 }
 
-impl<'de> Deserialize<'de> for StartTime {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<StartTime, D::Error> {
-        deserializer.deserialize_any(OneOrTwo {
-            parse: parse_start_time,
-            range: start_time_range,
-            expected: "an offset from opening such as \"3s\", a time of day such as \"9:47\", or a \
-             range such as [\"3s\", \"10s\"]",
-        })
+impl TryFrom<Value> for CountRange {
+    type Error = String;
+
+    fn try_from(value: Value) -> Result<CountRange, String> {
+        let expected = "an integer such as 5, or a range such as [2, 5]";
+        let (low, high) = parse_range(&value, expected, |text| {
+            text.parse()
+                .map_err(|_| format!("'{text}' is not an integer"))
+        })?;
+        Ok(CountRange(low, high))
     }
 }
 
-fn count(text: &str) -> Result<CountRange, String> {
-    let number = text
-        .parse()
-        .map_err(|_| format!("'{text}' is not an integer"))?;
-    Ok(CountRange(number, number))
-}
-
-fn count_range(low: CountRange, high: CountRange) -> Result<CountRange, String> {
-    if low.0 <= high.0 {
-        Ok(CountRange(low.0, high.0))
-    } else {
-        Err(format!(
-            "the range ends before it begins: {} to {}",
-            low.0, high.0
-        ))
+impl Serialize for CountRange {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match *self {
+            CountRange(low, high) if low == high => low.serialize(serializer),
+            CountRange(low, high) => (low, high).serialize(serializer),
+        }
     }
 }
 
-impl<'de> Deserialize<'de> for CountRange {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<CountRange, D::Error> {
-        deserializer.deserialize_any(OneOrTwo {
-            parse: count,
-            range: count_range,
-            expected: "an integer such as 5, or a range such as [2, 5]",
-        })
+impl TryFrom<Value> for StartTime {
+    type Error = String;
+
+    fn try_from(value: Value) -> Result<StartTime, String> {
+        if let Some(ms) = value.as_str().and_then(parse_ms_of_day) {
+            return Ok(StartTime::At(ms));
+        }
+
+        let expected = "an offset from opening such as \"3s\", a time of day such as \"9:47\", or a \
+                        range such as [\"3s\", \"10s\"]";
+        let (low, high) = parse_range(&value, expected, |text| match parse_ms_of_day(&text) {
+            Some(_) => Err("a time of day cannot be used in a range".to_owned()),
+            None => Span::try_from(text),
+        })?;
+        Ok(StartTime::After(SpanRange(low.0, high.0)))
     }
 }
 
@@ -253,6 +189,17 @@ fn parse_ms_of_day(text: &str) -> Option<u64> {
 }
 
 impl StartTime {
+    /// Converts this start time to an offset from the store's opening.
+    pub fn after_opening(self, opening_minute: Option<u64>) -> SpanRange {
+        match self {
+            StartTime::After(range) => range,
+            StartTime::At(ms) => {
+                let ms = opening_minute.map_or(0, |opens| ms.saturating_sub(opens * 60_000));
+                SpanRange(ms, ms)
+            }
+        }
+    }
+
     /// Returns an error message if this start time is invalid. `opening_minute` is the store's opening time,
     /// in minutes since midnight.
     pub fn validation_error(self, opening_minute: Option<u64>) -> Option<&'static str> {
@@ -268,17 +215,16 @@ impl StartTime {
     }
 }
 
-impl fmt::Display for StartTime {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Serialize for StartTime {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match *self {
-            StartTime::After(range) => write!(f, "{range}"),
-            StartTime::At(ms) => write!(
-                f,
-                "\"{}:{:02}:{:06.3}\"",
+            StartTime::After(range) => range.serialize(serializer),
+            StartTime::At(ms) => serializer.serialize_str(&format!(
+                "{}:{:02}:{:06.3}",
                 ms / 3_600_000,
                 ms / 60_000 % 60,
                 (ms % 60_000) as f64 / 1000.0
-            ),
+            )),
         }
     }
 }

@@ -1,12 +1,13 @@
 //! The lanes and links that a fault affects.
 
-use std::fmt;
+use serde::{Deserialize, Serialize};
+use toml::Value;
 
-use serde::de::{Error, Visitor};
-use serde::{Deserialize, Deserializer};
+use super::error::invalid_type;
 
 /// The lane that a fault targets.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "Value", rename_all = "lowercase")]
 pub enum FaultTarget {
     /// A randomly chosen lane.
     #[default]
@@ -16,65 +17,58 @@ pub enum FaultTarget {
     /// A randomly chosen lane that is not the leader.
     Follower,
     /// The lane with this number, starting from 1.
+    #[serde(untagged)]
     Lane(usize),
 }
 
-impl<'de> Deserialize<'de> for FaultTarget {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<FaultTarget, D::Error> {
-        struct TargetVisitor;
-        impl Visitor<'_> for TargetVisitor {
-            type Value = FaultTarget;
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("`any`, `leader`, `follower` or a lane number")
-            }
-            fn visit_str<E: Error>(self, text: &str) -> Result<FaultTarget, E> {
-                match text {
-                    "any" => Ok(FaultTarget::Any),
-                    "leader" => Ok(FaultTarget::Leader),
-                    "follower" => Ok(FaultTarget::Follower),
-                    _ => Err(E::custom(format!(
-                        "'{text}' is not a lane: expected `any`, `leader`, `follower` or a lane number"
-                    ))),
-                }
-            }
-            fn visit_i64<E: Error>(self, number: i64) -> Result<FaultTarget, E> {
-                match usize::try_from(number) {
-                    Ok(number) if number > 0 => Ok(FaultTarget::Lane(number)),
-                    _ => Err(E::custom("lanes are numbered from 1")),
-                }
-            }
+impl TryFrom<Value> for FaultTarget {
+    type Error = String;
+
+    fn try_from(value: Value) -> Result<FaultTarget, String> {
+        let expected = "`any`, `leader`, `follower` or a lane number";
+        match value {
+            Value::String(text) => match text.as_str() {
+                "any" => Ok(FaultTarget::Any),
+                "leader" => Ok(FaultTarget::Leader),
+                "follower" => Ok(FaultTarget::Follower),
+                _ => Err(format!("'{text}' is not a lane: expected {expected}")),
+            },
+            Value::Integer(..=0) => Err("lanes are numbered from 1".to_owned()),
+            Value::Integer(number) => Ok(FaultTarget::Lane(number as usize)),
+            _ => Err(invalid_type(&value, expected)),
         }
-        deserializer.deserialize_any(TargetVisitor)
     }
 }
 
 /// A directed link between two lane numbers, written as `1>2`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, derive_more::Display,
+)]
+#[serde(try_from = "String", into = "String")]
+#[display("{from}>{to}")]
 pub struct Link {
     pub from: usize,
     pub to: usize,
 }
 
-impl fmt::Display for Link {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}>{}", self.from, self.to)
+impl From<Link> for String {
+    fn from(link: Link) -> String {
+        link.to_string()
     }
 }
 
-impl<'de> Deserialize<'de> for Link {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Link, D::Error> {
-        let text = String::deserialize(deserializer)?;
+impl TryFrom<String> for Link {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Link, String> {
         let lane = |text: &str| text.trim().parse().ok().filter(|number| *number > 0);
-        text.split_once('>')
-            .and_then(|(from, to)| {
-                Some(Link {
-                    from: lane(from)?,
-                    to: lane(to)?,
-                })
-            })
-            .ok_or_else(|| {
-                D::Error::custom(format!("'{text}' is not a link: expected a value like 1>2"))
-            })
+        if let Some((from, to)) = text.split_once('>')
+            && let Some(from) = lane(from)
+            && let Some(to) = lane(to)
+        {
+            return Ok(Link { from, to });
+        }
+        Err(format!("'{text}' is not a link: expected a value like 1>2"))
     }
 }
 

@@ -1,8 +1,7 @@
 //! Tests the accounting formats.
 
-use catalog::Settings;
 use expect_test::expect;
-use ledger::{DayBooks, Liabilities, StoreId};
+use ledger::{DayBooks, Liabilities};
 use model::{
     Account, AccountChanges, AccountClass, AccountUnit, BookSettings, ClosedBooks, Posting,
     PostingSums,

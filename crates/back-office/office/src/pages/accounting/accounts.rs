@@ -35,7 +35,7 @@ pub(super) fn list(cx: &Cx) -> PageResult {
         let (number, name) = resolve(accounting, key)?;
         let mut name = DataCell::text(name);
         if cx.may(Permit::Settings) {
-            name = name.link(&cx.url("/accounting/account", &[("key", key)]));
+            name = name.link(&cx.link_with("/accounting/account", "key", key));
         }
         table.row([DataCell::text(number), name, DataCell::text(key)]);
     }
@@ -103,9 +103,8 @@ pub(super) fn save_options(cx: &Cx) -> PageResult {
 fn submit(cx: &Cx, page: Page, change: impl FnOnce(&mut Accounting)) -> PageResult {
     let mut settings = (*cx.records()?.settings).clone();
     change(&mut settings.accounting);
-    let change = admin::AdminCommand::SaveRecords(vec![Record::Settings(settings)]);
-    cx.save_form(
-        change,
+    cx.save_record(
+        Record::Settings(settings),
         &cx.link("/accounting/accounts"),
         "accounting-saved",
         page,

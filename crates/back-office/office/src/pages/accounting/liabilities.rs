@@ -10,7 +10,7 @@ use super::section;
 use crate::form::{self, field};
 use crate::pages::stock::sum;
 use crate::table::{DataCell, DataTable};
-use crate::{Cx, OfficeError, PageReply, PageResult, t};
+use crate::{Cx, OfficeError, PageReply, PageResult};
 
 const KINDS: [&str; 5] = [
     "accounting-gift-cards",
@@ -31,7 +31,7 @@ fn cells(cx: &Cx, store: &StoreLiabilities) -> ([DataCell; 5], DataCell) {
         points_value_minor(owed.points, store),
     ];
     let cell = |minor| DataCell::money(cx, Money::from_minor(minor, store.currency));
-    (minors.map(cell), cell(sum(minors.into_iter())))
+    (minors.map(cell), cell(sum(minors)))
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
@@ -45,13 +45,15 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         return Ok(PageReply::csv(&format!("liabilities-{shown}.csv"), file));
     }
     let mut table = DataTable::new(cx, "liabilities", "accounting-liabilities");
-    if let (ReportScope::Store(_), [store]) = (&cx.site.scope, stores.as_slice()) {
+    if cx.is_one_store()
+        && let [store] = stores.as_slice()
+    {
         table = table.column("accounting-owed").numeric("stock-value");
         let (amounts, total) = cells(cx, store);
         for (kind, amount) in KINDS.into_iter().zip(amounts) {
-            table.row([DataCell::text(t!(cx, kind)), amount]);
+            table.row([DataCell::label(cx, kind), amount]);
         }
-        table.total(vec![DataCell::label(cx, "accounting-total"), total]);
+        table.total("accounting-total", [total]);
     } else {
         table = table.paged().column("stock-store");
         for kind in KINDS {
@@ -61,7 +63,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         for store in &stores {
             let name = DataCell::text(&store.name).link(&cx.here_in_store(store.store));
             let (amounts, total) = cells(cx, store);
-            table.row([name].into_iter().chain(amounts).chain([total]));
+            table.row(itertools::chain!([name], amounts, [total]));
         }
     }
     let filter = html! { (field(cx, "day", "accounting-as-of").date(shown)) };

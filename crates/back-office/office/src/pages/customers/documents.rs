@@ -1,6 +1,7 @@
 //! Account statements, and exports of customers' data.
 
 use catalog::CustomerField;
+use itertools::chain;
 use maud::html;
 use model::Account;
 use reports::BalanceMovement;
@@ -70,8 +71,8 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
                 div { b { (cx.site_name()) } @for line in cx.site.settings.receipt_header() { small { (line) } } }
             }
             .figures {
-                (cx.figure("customers-opening", &cx.money(cx.amount(opening)), ""))
-                (cx.figure("customers-closing", &cx.money(cx.amount(balance)), ""))
+                (cx.figure("customers-opening", cx.money(cx.amount(opening)), ""))
+                (cx.figure("customers-closing", cx.money(cx.amount(balance)), ""))
             }
             (table)
         }
@@ -122,14 +123,13 @@ pub(super) fn export(cx: &Cx) -> PageResult {
     cx.host
         .authorize_customer_export(cx, t!(cx, "customers-export-list"))?;
     let mut out = csv::Writer::from_writer(Vec::from("\u{feff}"));
-    let header = ["customer_id"]
-        .into_iter()
-        .chain(CustomerField::ALL.map(CustomerField::name));
+    let header = chain(["customer_id"], CustomerField::ALL.map(CustomerField::name));
     out.write_record(header).map_err(OfficeError::unavailable)?;
     for one in search(cx, cx.param("q"), (0, usize::MAX))? {
-        let cells = [one.id.0.clone()]
-            .into_iter()
-            .chain(CustomerField::ALL.map(|it| one.field_text(it)));
+        let cells = chain(
+            [one.id.to_string()],
+            CustomerField::ALL.map(|it| one.field_text(it)),
+        );
         out.write_record(cells.map(|it| escape_formula(&it)))
             .map_err(OfficeError::unavailable)?;
     }

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, VecDeque};
 
 use catalog::{Customer, CustomerField, CustomerId, Tier};
 use maud::{Markup, html};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
-use super::{FIELDS, contact, requested, search, tier_name, view_url};
+use super::{FIELDS, requested, search, tier_name, view_url};
 use crate::form::{self, field, hidden};
 use crate::widgets::{Tint, list_row};
 use crate::{Cx, OfficeError, PageResult, Permit, t};
@@ -22,10 +22,7 @@ struct PastEdit {
     written: BTreeMap<CustomerField, String>,
 }
 
-fn past_edits() -> MutexGuard<'static, VecDeque<PastEdit>> {
-    static EDITS: Mutex<VecDeque<PastEdit>> = Mutex::new(VecDeque::new());
-    EDITS.lock()
-}
+static PAST_EDITS: Mutex<VecDeque<PastEdit>> = Mutex::new(VecDeque::new());
 
 fn is_flag(field: CustomerField) -> bool {
     matches!(field, CustomerField::Employee | CustomerField::OnAccount)
@@ -134,7 +131,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         return page(cx);
     }
     let undo_url = before.map(|before| {
-        let mut edits = past_edits();
+        let mut edits = PAST_EDITS.lock();
         let url = cx.url("/customers/undo", &[("id", &id.0), ("edit", &form)]);
         if edits.len() == UNDO_EDITS_MAX {
             edits.pop_front();
@@ -155,7 +152,8 @@ pub(super) fn save(cx: &Cx) -> PageResult {
 
 pub(super) fn undo(cx: &Cx) -> PageResult {
     let now = requested(cx, "id")?.customer;
-    let edit = past_edits()
+    let edit = PAST_EDITS
+        .lock()
         .iter()
         .find(|it| it.form == cx.param("edit") && it.before.id == now.id)
         .cloned();
@@ -217,7 +215,10 @@ pub(super) fn merge(cx: &Cx) -> PageResult {
             .toolbar { (form::search(cx, "customers-search", &["id"])) }
             #results.list {
                 p.soft { (t!(cx, "customers-merge-hint", name = kept.name)) }
-                @for one in found { (list_row(&cx.here(&[("from", &one.id.0), ("q", "")]), html! {}, &one.name, &format!("{} {}", one.id, contact(&one)), html! {})) }
+                @for one in found {
+                    @let contact = one.phone.or(one.detail.email).unwrap_or_default();
+                    (list_row(&cx.here(&[("from", &one.id.0), ("q", "")]), html! {}, &one.name, &format!("{} {contact}", one.id), html! {}))
+                }
             }
         }
     };
@@ -244,7 +245,9 @@ pub(super) fn erase(cx: &Cx) -> PageResult {
             )?
             .is_some()
     {
-        past_edits().retain(|it| !file.numbers.contains(&it.before.id));
+        PAST_EDITS
+            .lock()
+            .retain(|it| !file.numbers.contains(&it.before.id));
         return done();
     }
     confirm(

@@ -126,14 +126,14 @@ impl BulkChange {
             }
             BulkChange::Department(_) => DataCell::text(super::department_name(records, item)),
             BulkChange::Tax(_) => DataCell::text(super::tax_name(records, item)),
-            BulkChange::Archived(_) => DataCell::text(t!(
+            BulkChange::Archived(_) => DataCell::label(
                 cx,
                 if item.archived {
                     "items-archived"
                 } else {
                     "items-active"
-                }
-            )),
+                },
+            ),
         }
     }
 }
@@ -182,7 +182,10 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         let new = changed.iter().map(|(_, new)| Record::Item(new.clone()));
         if cx.is_post
             && !cx.has_errors()
-            && let Some(saved) = super::submit(cx, new.collect(), starts)?
+            && let Some(saved) = cx.attempt(
+                "",
+                cx.submit(admin::AdminCommand::SaveRecords(new.collect()), starts),
+            )?
         {
             let message = match starts {
                 None => t!(cx, "items-bulk-saved", count = count),
@@ -195,12 +198,12 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             };
             return cx.saved(
                 &cx.url("/items", &FILTERS.map(|name| (name, cx.param(name)))),
-                &message,
+                message,
                 &saved,
             );
         }
-        let apply = form::post(
-            &cx.own_url(),
+        let apply = form::post_here(
+            cx,
             form::buttons(cx, t!(cx, "items-bulk-apply", count = count), ""),
         );
         preview = html! {

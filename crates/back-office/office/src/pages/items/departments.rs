@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use catalog::{Department, DepartmentId, Record, Reference, fold_text};
 use maud::html;
 
-use super::{department_options, submit};
+use super::department_options;
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
 use crate::{Cx, PageResult, t};
@@ -24,11 +24,14 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .column("items-department")
         .numeric("nav-items")
         .paged();
-    for (id, name) in cx.current_page(department_options(&records).iter()) {
+    for (id, name) in cx.current_page(&department_options(&records)) {
         table.row([
             DataCell::text(name).link(&cx.link_to(PATH, id)),
-            DataCell::number(cx, counts.get(&**id).unwrap_or(&0))
-                .link(&cx.url("/items", &[("department", id)])),
+            DataCell::number(cx, counts.get(&**id).unwrap_or(&0)).link(&cx.link_with(
+                "/items",
+                "department",
+                id,
+            )),
         ]);
     }
     let id = [("id", cx.param("id"))];
@@ -75,11 +78,10 @@ pub(super) fn save(cx: &Cx) -> PageResult {
             "name",
             i18n::admin::DEPARTMENT_TAKEN.localize(cx.locale).to_owned(),
         );
-    } else if let Some(saved) = submit(cx, vec![Record::Department(Department { id, name })], None)?
-    {
-        return cx.saved(&cx.link(PATH), &message, &saved);
     }
-    page(cx)
+
+    let record = Record::Department(Department { id, name });
+    cx.save_record(record, &cx.link(PATH), message, page)
 }
 
 pub(super) fn remove(cx: &Cx) -> PageResult {
@@ -87,8 +89,12 @@ pub(super) fn remove(cx: &Cx) -> PageResult {
     let Some(Department { id, name }) = records.department(&cx.param("id").into()) else {
         return cx.redirect(&cx.link(PATH));
     };
-    if let Some(saved) = submit(cx, vec![Record::Department(Department::removed(id))], None)? {
-        return cx.saved(&cx.link(PATH), t!(cx, "items-removed", name = name), &saved);
-    }
-    page(cx)
+
+    let removal = Record::Department(Department::removed(id));
+    cx.save_record(
+        removal,
+        &cx.link(PATH),
+        t!(cx, "items-removed", name = name),
+        page,
+    )
 }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use admin::{AdminCommand, ItemFields, ItemFlag};
 use catalog::{DepartmentId, Item, ItemCode, ItemId};
+use itertools::Itertools;
 use maud::html;
 use money::Unit;
 
@@ -43,7 +44,7 @@ fn initial(cx: &Cx, records: &SiteRecords) -> OfficeResult<Item> {
         return Ok(Item::clone(&*requested(cx, "id")?));
     }
 
-    let taxes = Vec::from_iter(records.taxes.values().cloned());
+    let taxes = records.taxes.values().cloned().collect_vec();
     Ok(Item {
         description: cx.param("description").to_owned(),
         codes: Vec::from_iter(
@@ -57,23 +58,26 @@ fn initial(cx: &Cx, records: &SiteRecords) -> OfficeResult<Item> {
 /// Returns the departments and the taxes to choose from. They include the defaults, which are created when they
 /// are first used, and the item's own, which perhaps only the stores define.
 pub(super) fn choices(cx: &Cx, records: &SiteRecords, item: &Item) -> [Vec<(String, String)>; 2] {
-    let complete = |mut options: Vec<(String, String)>, default: (&str, i18n::Text), own: &str| {
-        for (id, name) in [(default.0, default.1.localize(cx.locale)), (own, own)] {
-            if options.iter().all(|(known, _)| known != id) {
-                options.push((id.to_owned(), name.to_owned()));
+    let complete =
+        |mut options: Vec<(String, String)>, default: &str, name: i18n::Text, own: &str| {
+            for (id, name) in [(default, name.localize(cx.locale)), (own, own)] {
+                if options.iter().all(|(known, _)| known != id) {
+                    options.push((id.to_owned(), name.to_owned()));
+                }
             }
-        }
-        options
-    };
+            options
+        };
     [
         complete(
             super::department_options(records),
-            (DepartmentId::OTHER, i18n::store::OTHER_ITEMS),
+            DepartmentId::OTHER,
+            i18n::store::OTHER_ITEMS,
             &item.department.0,
         ),
         complete(
             super::tax_options(cx, records),
-            ("none", i18n::printout::UNTAXED),
+            "none",
+            i18n::printout::UNTAXED,
             &item.tax.0,
         ),
     ]
@@ -96,12 +100,12 @@ fn code_text(code: &ItemCode) -> String {
 fn texts(cx: &Cx, item: &Item) -> OfficeResult<BTreeMap<&'static str, String>> {
     let mut options = item.selling.clone();
     let cost = if cx.may(Permit::Costs) {
-        cx.host.stock(cx)?.of(&item.id).cost
+        cx.stock_of(item)?.cost
     } else {
         None
     };
     let min_stock = options.min_stock_milli.map(|milli| milli as f64 / 1000.0);
-    let attributes = item
+    let mut attributes = item
         .selling
         .attributes
         .iter()
@@ -117,17 +121,14 @@ fn texts(cx: &Cx, item: &Item) -> OfficeResult<BTreeMap<&'static str, String>> {
         ("cost", decimal(cx, cost)),
         ("department", item.department.0.clone()),
         ("tax", item.tax.0.clone()),
-        (
-            "codes",
-            Vec::from_iter(item.codes.iter().map(code_text)).join("\n"),
-        ),
+        ("codes", item.codes.iter().map(code_text).join("\n")),
         ("min_stock", decimal(cx, min_stock)),
         ("brand", item.brand.clone().unwrap_or_default()),
         ("age", decimal(cx, item.age_min)),
         ("deposit", decimal(cx, item.deposit)),
         ("floor", decimal(cx, options.floor)),
         ("tare", options.tare_grams.to_string()),
-        ("attributes", Vec::from_iter(attributes).join(" ")),
+        ("attributes", attributes.join(" ")),
     ]);
     for (name, flag) in FLAGS {
         if *flag.of(&mut options) {
@@ -150,9 +151,9 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         symbol => (symbol.to_owned(), symbol.to_owned()),
     });
     let (title, cancel) = if is_new(cx) {
-        (t!(cx, "items-new"), cx.back("/items"))
+        ("items-new", cx.back("/items"))
     } else {
-        (t!(cx, "items-edit"), view_url(cx, &item))
+        ("items-edit", view_url(cx, &item))
     };
 
     let fields = html! {
@@ -183,13 +184,13 @@ pub(super) fn page(cx: &Cx) -> PageResult {
                     (input("tare", "items-tare").integer())
                 }
                 (input("attributes", "items-attributes").hint(i18n::admin::BAD_ATTRIBUTES.localize(cx.locale).to_owned()))
-                div { @for (name, _) in FLAGS { (field(cx, name, t!(cx, name)).checkbox(texts.contains_key(name))) } }
+                div { @for (name, _) in FLAGS { (field(cx, name, name).checkbox(texts.contains_key(name))) } }
             }
         }
         (form::buttons(cx, "form-save", &cancel))
     };
     cx.page(
-        &title,
+        title,
         html! { .card.pad.form-card { (form::post_here(cx, fields)) } },
     )
 }
@@ -207,8 +208,8 @@ fn read_fields(cx: &Cx, item: &Item) -> ItemFields {
         _ => cx.read_integer(name, 0, max),
     };
 
-    let old_codes = Vec::from_iter(before("codes").lines());
-    let new_codes = Vec::from_iter(cx.param("codes").lines().map(str::trim));
+    let old_codes = before("codes").lines().collect_vec();
+    let new_codes = cx.param("codes").lines().map(str::trim).collect_vec();
     let added = new_codes.iter().filter(|code| !old_codes.contains(code));
     let removed = item.codes.iter().filter(|code| {
         let text = code_text(code);
@@ -225,7 +226,7 @@ fn read_fields(cx: &Cx, item: &Item) -> ItemFields {
         department: text("department"),
         tax: text("tax").map(catalog::TaxId),
         age_min: integer("age", 99).map(|years| years as u8),
-        add_codes: added.map(|code| (*code).to_owned()).collect(),
+        add_codes: added.map(ToString::to_string).collect(),
         remove_codes: removed.cloned().collect(),
         min_stock: text("min_stock").map(|it| i18n::parse_decimal(&it).unwrap_or(it)),
         brand: text("brand"),

@@ -6,7 +6,7 @@ use admin::AdminCommand;
 use catalog::{
     ColumnMap, ColumnMapping, Import, ImportKind, ImportPlan, ImportReport, Item, Record,
 };
-use maud::{Markup, Render, html};
+use maud::{Markup, html};
 
 use super::{list, price};
 use crate::form::{self, field};
@@ -41,7 +41,7 @@ const FIELDS: [&str; 14] = [
 const IGNORED: &str = "-";
 
 pub(super) fn export(cx: &Cx) -> PageResult {
-    let rows = list::select(cx, &cx.records()?, usize::MAX)?.items;
+    let rows = list::select(cx, &*cx.records()?, usize::MAX)?.items;
     let stock = cx.host.stock(cx)?;
     let file = write_csv(
         rows.iter().map(|row| &*row.item),
@@ -151,6 +151,13 @@ impl Preview {
         }
     }
 
+    fn items(&self) -> impl Iterator<Item = &Item> {
+        self.records.iter().filter_map(|record| match record {
+            Record::Item(item) => Some(item),
+            _ => None,
+        })
+    }
+
     fn has_counts(&self) -> bool {
         self.records
             .iter()
@@ -193,13 +200,7 @@ pub(super) fn import(cx: &Cx) -> PageResult {
             None
         };
         if starts.is_some() && plan.report.summary.unchanged > 0 {
-            let changed =
-                std::collections::BTreeSet::from_iter(plan.records.iter().filter_map(|record| {
-                    match record {
-                        Record::Item(item) => Some(&item.id),
-                        _ => None,
-                    }
-                }));
+            let changed = std::collections::BTreeSet::from_iter(plan.items().map(|item| &item.id));
             price::check_pending(cx, &records, &|item| !changed.contains(&item.id));
         }
         if is_confirmed
@@ -212,9 +213,9 @@ pub(super) fn import(cx: &Cx) -> PageResult {
                 new = cx.number(plan.report.summary.new),
                 changed = cx.number(plan.report.summary.changed)
             );
-            return cx.saved(&cx.link("/items"), &message, &saved);
+            return cx.saved(&cx.link("/items"), message, &saved);
         }
-        preview = html! { (summary(cx, &plan)) (problems(cx, &plan)) (changes(cx, &records, &plan)) (columns(cx, &plan)) };
+        preview = html! { (summary(cx, &plan)) (problems(cx, &plan.report)) (changes(cx, &records, &plan)) (columns(cx, &plan)) };
     }
     if cx.is_htmx() {
         return Ok(PageReply::html(preview));
@@ -236,24 +237,25 @@ pub(super) fn import(cx: &Cx) -> PageResult {
 }
 
 fn summary(cx: &Cx, plan: &Preview) -> Markup {
+    let summary = &plan.report.summary;
     let stock = plan
         .records
         .iter()
         .filter(|it| matches!(it, Record::Stock { .. }));
     let figures = [
-        ("items-import-new", plan.report.summary.new),
-        ("items-import-changed", plan.report.summary.changed),
-        ("items-import-unchanged", plan.report.summary.unchanged),
+        ("items-import-new", summary.new),
+        ("items-import-changed", summary.changed),
+        ("items-import-unchanged", summary.unchanged),
         ("items-import-stock", stock.count() as u64),
         ("items-import-skipped", plan.report.rows_skipped),
     ];
     let body = html! {
-        .figures role="status" { @for (label, count) in figures { (cx.figure(label, &cx.number(count), "")) } }
+        .figures role="status" { @for (label, count) in figures { (cx.figure(label, cx.number(count), "")) } }
         .pad.stack {
-            @for (name, count) in &plan.report.summary.cleared {
+            @for (name, count) in &summary.cleared {
                 (cx.notice(Tint::Warn, t!(cx, "items-import-clears", field = field_label(cx, name), count = count)))
             }
-            @if !plan.report.summary.notes.is_empty() { ul.soft lang="en" { @for note in &plan.report.summary.notes { li { (note) } } } }
+            @if !summary.notes.is_empty() { ul.soft lang="en" { @for note in &summary.notes { li { (note) } } } }
             @if let Some(error) = cx.error("").or(cx.error("date")) { p.error role="alert" { (error) } }
             @if let Some(reason) = plan.obstacle(cx) { (cx.notice(Tint::Info, &reason)) } @else {
                 @if plan.has_counts() { (cx.notice(Tint::Warn, "items-import-counts")) }
@@ -266,12 +268,11 @@ fn summary(cx: &Cx, plan: &Preview) -> Markup {
     cx.card("items-preview", body)
 }
 
-fn problems(cx: &Cx, plan: &Preview) -> Markup {
-    let list =
-        html! { .list lang="en" { @for problem in &plan.report.problems { p { (problem) } } } };
+fn problems(cx: &Cx, report: &ImportReport) -> Markup {
+    let list = html! { .list lang="en" { @for problem in &report.problems { p { (problem) } } } };
     html! {
-        @if plan.report.rows_skipped > 0 {
-            (cx.card_with_aside("items-import-skipped", first_only(cx, plan.report.problems.len()), list))
+        @if report.rows_skipped > 0 {
+            (cx.card_with_aside("items-import-skipped", first_only(cx, report.problems.len()), list))
         }
     }
 }
@@ -285,14 +286,7 @@ fn changes(cx: &Cx, records: &SiteRecords, plan: &Preview) -> Markup {
     let mut table = DataTable::new(cx, "changes", title)
         .column("items-item")
         .column("items-change");
-    let items = plan.records.iter().filter_map(|it| {
-        if let Record::Item(item) = it {
-            Some(item)
-        } else {
-            None
-        }
-    });
-    let items = Vec::from_iter(items.take(SHOWN_MAX));
+    let items = Vec::from_iter(plan.items().take(SHOWN_MAX));
     for item in &items {
         let change = html! {
             @if let Some(old) = records.items.get(&item.id) {
@@ -309,7 +303,7 @@ fn changes(cx: &Cx, records: &SiteRecords, plan: &Preview) -> Markup {
             DataCell::new(change, ""),
         ]);
     }
-    html! { @if !items.is_empty() { (cx.card_with_aside(title, first_only(cx, items.len()), table.render())) } }
+    html! { @if !items.is_empty() { (cx.card_with_aside(title, first_only(cx, items.len()), table)) } }
 }
 
 fn columns(cx: &Cx, plan: &Preview) -> Markup {
@@ -329,7 +323,7 @@ fn columns(cx: &Cx, plan: &Preview) -> Markup {
         field(cx, &name, label)
             .id(format!("column-{index}"))
             .select(options)
-            .hint(column.example.clone())
+            .hint(&column.example)
     };
     let selects = plan
         .report

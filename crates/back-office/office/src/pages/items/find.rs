@@ -7,6 +7,7 @@ use catalog::{
     BookVersion, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Language,
     Reference, ScannedItem, Settings, TaxCategory, TaxId, fold_text,
 };
+use itertools::Itertools;
 use maud::{Markup, html};
 use parking_lot::Mutex;
 
@@ -40,7 +41,7 @@ fn index(records: &SiteRecords) -> Arc<ItemIndex> {
     }
 
     indexes.truncate(INDEXES_MAX - 1);
-    let items = Vec::from_iter(records.items.values().cloned());
+    let items = records.items.values().cloned().collect_vec();
     let mut index = ItemIndex::new(BookVersion::default(), language);
     items.iter().for_each(|item| index.push(item));
     let index = Arc::new(index);
@@ -64,7 +65,7 @@ pub(super) fn matching_ids(
     limit: usize,
     with_archived: bool,
 ) -> Vec<ItemId> {
-    let words = Vec::from_iter(text.split_whitespace().take(WORDS_MAX)).join(" ");
+    let words = text.split_whitespace().take(WORDS_MAX).join(" ");
     if words.is_empty() {
         return Vec::new();
     }
@@ -89,7 +90,7 @@ pub fn look_up(
 }
 
 /// Returns the best matches. An archived item is found only by a complete code.
-pub fn search(cx: &Cx, records: &Arc<SiteRecords>, text: &str, limit: usize) -> Vec<Arc<Item>> {
+pub fn search(cx: &Cx, records: &SiteRecords, text: &str, limit: usize) -> Vec<Arc<Item>> {
     let ids = matching_ids(cx, records, text, limit, false);
     ids.iter()
         .filter_map(|id| records.items.get(id).cloned())
@@ -117,7 +118,7 @@ pub fn picker(cx: &Cx, name: &str, label: impl crate::Label) -> Markup {
 }
 
 /// Returns the item that was chosen in a [`picker`], or the only one that the text can mean.
-pub fn picked(cx: &Cx, records: &Arc<SiteRecords>, text: &str) -> Option<Arc<Item>> {
+pub fn picked(cx: &Cx, records: &SiteRecords, text: &str) -> Option<Arc<Item>> {
     let code = text.rsplit_once(" · ").map_or(text, |(_, id)| id);
     if let Some((item, _)) = look_up(cx, records, code) {
         return Some(item);
@@ -126,7 +127,7 @@ pub fn picked(cx: &Cx, records: &Arc<SiteRecords>, text: &str) -> Option<Arc<Ite
     if found.len() > 1 {
         found.retain(|item| fold_text(&item.description) == fold_text(text));
     }
-    if found.len() == 1 { found.pop() } else { None }
+    found.into_iter().exactly_one().ok()
 }
 
 pub(super) fn suggest(cx: &Cx) -> PageResult {

@@ -1,6 +1,5 @@
 //! Learns the layout of a scale's labels from one example.
 
-use admin::AdminCommand;
 use catalog::{EmbeddedLayout, EmbeddedValueKind, ItemCode, Record, Reference, Settings};
 use maud::html;
 use money::Unit;
@@ -37,7 +36,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
 
     let is_item = |number| records.item_by_code(&ItemCode::Embedded(number)).is_some();
     let learned = cx.read("label", "items-label-unclear", |label| {
-        let mut values = price.into_iter().chain(weight).chain(pounds);
+        let mut values = itertools::chain!(price, weight, pounds);
         values.find_map(|(embeds, value)| EmbeddedLayout::learn(label, embeds, value, &is_item))
     });
     let Some((layout, number)) = learned else {
@@ -46,11 +45,10 @@ pub(super) fn save(cx: &Cx) -> PageResult {
 
     let mut settings = Settings::clone(&records.settings);
     layout.add_to(&mut settings.embedded_codes);
-    let command = AdminCommand::SaveRecords(vec![Record::Settings(settings)]);
     let message = t!(
         cx,
         "items-label-learned",
         code = ItemCode::Embedded(number).key()
     );
-    cx.save_form(command, &cx.own_url(), &message, page)
+    cx.save_record(Record::Settings(settings), &cx.own_url(), message, page)
 }

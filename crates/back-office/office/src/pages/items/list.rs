@@ -78,12 +78,8 @@ pub(super) struct Selection {
     tab_counts: [usize; TABS.len()],
 }
 
-fn product(item: &Item) -> Option<&catalog::ProductId> {
-    item.selling.variant.as_ref().map(|it| &it.product)
-}
-
 /// Returns the first `limit` items: the best matches or else the best sellers, with variants kept together.
-pub(super) fn select(cx: &Cx, records: &Arc<SiteRecords>, limit: usize) -> OfficeResult<Selection> {
+pub(super) fn select(cx: &Cx, records: &SiteRecords, limit: usize) -> OfficeResult<Selection> {
     let levels = cx.host.stock(cx)?;
     let is_search = cx.has("q");
     let scanned = look_up(cx, records, cx.param("q")).map(|(item, _)| item.id.clone());
@@ -120,7 +116,7 @@ pub(super) fn select(cx: &Cx, records: &Arc<SiteRecords>, limit: usize) -> Offic
             && (is_listed || scanned.as_ref() == Some(&item.id))
         {
             found.push((rank, item, stock));
-            if let Some(product) = product(item) {
+            if let Some(product) = item.product() {
                 let best = product_ranks.entry(product).or_insert(rank);
                 *best = rank.min(*best);
             }
@@ -128,7 +124,7 @@ pub(super) fn select(cx: &Cx, records: &Arc<SiteRecords>, limit: usize) -> Offic
     }
 
     for (rank, item, _) in &mut found {
-        if let Some(product) = product(item) {
+        if let Some(product) = item.product() {
             *rank = product_ranks[product];
         }
     }
@@ -194,7 +190,7 @@ pub(super) fn save_price(cx: &Cx) -> PageResult {
                 &cx.undo_url(&saved),
             ),
         ),
-        Some((message, saved)) => cx.saved(&list_url(cx, ""), &message, &saved),
+        Some((message, saved)) => cx.saved(&list_url(cx, ""), message, &saved),
     }
 }
 
@@ -274,7 +270,7 @@ fn toolbar(cx: &Cx, records: &SiteRecords, selection: &Selection) -> Markup {
                 @for (ItemTab(key, label, permit, _), count) in TABS.into_iter().zip(selection.tab_counts) {
                     @if cx.may(permit) && (count > 0 || key == current || key.is_empty()) {
                         @let count = (!key.is_empty()).then_some(count);
-                        (cx.tab(&cx.url("/items", &[("tab", key)]), label, count, key == current))
+                        (cx.tab(&cx.link_with("/items", "tab", key), label, count, key == current))
                     }
                 }
             }
@@ -299,7 +295,7 @@ fn nothing_found(cx: &Cx, records: &SiteRecords) -> Markup {
         .empty.stack {
             p role="status" { (t!(cx, if records.items.is_empty() { "items-none" } else { "items-no-match" })) }
             @if cx.may(Permit::Catalog) && !text.is_empty() {
-                p { (cx.button(&cx.url("/items/new", &[(field, text)]), Icon::Plus, "items-new")) }
+                p { (cx.button(&cx.link_with("/items/new", field, text), Icon::Plus, "items-new")) }
             }
         }
     }
@@ -320,7 +316,7 @@ fn footer(cx: &Cx, offset: usize, selection: &Selection) -> Markup {
 
 struct ItemRows<'a> {
     cx: &'a Cx,
-    records: &'a Arc<SiteRecords>,
+    records: &'a SiteRecords,
     sales: Option<BTreeMap<ItemId, Vec<i64>>>,
     upcoming: BTreeMap<ItemId, Vec<FutureItem<'a>>>,
     /// The id of the item whose price is being edited.
@@ -348,7 +344,7 @@ impl ItemRows<'_> {
                     th.n.price-column scope="col" { (t!(cx, "items-price")) }
                     @if cx.may(Permit::Costs) { th.n.wide-only scope="col" { (t!(cx, "items-margin")) } }
                 } }
-                @for variants in rows.chunk_by(|one, other| product(&one.item).is_some() && product(&one.item) == product(&other.item)) {
+                @for variants in rows.chunk_by(|one, other| one.item.product().is_some() && one.item.product() == other.item.product()) {
                     tbody { @for row in variants { (self.row(row, offers.label(cx, &row.item))) } }
                 }
             }
@@ -371,7 +367,7 @@ impl ItemRows<'_> {
                         input.wide-only type="checkbox" form="bulk" name="id" value=(item.id) aria-label=(item.description);
                     }
                     (super::item_cell(cx, self.records, item))
-                    @if item.archived { (tag(Tint::Plain, &t!(cx, "items-archived"))) }
+                    @if item.archived { (cx.tag(Tint::Plain, "items-archived")) }
                 } }
                 td.n { (cx.level_of(item, stock.milli)) }
                 td.roomy.lasts.soft { (supply(cx, item, stock)) }
@@ -400,7 +396,7 @@ impl ItemRows<'_> {
 
     fn price(&self, item: &Item, offer: Option<String>) -> Markup {
         let cx = self.cx;
-        let amount = self.cx.number(item.exact_price());
+        let amount = cx.number(item.exact_price());
         let url = list_url(cx, &item.id.0);
         html! {
             @if cx.may(Permit::Catalog) {
@@ -498,7 +494,7 @@ pub(super) fn typed_price_effect(cx: &Cx) -> PageResult {
     let step = price::net_of_hundred(&records, &new) - price::net_of_hundred(&records, &old);
     let gain = step.saturating_mul(sales.get(&old.id).map_or(0, |days| sum(days))) / 100_000;
     let amount = cx.money(Money::from_minor(gain.abs(), old.price.currency()));
-    let cost = cx.host.stock(cx)?.of(&old.id).cost;
+    let cost = cx.stock_of(&old)?.cost;
     let cost = if cx.may(Permit::Costs) { cost } else { None };
     let margins = UnitMargin::of(&records, &old, cost).zip(UnitMargin::of(&records, &new, cost));
     Ok(PageReply::html(html! {

@@ -4,7 +4,7 @@ use api::images::{image_for_item, image_named, initials};
 use catalog::{Item, ItemPhoto, Record};
 use maud::{Markup, html};
 
-use super::{requested, submit, view_url};
+use super::{requested, view_url};
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, form, t, widgets};
 
 /// Renders an item's picture, which screen readers skip.
@@ -69,12 +69,13 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     };
     if !photo.is_valid() || photo.jpeg.is_empty() != cx.has("remove") {
         cx.reject("photo", "items-photo-bad");
-    } else if let Some(saved) = submit(cx, vec![Record::Photo(photo)], None)? {
-        return cx.saved(
-            &view_url(cx, &item),
-            t!(cx, "items-saved", name = item.description),
-            &saved,
-        );
     }
-    super::view::page(cx)
+
+    let message = t!(cx, "items-saved", name = item.description);
+    cx.save_record(
+        Record::Photo(photo),
+        &view_url(cx, &item),
+        message,
+        super::view::page,
+    )
 }

@@ -35,16 +35,14 @@ impl UnitMargin {
 
 /// Returns the price of a hundred units without included tax, in minor units.
 pub(super) fn net_of_hundred(records: &SiteRecords, item: &Item) -> i64 {
-    let gross = Money::from_minor(hundredths(item.exact_price()), item.price.currency());
+    let price = item.exact_price();
+    let hundredths = price.ceiling.minor().saturating_mul(100) - i64::from(price.excess);
+    let gross = Money::from_minor(hundredths, item.price.currency());
     let tax = records.taxes.get(&item.tax).filter(|tax| tax.included);
     gross.minor()
         - tax.map_or(0, |tax| {
             gross.included_tax(tax.rate, Rounding::HalfUp).minor()
         })
-}
-
-pub(super) fn hundredths(price: UnitPrice) -> i64 {
-    price.ceiling.minor().saturating_mul(100) - i64::from(price.excess)
 }
 
 /// Formats a cost for a list, rounded to a minor unit.
@@ -184,7 +182,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 pub(super) fn save(cx: &Cx) -> PageResult {
     let item = super::requested(cx, "id")?;
     match submit(cx, &item)? {
-        Some((message, saved)) => cx.saved(&cx.back("/items"), &message, &saved),
+        Some((message, saved)) => cx.saved(&cx.back("/items"), message, &saved),
         None => page(cx),
     }
 }

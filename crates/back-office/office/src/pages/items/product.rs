@@ -2,6 +2,7 @@
 
 use admin::{AdminCommand, ItemFields, ProductFields};
 use catalog::{Item, Variant};
+use itertools::Itertools;
 use maud::{Markup, html};
 
 use super::{picture, price, requested, view_url};
@@ -17,10 +18,9 @@ fn variants<'a>(records: &'a SiteRecords, item: &Item) -> Vec<(&'a Item, &'a Var
         .items
         .values()
         .filter_map(|it| Some((&**it, it.selling.variant.as_deref()?)));
-    let mut own =
-        Vec::from_iter(all.filter(|(it, _)| it.product() == item.product() && !it.archived));
-    own.sort_by_key(|(_, variant)| variant.position);
-    own
+    all.filter(|(it, _)| it.product() == item.product() && !it.archived)
+        .sorted_by_key(|(_, variant)| variant.position)
+        .collect()
 }
 
 pub(super) fn variants_card(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup> {
@@ -42,7 +42,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         Item::clone(&*requested(cx, "id")?)
     } else {
         admin::blank_item(
-            &Vec::from_iter(records.taxes.values().cloned()),
+            &records.taxes.values().cloned().collect_vec(),
             cx.currency(),
         )
     };
@@ -74,17 +74,14 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 }
 
 fn option_fields(cx: &Cx, variants: &[(&Item, &Variant)], number: usize) -> Markup {
-    let mut name = "";
-    let mut values = Vec::new();
-    for (option, value) in variants
+    let options = variants
         .iter()
-        .filter_map(|(_, it)| it.options.get(number - 1))
-    {
-        name = option.as_str();
-        if !values.contains(value) {
-            values.push(value.clone());
-        }
-    }
+        .filter_map(|(_, it)| it.options.get(number - 1));
+    let name = options.clone().next_back().map_or("", |(name, _)| name);
+    let values = options
+        .map(|(_, value)| value.as_str())
+        .unique()
+        .collect_vec();
 
     let text = if values.iter().any(|it| it.contains(',')) {
         values.join("; ") + ";"
@@ -127,5 +124,5 @@ pub(super) fn save(cx: &Cx) -> PageResult {
 
     let command = AdminCommand::SaveProduct(Box::new(product));
     let message = t!(cx, "items-saved", name = name);
-    cx.save_form(command, &cx.url("/items", &[("q", name)]), message, page)
+    cx.save_form(command, &cx.link_with("/items", "q", name), message, page)
 }

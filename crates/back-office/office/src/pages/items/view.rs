@@ -1,8 +1,7 @@
 //! One item: its figures, scheduled changes, variants and history.
 
-use std::sync::Arc;
-
 use catalog::{Item, ItemCode, Record};
+use itertools::Itertools;
 use maud::{Markup, html};
 use reports::{ReportFilter, TrailCriteria};
 
@@ -48,12 +47,12 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     cx.page_with_actions(&item.description, actions, body)
 }
 
-fn overview(cx: &Cx, records: &Arc<SiteRecords>, item: &Item) -> OfficeResult<Markup> {
-    let stock = cx.host.stock(cx)?.of(&item.id);
+fn overview(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup> {
+    let stock = cx.stock_of(item)?;
     let sales = list::recent_sales(cx, std::slice::from_ref(&item.id))?;
     let link = |path, permit| {
         if cx.may(permit) {
-            cx.url(path, &[("item", &item.id.0)])
+            cx.link_with(path, "item", &item.id.0)
         } else {
             String::new()
         }
@@ -72,16 +71,16 @@ fn overview(cx: &Cx, records: &Arc<SiteRecords>, item: &Item) -> OfficeResult<Ma
             }
             (scheduled(cx, records, item))
             .figures {
-                (cx.figure("items-on-hand", &on_hand, &link("/stock/movements", Permit::Stock)))
-                div { small { (t!(cx, "items-lasts")) } b { (list::supply(cx, item, stock)) } }
+                (cx.figure("items-on-hand", on_hand, &link("/stock/movements", Permit::Stock)))
+                (cx.figure("items-lasts", list::supply(cx, item, stock), ""))
                 @if let Some(sales) = sales {
                     @let sold = cx.quantity_of(item, sales.get(&item.id).map_or(0, |days| list::sum(days)));
-                    (cx.figure("items-sold", &sold, &link("/receipts", Permit::Customers)))
+                    (cx.figure("items-sold", sold, &link("/receipts", Permit::Customers)))
                 }
                 @if cx.may(Permit::Costs) {
                     @let margin = UnitMargin::of(records, item, stock.cost);
-                    (cx.figure("items-cost", &stock.cost.map_or("–".to_owned(), |cost| price::cost_text(cx, cost)), ""))
-                    (cx.figure("items-margin", &margin.map_or("–".to_owned(), |it| it.text(cx)), ""))
+                    (cx.figure("items-cost", stock.cost.map_or("–".to_owned(), |cost| price::cost_text(cx, cost)), ""))
+                    (cx.figure("items-margin", margin.map_or("–".to_owned(), |it| it.text(cx)), ""))
                 }
             }
         }
@@ -114,7 +113,7 @@ fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
                 @let cancel = html! {
                     @if cx.may(Permit::Catalog) && !future.change.id.is_empty() {
                         @let label = t!(cx, "items-cancel-change", count = future.change.records.len());
-                        (cx.action_button(&cx.url("/undo", &[("change", &future.change.id)]), &label))
+                        (cx.undo_button(&future.change.id, &label))
                     }
                 };
                 (list_row("", mark(Tint::Info, Icon::CalendarClock), &future.describe(cx, item), &future.change.author, cancel))
@@ -124,10 +123,10 @@ fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
 }
 
 fn details(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
-    let codes = Vec::from_iter(item.codes.iter().map(ItemCode::to_printed));
+    let codes = item.codes.iter().map(ItemCode::to_printed).join(", ");
     let facts = [
         ("items-number", Some(item.id.0.clone())),
-        ("items-codes", Some(codes.join(", "))),
+        ("items-codes", Some(codes)),
         (
             "items-department",
             Some(super::department_name(records, item).to_owned()),
@@ -160,7 +159,6 @@ pub(super) fn archive(cx: &Cx) -> PageResult {
     } else {
         "items-restored"
     };
-    let command = admin::AdminCommand::SaveRecords(vec![changed]);
     let message = t!(cx, message, name = item.description);
-    cx.save_form(command, &view_url(cx, &item), message, page)
+    cx.save_record(changed, &view_url(cx, &item), message, page)
 }

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use itertools::{Itertools, chain};
 use money::Rate;
 use toml::{Table, Value};
 
@@ -372,7 +373,7 @@ impl Draft {
         rows.extend(CONDITIONS.iter().flat_map(|it| self.rows(it.1)));
         rows.extend(self.rows(&[("name", Text, "promotions-name")]));
 
-        let mut fields = Vec::from_iter(rows.into_iter().flatten());
+        let mut fields = itertools::concat(rows);
         if self.kind() == "prices" {
             fields.extend(self.values("items").iter().map(|id| Field::price_of(id)));
         }
@@ -456,8 +457,10 @@ impl Draft {
             *times = vec![hours.join("-")].into();
         }
         if let Some(bonus) = keys.remove("bonus") {
-            let own = [self.kind(), "everything", "attributes", "except", "fees"];
-            let own = own.into_iter().chain(LISTS);
+            let own = chain(
+                [self.kind(), "everything", "attributes", "except", "fees"],
+                LISTS,
+            );
             let reward =
                 Table::from_iter(own.filter_map(|key| Some((key.to_owned(), keys.remove(key)?))));
             keys.insert("gives".to_owned(), vec![Value::Table(reward), bonus].into());
@@ -499,14 +502,15 @@ fn rows_to_arrays(table: &mut Table) {
 
 /// Writes a promotion with one line for each key. It keeps the comments at the top of its `old` text.
 pub(super) fn to_text(keys: &Table, old: &str) -> String {
-    let mut keys = Vec::from_iter(keys);
-    keys.sort_by_key(|&(key, value)| (key != "id", key != "name", value.is_array()));
+    let keys = keys
+        .iter()
+        .sorted_by_key(|&(key, value)| (key != "id", key != "name", value.is_array()));
 
     let comments = old
         .split_inclusive('\n')
         .take_while(|it| it.starts_with('#'));
     let mut text = String::from_iter(comments) + "[[promotion]]";
-    text.extend(keys.iter().map(|(key, value)| match value {
+    text.extend(keys.map(|(key, value)| match value {
         Value::Datetime(day) => format!("\n{key} = {day}"),
         _ => format!("\n{key} = {value}"),
     }));

@@ -164,14 +164,13 @@ fn read_form(cx: &Cx, records: &SiteRecords) -> Option<(PromotionRecord, Promoti
     }
 
     // A new id is the same for a repeated form, and differs between disconnected lanes.
-    let id = match cx.param("id") {
-        "" => format!(
+    let id = cx.given("id").unwrap_or_else(|| {
+        format!(
             "{}{:.8}",
             PromotionRecord::GENERATED_ID_PREFIX,
             cx.form_id()
-        ),
-        id => id.to_owned(),
-    };
+        )
+    });
     keys.insert("id".to_owned(), id.as_str().into());
     keys.entry("name").or_insert(id.as_str().into());
 
@@ -199,7 +198,7 @@ fn submit(
     let records = records.into_iter().map(Record::Promotion).collect();
     let saved = cx.submit(AdminCommand::SaveRecords(records), None)?;
     cx.saved(
-        &cx.url("/promotions", &[("tab", phase.key())]),
+        &cx.link_with("/promotions", "tab", phase.key()),
         message,
         &saved,
     )
@@ -224,7 +223,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     }
 
     let message = t!(cx, "promotions-saved", name = promotion.name);
-    let reply = submit(cx, vec![record], &message, Phase::of(cx, &promotion));
+    let reply = submit(cx, vec![record], message, Phase::of(cx, &promotion));
     cx.attempt("", reply)?.map_or_else(|| edit(cx), Ok)
 }
 

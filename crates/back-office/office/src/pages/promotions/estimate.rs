@@ -28,10 +28,9 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
     let month = DaySpan::ending(cx.site.today, 30)
         .filter(cx)
         .in_currency(cx.currency());
-    let (receipts, has_more) = load_receipts(cx, month.first, month.last, RECEIPTS_MAX)?;
+    let (receipts, mut is_sample) = load_receipts(cx, month.first, month.last, RECEIPTS_MAX)?;
     let started = Instant::now();
     let mut seen = 0_u64;
-    let mut is_sample = has_more;
     for receipt in receipts
         .iter()
         .rev()
@@ -63,9 +62,9 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
     let stats = with.stats.remove(&id.into()).unwrap_or_default();
     let body = html! {
         .figures #estimate tabindex="-1" autofocus {
-            (cx.figure("promotions-extra-cost", &money(with.totals.discount_minor - without.totals.discount_minor), ""))
-            (cx.figure("promotions-receipts", &cx.number(scale(stats.baskets.cast_signed())), ""))
-            (cx.figure("promotions-sales", &money(stats.revenue_minor), ""))
+            (cx.figure("promotions-extra-cost", money(with.totals.discount_minor - without.totals.discount_minor), ""))
+            (cx.figure("promotions-receipts", cx.number(scale(stats.baskets.cast_signed())), ""))
+            (cx.figure("promotions-sales", money(stats.revenue_minor), ""))
         }
         .pad.stack {
             p.soft { (t!(cx, "promotions-estimate-basis", count = seen)) }

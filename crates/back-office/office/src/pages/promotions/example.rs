@@ -67,11 +67,9 @@ impl<'a> Example<'a> {
         let mut items = self.candidates(selector);
         items.sort_by_key(|it| it.sold_by.is_measured());
         items.truncate(different as usize);
-        self.lines.extend(
-            items
-                .into_iter()
-                .map(|it| (it, UNITS_MAX.min(units.into()))),
-        );
+        for item in items {
+            self.lines.push((item, UNITS_MAX.min(units.into())));
+        }
     }
 
     /// Adds items until the selected ones cost more than an amount.

@@ -1,7 +1,6 @@
 //! Renders the promotion form: a reward, optional conditions and a preview.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use catalog::fold_text;
 use maud::{Markup, Render, html};
@@ -16,14 +15,14 @@ const MATCHES_MAX: usize = 12;
 
 pub(super) struct OfferForm<'a> {
     pub cx: &'a Cx,
-    pub records: &'a Arc<SiteRecords>,
+    pub records: &'a SiteRecords,
     pub draft: &'a Draft,
 }
 
 impl OfferForm<'_> {
     pub fn all(&self, name: &str, preview: &Markup) -> Markup {
         let OfferForm { cx, draft, .. } = *self;
-        let part = |part| cx.url("/promotions/items", &[("part", part)]);
+        let part = |part| cx.link_with("/promotions/items", "part", part);
         let rewards = REWARDS.iter().map(|it| (it.0.to_owned(), t!(cx, it.1)));
 
         html! {
@@ -66,7 +65,7 @@ impl OfferForm<'_> {
             _ => t!(cx, one.label),
         };
 
-        let plain = field(cx, name, label.clone()).value(&value);
+        let plain = field(cx, name, &label).value(&value);
         match one.input {
             Input::Amount | Input::Percent => plain
                 .decimal()
@@ -89,7 +88,7 @@ impl OfferForm<'_> {
                 }
             },
             Input::Items => html! {
-                .whole data-no-submit hx-post=(cx.url("/promotions/items", &[("prefix", name)])) hx-trigger="input delay:200ms" hx-target="next .chosen" hx-sync="this:replace" {
+                .whole data-no-submit hx-post=(cx.link_with("/promotions/items", "prefix", name)) hx-trigger="input delay:200ms" hx-target="next .chosen" hx-sync="this:replace" {
                     (field(cx, &format!("{name}find"), label).kind("search").hint("promotions-find-hint"))
                 }
                 .whole.chosen { (self.choices(name)) }

@@ -1,5 +1,6 @@
 //! States a promotion in words.
 
+use itertools::{Itertools, chain};
 use money::{Money, Rate};
 use promotions::{
     BenefitKind, FileAmount, Measure, PointsBasis, Promotion, Requirement, RewardSpec, Selector,
@@ -58,8 +59,8 @@ fn reward(cx: &Cx, reward: &RewardSpec) -> String {
     }
 }
 
-fn list(parts: impl Iterator<Item = String>) -> String {
-    Vec::from_iter(parts).join(", ")
+fn list(mut parts: impl Iterator<Item = String>) -> String {
+    parts.join(", ")
 }
 
 /// Describes a reward without its items, such as "2 for $5.00". Returns `None` for the rarer kinds.
@@ -142,31 +143,22 @@ fn subject(records: &SiteRecords, selector: &Selector) -> String {
         return String::new();
     }
 
-    let mut names = Vec::from_iter(
+    let names = chain!(
         selector
             .departments
             .iter()
             .map(|id| selected_name(records, "departments", &id.0)),
-    );
-    names.extend(
-        selector
-            .brands
-            .iter()
-            .chain(selector.attributes.keys())
-            .map(String::as_str),
-    );
-    names.extend(
+        chain(&selector.brands, selector.attributes.keys()).map(String::as_str),
         selector
             .products
             .iter()
             .map(|id| selected_name(records, "products", id)),
-    );
-    names.extend(
         selector
             .items
             .iter()
-            .map(|id| selected_name(records, "items", &id.0)),
-    );
+            .map(|id| selected_name(records, "items", &id.0))
+    )
+    .collect_vec();
 
     if names.len() > NAMED_MAX {
         format!("{} +{}", names[0], names.len() - 1)

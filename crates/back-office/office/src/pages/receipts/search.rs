@@ -2,9 +2,9 @@
 //! last four digits, so the list shows the matches for each possible meaning.
 
 use std::cmp::Reverse;
-use std::sync::Arc;
 
-use catalog::fold_text;
+use catalog::{CustomerId, EmployeeId, ItemId, fold_text};
+use itertools::{Itertools, iproduct};
 use maud::{Markup, html};
 use model::ReceiptCode;
 use money::Money;
@@ -16,7 +16,7 @@ use crate::pages::items;
 use crate::pages::reports::period::{DaySpan, date_field};
 use crate::pages::reports::sales::hour_label;
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{self, Tint, icon, tag};
+use crate::widgets::{self, Tint, icon};
 use crate::{Cx, Icon, OfficeResult, PageResult, SiteRecords, t};
 
 /// The maximum number of items, cashiers or customers that one text can stand for.
@@ -78,17 +78,16 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 }
 
 fn filters_in_url(cx: &Cx) -> ReceiptCriteria {
-    let text = |name| Some(cx.param(name)).filter(|text| !text.is_empty());
     // An invalid number matches nothing.
     ReceiptCriteria {
-        item: text("item").map(Into::into),
-        cashier: text("cashier").map(Into::into),
-        customer: text("customer").map(Into::into),
-        lane: text("lane").map(|it| it.parse().unwrap_or(0)),
-        hour: text("hour").map(|it| it.parse().unwrap_or(u8::MAX)),
-        department: text("department").map(Into::into),
-        tender: text("tender").map(Into::into),
-        promotion: text("promotion").map(Into::into),
+        item: cx.given("item").map(ItemId),
+        cashier: cx.given("cashier").map(EmployeeId),
+        customer: cx.given("customer").map(CustomerId),
+        lane: cx.given("lane").map(|it| it.parse().unwrap_or(0)),
+        hour: cx.given("hour").map(|it| it.parse().unwrap_or(u8::MAX)),
+        department: cx.given("department"),
+        tender: cx.given("tender"),
+        promotion: cx.given("promotion"),
         ..ReceiptCriteria::default()
     }
 }
@@ -106,7 +105,7 @@ fn receipt_number(text: &str) -> Option<String> {
 }
 
 /// Returns the criteria for each meaning of the search text, and whether some had to be left out.
-fn meanings(cx: &Cx, records: &Arc<SiteRecords>) -> OfficeResult<(Vec<ReceiptCriteria>, bool)> {
+fn meanings(cx: &Cx, records: &SiteRecords) -> OfficeResult<(Vec<ReceiptCriteria>, bool)> {
     let text = cx.param("q");
     let base = || filters_in_url(cx);
     let number = receipt_number(text);
@@ -162,15 +161,15 @@ fn meanings(cx: &Cx, records: &Arc<SiteRecords>) -> OfficeResult<(Vec<ReceiptCri
         ids.into_iter().take(MEANINGS_MAX)
     };
     all.extend(narrow("item", items).map(|id| ReceiptCriteria {
-        item: Some(id.as_str().into()),
+        item: Some(ItemId(id)),
         ..base()
     }));
     all.extend(narrow("cashier", cashiers).map(|id| ReceiptCriteria {
-        cashier: Some(id.as_str().into()),
+        cashier: Some(EmployeeId(id)),
         ..base()
     }));
     all.extend(narrow("customer", customers).map(|id| ReceiptCriteria {
-        customer: Some(id.as_str().into()),
+        customer: Some(CustomerId(id)),
         ..base()
     }));
     Ok((all, is_vague))
@@ -187,13 +186,12 @@ fn find(
         "money-back" => &[Some(ReceiptClass::Refund), Some(ReceiptClass::Void)],
         _ => &[None],
     };
-    let all = meanings.iter().flat_map(|it| {
-        classes.iter().map(move |&class| ReceiptCriteria {
+    let all = iproduct!(&meanings, classes)
+        .map(|(it, &class)| ReceiptCriteria {
             class,
             ..it.clone()
         })
-    });
-    let all = Vec::from_iter(all);
+        .collect_vec();
     let (offset, limit) = cx.paging();
     cx.report(|db| {
         if let [only] = &all[..] {
@@ -201,13 +199,8 @@ fn find(
         }
         let mut hits = Vec::new();
         let end = MERGED_MAX.min(offset + limit);
-        let order = |hit: &ReceiptHit| {
-            Reverse((
-                hit.source.day,
-                hit.source.at.unix_ms,
-                hit.source.lane,
-                hit.source.seq,
-            ))
+        let order = |ReceiptHit { source, .. }: &ReceiptHit| {
+            Reverse((source.day, source.at.unix_ms, source.lane, source.seq))
         };
         for criteria in &all {
             hits.extend(reports::receipts(
@@ -277,8 +270,8 @@ fn table(cx: &Cx, hits: &[ReceiptHit]) -> OfficeResult<Markup> {
             ReceiptClass::Void => Some("receipts-void"),
         };
         let number = html! {
-            a.clock href=(view_url(cx, hit.source.store, &hit.number)) { (hit.number.to_string()) }
-            @if let Some(status) = status { " " (tag(Tint::Warn, &t!(cx, status))) }
+            a.clock href=(view_url(cx, hit.source.store, &hit.number)) { (hit.number) }
+            @if let Some(status) = status { " " (cx.tag(Tint::Warn, status)) }
         };
         let mut cells = vec![
             DataCell::new(number, &hit.number),
@@ -292,7 +285,7 @@ fn table(cx: &Cx, hits: &[ReceiptHit]) -> OfficeResult<Markup> {
                     .unwrap_or_default(),
             );
         }
-        let tenders = Vec::from_iter(hit.tenders.iter().map(|kind| tender_name(cx, kind)));
+        let mut tenders = hit.tenders.iter().map(|kind| tender_name(cx, kind));
         cells.extend([
             DataCell::text(&hit.source.by_name),
             DataCell::text(tenders.join(", ")),

@@ -18,7 +18,7 @@ pub(super) fn send(cx: &Cx) -> PageResult {
     let email = cx.posted("email").map(str::trim);
     let sent = cx.host.send_receipt(cx, cx.param("id"), email);
     match cx.attempt(email.map_or("", |_| "email"), sent)? {
-        Some(message) => cx.done(&cx.own_url(), &message),
+        Some(message) => cx.done(&cx.own_url(), message),
         None => page(cx),
     }
 }
@@ -44,7 +44,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let hit = hits.first().ok_or(OfficeError::NotFound)?;
     let store = hit.source.store;
     if hits.iter().any(|other| other.source.store != store) {
-        return cx.redirect(&cx.url("/receipts", &[("q", &code.id)]));
+        return cx.redirect(&cx.link_with("/receipts", "q", &code.id));
     }
     let receipt = load(cx, hit)?.masked();
     let settings = Arc::unwrap_or_clone(store_site(cx, &store.to_string())?.settings);

@@ -1,5 +1,6 @@
 //! The reports that account for money: tenders, promotions, taxes, drawer counts and loss prevention.
 
+use itertools::chain;
 use maud::{Markup, html};
 use money::Money;
 use reports::{CashCountKind, CashierLossRow, LossCounts, RowRange, TaxReportRow, TenderReportRow};
@@ -39,7 +40,7 @@ fn column_sums<Row>(
 
 pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let cx = selection.cx;
-    let rows = cx.report(|db| reports::tenders(db, &selection.filter()))?;
+    let rows = selection.report(reports::tenders)?;
     let title = "reports-payments";
     let total = selection.sum(rows.iter().map(|row| row.amount));
     let mut columns: Vec<Column<TenderReportRow>> = vec![("reports-amount", |row| row.amount)];
@@ -60,22 +61,25 @@ pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
 
     for row in &rows {
         let name = DataCell::text(tender_name(cx, &row.kind));
-        let mut cells = vec![
-            selection.linked(name, &[("tender", &row.kind)]),
-            DataCell::number(cx, row.count),
-        ];
-        cells.extend(column_sums(selection, &columns, std::slice::from_ref(row)));
-        cells.push(share_cell(cx, row.amount, total, total.minor()));
-        table.row(cells);
+        table.row(chain!(
+            [
+                selection.linked(name, &[("tender", &row.kind)]),
+                DataCell::number(cx, row.count)
+            ],
+            column_sums(selection, &columns, std::slice::from_ref(row)),
+            [share_cell(cx, row.amount, total, total.minor())]
+        ));
     }
 
-    let mut cells = vec![
-        DataCell::label(cx, "reports-total"),
-        DataCell::number(cx, rows.iter().map(|row| row.count).sum::<u64>()),
-    ];
-    cells.extend(column_sums(selection, &columns, &rows));
-    cells.push(DataCell::default());
-    table.total(cells);
+    let count: u64 = rows.iter().map(|row| row.count).sum();
+    table.total(
+        "reports-total",
+        chain!(
+            [DataCell::number(cx, count)],
+            column_sums(selection, &columns, &rows),
+            [DataCell::default()]
+        ),
+    );
     Ok(cx.card(
         title,
         html! { (table) small.report-note { (t!(cx, "reports-payments-note")) } },
@@ -84,7 +88,7 @@ pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
 
 pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let cx = selection.cx;
-    let rows = cx.report(|db| reports::promotions(db, &selection.filter()))?;
+    let rows = selection.report(reports::promotions)?;
     let title = "nav-promotions";
     let total = selection.sum(rows.iter().map(|row| row.discount));
     let largest = rows
@@ -109,25 +113,20 @@ pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
             share_cell(cx, row.discount, total, largest),
         ]);
     }
-    let label = DataCell::label(cx, "reports-total");
     let blank = DataCell::default;
-    table.total(vec![
-        label,
-        blank(),
-        blank(),
-        DataCell::money(cx, total),
-        blank(),
-    ]);
+    table.total(
+        "reports-total",
+        [blank(), blank(), DataCell::money(cx, total), blank()],
+    );
     Ok(cx.card(title, table))
 }
 
 pub(super) fn taxes(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let cx = selection.cx;
-    let filter = selection.filter();
-    let (rates, authorities) = cx.report(|db| {
+    let (rates, authorities) = selection.report(|db, filter| {
         Ok((
-            reports::taxes_by_rate(db, &filter)?,
-            reports::taxes_by_authority(db, &filter)?,
+            reports::taxes_by_rate(db, filter)?,
+            reports::taxes_by_authority(db, filter)?,
         ))
     })?;
     let tax: Column<TaxReportRow> = ("reports-tax", |row| row.tax);
@@ -140,9 +139,8 @@ pub(super) fn taxes(selection: &Selection<'_>) -> OfficeResult<Markup> {
 
     let title = "reports-tax-by-rate";
     let mut table = tax_table(selection, "tax-rates", title, &by_rate, &rates);
-    let mut cells = vec![DataCell::label(cx, "reports-total"), DataCell::default()];
-    cells.extend(column_sums(selection, &by_rate, &rates));
-    table.total(cells);
+    let sums = column_sums(selection, &by_rate, &rates);
+    table.total("reports-total", chain([DataCell::default()], sums));
     let note = t!(cx, "reports-tax-note");
     let first = cx.card(title, html! { (table) small.report-note { (note) } });
 
@@ -155,10 +153,8 @@ pub(super) fn taxes(selection: &Selection<'_>) -> OfficeResult<Markup> {
         &by_authority,
         &authorities,
     );
-    let mut cells = vec![DataCell::label(cx, "reports-total")];
-    cells.resize(3, DataCell::default());
-    cells.extend(column_sums(selection, &[tax], &authorities));
-    table.total(cells);
+    let sums = column_sums(selection, &[tax], &authorities);
+    table.total("reports-total", chain(vec![DataCell::default(); 2], sums));
 
     Ok(html! {
         (first)
@@ -184,10 +180,11 @@ fn tax_table<'a>(
     }
 
     for row in cx.current_page(rows) {
-        let rate = html! { (cx.locale.format_percent(row.rate.to_string())) };
-        let mut cells = vec![DataCell::text(&row.name), DataCell::new(rate, row.rate)];
-        cells.extend(column_sums(selection, columns, std::slice::from_ref(row)));
-        table.row(cells);
+        let rate = html! { (cx.locale.format_percent(row.rate)) };
+        table.row(chain(
+            [DataCell::text(&row.name), DataCell::new(rate, row.rate)],
+            column_sums(selection, columns, std::slice::from_ref(row)),
+        ));
     }
     table
 }
@@ -241,12 +238,10 @@ pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
         let own = all
             .iter()
             .filter(|row| row.counted.currency() == selection.currency);
-        let mut cells = vec![DataCell::label(cx, "reports-total")];
-        cells.resize(5, DataCell::default());
         let difference = selection.sum(own.clone().map(|row| row.over_short));
         let deposit = selection.sum(own.map(|row| row.deposit));
-        cells.extend([difference, deposit].map(|sum| DataCell::money(cx, sum)));
-        table.total(cells);
+        let sums = [difference, deposit].map(|sum| DataCell::money(cx, sum));
+        table.total("reports-total", chain(vec![DataCell::default(); 4], sums));
     }
     let body = html! { (table) small.report-note { (t!(cx, "reports-drawers-note")) } };
     // The payments and their tips are needed to reconcile the deposit.
@@ -266,7 +261,7 @@ pub(super) fn loss_prevention(selection: &Selection<'_>) -> OfficeResult<Markup>
     let cx = selection.cx;
     let title = "reports-loss";
     let stores = store_names(cx)?;
-    let mut rows = cx.report(|db| reports::loss_prevention(db, &selection.filter()))?;
+    let mut rows = selection.report(reports::loss_prevention)?;
     rows.sort_by_cached_key(|row| {
         let is_usual = |it: &&LossMeasure| !is_unusual(&row.counts, &row.store_counts, it.1);
         LOSS_MEASURES.iter().filter(is_usual).count()
@@ -311,7 +306,7 @@ fn loss_cells(
             |it: &LossCounts| cx.percent(measure(it).cast_signed(), it.receipts.cast_signed());
         let count = measure(&row.counts);
         let shown = html! {
-            @if is_unusual(&row.counts, &row.store_counts, measure) { (tag(Tint::Warn, &t!(cx, "reports-high"))) " " }
+            @if is_unusual(&row.counts, &row.store_counts, measure) { (cx.tag(Tint::Warn, "reports-high")) " " }
             (cx.number(count))
         };
         let note = t!(

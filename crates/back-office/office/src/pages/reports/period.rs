@@ -6,7 +6,6 @@ use model::BusinessDay;
 use reports::ReportFilter;
 
 use crate::form::{self, field};
-use crate::format::civil;
 use crate::widgets::icon;
 use crate::{Cx, Icon, t};
 
@@ -34,7 +33,7 @@ pub(crate) struct DaySpan {
 }
 
 pub(crate) fn days_before(day: BusinessDay, days: i32) -> BusinessDay {
-    let date = civil(day).saturating_sub(days.days());
+    let date = day.date().saturating_sub(days.days());
     date.to_string().parse().unwrap_or(day)
 }
 
@@ -42,9 +41,9 @@ pub(crate) fn days_before(day: BusinessDay, days: i32) -> BusinessDay {
 pub(crate) fn optional_day(cx: &Cx, name: &str) -> Option<BusinessDay> {
     let error = t!(cx, "form-bad-date", example = cx.date(cx.site.today));
     let parse = |text: &str| {
-        text.parse()
+        text.parse::<BusinessDay>()
             .ok()
-            .filter(|day| YEARS.contains(&civil(*day).year()))
+            .filter(|day| YEARS.contains(&day.date().year()))
     };
     cx.has(name).then(|| cx.read(name, error, parse))?
 }
@@ -67,22 +66,22 @@ impl DaySpan {
 
     /// Returns the week from Monday to Sunday that contains `day`.
     pub fn week(day: BusinessDay) -> DaySpan {
-        DaySpan::around(day, civil(day).weekday().to_monday_one_offset().into(), 7)
+        DaySpan::around(day, day.date().weekday().to_monday_one_offset().into(), 7)
     }
 
     pub fn month(day: BusinessDay) -> DaySpan {
         DaySpan::around(
             day,
-            civil(day).day().into(),
-            civil(day).days_in_month().into(),
+            day.date().day().into(),
+            day.date().days_in_month().into(),
         )
     }
 
     fn year(day: BusinessDay) -> DaySpan {
         DaySpan::around(
             day,
-            civil(day).day_of_year().into(),
-            civil(day).days_in_year().into(),
+            day.date().day_of_year().into(),
+            day.date().days_in_year().into(),
         )
     }
 
@@ -130,7 +129,7 @@ impl DaySpan {
     }
 
     pub fn days(self) -> i32 {
-        (civil(self.last) - civil(self.first)).get_days() + 1
+        (self.last.date() - self.first.date()).get_days() + 1
     }
 
     /// Returns the latest earlier period with the same weekdays that does not overlap this one.

@@ -18,19 +18,18 @@ const BARS_MAX: i32 = 400;
 impl Selection<'_> {
     /// Returns the rows and their total, from one snapshot.
     pub fn sales(&self, group: SalesGroup) -> OfficeResult<(Vec<SalesRow>, SalesRow)> {
-        let filter = self.filter();
-        self.cx.report(|db| {
+        self.report(|db, filter| {
             Ok((
-                reports::sales(db, &filter, group)?,
-                reports::sales_total(db, &filter, self.currency)?,
+                reports::sales(db, filter, group)?,
+                reports::sales_total(db, filter, self.currency)?,
             ))
         })
     }
 
     /// Returns the rows of the period that this one is compared with.
     pub fn past_sales(&self, group: SalesGroup) -> OfficeResult<Vec<SalesRow>> {
-        let filter = self.during(self.span.comparable()).filter();
-        self.cx.report(|db| reports::sales(db, &filter, group))
+        self.during(self.span.comparable())
+            .report(|db, filter| reports::sales(db, filter, group))
     }
 
     fn bar(&self, label: String, value: i64, past: i64) -> ChartBar {
@@ -82,10 +81,7 @@ pub(crate) fn business_hours(cx: &Cx) -> impl Iterator<Item = u8> {
 /// Formats an hour as `14:00` or `2 PM`.
 pub(crate) fn hour_label(cx: &Cx, hour: u8) -> String {
     let unix_ms = LocalTime::EARLIEST_MS + u64::from(hour) * 3_600_000;
-    let time = cx.time(LocalTime {
-        unix_ms,
-        offset_minutes: 0,
-    });
+    let time = cx.time(LocalTime::utc(unix_ms));
     if time.ends_with(":00") {
         time
     } else {
@@ -114,7 +110,7 @@ pub(crate) fn trend(cx: &Cx, now: i64, past: i64, sentence: &str) -> Markup {
     let percent = cx.percent(now.saturating_sub(past).saturating_abs(), past);
     html! {
         @if past > 0 {
-            p.row.soft { span.tag.(tint.class()) { (icon(symbol)) span.sr { (sign) } (percent) } (sentence) }
+            p.row.soft { span.tag.(tint) { (icon(symbol)) span.sr { (sign) } (percent) } (sentence) }
         }
     }
 }
@@ -158,10 +154,10 @@ impl SalesSummary<'_> {
                     (cost_note(cx, total))
                 }
                 .figures {
-                    (cx.figure("reports-transactions", &cx.number(total.receipts), &url))
-                    (cx.figure("reports-average", &cx.money(total.average), &url))
-                    @if !total.tips.is_zero() { (cx.figure("reports-tips", &cx.money(total.tips), "")) }
-                    @if cx.may(Permit::Costs) { (cx.figure("reports-margin", &margin, &margin_url)) }
+                    (cx.figure("reports-transactions", cx.number(total.receipts), &url))
+                    (cx.figure("reports-average", cx.money(total.average), &url))
+                    @if !total.tips.is_zero() { (cx.figure("reports-tips", cx.money(total.tips), "")) }
+                    @if cx.may(Permit::Costs) { (cx.figure("reports-margin", margin, &margin_url)) }
                 }
             } }
         }
@@ -173,7 +169,7 @@ fn cost_note(cx: &Cx, total: &SalesRow) -> Markup {
         @if cx.may(Permit::Costs) && !total.uncosted_net().is_zero() {
             small {
                 (t!(cx, "reports-uncosted", amount = cx.money(total.uncosted_net()))) " "
-                a href=(cx.url("/items", &[("tab", "no-cost")])) { (t!(cx, "reports-add-costs")) }
+                a href=(cx.link_with("/items", "tab", "no-cost")) { (t!(cx, "reports-add-costs")) }
             }
         }
     }
@@ -247,8 +243,9 @@ impl<'a> SalesTable<'a> {
                 table = table.optional_numeric(id);
             }
         }
-        table = table.numeric("reports-net");
-        table = table.optional_numeric(largest.map_or("reports-tax", |_| "reports-share"));
+        table = table
+            .numeric("reports-net")
+            .optional_numeric(largest.map_or("reports-tax", |_| "reports-share"));
         let rows = if ranked.is_empty() {
             std::slice::from_ref(total)
         } else {
@@ -259,8 +256,9 @@ impl<'a> SalesTable<'a> {
             table = table.numeric("reports-tips");
         }
         if cx.may(Permit::Costs) {
-            table = table.optional_numeric("reports-profit");
-            table = table.optional_numeric("reports-margin");
+            table = table
+                .optional_numeric("reports-profit")
+                .optional_numeric("reports-margin");
         }
         SalesTable {
             table,
@@ -278,9 +276,9 @@ impl<'a> SalesTable<'a> {
         self.has_corrections = costs.fold(0, i64::saturating_add) != self.total.cost.minor();
     }
 
-    fn cells(&self, first: [DataCell; 2], row: &SalesRow) -> Vec<DataCell> {
+    /// Appends a row's amounts to its leading `cells`.
+    fn cells(&self, mut cells: Vec<DataCell>, row: &SalesRow) -> Vec<DataCell> {
         let cx = self.cx;
-        let mut cells = Vec::from(first);
         let money = |amount| DataCell::money(cx, amount);
         if self.largest.is_none() {
             cells.extend([row.gross, row.discounts, row.returns].map(money));
@@ -303,17 +301,14 @@ impl<'a> SalesTable<'a> {
 
     fn add(&mut self, name: DataCell, row: &SalesRow) {
         self.table
-            .row(self.cells([name, DataCell::number(self.cx, row.receipts)], row));
+            .row(self.cells(vec![name, DataCell::number(self.cx, row.receipts)], row));
     }
 
     fn finish(mut self, count: Option<u64>) -> Markup {
         let cx = self.cx;
         let count = count.map(|count| DataCell::number(cx, count));
-        let first = [
-            DataCell::label(cx, "reports-total"),
-            count.unwrap_or_default(),
-        ];
-        self.table.total(self.cells(first, self.total));
+        let cells = self.cells(vec![count.unwrap_or_default()], self.total);
+        self.table.total("reports-total", cells);
         html! {
             (self.table)
             .report-note {
@@ -427,24 +422,21 @@ pub(super) fn by_hour(selection: &Selection<'_>) -> OfficeResult<Markup> {
 
 pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let cx = selection.cx;
-    let filter = selection.filter();
     let mut orders = vec![
         ("net", "reports-net", SalesRanking::Net),
         ("quantity", "reports-quantity", SalesRanking::Quantity),
     ];
-    orders.extend(cx.may(Permit::Costs).then_some((
-        "profit",
-        "reports-profit",
-        SalesRanking::Profit,
-    )));
+    if cx.may(Permit::Costs) {
+        orders.push(("profit", "reports-profit", SalesRanking::Profit));
+    }
     let order = orders
         .iter()
         .find(|it| it.0 == cx.param("sort"))
         .map_or(SalesRanking::Net, |it| it.2);
     let records = cx.records()?;
-    let (rows, total) = cx.report(|db| {
-        let rows = reports::item_sales(db, &filter, order, cx.row_range())?;
-        Ok((rows, reports::sales_total(db, &filter, selection.currency)?))
+    let (rows, total) = selection.report(|db, filter| {
+        let rows = reports::item_sales(db, filter, order, cx.row_range())?;
+        Ok((rows, reports::sales_total(db, filter, selection.currency)?))
     })?;
     let mut sales = SalesTable::new(
         selection,
@@ -457,7 +449,7 @@ pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
     for row in &rows {
         let name = selection.linked(DataCell::text(&row.name), &[("item", &row.key)]);
         let mut cells = sales.cells(
-            [name, DataCell::quantity(cx, quantity_sold(&records, row))],
+            vec![name, DataCell::quantity(cx, quantity_sold(&records, row))],
             row,
         );
         let number = DataCell::text(&row.key);

@@ -149,6 +149,6 @@ pub(super) fn find(parent: &str, name: &str) -> Option<(usize, &'static str)> {
         .find_map(|name| {
             let name = name.replace('_', "-");
             let mut all = LABELS.iter().copied().enumerate();
-            all.find(|(_, id)| id.split_once('-').is_some_and(|(_, rest)| rest == name))
+            all.find(|(_, id)| id.strip_prefix("setting-") == Some(name.as_str()))
         })
 }

@@ -5,6 +5,7 @@
 use std::sync::LazyLock;
 
 use catalog::{Country, Language, Settings};
+use itertools::{Itertools, chain};
 use maud::{Markup, Render, html};
 use money::Money;
 use serde_json::{Map, Value, json};
@@ -34,9 +35,7 @@ pub(super) enum Shape {
         are_numbers: bool,
     },
     /// A map, with `name = value` on each line.
-    Pairs {
-        are_amounts: bool,
-    },
+    Pairs,
     Object,
     /// A list of objects.
     Rows,
@@ -65,7 +64,7 @@ fn elements(value: &Value) -> &[Value] {
 }
 
 fn choices(schema: &Value) -> Vec<String> {
-    let own = elements(&schema["enum"]).iter().chain([&schema["const"]]);
+    let own = chain(elements(&schema["enum"]), [&schema["const"]]);
     let own = own.filter_map(|it| it.as_str().map(str::to_owned));
     own.chain(elements(&schema["oneOf"]).iter().flat_map(choices))
         .collect()
@@ -77,11 +76,6 @@ fn plain(value: &Value) -> String {
         Value::String(text) => text.clone(),
         other => other.to_string(),
     }
-}
-
-fn amount_text(cx: &Cx, value: &Value) -> String {
-    let format = |minor| cx.locale.format_decimal(cx.amount(minor));
-    value.as_i64().map(format).unwrap_or_default()
 }
 
 fn choice_label(cx: &Cx, choice: &str) -> String {
@@ -130,12 +124,13 @@ impl Node {
             _ => choices(resolve(root, &schema["propertyNames"])),
         };
         let listed = object["properties"].as_object().into_iter().flatten();
-        let mut children = Vec::from_iter(listed.chain(keys.iter().map(|key| (key, other))).map(
-            |(key, child)| Node {
+        let mut children = listed
+            .chain(keys.iter().map(|key| (key, other)))
+            .map(|(key, child)| Node {
                 is_required: elements(&object["required"]).contains(&json!(key)),
                 ..Node::new(root, child, name, key)
-            },
-        ));
+            })
+            .collect_vec();
         children.sort_by_key(|child| child.label);
         let bound = |key: &str, default| schema[key].as_i64().unwrap_or(default);
         let shape = match schema["type"]
@@ -152,9 +147,7 @@ impl Node {
             "array" => Shape::Lines {
                 are_numbers: item["type"] == "integer",
             },
-            "object" if children.is_empty() => Shape::Pairs {
-                are_amounts: other["type"] == "integer",
-            },
+            "object" if children.is_empty() => Shape::Pairs,
             "object" => Shape::Object,
             _ => Shape::Text,
         };
@@ -176,9 +169,9 @@ impl Node {
             .label
             .map_or_else(|| self.name.clone(), |(_, id)| t!(cx, id));
         let value = if stored.is_null() { default } else { stored };
-        let input = field(cx, path, label.clone()).value(plain(value));
+        let input = field(cx, path, &label).value(plain(value));
         let lines = |all: Vec<String>| {
-            field(cx, path, label.clone())
+            field(cx, path, &label)
                 .lines(3)
                 .value(all.join("\n"))
                 .hint("settings-per-line")
@@ -201,16 +194,18 @@ impl Node {
                 } else {
                     label.replace(BLANK, &format!("{symbol}{BLANK}"))
                 };
+                let amount = value
+                    .as_i64()
+                    .map(|minor| cx.locale.format_decimal(cx.amount(minor)));
                 field(cx, path, label)
                     .decimal()
-                    .value(amount_text(cx, value))
+                    .value(amount.unwrap_or_default())
                     .render()
             }
             Shape::Choice(all) => {
                 let unset = value.is_null().then(|| (String::new(), "–".to_owned()));
                 let all = all.iter().map(|it| (it.clone(), choice_label(cx, it)));
-                let options = unset.into_iter().chain(all);
-                input.select(options.collect()).render()
+                input.select(chain(unset, all).collect()).render()
             }
             Shape::Choices(all) => html! {
                 fieldset {
@@ -219,7 +214,14 @@ impl Node {
                 }
             },
             Shape::Lines { .. } => lines(elements(value).iter().map(plain).collect()),
-            Shape::Pairs { are_amounts } => lines(pair_lines(cx, value, *are_amounts)),
+            Shape::Pairs => {
+                let pairs = value.as_object().into_iter().flatten();
+                lines(
+                    pairs
+                        .map(|(key, it)| format!("{key} = {}", plain(it)))
+                        .collect(),
+                )
+            }
             Shape::Object => section(
                 cx,
                 path,
@@ -249,7 +251,7 @@ impl Node {
     fn render_rows(&self, cx: &Cx, path: &str, rows: &[Value]) -> Markup {
         html! {
             (hidden(path, &rows.len().to_string()))
-            @for (at, row) in rows.iter().chain([&Value::Null]).enumerate() {
+            @for (at, row) in chain(rows, [&Value::Null]).enumerate() {
                 @let path = format!("{path}.{at}");
                 @let title = if row.is_null() { t!(cx, "settings-add") } else { row_sentence(cx, &self.name, row) };
                 (section(cx, &path, &title, false, html! {
@@ -293,9 +295,7 @@ impl Node {
             Shape::Lines { are_numbers: false } => {
                 checked(entries.map(|it| Some(it).filter(is_text)).collect())?
             }
-            Shape::Pairs { are_amounts } => {
-                checked(entries.map(|it| read_pair(cx, it, *are_amounts)).collect())?
-            }
+            Shape::Pairs => checked(entries.map(read_pair).collect())?,
             Shape::Object => self.read_children(cx, path, default)?,
             Shape::Rows => {
                 let paths = (0..=cx.param(path).parse().unwrap_or(0).min(ROWS_MAX))
@@ -361,7 +361,7 @@ fn row_sentence(cx: &Cx, setting: &str, row: &Value) -> String {
                 until = time("until")
             );
             let days = elements(&row["days"]).iter().map(plain);
-            Vec::from_iter([ban].into_iter().chain(days)).join(", ")
+            chain([ban], days).join(", ")
         }
     }
 }
@@ -381,46 +381,12 @@ fn filter_names(cx: &Cx, filter: &Value) -> String {
         .items
         .iter()
         .map(|id| records.items.get(id).map_or(&id.0, |it| &it.description));
-    Vec::from_iter(
-        departments
-            .chain(items)
-            .chain(filter.attributes.keys())
-            .cloned(),
-    )
-    .join(", ")
+    chain!(departments, items, filter.attributes.keys()).join(", ")
 }
 
-fn pair_lines(cx: &Cx, map: &Value, are_amounts: bool) -> Vec<String> {
-    let text = |it| {
-        if are_amounts {
-            amount_text(cx, it)
-        } else {
-            plain(it)
-        }
-    };
-    let pairs = map.as_object().into_iter().flatten();
-    pairs
-        .map(|(key, it)| format!("{key} = {}", text(it)))
-        .collect()
-}
-
-fn read_pair(cx: &Cx, line: &str, is_amount: bool) -> Option<(String, Value)> {
+fn read_pair(line: &str) -> Option<(&str, &str)> {
     let (name, text) = line.split_once('=')?;
-    let minor = || {
-        Some(
-            Money::parse(&cx.locale.parse_amount(text.trim())?, cx.currency())
-                .ok()?
-                .minor(),
-        )
-    };
-    Some((
-        name.trim().to_owned(),
-        if is_amount {
-            json!(minor()?)
-        } else {
-            json!(text.trim())
-        },
-    ))
+    Some((name.trim(), text.trim()))
 }
 
 /// Groups fields. A nested group can be collapsed, but is open while it has an error.

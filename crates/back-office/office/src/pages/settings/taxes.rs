@@ -77,7 +77,7 @@ fn read(cx: &Cx, records: &SiteRecords, old: Option<&TaxCategory>) -> Option<Tax
 
 pub(super) fn edit(cx: &Cx) -> PageResult {
     let records = cx.records()?;
-    let back = cx.url("/settings/edit", &[("group", "taxes")]);
+    let back = cx.link_with("/settings/edit", "group", "taxes");
     let old = records.taxes.get(&cx.param("id").into());
     if cx.has("id") && old.is_none() {
         return Err(OfficeError::NotFound);

@@ -3,88 +3,79 @@
 use catalog::{Permission, Record, RoleLimits, Settings};
 use maud::html;
 
-use super::{ROLES, read_role, role_key, role_name, role_options};
+use super::{ROLES, read_role, role_name, role_options};
 use crate::form::{self, field};
 use crate::{Cx, PageResult, t};
 
-/// The permissions by heading. Each label is also the name of its field.
-const GROUPS: [(&str, &[(Permission, &str)]); 5] = [
+/// The permissions by heading.
+const GROUPS: [(&str, &[Permission]); 5] = [
     (
         "staff-selling",
         &[
-            (Permission::ChangeQuantity, "staff-can-change-quantity"),
-            (Permission::OverridePrice, "staff-can-override-price"),
-            (Permission::OverrideTax, "staff-can-override-tax"),
-            (Permission::CustomAmount, "staff-can-custom-amount"),
-            (Permission::VoidLine, "staff-can-void-line"),
-            (Permission::VoidSale, "staff-can-void-sale"),
-            (Permission::Suspend, "staff-can-suspend"),
-            (Permission::Resume, "staff-can-resume"),
-            (Permission::TakeOver, "staff-can-take-over"),
-            (Permission::AcceptCheck, "staff-can-accept-check"),
-            (Permission::DeferCard, "staff-can-defer-card"),
-            (Permission::AcceptRisk, "staff-can-accept-risk"),
-            (Permission::Training, "staff-can-training"),
+            Permission::ChangeQuantity,
+            Permission::OverridePrice,
+            Permission::OverrideTax,
+            Permission::CustomAmount,
+            Permission::VoidLine,
+            Permission::VoidSale,
+            Permission::Suspend,
+            Permission::Resume,
+            Permission::TakeOver,
+            Permission::AcceptCheck,
+            Permission::DeferCard,
+            Permission::AcceptRisk,
+            Permission::Training,
         ],
     ),
     (
         "staff-cash",
         &[
-            (Permission::OpenDay, "staff-can-open-day"),
-            (Permission::CloseDay, "staff-can-close-day"),
-            (Permission::CloseStore, "staff-can-close-store"),
-            (Permission::SetClock, "staff-can-set-clock"),
-            (Permission::OpenDrawer, "staff-can-open-drawer"),
-            (Permission::AssignDrawer, "staff-can-assign-drawer"),
-            (Permission::NoSale, "staff-can-no-sale"),
-            (Permission::CashDrop, "staff-can-cash-drop"),
-            (Permission::PayIn, "staff-can-pay-in"),
-            (Permission::PayOut, "staff-can-pay-out"),
-            (Permission::CountDrawer, "staff-can-count-drawer"),
-            (Permission::CorrectDrawer, "staff-can-correct-drawer"),
-            (Permission::ReportX, "staff-can-report-x"),
-            (Permission::ReportZ, "staff-can-report-z"),
+            Permission::OpenDay,
+            Permission::CloseDay,
+            Permission::CloseStore,
+            Permission::SetClock,
+            Permission::OpenDrawer,
+            Permission::AssignDrawer,
+            Permission::NoSale,
+            Permission::CashDrop,
+            Permission::PayIn,
+            Permission::PayOut,
+            Permission::CountDrawer,
+            Permission::CorrectDrawer,
+            Permission::ReportX,
+            Permission::ReportZ,
         ],
     ),
     (
         "staff-returns",
         &[
-            (Permission::Return, "staff-can-return"),
-            (Permission::ReturnLate, "staff-can-return-late"),
-            (
-                Permission::ReturnUnreceipted,
-                "staff-can-return-unreceipted",
-            ),
-            (Permission::BottleReturn, "staff-can-bottle-return"),
-            (Permission::ExceedLimit, "staff-can-exceed-limit"),
-            (
-                Permission::OverrideRefundMethod,
-                "staff-can-override-refund-method",
-            ),
-            (Permission::VoidReceipt, "staff-can-void-receipt"),
+            Permission::Return,
+            Permission::ReturnLate,
+            Permission::ReturnUnreceipted,
+            Permission::BottleReturn,
+            Permission::ExceedLimit,
+            Permission::OverrideRefundMethod,
+            Permission::VoidReceipt,
         ],
     ),
     (
         "nav-items",
         &[
-            (Permission::AddItem, "staff-can-add-item"),
-            (Permission::EditItem, "staff-can-edit-item"),
-            (Permission::ReceiveStock, "staff-can-receive-stock"),
-            (Permission::CountStock, "staff-can-count-stock"),
-            (Permission::AdjustStock, "staff-can-adjust-stock"),
-            (Permission::TransferStock, "staff-can-transfer-stock"),
+            Permission::AddItem,
+            Permission::EditItem,
+            Permission::ReceiveStock,
+            Permission::CountStock,
+            Permission::AdjustStock,
+            Permission::TransferStock,
         ],
     ),
     (
         "nav-customers",
         &[
-            (Permission::EditCustomer, "staff-can-edit-customer"),
-            (
-                Permission::EditCustomerTerms,
-                "staff-can-edit-customer-terms",
-            ),
-            (Permission::MergeCustomers, "staff-can-merge-customers"),
-            (Permission::EraseCustomer, "staff-can-erase-customer"),
+            Permission::EditCustomer,
+            Permission::EditCustomerTerms,
+            Permission::MergeCustomers,
+            Permission::EraseCustomer,
         ],
     ),
 ];
@@ -100,10 +91,12 @@ fn amounts(limits: &mut RoleLimits) -> [(&'static str, &mut Option<u32>); 3] {
 pub(super) fn page(cx: &Cx) -> PageResult {
     let settings = cx.records()?.settings.clone();
     let groups = GROUPS.map(|(heading, permissions)| {
-        let fields = permissions.iter().map(|&(permission, label)| {
-            field(cx, label, label)
+        let fields = permissions.iter().map(|&permission| {
+            // The name of a field is also the id of its label.
+            let name = format!("staff-can-{permission}");
+            field(cx, &name, t!(cx, name))
                 .select(role_options(cx))
-                .value(role_key(settings.required_role(permission)))
+                .value(settings.required_role(permission))
         });
         cx.card(heading, crate::widgets::list(fields))
     });
@@ -114,11 +107,11 @@ pub(super) fn page(cx: &Cx) -> PageResult {
                 cx.locale
                     .format_decimal(cx.amount(it.into()))
             });
-            field(cx, &format!("{label}-{}", role_key(role)), label)
+            field(cx, &format!("{label}-{role}"), label)
                 .decimal()
                 .value(amount.unwrap_or_default())
         });
-        let discount = field(cx, &format!("discount-{}", role_key(role)), "staff-discount-limit").integer().value(settings.discount_percent(role));
+        let discount = field(cx, &format!("discount-{role}"), "staff-discount-limit").integer().value(settings.discount_percent(role));
         let heading = t!(
             cx,
             "staff-limits",
@@ -151,15 +144,16 @@ fn fingerprint(settings: &Settings) -> String {
 pub(super) fn save(cx: &Cx) -> PageResult {
     let mut settings = Settings::clone(&cx.records()?.settings);
     let current = fingerprint(&settings);
-    for &(permission, name) in GROUPS.iter().flat_map(|(_, permissions)| *permissions) {
+    for &permission in GROUPS.iter().flat_map(|(_, permissions)| *permissions) {
+        let name = format!("staff-can-{permission}");
         if let Some(role) =
-            read_role(cx, name).filter(|role| *role != settings.required_role(permission))
+            read_role(cx, &name).filter(|role| *role != settings.required_role(permission))
         {
             settings.permissions.insert(permission, role);
         }
     }
     for role in ROLES {
-        let percent = cx.read_integer(&format!("discount-{}", role_key(role)), 0, 100);
+        let percent = cx.read_integer(&format!("discount-{role}"), 0, 100);
         let percent = percent.and_then(|it| u32::try_from(it).ok());
         if percent != Some(settings.discount_percent(role)) {
             settings
@@ -170,7 +164,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         }
 
         for (label, minor) in amounts(settings.role_limits.entry(role).or_default()) {
-            let name = format!("{label}-{}", role_key(role));
+            let name = format!("{label}-{role}");
             let amount = cx.if_given(&name, Cx::read_money);
             *minor = amount.map(|it| it.minor().try_into().unwrap_or(u32::MAX));
         }
@@ -182,12 +176,18 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     if cx.param("seen") != current && fingerprint(&settings) != current {
         return Err(cx.invalid("staff-permissions-stale"));
     }
-    let change = admin::AdminCommand::SaveRecords(vec![Record::Settings(settings)]);
-    cx.save_form(change, &cx.own_url(), "staff-permissions-saved", page)
+    cx.save_record(
+        Record::Settings(settings),
+        &cx.own_url(),
+        "staff-permissions-saved",
+        page,
+    )
 }
 
 #[cfg(test)]
 mod tests {
+    use itertools::{Itertools, assert_equal};
+
     use super::*;
 
     #[test]
@@ -196,16 +196,17 @@ mod tests {
         let error = serde_json::from_str::<Permission>("\"?\"")
             .unwrap_err()
             .to_string();
-        let mut all = Vec::from_iter(
-            error
-                .split('`')
-                .skip(3)
-                .step_by(2)
-                .map(|name| format!("staff-can-{name}")),
-        );
-        let mut listed = Vec::from_iter(GROUPS.iter().flat_map(|group| group.1).map(|it| it.1));
-        all.sort();
-        listed.sort_unstable();
-        assert_eq!(all, listed);
+        let all = error.split('`').skip(3).step_by(2).sorted();
+
+        let listed = GROUPS
+            .iter()
+            .flat_map(|group| group.1)
+            .map(Permission::to_string);
+        assert_equal(listed.sorted(), all.clone());
+
+        let messages = include_str!("../../../texts/en.ftl").lines();
+        let labeled =
+            messages.filter_map(|line| line.strip_prefix("staff-can-")?.split(' ').next());
+        assert_equal(labeled.sorted(), all);
     }
 }

@@ -1,5 +1,6 @@
 //! The audit trail: who changed or approved what, and when.
 
+use itertools::Itertools;
 use maud::{Markup, Render, html};
 use reports::{ReportFilter, TrailCriteria, TrailRow};
 use serde_json::Value;
@@ -8,7 +9,7 @@ use crate::form::{self, field};
 use crate::pages::items::picked;
 use crate::pages::reports::period::DaySpan;
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{Tint, tag};
+use crate::widgets::Tint;
 use crate::{Cx, OfficeResult, PageResult, SiteRecords, t};
 
 /// Longer values are complete only in the export.
@@ -118,7 +119,7 @@ pub(crate) fn trail_table(
         .paged();
     for row in &rows {
         let source = &row.source;
-        let at_ms = row.source.at.unix_ms;
+        let at_ms = source.at.unix_ms;
         let name = records
             .employees
             .get(&source.by.as_str().into())
@@ -168,15 +169,15 @@ fn selling_options(cx: &Cx, json: &str) -> String {
     let set = options
         .iter()
         .filter(|(name, value)| defaults[name] != **value);
-    let texts = set.map(
+    set.map(
         |(name, value)| match (name.strip_suffix("_milli"), value.as_f64()) {
             (Some(name), Some(milli)) => {
                 format!("{}: {}", field_label(cx, name), cx.number(milli / 1000.0))
             }
             _ => format!("{}: {value}", field_label(cx, name)),
         },
-    );
-    Vec::from_iter(texts).join(", ")
+    )
+    .join(", ")
 }
 
 fn change(cx: &Cx, row: &TrailRow) -> DataCell {
@@ -194,7 +195,7 @@ fn change(cx: &Cx, row: &TrailRow) -> DataCell {
         .trail-change {
             @if let Some(before) = &row.before { del.soft { (shown(before)) } " " }
             @if let Some(after) = &row.after { (shown(after)) " " }
-            @if row.is_unconfirmed { (tag(Tint::Warn, &t!(cx, "staff-unconfirmed"))) }
+            @if row.is_unconfirmed { (cx.tag(Tint::Warn, "staff-unconfirmed")) }
         }
     };
     let [before, after] =

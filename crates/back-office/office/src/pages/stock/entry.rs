@@ -35,17 +35,17 @@ pub(super) fn describe_reason(cx: &Cx, reason: &str) -> String {
 pub(crate) fn fields(
     cx: &Cx,
     found: &FoundCode,
-    mut label: String,
+    label: &'static str,
     is_delivery: bool,
 ) -> OfficeResult<Markup> {
     let item = &found.item;
     let quantity = if item.sold_by.is_measured() {
-        label = format!("{label} ({})", item.sold_by.symbol());
+        let label = format!("{} ({})", t!(cx, label), item.sold_by.symbol());
         field(cx, "quantity", label).decimal()
     } else {
         field(cx, "quantity", label).integer()
     };
-    let cost = cx.host.stock(cx)?.of(&item.id).cost;
+    let cost = cx.stock_of(item)?.cost;
     let cost = if cx.may(Permit::Costs) { cost } else { None };
     let hint = cost.map_or_else(
         || t!(cx, "stock-optional"),
@@ -82,12 +82,11 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
     };
     let lot = cx.read_optional_text("lot", LOT_CHARS_MAX);
     let units = cx
-        .has("case")
-        .then(|| cx.read_integer("case", 1, CASE_UNITS_MAX));
-    let units = units.flatten().unwrap_or(1);
-    let cost = cx.has("cost").then(|| {
+        .if_given("case", |cx, name| cx.read_integer(name, 1, CASE_UNITS_MAX))
+        .unwrap_or(1);
+    let cost = cx.if_given("cost", |cx, name| {
         cx.read(
-            "cost",
+            name,
             t!(cx, "form-bad-amount", example = cx.number("1.25")),
             |text| {
                 let text = text.replace(&i18n::currency_symbol(cx.currency()), "");
@@ -99,7 +98,7 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
         item: item.id.clone(),
         lot,
         milli: quantity?.milli().saturating_mul(units),
-        cost: cost.flatten().map(|cost| cost.mul_ratio(1, units.into())),
+        cost: cost.map(|cost| cost.mul_ratio(1, units.into())),
     };
     (!cx.has_errors() && !cx.has(crate::form::DECLINED)).then_some(line)
 }

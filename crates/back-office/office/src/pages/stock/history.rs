@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog::ItemId;
+use itertools::chain;
 use maud::{Markup, html};
 use model::{BusinessDay, StockDayTotals, StoreId};
 use reports::{MovementCause, ReportFilter, StockMovementRow};
@@ -49,7 +50,7 @@ fn period(cx: &Cx) -> (BusinessDay, BusinessDay, Markup) {
 pub(super) fn movements(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let (first, last, fields) = period(cx);
-    let item = cx.has("item").then(|| ItemId::from(cx.param("item")));
+    let item = cx.given("item").map(ItemId);
     let cause = CAUSES
         .iter()
         .find(|it| it.1 == cx.param("cause"))
@@ -68,7 +69,7 @@ pub(super) fn movements(cx: &Cx) -> PageResult {
     let body = html! {
         section.card {
             @if let Some(item) = &item {
-                .head { h2 { (item_name(&records, item)) } a href=(cx.url("/scan", &[("code", &item.0)])) { (t!(cx, "stock-open-item")) } }
+                .head { h2 { (item_name(&records, item)) } a href=(cx.link_with("/scan", "code", &item.0)) { (t!(cx, "stock-open-item")) } }
                 (widgets::pruned_lines(cx, first)?)
             }
             .toolbar { (form::filters(cx, &["item"], fields)) }
@@ -147,16 +148,11 @@ pub(super) fn value(cx: &Cx) -> PageResult {
         .stock_days(cx, ReportFilter::all_time(&cx.site.scope).first, last)?;
     let mut table = DataTable::new(cx, "value", "stock-value")
         .paged()
-        .column("stock-day");
-    for title in [
-        "stock-received",
-        "stock-sold",
-        "stock-transfers",
-        "stock-other-changes",
-    ] {
-        table = table.optional_numeric(title);
-    }
-    table = table
+        .column("stock-day")
+        .optional_numeric("stock-received")
+        .optional_numeric("stock-sold")
+        .optional_numeric("stock-transfers")
+        .optional_numeric("stock-other-changes")
         .numeric("stock-shrinkage")
         .numeric("stock-closing-value");
     let closing = sum(days.iter().map(|(_, totals)| totals.inventory_change()));
@@ -179,21 +175,22 @@ pub(super) fn value(cx: &Cx) -> PageResult {
         total.add(totals);
         if (offset..offset + limit).contains(&at) {
             let url = DaySpan::day(*day).url(cx, "/stock/movements", &[]);
-            let mut cells = vec![DataCell::day(cx, *day).link(&url)];
-            cells.extend(amounts.map(|minor| amount_cell(cx, Some(minor))));
-            table.row(cells);
+            table.row(chain(
+                [DataCell::day(cx, *day).link(&url)],
+                amounts.map(|minor| amount_cell(cx, Some(minor))),
+            ));
         }
     }
-    let figure = |label: String, minor| cx.figure(&label, &cx.money(amount(cx, minor)), "");
+    let money = |minor| cx.money(amount(cx, minor));
     let body = html! {
         @if total.uncosted_lines > 0 { (cx.notice(Tint::Info, t!(cx, "stock-uncosted", count = total.uncosted_lines))) }
         section.card {
             .toolbar { (form::filters(cx, &[], fields)) }
             .figures.roomy {
-                (figure(t!(cx, "stock-value-on", day = cx.short_date(last)), closing))
-                (figure(t!(cx, "stock-received"), total.received))
-                (figure(t!(cx, "stock-sold"), total.cost_of_sales))
-                (figure(t!(cx, "stock-shrinkage"), total.shrinkage))
+                (cx.figure(t!(cx, "stock-value-on", day = cx.short_date(last)), money(closing), ""))
+                (cx.figure("stock-received", money(total.received), ""))
+                (cx.figure("stock-sold", money(total.cost_of_sales), ""))
+                (cx.figure("stock-shrinkage", money(total.shrinkage), ""))
             }
         }
         section.card { (table) }

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use catalog::Item;
+use itertools::chain;
 use maud::{Markup, html};
 
 use super::{
@@ -11,7 +12,7 @@ use super::{
 };
 use crate::pages::items;
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{self, Tint};
+use crate::widgets::Tint;
 use crate::{Cx, PageResult, Permit, SiteRecords, form, t};
 
 const RECOUNTS_MAX: usize = 10_000;
@@ -120,10 +121,10 @@ fn summary(cx: &Cx, rows: &[Level<'_>]) -> Markup {
     html! {
         @if cx.may(Permit::Costs) && !rows.is_empty() {
             .card.figures.roomy {
-                (cx.figure("stock-value-at-cost", &value(|_| true), &cx.link("/stock/value")))
-                (cx.figure("stock-dead", &value(is_dead), &cx.url("/stock", &[("show", "dead")])))
-                (cx.figure("stock-items-in-stock", &cx.number(in_stock().count()), ""))
-                (cx.figure("stock-without-cost", &cx.number(uncosted), &cx.url("/items", &[("tab", "no-cost")])))
+                (cx.figure("stock-value-at-cost", value(|_| true), &cx.link("/stock/value")))
+                (cx.figure("stock-dead", value(is_dead), &cx.link_with("/stock", "show", "dead")))
+                (cx.figure("stock-items-in-stock", cx.number(in_stock().count()), ""))
+                (cx.figure("stock-without-cost", cx.number(uncosted), &cx.link_with("/items", "tab", "no-cost")))
             }
         }
     }
@@ -142,9 +143,12 @@ fn table<'a>(cx: &'a Cx, records: &SiteRecords, rows: &[Level<'_>]) -> DataTable
         table = table.column("stock-item-number");
     }
     table = table.column("stock-item").numeric("stock-on-hand");
-    let titles = ["stock-supply", "stock-minimum", "stock-in-transit"].into_iter();
-    let titles = titles.chain((!cx.site.is_head_office).then_some("stock-reserved"));
-    for title in titles.chain(cx.may(Permit::Costs).then_some("stock-value")) {
+    let titles = chain!(
+        ["stock-supply", "stock-minimum", "stock-in-transit"],
+        (!cx.site.is_head_office).then_some("stock-reserved"),
+        cx.may(Permit::Costs).then_some("stock-value")
+    );
+    for title in titles {
         table = table.optional_numeric(title);
     }
     for (item, stock) in cx.current_page(rows) {
@@ -168,14 +172,14 @@ fn table<'a>(cx: &'a Cx, records: &SiteRecords, rows: &[Level<'_>]) -> DataTable
             quantity(item.selling.min_stock_milli),
             quantity(Some(stock.incoming_milli).filter(|milli| *milli > 0)),
         ]);
-        cells.extend(
-            (!cx.site.is_head_office)
-                .then(|| quantity(Some(stock.reserved_milli).filter(|milli| *milli > 0))),
-        );
-        cells.extend(
-            cx.may(Permit::Costs)
-                .then(|| amount_cell(cx, stock.value_minor())),
-        );
+        if !cx.site.is_head_office {
+            cells.push(quantity(
+                Some(stock.reserved_milli).filter(|milli| *milli > 0),
+            ));
+        }
+        if cx.may(Permit::Costs) {
+            cells.push(amount_cell(cx, stock.value_minor()));
+        }
         table.row(cells);
     }
     table
@@ -189,11 +193,11 @@ fn on_hand_cell(cx: &Cx, item: &Item, stock: &ItemStock) -> DataCell {
         cx.number(model::format_milli(milli))
     };
     let shown = html! {
-        @if stock.is_low(item) { (widgets::tag(Tint::Warn, &t!(cx, "stock-low-tag"))) " " }
+        @if stock.is_low(item) { (cx.tag(Tint::Warn, "stock-low-tag")) " " }
         @if cx.param("show") == "recount" {
             (quantity) " " (cx.small_button(&cx.url("/scan", &[("code", &item.id.0), ("do", "count")]), "stock-count"))
         } @else if cx.may(Permit::Reports) {
-            a.stock-level href=(cx.url("/stock/movements", &[("item", &item.id.0)])) { (quantity) }
+            a.stock-level href=(cx.link_with("/stock/movements", "item", &item.id.0)) { (quantity) }
         } @else { (quantity) }
     };
     DataCell::new(shown, model::format_milli(milli))

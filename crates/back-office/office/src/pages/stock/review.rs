@@ -10,7 +10,7 @@ use model::WorksheetKind;
 
 use super::{SiteStock, amount, amount_cell, name_cell, quantity_cell, read_ledger, sheets, sum};
 use crate::form::{self, field};
-use crate::table::{DataCell, DataTable};
+use crate::table::DataTable;
 use crate::widgets::Tint;
 use crate::{Cx, OfficeResult, PageResult, SiteRecords, t};
 
@@ -128,9 +128,9 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         @if replaced > 0 { (cx.notice(Tint::Info, t!(cx, "stock-replaced", count = replaced))) }
         section.card {
             .figures {
-                (cx.figure("stock-items-counted", &cx.number(counted.len()), ""))
-                (cx.figure("stock-differences", &cx.number(differing), ""))
-                (cx.figure("stock-value-at-cost", &value(&counted), ""))
+                (cx.figure("stock-items-counted", cx.number(counted.len()), ""))
+                (cx.figure("stock-differences", cx.number(differing), ""))
+                (cx.figure("stock-value-at-cost", value(&counted), ""))
             }
             .pad { (form::post(&cx.link_to("/stock/post", &sheet.id), fields)) }
         }
@@ -174,11 +174,10 @@ fn table<'a>(
             "/stock/sheet",
             &[("id", cx.param("id")), ("code", &row.item.0), ("edit", "1")],
         );
-        let counted: Option<DataCell> = row.counted_milli.map(quantity);
         table.row([
             name_cell(records, &row.item, row.lot.as_deref()).link(&recount),
             quantity(row.expected_milli),
-            counted.unwrap_or_default(),
+            row.counted_milli.map(quantity).unwrap_or_default(),
             quantity(row.milli()),
             amount_cell(cx, row.value_minor(stock)),
         ]);

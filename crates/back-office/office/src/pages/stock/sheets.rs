@@ -7,7 +7,6 @@ use ledger::{Worksheet, WorksheetLine, WorksheetState};
 use maud::{Markup, html};
 use model::StockTransferAction::{Fulfill, Receive, ReceiveNote, Request, Ship};
 use model::{StockTask, WorksheetKind};
-use money::Quantity;
 
 use super::{
     amount, amount_cell, confirm, cost_text, employee_name, entry, item_name, may, name_cell,
@@ -110,19 +109,13 @@ fn line_form(
     lines: &[WorksheetLine],
     found: &FoundCode,
 ) -> OfficeResult<Markup> {
-    let label = t!(
-        cx,
-        if sheet.kind.is_count() {
-            "stock-counted"
-        } else {
-            "stock-quantity"
-        }
-    );
+    let label = if sheet.kind.is_count() {
+        "stock-counted"
+    } else {
+        "stock-quantity"
+    };
     let earlier = Vec::from_iter(lines.iter().filter(|line| line.item == found.item.id));
-    let entered = Quantity::from_milli(
-        sum(earlier.iter().map(|line| line.count.milli)),
-        found.item.sold_by,
-    );
+    let entered = sum(earlier.iter().map(|line| line.count.milli));
     let modes = cx.options(&[("add", "stock-mode-add"), ("replace", "stock-mode-replace")]);
     let is_prefilled = matches!(
         sheet.kind,
@@ -137,7 +130,7 @@ fn line_form(
         (entry::fields(cx, found, label, sheet.kind == WorksheetKind::Delivery)?)
         @if sheet.kind.is_count() { small { (t!(cx, "stock-count-everywhere")) } }
         @if !earlier.is_empty() {
-            (field(cx, "mode", t!(cx, "stock-already-listed", quantity = cx.quantity(entered))).choice(modes).value(mode))
+            (field(cx, "mode", t!(cx, "stock-already-listed", quantity = cx.quantity_of(&found.item, entered))).choice(modes).value(mode))
         }
         (form::buttons(cx, "stock-add-line", &url(cx, &sheet.id)))
     };
@@ -228,7 +221,7 @@ fn table<'a>(
 }
 
 pub(super) fn add(cx: &Cx) -> PageResult {
-    let item = scan::find(cx, &cx.records()?)
+    let item = scan::find(cx, &*cx.records()?)
         .ok_or(OfficeError::NotFound)?
         .item;
 
@@ -262,14 +255,13 @@ pub(super) fn add(cx: &Cx) -> PageResult {
         line,
         replaces: cx.param("mode") == "replace",
     };
-    match cx.attempt(entry::refused_field(cx), cx.host.perform(cx, task))? {
-        Some(done) if is_next_scan => {
-            let next = cx.url("/stock/sheet", &[("id", id), ("code", typed)]);
-            confirm(cx, &next, &message, &done)
-        }
-        Some(done) => confirm(cx, &url(cx, id), &message, &done),
-        None => page(cx),
-    }
+    let Some(done) = cx.attempt(entry::refused_field(cx), cx.host.perform(cx, task))? else {
+        return page(cx);
+    };
+
+    let code = if is_next_scan { typed } else { "" };
+    let next = cx.url("/stock/sheet", &[("id", id), ("code", code)]);
+    confirm(cx, &next, message, &done)
 }
 
 pub(super) fn remove(cx: &Cx) -> PageResult {

@@ -2,12 +2,13 @@
 
 use std::cmp::Reverse;
 
-use catalog::{DepartmentId, Permission};
+use catalog::Permission;
+use itertools::Itertools;
 use ledger::{Worksheet, WorksheetState};
 use maud::{Markup, html};
 use model::{StockTask, WorksheetKind};
 
-use super::{departments, employee_name, may, read_ledger, sheets};
+use super::{employee_name, may, read_ledger, sheets};
 use crate::form::{self, field};
 use crate::server::Page;
 use crate::table::{DataCell, DataTable};
@@ -35,9 +36,9 @@ pub(super) fn open_sheets(cx: &Cx, records: &SiteRecords) -> OfficeResult<Markup
     let rows = html! {
         .list {
             @for sheet in open.iter().take(OPEN_SHEETS_SHOWN) {
-                @let mark = widgets::mark(Tint::Info, if sheet.kind.is_count() { Icon::ClipboardList } else { Icon::Truck });
+                @let symbol = if sheet.kind.is_count() { Icon::ClipboardList } else { Icon::Truck };
                 @let note = format!("{} · {}", employee_name(records, &sheet.by), cx.when(sheet.at.unix_ms));
-                (widgets::list_row(&sheets::url(cx, &sheet.id), mark, &sheets::title(cx, records, sheet), &note, html! {}))
+                (widgets::icon_row(&sheets::url(cx, &sheet.id), Tint::Info, symbol, &sheets::title(cx, records, sheet), &note))
             }
         }
     };
@@ -86,12 +87,20 @@ pub(super) fn delivery_page(cx: &Cx) -> PageResult {
 }
 
 pub(super) fn count_page(cx: &Cx) -> PageResult {
-    let mut choices = cx.options(&[("shelf", "stock-count-shelf")]);
-    choices.extend(
-        departments(cx, &*cx.records()?)
-            .into_iter()
-            .map(|(id, name)| (format!("all:{id}"), name)),
-    );
+    let mut choices = cx.options(&[
+        ("shelf", "stock-count-shelf"),
+        ("all:", "stock-all-departments"),
+    ]);
+    let records = cx.records()?;
+    for department in records
+        .departments
+        .values()
+        .filter(|it| !it.is_removed())
+        .sorted_by_key(|it| &it.name)
+    {
+        choices.push((format!("all:{}", department.id), department.name.clone()));
+    }
+
     let fields = html! {
         p { (t!(cx, "stock-count-hint")) }
         (field(cx, "covers", "stock-count-covers").select(choices))
@@ -108,12 +117,7 @@ pub(super) fn count(cx: &Cx) -> PageResult {
     let kind = match cx.param("covers").strip_prefix("all:") {
         None => WorksheetKind::ShelfCount,
         Some("") => WorksheetKind::FullCount(None),
-        Some(id)
-            if cx
-                .records()?
-                .departments
-                .contains_key(&DepartmentId::from(id)) =>
-        {
+        Some(id) if cx.records()?.departments.contains_key(&id.into()) => {
             WorksheetKind::FullCount(Some(id.into()))
         }
         Some(_) => return Err(OfficeError::NotFound),

@@ -1,6 +1,7 @@
 //! The open transfers between stores. Each step is entered on a worksheet.
 
 use catalog::{ItemId, Permission};
+use itertools::{Itertools, chain};
 use ledger::WorksheetState;
 use maud::{Markup, html};
 use model::{StockTransfer, StockTransferAction, StockTransferStage, WorksheetKind};
@@ -14,9 +15,9 @@ use crate::{Cx, OfficeError, PageReply, PageResult, SiteRecords, t};
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let list = cx.host.stock_transfers(cx)?;
-    let mut open = Vec::from_iter(list.incoming.iter().chain(&list.outgoing));
-    open.sort_by_key(|it| &it.number);
-    open.dedup();
+    let open = chain(&list.incoming, &list.outgoing)
+        .sorted_by_key(|it| &it.number)
+        .dedup();
     let mut table = DataTable::new(cx, "transfers", "stock-transfers")
         .paged()
         .when_empty("stock-no-transfers")
@@ -26,11 +27,11 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     for transfer in cx.current_page(open) {
         table.row(cells(cx, &records, transfer));
     }
-    let stores = Vec::from_iter(
-        list.stores
-            .iter()
-            .map(|it| (it.store.to_string(), it.name.clone())),
-    );
+    let stores = list
+        .stores
+        .iter()
+        .map(|it| (it.store.to_string(), it.name.clone()))
+        .collect_vec();
     let directions = cx.options(&[
         ("ship", "stock-send-items"),
         ("request", "stock-request-items"),
@@ -55,14 +56,12 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 fn cells(cx: &Cx, records: &SiteRecords, transfer: &StockTransfer) -> Vec<DataCell> {
     let is_shipped = transfer.stage() == StockTransferStage::Shipped;
     let is_sender = cx.site.scope == ReportScope::Store(transfer.from.store);
-    let link = |path| cx.url(path, &[("number", &transfer.number)]);
+    let link = |path| cx.link_with(path, "number", &transfer.number);
     let action = match (is_sender, is_shipped) {
         _ if !may(cx, records, Permission::TransferStock) => Markup::default(),
         (true, false) => cx.action_button(&link("/stock/transfers"), "stock-send-items"),
         (false, true) => cx.action_button(&link("/stock/transfers"), "stock-receive"),
-        (true, true) => {
-            html! { (cx.small_button(&link("/stock/delivery-note"), "stock-delivery-note")) }
-        }
+        (true, true) => cx.small_button(&link("/stock/delivery-note"), "stock-delivery-note"),
         (false, false) => Markup::default(),
     };
     let route = format!("{} – {}", transfer.from.name, transfer.to.name);

@@ -50,7 +50,7 @@ impl Merger {
             patch.set("gtin", codes.join(";"));
         }
         let units = ["sold_by", "weighed", "price_per_kg", "price_per_lb"];
-        if is_weighed && units.iter().all(|field| patch.get(field).is_empty()) {
+        if is_weighed && units.iter().all(|field| !patch.has_value(field)) {
             patch.set("weighed", "yes");
         }
     }
@@ -75,7 +75,7 @@ impl Merger {
             let key = hash(&code.key());
             let is_taken = || {
                 let id = patch.get("item_id");
-                let as_written = ItemCode::Internal(text.to_owned());
+                let as_written = ItemCode::internal(text);
                 let holder = store.and_then(|store| store.item_by_code(&code));
                 // An item that has the same incomplete barcode loses both forms to this row.
                 let is_other = |item: Item| item.id.0 != id && !item.codes.contains(&as_written);
@@ -136,16 +136,16 @@ impl Merger {
             (Err(_), None) if ItemCode::parse_plu(text).is_ok() || !is_item_number(text) => {
                 text.to_owned()
             }
-            (Err(_), None) if text.len() == 12 && digits.is_some() => {
+            (Err(_), None)
+                if text.len() == 12
+                    && let Some(digits) = digits =>
+            {
                 self.add_note(
                     line,
                     "The barcode is not a valid UPC and is read as an EAN without its check \
                  digit: check it for a typo",
                 );
-                format!(
-                    "{text}{};i:{text}",
-                    Gtin::check_digit(digits.unwrap_or_default())
-                )
+                format!("{text}{};i:{text}", Gtin::check_digit(digits))
             }
             (Err(_), None) => {
                 self.add_note(
@@ -162,32 +162,26 @@ impl Merger {
         match record {
             Record::Item(item) => {
                 let id = item.id.0.as_str();
-                if let Some(other) =
-                    self.conflicting_item(&lookup_codes(id)[1..], (id, line), store)
+                if let Some(other) = self.conflicting_item(&lookup_codes(id)[1..], id, line, store)
                 {
                     self.add_note(line, &format!("Item number {id} is also a code of {other}, and a scan sells item {id}: change one of them"));
                 }
-                for code in item
-                    .codes
-                    .iter()
-                    .chain([&ItemCode::Internal(id.to_owned())])
-                {
+                for code in item.codes.iter().chain([&ItemCode::internal(id)]) {
                     let text = match code {
                         ItemCode::Gtin(gtin) => format!("{:012}", gtin.0),
-                        ItemCode::Plu(plu) => plu.to_string(),
-                        ItemCode::Internal(text) => text.clone(),
+                        ItemCode::Plu(_) | ItemCode::Internal(_) => code.to_printed(),
                         ItemCode::Embedded(_) => code.key(),
                     };
                     let exact = ItemCode::Internal(text.clone());
                     if let Some(other) =
-                        self.conflicting_item(std::slice::from_ref(code), (id, line), store)
+                        self.conflicting_item(std::slice::from_ref(code), id, line, store)
                     {
                         self.add_note(
                             line,
                             &format!("Code {text} moves from {other} to item {id}"),
                         );
                     } else if exact != *code
-                        && let Some(other) = self.conflicting_item(&[exact], (id, line), store)
+                        && let Some(other) = self.conflicting_item(&[exact], id, line, store)
                     {
                         self.add_note(line, &format!("Code {text} of item {id} is also the number of {other}, which a scan sells: change one of them"));
                     }
@@ -198,7 +192,7 @@ impl Merger {
             }
             Record::Customer(customer) => {
                 if let Some(other) =
-                    self.conflicting_item(&lookup_codes(&customer.id.0), ("", line), store)
+                    self.conflicting_item(&lookup_codes(&customer.id.0), "", line, store)
                 {
                     self.add_note(line, &format!("Card {} is also a code of {other}, which a scan sells: change one of them", customer.id));
                 }
@@ -212,23 +206,19 @@ impl Merger {
     fn conflicting_item(
         &self,
         codes: &[ItemCode],
-        (id, line): (&str, u64),
+        id: &str,
+        line: u64,
         store: Store<'_>,
     ) -> Option<String> {
-        codes.iter().find_map(|code| {
-            match self
-                .seen
-                .rows
-                .get(&hash(&code.key()))
-                .filter(|other| **other != line)
-            {
-                Some(other) => Some(format!("the item in line {other}")),
-                None => store?
+        codes
+            .iter()
+            .find_map(|code| match self.seen.rows.get(&hash(&code.key())) {
+                Some(&other) if other != line => Some(format!("the item in line {other}")),
+                _ => store?
                     .item_by_code(code)
                     .filter(|item| item.id.0 != id)
                     .map(|item| format!("item {}", item.id)),
-            }
-        })
+            })
     }
 }
 
@@ -283,7 +273,7 @@ fn parse_scale_label(text: &str, code: &str, store: Store<'_>) -> Option<(u32, E
 /// Returns the codes that a lane looks up when `text` is scanned. The exact text comes first, followed by its
 /// GTIN or PLU form.
 fn lookup_codes(text: &str) -> Vec<ItemCode> {
-    let mut codes = vec![ItemCode::Internal(text.to_owned())];
+    let mut codes = vec![ItemCode::internal(text)];
     codes.extend(ItemCode::parse_bare(text));
     codes.dedup();
     codes

@@ -70,17 +70,7 @@ fn authority(text: &str) -> String {
 pub(super) fn parse_tax(text: &str) -> Option<TaxPart> {
     let rate = stated_rate(text)?;
     let name = Some(authority(text)).filter(|name| name.contains(char::is_alphabetic));
-    Some(plain_part(name.unwrap_or_else(|| rate.to_string()), rate))
-}
-
-fn plain_part(name: String, rate: Rate) -> TaxPart {
-    TaxPart {
-        name,
-        rate,
-        compound: false,
-        threshold: None,
-        holidays: Vec::new(),
-    }
+    Some(TaxPart::new(name.unwrap_or_else(|| rate.to_string()), rate))
 }
 
 /// Returns a category's parts. A category without any is its own only authority.
@@ -89,7 +79,7 @@ pub(super) fn parts_of(tax: &TaxCategory) -> Vec<TaxPart> {
         return tax.parts.clone();
     }
     let named = parse_tax(&tax.name).map(|part| part.name);
-    vec![plain_part(
+    vec![TaxPart::new(
         named.unwrap_or_else(|| tax.name.clone()),
         tax.rate,
     )]

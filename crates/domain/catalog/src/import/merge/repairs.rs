@@ -1,8 +1,10 @@
 //! Matches rows to their items after a spreadsheet has dropped leading zeros or rounded long numbers.
 
+use itertools::Itertools;
+
 use super::{Merger, RowPatch, Store, codes_text};
 use crate::import::reference::{ROUNDED_HINT, is_rounded};
-use crate::import::{hash, selling};
+use crate::import::selling;
 use crate::{Gtin, Item, ItemCode, Reference};
 
 /// The longest item number to which leading zeros are restored.
@@ -24,7 +26,7 @@ impl Merger {
             }
             for (field, kept) in [
                 ("gtin", codes_text(&item, "gtin")),
-                ("linked", super::joined(&item.selling.linked, ";")),
+                ("linked", item.selling.linked.iter().join(";")),
             ] {
                 if is_shortened(patch.get(field), &kept) {
                     patch.set(field, kept);
@@ -55,10 +57,8 @@ impl Merger {
             return exact;
         }
 
-        let is_meant = |item: &Item| {
-            let key = ItemCode::Internal(item.id.0.clone()).key();
-            is_shortened(id, &item.id.0) && !self.seen.rows.contains_key(&hash(&key))
-        };
+        let is_meant =
+            |item: &Item| is_shortened(id, &item.id.0) && !self.seen.has_item(&item.id.0);
         let barcode = patch.get("gtin").parse().ok().map(Gtin);
         let holder = barcode.and_then(|gtin| store.item_by_code(&ItemCode::Gtin(gtin)));
         let padded = || {

@@ -1,5 +1,6 @@
 //! Resolves a row's tax category by id, name or rate.
 
+use itertools::Itertools;
 use money::Rate;
 
 use super::named_taxes::{is_same_tax, parse_tax, parts_of, split_taxes, stated_rate};
@@ -67,19 +68,17 @@ impl Merger {
     /// them has no rate in the text and is unknown to the store.
     fn listed_taxes(&self, text: &str) -> Option<Vec<TaxPart>> {
         let pieces = split_taxes(text);
-        let taxes = pieces.iter().map(|piece| {
-            let named = || {
-                if pieces.len() > 1 {
-                    self.find_by_name(&slugify(piece))
-                } else {
-                    None
+        let mut taxes = Vec::new();
+        for piece in &pieces {
+            match parse_tax(piece) {
+                Some(part) => taxes.push(part),
+                None if pieces.len() > 1 => {
+                    taxes.extend(parts_of(self.find_by_name(&slugify(piece))?))
                 }
-            };
-            parse_tax(piece)
-                .map(|part| vec![part])
-                .or_else(|| named().map(parts_of))
-        });
-        let taxes = taxes.collect::<Option<Vec<_>>>()?.concat();
+                None => return None,
+            }
+        }
+
         (1..=TaxCategory::PARTS_MAX)
             .contains(&taxes.len())
             .then_some(taxes)
@@ -121,13 +120,13 @@ impl Merger {
         patch: &mut RowPatch,
         old: Option<&Item>,
     ) -> Result<Vec<TaxCategory>, ImportProblem> {
-        if !patch.has_field("tax") && patch.parse_flag("gift_card")? {
-            return Ok(Vec::new());
-        }
         if !patch.has_field("tax") {
-            self.assume_tax(patch);
+            if !patch.parse_flag("gift_card")? {
+                self.assume_tax(patch);
+            }
             return Ok(Vec::new());
         }
+
         let text = patch.text("tax")?.to_owned();
         if text.is_empty() && old.is_none() && self.default_tax.is_some() {
             self.add_note(patch.row, "No tax is given: new items are sold without tax");
@@ -146,12 +145,21 @@ impl Merger {
         let current = old.map(|old| old.tax.0.clone()).filter(|tax| tax != NO_TAX);
         // A category with a name like `19% excl.` may differ from the store's other taxes in whether it is
         // included in prices. If it does, a plain `19%` must not match it.
-        let fits = |tax: &TaxCategory| {
+        let fits = |tax: &&TaxCategory| {
             Some(tax.rate) == rate
                 && has_parts(tax, &parts)
                 && (tax.included == included || stated.or(inclusion_from_name(&tax.id.0)).is_none())
         };
-        let same_rate = self.best_match(fits, current.as_ref());
+        // The item's current category is preferred, then the standard category, and then any category that is
+        // not split among authorities.
+        let same_rate = self.taxes.iter().filter(fits).max_by_key(|tax| {
+            (
+                Some(&tax.id.0) == current.as_ref(),
+                tax.id.0 == STANDARD,
+                tax.parts.is_empty(),
+            )
+        });
+
         let usual = || self.default_tax.clone().unwrap_or(STANDARD.to_owned());
         let id = match (named.or(same_rate), name.trim_end_matches("-rate")) {
             (Some(tax), _) => tax.id.0.clone(),
@@ -172,10 +180,10 @@ impl Merger {
                 parts,
             }),
             None if old.is_some() && current.as_ref() != Some(&id) => {
-                return Err(patch.field_problem(
+                return patch.refuse(
                     "tax",
                     "the store has no such tax category: import it first, or write its rate",
-                ));
+                );
             }
             None => {
                 self.add_note(patch.row, &format!("The store has no tax category {id}: these items cannot be sold until a tax \
@@ -185,23 +193,6 @@ impl Merger {
         });
         patch.set("tax", id);
         Ok(changed)
-    }
-
-    /// Picks the best of the matching categories. The item's current category is preferred, then the standard
-    /// category, and then any category that is not split among authorities.
-    fn best_match(
-        &self,
-        fits: impl Fn(&TaxCategory) -> bool,
-        own: Option<&String>,
-    ) -> Option<&TaxCategory> {
-        let fitting = self.taxes.iter().filter(|tax| fits(tax));
-        fitting.max_by_key(|tax| {
-            (
-                Some(&tax.id.0) == own,
-                tax.id.0 == STANDARD,
-                tax.parts.is_empty(),
-            )
-        })
     }
 
     fn assume_tax(&mut self, patch: &mut RowPatch) {
@@ -241,7 +232,7 @@ fn tax_id_from_row(patch: &RowPatch) -> Result<String, ImportProblem> {
     match normalize_number(text) {
         Some(zero) if zero == "0" => Ok(zero),
         Some(number) if number.contains('.') && stated_rate(text).is_none() => {
-            Err(patch.field_problem("tax", "write the rate with its percent sign, such as 7%"))
+            patch.refuse("tax", "write the rate with its percent sign, such as 7%")
         }
         _ => Ok(slugify(text)),
     }
@@ -282,11 +273,7 @@ pub fn default_tax(taxes: &[TaxCategory]) -> Option<String> {
         levied.retain(|tax| !tax.id.0.starts_with(ADDED_PREFIX));
     }
 
-    let only = if let [only] = levied[..] {
-        Some(only)
-    } else {
-        None
-    };
+    let only = levied.into_iter().exactly_one().ok();
     let standard = taxes.iter().find(|tax| tax.id.0 == STANDARD);
     standard.or(only).map(|tax| tax.id.0.clone())
 }
@@ -305,22 +292,20 @@ fn has_parts(tax: &TaxCategory, wanted: &[TaxPart]) -> bool {
 
 /// Names a category after its taxes. A rate that is written twice, as in `GST 5% (5%)`, is kept once.
 fn category_name(text: &str) -> String {
-    let names = text.split(';').map(|name| match name.rsplit_once(" (") {
+    let mut names = text.split(';').map(|name| match name.rsplit_once(" (") {
         Some((start, _)) if start.contains('%') && stated_rate(start) == stated_rate(name) => start,
         _ => name,
     });
-    Vec::from_iter(names).join(" + ")
+    names.join(" + ")
 }
 
 /// Renames a category whose name is only its rate, if the row changes that rate and states no name.
 pub(super) fn rename_after_rate(patch: &mut RowPatch, old: &TaxCategory) {
     let is_only_rate = old.name.contains('%') && !old.name.contains(char::is_alphabetic);
-    let new = Rate::parse_percent(patch.get("rate"))
-        .ok()
-        .filter(|rate| *rate != old.rate);
     if is_only_rate
         && !patch.has_field("name")
-        && let Some(rate) = new
+        && let Ok(rate) = Rate::parse_percent(patch.get("rate"))
+        && rate != old.rate
     {
         patch.set("name", rate.to_string());
     }

@@ -2,10 +2,11 @@
 //!
 //! Set `LANEMESH_STOCK_RUNS` to change the number of runs.
 
-use ledger::{Entry, Fact, Hlc, Proposal, Seq, StockVariance};
+use ledger::{Fact, Hlc, Seq, StockVariance};
 use model::{Event, StockEvent};
 
 use super::{MINUTE_MS, cost, counted, delivered, register_fact, sold, time};
+use crate::common::ingest_unchecked;
 use crate::fixtures::{Journal, TestStore, fixed_time};
 
 const RUNS_DEFAULT: u64 = 40;
@@ -29,18 +30,6 @@ struct World {
     shelf_milli: i64,
     lot: Option<&'static str>,
     has_wrong_clocks: bool,
-}
-
-/// Applies entries without the fixture's check of the state hash, which would dominate the run time.
-fn store_with(entries: Vec<Entry>) -> TestStore {
-    let mut store = TestStore::with_lanes("abc");
-    ledger::apply(
-        &mut store.tables,
-        store.index + 1,
-        &Proposal::Ingest { entries },
-    )
-    .unwrap();
-    store
 }
 
 impl World {
@@ -78,7 +67,7 @@ impl World {
     }
 
     fn replicate(&mut self) {
-        for (to, from) in (0..LANES * LANES).map(|pair| (pair / LANES, pair % LANES)) {
+        for (to, from) in itertools::iproduct!(0..LANES, 0..LANES) {
             let ShelfLane {
                 side, hlc, held, ..
             } = self.lanes[from];
@@ -172,7 +161,8 @@ impl World {
             let run = 1 + self.random.usize(..12);
             entries.extend(left[self.random.usize(..LANES)].by_ref().take(run).cloned());
         }
-        let store = store_with(entries);
+        let mut store = TestStore::with_lanes("abc");
+        ingest_unchecked(&mut store, entries);
         let view = store.view();
         let milk = "milk".into();
         let level = view.stock_level(&milk).unwrap().unwrap();

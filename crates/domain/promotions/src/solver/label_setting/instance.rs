@@ -62,6 +62,7 @@ pub(super) struct Digest {
     incomplete: u32,
 }
 
+#[derive(Default)]
 pub(super) struct Instance {
     offers: Vec<OfferModel>,
     /// The offers for which the bound on unfinished sets changes at every step. These are all offers except
@@ -79,15 +80,18 @@ pub(super) struct Instance {
     /// For each offer, the indexes in `kinds` of the units that it can use, in ascending order.
     eligible: Vec<Vec<usize>>,
     /// For each step, the index in `kinds` of the unit that the step assigns.
-    steps: Vec<usize>,
+    pub steps: Vec<usize>,
     /// For each step, an upper bound on the gain of all units from that step on, scaled by `SCALE`.
     remaining_bound: Vec<i128>,
     /// For each step, the number of different items among the remaining units.
     remaining_titles: Vec<usize>,
-    /// For each step, the work needed to extend one label from that step to the end.
-    work_from: Vec<u64>,
-    state_size: usize,
-    is_complete: bool,
+    /// For each step, the work needed to extend one label from that step to the end, keeping one successor at
+    /// each step.
+    pub work_from: Vec<u64>,
+    pub state_size: usize,
+    /// Whether the instance models the whole problem. This is `false` if a size limit caused units or sets to
+    /// be left out.
+    pub is_complete: bool,
 }
 
 struct OfferModel {
@@ -115,6 +119,7 @@ struct OfferModel {
     limit_price: i128,
 }
 
+#[derive(strum::EnumIs)]
 enum OfferKind {
     Parts {
         /// The number of units and the reward of each part.
@@ -169,45 +174,26 @@ impl Instance {
 
         let mut instance = Instance {
             eligible,
-            step_dependent: Vec::new(),
-            different: Vec::new(),
             offers: Vec::with_capacity(component.len()),
             kinds: units,
             members,
-            discounts: Vec::new(),
-            steps: Vec::new(),
-            remaining_bound: Vec::new(),
-            remaining_titles: Vec::new(),
-            work_from: Vec::new(),
-            state_size: 0,
             is_complete: true,
+            ..Instance::default()
         };
-
-        for &index in component {
-            let place = instance.offers.len();
+        for (place, &index) in component.iter().enumerate() {
             let rules = instance.build_offer_model(index, &offers[index], place);
-            instance.offers.push(rules);
-        }
-
-        let turns = instance.offers.iter().enumerate();
-        for (place, rules) in turns {
-            match rules.kind {
-                OfferKind::Parts { .. } => {}
-                OfferKind::Cheapest { .. } => instance.step_dependent.push(place),
-                OfferKind::Different { .. } => {
-                    instance.step_dependent.push(place);
-                    instance.different.push(place);
-                }
+            if !rules.kind.is_parts() {
+                instance.step_dependent.push(place);
             }
+            if rules.kind.is_different() {
+                instance.different.push(place);
+            }
+            instance.offers.push(rules);
         }
 
         instance.compute_discounts();
         for (at, kind) in instance.kinds.iter().enumerate() {
-            let count: u32 = instance
-                .members_of(kind)
-                .iter()
-                .map(|(_, count)| *count)
-                .sum();
+            let count = instance.count_of(kind);
             let room = UNITS_MAX - instance.steps.len();
             instance.is_complete &= count as usize <= room;
             instance
@@ -247,12 +233,16 @@ impl Instance {
         &self.members[unit.members.clone()]
     }
 
-    pub fn steps(&self) -> &[usize] {
-        &self.steps
+    fn count_of(&self, unit: &Unit) -> u32 {
+        self.members_of(unit).iter().map(|(_, count)| count).sum()
     }
 
-    pub fn state_size(&self) -> usize {
-        self.state_size
+    /// Returns the units that can fill a part.
+    fn eligible_units(&self, place: Placement) -> impl Iterator<Item = &Unit> {
+        let kinds = self.eligible[place.offer]
+            .iter()
+            .map(|kind| &self.kinds[*kind]);
+        kinds.filter(move |kind| kind.placements.binary_search(&place).is_ok())
     }
 
     /// Returns the work needed to generate one label. This covers copying its state, which is cheap, and
@@ -261,18 +251,6 @@ impl Instance {
         let step_dependent = self.step_dependent.iter().map(|place| &self.offers[*place]);
         let step_dependent: usize = step_dependent.map(|rules| rules.end - rules.at).sum();
         (8 + self.state_size / 8 + step_dependent / 2) as u64
-    }
-
-    /// Returns the work needed to extend one label from `step` to the end, keeping one successor at each
-    /// step.
-    pub fn work_from(&self, step: usize) -> u64 {
-        self.work_from[step]
-    }
-
-    /// Whether the instance models the whole problem. This is `false` if a size limit caused units or sets to
-    /// be left out.
-    pub fn is_complete(&self) -> bool {
-        self.is_complete
     }
 
     /// Allocates `count` words in the state and returns the offset of the first.
@@ -300,11 +278,9 @@ impl Instance {
                 let most = most.clamp(4, OPEN_MAX);
                 self.is_complete &= open <= most;
 
-                let titles: BTreeSet<i64> = self
-                    .kinds
+                let titles: BTreeSet<i64> = self.eligible[place]
                     .iter()
-                    .filter(|kind| kind.is_eligible_for(place))
-                    .map(|kind| kind.title)
+                    .map(|kind| self.kinds[*kind].title)
                     .collect();
                 // Drop tiers that no set can reach, because they would loosen the bound.
                 let reached = |(from, _): &&(u32, Reward)| *from as usize <= titles.len();
@@ -336,7 +312,7 @@ impl Instance {
 
         let mut sets = None;
         let mut cap = None;
-        if !matches!(offer_kind, OfferKind::Different { .. }) {
+        if !offer_kind.is_different() {
             sets = offer
                 .sets_max
                 .map(|max| (self.allocate_words(1), i64::from(max)));
@@ -357,13 +333,9 @@ impl Instance {
 
     /// Returns the number of units that are eligible for a part.
     fn units_for(&self, offer: usize, part: usize) -> i64 {
-        let takes = |kind: &&Unit| {
-            kind.placements
-                .binary_search(&Placement { offer, part })
-                .is_ok()
-        };
-        let kinds = self.eligible[offer].iter().map(|kind| &self.kinds[*kind]);
-        let counts = kinds.filter(takes).flat_map(|kind| self.members_of(kind));
+        let counts = self
+            .eligible_units(Placement { offer, part })
+            .flat_map(|kind| self.members_of(kind));
         counts.map(|(_, count)| i64::from(*count)).sum()
     }
 
@@ -406,10 +378,8 @@ impl Instance {
                         choices.push(Choice::Place(number));
                     }
                 }
-                OfferKind::Different {
-                    open, titles_max, ..
-                } => {
-                    let sets = &state[rules.at..rules.at + open * OPEN_WORDS];
+                OfferKind::Different { titles_max, .. } => {
+                    let sets = &state[rules.at..rules.end];
                     different_choices(kind, number, sets, *titles_max, choices);
                 }
             }
@@ -419,7 +389,7 @@ impl Instance {
     /// Returns the initial state and its digest.
     pub fn initial_state(&self) -> (Vec<i64>, Digest) {
         let state = vec![0; self.state_size];
-        let parts = self.offers.iter().filter(|rules| rules.has_parts());
+        let parts = self.offers.iter().filter(|rules| rules.kind.is_parts());
         let digest = Digest {
             open_set_bound: parts
                 .map(|rules| rules.open_set_bound(None, 0, &state))
@@ -438,12 +408,9 @@ impl Instance {
         digest: &mut Digest,
     ) -> i64 {
         let kind = &self.kinds[self.steps[step]];
-        let (number, open) = match choice {
-            Choice::Skip => return 0,
-            Choice::Place(number) => (usize::from(number), None),
-            Choice::Join { place, open } => (usize::from(place), Some(usize::from(open))),
+        let Some((place, open)) = choice.target(kind) else {
+            return 0;
         };
-        let place = kind.placements[number];
         let rules = &self.offers[place.offer];
 
         if let Some(gain) = rules.try_add_fast(kind, place.part, state, digest) {
@@ -595,22 +562,27 @@ impl Instance {
                 builder.forget_last_title(kind);
             }
 
-            let (number, open) = match *choice {
-                Choice::Skip => continue,
-                Choice::Place(number) => (number, None),
-                Choice::Join { place, open } => (place, Some(usize::from(open))),
-            };
-            let place = kind.placements[usize::from(number)];
-
-            let mut members = left[kind.members.clone()].iter_mut();
-            let Some((member, count)) = members.find(|(_, count)| *count > 0) else {
-                continue;
-            };
-            *count -= 1;
-            builders[place.offer].add((*member, place.part), kind, open);
+            if let Some((place, open)) = choice.target(kind)
+                && let Some(member) = kind.take_member(&mut left)
+            {
+                builders[place.offer].add((member, place.part), kind, open);
+            }
         }
 
         builders.into_iter().flat_map(SetBuilder::finish).collect()
+    }
+}
+
+impl Choice {
+    /// Returns the unit's placement and the open set that it joins, or `None` if it is skipped.
+    #[inline]
+    fn target(self, kind: &Unit) -> Option<(Placement, Option<usize>)> {
+        let (number, open) = match self {
+            Choice::Skip => return None,
+            Choice::Place(number) => (number, None),
+            Choice::Join { place, open } => (place, Some(usize::from(open))),
+        };
+        Some((kind.placements[usize::from(number)], open))
     }
 }
 
@@ -638,28 +610,29 @@ fn hash_word(at: usize, word: i64) -> u64 {
 
 /// Adds a unit to an open distinct-item set and returns the immediate gain.
 fn join(kind: &Unit, rules: &OfferModel, open: usize, state: &mut [i64]) -> i64 {
-    let at = rules.at + open * OPEN_WORDS;
-    state[at + TITLES_WORD] += 1;
-    state[at + VALUE_WORD] += kind.value;
-    state[at + LAST_TITLE_WORD] = kind.title + 1;
-    state[at + TITLE_MASK_WORD] |= kind.bit;
+    let set = &mut state[rules.at + open * OPEN_WORDS..][..OPEN_WORDS];
+    add_title(set, kind);
 
     let mut gain = -kind.standalone;
     if let OfferKind::Different { tiers, all, .. } = &rules.kind {
-        if state[at + TITLES_WORD] == *all as i64 {
-            gain += distinct_set_discount(tiers, *all, state[at + VALUE_WORD]).unwrap_or(0);
-            state[at..at + OPEN_WORDS].fill(0);
+        if set[TITLES_WORD] == *all as i64 {
+            gain += distinct_set_discount(tiers, *all, set[VALUE_WORD]).unwrap_or(0);
+            set.fill(0);
         }
         sort_open(&mut state[rules.at..rules.end]);
     }
     gain
 }
 
-impl OfferModel {
-    fn has_parts(&self) -> bool {
-        matches!(self.kind, OfferKind::Parts { .. })
-    }
+/// Records a unit in the words of an open distinct-item set.
+fn add_title(set: &mut [i64], kind: &Unit) {
+    set[TITLES_WORD] += 1;
+    set[VALUE_WORD] += kind.value;
+    set[LAST_TITLE_WORD] = kind.title + 1;
+    set[TITLE_MASK_WORD] |= kind.bit;
+}
 
+impl OfferModel {
     /// Tries the fast path for adding a unit. It applies if the unit does not complete its set, so that only
     /// one word of the state changes.
     ///
@@ -747,8 +720,8 @@ impl OfferModel {
                 };
                 price * i128::from(times)
             }
-            OfferKind::Different { tiers, open, .. } => {
-                let sets = &state[self.at..self.at + open * OPEN_WORDS];
+            OfferKind::Different { tiers, .. } => {
+                let sets = &state[self.at..self.end];
                 let worth = sets
                     .chunks_exact(OPEN_WORDS)
                     .map(|set| match set[TITLES_WORD] {

@@ -3,8 +3,9 @@
 use std::ops::Range;
 
 use super::simplex::Constraint;
-use crate::solver::{ChosenSet, UnitKind};
+use crate::solver::{ChosenSet, UnitKind, unit_counts};
 
+#[derive(Default)]
 pub(in crate::solver) struct CandidateSets {
     /// The capacity of each resource. The resources are the `UnitKind`s, followed by offer limits.
     pub(super) counts: Vec<u32>,
@@ -24,13 +25,10 @@ pub(in crate::solver) struct CandidateSets {
 impl CandidateSets {
     pub fn new(kinds: &[UnitKind]) -> CandidateSets {
         CandidateSets {
-            counts: kinds.iter().map(|kind| kind.count).collect(),
+            counts: unit_counts(kinds),
             kinds: kinds.len(),
-            gains: Vec::new(),
-            offers: Vec::new(),
-            minimums: Vec::new(),
-            uses: Vec::new(),
             from: vec![0],
+            ..CandidateSets::default()
         }
     }
 
@@ -70,11 +68,9 @@ impl CandidateSets {
         &self.uses[self.from[set]..self.from[set + 1]]
     }
 
-    /// Returns the `UnitKind` index of each unit in a set.
-    fn units(&self, set: usize) -> impl Iterator<Item = usize> {
-        let kinds = self.kinds;
-        let used = self.uses(set).iter().map(|(kind, _)| *kind);
-        used.filter(move |kind| *kind < kinds)
+    /// Returns the `UnitKind` index and set part of each unit in a set.
+    fn units(&self, set: usize) -> impl Iterator<Item = &(usize, usize)> {
+        self.uses(set).iter().filter(|(kind, _)| *kind < self.kinds)
     }
 
     /// Requires that an offer, whose sets have all been added, forms either no sets or at least `least`.
@@ -115,7 +111,7 @@ impl CandidateSets {
     /// Returns an upper bound on the number of copies of a set.
     pub(super) fn copies_max(&self, set: usize) -> u32 {
         self.units(set)
-            .map(|kind| self.counts[kind])
+            .map(|&(kind, _)| self.counts[kind])
             .min()
             .unwrap_or(0)
     }
@@ -136,10 +132,9 @@ impl CandidateSets {
     }
 
     pub(super) fn to_chosen_set(&self, set: usize) -> ChosenSet {
-        let units = self.uses(set).iter().filter(|(kind, _)| *kind < self.kinds);
         ChosenSet {
             offer: self.offers[set],
-            units: units.copied().collect(),
+            units: self.units(set).copied().collect(),
         }
     }
 }

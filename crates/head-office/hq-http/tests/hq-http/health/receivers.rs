@@ -8,8 +8,9 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::net::TcpListener;
 use tokio::sync::mpsc;
+
+use crate::link::listen;
 
 pub struct Inbox<T> {
     pub port: u16,
@@ -52,8 +53,7 @@ impl Hook {
 
 /// Starts a webhook receiver. It accepts requests to `/ok`, and fails all others.
 pub async fn webhooks() -> Inbox<Hook> {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let port = listener.local_addr().unwrap().port();
+    let (listener, port) = listen().await;
     let (sender, received) = mpsc::unbounded_channel();
     let receive = move |uri: axum::http::Uri, headers: HeaderMap, body: String| async move {
         let _ = sender.send(Hook { headers, body });
@@ -69,8 +69,7 @@ pub async fn webhooks() -> Inbox<Hook> {
 
 /// Starts an SMTP server that offers a login but no encryption. It reports the transcript of each session.
 pub async fn smtp() -> Inbox<String> {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let port = listener.local_addr().unwrap().port();
+    let (listener, port) = listen().await;
     let (sender, received) = mpsc::unbounded_channel();
     tokio::spawn(async move {
         loop {

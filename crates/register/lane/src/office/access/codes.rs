@@ -72,11 +72,11 @@ impl Codes {
         random: u64,
     ) -> Progress {
         self.0.retain(|one| now < one.forgotten);
-        if let Some(index) = self.0.iter().position(|one| one.key == key) {
-            if self.0[index].is_open(now) {
-                return Progress::Waiting(self.0[index].code.clone());
+        if let Some(pending) = self.0.iter_mut().find(|one| one.key == key) {
+            if pending.is_open(now) {
+                return Progress::Waiting(pending.code.clone());
             }
-            let pending = &mut self.0[index];
+
             let answer = pending.answer.clone();
             match (&pending.request, &answer) {
                 (BrowserRequest::Pairing { .. }, _) => pending.forgotten = now,

@@ -66,20 +66,19 @@ impl Lane {
         let credential = is_on.then(|| credential(""));
         self.set_credential(by, CredentialHolder::PhoneAccess, credential)
             .await?;
-        let clock = self.clock();
+
         let listening = async {
             while is_on && self.access_state().phone_url.is_none() {
-                clock.sleep(super::POLL_INTERVAL).await;
+                self.core.clock.sleep(super::POLL_INTERVAL).await;
             }
         };
-        providers::timeout(clock, LISTEN_TIMEOUT, listening).await;
+        self.core.timeout(LISTEN_TIMEOUT, listening).await;
         Ok(())
     }
 
     pub(super) async fn phone_access_plan(&self) -> Result<Option<PhoneAccessPlan>, LaneProblem> {
         let all = self.credentials()?;
-        if !all.contains_key(&CredentialHolder::PhoneAccess) || self.shared.fault.borrow().is_some()
-        {
+        if !all.contains_key(&CredentialHolder::PhoneAccess) || self.core.fault.borrow().is_some() {
             return Ok(None);
         }
         let expected = all.get(&CredentialHolder::OfficeCertificates);
@@ -88,8 +87,7 @@ impl Lane {
             None => None,
         };
         let lanes = self.view_tentative(|store| store.lanes())?;
-        let lanes = lanes.into_iter();
-        let departures = lanes.filter_map(|lane| lane.departure);
+        let departures = lanes.into_iter().filter_map(|lane| lane.departure);
         let retired = departures.filter(|left| left.reason == DepartureReason::Retired);
         let view = self.current_view();
         let lanes = view.status.lanes.iter();
@@ -107,7 +105,7 @@ impl Lane {
         &self,
         expected: &Credential,
     ) -> Result<Option<String>, LaneProblem> {
-        let core = &self.shared.core;
+        let core = &self.core;
         if let Some(own) = stored(core).filter(|own| credential(own) == *expected) {
             return Ok(Some(own));
         }
@@ -123,7 +121,7 @@ impl Lane {
     }
 
     fn store_certificates(&self, text: &str) -> Result<(), LaneProblem> {
-        let disk = &self.shared.core.disk;
+        let disk = &self.core.disk;
         storage::write_checked(disk.as_ref(), CERTIFICATES_FILE, text.as_bytes())
             .map_err(unavailable)
     }

@@ -30,7 +30,12 @@ fn answer(core: &Core, call: PeerCall) -> Option<PeerReply> {
     match call {
         PeerCall::Code(code, answer) => {
             let now = core.clock.monotonic_time();
-            let request = core.office_access.lock().codes.enter(&code, answer, now);
+            let request = core
+                .office_access
+                .state
+                .lock()
+                .codes
+                .enter(&code, answer, now);
             request.map(PeerReply::Request)
         }
         PeerCall::Certificates => super::network::stored(core).map(PeerReply::Certificates),

@@ -38,7 +38,7 @@ impl Lane {
             }
             BackOfficeRequest::LookUp { code } => self.enter_code(actor, &code, None).await,
             BackOfficeRequest::Confirm { code, new_pin: pin } => {
-                let by = user.id.clone();
+                let by = user.id;
                 self.enter_code(actor, &code, Some(Answer::Confirmed { by, pin }))
                     .await
             }
@@ -57,7 +57,7 @@ impl Lane {
         code: &str,
         answer: Option<Answer>,
     ) -> Result<BackOfficeReply, LaneProblem> {
-        let core = &self.shared.core;
+        let core = &self.core;
         let refused = |refusal| self.refusal_problem(refusal);
         // The lock is held during the lookup, so that parallel guesses are counted too.
         let guesses = core.office_access.guesses.lock().await;
@@ -93,16 +93,16 @@ impl Lane {
     /// Returns an address that signs a browser on this machine in as `author`, who must be authorized.
     pub(crate) async fn office_link(&self, author: &str) -> Result<String, LaneProblem> {
         let user = self.present_user(author)?;
-        let clock = self.clock();
+
         let started = async {
             loop {
                 if let Some(url) = self.access_state().local_url.clone() {
                     return url;
                 }
-                clock.sleep(super::POLL_INTERVAL).await;
+                self.core.clock.sleep(super::POLL_INTERVAL).await;
             }
         };
-        let url = providers::timeout(clock, STARTUP_TIMEOUT, started).await;
+        let url = self.core.timeout(STARTUP_TIMEOUT, started).await;
         let url = url.ok_or_else(not_running)?;
         let token = self.open_session(user.id, LINK_DEVICE.to_owned()).await?;
         Ok(format!("{url}/sign-in?link={token}"))
@@ -120,7 +120,7 @@ impl Lane {
             employee,
             secret: blake3::hash(link.as_bytes()),
             is_redeemed: false,
-            used_at: self.clock().monotonic_time(),
+            used_at: self.core.clock.monotonic_time(),
         });
         Ok(format!("{url}/sign-in?link={link}"))
     }

@@ -39,7 +39,7 @@ fn task_line(line: WorksheetLine) -> StockTaskLine {
 impl StockDesk<'_> {
     /// Returns a worksheet if it is in this state. Fails if the caller may not work on it.
     fn sheet(&self, id: &str, state: WorksheetState) -> Result<Option<Worksheet>, QueryError> {
-        let sheet = self.read(|store| store.worksheet(id))?;
+        let sheet = self.lane.view_tentative(|store| store.worksheet(id))?;
         if let Some(sheet) = &sheet {
             self.require(sheet.kind.permission())?;
         }
@@ -69,7 +69,7 @@ impl StockDesk<'_> {
         lines: &[StockTaskLine],
     ) -> Result<Vec<Event>, QueryError> {
         // Tasks run one at a time and each extends the journal, so no two transfers get the same number.
-        let serial = self.lane.journal().head(self.lane.identity().lane).next_seq;
+        let serial = self.lane.core.own_head().next_seq;
         let lines = Vec::from_iter(lines.iter().map(entered));
         self.decide(|clerk| clerk.transfer(action, &lines, serial))
     }
@@ -81,7 +81,9 @@ impl StockDesk<'_> {
         let id = self.caller.form.clone();
         let mut facts = Vec::new();
         if let WorksheetKind::Transfer(Fulfill { number } | Receive { number }) = &kind {
-            let transfer = self.read(|store| store.stock_transfer(number))?;
+            let transfer = self
+                .lane
+                .view_tentative(|store| store.stock_transfer(number))?;
             let Some(transfer) = transfer.filter(|transfer| transfer.is_open()) else {
                 return Ok(StockTaskReply::Gone);
             };
@@ -98,13 +100,13 @@ impl StockDesk<'_> {
         let zero = self.lane.with_context(|_, context| ShelfCount {
             seen: Vec::from_iter(
                 context
-                    .queries
+                    .live
                     .journal_ends()
                     .into_iter()
                     .take(COUNT_LANES_MAX),
             ),
-            is_clock_in_doubt: context.queries.is_date_uncertain()
-                || self.lane.shared.core.replica.is_time_unconfirmed(),
+            is_clock_in_doubt: context.live.is_date_uncertain()
+                || self.lane.core.replica.is_time_unconfirmed(),
             taken: Some((context.lane, self.now.unix_ms)),
             ..ShelfCount::default()
         })?;
@@ -145,11 +147,13 @@ impl StockDesk<'_> {
             let taken = Some((self.lane.identity().lane, self.now.unix_ms));
             new.lot = lot;
             new.count = ShelfCount { taken, ..count };
-            new.count.is_clock_in_doubt |= self.lane.shared.core.replica.is_time_unconfirmed();
+            new.count.is_clock_in_doubt |= self.lane.core.replica.is_time_unconfirmed();
         }
         let mut facts = Vec::new();
         if replaces {
-            let mut lines = self.read(|store| store.worksheet_lines(id))?;
+            let mut lines = self
+                .lane
+                .view_tentative(|store| store.worksheet_lines(id))?;
             lines.retain(|old| {
                 !old.is_removed && old.item == new.item && (old.lot.is_none() || old.lot == new.lot)
             });
@@ -172,7 +176,9 @@ impl StockDesk<'_> {
         is_removed: bool,
     ) -> TaskResult {
         let is_open = self.sheet(&sheet, WorksheetState::Open)?.is_some();
-        let lines = self.read(|store| store.worksheet_lines(&sheet))?;
+        let lines = self
+            .lane
+            .view_tentative(|store| store.worksheet_lines(&sheet))?;
         let Some(found) = lines.into_iter().find(|one| is_open && one.id == line) else {
             return Ok(StockTaskReply::Gone);
         };
@@ -210,7 +216,9 @@ impl StockDesk<'_> {
         let Some(sheet) = self.sheet(id, WorksheetState::Open)? else {
             return Ok(StockTaskReply::Gone);
         };
-        let mut lines = self.read(|store| store.worksheet_lines(id))?;
+        let mut lines = self
+            .lane
+            .view_tentative(|store| store.worksheet_lines(id))?;
         lines.retain(|line| !line.is_removed);
         lines.sort_by_key(|line| line.at.unix_ms);
         let mut events = Vec::new();
@@ -275,7 +283,7 @@ impl StockDesk<'_> {
         let mut lines = Vec::new();
         let mut after = None;
         loop {
-            after = self.read(|store| {
+            after = self.lane.view_tentative(|store| {
                 let page = store.stock_after(after.as_ref(), BATCH_ROWS)?;
                 let stocked = page.iter().filter(|(_, level)| level.stock.milli != 0);
                 let items = stocked.filter_map(|(id, _)| store.item(id));
@@ -326,8 +334,12 @@ impl StockDesk<'_> {
         for batch in lines.chunks(BATCH_ROWS) {
             let mut facts = Vec::new();
             for line in batch.iter().cloned() {
-                let before_milli = self.read(|store| store.expected_milli(&line))?;
-                let level = self.read(|store| store.stock_level(&line.item))?;
+                let before_milli = self
+                    .lane
+                    .view_tentative(|store| store.expected_milli(&line))?;
+                let level = self
+                    .lane
+                    .view_tentative(|store| store.stock_level(&line.item))?;
                 let event = StockEvent::StockCounted {
                     code: line.item.0.clone(),
                     item: line.item,

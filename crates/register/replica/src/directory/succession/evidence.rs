@@ -31,7 +31,7 @@ const FORK_TIMEOUT: Duration = Duration::from_secs(10);
 /// Returns the peers and head office of a lane that has not started yet.
 pub fn remote_sources(parts: &ReplicaDeps, dir: &DataDir) -> Result<Vec<Source>, LaneError> {
     let network = &parts.providers.network;
-    let mut peers = AddressBook::open(parts.providers.disk.clone(), network.clone()).members();
+    let mut peers = AddressBook::open(&parts.providers).members();
     peers.remove(&network.local_peer());
     network.set_members(peers.clone());
 
@@ -39,7 +39,7 @@ pub fn remote_sources(parts: &ReplicaDeps, dir: &DataDir) -> Result<Vec<Source>,
     let enrollment = committed.max(dir.identity.hq.clone());
     let link = enrollment.and_then(|hq| parts.hq.connect(&hq.address).ok());
 
-    let rpc = RpcClient::new(network.clone(), parts.providers.clock.clone(), None);
+    let rpc = RpcClient::new(&parts.providers, None);
     let peers = peers
         .into_iter()
         .map(|peer| Source::Peer(rpc.clone(), peer));
@@ -57,9 +57,8 @@ fn holds_evidence(
         return false;
     };
 
-    let head = last.head();
     last.is_signed_by(identity.store, &me.0, key)
-        && has_foreign_entries(journal, identity.lane, head).unwrap_or(false)
+        && has_foreign_entries(journal, identity.lane, last.head()).unwrap_or(false)
 }
 
 /// Asks the committed state, the peers and head office before the lane writes anything. The wait is short, because

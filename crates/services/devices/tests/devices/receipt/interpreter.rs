@@ -20,18 +20,15 @@ pub enum Part {
     Image(usize, usize),
 }
 
-/// The printed output.
+/// The printed output, and the state of the printer that produces it.
+#[derive(Default)]
 pub struct Printout {
     /// The dots in row-major order. `true` is black.
     pub dots: Vec<Vec<bool>>,
     pub parts: Vec<Part>,
     pub is_cut: bool,
-}
-
-struct Printer {
     /// The paper width in dots.
     width: usize,
-    printout: Printout,
     row_text: String,
     is_kanji_mode: bool,
     code_table: u8,
@@ -43,29 +40,21 @@ struct Printer {
 
 /// Interprets ESC/POS bytes for paper that is `width` dots wide.
 pub fn print(bytes: &[u8], width: usize) -> Printout {
-    let mut printer = Printer {
+    let mut printer = Printout {
         width,
-        printout: Printout {
-            dots: Vec::new(),
-            parts: Vec::new(),
-            is_cut: false,
-        },
-        row_text: String::new(),
         is_kanji_mode: true,
-        code_table: 0,
-        is_centered: false,
-        is_bold: false,
         height_scale: 1,
+        ..Printout::default()
     };
     let mut rest = bytes;
     while !rest.is_empty() {
         rest = printer.execute(rest);
     }
     assert_eq!(printer.row_text, "", "the last row is not terminated");
-    printer.printout
+    printer
 }
 
-impl Printer {
+impl Printout {
     /// Executes one command and returns the remaining bytes.
     fn execute<'b>(&mut self, bytes: &'b [u8]) -> &'b [u8] {
         match bytes {
@@ -114,7 +103,7 @@ impl Printer {
                 rest
             }
             [0x1D, b'V', 66, _, rest @ ..] => {
-                self.printout.is_cut = true;
+                self.is_cut = true;
                 rest
             }
             [0x1B, b'd', rows, rest @ ..] => {
@@ -147,7 +136,7 @@ impl Printer {
 
     fn feed(&mut self, rows: usize) {
         let white = vec![false; self.width];
-        self.printout.dots.extend(vec![white; rows]);
+        self.dots.extend(vec![white; rows]);
     }
 
     fn row(&mut self) {
@@ -156,12 +145,12 @@ impl Printer {
         let free = self.width.checked_sub(count * CHAR_SIZE.0);
         let free = free.unwrap_or_else(|| panic!("too wide for the paper: {row_text}"));
         let left = if self.is_centered { free / 2 } else { 0 };
-        let top = self.printout.dots.len();
+        let top = self.dots.len();
         self.feed(ROW_HEIGHT * self.height_scale);
         for (place, letter) in row_text.chars().enumerate() {
             self.draw_char(letter, left + place * CHAR_SIZE.0, top);
         }
-        self.printout.parts.push(Part::Text(row_text));
+        self.parts.push(Part::Text(row_text));
     }
 
     fn draw_char(&mut self, letter: char, left: usize, top: usize) {
@@ -174,7 +163,7 @@ impl Printer {
                 let at = x * 8 / CHAR_SIZE.0;
                 let before = x.saturating_sub(1) * 8 / CHAR_SIZE.0;
                 let is_black = bits >> at & 1 == 1 || self.is_bold && bits >> before & 1 == 1;
-                self.printout.dots[top + y][left + x] |= is_black;
+                self.dots[top + y][left + x] |= is_black;
             }
         }
     }
@@ -188,14 +177,14 @@ impl Printer {
             .width
             .checked_sub(width)
             .expect("the barcode fits the paper");
-        let top = self.printout.dots.len();
+        let top = self.dots.len();
         self.feed(64 + ROW_HEIGHT);
-        for row in &mut self.printout.dots[top..top + 64] {
+        for row in &mut self.dots[top..top + 64] {
             for bar in row[free / 2..free / 2 + width].chunks_mut(4) {
                 bar[..2].fill(true);
             }
         }
-        self.printout.parts.push(Part::Barcode(text));
+        self.parts.push(Part::Barcode(text));
     }
 
     fn draw_image(&mut self, dots: &[u8], across: usize) {
@@ -205,23 +194,16 @@ impl Printer {
             .checked_sub(across * 8)
             .expect("the image fits the paper");
         let left = if self.is_centered { free / 2 } else { 0 };
-        let top = self.printout.dots.len();
+        let top = self.dots.len();
         self.feed(dots.len() / across);
-        for (row, bytes) in self.printout.dots[top..]
-            .iter_mut()
-            .zip(dots.chunks(across))
-        {
+        for (row, bytes) in self.dots[top..].iter_mut().zip(dots.chunks(across)) {
             for (x, dot) in row[left..left + across * 8].iter_mut().enumerate() {
                 *dot = bytes[x / 8] >> (7 - x % 8) & 1 == 1;
             }
         }
-        self.printout
-            .parts
-            .push(Part::Image(top, dots.len() / across));
+        self.parts.push(Part::Image(top, dots.len() / across));
     }
-}
 
-impl Printout {
     pub fn to_png(&self) -> Vec<u8> {
         let side = |dots: usize| u32::try_from(dots).expect("the printout size fits in u32");
         let width = side(self.dots[0].len());

@@ -4,17 +4,15 @@
 mod interpreter;
 mod scripts;
 
-use std::path::PathBuf;
-
-use catalog::{BookVersion, CustomerId, EmployeeId, Language, TaxId, Tier};
+use catalog::{Language, Tier};
 use devices::{
     Bitmap, Document, DocumentFormat, PrintKind, ReceiptAttachment, ReceiptStyle, receipt_document,
     render_text,
 };
 use model::{
-    CardApproval, Cart, CartId, CartPhase, DocumentKind, LaneId, Line, LineData, LineTax,
-    LineTotal, LocalTime, OverrideReason, PointsTotal, PostVoid, PromotionTotal, Receipt,
-    SavedDocument, TaxDetail, TaxPartTotal, TaxTotal, Tender, Terms, Totals,
+    CardApproval, Cart, DocumentKind, Line, LineData, LineTax, LineTotal, LocalTime,
+    OverrideReason, PointsTotal, PostVoid, PromotionTotal, Receipt, SavedDocument, TaxPartTotal,
+    TaxTotal, Tender, Totals,
 };
 use money::{Currency, Money, Quantity, Rate, Rounding};
 use testkit::journals;
@@ -29,12 +27,15 @@ struct SoldItem {
     unit_price: &'static str,
     discount: &'static str,
     deposit: Option<&'static str>,
-    tax: (&'static str, &'static str, &'static str, bool),
+    tax: Tax,
 }
 
-const FOOD: (&str, &str, &str, bool) = ("food", "Food", "2.25", false);
-const STANDARD: (&str, &str, &str, bool) = ("standard", "Sales tax", "8.25", false);
-const VAT: (&str, &str, &str, bool) = ("vat", "VAT", "19", true);
+/// The id, name and percentage of a tax, and whether prices include it.
+type Tax = (&'static str, &'static str, &'static str, bool);
+
+const FOOD: Tax = ("food", "Food", "2.25", false);
+const STANDARD: Tax = ("standard", "Sales tax", "8.25", false);
+const VAT: Tax = ("vat", "VAT", "19", true);
 
 fn plain(description: &'static str, unit_price: &'static str) -> SoldItem {
     SoldItem {
@@ -60,7 +61,7 @@ fn line(number: u32, sold: &SoldItem) -> Line {
         unit_price: money(sold.unit_price),
         deposit: sold.deposit.map(money),
         tax: LineTax {
-            id: TaxId::from(id),
+            id: id.into(),
             name: name.to_owned(),
             rate: Rate::parse_percent(rate).expect("a literal rate"),
             included,
@@ -72,14 +73,12 @@ fn line(number: u32, sold: &SoldItem) -> Line {
     })
 }
 
-fn line_total(number: u32, sold: &SoldItem, line: &Line) -> LineTotal {
+fn line_total(sold: &SoldItem, line: &Line) -> LineTotal {
     let extended = line
         .unit_price
         .for_quantity(line.quantity, Rounding::HalfUp);
     let net = extended - money(sold.discount);
     LineTotal {
-        line: number,
-        extended,
         discount: money(sold.discount),
         deposit: line.deposit.map_or(money("0"), |deposit| {
             deposit.times(line.quantity.pieces().unwrap_or(1))
@@ -89,9 +88,7 @@ fn line_total(number: u32, sold: &SoldItem, line: &Line) -> LineTotal {
         } else {
             net.share(line.tax.rate, Rounding::HalfUp)
         },
-        promotions: Vec::new(),
-        tax_detail: TaxDetail::default(),
-        units: Vec::new(),
+        ..journals::line_total(line.number, extended)
     }
 }
 
@@ -124,11 +121,11 @@ fn receipt(sold: &[SoldItem], promotions: &[(&str, &str)], cash: &[&str]) -> Rec
     let mut line_totals: Vec<LineTotal> = sold
         .iter()
         .zip(&lines)
-        .map(|(sold, line)| line_total(line.number, sold, line))
+        .map(|(sold, line)| line_total(sold, line))
         .collect();
     let promotions = Vec::from_iter(promotions.iter().map(|(name, amount)| PromotionTotal {
-        promotion: (*name).to_owned(),
-        name: (*name).to_owned(),
+        promotion: name.to_string(),
+        name: name.to_string(),
         amount: money(amount),
         times: 1,
         funded_by: None,
@@ -137,43 +134,29 @@ fn receipt(sold: &[SoldItem], promotions: &[(&str, &str)], cash: &[&str]) -> Rec
     if let Some(discounted) = line_totals.iter_mut().find(|it| !it.discount.is_zero()) {
         discounted.promotions.clone_from(&promotions);
     }
-    let sum = |of: &dyn Fn(&LineTotal) -> Money| line_totals.iter().map(of).sum::<Money>();
+    let sum = |of: fn(&LineTotal) -> Money| line_totals.iter().map(of).sum::<Money>();
     let taxes = taxes(&lines, &line_totals);
     let tax_of = |included: bool| {
         let wanted = taxes.iter().filter(|tax| tax.included == included);
         wanted.map(|tax| tax.amount).sum::<Money>()
     };
-    let gross = sum(&|t| t.extended);
-    let discount = sum(&|t| t.discount);
-    let deposits = sum(&|t| t.deposit);
+    let gross = sum(|t| t.extended);
+    let discount = sum(|t| t.discount);
+    let deposits = sum(|t| t.deposit);
     let total = gross - discount + deposits + tax_of(false);
-    let tenders: Vec<Tender> = cash
-        .iter()
-        .map(|amount| Tender::Cash {
-            amount: money(amount),
-        })
-        .collect();
-    let handed_over = tenders.iter().fold(money("0"), |sum, t| sum + t.amount());
+
+    let cash = cash.iter().copied().map(money);
     let at = LocalTime {
         unix_ms: 1_795_873_620_000,
         offset_minutes: -300,
     };
+    let empty = journals::receipt(journals::cart_id('a', 42), journals::DAY, &[]);
     Receipt {
-        id: "1-000042".into(),
-        cart: CartId {
-            lane: LaneId([7; 16]),
-            number: 42,
-        },
-        lane_name: "Lane 1".to_owned(),
         store_name: "Harbour Street Market".to_owned(),
-        cashier: EmployeeId::from("101"),
         cashier_name: "Ann Miller".to_owned(),
-        customer: None,
         day: at.business_day(),
         opened_at: at,
         priced_at: at,
-        book: BookVersion(3),
-        reference: None,
         lines,
         totals: Totals {
             promotions,
@@ -185,13 +168,11 @@ fn receipt(sold: &[SoldItem], promotions: &[(&str, &str)], cash: &[&str]) -> Rec
             discount,
             deposits,
             total,
-            points: Vec::new(),
-            next_coupons: Vec::new(),
-            gifts: Default::default(),
+            ..empty.totals
         },
-        tenders,
-        change: handed_over - total,
-        detail: Default::default(),
+        change: cash.clone().sum::<Money>() - total,
+        tenders: cash.map(|amount| Tender::Cash { amount }).collect(),
+        ..empty
     }
 }
 
@@ -213,7 +194,6 @@ fn style() -> ReceiptStyle {
         locale: Language::English.into(),
         address: vec!["12 Harbour Street".to_owned(), "Tel. 555 0100".to_owned()],
         footer: "Thank you. Please come again.".to_owned(),
-        kind: PrintKind::Original,
         ..ReceiptStyle::default()
     }
 }
@@ -223,9 +203,7 @@ const LOGO: &str = "iVBORw0KGgoAAAANSUhEUgAAABAAAAAQAQAAAAA3iMLMAAAAF0lEQVR42mNg
 
 /// Compares bytes with a golden file. If `UPDATE_GOLDEN` is set, writes the file first.
 fn check_golden(name: &str, got: &[u8]) {
-    let path: PathBuf = [env!("CARGO_MANIFEST_DIR"), "tests", "golden", name]
-        .iter()
-        .collect();
+    let path = format!("{}/tests/golden/{name}", env!("CARGO_MANIFEST_DIR"));
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         std::fs::write(&path, got).expect("the golden file can be written");
     }
@@ -237,11 +215,12 @@ fn check_golden(name: &str, got: &[u8]) {
     );
 }
 
-fn check(name: &str, receipt: &Receipt, style: &ReceiptStyle) {
-    check_document(name, receipt, &receipt_document(receipt, style));
+/// Compares a receipt with its golden files, and returns its text.
+fn check(name: &str, receipt: &Receipt, style: &ReceiptStyle) -> String {
+    check_document(name, &receipt_document(receipt, style))
 }
 
-fn check_document(name: &str, receipt: &Receipt, document: &Document) {
+fn check_document(name: &str, document: &Document) -> String {
     let text = render_text(document);
     for row in text.lines() {
         assert!(row.chars().count() <= devices::RECEIPT_COLUMNS, "{row}");
@@ -254,9 +233,10 @@ fn check_document(name: &str, receipt: &Receipt, document: &Document) {
         _ => vec![DocumentFormat::Escpos],
     };
     for format in formats.into_iter().filter(|f| *f != DocumentFormat::Text) {
-        let bytes = format.render(document, &format!("Receipt {}", receipt.id));
+        let bytes = format.render(document, "Receipt 1-000042");
         check_golden(&format!("{name}.{}", format.name()), &bytes);
     }
+    text
 }
 
 #[test]
@@ -289,9 +269,9 @@ fn everything() -> Receipt {
         },
     ];
     let mut receipt = receipt(&sold, &[("3 for 2 on cola", "1.49")], &["10.00", "20.00"]);
-    receipt.customer = Some(CustomerId::from("900017"));
+    receipt.customer = Some("900017".into());
     receipt.lines[2].price_override = Some(OverrideReason {
-        by: EmployeeId::from("201"),
+        by: "201".into(),
         reason: "shelf label".to_owned(),
     });
     receipt
@@ -364,7 +344,7 @@ fn terminal_text_is_printed_and_the_card_slip_has_a_signature_line() {
     let printed = ReceiptAttachment::CardSlip
         .build_document(&receipt, &style())
         .unwrap();
-    check_document("card_slip_signed", &receipt, &printed);
+    check_document("card_slip_signed", &printed);
 }
 
 #[test]
@@ -404,32 +384,16 @@ fn a_receipt_has_the_logo_and_the_link_of_the_store() {
 /// Returns a cart that has been saved as a quote or order.
 fn saved_cart(sold: Receipt, kind: DocumentKind) -> Cart {
     Cart {
-        offers: Vec::new(),
-        reservations: Vec::new(),
-        takeovers: 0,
-        refused_scans: Vec::new(),
-        version: 0,
-        id: sold.cart,
-        book: sold.book,
-        day: sold.day,
-        opened_at: sold.opened_at,
-        reference: None,
         lines: sold.lines,
         customer: Some(("900017".into(), Tier::Gold)),
-        age_confirmed: 0,
-        phase: CartPhase::Selling,
-        tenders: Vec::new(),
         notes: vec!["Ring twice.".to_owned()],
-        terms: Terms::default(),
-        ticket_secret: None,
-        refund_override: None,
-        voids: None,
         document: Some(Box::new(SavedDocument {
             kind,
             until: Some("2026-12-24".parse().unwrap()),
             due: sold.totals.total,
             totals: Box::new(sold.totals),
         })),
+        ..Cart::new(sold.cart, sold.book, sold.day, sold.opened_at)
     }
 }
 
@@ -444,12 +408,11 @@ fn quote_and_order_tickets_itemize_their_price() {
             at,
             language.into(),
         );
-        check_document(name, &everything(), &printed);
+        check_document(name, &printed);
     };
-    let sold = everything();
-    let quote = saved_cart(sold.clone(), DocumentKind::Quote);
+    let quote = saved_cart(everything(), DocumentKind::Quote);
     check("quote", &quote, Language::German);
-    let mut order = saved_cart(sold, DocumentKind::Order);
+    let mut order = saved_cart(everything(), DocumentKind::Order);
     order.tenders = vec![Tender::Cash {
         amount: money("5.00"),
     }];
@@ -485,7 +448,7 @@ fn receipt_attachments_are_laid_out() {
         ("card_slip", ReceiptAttachment::CardSlip),
         ("store_credit", ReceiptAttachment::StoreCredit),
     ] {
-        check_document(name, &receipt, &lay_out(attachment, &receipt).unwrap());
+        check_document(name, &lay_out(attachment, &receipt).unwrap());
         assert_eq!(
             lay_out(attachment, &in_training),
             None,
@@ -515,8 +478,7 @@ fn a_training_receipt_is_marked_and_has_no_barcodes() {
     receipt.id = "T3-000042".into();
     receipt.detail.coupons_printed = vec![coupon("SPRING")];
     receipt.detail.training = true;
-    check("training", &receipt, &style());
-    let text = render_text(&receipt_document(&receipt, &style()));
+    let text = check("training", &receipt, &style());
     assert_eq!(text.matches("*** TRAINING ***").count(), 2, "{text}");
     // A training receipt has nothing that can be scanned.
     assert!(!text.contains("SPRING") && !text.contains("*T3-"), "{text}");
@@ -587,7 +549,7 @@ fn a_tax_is_printed_as_a_rate_of_its_base_only_if_it_multiplies() {
         ("1.20", "2.40, rounded per item", "% of"),
     ] {
         let receipt = receipt(&[plain("Tea", price), plain("Tea", price)], &[], &["9.00"]);
-        let text = devices::render_text(&devices::receipt_document(&receipt, &style()));
+        let text = render_text(&receipt_document(&receipt, &style()));
         assert!(text.contains(expected) && !text.contains(absent), "{text}");
         assert_eq!(text.matches("Tea").count(), 1, "{text}");
     }

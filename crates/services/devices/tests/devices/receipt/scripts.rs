@@ -150,6 +150,13 @@ fn printed_bytes(suffix: &str, document: &Document) -> Vec<u8> {
     std::fs::read(path).unwrap()
 }
 
+/// Saves a file for inspection if `PRINTOUTS` is set.
+fn save(name: &str, contents: impl FnOnce() -> Vec<u8>) {
+    if let Some(dir) = std::env::var_os("PRINTOUTS") {
+        std::fs::write(Path::new(&dir).join(name), contents()).unwrap();
+    }
+}
+
 fn without_spaces(text: &str) -> String {
     text.replace(' ', "")
 }
@@ -184,32 +191,34 @@ fn a_receipt_in_each_language_prints_without_images() {
 
 #[test]
 fn a_receipt_in_the_code_page_is_readable_on_every_roll() {
-    check_readable(STORES.iter().filter(|store| store.fits_code_page));
+    check_readable(true);
 }
 
 #[test]
 #[ignore = "needs fonts; run with --include-ignored"]
 fn a_receipt_is_readable_in_every_script_on_every_roll() {
     if has_fonts_for(&STORES.map(|store| store.name).concat()) {
-        check_readable(STORES.iter().filter(|store| !store.fits_code_page));
+        check_readable(false);
     }
 }
 
-fn check_readable<'a>(stores: impl Iterator<Item = &'a SampleStore>) {
+fn check_readable(fits_code_page: bool) {
     let rolls = [
         ("", 512, true),
         (",48columns", 576, true),
         (",58mm,no-cutter", 384, false),
     ];
-    for store in stores {
+    for store in STORES
+        .iter()
+        .filter(|store| store.fits_code_page == fits_code_page)
+    {
         let document = store.receipt();
         for (roll, width, is_cut) in rolls {
             let printout = print(&printed_bytes(roll, &document), width);
             assert_eq!(printout.is_cut, is_cut);
-            if let Some(dir) = std::env::var_os("PRINTOUTS") {
-                let file = format!("{}-{width}.png", store.language);
-                std::fs::write(Path::new(&dir).join(file), printout.to_png()).unwrap();
-            }
+            save(&format!("{}-{width}.png", store.language), || {
+                printout.to_png()
+            });
             let text = printout.parts.iter().filter_map(|part| match part {
                 Part::Text(text) => Some(text.as_str()),
                 _ => None,
@@ -235,10 +244,7 @@ fn check_readable<'a>(stores: impl Iterator<Item = &'a SampleStore>) {
             }
         }
         let pdf = DocumentFormat::Pdf.render(&document, store.name);
-        if let Some(dir) = std::env::var_os("PRINTOUTS") {
-            let file = format!("{}.pdf", store.language);
-            std::fs::write(Path::new(&dir).join(file), pdf).unwrap();
-        }
+        save(&format!("{}.pdf", store.language), || pdf);
         let page = String::from_utf8(DocumentFormat::Html.render(&document, store.name)).unwrap();
         assert!(store.items.iter().all(|name| page.contains(name)), "{page}");
     }
@@ -333,9 +339,7 @@ fn printers_without_the_code_page_get_the_same_receipt_as_images() {
     let document = STORES[0].receipt();
     let printout = print(&printed_bytes(",image", &document), 512);
     assert_eq!(images(&printout).count(), printout.parts.len());
-    if let Some(dir) = std::env::var_os("PRINTOUTS") {
-        std::fs::write(Path::new(&dir).join("images.png"), printout.to_png()).unwrap();
-    }
+    save("images.png", || printout.to_png());
 
     // The two printers have different margins, so compare each row from its first dot to its last.
     let ink = |rows: &[Vec<bool>]| {

@@ -8,7 +8,7 @@ use ledger::{Ed25519Verifier, LaneKeys};
 use model::{Figures, Tally};
 use money::{Currency, Money};
 use oracle::Figure::*;
-use oracle::{Bookkeeper, Figure, Note, Sums};
+use oracle::{Bookkeeper, Note, Sums};
 use reports::accounting::{self, AccountingFormat};
 use reports::value::SqlValue;
 use reports::{
@@ -19,7 +19,7 @@ use testkit::journals::{STORE, lane};
 
 use super::month::{Month, PRODUCTS, PROMOTED};
 use super::store::{REGISTERS, Store};
-use crate::shop::SCOPE;
+use crate::shop::{SCOPE, between};
 
 /// The report tables in memory.
 pub struct Database(rusqlite::Connection);
@@ -74,16 +74,6 @@ pub fn export(store: &Store) -> Vec<u8> {
     let mut csv = Vec::new();
     accounting::write_entries(&mut csv, &entries, AccountingFormat::Journal).unwrap();
     csv
-}
-
-/// Amounts by row and column. A missing amount is zero.
-#[derive(Default)]
-struct Table(BTreeMap<(String, &'static str), i64>);
-
-impl Table {
-    fn add(&mut self, row: &str, column: &'static str, amount: i64) {
-        *self.0.entry((row.to_owned(), column)).or_default() += amount;
-    }
 }
 
 /// A column of a report: its name, its amount in a row, and the bookkeeper's.
@@ -172,6 +162,14 @@ fn group_key(note: &Note, group: SalesGroup) -> Option<String> {
     }
 }
 
+/// Pairs each row of a report with its key.
+fn keyed<R>(
+    rows: Result<Vec<R>, ReportError>,
+    key: fn(&R) -> String,
+) -> impl Iterator<Item = (String, R)> {
+    rows.unwrap().into_iter().map(move |row| (key(&row), row))
+}
+
 fn named(name: &str) -> Option<String> {
     (!name.is_empty()).then(|| name.to_owned())
 }
@@ -233,22 +231,23 @@ impl Differences {
         expected: &BTreeMap<String, Sums>,
         columns: &[Column<R>],
     ) {
-        let mut found = Table::default();
+        // Amounts by row and column. A missing amount is zero.
+        let mut found = BTreeMap::new();
         for (key, row) in rows {
             for (column, of_row, _) in columns {
-                found.add(&key, column, of_row(&row));
+                *found.entry((key.clone(), *column)).or_insert(0) += of_row(&row);
             }
         }
 
         for (key, sums) in expected {
             for (column, _, of_sums) in columns {
-                let amount = found.0.remove(&(key.clone(), *column)).unwrap_or(0);
+                let amount = found.remove(&(key.clone(), *column)).unwrap_or(0);
                 if amount != of_sums(sums) {
                     self.compare_amounts(&format!("{name}: {key} {column}"), amount, of_sums(sums));
                 }
             }
         }
-        for ((key, column), amount) in found.0 {
+        for ((key, column), amount) in found {
             self.compare_amounts(&format!("{name}: {key} {column}"), amount, 0);
         }
     }
@@ -270,7 +269,7 @@ impl Differences {
 
         let taxes = by(&|note| named(&note.about.tax));
         let group = |group| by(&|note| group_key(note, group));
-        let sections: [(&str, &model::Sums, &BTreeMap<_, _>, Figure); 7] = [
+        let sections = [
             (
                 "tenders",
                 &tally.tenders,
@@ -401,13 +400,13 @@ impl Differences {
                 }
             })
         };
-        let keyed = |rows: Vec<SalesRow>| rows.into_iter().map(|row| (row.key.clone(), row));
+        let by_key = |rows| keyed(rows, |row: &SalesRow| row.key.clone());
         let all_columns = [LINE_SALES, RECEIPT_SALES].concat();
 
         for group in [
             Total, Day, Week, Month, Hour, Store, Region, Lane, Cashier, Department, Item,
         ] {
-            let rows = keyed(reports::sales(db, filter, group).unwrap());
+            let rows = by_key(reports::sales(db, filter, group));
             let columns = match group {
                 Department | Item => LINE_SALES,
                 _ => &all_columns,
@@ -423,17 +422,17 @@ impl Differences {
 
         let rows = reports::item_sales(db, filter, SalesRanking::Profit, RowRange::first(10));
         let expected = by(&|note| group_key(note, Item));
-        self.compare("the top items", keyed(rows.unwrap()), &expected, LINE_SALES);
+        self.compare("the top items", by_key(rows), &expected, LINE_SALES);
 
-        let rows = reports::sales_before_hour(db, filter, Total, 12).unwrap();
+        let rows = reports::sales_before_hour(db, filter, Total, 12);
         let expected =
             by(&|note| (note.at.hour < 12 && !note.about.receipt.is_empty()).then(String::new));
-        self.compare("sales before noon", keyed(rows), &expected, &all_columns);
+        self.compare("sales before noon", by_key(rows), &expected, &all_columns);
 
-        let rows = reports::tenders(db, filter).unwrap().into_iter();
+        let rows = reports::tenders(db, filter);
         self.compare(
             "payments",
-            rows.map(|row| (row.kind.clone(), row)),
+            keyed(rows, |row| row.kind.clone()),
             &by(&|note| named(&note.about.tender)),
             &[
                 ("amount", |it| it.amount.minor(), |sums| sums[Tendered]),
@@ -464,14 +463,14 @@ impl Differences {
                 &columns[..2],
             ),
         ] {
-            let rows = rows.unwrap().into_iter().map(|row| (row.name.clone(), row));
+            let rows = keyed(rows, |row| row.name.clone());
             self.compare(name, rows, &taxes, columns);
         }
 
-        let rows = reports::promotions(db, filter).unwrap().into_iter();
+        let rows = reports::promotions(db, filter);
         self.compare(
             "promotions",
-            rows.map(|row| ((row.id == PROMOTED.0).to_string(), row)),
+            keyed(rows, |row| (row.id == PROMOTED.0).to_string()),
             &by(&|note| Some((note.about.item == PROMOTED.0).to_string())),
             &[(
                 "discount",
@@ -480,10 +479,10 @@ impl Differences {
             )],
         );
 
-        let rows = reports::loss_prevention(db, filter).unwrap().into_iter();
+        let rows = reports::loss_prevention(db, filter);
         self.compare(
             "loss prevention",
-            rows.map(|row| (row.cashier.0.clone(), row)),
+            keyed(rows, |row| row.cashier.0.clone()),
             &by(&|note| group_key(note, Cashier)),
             &[
                 (
@@ -530,10 +529,10 @@ impl Differences {
         let books = &month.books;
         let all = RowRange::ALL;
 
-        let rows = reports::receipts(db, filter, &ReceiptCriteria::default(), all).unwrap();
+        let rows = reports::receipts(db, filter, &ReceiptCriteria::default(), all);
         self.compare(
             "receipts",
-            rows.into_iter().map(|row| (row.number.to_string(), row)),
+            keyed(rows, |row| row.number.to_string()),
             &books.sums_by(|note| named(&note.about.receipt)),
             &[
                 ("count", |_| 1, |sums| sums[Receipts]),
@@ -541,14 +540,11 @@ impl Differences {
             ],
         );
 
-        let rows = reports::cash_counts(db, filter, all).unwrap().into_iter();
+        let rows = reports::cash_counts(db, filter, all);
         self.compare(
             "drawers",
-            rows.map(|row| {
-                (
-                    format!("{} {}", row.source.day, row.source.lane_number),
-                    row,
-                )
+            keyed(rows, |row| {
+                format!("{} {}", row.source.day, row.source.lane_number)
             }),
             &books.sums_by(|note| Some(format!("{} {}", note.at.day, note.at.register))),
             &[
@@ -558,11 +554,10 @@ impl Differences {
         );
 
         let cause = Some(reports::MovementCause::Delivery);
-        let rows = reports::stock_movements(db, filter, None, cause, all).unwrap();
+        let rows = reports::stock_movements(db, filter, None, cause, all);
         self.compare(
             "deliveries",
-            rows.into_iter()
-                .map(|row| (format!("{} {}", row.source.day, row.item), row)),
+            keyed(rows, |row| format!("{} {}", row.source.day, row.item)),
             &books.sums_by(|note| {
                 let is_entered = note.about.receipt.is_empty();
                 is_entered.then(|| format!("{} {}", note.at.day, note.about.item))
@@ -574,10 +569,10 @@ impl Differences {
             )],
         );
 
-        let rows = reports::day_closes(db, filter, all).unwrap().into_iter();
+        let rows = reports::day_closes(db, filter, all);
         self.compare(
             "closed days",
-            rows.map(|row| (row.source.day.to_string(), row)),
+            keyed(rows, |row| row.source.day.to_string()),
             &month.closes,
             &[
                 ("closes", |_| 1, |_| 1),
@@ -614,11 +609,7 @@ pub fn differences(mut month: Month, db: &Database, seed: u64) -> Vec<String> {
 
     // Queries for whole months and for some days read different rollups.
     let days = Vec::from_iter(month.closes.keys().map(|day| day.parse().unwrap()));
-    let whole = ReportFilter::new(
-        &SCOPE,
-        "2026-12-01".parse().unwrap(),
-        "2027-04-30".parse().unwrap(),
-    );
+    let whole = between(&SCOPE, "2026-12-01", "2027-04-30");
     let part = ReportFilter::new(&SCOPE, days[1], days[days.len() - 1]);
     differences.compare_sales(db, books, &whole);
     differences.compare_sales(db, books, &part);

@@ -9,11 +9,13 @@ use fastrand::Rng;
 use jiff::ToSpan;
 use jiff::civil::{Date, date};
 use ledger::Entry;
+use model::format_milli;
 use money::{Currency, Rate, Unit};
 use oracle::{At, Bookkeeper, DeliveryId, Line, Origin, Payment, Receipt, Sums, Tax, UnitCost};
+use testkit::journals::{self, usd};
 
 use super::compare::Differences;
-use super::store::{REGISTERS, Store, amount, manager};
+use super::store::{REGISTERS, Store, manager};
 
 /// The share of days on which the store opens. It keeps a month short enough to run thousands.
 const OPEN_PERCENT: u32 = 20;
@@ -96,7 +98,7 @@ impl Country {
 
     /// Returns the store that every month starts from.
     pub fn store(self) -> Store {
-        let item = |id: &str, price| testkit::journals::item(id, price, &[&format!("i:{id}")]);
+        let item = |id: &str, price| journals::item(id, price, &[&format!("i:{id}")]);
         let mut records = self.records();
 
         records.extend(PRODUCTS.map(|product| {
@@ -118,7 +120,7 @@ impl Country {
         let (id, off) = PROMOTED;
         records.push(Record::Promotions(format!(
             "schema = 1\n[[promotion]]\nid = '{id}'\nname = 'Sale'\namount_off = '{}'\nitems = ['{id}']",
-            amount(off)
+            usd(off)
         )));
         Store::new(records)
     }
@@ -177,10 +179,6 @@ pub struct Month {
     purchases: Vec<Purchase>,
     gift_cards: Vec<GiftCard>,
     typos: Vec<Typo>,
-}
-
-fn quantity(milli: i64) -> String {
-    model::format_milli(milli)
 }
 
 /// Converts ten-thousandths of a dollar per unit.
@@ -245,14 +243,6 @@ impl Month {
         self.rng.u32(0..100) < percent
     }
 
-    fn pick(&mut self, count: usize) -> Option<usize> {
-        (count > 0).then(|| self.rng.usize(0..count))
-    }
-
-    fn any_product(&mut self) -> Product {
-        PRODUCTS[self.rng.usize(0..PRODUCTS.len())]
-    }
-
     fn any_milli(&mut self, product: Product, units: Range<i64>) -> i64 {
         let grams = if product.is_weighed {
             self.rng.i64(0..1000)
@@ -299,7 +289,7 @@ impl Month {
         for hour in 8..21 {
             self.store.wait_until(self.today.at(hour, 0, 0, 0));
             let register = self.rng.u32(1..=2);
-            let product = self.any_product();
+            let product = PRODUCTS[self.rng.usize(0..PRODUCTS.len())];
             // The bookkeeper has no rule for an item that starts to be tracked on one side of a partition.
             let may_move = !self.store.is_partitioned() || self.books.on_hand(product.id).is_some();
 
@@ -348,7 +338,7 @@ impl Month {
         } else {
             self.slightly_off(stayed)
         };
-        (self.store).run(register, &format!("drawer {}", amount(found)));
+        self.store.run(register, &format!("drawer {}", usd(found)));
         self.books.open_drawer(&self.at(register), found);
         self.desk(register).float = found;
         self.desk(register).is_confirmed = true;
@@ -386,7 +376,7 @@ impl Month {
     /// Scans an item as line `number`, and sometimes discounts it.
     fn scan(&mut self, register: u32, number: usize, product: Product) -> Line {
         let milli = self.any_milli(product, 1..4);
-        let scan = format!("scan {} x {}", product.id, quantity(milli));
+        let scan = format!("scan {} x {}", product.id, format_milli(milli));
         self.store.run(register, &scan);
 
         let mut discount = 0;
@@ -394,10 +384,8 @@ impl Month {
             discount = PROMOTED.1 * milli / 1000;
         } else if self.chance(25) {
             discount = self.rng.i64(1..100) * (milli / 1000);
-            (self.store).run(
-                register,
-                &format!("off {number} {} dented", amount(discount)),
-            );
+            self.store
+                .run(register, &format!("off {number} {} dented", usd(discount)));
         }
 
         Line {
@@ -471,9 +459,9 @@ impl Month {
         let gift_card = self.gift_cards.iter().position(is_usable);
         if let Some(number) = gift_card {
             let spent = due.min(self.gift_cards[number].balance);
-            (self.store).run(
+            self.store.run(
                 register,
-                &format!("with gift-card G-{number} {}", amount(spent)),
+                &format!("with gift-card G-{number} {}", usd(spent)),
             );
             self.gift_cards[number].balance -= spent;
             payments.push(payment("gift-card", spent));
@@ -482,7 +470,8 @@ impl Month {
 
         if due > 0 {
             let handed_over = due + self.rng.i64(-1000..2000).max(0);
-            (self.store).run(register, &format!("cash {}", amount(handed_over)));
+            self.store
+                .run(register, &format!("cash {}", usd(handed_over)));
             payments.push(payment("cash", due));
         }
         (payments, gift_card)
@@ -491,7 +480,7 @@ impl Month {
     fn approve(&mut self, register: u32, tip: i64) {
         let response = match tip {
             0 => "terminal approves".to_owned(),
-            _ => format!("terminal tips {}", amount(tip)),
+            _ => format!("terminal tips {}", usd(tip)),
         };
         self.store.run(register, &response);
     }
@@ -514,7 +503,7 @@ impl Month {
     fn sell_gift_card(&mut self, register: u32) {
         let balance = self.rng.i64(1..6) * 1000;
         let number = self.gift_cards.len();
-        let sell = format!("sell gift-card at {} no G-{number}", amount(balance));
+        let sell = format!("sell gift-card at {} no G-{number}", usd(balance));
         self.store.run(register, &sell);
         self.store.run(register, "cash");
 
@@ -527,27 +516,24 @@ impl Month {
         self.finish(register, receipt);
     }
 
-    /// Returns whether a register can refund a purchase without the other one.
-    fn can_refund(&self, register: u32, purchase: &Purchase) -> bool {
-        self.reaches(register, purchase.at.register)
-    }
-
     fn take_return(&mut self, register: u32) {
-        let Some(index) = self.pick(self.purchases.len()) else {
+        if self.purchases.is_empty() {
             return;
-        };
+        }
+
+        let index = self.rng.usize(0..self.purchases.len());
         let purchase = &self.purchases[index];
         let number = purchase.receipt.number.clone();
         let line = self.rng.u32(1..=purchase.receipt.lines.len() as u32);
         let kept = self.books.kept_milli(&number, line);
-        if kept == 0 || !self.can_refund(register, purchase) {
+        if kept == 0 || !self.reaches(register, purchase.at.register) {
             return;
         }
 
         let milli = kept.min(self.rng.i64(1..=3) * 1000);
         let is_restocked = self.chance(80);
         let damaged = if is_restocked { "" } else { "damaged" };
-        let text = format!("return {number} {line} x {} {damaged}", quantity(milli));
+        let text = format!("return {number} {line} x {} {damaged}", format_milli(milli));
         self.store.run(register, &text);
 
         let origin = Origin {
@@ -597,19 +583,19 @@ impl Month {
 
     /// Voids the latest sale, if it was made today and nothing was returned.
     fn void(&mut self, register: u32) {
-        let Some(purchase @ Purchase { at, receipt, .. }) = self.purchases.last() else {
+        let Some(Purchase { at, receipt, .. }) = self.purchases.last() else {
             return;
         };
         let mut sold = (1..).zip(&receipt.lines);
         let is_whole =
             sold.all(|(line, it)| self.books.kept_milli(&receipt.number, line) == it.milli);
-        if !is_whole || at.day != self.today.to_string() || !self.can_refund(register, purchase) {
+        if !is_whole || at.day != self.today.to_string() || !self.reaches(register, at.register) {
             return;
         }
 
         let mut receipt = receipt.clone();
         let is_own = at.register == register;
-        (self.store).run(
+        self.store.run(
             register,
             &format!("void receipt {} mistake", receipt.number),
         );
@@ -669,10 +655,11 @@ impl Month {
         let text = format!(
             "stock receive {} x {} {at_cost}",
             product.id,
-            quantity(milli)
+            format_milli(milli)
         );
         self.store.run(register, &text);
-        (self.books).deliver(&self.at(register), product.id, milli, cost.map(unit_cost))
+        self.books
+            .deliver(&self.at(register), product.id, milli, cost.map(unit_cost))
     }
 
     fn correct_typo(&mut self, register: u32) {
@@ -694,9 +681,9 @@ impl Month {
             .map_or(5000, |(milli, _)| milli);
         let found = (expected + self.any_milli(product, -2..2)).max(0);
 
-        (self.store).run(
+        self.store.run(
             register,
-            &format!("stock count {} x {}", product.id, quantity(found)),
+            &format!("stock count {} x {}", product.id, format_milli(found)),
         );
         self.books
             .count_stock(&self.at(register), product.id, found);
@@ -708,7 +695,11 @@ impl Month {
     fn write_off(&mut self, register: u32, product: Product) {
         let milli = self.any_milli(product, 1..3);
 
-        let text = format!("stock adjust {} x -{} broken", product.id, quantity(milli));
+        let text = format!(
+            "stock adjust {} x -{} broken",
+            product.id,
+            format_milli(milli)
+        );
         self.store.run(register, &text);
         self.books.write_off(&self.at(register), product.id, milli);
     }
@@ -733,7 +724,7 @@ impl Month {
         }
 
         let at = self.at(register);
-        let text = amount(minor);
+        let text = usd(minor);
         match self.rng.u32(0..4) {
             0 => {
                 self.store.run(register, &format!("pay in {text} change"));
@@ -752,11 +743,11 @@ impl Month {
 
     /// Enters a count, and returns the cash that stays in the drawer.
     fn enter_count(&mut self, register: u32, counted: i64) -> i64 {
-        let mut text = format!("count {}x1", amount(counted));
+        let mut text = format!("count {}x1", usd(counted));
         let mut stays = self.desk(register).float;
         if self.chance(30) {
             stays = self.rng.i64(100..300) * 100;
-            text += &format!(" stays {}", amount(stays));
+            text += &format!(" stays {}", usd(stays));
         }
 
         self.store.run(register, &text);
@@ -814,7 +805,8 @@ impl Month {
         let is_covered = |note: &oracle::Note| note.at.register == register && note.number >= start;
         let name = format!("register {register}'s Z report on {}", self.today);
         let period = &self.store.register(register).period;
-        (self.differences).compare_tally(&name, period, &self.books, &is_covered);
+        self.differences
+            .compare_tally(&name, period, &self.books, &is_covered);
 
         self.store.run(register, "z");
         self.desk(register).period_start = self.books.notes().len();

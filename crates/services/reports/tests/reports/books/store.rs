@@ -5,15 +5,13 @@ use std::fmt::Write;
 use catalog::{Employee, Record, Reference, Role};
 use ledger::{Edit, Entry, Fact, Hlc, MemoryTables, Proposal, StoreView};
 use model::{Event, LocalTime, Refusal, Register};
-use money::{Currency, Money};
-use promotions::{CompiledBook, PromotionFile};
-use sale::{Context, DecideError, Reservations};
-use testkit::journals::{Journal, STORE, TestStore, employee, lane, register_fact};
-use testkit::syntax::{command, parse_terminal_response};
+use promotions::CompiledBook;
+use sale::Context;
+use testkit::journals::{Journal, TestStore, employee, register_fact};
+use testkit::register::{decide_step, promotion_book};
 
 /// The registers are numbered 1 and 2.
 pub const REGISTERS: [u32; 2] = [1, 2];
-const LETTERS: [char; 2] = ['a', 'b'];
 const OFFSET_MINUTES: i32 = -300;
 
 /// Returns the manager who works at a register.
@@ -23,10 +21,6 @@ pub fn manager(register: u32) -> Employee {
         pin_hash: "7391".to_owned(),
         ..employee(&format!("10{register}"))
     }
-}
-
-pub fn amount(minor: i64) -> String {
-    Money::from_minor(minor, Currency::USD).to_string()
 }
 
 #[derive(Clone)]
@@ -59,13 +53,11 @@ impl Store {
 
         let view = store.view();
         let promotions = view.promotions_at(view.version()).unwrap();
-        let file = PromotionFile::parse(promotions.as_deref().unwrap_or("schema = 1")).unwrap();
-        let book = CompiledBook::compile(&file, view.settings().currency).unwrap();
-
+        let book = promotion_book(promotions.as_deref().unwrap_or("schema = 1"));
         Store {
             index: store.index,
             sides: vec![store.tables],
-            lanes: LETTERS.map(|letter| Lane {
+            lanes: ['a', 'b'].map(|letter| Lane {
                 register: Register::default(),
                 journal: Journal::for_lane(letter),
                 applied: 0,
@@ -189,24 +181,13 @@ impl Store {
         self.tell(register, what);
 
         let view = self.view(register);
+        let lane = &self.lanes[register as usize - 1];
         let context = Context {
-            reference: &view,
-            book: &self.book,
-            latest_book: &self.book,
-            in_training: false,
-            now: self.now,
-            store: STORE,
-            lane: lane(LETTERS[register as usize - 1]),
-            lane_number: register,
-            lane_name: "",
-            queries: &view,
-            lookups: None,
-            reservations: Reservations::UNCONTENDED,
             terminal: Some(["T1", "T2"][register as usize - 1]),
             keyed_hash: &|text| ledger::short_digest(text.as_bytes()),
-            pin_matches: &|_, _| true,
+            ..lane.journal.context(&view, &self.book, self.now)
         };
-        let events = decide(self.register(register), &context);
+        let events = decide(&lane.register, &context);
         let events = events.unwrap_or_else(|refusal| panic!("{}refused: {refusal}", self.story));
 
         for event in events {
@@ -221,15 +202,7 @@ impl Store {
     /// Runs a command or a terminal's response, in the syntax of `testkit::syntax`.
     pub fn run(&mut self, register: u32, text: &str) {
         self.decide(register, text, |register, context| {
-            if let Some(response) = text.strip_prefix("terminal ") {
-                let (number, response) = parse_terminal_response(register, response);
-                return sale::handle_card_response(register, number, &response, context);
-            }
-
-            sale::decide(register, &command(text), context).map_err(|error| match error {
-                DecideError::Refused(refusal) => refusal,
-                DecideError::Needs(_) => unreachable!("there are no lookups"),
-            })
+            decide_step(register, text, context)
         });
     }
 }

@@ -8,10 +8,11 @@ use catalog::{Item, Record};
 use jiff::civil::{Date, DateTime};
 use money::{Currency, Money};
 use reports::{ReportFilter, RowRange};
+use testkit::journals::{self, usd};
 
 use super::compare::{self, Database};
 use super::month::{Country, typed_cost};
-use super::store::{REGISTERS, Store, amount, manager};
+use super::store::{REGISTERS, Store, manager};
 use crate::shop::SCOPE;
 
 /// The data is from 2017, and a register distrusts a clock that is so far behind.
@@ -89,7 +90,7 @@ fn open_store(dir: &Path, days: &[(Date, Baskets)]) -> Store {
         let mut item = Item {
             department: row[1].to_lowercase().replace(' ', "-").as_str().into(),
             tax: tax.name.as_str().into(),
-            ..testkit::journals::item(&id, 0, &[&format!("i:{id}")])
+            ..journals::item(&id, 0, &[&format!("i:{id}")])
         };
         item.selling.open_price = true;
         records.push(Record::Item(item));
@@ -123,7 +124,7 @@ fn restock(
 
 fn ring_up(store: &mut Store, register: u32, lines: &[BasketLine], is_by_card: bool) {
     for (number, line) in (1..).zip(lines) {
-        let price = amount(line.unit_price);
+        let price = usd(line.unit_price);
         store.run(
             register,
             &format!("sell {} x {} at {price}", line.product, line.units),
@@ -131,7 +132,7 @@ fn ring_up(store: &mut Store, register: u32, lines: &[BasketLine], is_by_card: b
         if line.discount > 0 {
             store.run(
                 register,
-                &format!("off {number} {} club", amount(line.discount)),
+                &format!("off {number} {} club", usd(line.discount)),
             );
         }
     }
@@ -169,7 +170,7 @@ fn trade(store: &mut Store, days: &[(Date, Baskets)]) {
         for register in REGISTERS {
             let short = i64::from(day.day() % 7 == 0) * 125;
             let counted = store.register(register).contents.cash_minor - short;
-            store.run(register, &format!("count {}x1", amount(counted)));
+            store.run(register, &format!("count {}x1", usd(counted)));
             store.run(register, "z");
         }
         store.run(1, &format!("close store {day}"));
@@ -269,7 +270,7 @@ fn hledger_computes_the_same_figures_from_the_export() {
         ),
     ];
     for (name, computed, reported) in figures {
-        println!("{name}: {}", amount(computed));
+        println!("{name}: {}", usd(computed));
         assert_eq!(computed, reported, "{name}");
         assert_ne!(computed, 0, "{name}");
     }

@@ -114,14 +114,15 @@ impl Instance {
             OfferKind::Parts {
                 parts, whole, cost, ..
             } => {
-                let rewards = parts.iter().enumerate();
-                let best: Vec<i64> = rewards
+                let best: Vec<i64> = parts
+                    .iter()
+                    .enumerate()
                     .map(|(part, (_, reward))| {
                         self.best_gain(Placement { offer, part }, *reward, *whole)
                     })
                     .collect();
                 let supply = |part: usize| self.units_for(offer, part) * 1_000 / parts[part].0;
-                let scarcest = (0..parts.len()).min_by_key(|&part| (supply(part), part));
+                let scarcest = (0..parts.len()).min_by_key(|&part| supply(part));
                 initial_part_prices(parts, &best, *cost, scarcest)
             }
             OfferKind::Cheapest { of, reward, .. } => {
@@ -133,10 +134,9 @@ impl Instance {
     }
 
     fn best_gain(&self, place: Placement, reward: Reward, whole: Reward) -> i64 {
-        let kinds = self.eligible[place.offer].iter();
-        let kinds = kinds.map(|kind| &self.kinds[*kind]);
-        let takes = kinds.filter(|kind| kind.placements.binary_search(&place).is_ok());
-        let gains = takes.map(|kind| part_discount(kind.value, reward, whole) - kind.standalone);
+        let gains = self
+            .eligible_units(place)
+            .map(|kind| part_discount(kind.value, reward, whole) - kind.standalone);
         gains.max().unwrap_or(0)
     }
 
@@ -201,10 +201,10 @@ impl Instance {
         step_size: i128,
         checkpoint: &mut Checkpoint,
     ) {
-        let mut turned: Vec<usize> = Vec::new();
+        let mut turned = Vec::new();
         let mut directions: Vec<i128> = Vec::new();
         for (at, rules) in self.offers.iter().enumerate() {
-            if paid.is_paid(at) || rules.limit_price > 0 {
+            if paid.offers[at] || rules.limit_price > 0 {
                 turned.push(at);
                 rules.subgradient(paid.of(at), &mut directions);
             }
@@ -279,8 +279,7 @@ impl Instance {
             any = true;
             for (member, _) in self.members_of(unit) {
                 let places = kinds[*member].placements.iter().copied();
-                let left: Vec<Placement> = places.filter(|place| !gone.contains(place)).collect();
-                kinds[*member].placements = left.into();
+                kinds[*member].placements = places.filter(|place| !gone.contains(place)).collect();
             }
         }
 
@@ -336,10 +335,6 @@ impl PriceUsage {
 
     fn of(&self, offer: usize) -> &[i128] {
         &self.times[self.from[offer]..self.from[offer + 1]]
-    }
-
-    fn is_paid(&self, offer: usize) -> bool {
-        self.offers[offer]
     }
 }
 
@@ -495,9 +490,7 @@ fn make_non_increasing(prices: &mut [i128]) {
 
     let mut at = 0;
     for (sum, count) in pools {
-        for price in &mut prices[at..at + count as usize] {
-            *price = sum.div_euclid(count).max(0);
-        }
+        prices[at..at + count as usize].fill(sum.div_euclid(count).max(0));
         at += count as usize;
     }
     debug_assert!(

@@ -12,6 +12,8 @@
 //! The remaining sets are enumerated. The search then chooses among them, handling one group of identical
 //! units at a time. If two partial solutions leave the same units, the one with the smaller loss is kept.
 
+use itertools::Itertools;
+
 use super::{Instance, OfferKind, SCALE};
 use crate::solver::{ChosenSet, SetOffer, WorkBudget, has_title, has_unit_left};
 
@@ -56,6 +58,7 @@ struct PartialSolution {
     chosen: u32,
 }
 
+#[derive(Default)]
 pub(in crate::solver::label_setting) struct PackingResult {
     /// The gain and sets of a solution that beats the incumbent, if one was found.
     pub better: Option<(i64, Vec<ChosenSet>)>,
@@ -73,11 +76,7 @@ impl Instance {
         incumbent: i64,
         work: &mut WorkBudget,
     ) -> PackingResult {
-        let mut packed = PackingResult {
-            better: None,
-            proven: false,
-            intractable: false,
-        };
+        let mut packed = PackingResult::default();
 
         let bound = self.total_gain_bound();
         let capped = self
@@ -93,7 +92,7 @@ impl Instance {
 
         let mut allowed = search.allowed_loss(incumbent);
         if allowed < 0 {
-            packed.proven = self.is_complete();
+            packed.proven = self.is_complete;
             return packed;
         }
 
@@ -108,7 +107,7 @@ impl Instance {
             }
 
             if !found.truncated || allowed < 0 {
-                packed.proven = self.is_complete() && listed >= allowed;
+                packed.proven = self.is_complete && listed >= allowed;
                 break;
             }
             if search.is_intractable(allowed) {
@@ -156,9 +155,8 @@ impl<'g> Search<'g> {
         let mut dual_prices: Vec<i64> = kinds
             .map(|kind| i64::try_from(instance.max_net_gain(kind)).ok())
             .collect::<Option<_>>()?;
-        let count = |members: &[(usize, u32)]| members.iter().map(|(_, count)| count).sum::<u32>();
         let mut counts: Vec<u16> = (instance.kinds.iter())
-            .map(|unit| u16::try_from(count(instance.members_of(unit))).ok())
+            .map(|unit| u16::try_from(instance.count_of(unit)).ok())
             .collect::<Option<_>>()?;
 
         let mut limit = Vec::with_capacity(instance.offers.len());
@@ -232,8 +230,8 @@ impl<'g> Search<'g> {
                 .then_with(|| (a.loss, a.offer).cmp(&(b.loss, b.offer)))
         });
         sets.dedup_by(|later, earlier| self.resources(later).eq(self.resources(earlier)));
-        sets.sort_by_key(|set| (set.units.first().map(|(kind, _)| *kind), set.loss));
         let first = |set: &CandidateSet| set.units.first().map_or(0, |(kind, _)| *kind);
+        sets.sort_by_key(|set| (first(set), set.loss));
         let kinds = 0..=self.instance.kinds.len();
         self.from = kinds
             .map(|kind| sets.partition_point(|set| first(set) < kind))
@@ -256,26 +254,18 @@ impl<'g> Search<'g> {
         self.chosen.clear();
         self.chosen.push((0, 0));
 
-        let mut truncated = false;
         let mut left = self.counts.clone();
         let mut partials = vec![PartialSolution::default()];
-        let mut next_left = Vec::new();
-        let mut next_partials = Vec::new();
+        let mut next = Frontier::default();
         let mut state = Vec::with_capacity(size);
 
         for kind in 0..self.instance.kinds.len() {
-            next_left.clear();
-            next_partials.clear();
+            next.left.clear();
+            next.partials.clear();
             // Divide the budget evenly among the remaining steps.
             let share = work.remaining() / TRY_WORK / (self.instance.kinds.len() - kind) as u64;
-            let most = usize::try_from(share / each).unwrap_or(usize::MAX).max(1);
-            let mut next = Frontier {
-                left: &mut next_left,
-                partials: &mut next_partials,
-                most,
-                tries_left: share.max(1),
-                truncated: false,
-            };
+            next.most = usize::try_from(share / each).unwrap_or(usize::MAX).max(1);
+            next.tries_left = share.max(1);
 
             for (at, partial) in partials.iter().enumerate() {
                 state.clear();
@@ -290,17 +280,16 @@ impl<'g> Search<'g> {
                 );
             }
 
-            truncated |= next.truncated;
             let tries = share.max(1) - next.tries_left;
-            work.spend(tries * TRY_WORK + next_partials.len() as u64 * each);
+            work.spend(tries * TRY_WORK + next.partials.len() as u64 * each);
 
-            let kept = best_partials(&next_left, &next_partials, size);
-            truncated |= kept.len() > width;
+            let kept = best_partials(&next.left, &next.partials, size);
+            next.truncated |= kept.len() > width;
             left.clear();
             partials.clear();
             for at in kept.into_iter().take(width) {
-                left.extend_from_slice(&next_left[at * size..(at + 1) * size]);
-                partials.push(next_partials[at]);
+                left.extend_from_slice(&next.left[at * size..(at + 1) * size]);
+                partials.push(next.partials[at]);
             }
         }
 
@@ -317,7 +306,10 @@ impl<'g> Search<'g> {
             .map(|(at, partial)| (total(at, partial), at));
         let best = ends.min().filter(|(loss, _)| *loss <= allowed);
         let best = best.map(|(loss, at)| (loss, self.sets_of(partials[at].chosen)));
-        Chosen { best, truncated }
+        Chosen {
+            best,
+            truncated: next.truncated,
+        }
     }
 
     /// Generates every way to extend a partial solution with the remaining units in `Instance::kinds[kind]`.
@@ -331,7 +323,7 @@ impl<'g> Search<'g> {
         partial: PartialSolution,
         state: &mut [u16],
         allowed: i64,
-        next: &mut Frontier<'_>,
+        next: &mut Frontier,
     ) {
         if next.partials.len() >= next.most || next.tries_left == 0 {
             next.truncated = true;
@@ -415,14 +407,13 @@ impl<'g> Search<'g> {
         while chosen != 0 {
             let (at, before) = self.chosen[chosen as usize];
             let set = &self.sets[at as usize];
-            let mut units = Vec::with_capacity(set.units.len());
-            for &(kind, part) in &set.units {
-                let mut members = left[self.instance.kinds[kind].members.clone()].iter_mut();
-                if let Some((member, count)) = members.find(|(_, count)| *count > 0) {
-                    *count -= 1;
-                    units.push((*member, part));
-                }
-            }
+            let units = set
+                .units
+                .iter()
+                .filter_map(|&(kind, part)| {
+                    Some((self.instance.kinds[kind].take_member(&mut left)?, part))
+                })
+                .collect();
 
             let offer = self.instance.offers[set.offer].index;
             sets.push(ChosenSet { offer, units });
@@ -435,9 +426,10 @@ impl<'g> Search<'g> {
 }
 
 /// Collects the partial solutions for the next step of the beam search.
-struct Frontier<'n> {
-    left: &'n mut Vec<u16>,
-    partials: &'n mut Vec<PartialSolution>,
+#[derive(Default)]
+struct Frontier {
+    left: Vec<u16>,
+    partials: Vec<PartialSolution>,
     /// The maximum number of partial solutions. `truncated` is set if there would have been more.
     most: usize,
     truncated: bool,
@@ -452,18 +444,17 @@ fn hash_count(at: usize, left: u16) -> u64 {
 /// Returns the index of the best partial solution for each distinct state, smallest loss first.
 fn best_partials(left: &[u16], partials: &[PartialSolution], size: usize) -> Vec<usize> {
     let state = |at: usize| &left[at * size..(at + 1) * size];
-    let mut order: Vec<(u64, i64, usize)> = (partials.iter().enumerate())
+    let mut order = (partials.iter().enumerate())
         .map(|(at, partial)| (partial.hash, partial.loss, at))
-        .collect();
+        .collect_vec();
     order.sort_unstable_by(|a, b| {
         (a.0.cmp(&b.0))
             .then_with(|| state(a.2).cmp(state(b.2)))
             .then_with(|| (a.1, a.2).cmp(&(b.1, b.2)))
     });
     order.dedup_by(|later, earlier| later.0 == earlier.0 && state(later.2) == state(earlier.2));
-    let mut kept: Vec<(i64, usize)> = order.iter().map(|(_, loss, at)| (*loss, *at)).collect();
-    kept.sort_unstable();
-    kept.into_iter().map(|(_, at)| at).collect()
+    order.sort_unstable_by_key(|&(_, loss, at)| (loss, at));
+    order.into_iter().map(|(.., at)| at).collect()
 }
 
 /// Enumerates the sets whose loss is at most `most`.
@@ -484,36 +475,29 @@ impl Enumerator<'_, '_> {
     fn enumerate_offer(&mut self, offers: &[SetOffer], place: usize) -> bool {
         let instance = self.search.instance;
         let offer = &offers[instance.offers[place].index];
-        let slots: Vec<Slot> = match &instance.offers[place].kind {
-            OfferKind::Parts { parts, .. } => {
-                let slots = parts.iter().enumerate().flat_map(|(part, (units, _))| {
-                    std::iter::repeat_n(part, usize::try_from(*units).unwrap_or(0))
-                });
-                let parts: Vec<usize> = slots.collect();
-                return self.enumerate_bundles(offer, place, &parts);
-            }
-            OfferKind::Cheapest { of, units, .. } => {
-                let roles = (0..*of).map(|at| at >= of - units);
-                roles
-                    .map(|free| self.slacks(place, 0, Some(free)))
-                    .collect()
-            }
-            OfferKind::Different { .. } => return self.enumerate_distinct(offer, place),
+        let mut slots = Vec::new();
+        let mut part_of_slot = Vec::new();
+        let mut add_slots = |part, count: i64, free| {
+            slots.resize(slots.len() + count as usize, self.slacks(place, part, free));
+            part_of_slot.resize(slots.len(), part);
         };
 
-        self.fill_part_slots(offer, place, &vec![0; slots.len()], &slots, 0)
-    }
-
-    fn enumerate_bundles(&mut self, offer: &SetOffer, place: usize, parts: &[usize]) -> bool {
-        let mut slots: Vec<Slot> = Vec::with_capacity(parts.len());
-        for (at, &part) in parts.iter().enumerate() {
-            match at.checked_sub(1).filter(|before| parts[*before] == part) {
-                Some(before) => slots.push(slots[before].clone()),
-                None => slots.push(self.slacks(place, part, None)),
+        match &instance.offers[place].kind {
+            OfferKind::Parts { parts, .. } => {
+                for (part, (units, _)) in parts.iter().enumerate() {
+                    add_slots(part, *units, None);
+                }
+            }
+            OfferKind::Cheapest { of, units, .. } => {
+                add_slots(0, of - units, Some(false));
+                add_slots(0, *units, Some(true));
+            }
+            OfferKind::Different { .. } => {
+                let slacks = self.slacks(place, 0, None);
+                return self.extend_distinct_set(offer, place, &slacks, 0);
             }
         }
-        self.units.clear();
-        self.fill_part_slots(offer, place, parts, &slots, 0)
+        self.fill_part_slots(offer, place, &part_of_slot, &slots, 0)
     }
 
     /// Returns the units that can fill a part, with their reduced costs. For a "cheapest unit free" set,
@@ -558,12 +542,12 @@ impl Enumerator<'_, '_> {
             return self.record_set(offer, place);
         };
 
-        let before = at
-            .checked_sub(1)
-            .filter(|before| parts[*before] == parts[at]);
-        let least = before.map_or(0, |before| self.units[before].0);
+        let before = self.units.last().filter(|(_, part)| *part == parts[at]);
+        let least = before.map_or(0, |(kind, _)| *kind);
         for &(kind, slack) in slot.iter().filter(|(kind, _)| *kind >= least) {
-            if lost + slack > self.most || !self.has_spare_unit(kind) {
+            if lost + slack > self.most
+                || !has_unit_left(&self.units, kind, self.search.counts[kind].into())
+            {
                 continue;
             }
             if self.step_exceeds_budget() {
@@ -579,12 +563,6 @@ impl Enumerator<'_, '_> {
         }
 
         true
-    }
-
-    fn enumerate_distinct(&mut self, offer: &SetOffer, place: usize) -> bool {
-        let slacks = self.slacks(place, 0, None);
-        self.units.clear();
-        self.extend_distinct_set(offer, place, &slacks, 0)
     }
 
     /// Recursively extends a distinct-item set with further items, and records each intermediate set.
@@ -619,11 +597,6 @@ impl Enumerator<'_, '_> {
         true
     }
 
-    /// Whether `Instance::kinds[kind]` has a unit that is not yet in the set being built.
-    fn has_spare_unit(&self, kind: usize) -> bool {
-        has_unit_left(&self.units, kind, usize::from(self.search.counts[kind]))
-    }
-
     fn step_exceeds_budget(&mut self) -> bool {
         self.steps += 1;
         self.steps > self.steps_max
@@ -634,8 +607,10 @@ impl Enumerator<'_, '_> {
         self.steps += EVALUATE_SET_WORK;
         let instance = self.search.instance;
         self.priced.clear();
-        let priced = self.units.iter();
-        let priced = priced.map(|&(kind, part)| (instance.kinds[kind].value, part));
+        let priced = self
+            .units
+            .iter()
+            .map(|&(kind, part)| (instance.kinds[kind].value, part));
         self.priced.extend(priced);
         let off = offer.total_discount(&self.priced);
 

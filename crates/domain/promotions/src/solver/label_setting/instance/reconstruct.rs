@@ -3,9 +3,7 @@
 use std::cmp::Reverse;
 
 use super::units::Unit;
-use super::{
-    LAST_TITLE_WORD, OPEN_WORDS, OfferKind, OfferModel, TITLE_MASK_WORD, TITLES_WORD, VALUE_WORD,
-};
+use super::{LAST_TITLE_WORD, OPEN_WORDS, OfferKind, OfferModel, TITLES_WORD, add_title};
 use crate::solver::ChosenSet;
 
 /// An unfinished distinct-item set, as (its encoding in the search state, its units).
@@ -18,7 +16,8 @@ pub(super) struct SetBuilder<'g> {
     parts: Vec<Vec<usize>>,
     /// The open distinct-item sets.
     open: Vec<OpenSet>,
-    done: Vec<ChosenSet>,
+    /// The units of each complete set.
+    done: Vec<Vec<(usize, usize)>>,
 }
 
 impl<'g> SetBuilder<'g> {
@@ -49,18 +48,12 @@ impl<'g> SetBuilder<'g> {
         match (&self.rules.kind, open) {
             (OfferKind::Different { all, .. }, Some(open)) => {
                 let (words, units) = &mut self.open[open];
-                words[TITLES_WORD] += 1;
-                words[VALUE_WORD] += kind.value;
-                words[LAST_TITLE_WORD] = kind.title + 1;
-                words[TITLE_MASK_WORD] |= kind.bit;
+                add_title(words, kind);
                 units.push(unit);
 
                 if words[TITLES_WORD] == *all as i64 {
                     *words = [0; OPEN_WORDS];
-                    self.done.push(ChosenSet {
-                        offer: self.rules.index,
-                        units: std::mem::take(units),
-                    });
+                    self.done.push(std::mem::take(units));
                 }
                 self.open.sort_by_key(|(words, _)| Reverse(*words));
             }
@@ -93,19 +86,20 @@ impl<'g> SetBuilder<'g> {
             );
         }
 
-        self.done.push(ChosenSet {
-            offer: self.rules.index,
-            units,
-        });
+        self.done.push(units);
     }
 
     pub fn finish(self) -> Vec<ChosenSet> {
-        let mut done = self.done;
-        let open = self.open.into_iter().filter(|(_, units)| !units.is_empty());
-        done.extend(open.map(|(_, units)| ChosenSet {
-            offer: self.rules.index,
-            units,
-        }));
-        done
+        let offer = self.rules.index;
+        let open = self
+            .open
+            .into_iter()
+            .map(|(_, units)| units)
+            .filter(|units| !units.is_empty());
+        self.done
+            .into_iter()
+            .chain(open)
+            .map(|units| ChosenSet { offer, units })
+            .collect()
     }
 }

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 
-use crate::solver::{Placement, Placements, SetOffer, Shape, UnitKind};
+use itertools::Itertools;
+
+use crate::solver::{Placement, Placements, SetOffer, UnitKind};
 
 /// A group of units that are interchangeable for this instance's offers.
 pub(super) struct Unit {
@@ -28,8 +30,13 @@ impl Unit {
         (-self.value, self.standalone, &self.placements, self.title)
     }
 
-    pub fn is_eligible_for(&self, offer: usize) -> bool {
-        self.placements.iter().any(|place| place.offer == offer)
+    /// Takes a unit from `left`, a copy of `Instance::members`, and returns its `UnitKind` index.
+    pub fn take_member(&self, left: &mut [(usize, u32)]) -> Option<usize> {
+        let (member, count) = left[self.members.clone()]
+            .iter_mut()
+            .find(|(_, count)| *count > 0)?;
+        *count -= 1;
+        Some(*member)
     }
 }
 
@@ -42,9 +49,7 @@ pub(super) fn instance_units(
     offers: &[SetOffer],
     component: &[usize],
 ) -> (Vec<Unit>, Vec<(usize, u32)>) {
-    let titles_matter = component
-        .iter()
-        .any(|at| matches!(*offers[*at].shape, Shape::Different { .. }));
+    let titles_matter = component.iter().any(|at| offers[*at].shape.is_different());
     let first = component.first().copied().unwrap_or(0);
     let last = component.last().copied().unwrap_or(0);
 
@@ -110,17 +115,13 @@ fn merged(mut units: Vec<Unit>, counts: &[u32]) -> (Vec<Unit>, Vec<(usize, u32)>
 
 /// Assigns a mask bit to each item that occurs in several `Unit`s.
 fn assign_title_bits(units: &mut [Unit]) {
-    let mut kinds_of: BTreeMap<i64, u32> = BTreeMap::new();
-    for unit in units.iter() {
-        *kinds_of.entry(unit.title).or_default() += 1;
-    }
-
-    let several = kinds_of.into_iter().filter(|(_, kinds)| *kinds > 1);
+    let titles = units.iter().map(|unit| unit.title).sorted_unstable();
+    let several = titles.dedup_with_count().filter(|(kinds, _)| *kinds > 1);
     // If there are more items than bits, the extra items share the last bit. They are then treated as the
     // same item, which rules out some valid sets.
     let bits: BTreeMap<i64, i64> = several
-        .zip(0..)
-        .map(|((title, _), bit): ((i64, u32), u32)| (title, 1 << bit.min(62)))
+        .enumerate()
+        .map(|(bit, (_, title))| (title, 1 << bit.min(62)))
         .collect();
 
     for unit in units {
