@@ -306,7 +306,7 @@ impl Releases {
         replace(&self.0, STATE_FILE, &mut &bytes[..], files::private_file())
     }
 
-    /// Makes the launcher end a lane that has not started, and hold back the next one, until the file is dropped.
+    /// Makes the launcher end a lane that is not working, and hold back the next one, until the file is dropped.
     pub fn begin_recovery(&self) -> io::Result<File> {
         self.lock(RECOVERY_LOCK)
     }

@@ -62,6 +62,11 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     }
     restart_on_panic();
     let _log = log_to_files(&args.dir, "lane");
+    // If this start hangs, an outdated "in use" would hide the recoveries.
+    if start_fault::read(&args.dir) == Some(api::StartFault::InUse) {
+        start_fault::clear(&args.dir);
+    }
+
     let needs_setup = args.supervised && first_run::is_unused(&args.dir);
     let mut shutdown = Box::pin(maybe_done(super::shutdown_requested()));
     let mut running = Ok(None);

@@ -19,10 +19,11 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{Releases, own_version, replace};
+use super::{Releases, minute, own_version, replace};
 use crate::report::Report;
 
 const FILE_BYTES_MAX: u64 = 256 << 20;
+const RETRIES_MAX: u32 = 12;
 const PROGRESS_BYTES: usize = 8 << 20;
 /// The time for which a download may make no progress.
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
@@ -168,15 +169,24 @@ impl Source {
     }
 }
 
-/// Resumes after each interruption, for as long as that makes progress.
+/// Resumes after each interruption, until the line has stayed down for [`RETRIES_MAX`] attempts.
 async fn download(url: &str) -> anyhow::Result<Option<Vec<u8>>> {
     let mut bytes = Vec::new();
+    let mut longest = 0;
+    let mut retries = 0;
     loop {
-        let before = bytes.len();
         match download_rest(url, &mut bytes).await {
             Ok(()) => return Ok(Some(bytes)),
             Err(error) if error.status() == Some(StatusCode::NOT_FOUND) => return Ok(None),
-            Err(error) => ensure!(bytes.len() > before, error),
+            Err(_) if bytes.len() > longest => {
+                longest = bytes.len();
+                retries = 0;
+            }
+            Err(error) => {
+                ensure!(longest > 0 && retries < RETRIES_MAX, error);
+                retries += 1;
+                tokio::time::sleep(minute() / 6).await;
+            }
         }
     }
 }

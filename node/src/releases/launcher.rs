@@ -225,7 +225,8 @@ impl Launcher {
 
                     let silence = heard_at.unwrap_or(started).elapsed();
                     let is_hung = state.patience(heard_at.is_some()).is_some_and(|limit| silence > limit);
-                    if is_hung || (heard_at.is_none() && self.must_yield()) {
+                    let is_working = heard_at.is_some() && silence < minute() / 4;
+                    if is_hung || (!is_working && self.must_yield()) {
                         // Wait for the exit, which releases the data directory.
                         child.kill().await?;
                         return Err(io::Error::other("it does not respond"));

@@ -21,6 +21,13 @@ const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
 const LOCK_INTERVAL: Duration = Duration::from_millis(50);
 
 pub async fn handle(dir: &Path, request: MachineRequest) -> QueryReply {
+    // If the launcher cannot be told, a recovery still works unless the lane hangs.
+    let is_recovery = matches!(
+        request,
+        MachineRequest::Rejoin { .. } | MachineRequest::SetDataAside
+    );
+    let _recovery = (is_recovery && is_launched()).then(|| Releases::of_lane(dir).begin_recovery());
+
     let recovered = match request {
         MachineRequest::ListWifi => return QueryReply::Wifi(wifi::list().await),
         MachineRequest::ConnectWifi(network, password) => {
@@ -34,9 +41,6 @@ pub async fn handle(dir: &Path, request: MachineRequest) -> QueryReply {
 
 /// Waits for the lock. Returns `None` if the directory is unusable, in which case no lane runs in it either.
 async fn lock(dir: &Path) -> Result<Option<SharedDisk>, SetupFault> {
-    // Without this lock, a recovery still works unless the lane hangs.
-    let _recovery = is_launched().then(|| Releases::of_lane(dir).begin_recovery());
-
     let started = Instant::now();
     while started.elapsed() < LOCK_TIMEOUT {
         match lock_dir(dir) {
