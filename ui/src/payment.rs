@@ -111,6 +111,16 @@ pub(crate) fn missing_number(with: &mut PaymentMethod) -> Option<(&mut String, &
     number.is_empty().then_some((number, label))
 }
 
+/// Returns the query for a gift card's balance, once its number is known.
+pub(crate) fn balance_query(with: PaymentMethod) -> Option<api::Query> {
+    match with {
+        PaymentMethod::GiftCard { number } if !number.is_empty() => {
+            Some(api::Query::GiftCard { number })
+        }
+        _ => None,
+    }
+}
+
 /// A reason to ask before sending a tender. They are checked in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PaymentWarning {

@@ -5,7 +5,7 @@ use model::PaymentMethod;
 use money::Money;
 
 use super::{open_sheet, pay};
-use crate::payment::missing_number;
+use crate::payment::{balance_query, missing_number};
 use crate::sheet::{
     FieldValues, Figure, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField,
 };
@@ -61,10 +61,8 @@ impl TenderSheet {
     }
 
     fn request_balance(&self, cx: &mut SheetContext<'_>) {
-        if let PaymentMethod::GiftCard { number } = self.method(cx.values())
-            && !number.is_empty()
-        {
-            cx.query(NUMBER, api::Query::GiftCard { number });
+        if let Some(query) = balance_query(self.method(cx.values())) {
+            cx.query(NUMBER, query);
         }
     }
 }
