@@ -315,12 +315,12 @@ fn a_lane_that_restarts_without_its_customers_soon_gets_them_again() {
 #[ignore = "slow; run with --include-ignored"]
 fn a_clone_on_other_hardware_casts_no_vote() {
     // The checks excuse a second quorum only for a clone that cannot recognize itself.
-    for (lanes, companion) in [(2, ""), (3, "companion = 3")] {
+    for (lanes, companion) in [(2, ""), (2, "companion = 2"), (3, "companion = 3")] {
         check(
             1,
-            &format!("lanes = {lanes}\nduration = '15s'\nworkload = {{ rate = 6, scans = 1 }}"),
+            &format!("lanes = {lanes}\nduration = '30s'\nworkload = {{ rate = 3, scans = 1 }}"),
             &format!(
-                "[[fault]]\nkind = 'clone-offline'\nat = '6s'\nduration = '8s'\nlane = 1\n\
+                "[[fault]]\nkind = 'clone-offline'\nat = '6s'\nduration = '23s'\nlane = 1\n\
                  new_hardware = true\n{companion}"
             ),
         );

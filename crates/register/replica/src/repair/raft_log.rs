@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use consensus::Consensus;
-use ledger::LaneRecord;
+use ledger::{LaneRecord, SuccessionCause};
 use storage::Journal;
 
 use crate::base::error::LaneError;
@@ -117,7 +117,8 @@ fn repair_delay(core: &Core) -> Option<Duration> {
 }
 
 /// Whether this lane is a member, and reaches all the others. A successor stands in for its predecessor until its
-/// admission is among the `committed` lanes, because it may be the same machine.
+/// admission is among the `committed` lanes, because it may be the same machine. A known copy is not, so a manager
+/// must decide, unless the store has no other lane.
 fn are_all_present(core: &Core, lanes: &[LaneRecord], committed: &[LaneRecord]) -> bool {
     let is_own = |lane: &LaneRecord| lane.lane == core.identity.lane;
     if committed.is_empty() || !lanes.iter().any(|lane| is_own(lane) && lane.is_member()) {
@@ -134,13 +135,25 @@ fn are_all_present(core: &Core, lanes: &[LaneRecord], committed: &[LaneRecord]) 
     }
 
     let is_new = |lane: &LaneRecord| committed.iter().all(|known| known.lane != lane.lane);
+    let had_one_lane = committed.iter().filter(|lane| lane.is_member()).count() == 1;
+    let stands_in = |heir: &LaneRecord| is_new(heir) && (had_one_lane || !is_copy(core, heir));
     let is_present = |lane: &LaneRecord| {
         is_own(lane)
             || core.can_reach(lane)
             || lanes
                 .iter()
-                .any(|heir| heir.predecessor == Some(lane.lane) && is_new(heir))
+                .any(|heir| heir.predecessor == Some(lane.lane) && stands_in(heir))
     };
     lanes.iter().filter(|lane| lane.is_member()).all(is_present)
         && unlisted.iter().all(|peer| core.custody.has_answered(peer))
+}
+
+/// Whether a successor's certificate, which is the first entry of its journal, says that it is a copy.
+fn is_copy(core: &Core, heir: &LaneRecord) -> bool {
+    let entries = core
+        .journal
+        .read_cached(heir.lane, 1, 1, 1)
+        .unwrap_or_default();
+    let certificate = entries.first().and_then(ledger::Entry::certificate);
+    certificate.is_some_and(|it| it.admission.succession == Some(SuccessionCause::Copied))
 }
