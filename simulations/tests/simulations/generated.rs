@@ -498,3 +498,9 @@ fn lanes_open_again_when_a_peer_knows_of_a_later_epoch() {
 fn a_store_asks_for_card_results_before_it_reports_them_overdue() {
     check_drawn(1798727427706, include_str!("swarm-1798727427706.toml"));
 }
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn a_late_denial_answers_the_retry() {
+    check_drawn(1798734511658, include_str!("swarm-1798734511658.toml"));
+}

@@ -20,6 +20,8 @@ use crate::{Core, LaneError};
 /// the share is available when the cashier retries.
 const CLAIM_TIMEOUT: Duration = Duration::from_secs(3);
 const CLAIM_RETRY_DELAY: Duration = Duration::from_millis(100);
+/// How long a denial answers the retries of a command that stopped waiting for it.
+const DENIAL_LIFETIME_MS: u64 = 3_000;
 /// How long any command may wait for the only voter's own disk.
 const SLOW_DISK_WAIT_MAX: Duration = Duration::from_secs(2);
 /// How long a waiting command gives the store to elect a new leader.
@@ -68,6 +70,9 @@ pub struct ReservationClient {
     core: Core,
     wallet: Arc<Mutex<Wallet>>,
     round_trips: Arc<Mutex<(u64, Duration)>>,
+    /// The latest denials, with the times at which they expire. On a slow network, each one arrives too late for
+    /// its own command.
+    denials: Arc<Mutex<BTreeMap<LimitedResource, (Shortage, u64)>>>,
 }
 
 impl ReservationClient {
@@ -77,6 +82,7 @@ impl ReservationClient {
             core,
             wallet: Arc::new(Mutex::new(wallet)),
             round_trips: Arc::default(),
+            denials: Arc::default(),
         }
     }
 
@@ -118,15 +124,39 @@ impl ReservationClient {
         let began = self.core.clock.monotonic_time();
         tokio::select! {
             biased;
-            () = self.claim_until(began + limit, reservations, lookups) => {}
+            () = self.claim_until(began + limit, reservations.clone(), lookups) => {}
             () = self.wait_until_cut_off() => {}
             () = self.wait_until_overdue(limit) => {
                 failpoints::sometimes!("a command stops waiting for a reservation");
+                self.recall_denials(reservations, lookups);
             }
         }
         let (count, waited) = &mut *self.round_trips.lock();
         *count += 1;
         *waited += self.core.clock.monotonic_time() - began;
+    }
+
+    fn remember_denial(&self, resource: &LimitedResource, grant: &Grant) {
+        let now_ms = self.now_ms();
+        let mut denials = self.denials.lock();
+        denials.retain(|other, (_, until_ms)| other != resource && now_ms < *until_ms);
+
+        if let Some(holder @ (Shortage::AtLane(_) | Shortage::OnTicket(_))) = &grant.shortage {
+            denials.insert(
+                resource.clone(),
+                (holder.clone(), now_ms + DENIAL_LIFETIME_MS),
+            );
+        }
+    }
+
+    fn recall_denials(&self, wanted: Vec<Reservation>, lookups: &mut Lookups) {
+        for Reservation { resource, .. } in wanted {
+            if let Some((shortage, until_ms)) = self.denials.lock().remove(&resource)
+                && self.now_ms() < until_ms
+            {
+                lookups.record_shortage(resource, shortage);
+            }
+        }
     }
 
     /// Claims reservations and records their shortages. Until `deadline`, repeats a claim that was refused, as it
@@ -248,6 +278,9 @@ impl ReservationClient {
         for (place, want) in share_requests.iter().enumerate() {
             let grant = granted.as_ref().and_then(|(_, grants)| grants.get(place));
             self.wallet().finish_request(want, grant, self.now_ms());
+            if let Some(grant) = grant {
+                self.remember_denial(&want.share.reservation.resource, grant);
+            }
         }
         granted
     }
