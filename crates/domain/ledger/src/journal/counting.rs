@@ -1,6 +1,6 @@
 //! The rule that counts each receipt once, however many copies of it the journals hold.
 //!
-//! A receipt from the losing branch of a forked journal arrives inside [`Fact::Salvaged`]. Several lanes may
+//! A receipt from the losing branch of a forked journal arrives inside [`crate::Fact::Salvaged`]. Several lanes may
 //! salvage it, a later epoch may choose its branch after all, and both machines may finish the sale that was open
 //! on the copied disk. All of these copies have the same [`ReceiptHash`]. The first one counts, for the lane that
 //! printed it, so the store, head office, reports and `verify` get the same totals in any order.
