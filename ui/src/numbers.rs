@@ -112,6 +112,21 @@ mod tests {
     }
 
     #[test]
+    fn a_bill_drops_only_its_zero_cents() {
+        for (text, code, language, country, expected) in [
+            ("20.00", "USD", Language::English, "US", "$20"),
+            ("0.25", "USD", Language::English, "US", "$0.25"),
+            ("1000.00", "USD", Language::English, "US", "$1,000"),
+            ("1000.00", "EUR", Language::German, "DE", "1.000 €"),
+            ("10000", "JPY", Language::English, "JP", "¥10,000"),
+            ("0.005", "KWD", Language::English, "KW", "KWD 0.005"),
+        ] {
+            let locale = Locale::new(language, country.parse().ok());
+            assert_eq!(locale.format_denomination(money(text, code)), expected);
+        }
+    }
+
+    #[test]
     fn suggests_round_cash_amounts() {
         let check = |due: &str, code: &str, expected: &str| {
             let amounts = suggested_cash_amounts(money(due, code));

@@ -8,7 +8,7 @@ use model::{Receipt, Tender, TenderLocation};
 use money::Money;
 
 use super::canvas::{ButtonKind, Canvas};
-use super::keys::{show_input_line, without_zero_cents};
+use super::keys::show_input_line;
 use super::layout::{grid_cells, left_strip, split_bottom, split_right, split_top};
 use super::receipt_code;
 use crate::commands::{Action, command_info};
@@ -165,7 +165,7 @@ fn show_denominations(c: &mut Canvas<'_>, rect: Rect, change: Money, ink: Color3
         let left = rect.left() + (width + SPACE_S) * i as f32;
         let place = Rect::from_min_size(pos2(left, rect.top()), vec2(width, DENOMINATION_HEIGHT));
         c.fill_rounded(place, ink.gamma_multiply(0.16));
-        let caption = format!("{count} × {}", without_zero_cents(&c.format_total(value)));
+        let caption = format!("{count} × {}", c.model.locale().format_denomination(value));
         let font = theme::bold_font(if width < DENOMINATION_WIDTH {
             20.0
         } else {

@@ -169,8 +169,3 @@ pub fn show_input_line(c: &mut Canvas<'_>, rect: Rect) {
         c.draw_icon(side, Icon::Delete, 24.0, c.palette.text_muted);
     }
 }
-
-/// Removes zero cents from a formatted amount, so that a bill is labeled `$20` instead of `$20.00`.
-pub fn without_zero_cents(amount: &str) -> String {
-    amount.replace(".00", "").replace(",00", "")
-}

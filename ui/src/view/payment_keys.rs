@@ -6,7 +6,6 @@ use model::Refusal;
 use money::Money;
 
 use super::canvas::{Button, ButtonKind, Canvas};
-use super::keys::without_zero_cents;
 use super::layout::{ScreenLayout, grid_cells};
 use crate::commands::{Action, ScreenState, command_info};
 use crate::message::Message;
@@ -57,7 +56,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     };
     for (pair, bill) in cells[3..].chunks(2).zip([None].into_iter().chain(bills)) {
         let (label, size) = match bill {
-            Some(bill) => (without_zero_cents(&c.format_total(bill)), 26.0),
+            Some(bill) => (c.model.locale().format_denomination(bill), 26.0),
             None => (c.localize("exact").to_owned(), theme::FONT_SIZE_NAME),
         };
         c.button_for(

@@ -161,8 +161,22 @@ impl Locale {
 
     /// Like [`Locale::format_money`], but keeps any fraction of a minor unit: `$0.035`.
     pub fn format_price(self, price: UnitPrice) -> String {
-        let money = price.ceiling;
-        let amount = self.format_amount(price);
+        self.with_symbol(price, price.ceiling)
+    }
+
+    /// Like [`Locale::format_money`], but writes a whole amount as a bill does: `$20` instead of `$20.00`.
+    pub fn format_denomination(self, money: Money) -> String {
+        let unit = 10_i64.pow(money.currency().minor_digits());
+        if money.minor() % unit == 0 {
+            self.with_symbol(money.minor() / unit, money)
+        } else {
+            self.format_money(money)
+        }
+    }
+
+    /// Formats `number` with the currency symbol of `money`, which has the same sign.
+    fn with_symbol(self, number: impl Display, money: Money) -> String {
+        let amount = self.format_amount(number);
         let symbol = currency_symbol(money.currency());
         let (sign, digits) = amount.split_at(usize::from(money.is_negative()));
         if self.decimal_separator() == ',' {
