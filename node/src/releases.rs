@@ -46,10 +46,12 @@ const STARTS_MAX: u32 = 3;
 /// The number of refused files that are reported until the setting changes.
 const REFUSALS_MAX: usize = 100;
 
-/// Returns the length of a minute for all schedules and timeouts. Tests shorten it.
+/// Returns the length of a minute for all schedules and timeouts. Tests shorten it, which only debug builds allow.
 fn minute() -> Duration {
-    let text = std::env::var("LANEMESH_UPDATE_MINUTE_MS").unwrap_or_default();
-    Duration::from_millis(text.parse().unwrap_or(60_000))
+    match std::env::var("LANEMESH_UPDATE_MINUTE_MS").map(|text| text.parse()) {
+        Ok(Ok(ms)) if cfg!(debug_assertions) => Duration::from_millis(ms),
+        _ => Duration::from_secs(60),
+    }
 }
 
 fn own_version() -> Version {
