@@ -59,6 +59,10 @@ pub async fn report_frames(dir: PathBuf, context: ui::Context) {
         tokio::time::sleep(minute() / 600).await;
     }
 
+    // The old window closes at the first heartbeat, so that one must not be late.
+    let first_frame_poll = minute() / 600;
+    let heartbeat_interval = minute() / 6;
+
     let mut frames = 0;
     while is_launched() {
         let drawn = context.cumulative_frame_nr();
@@ -68,8 +72,13 @@ pub async fn report_frames(dir: PathBuf, context: ui::Context) {
 
         frames = drawn;
         context.request_repaint();
-        // The old window closes at the first heartbeat, so that one must not be late.
-        tokio::time::sleep(minute() / if drawn == 0 { 600 } else { 6 }).await;
+
+        let pause = if drawn == 0 {
+            first_frame_poll
+        } else {
+            heartbeat_interval
+        };
+        tokio::time::sleep(pause).await;
     }
 }
 

@@ -30,7 +30,11 @@ impl Pace {
     fn routine(is_signed_in: bool) -> Pace {
         Pace {
             turn: minute() * 6,
-            quiet: minute() * if is_signed_in { 10 } else { 1 },
+            quiet: if is_signed_in {
+                minute() * 10
+            } else {
+                minute()
+            },
         }
     }
 
