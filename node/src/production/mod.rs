@@ -44,7 +44,8 @@ pub use head_office::HttpHqConnector;
 pub use logs::to_files as log_to_files;
 pub use next_lane::{prepare_identity, staging_dir};
 pub use restart::{
-    PANIC_EXIT_CODE, RestartBackoff, restart_on_panic, restart_process, stop_restarting,
+    PANIC_EXIT_CODE, RestartBackoff, RunOutcome, keep_running, restart_on_panic, restart_process,
+    stop_restarting,
 };
 pub use terminal::TerminalAddress;
 pub use user_files::find_user_files;

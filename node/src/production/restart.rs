@@ -1,4 +1,4 @@
-//! Restarts this process after a panic.
+//! Restarts child processes when they fail, and this process after a panic. Both use [`RestartBackoff`].
 //!
 //! A panic normally ends only its own thread or task, which would leave a lane that reports no problem but
 //! cannot sell. The process instead replaces itself with a new instance of the program. To the lane's data,
@@ -10,6 +10,7 @@ use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use platform::process::{current_exe_command, exec};
+use tokio::sync::watch;
 
 use super::logs;
 
@@ -35,7 +36,7 @@ impl RestartBackoff {
     }
 
     /// Counts the failure of a process that ran for `uptime`.
-    pub fn after_failure(self, uptime: Duration) -> RestartBackoff {
+    fn after_failure(self, uptime: Duration) -> RestartBackoff {
         let earlier = if uptime < RECOVERED_AFTER { self.0 } else { 0 };
         RestartBackoff(earlier.saturating_add(1))
     }
@@ -45,11 +46,40 @@ impl RestartBackoff {
     }
 
     /// Returns no delay after a single failure, and a delay that doubles with each further one.
-    pub fn delay(self) -> Duration {
+    fn delay(self) -> Duration {
         self.0.checked_sub(2).map_or(Duration::ZERO, |doublings| {
             DELAY_MAX.min(DELAY_FIRST * (1 << doublings.min(16)))
         })
     }
+}
+
+/// The way in which one run of a child process ended.
+pub enum RunOutcome<T> {
+    /// The process is not started again.
+    Finished(T),
+    /// The process is started again at once, and its earlier failures are forgotten.
+    Replaced,
+    Failed,
+}
+
+/// Calls `run` until it finishes, or returns `None` once `stop` is set. Repeated failures delay the next run but
+/// never end the attempts, because nobody may be there to start the register.
+pub async fn keep_running<T>(
+    mut stop: watch::Receiver<bool>,
+    mut run: impl AsyncFnMut(RestartBackoff) -> RunOutcome<T>,
+) -> Option<T> {
+    let mut backoff = RestartBackoff::default();
+    while !*stop.borrow() {
+        let started = Instant::now();
+        backoff = match run(backoff).await {
+            RunOutcome::Finished(value) => return Some(value),
+            RunOutcome::Replaced => RestartBackoff::default(),
+            RunOutcome::Failed => backoff.after_failure(started.elapsed()),
+        };
+
+        let _ = tokio::time::timeout(backoff.delay(), stop.changed()).await;
+    }
+    None
 }
 
 /// Makes a panic in any thread restart this process. If the process has been failing repeatedly, this first
@@ -111,5 +141,26 @@ mod tests {
         });
         let expected = [0, 250, 500, 1000, 2000, 4000, 8000, 10_000, 10_000, 0, 250];
         assert_eq!(delays_ms, expected);
+    }
+
+    #[tokio::test]
+    async fn a_process_is_restarted_until_it_finishes_or_is_stopped() {
+        use RunOutcome::{Failed, Finished, Replaced};
+
+        let stop = watch::Sender::new(false);
+        let mut outcomes = [Failed, Failed, Replaced, Failed, Finished(7)].into_iter();
+        let mut failures = Vec::new();
+        let run = async |backoff: RestartBackoff| {
+            failures.push(backoff.0);
+            outcomes.next().unwrap()
+        };
+        assert_eq!(keep_running(stop.subscribe(), run).await, Some(7));
+        assert_eq!(failures, [0, 1, 2, 0, 1]);
+
+        let run = async |_| {
+            assert!(!stop.send_replace(true), "it was started after the stop");
+            Failed::<()>
+        };
+        assert_eq!(keep_running(stop.subscribe(), run).await, None);
     }
 }

@@ -19,7 +19,7 @@ use tokio::sync::watch;
 use super::{Releases, State, minute, send_heartbeat};
 use crate::commands::lane::supervisor::{close, spawn, stop_on_shutdown};
 use crate::commands::window::link;
-use crate::production::RestartBackoff;
+use crate::production::{RunOutcome, keep_running};
 use crate::report::Report;
 
 pub(super) const HEARTBEAT: &str = "lanemesh: working";
@@ -103,12 +103,6 @@ pub fn run(args: LaunchArgs) -> anyhow::Result<Report> {
     })
 }
 
-/// The ways in which a run can end without a failure.
-enum Ending {
-    Restart,
-    Stop,
-}
-
 struct Launcher {
     args: LaunchArgs,
     releases: Releases,
@@ -120,37 +114,35 @@ struct Launcher {
 impl Launcher {
     async fn run(mut self) {
         let part = self.args.part;
-        let mut backoff = RestartBackoff::default();
         self.change(|state| state.forgive_power_cuts(part));
 
-        while !*self.stop.borrow() {
-            if self.must_yield() {
-                tokio::time::sleep(minute() / 600).await;
-                continue;
+        keep_running(self.stop.clone(), async |_| self.run_counted().await).await;
+    }
+
+    /// Runs the process once. The start stays counted unless the run ends without a failure.
+    async fn run_counted(&mut self) -> RunOutcome<()> {
+        let part = self.args.part;
+        if self.must_yield() {
+            tokio::time::sleep(minute() / 600).await;
+            return RunOutcome::Replaced;
+        }
+
+        self.change(|state| {
+            state.count_start(part);
+            self.releases.forget_unusable(state);
+        });
+
+        match self.run_once().await {
+            Ok(ending) => {
+                self.change(|state| {
+                    let starts = state.starts.entry(part).or_default();
+                    *starts = starts.saturating_sub(1);
+                });
+                ending
             }
-
-            self.change(|state| {
-                state.count_start(part);
-                self.releases.forget_unusable(state);
-            });
-
-            let started = Instant::now();
-            match self.run_once().await {
-                Ok(ending) => {
-                    backoff = RestartBackoff::default();
-                    self.change(|state| {
-                        let starts = state.starts.entry(part).or_default();
-                        *starts = starts.saturating_sub(1);
-                    });
-                    if matches!(ending, Ending::Stop) {
-                        return;
-                    }
-                }
-                Err(error) => {
-                    log(&format!("{part:?} failed, and is being restarted: {error}"));
-                    backoff = backoff.after_failure(started.elapsed());
-                    let _ = tokio::time::timeout(backoff.delay(), self.stop.changed()).await;
-                }
+            Err(error) => {
+                log(&format!("{part:?} failed, and is being restarted: {error}"));
+                RunOutcome::Failed
             }
         }
     }
@@ -193,7 +185,7 @@ impl Launcher {
     }
 
     /// Runs the current release until it ends or is replaced. A process that fails is killed.
-    async fn run_once(&mut self) -> io::Result<Ending> {
+    async fn run_once(&mut self) -> io::Result<RunOutcome<()>> {
         let part = self.args.part;
         let initial = self.releases.state();
         let release = self.release(&initial);
@@ -210,7 +202,7 @@ impl Launcher {
         let ending = loop {
             tokio::select! {
                 biased;
-                _ = self.stop.changed() => break Ending::Stop,
+                _ = self.stop.changed() => break RunOutcome::Finished(()),
                 Ok(Some(line)) = lines.next_line() => {
                     if line == HEARTBEAT {
                         let is_first = heard_at.replace(Instant::now()).is_none();
@@ -224,12 +216,12 @@ impl Launcher {
                     }
 
                     // A lane exits to switch releases, and a window when someone shuts the register down.
-                    return Ok(if part == Part::Lane { Ending::Restart } else { Ending::Stop });
+                    return Ok(if part == Part::Lane { RunOutcome::Replaced } else { RunOutcome::Finished(()) });
                 }
                 _ = checks.tick() => {
                     let state = self.releases.state();
                     if self.release(&state) != release {
-                        break Ending::Restart;
+                        break RunOutcome::Replaced;
                     }
 
                     let silence = heard_at.unwrap_or(started).elapsed();
@@ -245,7 +237,7 @@ impl Launcher {
         };
 
         child.stdin = lifeline;
-        if part == Part::Window && matches!(ending, Ending::Restart) {
+        if part == Part::Window && matches!(ending, RunOutcome::Replaced) {
             self.old_window = Some(child);
         } else {
             close(child).await?;

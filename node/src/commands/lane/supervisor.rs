@@ -5,7 +5,7 @@
 
 use std::io;
 use std::process::{ExitStatus, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::Context;
 use platform::process::{current_exe_command, use_own_group};
@@ -15,7 +15,7 @@ use tokio::sync::watch;
 
 use super::{LaneArgs, first_run};
 use crate::commands::shutdown_requested;
-use crate::production::{PANIC_EXIT_CODE, RestartBackoff};
+use crate::production::{PANIC_EXIT_CODE, RunOutcome, keep_running};
 use crate::report::Report;
 
 /// The time that a process has to exit before it is killed. A lane may need 32 s to hand over its vote.
@@ -34,14 +34,14 @@ pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
         .stdout(io::stderr());
     let stop = stop_on_shutdown();
     let lane = async {
-        let ended = keep_running("lane", lane, &stop).await;
+        let ended = supervise("lane", lane, &stop).await;
         stop.send_replace(true);
         ended
     };
     let mut is_shut_down = false;
     let window = async {
-        let ended = keep_running("window", window, &stop).await;
-        is_shut_down = ended.is_ok_and(|status| status.success()) && !*stop.borrow();
+        let ended = supervise("window", window, &stop).await;
+        is_shut_down = matches!(ended, Ok(true)) && !*stop.borrow();
         let closed = is_shut_down || *stop.borrow();
         if !closed && !first_run::has_no_lane(&args.dir) {
             eprintln!("no window: the lane keeps running without one.");
@@ -51,14 +51,14 @@ pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
         closed
     };
     let (window, lane) = tokio::join!(window, lane);
-    let lane = lane.context("cannot start the lane's process")?;
+    let is_lane_closed = lane.context("cannot start the lane's process")?;
     if is_shut_down && args.power_off {
         crate::commands::window::power_off()?;
     }
 
     // Each child has already printed its own report.
     Ok(Report::from_check(
-        lane.success() && window,
+        is_lane_closed && window,
         String::new(),
         Value::Null,
     ))
@@ -87,36 +87,37 @@ pub async fn close(mut child: Child) -> io::Result<ExitStatus> {
     tokio::time::timeout(CLOSE_TIMEOUT, child.wait()).await?
 }
 
-/// Runs a process, restarting it after crashes, until it exits on its own or `stop` is set. Repeated crashes
-/// delay the restart but never end the attempts, because nobody may be there to start the register.
-async fn keep_running(
+/// Runs a process, restarting it after crashes, until it exits on its own or `stop` is set. Returns whether it
+/// exited successfully.
+async fn supervise(
     name: &str,
     mut command: Command,
     stop: &watch::Sender<bool>,
+) -> io::Result<bool> {
+    let is_crash = |status: ExitStatus| status.code().is_none_or(|code| code == PANIC_EXIT_CODE);
+    let run = async |_| match run_once(&mut command, stop.subscribe()).await {
+        Ok(status) if is_crash(status) && !*stop.borrow() => {
+            eprintln!("The {name} exited ({status}) and is being restarted.");
+            RunOutcome::Failed
+        }
+        ended => RunOutcome::Finished(ended.map(|status| status.success())),
+    };
+
+    // A process that is stopped while it waits for a restart has crashed.
+    keep_running(stop.subscribe(), run)
+        .await
+        .unwrap_or(Ok(false))
+}
+
+async fn run_once(
+    command: &mut Command,
+    mut stop: watch::Receiver<bool>,
 ) -> io::Result<ExitStatus> {
-    let mut stop = stop.subscribe();
-    let mut backoff = RestartBackoff::default();
-    loop {
-        let started = Instant::now();
-        let mut child = spawn(&mut command)?;
-        let lifeline = child.stdin.take();
-        let ended = tokio::select! {
-            status = child.wait() => Some(status?),
-            _ = stop.wait_for(|stop| *stop) => None,
-        };
-        let Some(status) = ended else {
-            drop(lifeline);
-            return close(child).await;
-        };
-        let crashed = status.code().is_none_or(|code| code == PANIC_EXIT_CODE);
-        if !crashed {
-            return Ok(status);
-        }
-        eprintln!("The {name} exited ({status}) and is being restarted.");
-        backoff = backoff.after_failure(started.elapsed());
-        let stopped = stop.wait_for(|stop| *stop);
-        if tokio::time::timeout(backoff.delay(), stopped).await.is_ok() {
-            return Ok(status);
-        }
+    let mut child = spawn(command)?;
+    let lifeline = child.stdin.take();
+    tokio::select! {
+        status = child.wait() => return status,
+        _ = stop.wait_for(|stop| *stop) => drop(lifeline),
     }
+    close(child).await
 }

@@ -6,7 +6,6 @@
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::process::{ExitStatus, Stdio};
-use std::time::Instant;
 
 use anyhow::Context;
 use api::link::LinkKey;
@@ -17,9 +16,13 @@ use serde_json::Value;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpListener;
 use tokio::process::Command;
+use tokio::sync::watch;
 
+use crate::commands::lane::supervisor::spawn;
 use crate::commands::{runtime, shut_down_on_stdin_eof, shutdown_requested};
-use crate::production::{RestartBackoff, SystemRandom, log_to_files, restart_process};
+use crate::production::{
+    RestartBackoff, RunOutcome, SystemRandom, keep_running, log_to_files, restart_process,
+};
 use crate::releases::Releases;
 use crate::releases::launcher::is_launched;
 use crate::report::Report;
@@ -32,19 +35,19 @@ pub async fn supervise(lane: Lane, dir: &Path) {
     if std::env::var_os(SWITCH_VARIABLE).is_some_and(|value| value == "off") {
         return std::future::pending().await;
     }
-    let mut backoff = RestartBackoff::default();
-    loop {
-        let started = Instant::now();
-        let ended = run_once(lane.clone(), dir).await;
-        tracing::warn!(?ended, "restarting the back office");
-        backoff = backoff.after_failure(started.elapsed());
 
+    let run = async |backoff: RestartBackoff| {
         // Without a back office, no manager could go back, so the launcher has to.
         if backoff.is_persistent() && is_launched() && Releases::of_lane(dir).is_on_trial() {
             restart_process("the back office keeps failing");
         }
-        tokio::time::sleep(backoff.delay()).await;
-    }
+
+        let ended = run_once(lane.clone(), dir).await;
+        tracing::warn!(?ended, "restarting the back office");
+        RunOutcome::Failed
+    };
+    let never = watch::Sender::new(false);
+    keep_running::<()>(never.subscribe(), run).await;
 }
 
 async fn run_once(lane: Lane, dir: &Path) -> anyhow::Result<ExitStatus> {
@@ -56,9 +59,7 @@ async fn run_once(lane: Lane, dir: &Path) -> anyhow::Result<ExitStatus> {
     };
     let mut command = Command::from(current_exe_command()?);
     command.args(["office", "serve", "--"]).arg(dir);
-    command.stdin(Stdio::piped()).stdout(Stdio::null());
-    process::use_own_group(command.as_std_mut());
-    let mut child = command.kill_on_drop(true).spawn()?;
+    let mut child = spawn(command.stdout(Stdio::null()))?;
     let mut lifeline = child.stdin.take().context("the process has no stdin")?;
     let line = serde_json::to_string(&key)? + "\n";
     lifeline.write_all(line.as_bytes()).await?;
