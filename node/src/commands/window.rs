@@ -14,9 +14,10 @@ mod unchanged;
 mod wifi;
 
 use std::collections::BTreeMap;
+use std::future::ready;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, mpsc};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use api::link::SILENCE_MAX;
@@ -32,7 +33,7 @@ use parking_lot::Mutex;
 use providers::Random;
 use serde_json::json;
 use tokio::runtime::{Handle, Runtime};
-use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 use ui::{Context, WindowError, WindowOptions};
 
@@ -48,6 +49,11 @@ const RECONNECT_INTERVAL: Duration = Duration::from_millis(20);
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long after it was sent the lane may still start a command other than a scan.
 const COMMAND_DEADLINE: Duration = Duration::from_secs(5);
+/// The most requests that wait to be written to the lane. A further one fails at once, as if the lane were down.
+/// The window then keeps a scan and tries it again.
+const QUEUED_REQUESTS_MAX: usize = 256;
+/// The most updates that wait for the next frame. The relay then stops reading from the lane, so none is lost.
+const QUEUED_UPDATES_MAX: usize = 1_024;
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct WindowArgs {
@@ -152,8 +158,8 @@ pub fn connect(
     demo_step_file: Option<PathBuf>,
     context: &Context,
 ) -> Box<dyn LanePort> {
-    let (requests, queue) = unbounded_channel();
-    let (sender, updates) = mpsc::channel();
+    let (requests, queue) = mpsc::channel(QUEUED_REQUESTS_MAX);
+    let (sender, updates) = mpsc::channel(QUEUED_UPDATES_MAX);
     let locale = Arc::default();
     let relay = Relay {
         dir: dir.to_owned(),
@@ -186,7 +192,7 @@ pub fn connect(
 struct RemoteLane {
     /// Distinguishes this window's command ids from those of every other window.
     id_prefix: String,
-    requests: UnboundedSender<WindowRequest>,
+    requests: mpsc::Sender<WindowRequest>,
     updates: mpsc::Receiver<Update>,
     replies: mpsc::Sender<Update>,
     dir: PathBuf,
@@ -202,11 +208,14 @@ impl RemoteLane {
         request_id: RequestId,
         reply: impl Future<Output = Result<QueryReply, LaneProblem>> + Send + 'static,
     ) {
+        self.deliver(reply.map(move |reply| Update::Reply { request_id, reply }));
+    }
+
+    fn deliver(&self, update: impl Future<Output = Update> + Send + 'static) {
         let replies = self.replies.clone();
         let context = self.context.clone();
         self.runtime.spawn(async move {
-            let reply = reply.await;
-            let _ = replies.send(Update::Reply { request_id, reply });
+            let _ = replies.send(update.await).await;
             context.request_repaint();
         });
     }
@@ -225,8 +234,11 @@ impl LanePort for RemoteLane {
         } else {
             WindowRequest::CommandBefore(request_id, request, SystemTime::now() + COMMAND_DEADLINE)
         };
-        // Sending cannot fail, because the relay task outlives this port.
-        let _ = self.requests.send(request);
+
+        if self.requests.try_send(request).is_err() {
+            let result = Err(no_response(*self.locale.lock()));
+            self.deliver(ready(Update::CommandResult { request_id, result }));
+        }
     }
 
     fn send_query(&mut self, request_id: RequestId, query: Query) {
@@ -243,19 +255,24 @@ impl LanePort for RemoteLane {
                     .await
                     .map_err(|_| no_response(locale))?
             }),
-            query => drop(self.requests.send(WindowRequest::Query(request_id, query))),
+            query => {
+                let request = WindowRequest::Query(request_id, query);
+                if self.requests.try_send(request).is_err() {
+                    self.answer(request_id, ready(Err(no_response(locale))));
+                }
+            }
         }
     }
 
     fn poll_updates(&mut self) -> Vec<Update> {
-        self.updates.try_iter().collect()
+        std::iter::from_fn(|| self.updates.try_recv().ok()).collect()
     }
 }
 
 /// Relays requests to the lane and updates to the window, reconnecting when the lane restarts.
 struct Relay {
     dir: PathBuf,
-    queue: UnboundedReceiver<WindowRequest>,
+    queue: mpsc::Receiver<WindowRequest>,
     unanswered: BTreeMap<RequestId, WindowRequest>,
     /// Whether the window has been sent an update over the current connection.
     is_connected: bool,
@@ -280,7 +297,7 @@ impl Relay {
             if text != shown
                 && let Ok(step) = serde_json::from_str(&text)
             {
-                self.deliver(Update::DemoProgress(step));
+                self.deliver(Update::DemoProgress(step)).await;
                 shown = text;
             }
             tokio::time::sleep(RECONNECT_INTERVAL).await;
@@ -295,17 +312,17 @@ impl Relay {
 
         while self.run_connection().await.is_err() && !self.queue.is_closed() {
             if std::mem::take(&mut self.is_connected) {
-                self.deliver(Update::Disconnected);
+                self.deliver(Update::Disconnected).await;
                 self.examine_at = Instant::now() + START_TIMEOUT;
             }
-            self.expire_requests();
-            self.report_fault();
+            self.expire_requests().await;
+            self.report_fault().await;
             tokio::time::sleep(RECONNECT_INTERVAL).await;
         }
     }
 
     /// Tells the window why the lane is unreachable, whenever the reason changes.
-    fn report_fault(&mut self) {
+    async fn report_fault(&mut self) {
         let mut fault = start_fault::read(&self.dir);
         if fault.is_none() && Instant::now() >= self.examine_at {
             self.examine_at = Instant::now() + START_TIMEOUT;
@@ -317,7 +334,7 @@ impl Relay {
         if let Some(fault) = fault
             && self.fault.replace(fault) != Some(fault)
         {
-            self.deliver(Update::CannotStart(fault));
+            self.deliver(Update::CannotStart(fault)).await;
         }
     }
 
@@ -325,7 +342,7 @@ impl Relay {
     /// the lane is lost.
     async fn run_connection(&mut self) -> io::Result<()> {
         let (mut reader, mut writer) = link::connect(&self.dir).await?;
-        self.expire_requests();
+        self.expire_requests().await;
         for request in self.unanswered.values() {
             writer.send(request).await?;
         }
@@ -347,7 +364,7 @@ impl Relay {
                     match (&update, &last_view) {
                         (Update::View(view), _) => last_view = Some(view.clone()),
                         // The lane is back, and its view has not changed.
-                        (_, Some(view)) if !self.is_connected => self.deliver(Update::View(view.clone())),
+                        (_, Some(view)) if !self.is_connected => self.deliver(Update::View(view.clone())).await,
                         _ => {}
                     }
                     self.is_connected = true;
@@ -355,7 +372,7 @@ impl Relay {
 
                     // An idle window draws nothing.
                     if !matches!(update, Update::Heartbeat) {
-                        self.deliver(update);
+                        self.deliver(update).await;
                     }
                 }
                 () = sleep_until(heard_at + START_TIMEOUT), if !self.is_connected && !self.is_set_up => {
@@ -363,28 +380,28 @@ impl Relay {
                 }
                 () = sleep_until(heard_at + SILENCE_MAX), if is_watched => {
                     self.is_connected = false;
-                    self.deliver(Update::Disconnected);
+                    self.deliver(Update::Disconnected).await;
                 }
             }
         }
     }
 
     /// Deals with the requests that were unanswered or unsent while there was no connection.
-    fn expire_requests(&mut self) {
+    async fn expire_requests(&mut self) {
         let mut requests = Vec::from_iter(std::mem::take(&mut self.unanswered).into_values());
         requests.extend(std::iter::from_fn(|| self.queue.try_recv().ok()));
         for request in requests {
             let request_id = request.request_id();
             if let WindowRequest::Query(..) = request {
                 let reply = Err(no_response(*self.locale.lock()));
-                self.deliver(Update::Reply { request_id, reply });
+                self.deliver(Update::Reply { request_id, reply }).await;
             } else {
                 self.unanswered.insert(request_id, request.expired());
             }
         }
     }
 
-    fn deliver(&mut self, update: Update) {
+    async fn deliver(&mut self, update: Update) {
         if let Update::View(view) = &update {
             *self.locale.lock() = view.locale();
             self.is_set_up = true;
@@ -393,8 +410,48 @@ impl Relay {
         {
             self.unanswered.remove(request_id);
         }
-        if self.updates.send(update).is_ok() {
+        if self.updates.send(update).await.is_ok() {
             self.context.request_repaint();
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::ItemCommand;
+
+    use super::*;
+
+    #[test]
+    fn a_request_that_finds_the_queue_full_fails_instead_of_vanishing() {
+        // This runtime runs nothing until it is asked to, so the relay takes no request from the queue.
+        let mut builder = tokio::runtime::Builder::new_current_thread();
+        let runtime = builder.enable_all().build().unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let mut port = connect(&runtime, dir.path(), None, &Context::default());
+
+        let room = QUEUED_REQUESTS_MAX as RequestId;
+        for request_id in 0..=room {
+            let scan = ItemCommand::Scan {
+                code: "4011".to_owned(),
+                quantity: None,
+            };
+            port.submit(request_id, Command::Item(scan));
+        }
+        port.send_query(room + 1, Query::Tiles);
+        runtime.block_on(async { tokio::time::sleep(RECONNECT_INTERVAL).await });
+
+        let failed = port.poll_updates().into_iter().map(|update| match update {
+            Update::CommandResult {
+                request_id,
+                result: Err(_),
+            }
+            | Update::Reply {
+                request_id,
+                reply: Err(_),
+            } => request_id,
+            other => panic!("{other:?}"),
+        });
+        assert_eq!(Vec::from_iter(failed), [room, room + 1]);
     }
 }

@@ -14,7 +14,7 @@ use api::{
 use lane::Lane;
 use model::{CardEvent, Event, SaleEvent, TrainingEvent};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::sync::mpsc::{self, OwnedPermit, Receiver, Sender};
 use tokio::sync::{Mutex, Notify, SetOnce, watch};
 use tokio::task::{JoinHandle, JoinSet};
 
@@ -29,6 +29,12 @@ const REPLY_DELAY: Duration = Duration::from_millis(500);
 /// How long a lane that cannot start waits before it restarts.
 const RETRY_DELAY: Duration = Duration::from_secs(3);
 const KIOSK_CHECK_INTERVAL: Duration = Duration::from_millis(200);
+/// The most requests of one window that are being handled or whose responses are unsent. A window that exceeds it
+/// is disconnected. It then follows up on its commands, as it does after a restart.
+const UNANSWERED_MAX: usize = 1_024;
+
+/// The place in the outbox that is reserved for one request's response.
+type Responder = OwnedPermit<Update>;
 
 /// Accepts connections from checkout windows. Owns the running lane until the server is closed.
 pub struct WindowServer {
@@ -149,10 +155,10 @@ impl Host {
 
     async fn serve(self: Arc<Self>, stream: TcpStream, address: LinkKey) -> io::Result<()> {
         let (reader, writer) = link::accept(stream, address).await?;
-        let (responses, outbox) = unbounded_channel();
-        let (commands, queue) = unbounded_channel();
+        let (responses, outbox) = mpsc::channel(UNANSWERED_MAX);
+        let (commands, queue) = mpsc::channel(UNANSWERED_MAX);
         // Run commands in a separate task, so that they are executed even if the window dies.
-        tokio::spawn(self.clone().execute_commands(queue, responses.clone()));
+        tokio::spawn(self.clone().execute_commands(queue));
         tokio::select! {
             ended = self.receive_requests(reader, commands, responses) => ended,
             ended = self.send_updates(writer, outbox) => ended,
@@ -162,11 +168,18 @@ impl Host {
     async fn receive_requests(
         self: &Arc<Self>,
         mut reader: LinkReader,
-        commands: UnboundedSender<WindowRequest>,
-        responses: UnboundedSender<Update>,
+        commands: Sender<(WindowRequest, Responder)>,
+        responses: Sender<Update>,
     ) -> io::Result<()> {
         loop {
-            match reader.receive().await? {
+            let request = reader.receive().await?;
+            // Waiting for room could deadlock with a window that is itself waiting to write.
+            let Ok(responder) = responses.clone().try_reserve_owned() else {
+                tracing::warn!("disconnecting a window that has too many unanswered requests");
+                return Err(io::ErrorKind::QuotaExceeded.into());
+            };
+
+            match request {
                 WindowRequest::Query(
                     request_id,
                     Query::BackOffice {
@@ -174,19 +187,19 @@ impl Host {
                     },
                 ) => {
                     // A separate task ends the session even if this one is dropped.
-                    let session = self.clone().serve_kiosk(request_id, reader, responses);
+                    let session = self.clone().serve_kiosk(request_id, reader, responder);
                     return Ok(tokio::spawn(session).await?);
                 }
                 WindowRequest::Query(request_id, query) => {
                     let host = self.clone();
-                    let responses = responses.clone();
                     tokio::spawn(async move {
                         let reply = host.handle_query(query).await;
                         let reply = reply.map_err(|problem| host.explain(problem));
-                        let _ = responses.send(Update::Reply { request_id, reply });
+                        responder.send(Update::Reply { request_id, reply });
                     });
                 }
-                command => drop(commands.send(command)),
+                // This never waits, because every queued command has a place in the outbox.
+                command => drop(commands.send((command, responder)).await),
             }
         }
     }
@@ -196,7 +209,7 @@ impl Host {
         self: Arc<Self>,
         request_id: RequestId,
         mut reader: LinkReader,
-        responses: UnboundedSender<Update>,
+        responder: Responder,
     ) {
         let Ok(lane) = self.lane() else { return };
         lane.close_office_kiosk();
@@ -206,7 +219,7 @@ impl Host {
             .open_office_kiosk()
             .map_err(|problem| self.explain(problem));
         let reply = link.map(model::Pin).map(QueryReply::Issued);
-        let _ = responses.send(Update::Reply { request_id, reply });
+        responder.send(Update::Reply { request_id, reply });
 
         loop {
             let hangup = tokio::time::timeout(KIOSK_CHECK_INTERVAL, reader.receive()).await;
@@ -221,7 +234,7 @@ impl Host {
     async fn send_updates(
         &self,
         mut writer: LinkWriter,
-        mut outbox: UnboundedReceiver<Update>,
+        mut outbox: Receiver<Update>,
     ) -> io::Result<()> {
         let mut begun = self.lane.subscribe();
         let mut first = first_run::required_step(self.lane().ok().as_ref());
@@ -277,12 +290,8 @@ impl Host {
     }
 
     /// Executes commands one at a time, so that rapid scans stay in order.
-    async fn execute_commands(
-        self: Arc<Self>,
-        mut queue: UnboundedReceiver<WindowRequest>,
-        responses: UnboundedSender<Update>,
-    ) {
-        while let Some(request) = queue.recv().await {
+    async fn execute_commands(self: Arc<Self>, mut queue: Receiver<(WindowRequest, Responder)>) {
+        while let Some((request, responder)) = queue.recv().await {
             let request_id = request.request_id();
             let result = match self.lane() {
                 Ok(lane) => {
@@ -293,7 +302,7 @@ impl Host {
                 Err(problem) => Err(problem),
             };
             let result = result.map_err(|problem| self.explain(problem));
-            let _ = responses.send(Update::CommandResult { request_id, result });
+            responder.send(Update::CommandResult { request_id, result });
         }
     }
 
