@@ -1,20 +1,15 @@
-//! Sends email over SMTP.
+//! A lane's mailer, and the password that it logs in with.
 
 use std::error::Error as _;
-use std::time::Duration;
 
 use async_trait::async_trait;
 use catalog::{MailSecurity, MailServer};
 use lane::{Email, MailError, Mailer};
-use lettre::message::{Mailbox, MultiPart};
-use lettre::transport::smtp::authentication::Credentials;
-use lettre::{Address, Message, SmtpTransport, Transport};
 use providers::{DiskError, SharedDisk};
 use serde::{Deserialize, Serialize};
-use tokio::sync::oneshot;
+use smtp::{Mail, SmtpError};
 
 const LOGIN_FILE: &str = "mail-login.json";
-const SMTP_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// An SMTP mailer that reads its password from the lane's data directory.
 pub struct SmtpMailer(pub SharedDisk);
@@ -52,27 +47,18 @@ impl SmtpMailer {
     pub fn forget_password(&self) -> Result<(), DiskError> {
         storage::remove_checked(self.0.as_ref(), LOGIN_FILE)
     }
-
-    fn transport(&self, server: &MailServer) -> Result<SmtpTransport, MailError> {
-        let builder = match server.security {
-            MailSecurity::Starttls => SmtpTransport::starttls_relay(&server.server),
-            MailSecurity::Tls => SmtpTransport::relay(&server.server),
-            MailSecurity::None => Ok(SmtpTransport::builder_dangerous(&server.server)),
-        };
-        let mut builder = builder.map_err(classify)?;
-        if server.port != 0 {
-            builder = builder.port(server.port);
-        }
-        if !server.user.is_empty() {
-            let password = self.password(server).ok_or(MailError::NoPassword)?;
-            builder = builder.credentials(Credentials::new(server.user.clone(), password));
-        }
-        Ok(builder.timeout(Some(SMTP_TIMEOUT)).build())
-    }
 }
 
 /// Classifies an error by its SMTP reply code (RFC 5321, 4.2.3, and RFC 4954).
-fn classify(error: lettre::transport::smtp::Error) -> MailError {
+fn classify(error: SmtpError) -> MailError {
+    let error = match error {
+        SmtpError::Session(error) => error,
+        SmtpError::Thread => return MailError::Unreachable,
+        SmtpError::Address(_) | SmtpError::Message(_) => {
+            return MailError::Rejected(error.to_string());
+        }
+    };
+
     let cause = error.source();
     let code = error.status().map(u16::from);
     // These codes reject only this message, so the server is still usable. The reply may name the recipient,
@@ -92,28 +78,24 @@ fn classify(error: lettre::transport::smtp::Error) -> MailError {
     }
 }
 
-fn message(server: &MailServer, email: Email) -> anyhow::Result<Message> {
-    let from: Address = server.from.parse()?;
-    Ok(Message::builder()
-        .message_id(Some(format!("<{}@{}>", email.id, from.domain())))
-        .from(Mailbox::new(Some(email.sender_name), from))
-        .to(Mailbox::new(None, email.to.parse()?))
-        .subject(email.subject)
-        .multipart(MultiPart::alternative_plain_html(email.text, email.html))?)
-}
-
 #[async_trait]
 impl Mailer for SmtpMailer {
     async fn send(&self, server: MailServer, email: Email) -> Result<(), MailError> {
-        let transport = self.transport(&server)?;
-        let message =
-            message(&server, email).map_err(|error| MailError::Rejected(error.to_string()))?;
-        let (done, sent) = oneshot::channel();
-        // Use a plain thread instead of `spawn_blocking`, so that a hung server cannot keep the lane from
-        // shutting down.
-        std::thread::spawn(move || drop(done.send(transport.send(&message))));
-        let sent = sent.await.map_err(|_| MailError::Unreachable)?;
-        sent.map(drop).map_err(classify)
+        let password = if server.user.is_empty() {
+            String::new()
+        } else {
+            self.password(&server).ok_or(MailError::NoPassword)?
+        };
+
+        let mail = Mail {
+            id: email.id,
+            sender_name: email.sender_name,
+            to: vec![email.to],
+            subject: email.subject,
+            text: email.text,
+            html: Some(email.html),
+        };
+        smtp::send(&server, password, mail).await.map_err(classify)
     }
 }
 
@@ -121,13 +103,8 @@ impl Mailer for SmtpMailer {
 mod tests {
     use super::*;
 
-    #[test]
-    #[ignore = "needs CA certificates; run with --include-ignored"]
-    fn the_password_is_bound_to_its_server_and_user() {
-        if !testkit::has_ca_certificates() {
-            return;
-        }
-
+    #[tokio::test]
+    async fn the_password_is_bound_to_its_server_and_user() {
         let dir = tempfile::tempdir().unwrap();
         let mailer = SmtpMailer(crate::production::lock_dir(dir.path()).unwrap());
         let account = |server: &str, user: &str| MailServer {
@@ -147,8 +124,18 @@ mod tests {
             account("smtp.example.com", "other"),
             unencrypted,
         ] {
+            let email = Email {
+                id: "1".to_owned(),
+                sender_name: "Shop".to_owned(),
+                to: "ada@example.com".to_owned(),
+                subject: String::new(),
+                text: String::new(),
+                html: String::new(),
+                made_at_ms: 0,
+                customer: None,
+            };
             assert!(matches!(
-                mailer.transport(&other),
+                mailer.send(other, email).await,
                 Err(MailError::NoPassword)
             ));
         }

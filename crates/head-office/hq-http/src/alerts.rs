@@ -5,23 +5,16 @@
 use std::time::Duration;
 
 use aws_lc_rs::hmac;
-use axum::BoxError;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use catalog::{MailSecurity, MailServer};
 use hq::{AlertChannel, AlertDelivery, NoticeBody};
-use lettre::message::Mailbox;
-use lettre::message::header::ContentType;
-use lettre::transport::smtp::authentication::Credentials;
-use lettre::{Address, Message, SmtpTransport, Transport};
 use reqwest::Url;
 use serde_json::json;
-use tokio::sync::oneshot;
 
 use crate::address::{client_builder, is_loopback};
 
-/// The timeout for a webhook request, or for one step of an SMTP session.
-const STEP_TIMEOUT: Duration = Duration::from_secs(20);
+/// The timeout for a webhook request.
+const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(20);
 /// The timeout for a whole attempt. It must be shorter than the outbox's lease.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(120);
 const SECRET_PREFIX: &str = "whsec_";
@@ -43,7 +36,9 @@ pub(crate) fn validate(channel: &AlertChannel, has_password: bool) -> Result<(),
                 ));
             }
             for address in to.iter().chain([&server.from]) {
-                parse_address(address)?;
+                if !smtp::is_address(address) {
+                    return Err(format!("'{address}' is not an email address"));
+                }
             }
             server.validation_error().map_or(Ok(()), Err)?;
             !server.user.is_empty()
@@ -56,11 +51,6 @@ pub(crate) fn validate(channel: &AlertChannel, has_password: bool) -> Result<(),
         (false, true) => Err("only a mail server with a user name takes a password".into()),
         _ => Ok(()),
     }
-}
-
-fn parse_address(text: &str) -> Result<Address, String> {
-    text.parse()
-        .map_err(|_| format!("'{text}' is not an email address"))
 }
 
 fn parse_url(text: &str) -> Result<Url, String> {
@@ -76,9 +66,10 @@ pub async fn send_alert(delivery: &AlertDelivery, now_ms: u64) -> Result<(), Str
     let attempt = async {
         match &delivery.channel {
             AlertChannel::Webhook { url, .. } => post(url, delivery, now_ms).await,
-            AlertChannel::Email { server, to } => mail(server, to, delivery)
-                .await
-                .map_err(|error| error.to_string()),
+            AlertChannel::Email { server, to } => {
+                let sent = smtp::send(server, delivery.secret.clone(), mail(to, delivery)).await;
+                sent.map_err(|error| error.to_string())
+            }
         }
     };
     let outcome = tokio::time::timeout(ATTEMPT_TIMEOUT, attempt).await;
@@ -101,7 +92,7 @@ async fn post(url: &str, delivery: &AlertDelivery, now_ms: u64) -> Result<(), St
     let describe = |error: reqwest::Error| crate::link::error_chain(&error.without_url());
     let url = parse_url(url)?;
     let client = client_builder(&url)
-        .timeout(STEP_TIMEOUT)
+        .timeout(WEBHOOK_TIMEOUT)
         .build()
         .map_err(describe)?;
     let at = jiff::Timestamp::from_millisecond(delivery.notice.at_ms.cast_signed());
@@ -150,41 +141,14 @@ fn compose(body: &NoticeBody) -> (String, String) {
     }
 }
 
-async fn mail(
-    server: &MailServer,
-    to: &[String],
-    delivery: &AlertDelivery,
-) -> Result<(), BoxError> {
-    let from = parse_address(&server.from)?;
+fn mail(to: &[String], delivery: &AlertDelivery) -> smtp::Mail {
     let (subject, text) = compose(&delivery.notice.body);
-    let mut message = Message::builder()
-        .message_id(Some(format!("<{}@{}>", delivery.id, from.domain())))
-        .from(Mailbox::new(Some("Head office".to_owned()), from))
-        .subject(subject)
-        .header(ContentType::TEXT_PLAIN);
-    for address in to {
-        message = message.to(Mailbox::new(None, parse_address(address)?));
+    smtp::Mail {
+        id: delivery.id.clone(),
+        sender_name: "Head office".to_owned(),
+        to: to.to_vec(),
+        subject,
+        text,
+        html: None,
     }
-    let message = message.body(text)?;
-    let mut builder = match server.security {
-        MailSecurity::Starttls => SmtpTransport::starttls_relay(&server.server)?,
-        MailSecurity::Tls => SmtpTransport::relay(&server.server)?,
-        MailSecurity::None => SmtpTransport::builder_dangerous(&server.server),
-    };
-
-    if server.port != 0 {
-        builder = builder.port(server.port);
-    }
-    if !server.user.is_empty() {
-        builder = builder.credentials(Credentials::new(
-            server.user.clone(),
-            delivery.secret.clone(),
-        ));
-    }
-    let transport = builder.timeout(Some(STEP_TIMEOUT)).build();
-    let (done, sent) = oneshot::channel();
-    // Use a plain thread instead of `spawn_blocking`, so that a hung server cannot delay a shutdown.
-    std::thread::Builder::new().spawn(move || drop(done.send(transport.send(&message))))?;
-    sent.await??;
-    Ok(())
 }

@@ -78,6 +78,7 @@ const RESTRICTED: &[(&str, &[&str])] = &[
         &["checksums", "storage", "reports", "hq", "simulations"],
     ),
     ("tokio-postgres", &["hq-postgres"]),
+    ("lettre", &["smtp"]),
     ("egui-winit", &["ui"]),
     (
         "axum",
@@ -125,6 +126,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     ("recording", &["catalog", "model"]),
     ("backup", &["platform", "model", "ledger", "providers"]),
     ("providers", &[]),
+    ("smtp", &["catalog"]),
     (
         "reports",
         &["checksums", "money", "catalog", "model", "ledger"],
@@ -197,6 +199,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
             "hq",
             "backup",
             "openapi",
+            "smtp",
             "hq-postgres",
         ],
     ),
