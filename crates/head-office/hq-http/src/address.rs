@@ -8,7 +8,7 @@ use std::time::Duration;
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, Url};
 
-use crate::tls::{self, CertificateFingerprint};
+use crate::tls::CertificateFingerprint;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -105,7 +105,7 @@ impl HqAddress {
     pub fn client(&self) -> Result<ClientBuilder, HqAddressError> {
         let mut client = client_builder(&self.url).connect_timeout(CONNECT_TIMEOUT);
         if let Some(fingerprint) = self.fingerprint {
-            let config = tls::pinned_client(fingerprint)
+            let config = certificates::client_config(Box::new(fingerprint))
                 .map_err(|error| HqAddressError::new(self.url(), error))?;
             client = client.tls_backend_preconfigured(config);
         }

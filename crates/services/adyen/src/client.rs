@@ -1,18 +1,14 @@
 //! The lane's client. It sends one HTTPS request per message and verifies the terminal's identity.
 
 use std::error::Error;
-use std::sync::Arc;
 use std::{fmt, io};
 
+use certificates::ExpectedServer;
 use devices::nexo::{TerminalSettings, TerminalTransport};
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{self, WebPkiSupportedAlgorithms};
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::ParsedCertificate;
-use rustls::{
-    CertificateError, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme,
-};
+use rustls::{CertificateError, RootCertStore};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -62,19 +58,12 @@ impl AdyenTransport {
     }
 
     async fn post(&self, to: &TerminalSettings, sealed: &Value) -> Result<Vec<u8>, Box<dyn Error>> {
-        let provider = Arc::new(crypto::aws_lc_rs::default_provider());
-        let verifier = TerminalVerifier {
+        let terminal = ExpectedTerminal {
             roots: self.roots.clone(),
             name: to.poi_id.clone(),
-            algorithms: provider.signature_verification_algorithms,
         };
-        let tls = ClientConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()?
-            .dangerous()
-            .with_custom_certificate_verifier(Arc::new(verifier))
-            .with_no_client_auth();
         let client = reqwest::Client::builder()
-            .tls_backend_preconfigured(tls)
+            .tls_backend_preconfigured(certificates::client_config(Box::new(terminal))?)
             .no_proxy()
             .redirect(reqwest::redirect::Policy::none())
             .connect_timeout(to.connect_timeout)
@@ -135,10 +124,9 @@ fn root_cause(mut error: &dyn Error) -> io::Error {
 /// address, and its certificate names the terminal only in the common name field, which standard verification
 /// ignores.
 #[derive(Debug)]
-struct TerminalVerifier {
+struct ExpectedTerminal {
     roots: RootCertStore,
     name: String,
-    algorithms: WebPkiSupportedAlgorithms,
 }
 
 fn terminal_name(certificate: &[u8]) -> Option<String> {
@@ -148,53 +136,26 @@ fn terminal_name(certificate: &[u8]) -> Option<String> {
     matches!(environment, "test" | "live").then(|| name.to_owned())
 }
 
-impl ServerCertVerifier for TerminalVerifier {
-    fn verify_server_cert(
+impl ExpectedServer for ExpectedTerminal {
+    fn check(
         &self,
         leaf: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
-        _: &[u8],
         now: UnixTime,
-    ) -> Result<ServerCertVerified, rustls::Error> {
-        let parsed = ParsedCertificate::try_from(leaf)?;
+    ) -> Result<(), rustls::Error> {
+        let provider = rustls::crypto::aws_lc_rs::default_provider();
         rustls::client::verify_server_cert_signed_by_trust_anchor(
-            &parsed,
+            &ParsedCertificate::try_from(leaf)?,
             &self.roots,
             intermediates,
             now,
-            self.algorithms.all,
+            provider.signature_verification_algorithms.all,
         )?;
+
         match terminal_name(leaf) {
-            Some(name)
-                if name.eq_ignore_ascii_case(&self.name)
-                    || name == "legacy-terminal-certificate" =>
-            {
-                Ok(ServerCertVerified::assertion())
-            }
+            Some(name) if name.eq_ignore_ascii_case(&self.name) => Ok(()),
+            Some(name) if name == "legacy-terminal-certificate" => Ok(()),
             _ => Err(CertificateError::NotValidForName.into()),
         }
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        crypto::verify_tls12_signature(message, certificate, signed, &self.algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        crypto::verify_tls13_signature(message, certificate, signed, &self.algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.algorithms.supported_schemes()
     }
 }

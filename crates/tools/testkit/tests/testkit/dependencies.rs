@@ -126,6 +126,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     ("recording", &["catalog", "model"]),
     ("backup", &["platform", "model", "ledger", "providers"]),
     ("providers", &[]),
+    ("certificates", &[]),
     ("smtp", &["catalog"]),
     (
         "reports",
@@ -200,6 +201,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
             "backup",
             "openapi",
             "smtp",
+            "certificates",
             "hq-postgres",
         ],
     ),
