@@ -8,6 +8,8 @@ use std::collections::BTreeMap;
 
 use ledger::StoreId;
 pub use reports::params;
+pub(crate) use reports::sql_row;
+use reports::value::Columns;
 pub use reports::value::{Cbor, FromSqlRow, FromSqlValue, SqlValue, ToSqlValue};
 use serde::de::DeserializeOwned;
 
@@ -49,24 +51,6 @@ pub trait SqlConnection: Send {
     /// Inserts rows in bulk. Fails if a key already exists.
     fn insert_rows(&self, table: &str, columns: &[&str], rows: &[Params]) -> Result<()>;
 }
-
-/// Implements [`FromSqlRow`] for a struct. The fields are listed in the order of the columns, and
-/// `field: function` converts the stored value.
-macro_rules! sql_row {
-    ($name:ident { $($field:ident $(: $convert:expr)?),* }) => {
-        impl $crate::sql::FromSqlRow for $name {
-            fn from_sql_row(row: &[$crate::sql::SqlValue]) -> Option<Self> {
-                let mut values = row.iter();
-                $(
-                    let $field = $crate::sql::FromSqlValue::from_sql_value(values.next()?)?;
-                    $(let $field = $convert($field);)?
-                )*
-                Some($name { $($field),* })
-            }
-        }
-    };
-}
-pub(crate) use sql_row;
 
 /// A row of a query's result.
 pub type SqlRow = Vec<SqlValue>;
@@ -285,8 +269,5 @@ impl<'a> Tx<'a> {
 }
 
 fn read_row<T: FromSqlRow>(row: SqlRow) -> Result<T> {
-    T::from_sql_row(&row).ok_or_else(|| {
-        let expected = std::any::type_name::<T>();
-        HqError::Database(format!("a row does not hold a valid {expected}"))
-    })
+    T::read(&mut Columns::new(row)).map_err(|error| HqError::Database(error.0))
 }

@@ -5,7 +5,7 @@ use money::Currency;
 
 use crate::db::{Bindings, Result, key_text};
 use crate::origin::Origin;
-use crate::value::SqlValue;
+use crate::value::{Columns, SqlValue};
 use crate::{ReportDb, ReportScope, params};
 
 /// A change to one balance.
@@ -19,6 +19,14 @@ pub struct BalanceMovement {
     /// The increase of the balance, in minor units or points.
     pub amount: i64,
 }
+
+crate::sql_row!(BalanceMovement {
+    day,
+    at_ms,
+    store,
+    receipt,
+    amount
+});
 
 /// Identifies an account by a hash, which keeps gift card numbers out of the tables.
 fn key(account: &Account, currency: Option<Currency>) -> Option<i64> {
@@ -73,15 +81,7 @@ pub fn balance_movements(
         let sql = format!(
             "SELECT day, at_ms, store, receipt, amount FROM report_balance t WHERE {scope} AND account = {key}"
         );
-        all.extend(args.query(db, &sql, |row| {
-            Ok(BalanceMovement {
-                day: row.take()?,
-                at_ms: row.take()?,
-                store: row.take()?,
-                receipt: row.take()?,
-                amount: row.take()?,
-            })
-        })?);
+        all.extend(args.query(db, &sql, Columns::take::<BalanceMovement>)?);
     }
     all.sort();
     Ok(all)

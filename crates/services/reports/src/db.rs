@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 
-use crate::value::{FromSqlValue, SqlValue, ToSqlValue};
+use crate::value::{Columns, SqlValue, ToSqlValue};
 use crate::{ReportScope, RowRange};
 
 /// A failure of the database that holds the reports.
@@ -33,21 +33,6 @@ impl ToSqlValue for ReportScope {
     }
 }
 
-/// Reads the columns of a row from left to right.
-pub(crate) struct Columns(std::vec::IntoIter<SqlValue>);
-
-impl Columns {
-    pub fn take<T: FromSqlValue>(&mut self) -> Result<T> {
-        let value = self.0.next().as_ref().and_then(T::from_sql_value);
-        let expected = std::any::type_name::<T>();
-        value.ok_or_else(|| ReportError(format!("a column does not hold a valid {expected}")))
-    }
-
-    pub fn take_pair<A: FromSqlValue, B: FromSqlValue>(&mut self) -> Result<(A, B)> {
-        Ok((self.take()?, self.take()?))
-    }
-}
-
 pub(crate) fn query_each<T>(
     db: &dyn ReportDb,
     sql: &str,
@@ -58,7 +43,7 @@ pub(crate) fn query_each<T>(
         return Ok(Vec::new());
     }
     let rows = db.run(sql, params)?.into_iter();
-    rows.map(|row| map(&mut Columns(row.into_iter()))).collect()
+    rows.map(|row| map(&mut Columns::new(row))).collect()
 }
 
 /// Inserts complete rows. `conflict` is an `ON CONFLICT` clause, in which the existing row is `t`, or empty.

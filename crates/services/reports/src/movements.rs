@@ -8,11 +8,11 @@ use model::{StockBooking, StockValue, StoreId};
 use money::{Money, UnitCost};
 use serde::{Deserialize, Serialize};
 
-use crate::db::{Columns, Result, insert, key_text, query_each};
+use crate::db::{Result, insert, key_text, query_each};
 use crate::origin::{Origin, Stamp};
 use crate::rollup::{Kind, Measures, Rollup};
-use crate::value::{Cbor, SqlValue};
-use crate::{MovementCause, ReportDb, params};
+use crate::value::{Cbor, Columns, SqlValue};
+use crate::{MovementCause, ReportDb, params, sql_row};
 
 /// The source of a movement's value.
 #[derive(Serialize, Deserialize)]
@@ -42,6 +42,20 @@ pub(crate) struct Movement {
     pub on_hand: Option<i64>,
 }
 
+sql_row!(Movement {
+    origin,
+    item,
+    part,
+    cause,
+    reference,
+    document,
+    counted,
+    unit_cost,
+    worth: |worth: Option<Cbor<Worth>>| worth.map(Cbor::into_inner),
+    milli,
+    on_hand
+});
+
 impl Movement {
     pub fn new(
         origin: &Origin,
@@ -70,22 +84,6 @@ impl Movement {
             self.worth = Some(Worth::Booked(Box::new(booked.clone())));
         }
         self
-    }
-
-    pub fn read(row: &mut Columns) -> Result<Movement> {
-        Ok(Movement {
-            origin: Origin::read(row)?,
-            item: row.take()?,
-            part: row.take()?,
-            cause: row.take()?,
-            reference: row.take()?,
-            document: row.take()?,
-            counted: row.take()?,
-            unit_cost: row.take()?,
-            worth: row.take::<Option<Cbor<Worth>>>()?.map(|worth| worth.0),
-            milli: row.take()?,
-            on_hand: row.take()?,
-        })
     }
 
     fn row(&self) -> Vec<SqlValue> {
@@ -180,7 +178,7 @@ pub(crate) fn save(
     let keys = documents.iter().map(|document| params![store, document]);
     let select =
         "SELECT * FROM report_movement WHERE store = $1 AND document = $2 AND cause IS NOT NULL";
-    let mut replaced = query_each(db, select, keys.collect(), Movement::read)?;
+    let mut replaced = query_each(db, select, keys.collect(), Columns::take::<Movement>)?;
 
     let mut firsts: BTreeMap<String, Stamp> = BTreeMap::new();
     for one in replaced.iter().chain(&new) {
@@ -216,7 +214,7 @@ pub(crate) fn save(
                       (SELECT stamp FROM report_movement WHERE store = $1 AND item = $2 AND stamp < $3
                        ORDER BY stamp DESC LIMIT 1), $3)";
     let mut all = query_each(db, select, keys.collect(), |row| {
-        Ok((Box::new(Movement::read(row)?), true))
+        Ok((Box::new(row.take::<Movement>()?), true))
     })?;
     all.extend(new.into_iter().map(|movement| (Box::new(movement), false)));
     all.sort_by(|(a, _), (b, _)| {

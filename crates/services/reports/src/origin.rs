@@ -3,9 +3,8 @@
 use ledger::{Hlc, Seq};
 use model::{BusinessDay, LaneId, LocalTime, StoreId};
 
-use crate::db::{Columns, Result};
 use crate::value::{FromSqlValue, SqlValue, ToSqlValue};
-use crate::{RowSource, params};
+use crate::{RowSource, params, sql_row};
 
 /// The position of an entry among all of a store's entries. The encoding sorts in the same order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,6 +48,14 @@ pub(crate) struct Origin {
     pub author: String,
 }
 
+sql_row!(Origin {
+    store,
+    day,
+    stamp,
+    at,
+    author
+});
+
 impl Origin {
     pub fn by(&self, author: &str) -> Origin {
         Origin {
@@ -87,19 +94,6 @@ impl Origin {
             self.store,
             [&self.stamp.lane.0[..], &seq.to_be_bytes()].concat()
         ]
-    }
-
-    pub fn read(row: &mut Columns) -> Result<Origin> {
-        Ok(Origin {
-            store: row.take()?,
-            day: row.take()?,
-            stamp: row.take()?,
-            at: LocalTime {
-                unix_ms: row.take()?,
-                offset_minutes: row.take()?,
-            },
-            author: row.take()?,
-        })
     }
 
     /// Returns the source, without the names that have to be looked up.

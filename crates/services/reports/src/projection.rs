@@ -11,9 +11,9 @@ use ledger::{
 };
 use model::{LaneId, StoreId};
 
-use crate::db::{Columns, Result, insert, key_text, query_each};
+use crate::db::{Result, insert, key_text, query_each};
 use crate::derive::{Derived, JournalState};
-use crate::value::Cbor;
+use crate::value::{Cbor, Columns};
 use crate::{ReportCursor, ReportDb, SCHEMA, movements, params, rollup};
 
 /// Decoded entries of one store. Decoding is slow, so it happens before the transaction begins.
@@ -66,12 +66,8 @@ impl ReportBatch {
         let select = "SELECT lane, next_seq, hash, state FROM report_journal WHERE store = $1";
         let mut journals =
             BTreeMap::from_iter(query_each(db, select, vec![params![store]], |row| {
-                let lane: LaneId = row.take()?;
-                let head = Head {
-                    next_seq: row.take()?,
-                    hash: row.take()?,
-                };
-                Ok((lane, (head, row.take::<Cbor<JournalState>>()?.0)))
+                let (lane, head, Cbor(state)): (LaneId, Head, Cbor<JournalState>) = row.take()?;
+                Ok((lane, (head, state)))
             })?);
         let mut derived = Derived {
             counted: self.load_counted(db)?,
@@ -192,20 +188,7 @@ fn save(db: &dyn ReportDb, store: StoreId, mut derived: Derived) -> Result<()> {
 /// Returns how much of each journal the reports include. A journal that is absent starts at entry 1.
 pub fn cursors(db: &dyn ReportDb, store: StoreId) -> Result<BTreeMap<LaneId, ReportCursor>> {
     let select = "SELECT lane, next_seq, hash, at_ms FROM report_journal WHERE store = $1";
-    let rows = query_each(db, select, vec![params![store]], |row| {
-        let lane = row.take()?;
-        let head = Head {
-            next_seq: row.take()?,
-            hash: row.take()?,
-        };
-        Ok((
-            lane,
-            ReportCursor {
-                head,
-                at_ms: row.take()?,
-            },
-        ))
-    });
+    let rows = query_each(db, select, vec![params![store]], Columns::take);
     rows.map(BTreeMap::from_iter)
 }
 

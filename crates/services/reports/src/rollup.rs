@@ -6,7 +6,7 @@ use jiff::civil::Date;
 use model::{BusinessDay, Figures, StoreId};
 use money::Currency;
 
-use crate::db::{Columns, Result, add_on_conflict, add_rows, key_text, query_each};
+use crate::db::{Result, add_on_conflict, add_rows, key_text, query_each};
 use crate::value::SqlValue;
 use crate::{ReportDb, ReportScope, params};
 
@@ -41,6 +41,8 @@ macro_rules! measures {
         #[derive(Clone, Copy, Default, PartialEq)]
         pub(crate) struct Measures { $(pub $name: i64),* }
 
+        crate::sql_row!(Measures { $($name),* });
+
         impl Measures {
             pub const NAMES: &[&str] = &[$(stringify!($name)),*];
 
@@ -50,10 +52,6 @@ macro_rules! measures {
 
             pub fn map(self, map: impl Fn(i64) -> i64) -> Measures {
                 Measures { $($name: map(self.$name)),* }
-            }
-
-            pub fn read(row: &mut Columns) -> Result<Measures> {
-                Ok(Measures { $($name: row.take()?),* })
             }
 
             fn values(&self) -> impl Iterator<Item = SqlValue> {

@@ -1,12 +1,12 @@
 //! The values that SQL statements take and return, on both database engines.
 
-use ledger::{EntryHash, LaneId, StoreId};
-use model::BusinessDay;
+use ledger::{EntryHash, Head, LaneId, StoreId};
+use model::{BusinessDay, LocalTime};
 use money::{Currency, UnitCost};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::{MovementCause, ReceiptClass};
+use crate::{MovementCause, ReceiptClass, ReportCursor, ReportError};
 
 /// Builds the parameters of a statement. The arguments are borrowed.
 #[macro_export]
@@ -38,25 +38,63 @@ pub trait FromSqlValue: Sized {
     fn from_sql_value(value: &SqlValue) -> Option<Self>;
 }
 
-/// A value or a tuple of values that can be read from the first columns of a row.
+/// A value, a tuple or a struct that can be read from consecutive columns of a row.
 pub trait FromSqlRow: Sized {
-    fn from_sql_row(row: &[SqlValue]) -> Option<Self>;
+    fn read(row: &mut Columns) -> Result<Self, ReportError>;
+}
+
+/// Reads the columns of a row from left to right.
+pub struct Columns(std::vec::IntoIter<SqlValue>);
+
+impl Columns {
+    pub fn new(row: Vec<SqlValue>) -> Columns {
+        Columns(row.into_iter())
+    }
+
+    pub fn take<T: FromSqlRow>(&mut self) -> Result<T, ReportError> {
+        T::read(self)
+    }
 }
 
 impl<T: FromSqlValue> FromSqlRow for T {
-    fn from_sql_row(row: &[SqlValue]) -> Option<Self> {
-        T::from_sql_value(row.first()?)
+    fn read(row: &mut Columns) -> Result<T, ReportError> {
+        let value = row.0.next().as_ref().and_then(T::from_sql_value);
+        let expected = std::any::type_name::<T>();
+        value.ok_or_else(|| ReportError(format!("a column does not hold a valid {expected}")))
     }
 }
+
+/// Implements [`FromSqlRow`] for a struct. The fields are listed in the order of the columns, and
+/// `field: function` converts the stored value.
+#[macro_export]
+macro_rules! sql_row {
+    ($name:ident { $($field:ident $(: $convert:expr)?),* }) => {
+        impl $crate::value::FromSqlRow for $name {
+            fn read(row: &mut $crate::value::Columns) -> ::std::result::Result<Self, $crate::ReportError> {
+                $(
+                    let $field = row.take()?;
+                    $(let $field = $convert($field);)?
+                )*
+                Ok($name { $($field),* })
+            }
+        }
+    };
+}
+
+sql_row!(Head { next_seq, hash });
+sql_row!(LocalTime {
+    unix_ms,
+    offset_minutes
+});
+sql_row!(ReportCursor { head, at_ms });
 
 /// Implements [`FromSqlRow`] for tuples of this length and all shorter ones.
 macro_rules! tuple_rows {
     () => {};
     ($first:ident $($rest:ident)*) => {
-        impl<$first: FromSqlValue, $($rest: FromSqlValue),*> FromSqlRow for ($first, $($rest),*) {
-            fn from_sql_row(row: &[SqlValue]) -> Option<Self> {
-                let mut values = row.iter();
-                Some(($first::from_sql_value(values.next()?)?, $($rest::from_sql_value(values.next()?)?),*))
+        impl<$first: FromSqlRow, $($rest: FromSqlRow),*> FromSqlRow for ($first, $($rest),*) {
+            fn read(row: &mut Columns) -> Result<Self, ReportError> {
+                Ok(($first::read(row)?, $($rest::read(row)?),*))
             }
         }
         tuple_rows!($($rest)*);

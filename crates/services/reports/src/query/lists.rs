@@ -5,12 +5,12 @@ use model::ReceiptId;
 use money::Money;
 
 use super::local_names;
-use crate::db::{Bindings, Columns, Result, key_text};
+use crate::db::{Bindings, Result, key_text};
 use crate::derive::Tag;
 use crate::movements::Movement;
 use crate::origin::Origin;
 use crate::rollup::Kind;
-use crate::value::{Cbor, ToSqlValue};
+use crate::value::{Cbor, Columns, ToSqlValue};
 use crate::{
     CashCountKind, CashCountRow, DayCloseRow, MovementCause, ReceiptCriteria, ReceiptHit, ReportDb,
     ReportFilter, RowRange, RowSource, StockMovementRow, TrailCriteria, TrailRow,
@@ -139,7 +139,7 @@ pub fn receipts(
 }
 
 fn read_receipt(row: &mut Columns) -> Result<ReceiptHit> {
-    let source = Origin::read(row)?.to_source();
+    let source = row.take::<Origin>()?.to_source();
     let number: String = row.take()?;
     let class = row.take()?;
     let customer: Option<String> = row.take()?;
@@ -171,7 +171,7 @@ pub fn cash_counts(
     range: RowRange,
 ) -> Result<Vec<CashCountRow>> {
     let read = |row: &mut Columns| {
-        let source = Origin::read(row)?.to_source();
+        let source = row.take::<Origin>()?.to_source();
         let _is_store = row.take::<bool>()?;
         let Cbor::<(Money, Money, i64, Option<i64>)>((expected, counted, over, deposit)) =
             row.take()?;
@@ -205,7 +205,7 @@ pub fn day_closes(
     range: RowRange,
 ) -> Result<Vec<DayCloseRow>> {
     let read = |row: &mut Columns| {
-        let source = Origin::read(row)?.to_source();
+        let source = row.take::<Origin>()?.to_source();
         let _is_store = row.take::<bool>()?;
         let Cbor((receipts, total_minor, over_short_minor, unclosed_lanes)) = row.take()?;
         Ok(DayCloseRow {
@@ -243,7 +243,7 @@ pub fn stock_movements(
     // With a plain equality, SQLite would substitute the value and no longer match the partial index.
     list.and("cause + 0 = ?", cause);
     let read = |row: &mut Columns| {
-        let moved = Movement::read(row)?;
+        let moved = row.take::<Movement>()?;
         Ok(StockMovementRow {
             source: moved.origin.to_source(),
             value: moved.value(),
@@ -283,7 +283,7 @@ pub fn audit_trail(
         criteria.text.as_ref().map(|text| text.to_ascii_lowercase()),
     );
     let read = |row: &mut Columns| {
-        let source = Origin::read(row)?.to_source();
+        let source = row.take::<Origin>()?.to_source();
         let _part = row.take::<u64>()?;
         Ok(TrailRow {
             source,

@@ -10,9 +10,9 @@ use model::{Figures, StoreId};
 use money::{Currency, Money, Rate};
 
 use super::{local_names, names, store_column};
-use crate::db::{Bindings, Columns, Result, key_text, query_each};
+use crate::db::{Bindings, Result, key_text, query_each};
 use crate::rollup::{Kind, Measures, Span, cover, period_start};
-use crate::value::FromSqlValue;
+use crate::value::{Columns, FromSqlValue};
 use crate::{
     CashierLossRow, LossCounts, PromotionReportRow, ReportDb, ReportFilter, ReportScope, RowRange,
     SalesGroup, SalesRanking, SalesRow, TaxReportRow, TenderReportRow, params,
@@ -105,9 +105,7 @@ impl Rollups {
         let sql = format!(
             "SELECT {key}, currency, {sums} FROM {from} GROUP BY {key}, currency ORDER BY {order}"
         );
-        self.args.query(db, &sql, |row| {
-            Ok((row.take()?, row.take()?, Measures::read(row)?))
-        })
+        self.args.query(db, &sql, Columns::take)
     }
 
     /// Sums by a column, and merges the sums that `to_key` gives the same key.
@@ -308,7 +306,7 @@ pub fn item_sales(
     let sql = format!(
         "SELECT id, currency FROM {from} GROUP BY id, currency ORDER BY currency, {by} DESC, id {range}"
     );
-    let page: Vec<(String, Currency)> = args.query(db, &sql, Columns::take_pair)?;
+    let page: Vec<(String, Currency)> = args.query(db, &sql, Columns::take)?;
     if page.is_empty() {
         return Ok(Vec::new());
     }
