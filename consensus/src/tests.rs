@@ -45,7 +45,7 @@ impl StoreBuilder<Types, LogStore, StateMachine, tempfile::TempDir> for Stores {
         &self,
     ) -> Result<(tempfile::TempDir, LogStore, StateMachine), openraft::StorageError<Types>> {
         let folder = tempfile::tempdir().unwrap();
-        let disk = FileDisk::once_released(folder.path());
+        let disk: providers::SharedDisk = testkit::once_released(|| FileDisk::new(folder.path()));
         let (log, _) = LogStore::open(disk.clone(), WriteRetry::disabled()).unwrap();
         let (state, _) = StateDb::open(disk.clone()).unwrap();
         let snapshots = Snapshots::open(disk.clone()).unwrap();
@@ -89,7 +89,7 @@ async fn reads_a_log_larger_than_the_cache_whole_and_in_batches() {
     const BYTES: usize = 512 * 1024;
     let folder = tempfile::tempdir().unwrap();
     let (mut log, _) = LogStore::open(
-        FileDisk::once_released(folder.path()),
+        testkit::once_released(|| FileDisk::new(folder.path())),
         WriteRetry::disabled(),
     )
     .unwrap();
@@ -115,7 +115,7 @@ async fn vote_and_log_survive_a_restart() {
     let vote = Vote::new(7, 3);
     {
         let (mut log, _) = LogStore::open(
-            FileDisk::once_released(folder.path()),
+            testkit::once_released(|| FileDisk::new(folder.path())),
             WriteRetry::disabled(),
         )
         .unwrap();
@@ -127,7 +127,7 @@ async fn vote_and_log_survive_a_restart() {
         log.save_committed(Some(log_id(5))).await.unwrap();
     }
     let (mut log, quarantined) = LogStore::open(
-        FileDisk::once_released(folder.path()),
+        testkit::once_released(|| FileDisk::new(folder.path())),
         WriteRetry::disabled(),
     )
     .unwrap();

@@ -187,7 +187,7 @@ impl StoreFixture {
     }
 
     pub fn lock_lane(&self, lane: usize) -> SharedDisk {
-        FileDisk::once_released(&self.dir(lane))
+        testkit::once_released(|| FileDisk::new(self.dir(lane)))
     }
 
     fn write_lane_file(&self, lane: usize) {
@@ -296,7 +296,8 @@ impl StoreFixture {
 
     pub fn send_to_hq(&self, entries: &[Entry]) {
         let batch = self.hq_batch_of(entries);
-        let opened = HeadOffice::open(FileDisk::once_released(&self.hq_dir())).unwrap();
+        let opened =
+            HeadOffice::open(testkit::once_released(|| FileDisk::new(self.hq_dir()))).unwrap();
         if block_on(opened.hq.stores()).unwrap().is_empty() {
             let profile = wire::HqStoreProfile {
                 store: batch.store,
@@ -309,7 +310,7 @@ impl StoreFixture {
         block_on(opened.hq.ingest(batch, 0)).unwrap();
         drop(opened.hq);
         block_on(opened.closed.wait());
-        FileDisk::once_released(&self.hq_dir());
+        testkit::once_released(|| FileDisk::new(self.hq_dir()));
     }
 
     /// Changes the entries that head office holds of the first lane's journal, behind its back.

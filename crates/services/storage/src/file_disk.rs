@@ -55,25 +55,6 @@ impl FileDisk {
         }
     }
 
-    /// Locks `dir` for a test, first spinning until the previous owner's workers have exited.
-    ///
-    /// # Panics
-    ///
-    /// Panics after a minute, or if the directory cannot be used for any other reason.
-    pub fn once_released(dir: &Path) -> providers::SharedDisk {
-        let started = std::time::Instant::now();
-        loop {
-            match FileDisk::new(dir) {
-                Ok(disk) => return Arc::new(disk),
-                Err(error) if error.source.kind() == io::ErrorKind::ResourceBusy => {
-                    assert!(started.elapsed().as_secs() < 60, "{error}");
-                    std::thread::yield_now();
-                }
-                Err(error) => panic!("{error}"),
-            }
-        }
-    }
-
     fn path(&self, file: &str) -> PathBuf {
         debug_assert!(
             !file.contains(['/', '\\']),

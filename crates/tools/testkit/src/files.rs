@@ -1,6 +1,30 @@
-//! Lists files, and searches data directories for text that must not be in them.
+//! Locks data directories, lists their files, and searches them for text that must not be in them.
 
+use std::error::Error;
+use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Instant;
+
+/// Calls `lock` until the workers of a directory's previous owner have exited.
+///
+/// # Panics
+///
+/// Panics after a minute, or if the directory cannot be used for any other reason.
+pub fn once_released<T, E: Error>(lock: impl Fn() -> Result<T, E>) -> Arc<T> {
+    let started = Instant::now();
+    loop {
+        let error = match lock() {
+            Ok(disk) => return Arc::new(disk),
+            Err(error) => error,
+        };
+
+        let cause = error.source().and_then(|it| it.downcast_ref::<io::Error>());
+        let is_busy = cause.is_some_and(|it| it.kind() == io::ErrorKind::ResourceBusy);
+        assert!(is_busy && started.elapsed().as_secs() < 60, "{error}");
+        std::thread::yield_now();
+    }
+}
 
 /// Lists the files below `path`, or `path` itself if it is not a directory.
 pub fn files_under(path: PathBuf) -> Vec<PathBuf> {

@@ -18,7 +18,7 @@ pub mod syntax;
 pub mod totals;
 pub mod wording;
 
-pub use files::{files_under, files_with};
+pub use files::{files_under, files_with, once_released};
 
 use std::io::Write;
 use std::path::{Path, PathBuf};

@@ -37,7 +37,7 @@ impl TestDir {
 
     /// Locks the directory, first waiting for the previous owner's workers to exit.
     pub fn disk(&self) -> SharedDisk {
-        FileDisk::once_released(&self.path)
+        testkit::once_released(|| FileDisk::new(&self.path))
     }
 
     pub fn file(&self, name: &str) -> PathBuf {
