@@ -2,8 +2,10 @@
 
 use testkit::browser::Browser;
 
+use super::access::{origin, send, session_cookie};
 use super::fixture::{hq_link, lane_link, start_office};
 use crate::common::*;
+use crate::processes::segments::search;
 
 /// Sells three kettles and a mug on three receipts, and takes one kettle back: 64.10 in net sales.
 pub async fn sell(lane: &Lane) {
@@ -90,6 +92,72 @@ pub fn search_receipts(fetch: impl Fn(&str) -> (u64, String)) {
     let (_, pdf) = fetch("/receipts/view?id=1-000002&pdf=1");
     assert!(pdf.starts_with("%PDF"), "{pdf}");
     assert_eq!(fetch("/receipts/view?id=1-000009").0, 404);
+}
+
+/// Returns the last digit of each receipt that a back office finds, newest first.
+fn search_at(link: &str, cookie: &str, text: &str) -> String {
+    let page = format!("{}/receipts", origin(link));
+    let url = reqwest::Url::parse_with_params(&page, [("q", text), ("csv", "receipts")]).unwrap();
+    let response = block_on(send(http().get(url).header("cookie", cookie)));
+    let csv = block_on(response.text()).unwrap();
+
+    let rows = csv.lines();
+    rows.filter_map(|row| row.strip_prefix("1-00000")?.get(..1))
+        .collect()
+}
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn a_text_finds_the_same_receipts_at_a_register_and_in_both_back_offices() {
+    let store = block_on(start_office(1, true));
+    let lane = &store.lanes[0];
+    block_on(async {
+        let items = "item_id,description,department,price,tax\n\
+                     C1,Zesty Coffee,Household,8.00,none\n\
+                     T1,Zen Tea,Household,5.00,none\n";
+        lane.import("items", items).await;
+        lane.sign_in_as(Role::Manager).await;
+        lane.run_commands("new customer 8000 name=Quillon_Fay")
+            .await;
+        lane.complete_sale("scan C1 / scan T1 / cash 20").await;
+        lane.complete_sale("scan C1 / customer 8000 / cash").await;
+        lane.sell("T1").await;
+        store.wait_uploaded().await;
+    });
+    let offices = [lane_link(lane), hq_link(&store)].map(|link| {
+        let cookie = block_on(session_cookie(&link));
+        (link, cookie)
+    });
+
+    for (text, expected) in [
+        ("", "321"),
+        ("quillon", "2"),
+        ("fay coffee", "2"),
+        ("fay tea", ""),
+        ("8000", "2"),
+        ("coffee tea", "1"),
+        ("OFFEE", "21"),
+        ("T1", "31"),
+        ("13.00", "1"),
+        ("20.00", "1"),
+        ("$5", "3"),
+        ("1-2", "2"),
+        ("000003", "3"),
+        ("1-000001", "1"),
+        ("marguerite tea", "31"),
+        ("nobody", ""),
+    ] {
+        let at_register = search(lane, text, None);
+        let at_register = String::from_iter(at_register.iter().map(|number| &number[7..]));
+        assert_eq!(at_register, expected, "{text} at the register");
+
+        // The reports and head office's directory follow the lane with a delay.
+        for (link, cookie) in &offices {
+            let found = || search_at(link, cookie, text);
+            let agrees = poll_blocking(TIMEOUT, || (found() == expected).then_some(()));
+            assert!(agrees.is_some(), "{text} finds {} at {link}", found());
+        }
+    }
 }
 
 #[tokio::test]

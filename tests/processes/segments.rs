@@ -200,7 +200,7 @@ pub fn try_ask(dir: &Path, query: Query) -> Result<QueryReply, api::LaneProblem>
     reply.expect("a response")
 }
 
-fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {
+pub fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {
     let text = text.to_owned();
     let after = after.map(str::to_owned);
     match ask(

@@ -79,7 +79,7 @@ CREATE TABLE report_receipt (
     lines BIGINT NOT NULL,
     currency TEXT NOT NULL,
     total BIGINT NOT NULL,
-    -- The lane, hour, departments, tenders, promotions and last digits of cards, one on each line.
+    -- The lane, hour, departments, tenders, promotions and search terms, one on each line.
     tags TEXT NOT NULL,
     voids TEXT,
     -- A ledger::ReceiptHash.

@@ -618,8 +618,10 @@ impl FakeLaneState {
 
     fn search_receipts(&self, search: &api::ReceiptSearch) -> QueryReply {
         let locale = self.store.settings.locale();
+        let words = model::SearchWord::parse_all(&search.text, locale, &self.store);
         let found = self.receipts.iter().rev().filter(|receipt| {
-            search.day.is_none_or(|day| day == receipt.day) && search.matches(receipt, "", locale)
+            search.day.is_none_or(|day| day == receipt.day)
+                && model::SearchWord::all_match(&words, receipt, None)
         });
         QueryReply::Receipts(api::ReceiptList {
             receipts: found

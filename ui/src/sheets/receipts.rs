@@ -43,20 +43,12 @@ pub(crate) struct ReceiptsSheet {
 impl ReceiptsSheet {
     /// Starts a new search. A word that is a date limits the search to that business day.
     fn restart(&mut self, cx: &mut SheetContext<'_>) {
-        let locale = cx.model.locale();
-        let mut search = ReceiptSearch::default();
-        for word in cx.text(SEARCH).split_whitespace() {
-            let date = if word.contains(['.', '/', '-']) {
-                locale.parse_date(word)
-            } else {
-                None
-            };
-            match date.and_then(|date| date.parse().ok()) {
-                Some(day) => search.day = Some(day),
-                None => search.text = format!("{} {word}", search.text),
-            }
-        }
-        self.search = search;
+        let (text, day) = model::split_search_day(cx.text(SEARCH), cx.model.locale());
+        self.search = ReceiptSearch {
+            text,
+            day,
+            after: None,
+        };
         self.steps = 0;
         self.request_step(cx);
     }

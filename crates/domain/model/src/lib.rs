@@ -27,6 +27,7 @@ mod posting;
 mod price;
 mod receipt;
 mod receipt_code;
+mod receipt_search;
 mod refund;
 mod refusal;
 mod refused_scan;
@@ -100,6 +101,7 @@ pub use receipt::{Receipt, ReceiptDetail};
 pub use receipt_code::{
     BASE32_ALPHABET, RECEIPT_SERIES, ReceiptCode, STORE_CREDIT_PREFIX, is_receipt_or_ticket,
 };
+pub use receipt_search::{ReceiptTerm, SearchWord, split_search_day};
 pub use refund::{RefundMethod, RefundOption};
 pub use refusal::{Reason, Refusal};
 pub use refused_scan::{REFUSED_SCANS_MAX, RefusedScan};

@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 
 use api::{ListedReceipt, QueryReply, ReceiptList, ReceiptSearch};
-use catalog::{CustomerField, CustomerId, Locale, Reference};
+use catalog::{CustomerId, Locale, Reference};
 use ledger::{StoreView, TableError};
-use model::Receipt;
+use model::{Receipt, SearchWord};
 
 use crate::{Lane, QueryResult};
 
@@ -49,6 +49,7 @@ fn find(
     limit: usize,
     locale: Locale,
 ) -> Result<(ReceiptList, BTreeSet<CustomerId>), TableError> {
+    let words = SearchWord::parse_all(&search.text, locale, store);
     let mut list = ReceiptList::default();
     let mut customers = BTreeSet::new();
     let mut examined = 0;
@@ -58,11 +59,9 @@ fn find(
         }
         examined += 1;
         list.next = Some(receipt.id.to_string());
-        if !search.matches(receipt, "", locale) {
+        if !SearchWord::all_match(&words, receipt, None) {
             let customer = receipt.customer.as_ref().and_then(|id| store.customer(id));
-            let named = customer.filter(|customer| {
-                search.matches(receipt, &customer.field_text(CustomerField::Name), locale)
-            });
+            let named = customer.filter(|it| SearchWord::all_match(&words, receipt, Some(it)));
             let Some(customer) = named else {
                 continue;
             };

@@ -111,6 +111,11 @@ impl Bindings {
         format!("${}", self.0.len())
     }
 
+    /// Adds parameters and returns the list of their placeholders.
+    pub fn bind_all(&mut self, values: impl IntoIterator<Item = impl ToSqlValue>) -> String {
+        values.into_iter().map(|value| self.bind(value)).join(", ")
+    }
+
     /// Returns the condition that limits the table `t` to a scope.
     pub fn scope(&mut self, scope: &ReportScope) -> String {
         match scope {

@@ -14,7 +14,7 @@ use crate::value::SqlValue;
 use crate::{ReportBatch, ReportCursor, ReportDb, ReportError, SCHEMA, params, pruning, sqlite};
 
 /// Raise this when the same entries give different rows. Head office then needs a migration that empties the tables.
-const DERIVATION_VERSION: u32 = 1;
+const DERIVATION_VERSION: u32 = 2;
 /// The number of connections that are kept open between calls.
 const IDLE_CONNECTIONS_MAX: usize = 3;
 /// The columns of head office's table that queries use.

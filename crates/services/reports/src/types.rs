@@ -2,7 +2,7 @@
 
 use catalog::{CustomerId, EmployeeId, ItemId};
 use ledger::Seq;
-use model::{BusinessDay, LaneId, LocalTime, ReceiptId, StoreId};
+use model::{BusinessDay, LaneId, LocalTime, ReceiptId, SearchWord, StoreId};
 use money::{Currency, Money, Rate, UnitCost};
 
 /// The stores that a report covers. A lane's database is a chain with one store.
@@ -279,18 +279,18 @@ pub struct DayCloseRow {
 pub struct ReceiptCriteria {
     /// A whole number, such as `1-000042`.
     pub number: Option<String>,
-    /// The total, which also matches a refund of that amount.
-    pub total_minor: Option<i64>,
+    pub words: Vec<SearchWord>,
     pub item: Option<ItemId>,
     pub cashier: Option<EmployeeId>,
-    pub customer: Option<CustomerId>,
-    pub last_four: Option<String>,
+    /// The receipt has one of these customers, unless there are none.
+    pub customers: Vec<CustomerId>,
     pub lane: Option<u32>,
     pub hour: Option<u8>,
     pub department: Option<String>,
     pub tender: Option<String>,
     pub promotion: Option<String>,
-    pub class: Option<ReceiptClass>,
+    /// The receipt has one of these classes, unless there are none.
+    pub classes: Vec<ReceiptClass>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,6 @@
 mod documents;
 mod edit;
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerField, CustomerId, Tier};
@@ -21,7 +20,7 @@ use crate::table::{DataCell, DataTable};
 use crate::widgets::{self, Tint};
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
 
-const RECORDS_PER_READ: usize = 1000;
+pub(super) const RECORDS_PER_READ: usize = 1000;
 const FIELDS: [(CustomerField, &str); CustomerField::ALL.len()] = [
     (CustomerField::Name, "customers-name"),
     (CustomerField::Phone, "customers-phone"),
@@ -202,20 +201,13 @@ fn list(cx: &Cx) -> PageResult {
 
 /// Returns the latest receipts under any of the customer's numbers.
 fn purchases(cx: &Cx, file: &CustomerFile, limit: usize) -> OfficeResult<Vec<ReceiptHit>> {
-    let mut all = Vec::new();
     let filter = ReportFilter::all_time(&cx.site.scope);
-    for number in &file.numbers {
-        let criteria = ReceiptCriteria {
-            customer: Some(number.clone()),
-            ..ReceiptCriteria::default()
-        };
-        all.extend(
-            cx.report(|db| reports::receipts(db, &filter, &criteria, RowRange::first(limit)))?,
-        );
-    }
-    all.sort_by_key(|it| Reverse(it.source.at.unix_ms));
-    all.truncate(limit);
-    Ok(all)
+    let criteria = ReceiptCriteria {
+        customers: file.numbers.clone(),
+        ..ReceiptCriteria::default()
+    };
+    debug_assert!(!file.numbers.is_empty(), "a customer has a number");
+    cx.report(|db| reports::receipts(db, &filter, &criteria, RowRange::first(limit)))
 }
 
 fn details(cx: &Cx, file: &CustomerFile) -> Markup {

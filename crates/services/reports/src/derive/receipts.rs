@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::ReceiptHash;
-use model::{Account, Event, Figures, ItemLine, LaneId, Line, Posting, Receipt, Tally, TaxRows};
+use model::{
+    Account, Event, Figures, ItemLine, LaneId, Line, Posting, Receipt, ReceiptTerm, Tally, TaxRows,
+};
 use money::Currency;
 
 use super::Derived;
@@ -16,17 +18,29 @@ use crate::{ReceiptClass, params};
 #[derive(Clone, Copy)]
 #[repr(u8)]
 pub(crate) enum Tag {
-    Card = b'c',
+    Amount = b'a',
+    Code = b'c',
     Department = b'd',
     Hour = b'h',
     Lane = b'l',
     Promotion = b'p',
     Tender = b't',
+    /// This sorts last, so the rest of the column is the receipt's text.
+    Text = b'w',
 }
 
 impl Tag {
     pub fn line(self, value: &str) -> String {
         format!("{}{}\n", char::from(self as u8), key_text(value))
+    }
+
+    pub fn line_of(term: &ReceiptTerm) -> String {
+        match term {
+            ReceiptTerm::Amount(minor) => Tag::Amount.line(&minor.to_string()),
+            ReceiptTerm::Code(code) => Tag::Code.line(code),
+            // The text is a single line, and is too long to be a key.
+            ReceiptTerm::Text(text) => format!("{}{text}\n", char::from(Tag::Text as u8)),
+        }
     }
 }
 
@@ -96,12 +110,8 @@ fn tags(receipt: &Receipt) -> String {
     );
     for tender in &receipt.tenders {
         tags.insert(Tag::Tender.line(tender.kind()));
-        if let Some(card) = tender.card()
-            && let Some(digits) = &card.approval.last_four
-        {
-            tags.insert(Tag::Card.line(digits));
-        }
     }
+    tags.extend(receipt.search_terms().iter().map(Tag::line_of));
     String::from_iter(tags)
 }
 

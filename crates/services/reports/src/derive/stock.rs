@@ -24,7 +24,7 @@ impl Derived {
         let costs = receipt.line_costs(line.number);
         let moves = line.stock_moves();
         if moves.is_empty() || !line.detail.kit.is_empty() {
-            // This row lets a search find the receipt.
+            // This row lets the list of an item's receipts find this one.
             self.movements
                 .push(Movement::new(origin, &line.item.0, None, &receipt.id));
         }

@@ -1,7 +1,7 @@
 //! Reports that list single entries, newest first.
 
 use catalog::{CustomerId, ItemId};
-use model::ReceiptId;
+use model::{ReceiptId, ReceiptTerm, SearchWord};
 use money::Money;
 
 use super::local_names;
@@ -42,6 +42,14 @@ impl Listing {
     fn and(&mut self, condition: &str, value: Option<impl ToSqlValue>) {
         if let Some(value) = value {
             self.sql += &format!(" AND {}", condition.replace('?', &self.args.bind(value)));
+        }
+    }
+
+    /// Adds the condition that a column has one of these values, if there are any.
+    fn and_any(&mut self, column: &str, values: impl IntoIterator<Item = impl ToSqlValue>) {
+        let list = self.args.bind_all(values);
+        if !list.is_empty() {
+            self.sql += &format!(" AND {column} IN ({list})");
         }
     }
 
@@ -113,16 +121,11 @@ pub fn receipts(
         list.avoid_day_index("t.stamp DESC");
     }
     list.and("number = ?", criteria.number.as_ref());
-    list.and(
-        "abs(total) = ?",
-        criteria.total_minor.map(i64::saturating_abs),
-    );
     list.and("t.author = ?", criteria.cashier.as_ref().map(|id| &id.0));
-    list.and("customer = ?", criteria.customer.as_ref().map(|id| &id.0));
-    list.and("class = ?", criteria.class);
+    list.and_any("customer", criteria.customers.iter().map(|id| &id.0));
+    list.and_any("class", &criteria.classes);
     list.and("currency = ?", filter.currency);
     for (tag, value) in [
-        (Tag::Card, &criteria.last_four),
         (Tag::Department, &criteria.department),
         (Tag::Hour, &criteria.hour.map(|hour| format!("{hour:02}"))),
         (Tag::Lane, &criteria.lane.map(|lane| lane.to_string())),
@@ -135,7 +138,38 @@ pub fn receipts(
             value.as_ref().map(|value| format!("\n{}", tag.line(value))),
         );
     }
+
+    for word in &criteria.words {
+        list.sql += &format!(" AND ({})", word_condition(&mut list.args, word));
+    }
     list.fetch(db, range, |row| &mut row.source, read_receipt)
+}
+
+/// Returns the condition that a receipt has one of a word's terms or customers.
+fn word_condition(args: &mut Bindings, word: &SearchWord) -> String {
+    let escape = |text: &str| {
+        text.replace('!', "!!")
+            .replace('%', "!%")
+            .replace('_', "!_")
+    };
+
+    let customers = args.bind_all(word.customers.iter().map(|id| &id.0));
+    let mut condition = format!("customer IN ({customers})");
+    for term in &word.terms {
+        // SQLite's `LIKE` ignores case, which makes no difference, because terms are folded.
+        let pattern = match term {
+            ReceiptTerm::Text(part) => {
+                format!(
+                    "%\n{}%{}%",
+                    char::from(Tag::Text as u8),
+                    escape(&key_text(part))
+                )
+            }
+            _ => format!("%\n{}%", escape(&Tag::line_of(term))),
+        };
+        condition += &format!(" OR tags LIKE {} ESCAPE '!'", args.bind(pattern));
+    }
+    condition
 }
 
 fn read_receipt(row: &mut Columns) -> Result<ReceiptHit> {

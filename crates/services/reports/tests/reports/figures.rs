@@ -14,10 +14,10 @@ use testkit::journals::{self, DAY, TestStore, admission, signing_key, usd};
 use testkit::register::Lane;
 use testkit::scenario;
 
-use crate::shop::{SCOPE, Shop, TempReports, between};
+use crate::shop::{SCOPE, Shop, TempReports, between, words};
 
 /// Returns a store that has played every scenario of the register's tests that is in dollars.
-fn all_scenarios() -> Shop {
+pub fn all_scenarios() -> Shop {
     let mut shop = Shop::new();
     let scripts = scenario::load_for_lane(3)
         .into_iter()
@@ -266,12 +266,12 @@ fn searches_find_receipts_and_their_entries() {
         hits
     };
     check(|by| by.item = Some("roll".into()), "754321");
-    check(|by| by.total_minor = Some(100), "5431");
+    check(|by| by.words = words("1.00"), "5431");
     check(|by| by.cashier = Some("101".into()), "721");
     check(|by| by.tender = Some("card".into()), "52");
     check(|by| by.tender = Some("car".into()), "");
-    check(|by| by.last_four = Some("0119".into()), "52");
-    check(|by| by.class = Some(ReceiptClass::Refund), "5");
+    check(|by| by.words = words("0119"), "52");
+    check(|by| by.classes = vec![ReceiptClass::Refund], "5");
     check(
         |by| {
             by.lane = Some(3);

@@ -6,4 +6,5 @@ mod definitions;
 mod figures;
 mod head_office;
 mod rebuilding;
+mod search;
 mod shop;

@@ -147,6 +147,12 @@ impl Shop {
     }
 }
 
+/// Parses a search text as a register of the test store does.
+pub fn words(text: &str) -> Vec<model::SearchWord> {
+    let reference = Lane::new().reference;
+    model::SearchWord::parse_all(text, reference.settings.locale(), &reference)
+}
+
 pub fn between(scope: &ReportScope, first: &str, last: &str) -> ReportFilter {
     ReportFilter::new(scope, first.parse().unwrap(), last.parse().unwrap())
 }
@@ -249,8 +255,8 @@ pub fn everything(db: &dyn ReportDb, scope: &ReportScope) -> Result<Vec<String>,
     let search = ReceiptCriteria {
         item: Some(roll),
         lane: Some(3),
-        total_minor: Some(100),
-        class: Some(ReceiptClass::Sale),
+        words: words("1.00 YOG"),
+        classes: vec![ReceiptClass::Sale],
         ..ReceiptCriteria::default()
     };
     add(&reports::receipts(db, days, &search, all)?);

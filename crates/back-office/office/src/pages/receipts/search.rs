@@ -1,28 +1,25 @@
-//! The list of receipts. The search text may be a number, an amount, an item, a cashier, a customer or a card's
-//! last four digits, so the list shows the matches for each possible meaning.
+//! The list of receipts. [`SearchWord`] has the rule by which a text finds them.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
-use catalog::{CustomerId, EmployeeId, ItemId, fold_text};
-use itertools::{Itertools, iproduct};
+use catalog::{CustomerId, EmployeeId, ItemId};
+use itertools::Itertools;
 use maud::{Markup, html};
-use model::ReceiptCode;
-use money::Money;
+use model::{SearchWord, split_search_day};
 use reports::{ReceiptClass, ReceiptCriteria, ReceiptHit, ReportFilter, RowRange};
 
 use super::{store_names, tender_name, time_cell, view_url};
 use crate::form::{self, field};
-use crate::pages::items;
+use crate::pages::customers::RECORDS_PER_READ;
 use crate::pages::reports::period::{DaySpan, date_field};
 use crate::pages::reports::sales::hour_label;
 use crate::table::{DataCell, DataTable};
 use crate::widgets::{self, Tint, icon};
 use crate::{Cx, Icon, OfficeResult, PageResult, SiteRecords, t};
 
-/// The maximum number of items, cashiers or customers that one text can stand for.
-const MEANINGS_MAX: usize = 40;
-/// The maximum number of matches that are merged in memory. It exceeds the size of an export.
-const MERGED_MAX: usize = 300_000;
+/// The maximum number of customers that one text can stand for.
+const CUSTOMERS_MAX: usize = 500;
 /// The filters that other pages link to, with their messages.
 const FILTERS: [(&str, &str); 8] = [
     ("item", "reports-item"),
@@ -41,18 +38,26 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let recent =
         (!cx.is_one_store() && !cx.has("customer")).then(|| DaySpan::ending(cx.site.today, 30));
     let ReportFilter { first, last, .. } = ReportFilter::all_time(&cx.site.scope);
-    let span = recent.unwrap_or(DaySpan { first, last }).or_entered(cx);
-    let (meanings, is_vague) = meanings(cx, &records)?;
-    let is_by_item = meanings.iter().any(|it| it.item.is_some());
-    let hits = find(cx, &span.filter(cx), meanings)?;
+    let (text, day) = split_search_day(cx.param("q"), cx.locale);
+    let span = match day {
+        Some(day) => DaySpan::ending(day, 1),
+        None => recent.unwrap_or(DaySpan { first, last }).or_entered(cx),
+    };
+
+    let mut words = SearchWord::parse_all(&text, cx.locale, &*records);
+    let is_vague = add_customers(cx, &mut words)?;
+    let hits = find(cx, &span.filter(cx), words)?;
+
+    // A date in the text does not replace the period in the fields.
+    let period = recent.map(|recent| recent.or_entered(cx));
     let kinds = cx.options(&[
         ("", "receipts-all"),
         ("sale", "receipts-sales"),
         ("money-back", "receipts-money-back"),
     ]);
     let fields = html! {
-        (date_field(cx, "from", "reports-from", recent.map(|_| span.first)))
-        (date_field(cx, "to", "reports-to", recent.map(|_| span.last)))
+        (date_field(cx, "from", "reports-from", period.map(|it| it.first)))
+        (date_field(cx, "to", "reports-to", period.map(|it| it.last)))
         (field(cx, "kind", "receipts-kind").select(kinds).value(cx.param("kind")))
     };
     let keep = |more: &[&'static str]| [&FILTERS.map(|it| it.0)[..], more].concat();
@@ -68,7 +73,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             .toolbar { (form::search(cx, "receipts-search", &keep(&["from", "to", "kind"]))) }
             #results {
                 .toolbar { (form::filters(cx, &keep(&["q"]), fields)) (active_filters(cx, &records)) }
-                @if is_by_item { (widgets::pruned_lines(cx, span.first)?) }
+                @if cx.has("item") { (widgets::pruned_lines(cx, span.first)?) }
                 @if is_vague { .pad { (cx.notice(Tint::Info, "receipts-vague")) } }
                 (table(cx, &hits)?)
             }
@@ -77,144 +82,80 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     cx.page("nav-receipts", body)
 }
 
-fn filters_in_url(cx: &Cx) -> ReceiptCriteria {
+/// Adds to each word the numbers of the customers that it names. Returns whether some had to be left out.
+fn add_customers(cx: &Cx, words: &mut [SearchWord]) -> OfficeResult<bool> {
+    if words.iter().all(|word| word.name.is_none()) {
+        return Ok(false);
+    }
+
+    let mut named = Vec::new();
+    let mut aliases: BTreeMap<CustomerId, Vec<CustomerId>> = BTreeMap::new();
+    let mut after = None;
+    loop {
+        let records = cx.host.customer_records(after.as_ref(), RECORDS_PER_READ)?;
+        let Some(last) = records.last() else { break };
+        after = Some(last.id.clone());
+
+        for record in &records {
+            if let Some(kept) = record.merged_into().first() {
+                aliases
+                    .entry(kept.clone())
+                    .or_default()
+                    .push(record.id.clone());
+            } else if let Some(customer) = record.customer()
+                && words.iter().any(|word| word.names(&customer))
+            {
+                named.push(customer);
+            }
+        }
+    }
+
+    // A full name must find its customer, however common each part of it is.
+    named.sort_by_cached_key(|it| Reverse(words.iter().filter(|word| word.names(it)).count()));
+    for customer in named.iter().take(CUSTOMERS_MAX) {
+        let mut numbers = vec![customer.id.clone()];
+        while let Some(number) = numbers.pop() {
+            numbers.extend(aliases.remove(&number).into_iter().flatten());
+            for word in words.iter_mut().filter(|word| word.names(customer)) {
+                word.customers.push(number.clone());
+            }
+        }
+    }
+    Ok(named.len() > CUSTOMERS_MAX)
+}
+
+/// Returns the current page of the receipts that match the words and the filters in the URL.
+fn find(cx: &Cx, filter: &ReportFilter, words: Vec<SearchWord>) -> OfficeResult<Vec<ReceiptHit>> {
     // An invalid number matches nothing.
-    ReceiptCriteria {
+    let criteria = ReceiptCriteria {
+        number: None,
+        words,
         item: cx.given("item").map(ItemId),
         cashier: cx.given("cashier").map(EmployeeId),
-        customer: cx.given("customer").map(CustomerId),
+        customers: Vec::from_iter(cx.given("customer").map(CustomerId)),
         lane: cx.given("lane").map(|it| it.parse().unwrap_or(0)),
         hour: cx.given("hour").map(|it| it.parse().unwrap_or(u8::MAX)),
         department: cx.given("department"),
         tender: cx.given("tender"),
         promotion: cx.given("promotion"),
-        ..ReceiptCriteria::default()
-    }
-}
-
-/// Parses a receipt's barcode or number, whose leading zeros may be left out.
-fn receipt_number(text: &str) -> Option<String> {
-    ReceiptCode::parse(text).map(|code| code.id).or_else(|| {
-        let (lane, number) = text.split_once('-')?;
-        Some(format!(
-            "{}-{:06}",
-            lane.parse::<u32>().ok()?,
-            number.parse::<u64>().ok()?
-        ))
-    })
-}
-
-/// Returns the criteria for each meaning of the search text, and whether some had to be left out.
-fn meanings(cx: &Cx, records: &SiteRecords) -> OfficeResult<(Vec<ReceiptCriteria>, bool)> {
-    let text = cx.param("q");
-    let base = || filters_in_url(cx);
-    let number = receipt_number(text);
-    if text.is_empty() {
-        return Ok((vec![base()], false));
-    }
-    let mut all = Vec::from_iter(
-        number
-            .is_some()
-            .then(|| ReceiptCriteria { number, ..base() }),
-    );
-    let bare = text.trim_matches(|c: char| !c.is_alphanumeric() && !".,".contains(c));
-    let amount = cx
-        .locale
-        .parse_amount(bare)
-        .and_then(|it| Money::parse(&it, cx.currency()).ok());
-    all.extend(amount.map(|it| ReceiptCriteria {
-        total_minor: Some(it.minor()),
-        ..base()
-    }));
-    if bare.len() == 4 && bare.bytes().all(|it| it.is_ascii_digit()) {
-        all.push(ReceiptCriteria {
-            last_four: Some(bare.to_owned()),
-            ..base()
-        });
-    }
-    let mut items =
-        Vec::from_iter(items::look_up(cx, records, text).map(|found| found.0.id.0.clone()));
-    let mut cashiers = vec![text.to_owned()];
-    let mut customers = vec![text.to_owned()];
-    if text.contains(char::is_alphabetic) {
-        items.extend(
-            items::search(cx, records, text, MEANINGS_MAX + 1)
-                .iter()
-                .map(|it| it.id.0.clone()),
-        );
-        let folded = fold_text(text);
-        let named = records
-            .employees
-            .values()
-            .filter(|it| fold_text(&it.name).contains(&folded));
-        cashiers.extend(named.map(|it| it.id.0.clone()));
-        // Each search for customers is audited, so the first keystrokes do not start one.
-        if text.chars().count() > 2 {
-            let named = crate::pages::customers::search(cx, text, (0, MEANINGS_MAX + 1))?;
-            customers.extend(named.into_iter().map(|it| it.id.0));
-        }
-    }
-    let mut is_vague = false;
-    let mut narrow = |name: &str, mut ids: Vec<String>| {
-        ids.retain(|id| !cx.has(name) || id == cx.param(name));
-        is_vague |= ids.len() > MEANINGS_MAX;
-        ids.into_iter().take(MEANINGS_MAX)
+        classes: match cx.param("kind") {
+            "sale" => vec![ReceiptClass::Sale],
+            "money-back" => vec![ReceiptClass::Refund, ReceiptClass::Void],
+            _ => Vec::new(),
+        },
     };
-    all.extend(narrow("item", items).map(|id| ReceiptCriteria {
-        item: Some(ItemId(id)),
-        ..base()
-    }));
-    all.extend(narrow("cashier", cashiers).map(|id| ReceiptCriteria {
-        cashier: Some(EmployeeId(id)),
-        ..base()
-    }));
-    all.extend(narrow("customer", customers).map(|id| ReceiptCriteria {
-        customer: Some(CustomerId(id)),
-        ..base()
-    }));
-    Ok((all, is_vague))
-}
-
-/// Returns the current page of the receipts that meet any of the criteria.
-fn find(
-    cx: &Cx,
-    filter: &ReportFilter,
-    meanings: Vec<ReceiptCriteria>,
-) -> OfficeResult<Vec<ReceiptHit>> {
-    let classes: &[_] = match cx.param("kind") {
-        "sale" => &[Some(ReceiptClass::Sale)],
-        "money-back" => &[Some(ReceiptClass::Refund), Some(ReceiptClass::Void)],
-        _ => &[None],
-    };
-    let all = iproduct!(&meanings, classes)
-        .map(|(it, &class)| ReceiptCriteria {
-            class,
-            ..it.clone()
-        })
-        .collect_vec();
     let (offset, limit) = cx.paging();
-    cx.report(|db| {
-        if let [only] = &all[..] {
-            return reports::receipts(db, filter, only, RowRange { offset, limit });
-        }
-        let mut hits = Vec::new();
-        let end = MERGED_MAX.min(offset + limit);
-        let order = |ReceiptHit { source, .. }: &ReceiptHit| {
-            Reverse((source.day, source.at.unix_ms, source.lane, source.seq))
-        };
-        for criteria in &all {
-            hits.extend(reports::receipts(
-                db,
-                filter,
-                criteria,
-                RowRange::first(end),
-            )?);
-            hits.sort_by_key(order);
-            hits.dedup_by_key(|hit| order(hit));
-            hits.truncate(end);
-        }
-        Ok(hits.into_iter().skip(offset).collect())
-    })
+    let range = RowRange { offset, limit };
+    let hits = cx.report(|db| reports::receipts(db, filter, &criteria, range))?;
+
+    // Finding receipts by a customer's name reveals what that customer bought.
+    let shown = hits.iter().filter_map(|hit| hit.customer.clone());
+    let is_named = |id: &CustomerId| criteria.words.iter().any(|it| it.customers.contains(id));
+    let revealed = shown.filter(is_named).unique().collect_vec();
+    if !revealed.is_empty() {
+        cx.host.audit_customers(cx, revealed)?;
+    }
+    Ok(hits)
 }
 
 /// Renders a button that removes each filter.
