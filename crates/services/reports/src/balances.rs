@@ -5,7 +5,7 @@ use money::Currency;
 
 use crate::db::{Bindings, Result, key_text};
 use crate::origin::Origin;
-use crate::value::{Columns, SqlValue};
+use crate::value::SqlValue;
 use crate::{ReportDb, ReportScope, params};
 
 /// A change to one balance.
@@ -81,7 +81,7 @@ pub fn balance_movements(
         let sql = format!(
             "SELECT day, at_ms, store, receipt, amount FROM report_balance t WHERE {scope} AND account = {key}"
         );
-        all.extend(args.query(db, &sql, Columns::take::<BalanceMovement>)?);
+        all.extend(args.query::<BalanceMovement>(db, &sql)?);
     }
     all.sort();
     Ok(all)

@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 
-use crate::value::{Columns, SqlValue, ToSqlValue};
+use crate::value::{Columns, FromSqlRow, SqlValue, ToSqlValue};
 use crate::{ReportScope, RowRange};
 
 /// A failure of the database that holds the reports.
@@ -33,17 +33,21 @@ impl ToSqlValue for ReportScope {
     }
 }
 
-pub(crate) fn query_each<T>(
+pub(crate) fn query_each<T: FromSqlRow>(
     db: &dyn ReportDb,
     sql: &str,
     params: Vec<Vec<SqlValue>>,
-    mut map: impl FnMut(&mut Columns) -> Result<T>,
 ) -> Result<Vec<T>> {
     if params.is_empty() {
         return Ok(Vec::new());
     }
     let rows = db.run(sql, params)?.into_iter();
-    rows.map(|row| map(&mut Columns::new(row))).collect()
+    rows.map(|row| Columns::new(row).take()).collect()
+}
+
+/// Runs a statement that returns no rows once for each list of parameters.
+pub(crate) fn execute_each(db: &dyn ReportDb, sql: &str, params: Vec<Vec<SqlValue>>) -> Result<()> {
+    query_each::<bool>(db, sql, params).map(drop)
 }
 
 /// Inserts complete rows. `conflict` is an `ON CONFLICT` clause, in which the existing row is `t`, or empty.
@@ -143,13 +147,8 @@ impl Bindings {
         format!("LIMIT {limit} OFFSET {offset}")
     }
 
-    pub fn query<T>(
-        self,
-        db: &dyn ReportDb,
-        sql: &str,
-        map: impl FnMut(&mut Columns) -> Result<T>,
-    ) -> Result<Vec<T>> {
-        query_each(db, sql, vec![self.0], map)
+    pub fn query<T: FromSqlRow>(self, db: &dyn ReportDb, sql: &str) -> Result<Vec<T>> {
+        query_each(db, sql, vec![self.0])
     }
 }
 

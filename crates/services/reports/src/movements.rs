@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::db::{Result, insert, key_text, query_each};
 use crate::origin::{Origin, Stamp};
 use crate::rollup::{Kind, Measures, Rollup};
-use crate::value::{Cbor, Columns, SqlValue};
+use crate::value::{Cbor, SqlValue};
 use crate::{MovementCause, ReportDb, params, sql_row};
 
 /// The source of a movement's value.
@@ -178,7 +178,7 @@ pub(crate) fn save(
     let keys = documents.iter().map(|document| params![store, document]);
     let select =
         "SELECT * FROM report_movement WHERE store = $1 AND document = $2 AND cause IS NOT NULL";
-    let mut replaced = query_each(db, select, keys.collect(), Columns::take::<Movement>)?;
+    let mut replaced = query_each::<Movement>(db, select, keys.collect())?;
 
     let mut firsts: BTreeMap<String, Stamp> = BTreeMap::new();
     for one in replaced.iter().chain(&new) {
@@ -213,9 +213,8 @@ pub(crate) fn save(
     let select = "SELECT * FROM report_movement WHERE store = $1 AND item = $2 AND stamp >= coalesce(
                       (SELECT stamp FROM report_movement WHERE store = $1 AND item = $2 AND stamp < $3
                        ORDER BY stamp DESC LIMIT 1), $3)";
-    let mut all = query_each(db, select, keys.collect(), |row| {
-        Ok((Box::new(row.take::<Movement>()?), true))
-    })?;
+    let stored = query_each::<Movement>(db, select, keys.collect())?.into_iter();
+    let mut all = Vec::from_iter(stored.map(|movement| (Box::new(movement), true)));
     all.extend(new.into_iter().map(|movement| (Box::new(movement), false)));
     all.sort_by(|(a, _), (b, _)| {
         (&a.item, a.origin.stamp, a.part).cmp(&(&b.item, b.origin.stamp, b.part))

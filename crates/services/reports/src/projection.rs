@@ -11,9 +11,9 @@ use ledger::{
 };
 use model::{LaneId, StoreId};
 
-use crate::db::{Result, insert, key_text, query_each};
+use crate::db::{Result, execute_each, insert, key_text, query_each};
 use crate::derive::{Derived, JournalState};
-use crate::value::{Cbor, Columns};
+use crate::value::Cbor;
 use crate::{ReportCursor, ReportDb, SCHEMA, movements, params, rollup};
 
 /// Decoded entries of one store. Decoding is slow, so it happens before the transaction begins.
@@ -39,10 +39,9 @@ impl ReportBatch {
     /// Loads the counted receipts that this batch may repeat.
     fn load_counted(&self, db: &dyn ReportDb) -> Result<CountedReceipts> {
         let store = self.store;
-        let read = |row: &mut Columns| row.take().map(ReceiptHash);
 
         let select = "SELECT hash FROM report_receipt WHERE store = $1 AND is_salvaged = 1";
-        let salvaged = query_each(db, select, vec![params![store]], read)?;
+        let salvaged = query_each(db, select, vec![params![store]])?;
 
         let numbers = self.entries.iter().filter_map(|(_, body)| {
             let original = body.as_ref()?.salvaged_sale()?;
@@ -50,11 +49,11 @@ impl ReportBatch {
             Some(params![store, number])
         });
         let select = "SELECT hash FROM report_receipt WHERE store = $1 AND number = $2";
-        let journaled = query_each(db, select, numbers.collect(), read)?;
+        let journaled = query_each(db, select, numbers.collect())?;
 
         Ok(CountedReceipts {
-            journaled: BTreeSet::from_iter(journaled),
-            salvaged: BTreeSet::from_iter(salvaged),
+            journaled: journaled.into_iter().map(ReceiptHash).collect(),
+            salvaged: salvaged.into_iter().map(ReceiptHash).collect(),
         })
     }
 
@@ -64,11 +63,12 @@ impl ReportBatch {
         let store = self.store;
         lock(db, store)?;
         let select = "SELECT lane, next_seq, hash, state FROM report_journal WHERE store = $1";
-        let mut journals =
-            BTreeMap::from_iter(query_each(db, select, vec![params![store]], |row| {
-                let (lane, head, Cbor(state)): (LaneId, Head, Cbor<JournalState>) = row.take()?;
-                Ok((lane, (head, state)))
-            })?);
+        let rows: Vec<(LaneId, Head, Cbor<JournalState>)> =
+            query_each(db, select, vec![params![store]])?;
+        let rows = rows
+            .into_iter()
+            .map(|(lane, head, state)| (lane, (head, state.0)));
+        let mut journals = BTreeMap::from_iter(rows);
         let mut derived = Derived {
             counted: self.load_counted(db)?,
             ..Derived::default()
@@ -148,7 +148,7 @@ fn assemble_parts(db: &dyn ReportDb, body: &EntryBody) -> Result<Vec<RecordChang
         Fact::ChangeSet(set) => {
             let take = "DELETE FROM report_part WHERE store = $1 AND lane = $2 AND seq = $3 RETURNING bytes";
             let keys = set.parts.iter().map(|seq| params![store, lane, seq]);
-            let parts: Vec<Vec<u8>> = query_each(db, take, keys.collect(), Columns::take)?;
+            let parts: Vec<Vec<u8>> = query_each(db, take, keys.collect())?;
             if set.stock_import.is_some() {
                 // The ledger raises an exception for parts that cannot be decoded.
                 return Ok(cbor4ii::serde::from_slice(&parts.concat()).unwrap_or_default());
@@ -175,11 +175,11 @@ fn save(db: &dyn ReportDb, store: StoreId, mut derived: Derived) -> Result<()> {
     insert(db, "report_close", "", derived.closes)?;
     let mark =
         "UPDATE report_close SET is_replaced = 1 WHERE store = $1 AND substr(stamp, 13) = $2";
-    query_each(db, mark, derived.recounted, |_| Ok(()))?;
+    execute_each(db, mark, derived.recounted)?;
     insert(db, "report_change", "", derived.changes)?;
     let mark =
         "UPDATE report_change SET is_unconfirmed = 1 WHERE store = $1 AND substr(stamp, 13) = $2";
-    query_each(db, mark, derived.unconfirmed, |_| Ok(()))?;
+    execute_each(db, mark, derived.unconfirmed)?;
     let ended = "ON CONFLICT (store, lane, subject, from_ms) DO UPDATE
                  SET until_ms = excluded.until_ms, last_day = excluded.last_day";
     insert(db, "report_outage", ended, derived.outages)
@@ -188,8 +188,7 @@ fn save(db: &dyn ReportDb, store: StoreId, mut derived: Derived) -> Result<()> {
 /// Returns how much of each journal the reports include. A journal that is absent starts at entry 1.
 pub fn cursors(db: &dyn ReportDb, store: StoreId) -> Result<BTreeMap<LaneId, ReportCursor>> {
     let select = "SELECT lane, next_seq, hash, at_ms FROM report_journal WHERE store = $1";
-    let rows = query_each(db, select, vec![params![store]], Columns::take);
-    rows.map(BTreeMap::from_iter)
+    query_each(db, select, vec![params![store]]).map(BTreeMap::from_iter)
 }
 
 /// Returns the names of the tables that hold derived rows.

@@ -20,7 +20,7 @@ pub fn first_kept_day(db: &dyn ReportDb, store: StoreId) -> Result<Option<Busine
                   WHERE store = $1 AND kind = $2 AND period <= $3 ORDER BY period";
     let last = Span::Day.period(jiff::civil::Date::MAX);
     let key = params![store, Kind::Store as u8, last];
-    let days: Vec<i64> = query_each(db, select, vec![key], |row| row.take())?;
+    let days: Vec<i64> = query_each(db, select, vec![key])?;
     let old = days.len().saturating_sub(LINE_DAYS) / INTERVAL_DAYS * INTERVAL_DAYS;
     let first = if old > 0 { days.get(old) } else { None };
     Ok(first.and_then(|period| period_start(*period).to_string().parse().ok()))

@@ -10,7 +10,6 @@ use model::StoreId;
 
 use crate::db::{Bindings, Result, query_each};
 use crate::rollup::Kind;
-use crate::value::Columns;
 use crate::{ReportDb, ReportScope, params};
 
 pub fn store_names(db: &dyn ReportDb, scope: &ReportScope) -> Result<BTreeMap<StoreId, String>> {
@@ -27,7 +26,7 @@ fn store_column(
         "SELECT store, {column} FROM store t WHERE {}",
         args.scope(scope)
     );
-    args.query(db, &sql, Columns::take).map(BTreeMap::from_iter)
+    args.query(db, &sql).map(BTreeMap::from_iter)
 }
 
 /// Looks up names by id. If stores disagree, the one with the lowest id wins.
@@ -45,7 +44,7 @@ fn names<'a>(
         "SELECT id, name FROM report_name t WHERE {scope} AND kind = {kind} AND id = ${id} ORDER BY store LIMIT 1"
     );
     let keys = ids.map(|id| [args.0.clone(), params![id]].concat());
-    query_each(db, &sql, keys.collect(), Columns::take).map(BTreeMap::from_iter)
+    query_each(db, &sql, keys.collect()).map(BTreeMap::from_iter)
 }
 
 /// Looks up names by store and id.
@@ -58,5 +57,5 @@ fn local_names(
     let keys = keys
         .iter()
         .map(|(store, id)| params![store, kind as u8, id]);
-    query_each(db, sql, keys.collect(), Columns::take).map(BTreeMap::from_iter)
+    query_each(db, sql, keys.collect()).map(BTreeMap::from_iter)
 }

@@ -200,11 +200,11 @@ pub(crate) fn summed_in(db: &dyn ReportDb, store: StoreId) -> Result<Vec<ReportS
     }
 
     let select = "SELECT region FROM store WHERE store = $1";
-    let mut scopes = query_each(db, select, vec![params![store]], |row| {
-        row.take().map(ReportScope::Region)
-    })?;
-    scopes.push(ReportScope::Chain);
-    Ok(scopes)
+    let regions = query_each(db, select, vec![params![store]])?.into_iter();
+    Ok(regions
+        .map(ReportScope::Region)
+        .chain([ReportScope::Chain])
+        .collect())
 }
 
 /// Adds all of a store's totals to those of a region or the chain if `sign` is 1, and subtracts them if it is -1.

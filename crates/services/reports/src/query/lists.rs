@@ -10,7 +10,7 @@ use crate::derive::Tag;
 use crate::movements::Movement;
 use crate::origin::Origin;
 use crate::rollup::Kind;
-use crate::value::{Cbor, Columns, ToSqlValue};
+use crate::value::{Cbor, Columns, FromSqlRow, ToSqlValue};
 use crate::{
     CashCountKind, CashCountRow, DayCloseRow, MovementCause, ReceiptCriteria, ReceiptHit, ReportDb,
     ReportFilter, RowRange, RowSource, StockMovementRow, TrailCriteria, TrailRow,
@@ -59,12 +59,12 @@ impl Listing {
         self.order = order;
     }
 
-    fn fetch<T>(
+    fn fetch<R: FromSqlRow, T>(
         mut self,
         db: &dyn ReportDb,
         range: RowRange,
         source: fn(&mut T) -> &mut RowSource,
-        read: fn(&mut Columns) -> Result<T>,
+        convert: fn(R) -> T,
     ) -> Result<Vec<T>> {
         let sql = format!(
             "{} ORDER BY {} {}",
@@ -72,7 +72,7 @@ impl Listing {
             self.order,
             self.args.range(range)
         );
-        let mut rows = self.args.query(db, &sql, read)?;
+        let mut rows = Vec::from_iter(self.args.query(db, &sql)?.into_iter().map(convert));
         let keys = |of: &RowSource| ((of.store, of.lane.to_string()), (of.store, of.by.clone()));
         let (lanes, authors) = rows.iter_mut().map(|row| keys(source(row))).unzip();
         let numbers = local_names(db, Kind::Lane, lanes)?;
@@ -142,7 +142,7 @@ pub fn receipts(
     for word in &criteria.words {
         list.sql += &format!(" AND ({})", word_condition(&mut list.args, word));
     }
-    list.fetch(db, range, |row| &mut row.source, read_receipt)
+    list.fetch(db, range, |row| &mut row.source, |hit: ReceiptHit| hit)
 }
 
 /// Returns the condition that a receipt has one of a word's terms or customers.
@@ -172,31 +172,33 @@ fn word_condition(args: &mut Bindings, word: &SearchWord) -> String {
     condition
 }
 
-fn read_receipt(row: &mut Columns) -> Result<ReceiptHit> {
-    let source = row.take::<Origin>()?.to_source();
-    let number: String = row.take()?;
-    let class = row.take()?;
-    let customer: Option<String> = row.take()?;
-    let lines = row.take()?;
-    let currency = row.take()?;
-    let total = row.take()?;
-    let tags: String = row.take()?;
-    let _voids: Option<String> = row.take()?;
-    let _hash: i64 = row.take()?;
-    let _is_salvaged: bool = row.take()?;
-    let tenders = tags
-        .lines()
-        .filter_map(|tag| tag.strip_prefix(char::from(Tag::Tender as u8)));
-    Ok(ReceiptHit {
-        source,
-        number: number.into(),
-        class,
-        customer: customer.map(CustomerId),
-        lines,
-        total: Money::from_minor(total, currency),
-        tenders: tenders.map(str::to_owned).collect(),
-        voided_by: row.take::<Option<String>>()?.map(ReceiptId::from),
-    })
+impl FromSqlRow for ReceiptHit {
+    fn read(row: &mut Columns) -> Result<ReceiptHit> {
+        let source = row.take::<Origin>()?.to_source();
+        let number: String = row.take()?;
+        let class = row.take()?;
+        let customer: Option<String> = row.take()?;
+        let lines = row.take()?;
+        let currency = row.take()?;
+        let total = row.take()?;
+        let tags: String = row.take()?;
+        let _voids: Option<String> = row.take()?;
+        let _hash: i64 = row.take()?;
+        let _is_salvaged: bool = row.take()?;
+        let tenders = tags
+            .lines()
+            .filter_map(|tag| tag.strip_prefix(char::from(Tag::Tender as u8)));
+        Ok(ReceiptHit {
+            source,
+            number: number.into(),
+            class,
+            customer: customer.map(CustomerId),
+            lines,
+            total: Money::from_minor(total, currency),
+            tenders: tenders.map(str::to_owned).collect(),
+            voided_by: row.take::<Option<String>>()?.map(ReceiptId::from),
+        })
+    }
 }
 
 pub fn cash_counts(
@@ -204,26 +206,22 @@ pub fn cash_counts(
     filter: &ReportFilter,
     range: RowRange,
 ) -> Result<Vec<CashCountRow>> {
-    let read = |row: &mut Columns| {
-        let source = row.take::<Origin>()?.to_source();
-        let _is_store = row.take::<bool>()?;
-        let Cbor::<(Money, Money, i64, Option<i64>)>((expected, counted, over, deposit)) =
-            row.take()?;
-        let is_replaced = row.take::<bool>()?;
-
+    type Figures = Cbor<(Money, Money, i64, Option<i64>)>;
+    let read = |(origin, _is_store, figures, is_replaced): (Origin, bool, Figures, bool)| {
+        let Cbor((expected, counted, over, deposit)) = figures;
         let (kind, over, deposit) = match deposit {
             None => (CashCountKind::Opening, over, 0),
             Some(_) if is_replaced => (CashCountKind::Replaced, 0, 0),
             Some(deposit) => (CashCountKind::Count, over, deposit),
         };
-        Ok(CashCountRow {
-            source,
+        CashCountRow {
+            source: origin.to_source(),
             kind,
             expected,
             counted,
             over_short: Money::from_minor(over, counted.currency()),
             deposit: Money::from_minor(deposit, counted.currency()),
-        })
+        }
     };
     let list = Listing::new(
         "SELECT * FROM report_close t WHERE is_store = 0 AND",
@@ -238,17 +236,15 @@ pub fn day_closes(
     filter: &ReportFilter,
     range: RowRange,
 ) -> Result<Vec<DayCloseRow>> {
-    let read = |row: &mut Columns| {
-        let source = row.take::<Origin>()?.to_source();
-        let _is_store = row.take::<bool>()?;
-        let Cbor((receipts, total_minor, over_short_minor, unclosed_lanes)) = row.take()?;
-        Ok(DayCloseRow {
-            source,
+    let read = |(origin, _is_store, figures): (Origin, bool, _)| {
+        let Cbor((receipts, total_minor, over_short_minor, unclosed_lanes)) = figures;
+        DayCloseRow {
+            source: origin.to_source(),
             receipts,
             total_minor,
             over_short_minor,
             unclosed_lanes,
-        })
+        }
     };
     let select = "SELECT * FROM report_close t WHERE is_store = 1 AND NOT EXISTS (
                       SELECT 1 FROM report_close c
@@ -276,19 +272,16 @@ pub fn stock_movements(
     list.and("item = ?", item.map(|item| key_text(&item.0)));
     // With a plain equality, SQLite would substitute the value and no longer match the partial index.
     list.and("cause + 0 = ?", cause);
-    let read = |row: &mut Columns| {
-        let moved = row.take::<Movement>()?;
-        Ok(StockMovementRow {
-            source: moved.origin.to_source(),
-            value: moved.value(),
-            previous_cost: moved.booking().and_then(|booked| booked.previous),
-            item: ItemId(moved.item),
-            cause: moved.cause.unwrap_or(MovementCause::Sale),
-            milli: moved.milli,
-            on_hand_milli: moved.on_hand.unwrap_or(0),
-            unit_cost: moved.unit_cost,
-            reference: moved.reference,
-        })
+    let read = |moved: Movement| StockMovementRow {
+        source: moved.origin.to_source(),
+        value: moved.value(),
+        previous_cost: moved.booking().and_then(|booked| booked.previous),
+        item: ItemId(moved.item),
+        cause: moved.cause.unwrap_or(MovementCause::Sale),
+        milli: moved.milli,
+        on_hand_milli: moved.on_hand.unwrap_or(0),
+        unit_cost: moved.unit_cost,
+        reference: moved.reference,
     };
     list.fetch(db, range, |row| &mut row.source, read)
 }
@@ -316,16 +309,14 @@ pub fn audit_trail(
         &format!("replace({text}, ?, '') <> {text}"),
         criteria.text.as_ref().map(|text| text.to_ascii_lowercase()),
     );
-    let read = |row: &mut Columns| {
-        let source = row.take::<Origin>()?.to_source();
-        let _part = row.take::<u64>()?;
-        Ok(TrailRow {
-            source,
-            what: row.take()?,
-            before: row.take()?,
-            after: row.take()?,
-            is_unconfirmed: row.take()?,
-        })
+    let read = |(origin, _part, what, before, after, is_unconfirmed): (Origin, u64, _, _, _, _)| {
+        TrailRow {
+            source: origin.to_source(),
+            what,
+            before,
+            after,
+            is_unconfirmed,
+        }
     };
     list.fetch(db, range, |row| &mut row.source, read)
 }

@@ -2,14 +2,14 @@
 
 use std::cmp::Reverse;
 
-use model::{LaneId, LocalTime};
-use money::Money;
+use model::{LaneId, LocalTime, StoreId};
+use money::{Currency, Money};
 
 use super::local_names;
 use crate::db::{Bindings, Result, query_each};
 use crate::derive::outages::{HEAD_OFFICE, OFFLINE, STOPPED};
 use crate::rollup::Kind;
-use crate::{OutageReportRow, OutageSubject, ReportDb, ReportFilter, RowRange, params};
+use crate::{OutageReportRow, OutageSubject, ReportDb, ReportFilter, RowRange, params, sql_row};
 
 /// The number of the latest reports that are merged.
 const SIGHTINGS_MAX: usize = 20_000;
@@ -23,6 +23,25 @@ struct Sighting {
     subject: i64,
     /// The end of the outage, or else the time of the lane's last entry.
     known_until_ms: u64,
+}
+
+sql_row!(Sighting {
+    outage: uncounted,
+    lane,
+    subject,
+    known_until_ms
+});
+
+/// Returns an outage whose subject and sales are filled in later.
+fn uncounted((store, from_ms, until_ms): (StoreId, u64, Option<u64>)) -> OutageReportRow {
+    OutageReportRow {
+        store,
+        subject: OutageSubject::HeadOffice,
+        from_ms,
+        until_ms,
+        receipts: 0,
+        total: None,
+    }
 }
 
 fn sightings(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<Sighting>> {
@@ -51,22 +70,7 @@ fn sightings(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<Sighting>> 
                  AND (o.until_ms IS NULL OR o.until_ms >= t.until_ms - 10000)))
          ORDER BY t.from_ms DESC, t.store, t.lane, t.subject LIMIT {SIGHTINGS_MAX}"
     );
-    let mut all = args.query(db, &sql, |row| {
-        let outage = OutageReportRow {
-            store: row.take()?,
-            subject: OutageSubject::HeadOffice,
-            from_ms: row.take()?,
-            until_ms: row.take()?,
-            receipts: 0,
-            total: None,
-        };
-        Ok(Sighting {
-            outage,
-            lane: row.take()?,
-            subject: row.take()?,
-            known_until_ms: row.take()?,
-        })
-    })?;
+    let mut all: Vec<Sighting> = args.query(db, &sql)?;
     let key = |one: &Sighting| (one.outage.store, one.lane.to_string());
     let own = all
         .iter()
@@ -125,18 +129,12 @@ fn count_sales(db: &dyn ReportDb, outages: &mut [OutageReportRow]) -> Result<()>
     });
     let sql = "SELECT count(*), CAST(sum(total) AS BIGINT), CASE WHEN min(currency) = max(currency) THEN min(currency) END
                FROM report_receipt WHERE store = $1 AND day BETWEEN $2 AND $3 AND at_ms BETWEEN $4 AND $5";
-    let sums = query_each(db, sql, keys.collect(), |row| {
-        let receipts: u64 = row.take()?;
-        let minor: Option<i64> = row.take()?;
-        Ok((
-            receipts,
-            minor
-                .zip(row.take()?)
-                .map(|(minor, currency)| Money::from_minor(minor, currency)),
-        ))
-    })?;
-    for (outage, sum) in outages.iter_mut().zip(sums) {
-        (outage.receipts, outage.total) = sum;
+    let sums: Vec<(u64, Option<i64>, Option<Currency>)> = query_each(db, sql, keys.collect())?;
+    for (outage, (receipts, minor, currency)) in outages.iter_mut().zip(sums) {
+        outage.receipts = receipts;
+        outage.total = minor
+            .zip(currency)
+            .map(|(minor, currency)| Money::from_minor(minor, currency));
     }
     Ok(())
 }

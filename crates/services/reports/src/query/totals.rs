@@ -12,7 +12,7 @@ use money::{Currency, Money, Rate};
 use super::{local_names, names, store_column};
 use crate::db::{Bindings, Result, key_text, query_each};
 use crate::rollup::{Kind, Measures, Span, cover, period_start};
-use crate::value::{Columns, FromSqlValue};
+use crate::value::FromSqlValue;
 use crate::{
     CashierLossRow, LossCounts, PromotionReportRow, ReportDb, ReportFilter, ReportScope, RowRange,
     SalesGroup, SalesRanking, SalesRow, TaxReportRow, TenderReportRow, params,
@@ -105,7 +105,7 @@ impl Rollups {
         let sql = format!(
             "SELECT {key}, currency, {sums} FROM {from} GROUP BY {key}, currency ORDER BY {order}"
         );
-        self.args.query(db, &sql, Columns::take)
+        self.args.query(db, &sql)
     }
 
     /// Sums by a column, and merges the sums that `to_key` gives the same key.
@@ -306,7 +306,7 @@ pub fn item_sales(
     let sql = format!(
         "SELECT id, currency FROM {from} GROUP BY id, currency ORDER BY currency, {by} DESC, id {range}"
     );
-    let page: Vec<(String, Currency)> = args.query(db, &sql, Columns::take)?;
+    let page: Vec<(String, Currency)> = args.query(db, &sql)?;
     if page.is_empty() {
         return Ok(Vec::new());
     }
@@ -366,15 +366,13 @@ pub fn daily_quantities(
     let keys = items
         .iter()
         .map(|item| [args.0.clone(), params![key_text(&item.0)]].concat());
-    query_each(db, &sql, keys.collect(), |row| {
-        if let (Some(days), Ok(day)) = (
-            sold.get_mut(&ItemId(row.take()?)),
-            periods.binary_search(&row.take()?),
-        ) {
-            days[day] = row.take()?;
+    for (item, period, milli) in query_each(db, &sql, keys.collect())? {
+        if let Some(days) = sold.get_mut(&ItemId(item))
+            && let Ok(day) = periods.binary_search(&period)
+        {
+            days[day] = milli;
         }
-        Ok(())
-    })?;
+    }
     Ok(sold)
 }
 
@@ -457,11 +455,8 @@ pub fn loss_prevention(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<C
     );
     let mut stores: BTreeMap<StoreId, LossCounts> = BTreeMap::new();
     let mut cashiers: BTreeMap<_, (LossCounts, Option<Money>, Option<Money>)> = BTreeMap::new();
-    args.query(db, &sql, |row| {
-        let store = row.take()?;
-        let id = row.take::<String>()?;
-        let count = row.take()?;
-        let receipts = row.take()?;
+    let rows: Vec<(_, String, _, _, _, _, _)> = args.query(db, &sql)?;
+    for (store, id, count, receipts, currency, returned, total) in rows {
         let (action, cashier) = id.split_once(' ').unwrap_or_default();
         stores
             .entry(store)
@@ -470,13 +465,8 @@ pub fn loss_prevention(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<C
         let (counts, refunded, unverified) =
             cashiers.entry((store, cashier.to_owned())).or_default();
         counts.add(action, count, receipts);
-        if let Some(currency) = row.take()? {
-            let returned = row.take()?;
-            let converted = if action == "unverified" {
-                row.take()?
-            } else {
-                0
-            };
+        if let Some(currency) = currency {
+            let converted = if action == "unverified" { total } else { 0 };
             for (sum, minor) in [(refunded, returned), (unverified, converted)] {
                 let sum = sum.get_or_insert(Money::zero(currency));
                 if sum.currency() == currency {
@@ -484,8 +474,8 @@ pub fn loss_prevention(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<C
                 }
             }
         }
-        Ok(())
-    })?;
+    }
+
     let names = local_names(db, Kind::Cashier, cashiers.keys().cloned().collect())?;
     let rows = cashiers
         .into_iter()
