@@ -50,15 +50,6 @@ pub struct RaftStatus {
     pub failed: Option<String>,
 }
 
-impl RaftStatus {
-    /// Whether a node of `lane` is a voter.
-    pub fn has_voter(&self, lane: ledger::LaneId) -> bool {
-        self.members
-            .iter()
-            .any(|(node, member)| member.lane == lane && self.voters.contains(node))
-    }
-}
-
 pub fn index_or_zero(id: Option<&LogId>) -> u64 {
     id.map_or(0, |id| id.index())
 }

@@ -212,7 +212,10 @@ async fn pose_as_a_lane(attacker: &Host, store: &LanStore) -> tokio::task::JoinH
     let mesh = attacker
         .run(async move {
             let key = LaneKey::generate(&FixedRandom(9));
-            let config = MeshConfig::new(ListenOn::all_interfaces(0));
+            let config = MeshConfig::new(ListenOn {
+                ips: vec![[0, 0, 0, 0].into()],
+                port: 0,
+            });
             let mesh = Mesh::start(key.clone(), config).await.expect("a mesh");
             mesh.set_joining_allowed(true);
             let discovery = MdnsDiscovery::start(key.peer_id());

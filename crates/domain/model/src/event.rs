@@ -111,13 +111,6 @@ impl Line {
         self.unit_price = price.ceiling;
         self.detail.price_excess = price.excess;
     }
-
-    /// Returns the item's best-before date if it is earlier than `day`.
-    pub fn past_best_before_date(&self, day: &BusinessDay) -> Option<&str> {
-        let best_before = self.detail.marks.best_before.as_deref()?;
-        // ISO dates can be compared as strings.
-        (best_before < day.to_string().as_str()).then_some(best_before)
-    }
 }
 
 /// Optional line data that most lines do not have.

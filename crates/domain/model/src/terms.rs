@@ -11,7 +11,6 @@ use money::{Money, Rate};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::accumulate::Accumulate;
 use crate::{BusinessDay, Line, LocalTime, PurchaseHistory, TaxRules};
 
 impl Line {
@@ -35,21 +34,6 @@ pub struct PromotionUses {
     pub before: PriorRedemptions,
     /// Redemptions by the customer across all days.
     pub customer: u32,
-}
-
-impl PromotionUses {
-    /// Adds the redemptions from one receipt to the counts.
-    pub fn add_redemptions(&mut self, times: u32, on_day: bool, to_customer: bool) {
-        let counted = |counts: bool| if counts { u64::from(times) } else { 0 };
-        self.before.store.accumulate(&times.into());
-        self.before.day.accumulate(&counted(on_day));
-        self.before
-            .customer_day
-            .accumulate(&counted(on_day && to_customer));
-        if to_customer {
-            self.customer = self.customer.saturating_add(times);
-        }
-    }
 }
 
 /// A promotion that would apply to the open sale if it were not for its limit.

@@ -262,15 +262,6 @@ impl Pricing {
         paid.fold(Money::zero(self.currency), |sum, paid| sum + paid)
     }
 
-    /// Returns the total discount on a line.
-    pub fn line_discount(&self, line: u32) -> Money {
-        self.applied
-            .iter()
-            .flat_map(|applied| &applied.per_line)
-            .filter(|(number, _)| *number == line)
-            .fold(Money::zero(self.currency), |sum, (_, part)| sum + *part)
-    }
-
     /// Returns the total discount on the basket.
     pub fn total(&self) -> Money {
         self.applied

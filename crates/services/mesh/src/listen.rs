@@ -58,14 +58,6 @@ pub struct ListenOn {
 }
 
 impl ListenOn {
-    /// Listens on all IPv4 addresses of this machine.
-    pub fn all_interfaces(port: u16) -> ListenOn {
-        ListenOn {
-            ips: vec![IpAddr::V4(Ipv4Addr::UNSPECIFIED)],
-            port,
-        }
-    }
-
     /// Listens on the loopback interface only.
     pub fn loopback(port: u16) -> ListenOn {
         ListenOn {

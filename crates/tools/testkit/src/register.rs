@@ -538,7 +538,16 @@ impl StoreQueries for FakeStoreState {
             for receipt in receipts {
                 let to_customer = customer.is_some() && receipt.customer.as_ref() == customer;
                 for (_, times) in receipt.totals.redemptions().filter(|(of, _)| of == id) {
-                    given.add_redemptions(times, receipt.day == *day, to_customer);
+                    given.before.store += u64::from(times);
+                    if receipt.day == *day {
+                        given.before.day += u64::from(times);
+                    }
+                    if receipt.day == *day && to_customer {
+                        given.before.customer_day += u64::from(times);
+                    }
+                    if to_customer {
+                        given.customer += times;
+                    }
                 }
             }
             let elsewhere = self.redeemed_elsewhere.get(*id).copied().unwrap_or(0);

@@ -289,7 +289,9 @@ fn receipt(receipt: &Receipt) -> Vec<String> {
         for note in &detail.notes {
             rows.push(format!("line {number} note {note}"));
         }
-        let best = line.past_best_before_date(&receipt.day);
+        // ISO dates can be compared as strings.
+        let best = detail.marks.best_before.as_ref();
+        let best = best.filter(|day| **day < receipt.day.to_string());
         rows.extend(best.map(|day| format!("line {number} past its best of {day}")));
         if let Some(card) = &detail.gift_card {
             rows.push(format!("line {number} loaded onto {}", card.expose()));

@@ -58,7 +58,7 @@ pub fn tax_and_total(pricing: &Pricing, basket: &Basket) -> (i64, i64) {
     let mut tax = 0;
     let mut total = 0;
     for line in &basket.lines {
-        let net = line.extended - pricing.line_discount(line.line);
+        let net = line.extended - crate::common::line_discount(pricing, line.line);
         total += net.minor();
         if let Some((rate, false)) = line.tax {
             tax += net.share(rate, Rounding::HalfUp).minor();

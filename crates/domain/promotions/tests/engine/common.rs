@@ -198,3 +198,10 @@ pub fn list(items: &[u8]) -> String {
 pub fn dollars(minor: i64) -> String {
     format!("\"{}.{:02}\"", minor / 100, minor % 100)
 }
+
+/// Returns the total discount on a line.
+pub fn line_discount(pricing: &Pricing, line: u32) -> Money {
+    let parts = pricing.applied.iter().flat_map(|applied| &applied.per_line);
+    let parts = parts.filter(|(number, _)| *number == line);
+    parts.fold(Money::zero(pricing.currency), |sum, (_, part)| sum + *part)
+}

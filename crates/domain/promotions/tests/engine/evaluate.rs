@@ -5,7 +5,7 @@ use itertools::Itertools;
 use money::Currency;
 use promotions::{Basket, CompiledBook, Instant, Pricing, Shopper, evaluate};
 
-use crate::common::{NOON, basket, book, price_at_noon, summarize, usd};
+use crate::common::{NOON, basket, book, line_discount, price_at_noon, summarize, usd};
 
 fn check(promotions: &[&str], lines: &str, expected: &str) {
     let pricing = price_at_noon(&book(promotions), &basket(lines));
@@ -164,11 +164,11 @@ fn a_line_whose_price_does_not_divide_keeps_its_sum() {
     lines.lines[0].extended = usd(100);
     let half = book(&[r#"a: percent_off = 50; departments = ["fruit"]"#]);
     let pricing = price_at_noon(&half, &lines);
-    assert_eq!(pricing.line_discount(1), usd(17 + 17 + 17));
+    assert_eq!(line_discount(&pricing, 1), usd(17 + 17 + 17));
     let all = book(&[r#"a: percent_off = 100; departments = ["fruit"]"#]);
     let pricing = price_at_noon(&all, &lines);
-    assert_eq!(pricing.line_discount(1), usd(100));
-    assert_eq!(pricing.line_discount(2), usd(0));
+    assert_eq!(line_discount(&pricing, 1), usd(100));
+    assert_eq!(line_discount(&pricing, 2), usd(0));
 }
 
 /// Prices a very large basket in which every promotion competes. The search stays within its budget and
@@ -201,7 +201,7 @@ fn a_truncated_search_returns_a_valid_unproven_pricing() {
         assert!(alone.proven && alone.total() <= pricing.total());
     }
     for line in &basket.lines {
-        let off = pricing.line_discount(line.line);
+        let off = line_discount(&pricing, line.line);
         assert!(!off.is_negative() && off <= line.extended);
     }
 }

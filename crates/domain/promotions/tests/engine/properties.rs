@@ -4,7 +4,7 @@ use promotions::Pricing;
 use proptest::prelude::*;
 
 use crate::brute_force::{self, Deal, Line, texts, words};
-use crate::common::{basket, book, price_and_check};
+use crate::common::{basket, book, line_discount, price_and_check};
 use crate::invariants::reorder;
 
 fn deal() -> impl Strategy<Value = Deal> {
@@ -45,7 +45,7 @@ proptest! {
         let pricing = priced(&deals, &lines);
         // `priced` has checked the sums and the order of the parts.
         for (number, (_, pieces, price)) in lines.iter().enumerate() {
-            prop_assert!(pricing.line_discount(number as u32 + 1).minor() <= pieces * price);
+            prop_assert!(line_discount(&pricing, number as u32 + 1).minor() <= pieces * price);
         }
     }
 

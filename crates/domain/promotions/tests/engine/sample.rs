@@ -154,7 +154,7 @@ fn discounts_on_a_large_basket_never_exceed_line_prices() {
     assert!(pricing.proven);
     assert!(pricing.applied.len() >= 8, "{pricing:#?}");
     for line in &basket.lines {
-        let off = pricing.line_discount(line.line);
+        let off = crate::common::line_discount(&pricing, line.line);
         assert!(!off.is_negative() && off <= line.extended);
     }
 }

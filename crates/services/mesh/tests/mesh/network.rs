@@ -327,7 +327,10 @@ async fn the_port_in_use_error_includes_a_hint() {
 
 #[tokio::test]
 async fn a_wildcard_listener_advertises_concrete_addresses() {
-    let config = MeshConfig::new(ListenOn::all_interfaces(0));
+    let config = MeshConfig::new(ListenOn {
+        ips: vec![[0, 0, 0, 0].into()],
+        port: 0,
+    });
     let started = within("listening", Mesh::start(key(1), config)).await;
     let one = started.expect("a free port");
     let addresses = one.local_addresses();
