@@ -1,7 +1,8 @@
 //! A model of one lane's identity, checked with stateright. The lane's disk may be copied or lose its Raft log.
 //!
-//! Two peers apply the rule of `incarnations.rs`. Both are candidates in one term, and each needs only this lane's
-//! vote. A copy that starts after its original has written more is an older copy. Any hello may be late or lost.
+//! Two peers apply a copy of the rule in `replica/src/rpc/incarnations.rs`. The model calls no production code.
+//! Both are candidates in one term, and each needs only this lane's vote.
+//! A copy that starts after its original has written more is an older copy. Any hello may be late or lost.
 
 use stateright::{Checker, Model, Property};
 

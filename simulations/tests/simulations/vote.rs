@@ -4,9 +4,10 @@
 //! grants at a capped risk, and that any one lane can work again after clean shutdowns.
 //!
 //! Head office's rules, the lanes' promises, epochs and the choice of voters are the production code. The order
-//! of the steps follows `close.rs`, `custody.rs` and `replay.rs` in the `lane` crate. Raft is reduced to an
-//! atomic commit, which needs a majority of both voter sets and reaches every connected lane. Timeouts are not
-//! modeled: a step can happen at any time, or never. A lane that never asks head office has no WAN.
+//! of the steps is not: it is copied by hand from `opening.rs`, `close.rs`, `custodian.rs` and `replay.rs` in
+//! `replica/src/epochs`, so a change there is not checked until it is repeated here. Raft is reduced to an atomic
+//! commit, which needs a majority of both voter sets and reaches every connected lane. Timeouts are not modeled: a
+//! step can happen at any time, or never. A lane that never asks head office has no WAN.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -1,7 +1,8 @@
 //! The data types for a point of sale: commands, events, carts, receipts and their ids.
 //!
-//! Business rules are in the `sale` and `ledger` crates. The UI, the API and the device drivers depend on
-//! this crate rather than on those two, so they are not rebuilt when a rule changes.
+//! It also has the rules that follow from a record alone, such as postings and sales figures. Decisions are made
+//! in `sale` and `ledger`. The UI, the API and the device drivers depend on this crate rather than on those two,
+//! so they are not rebuilt when a decision changes.
 
 mod accumulate;
 mod approval;
