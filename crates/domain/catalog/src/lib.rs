@@ -6,6 +6,7 @@
 
 mod accounting;
 mod attributes;
+mod bitmap;
 mod card_data;
 mod code;
 mod conflicts;
@@ -36,6 +37,7 @@ mod variant;
 
 pub use accounting::{AccountKey, AccountMapping, Accounting, DEFAULT_ACCOUNTS};
 pub use attributes::Attributes;
+pub use bitmap::{BITMAP_HEIGHT_MAX, Bitmap, BitmapError, QR_BYTES_MAX};
 pub use card_data::{code_contains_card_data, contains_card_data, value_contains_card_data};
 pub use code::{CodeError, EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode};
 pub use conflicts::{ConflictRule, RecordKind};

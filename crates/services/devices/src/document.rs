@@ -3,13 +3,14 @@
 //! A document has no fixed width, so each format lays out the rows for its own page. Text that is too long
 //! for a row is wrapped, never truncated.
 
+use catalog::{Bitmap, QR_BYTES_MAX};
 use catalog::{CountryCode, Language, Locale};
 use itertools::Itertools;
 use money::Money;
 use serde::{Deserialize, Serialize};
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
-use crate::bitmap::{Bitmap, QR_BYTES_MAX, Qr};
+use crate::qr::Qr;
 use i18n::{Text, printout};
 
 /// The number of characters per row on an 80 mm roll. The number varies between printers, and 42 is the

@@ -200,7 +200,7 @@ fn mask_real_time_commands(mut dots: Vec<u8>) -> Vec<u8> {
 mod tests {
     use super::*;
     use crate::Block;
-    use crate::bitmap::Qr;
+    use crate::qr::Qr;
 
     #[test]
     fn a_barcode_is_printed_only_if_it_is_scannable() {

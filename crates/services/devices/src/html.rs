@@ -3,7 +3,7 @@
 use itertools::{Itertools, chain};
 
 use crate::barcode::encode_code_128;
-use crate::bitmap::Qr;
+use crate::qr::Qr;
 use crate::{Align, Bitmap, Block, Document, Emphasis, RECEIPT_COLUMNS};
 
 /// The height of a barcode, in modules.
@@ -136,7 +136,7 @@ fn qr(text: &str) -> String {
 const PAPER_DOTS: u32 = RECEIPT_COLUMNS as u32 * 12;
 
 fn image(picture: &Bitmap) -> String {
-    let percent = picture.width * 100 / PAPER_DOTS;
+    let percent = picture.width() * 100 / PAPER_DOTS;
     let file = picture.to_base64();
     format!("<img style=\"width:{percent}%\" alt=\"\" src=\"data:image/png;base64,{file}\">\n")
 }

@@ -12,7 +12,6 @@
 
 mod attachments;
 mod barcode;
-mod bitmap;
 mod code_page;
 mod customer_display;
 mod delivery_note;
@@ -25,6 +24,7 @@ pub mod nexo;
 pub mod pdf;
 pub mod printer;
 mod printout;
+mod qr;
 mod raster;
 mod receipt;
 mod recovery_key;
@@ -40,7 +40,7 @@ mod typeset;
 mod wire;
 
 pub use attachments::{ReceiptAttachment, badge_document, render_badge_pdf, requires_signature};
-pub use bitmap::{Bitmap, BitmapError, QR_BYTES_MAX};
+pub use catalog::Bitmap;
 pub use customer_display::customer_display_rows;
 pub use delivery_note::delivery_note_document;
 pub use document::{Align, Block, Document, DocumentError, Emphasis, RECEIPT_COLUMNS};

@@ -10,9 +10,9 @@ use pdf_writer::{Content, Finish, Name, Pdf, Rect, Ref, Str, TextStr};
 use unicode_width::UnicodeWidthStr as _;
 
 use crate::barcode::encode_code_128;
-use crate::bitmap::Qr;
 use crate::code_page::encode_char;
 use crate::document::TextRow;
+use crate::qr::Qr;
 use crate::typeset::{HanVariant, RenderedRow, render_row, transform_path};
 use crate::{Align, Bitmap, Block, Document, Emphasis, RECEIPT_COLUMNS};
 
@@ -56,7 +56,7 @@ fn block_height(block: &Block) -> f32 {
         Block::Qr(text) => {
             Qr::encode(text).map_or(0.0, |qr| qr.modules_per_side() as f32 * QR_MODULE + row)
         }
-        Block::Image(bitmap) => bitmap.height as f32 * DOT + 0.5 * row,
+        Block::Image(bitmap) => bitmap.height() as f32 * DOT + 0.5 * row,
         _ => block
             .to_rows(RECEIPT_COLUMNS)
             .iter()
@@ -131,8 +131,8 @@ fn image(pdf: &mut Pdf, id: Ref, bitmap: &Bitmap) -> Ref {
     let side = |dots| i32::try_from(dots).expect("an image is no larger than the page");
     let mut image = pdf.image_xobject(id, &dots);
     image
-        .width(side(bitmap.width))
-        .height(side(bitmap.height))
+        .width(side(bitmap.width()))
+        .height(side(bitmap.height()))
         .bits_per_component(1);
     image.color_space().device_gray();
     // A set bit is black.
@@ -171,8 +171,8 @@ fn content(blocks: &[Block], total_height: f32, han: HanVariant) -> Vec<u8> {
             }
             Block::Qr(text) => qr(&mut content, top, text),
             Block::Image(bitmap) => {
-                let width = bitmap.width as f32 * DOT;
-                let total_height = bitmap.height as f32 * DOT;
+                let width = bitmap.width() as f32 * DOT;
+                let total_height = bitmap.height() as f32 * DOT;
                 let left = (PAGE_WIDTH - width) / 2.0;
                 let name = names.next().unwrap_or_default();
                 content

@@ -3,9 +3,9 @@
 use harfrust::font::glyph::outline::PathElement;
 
 use crate::barcode::encode_code_128;
-use crate::bitmap::Qr;
 use crate::document::TextRow;
 use crate::formats::{PrintMode, Roll};
+use crate::qr::Qr;
 use crate::typeset::{HanVariant, RenderedRow, draw_row, render_row, transform_path};
 use crate::{Align, Bitmap, Block, Document, Emphasis, raster};
 

@@ -149,11 +149,22 @@ mod tests {
         itertools::chain!([begin], corners.map(line), [PathElement::Close]).collect()
     }
 
+    fn ascii_art(bitmap: &Bitmap) -> Vec<String> {
+        let dot = |row: &[u8], x: u32| match row[x as usize / 8] & (0x80 >> (x % 8)) {
+            0 => '.',
+            _ => '#',
+        };
+        bitmap
+            .rows()
+            .map(|row| (0..bitmap.width()).map(|x| dot(row, x)).collect())
+            .collect()
+    }
+
     #[test]
     fn covered_dots_are_black() {
         let check = |path: Vec<PathElement>, expected: [&str; 4]| {
             let bitmap = fill_path(path.into_iter(), 6, 4);
-            assert_eq!(crate::bitmap::tests::ascii_art(&bitmap), expected);
+            assert_eq!(ascii_art(&bitmap), expected);
         };
         let square = rectangle((1.0, 1.0), (5.0, 4.0), false);
         check(square.clone(), ["......", ".####.", ".####.", ".####."]);

@@ -6,8 +6,8 @@ mod labels;
 mod schema;
 mod taxes;
 
-use catalog::{Record, Settings};
-use devices::{Bitmap, PrintKind, QR_BYTES_MAX};
+use catalog::{Bitmap, QR_BYTES_MAX, Record, Settings};
+use devices::PrintKind;
 use itertools::Itertools;
 use maud::{Markup, html};
 use serde_json::{Value, json};

@@ -7,8 +7,7 @@
 use std::collections::BTreeMap;
 
 pub use admin::card_data_error;
-use catalog::{Record, Settings};
-use devices::{Bitmap, QR_BYTES_MAX};
+use catalog::{Bitmap, QR_BYTES_MAX, Record, Settings};
 use itertools::Itertools;
 use money::Currency;
 

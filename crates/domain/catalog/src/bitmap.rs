@@ -3,13 +3,15 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use itertools::{Itertools, iproduct};
 use png::ColorType;
-use qrcodegen::{QrCode, QrCodeEcc};
 use serde::{Deserialize, Serialize};
 
 /// The maximum image width in dots, chosen to fit the narrowest common printers. A dot is 1/8 mm.
 const BITMAP_WIDTH_MAX: u32 = 384;
 /// The maximum image height in dots, which is 30 mm of paper.
-const BITMAP_HEIGHT_MAX: u32 = 240;
+pub const BITMAP_HEIGHT_MAX: u32 = 240;
+/// The maximum payload of a QR code, in bytes. A larger payload makes the QR modules too small for a phone
+/// camera.
+pub const QR_BYTES_MAX: usize = 300;
 /// The maximum size of an image file, in bytes.
 const FILE_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The maximum width or height of a source image, in pixels. Anything larger is unlikely to be a logo.
@@ -19,10 +21,8 @@ const SIDE_MAX: u32 = 4_096;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Bitmap {
-    /// The width in dots.
-    pub(crate) width: u32,
-    /// The height in dots.
-    pub(crate) height: u32,
+    width: u32,
+    height: u32,
     /// The dots in row-major order. Each row starts on a byte boundary, the leftmost dot is the most
     /// significant bit, and a set bit is black.
     dots: Vec<u8>,
@@ -78,18 +78,26 @@ impl Bitmap {
         file
     }
 
+    pub fn width(&self) -> u32 {
+        self.width
+    }
+
+    pub fn height(&self) -> u32 {
+        self.height
+    }
+
     /// Returns the number of bytes per row.
-    pub(crate) fn bytes_per_row(&self) -> usize {
+    pub fn bytes_per_row(&self) -> usize {
         self.width.div_ceil(8) as usize
     }
 
     /// Returns the rows from top to bottom. The leftmost dot is the most significant bit, and a set bit is
     /// black.
-    pub(crate) fn rows(&self) -> impl Iterator<Item = &[u8]> {
+    pub fn rows(&self) -> impl Iterator<Item = &[u8]> {
         self.dots.chunks_exact(self.bytes_per_row())
     }
 
-    pub(crate) fn new_white(width: u32, height: u32) -> Bitmap {
+    pub fn new_white(width: u32, height: u32) -> Bitmap {
         let bytes = width.div_ceil(8) as usize * height as usize;
         Bitmap {
             width,
@@ -99,7 +107,7 @@ impl Bitmap {
     }
 
     /// Widens every stroke by one dot, as printers do for emphasized text.
-    pub(crate) fn embolden(&mut self) {
+    pub fn embolden(&mut self) {
         let bytes = self.bytes_per_row();
         for row in self.dots.chunks_exact_mut(bytes) {
             let mut carried = 0;
@@ -111,7 +119,7 @@ impl Bitmap {
         }
     }
 
-    pub(crate) fn set_black(&mut self, x: u32, y: u32) {
+    pub fn set_black(&mut self, x: u32, y: u32) {
         let index = y as usize * self.bytes_per_row() + (x / 8) as usize;
         self.dots[index] |= 0x80 >> (x % 8);
     }
@@ -244,66 +252,8 @@ fn over_white(shade: u8, alpha: u8) -> u8 {
     u8::try_from((shade * alpha + 255 * (255 - alpha)) / 255).unwrap_or(u8::MAX)
 }
 
-/// The maximum payload of a QR code, in bytes. A larger payload makes the QR modules too small for a phone
-/// camera.
-pub const QR_BYTES_MAX: usize = 300;
-
-/// A QR code with error correction level M.
-pub(crate) struct Qr(QrCode);
-
-impl Qr {
-    /// The quiet zone on each side, in modules.
-    pub(crate) const QUIET_ZONE_MODULES: u32 = 4;
-
-    /// Encodes a text. Returns `None` if it is empty or longer than [`QR_BYTES_MAX`] bytes.
-    pub(crate) fn encode(text: &str) -> Option<Qr> {
-        let fits = !text.is_empty() && text.len() <= QR_BYTES_MAX;
-        let code = fits.then(|| QrCode::encode_text(text, QrCodeEcc::Medium))?;
-        code.ok().map(Qr)
-    }
-
-    /// Returns the number of modules per side, excluding the quiet zone.
-    pub(crate) fn modules_per_side(&self) -> u32 {
-        self.0.size().unsigned_abs()
-    }
-
-    /// Returns the horizontal runs of dark modules as `(x, y, length)`.
-    pub(crate) fn dark_runs(&self) -> Vec<(u32, u32, u32)> {
-        let side = self.modules_per_side();
-        let mut runs: Vec<(u32, u32, u32)> = Vec::new();
-        for y in 0..side {
-            let mut is_open = false;
-            for x in 0..side {
-                let dark = self.0.get_module(x as i32, y as i32);
-                match runs.last_mut() {
-                    Some(run) if dark && is_open => run.2 += 1,
-                    _ if dark => runs.push((x, y, 1)),
-                    _ => {}
-                }
-                is_open = dark;
-            }
-        }
-        runs
-    }
-
-    /// Renders the code as a bitmap, at the largest module size that fits half the paper width.
-    pub(crate) fn to_bitmap(&self) -> Bitmap {
-        let module = (BITMAP_HEIGHT_MAX / self.modules_per_side()).clamp(2, 6);
-        let side = self.modules_per_side() * module;
-        let mut bitmap = Bitmap::new_white(side, side);
-        for (x, y, run) in self.dark_runs() {
-            for x in x * module..(x + run) * module {
-                for y in y * module..(y + 1) * module {
-                    bitmap.set_black(x, y);
-                }
-            }
-        }
-        bitmap
-    }
-}
-
 #[cfg(test)]
-pub(crate) mod tests {
+mod tests {
     use super::*;
 
     fn png_of(width: u32, height: u32, color: ColorType, bytes: &[u8]) -> Vec<u8> {
@@ -317,7 +267,7 @@ pub(crate) mod tests {
         file
     }
 
-    pub fn ascii_art(bitmap: &Bitmap) -> Vec<String> {
+    fn ascii_art(bitmap: &Bitmap) -> Vec<String> {
         let dot = |row: &[u8], x: u32| match row[x as usize / 8] & (0x80 >> (x % 8)) {
             0 => '.',
             _ => '#',
@@ -366,9 +316,8 @@ pub(crate) mod tests {
 
     #[test]
     fn a_bitmap_round_trips_through_base64() {
-        let bitmap = Qr::encode("https://example.com/1-000042")
-            .unwrap()
-            .to_bitmap();
+        let bitmap =
+            Bitmap::from_png(&png_of(99, 50, ColorType::Grayscale, &[100; 99 * 50])).unwrap();
         let text = bitmap.to_base64();
         assert_eq!(Bitmap::from_base64(&text).unwrap(), bitmap);
         let json = serde_json::to_string(&bitmap).unwrap();
@@ -388,32 +337,5 @@ pub(crate) mod tests {
         check(&BASE64_STANDARD.encode(&file[..file.len() / 2]), "PNG");
         let width = png_of(5_000, 1, ColorType::Grayscale, &[0; 5_000]);
         check(&BASE64_STANDARD.encode(width), "4096");
-    }
-
-    #[test]
-    fn a_qr_code_matches_the_standard() {
-        // Per ISO/IEC 18004, a version 1 code has 21 modules per side. Three corners have a finder pattern
-        // that is 7 modules wide, and there is always a dark module next to the lower one.
-        let qr = Qr::encode("LANEMESH").unwrap();
-        assert_eq!(qr.modules_per_side(), 21);
-        let mut dark = [['.'; 21]; 21];
-        for (x, y, run) in qr.dark_runs() {
-            dark[y as usize][x as usize..][..run as usize].fill('#');
-        }
-        let rows = dark.map(String::from_iter);
-        let finder = [
-            "#######.", "#.....#.", "#.###.#.", "#.###.#.", "#.###.#.", "#.....#.", "#######.",
-        ];
-        for (y, expected) in finder.iter().enumerate() {
-            assert_eq!(rows[y][..8], **expected);
-            assert_eq!(rows[14 + y][..7], expected[..7]);
-            assert_eq!(rows[y][14..], expected[..7]);
-        }
-        assert_eq!(rows[13].as_bytes()[8], b'#');
-        let bitmap = qr.to_bitmap();
-        assert_eq!((bitmap.width, bitmap.height), (126, 126));
-        assert!(Qr::encode("").is_none());
-        assert!(Qr::encode(&"x".repeat(QR_BYTES_MAX)).is_some());
-        assert!(Qr::encode(&"x".repeat(QR_BYTES_MAX + 1)).is_none());
     }
 }
