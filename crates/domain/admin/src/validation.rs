@@ -7,8 +7,8 @@ use std::cell::{LazyCell, OnceCell};
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    Department, ImportKind, ItemCode, PromotionRecord, PromotionSection, Record, Settings,
-    TenderRule, UnreceiptedReturns, fold_text,
+    Bitmap, Department, ImportKind, ItemCode, PromotionRecord, PromotionSection, QR_BYTES_MAX,
+    Record, Settings, TenderRule, UnreceiptedReturns, fold_text,
 };
 use model::Refusal;
 use money::{Currency, Money};
@@ -347,6 +347,9 @@ pub fn settings_error(settings: &Settings) -> Option<String> {
             TenderRule::KINDS.join(", ")
         ));
     }
+    if let Some(fault) = receipt_image_error(settings) {
+        return Some(fault);
+    }
     // With an invalid layout, the lanes could not read any barcode that has the layout's prefix.
     let mut codes = settings.embedded_codes.iter();
     let layout = codes.find(|code| !code.is_valid())?;
@@ -356,4 +359,59 @@ pub fn settings_error(settings: &Settings) -> Option<String> {
          digits, and a value with its own check digit has 4 or 5",
         layout.prefix
     ))
+}
+
+/// The maximum length of the encoded logo in the settings. The limit is large enough for any image that fits
+/// on receipt paper.
+const LOGO_CHARS_MAX: usize = 24_000;
+
+fn receipt_image_error(settings: &Settings) -> Option<String> {
+    let logo = &settings.receipt_logo;
+    if logo.len() > LOGO_CHARS_MAX {
+        return Some("receipt_logo is too large for a receipt: import it as a file".to_owned());
+    }
+    if !logo.is_empty()
+        && let Err(error) = Bitmap::from_base64(logo)
+    {
+        return Some(format!("receipt_logo is not a valid image: {error}"));
+    }
+    // Leave room for the receipt number, which is at most a few characters longer than its placeholder.
+    let qr_max = QR_BYTES_MAX - 20;
+    let qr = &settings.receipt_qr;
+    (qr.len() > qr_max || qr.chars().any(char::is_control)).then(|| {
+        format!("receipt_qr is longer than {qr_max} bytes, or has control characters: write a shorter link")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn validates_the_receipt_logo_and_qr_code() {
+        let check = |logo: &str, qr: &str, expected: Option<&str>| {
+            let settings = Settings {
+                receipt_logo: logo.to_owned(),
+                receipt_qr: qr.to_owned(),
+                ..Settings::default()
+            };
+            let error = settings_error(&settings);
+            match expected {
+                None => assert_eq!(error, None),
+                Some(expected) => assert!(error.as_ref().unwrap().contains(expected), "{error:?}"),
+            }
+        };
+        let logo = "iVBORw0KGgoAAAANSUhEUgAAABAAAAAQAQAAAAA3iMLMAAAAF0lEQVR42mNgYGCo/4dAFXLoCFmWgQEAcXEPbTZYubMAAAAASUVORK5CYII=";
+        check("", "", None);
+        check(logo, "https://example.com/{receipt}", None);
+        check(&logo[..40], "", Some("receipt_logo"));
+        check("logo.png", "", Some("Base64"));
+        check(
+            &"A".repeat(LOGO_CHARS_MAX + 1),
+            "",
+            Some("import it as a file"),
+        );
+        check("", &"x".repeat(281), Some("receipt_qr"));
+        check("", "a\nb", Some("receipt_qr"));
+    }
 }

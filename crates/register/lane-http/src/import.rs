@@ -424,7 +424,7 @@ fn read_promotions(text: &str, currency: Currency) -> ImportPlan {
 fn read_settings(old: &Settings, text: &str) -> Result<ImportPlan> {
     let (settings, summary) =
         validation::merged_settings(old, text).map_err(ImportError::Settings)?;
-    if let Some(wrong) = validation::settings_error(&settings) {
+    if let Some(wrong) = admin::settings_error(&settings) {
         return Err(ImportError::Settings(wrong));
     }
 

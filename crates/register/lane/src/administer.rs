@@ -109,9 +109,6 @@ impl Lane {
                 Record::Employee(one) => saved.employee = Some(one.clone().into()),
                 _ => {}
             }
-            if let Some(reason) = validation::printing_error(&record) {
-                return Ok(unusable(reason));
-            }
             if edit.only_stated {
                 edit.stated.extend(fields.iter().map(ToString::to_string));
             }

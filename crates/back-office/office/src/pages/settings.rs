@@ -6,7 +6,7 @@ mod labels;
 mod schema;
 mod taxes;
 
-use catalog::{Bitmap, QR_BYTES_MAX, Record, Settings};
+use catalog::{Bitmap, Record, Settings};
 use devices::PrintKind;
 use itertools::Itertools;
 use maud::{Markup, html};
@@ -327,13 +327,9 @@ fn preview(cx: &Cx, settings: Settings) -> OfficeResult<Markup> {
 
 /// Returns the id of a message if the setting that was just changed has made the settings invalid.
 fn problem(settings: &Settings, name: &str) -> Option<&'static str> {
-    // Leave room for the receipt's number.
-    if settings.receipt_qr.len() > QR_BYTES_MAX - 20 {
-        return Some("settings-bad-link");
-    }
-
     admin::settings_error(settings)?;
     Some(match name {
+        "receipt_qr" => "settings-bad-link",
         "mail" => "settings-bad-mail",
         "release" => "settings-bad-release",
         "custom_tenders" => "settings-bad-types",

@@ -680,7 +680,7 @@ impl Item {
 /// reset to its defaults.
 pub fn merge_settings(
     old: &Settings,
-    named: serde_json::Map<String, Value>,
+    mut named: serde_json::Map<String, Value>,
 ) -> Result<(Settings, ImportSummary), serde_json::Error> {
     fn merge(old: &mut Value, named: serde_json::Map<String, Value>) {
         for (name, value) in named {
@@ -699,6 +699,14 @@ pub fn merge_settings(
             }
         }
     }
+
+    // An imported logo can have any size and colors, so convert it to the printable form before storing it.
+    if let Some(Value::String(logo)) = named.get_mut("receipt_logo")
+        && let Ok(picture) = crate::Bitmap::from_base64(logo)
+    {
+        *logo = picture.to_base64();
+    }
+
     let before = json!(old);
     let names = Vec::from_iter(named.keys().cloned());
     let mut merged = before.clone();
