@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::str::FromStr;
 
-use catalog::{Employee, Permission, Role, Settings, TokenScope};
+use catalog::{Employee, Permission, Protection, Role, Settings, TokenScope};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use strum::VariantArray;
@@ -78,19 +78,10 @@ impl Permit {
 
     /// Returns the permit for changing a top-level setting.
     pub fn for_setting(name: &str) -> Permit {
-        match name {
-            "permissions" | "role_limits" => Permit::Staff,
-            "lock_after_minutes"
-            | "drawer_per_cashier"
-            | "custom_amount_max_minor"
-            | "unverified_limit_minor"
-            | "self_checkout_lanes"
-            | "unreceipted_returns"
-            | "offline"
-            | "offline_cards" => Permit::Security,
-            // Lanes send the mail password to this server.
-            "mail" => Permit::Security,
-            _ => Permit::Settings,
+        match Settings::declaration(name).map(|it| it.protection) {
+            Some(Protection::Ordinary) | None => Permit::Settings,
+            Some(Protection::Security) => Permit::Security,
+            Some(Protection::Staff) => Permit::Staff,
         }
     }
 

@@ -72,8 +72,9 @@ pub use scanner::{
     is_product_code, possible_lots, scan_readings, truncation_candidates, unwrap_scan,
 };
 pub use settings::{
-    ForeignRate, OfflineCards, PartialReturns, PastBestBefore, Permission, PointsValue,
-    SavedDiscount, Settings, TaxRounding, UnreceiptedReturns, normalize_brand,
+    Declaration as SettingDeclaration, ForeignRate, Group as SettingGroup, OfflineCards,
+    PartialReturns, PastBestBefore, Permission, PointsValue, Protection, SavedDiscount, Settings,
+    TaxRounding, UnreceiptedReturns, normalize_brand,
 };
 pub use tender_rule::TenderRule;
 pub use variant::{ProductId, Variant};

@@ -2,6 +2,11 @@
 //!
 //! A field that has its default value is not serialized. This lets an older release read settings from a
 //! newer one, unless the store uses a setting that the older release does not know.
+//!
+//! Each field declares its group, protection and limits in its `schemars` attribute (see [`declaration`]). Its label
+//! is the back office's message `setting-<name>`. Add `!skip_serializing_if` to show a default on the form.
+
+mod declaration;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,6 +20,8 @@ use crate::{
     CountryCode, EmbeddedLayout, Language, Locale, OfflinePolicy, Role, RoleLimits, SalesBan,
     TenderRule,
 };
+use declaration::setting;
+pub use declaration::{Declaration, Group, Protection};
 
 /// The settings of a store. An omitted setting takes its default, which is `false`, 0 or empty unless stated
 /// otherwise.
@@ -22,195 +29,240 @@ use crate::{
 #[serde(default, deny_unknown_fields)]
 pub struct Settings {
     /// The store's name. If empty, the store keeps the name it was given when it was created.
+    #[schemars(transform = setting(Group::Store, Protection::Ordinary).per_store())]
     pub store_name: String,
     /// The lines printed below the store's name on receipts.
+    #[schemars(transform = setting(Group::Store, Protection::Ordinary).per_store())]
     pub address: Vec<String>,
     /// The store's tax number, such as a VAT ID. It is printed below the address on receipts.
     #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(transform = setting(Group::Store, Protection::Ordinary))]
     pub tax_number: String,
     /// The store's currency, as an ISO 4217 code. It cannot be changed once anything has a price.
+    #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
     pub currency: Currency,
     /// The IANA time zone for business days and promotion schedules.
+    #[schemars(transform = setting(Group::Store, Protection::Ordinary))]
     pub time_zone: String,
     /// The text printed at the end of every receipt.
+    #[schemars(transform = setting(Group::Receipts, Protection::Ordinary))]
     pub receipt_footer: String,
     /// The logo printed above the store's name on receipts: either a Base64-encoded PNG image, or the name of
     /// a PNG file next to the settings file. Leave it empty for no logo.
     #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
     pub receipt_logo: String,
     /// The contents of a QR code printed at the end of receipts, such as a link. `{receipt}` is replaced with
     /// the contents of the receipt's barcode, which identifies the receipt and the store. Leave it empty for
     /// no QR code.
     #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(transform = setting(Group::Receipts, Protection::Ordinary))]
     pub receipt_qr: String,
     /// The mail server for sending receipts by email.
     #[serde(skip_serializing_if = "is_default")]
+    // Lanes send the mail password to this server, so changing it needs protection.
+    #[schemars(transform = setting(Group::Mail, Protection::Security), !skip_serializing_if)]
     pub mail: Box<MailServer>,
     /// The language of printed documents and messages.
     #[serde(skip_serializing_if = "Language::is_default")]
-    #[schemars(!skip_serializing_if)]
+    #[schemars(transform = setting(Group::Store, Protection::Ordinary), !skip_serializing_if)]
     pub language: Language,
     /// The store's country, as an ISO 3166-1 code such as `US`. Together with the language, it determines the
     /// formats of dates, times and amounts.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = setting(Group::Store, Protection::Ordinary))]
     pub country: Option<CountryCode>,
     /// Whether receipts are printed only on request. Card slips, tickets and reports are always printed.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(transform = setting(Group::Receipts, Protection::Ordinary))]
     pub receipts_on_request: bool,
     /// The number of seconds after which a stalled print job is redirected to another lane's printer. 0
     /// disables redirection.
     #[serde(skip_serializing_if = "is_default")]
+    #[schemars(transform = setting(Group::Receipts, Protection::Ordinary), !skip_serializing_if)]
     pub print_redirect_after_s: u32,
     /// The layouts of in-store barcodes with an embedded price or weight.
+    #[schemars(transform = setting(Group::Selling, Protection::Ordinary))]
     pub embedded_codes: Vec<EmbeddedLayout>,
     /// The minimum role for each action. Only actions that differ from the default need to be listed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(schema_with = "permissions")]
+    #[schemars(transform = setting(Group::Unlisted, Protection::Staff), schema_with = "permissions")]
     pub permissions: BTreeMap<Permission, Role>,
     /// The maximum amounts that each role may handle in a single operation.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(transform = setting(Group::Unlisted, Protection::Staff))]
     pub role_limits: BTreeMap<Role, RoleLimits>,
     /// The cutoff: the hour, from 0 to 23, at which one business day ends and the next one starts.
     #[serde(skip_serializing_if = "is_default")]
-    #[schemars(range(max = 23))]
+    #[schemars(transform = setting(Group::Store, Protection::Ordinary), range(max = 23), !skip_serializing_if)]
     pub day_starts_at_hour: u8,
     /// Whether only the cashier assigned to a drawer may handle its cash.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(transform = setting(Group::Security, Protection::Security))]
     pub drawer_per_cashier: bool,
     /// The number of idle minutes after which a register locks. Defaults to 10, and 0 disables the idle lock.
     /// Self-checkout lanes never lock by themselves.
     #[serde(skip_serializing_if = "is_default_lock_time")]
+    #[schemars(transform = setting(Group::Security, Protection::Security), !skip_serializing_if)]
     pub lock_after_minutes: u32,
     /// The number of days of history that each lane keeps. Older days are deleted once head office or a backup
     /// holds them, and are fetched again when they are needed. 0 keeps everything.
     #[serde(skip_serializing_if = "is_default")]
+    #[schemars(transform = setting(Group::Security, Protection::Ordinary), !skip_serializing_if)]
     pub history_days: u32,
     /// The number of whole days, at least 1, after which entries are sealed into compressed segments.
     #[serde(skip_serializing_if = "is_default_working_days")]
+    #[schemars(transform = setting(Group::Security, Protection::Ordinary), !skip_serializing_if)]
     pub working_days: u32,
     /// The release that the lanes run: `stable` (the default), or a version such as `0.1.0`.
     #[serde(skip_serializing_if = "is_stable")]
+    #[schemars(transform = setting(Group::Updates, Protection::Ordinary), !skip_serializing_if)]
     pub release: String,
     /// The increment for rounding cash payments, in minor units. For example, use 5 if the smallest coin is 5
     /// cents. 0 disables rounding. Other tenders are never rounded.
     #[serde(skip_serializing_if = "is_rounding_disabled")]
-    #[schemars(range(min = 0))]
+    #[schemars(transform = setting(Group::Payments, Protection::Ordinary), range(min = 0))]
     pub cash_rounding_minor: i64,
     /// The foreign currencies accepted as cash. Change is given in the store's currency.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(transform = setting(Group::Payments, Protection::Ordinary))]
     pub foreign_cash: Vec<ForeignRate>,
     /// The store's number at head office. Promotions use it to refer to the store.
     #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(transform = setting(Group::Chain, Protection::Ordinary).per_store())]
     pub store_number: String,
     /// In a chain, the `store_number` or the id of the only store that may import opening balances.
     #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(transform = setting(Group::Chain, Protection::Ordinary))]
     pub opening_balances_store: String,
     /// The store groups that this store belongs to, such as `north`.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(transform = setting(Group::Chain, Protection::Ordinary))]
     pub store_groups: BTreeSet<String>,
     /// The numbers of the self-checkout lanes.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(transform = setting(Group::Security, Protection::Security))]
     pub self_checkout_lanes: BTreeSet<u32>,
     /// Whether tax is rounded per line or per receipt.
     #[serde(skip_serializing_if = "is_default")]
-    #[schemars(!skip_serializing_if)]
+    #[schemars(transform = setting(Group::Taxes, Protection::Ordinary), !skip_serializing_if)]
     pub tax_rounding: TaxRounding,
     /// How a fraction of a minor unit of tax is rounded.
     #[serde(skip_serializing_if = "is_default")]
-    #[schemars(!skip_serializing_if)]
+    #[schemars(transform = setting(Group::Taxes, Protection::Ordinary), !skip_serializing_if)]
     pub tax_rounding_mode: money::Rounding,
     /// Whether an item's deposit is taxed at the same rate as the item.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(transform = setting(Group::Taxes, Protection::Ordinary))]
     pub deposits_taxed: bool,
     /// Whether a manufacturer coupon reduces the taxable amount, as a store coupon does.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(transform = setting(Group::Taxes, Protection::Ordinary))]
     pub manufacturer_coupons_reduce_tax: bool,
     /// The action to take when an item is past its best-before date.
     #[serde(skip_serializing_if = "is_default")]
-    #[schemars(!skip_serializing_if)]
+    #[schemars(transform = setting(Group::Selling, Protection::Ordinary), !skip_serializing_if)]
     pub past_best_before: PastBestBefore,
     /// Whether the cashier must give a reason when changing a line's quantity.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(transform = setting(Group::Selling, Protection::Ordinary))]
     pub quantity_reasons: bool,
     /// The discounts that a cashier can give with one tap, within the limit of their role. Defaults to 5, 10, 15
     /// and 20 percent.
     #[serde(skip_serializing_if = "SavedDiscount::are_defaults")]
+    #[schemars(transform = setting(Group::Selling, Protection::Ordinary), !skip_serializing_if)]
     pub saved_discounts: Vec<SavedDiscount>,
     /// Whether customers with an exemption certificate are also exempt from taxes that are included in
     /// prices.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(transform = setting(Group::Taxes, Protection::Ordinary))]
     pub exempt_from_included: bool,
     /// Whether a tip may be added to a card payment.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(transform = setting(Group::Payments, Protection::Ordinary))]
     pub tips: bool,
     /// Restrictions for each kind of tender.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(transform = setting(Group::Payments, Protection::Ordinary))]
     #[schemars(extend("propertyNames" = { "enum": TenderRule::KINDS }))]
     pub tenders: BTreeMap<String, TenderRule>,
     /// Whether lanes without an integrated terminal take cards on a standalone terminal. The cashier enters
     /// the amount there and confirms the outcome.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(transform = setting(Group::Payments, Protection::Ordinary))]
     pub standalone_terminal: bool,
     /// The kinds of tender that customers cannot pay with. Refunds still go back to them.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(transform = setting(Group::Payments, Protection::Ordinary))]
     #[schemars(extend("items" = { "enum": TenderRule::OPTIONAL_KINDS }))]
     pub disabled_tenders: BTreeSet<String>,
     /// The names of up to six tenders that the store defines, such as `Bank transfer`. They give no change and
     /// do not open the drawer.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(transform = setting(Group::Payments, Protection::Ordinary))]
     pub custom_tenders: Vec<String>,
     /// The limits on card payments while the acquirer is unreachable.
     #[serde(skip_serializing_if = "is_default")]
+    #[schemars(transform = setting(Group::Offline, Protection::Security))]
     pub offline_cards: OfflineCards,
     /// The rules for spending limited resources, such as gift card balances, while a lane cannot reach the
     /// other lanes.
     #[serde(skip_serializing_if = "is_default")]
+    #[schemars(transform = setting(Group::Offline, Protection::Security))]
     pub offline: Box<OfflinePolicy>,
     /// The account numbers and names for the accounting export.
     #[serde(skip_serializing_if = "is_default")]
+    #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
     pub accounting: Box<crate::Accounting>,
     /// Which version wins when head office publishes a record that the store has also changed. By default,
     /// the newest version wins for prices and customers, and head office wins for everything else.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(transform = setting(Group::Chain, Protection::Ordinary))]
     pub conflicts: BTreeMap<crate::RecordKind, crate::ConflictRule>,
     /// The redemption value of loyalty points.
     #[serde(skip_serializing_if = "is_default")]
+    #[schemars(transform = setting(Group::Loyalty, Protection::Ordinary), !skip_serializing_if)]
     pub points: PointsValue,
     /// The spend at which customers are upgraded to each loyalty tier.
     #[serde(skip_serializing_if = "is_default")]
+    #[schemars(transform = setting(Group::Loyalty, Protection::Ordinary))]
     pub tiers: crate::TierThresholds,
     /// The maximum amount that a customer may owe on account, in minor units. Omit it for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 0))]
+    #[schemars(transform = setting(Group::Loyalty, Protection::Ordinary), range(min = 0))]
     pub account_limit_minor: Option<i64>,
     /// The method for computing the refund when only some units of a line are returned with a receipt.
     #[serde(skip_serializing_if = "is_default")]
-    #[schemars(!skip_serializing_if)]
+    #[schemars(transform = setting(Group::Returns, Protection::Ordinary), !skip_serializing_if)]
     pub partial_returns: PartialReturns,
     /// How long items can be returned with a receipt. The first period that matches an item applies, and a later
     /// return needs the `return-late` permission. An item that matches no period can be returned at any time.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(transform = setting(Group::Returns, Protection::Ordinary))]
     pub return_periods: Vec<crate::ReturnPeriod>,
     /// The limits on returns without a receipt.
     #[serde(skip_serializing_if = "is_default")]
+    #[schemars(transform = setting(Group::Returns, Protection::Security))]
     pub unreceipted_returns: Box<UnreceiptedReturns>,
     /// The most unverified value, such as bottle returns or checks, that one cashier may turn into cash or a
     /// balance per business day without the `exceed-limit` permission, in minor units. Defaults to 200 dollars,
     /// or a similar round amount in the store's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 0))]
+    #[schemars(transform = setting(Group::Security, Protection::Security), range(min = 0))]
     pub unverified_limit_minor: Option<u32>,
     /// The days and hours during which certain items cannot be sold.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(transform = setting(Group::Selling, Protection::Ordinary))]
     pub not_sold: Vec<SalesBan>,
     /// The highest price of a custom amount, in minor units. A higher price needs the `override-price`
     /// permission. Defaults to 100 dollars, or a similar round amount in the store's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 0))]
+    #[schemars(transform = setting(Group::Security, Protection::Security), range(min = 0))]
     pub custom_amount_max_minor: Option<i64>,
     /// The item numbers on the register's tiles, by department id or `favorites`. A department that is not
     /// listed shows its items that have no barcode.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
     pub tiles: BTreeMap<crate::DepartmentId, Vec<crate::ItemId>>,
 }
 

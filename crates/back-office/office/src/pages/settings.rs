@@ -2,15 +2,15 @@
 //!
 //! The settings hold no secrets. The mail password stays on each lane, and no page can read it.
 
-mod labels;
 mod schema;
 mod taxes;
 
-use catalog::{Bitmap, Record, Settings};
+use catalog::{Bitmap, Record, SettingGroup as Group, Settings};
 use devices::PrintKind;
 use itertools::Itertools;
 use maud::{Markup, html};
 use serde_json::{Value, json};
+use strum::VariantArray;
 
 use crate::form::{self, field, hidden};
 use crate::pages::receipts;
@@ -19,112 +19,54 @@ use crate::widgets::{Tint, icon_row};
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit, t};
 use schema::{Node, SETTINGS};
 
-struct Group {
-    key: &'static str,
-    icon: Icon,
-    /// The ids of the title and the description.
-    texts: [&'static str; 2],
-    /// The names of the settings, separated by spaces.
-    names: &'static str,
+/// Returns a group's icon and the ids of its title and description, or `None` if it has no page.
+fn heading(group: Group) -> Option<(Icon, [&'static str; 2])> {
+    Some(match group {
+        Group::Store => (Icon::Store, ["settings-store", "settings-store-about"]),
+        Group::Receipts => (
+            Icon::ReceiptText,
+            ["nav-receipts", "settings-receipts-about"],
+        ),
+        Group::Taxes => (Icon::Landmark, ["setting-taxes", "settings-taxes-about"]),
+        Group::Payments => (
+            Icon::CreditCard,
+            ["settings-payments", "settings-payments-about"],
+        ),
+        Group::Loyalty => (Icon::Award, ["settings-loyalty", "settings-loyalty-about"]),
+        Group::Returns => (Icon::Undo2, ["settings-returns", "settings-returns-about"]),
+        Group::Selling => (
+            Icon::ScanBarcode,
+            ["settings-selling", "settings-selling-about"],
+        ),
+        Group::Security => (Icon::Lock, ["settings-security", "settings-security-about"]),
+        Group::Offline => (
+            Icon::WifiOff,
+            ["settings-offline", "settings-offline-about"],
+        ),
+        Group::Mail => (Icon::Mail, ["settings-mail", "settings-mail-about"]),
+        Group::Updates => (
+            Icon::Download,
+            ["settings-updates", "settings-updates-about"],
+        ),
+        Group::Chain => (Icon::Network, ["settings-chain", "settings-chain-about"]),
+        Group::Unlisted => return None,
+    })
 }
 
-const GROUPS: [Group; 12] = [
-    Group {
-        key: "store",
-        icon: Icon::Store,
-        texts: ["settings-store", "settings-store-about"],
-        names: "store_name address tax_number country language time_zone day_starts_at_hour",
-    },
-    Group {
-        key: "receipts",
-        icon: Icon::ReceiptText,
-        texts: ["nav-receipts", "settings-receipts-about"],
-        names: "receipt_footer receipt_qr receipts_on_request print_redirect_after_s",
-    },
-    Group {
-        key: "taxes",
-        icon: Icon::Landmark,
-        texts: ["setting-taxes", "settings-taxes-about"],
-        names: "tax_rounding tax_rounding_mode deposits_taxed manufacturer_coupons_reduce_tax \
-                exempt_from_included",
-    },
-    Group {
-        key: "payments",
-        icon: Icon::CreditCard,
-        texts: ["settings-payments", "settings-payments-about"],
-        names: "tips standalone_terminal cash_rounding_minor disabled_tenders custom_tenders \
-                foreign_cash tenders",
-    },
-    Group {
-        key: "loyalty",
-        icon: Icon::Award,
-        texts: ["settings-loyalty", "settings-loyalty-about"],
-        names: "account_limit_minor points tiers",
-    },
-    Group {
-        key: "returns",
-        icon: Icon::Undo2,
-        texts: ["settings-returns", "settings-returns-about"],
-        names: "partial_returns return_periods unreceipted_returns",
-    },
-    Group {
-        key: "selling",
-        icon: Icon::ScanBarcode,
-        texts: ["settings-selling", "settings-selling-about"],
-        names: "saved_discounts past_best_before quantity_reasons not_sold embedded_codes",
-    },
-    Group {
-        key: "security",
-        icon: Icon::Lock,
-        texts: ["settings-security", "settings-security-about"],
-        names: "lock_after_minutes drawer_per_cashier custom_amount_max_minor unverified_limit_minor \
-                self_checkout_lanes working_days history_days",
-    },
-    Group {
-        key: "offline",
-        icon: Icon::WifiOff,
-        texts: ["settings-offline", "settings-offline-about"],
-        names: "offline_cards offline",
-    },
-    Group {
-        key: "mail",
-        icon: Icon::Mail,
-        texts: ["settings-mail", "settings-mail-about"],
-        names: "mail",
-    },
-    Group {
-        key: "updates",
-        icon: Icon::Download,
-        texts: ["settings-updates", "settings-updates-about"],
-        names: "release",
-    },
-    Group {
-        key: "chain",
-        icon: Icon::Network,
-        texts: ["settings-chain", "settings-chain-about"],
-        names: "store_number store_groups opening_balances_store conflicts",
-    },
-];
-
-/// The settings that identify one store, and so are not offered for a region or the chain.
-const PER_STORE: [&str; 3] = ["store_name", "address", "store_number"];
-
-impl Group {
-    fn requested(cx: &Cx) -> OfficeResult<&'static Group> {
-        GROUPS
-            .iter()
-            .find(|it| it.key == cx.param("group"))
-            .ok_or(OfficeError::NotFound)
+fn requested_group(cx: &Cx) -> OfficeResult<Group> {
+    match cx.param("group").parse::<Group>() {
+        Ok(Group::Unlisted) | Err(_) => Err(OfficeError::NotFound),
+        Ok(group) => Ok(group),
     }
+}
 
-    fn nodes(&self, cx: &Cx) -> impl Iterator<Item = &'static Node> {
-        let is_store = cx.is_one_store();
-        let names = self
-            .names
-            .split(' ')
-            .filter(move |name| is_store || !PER_STORE.contains(name));
-        names.filter_map(|name| SETTINGS.child(name))
-    }
+/// Returns the settings on a group's form.
+fn nodes(cx: &Cx, group: Group) -> impl Iterator<Item = &'static Node> {
+    let is_store = cx.is_one_store();
+    SETTINGS.children.iter().filter(move |node| {
+        let declared = Settings::declaration(&node.name);
+        declared.is_some_and(|it| it.group == group && (is_store || !it.is_per_store))
+    })
 }
 
 pub(crate) fn routes() -> Vec<PageRoute> {
@@ -142,14 +84,12 @@ fn index(cx: &Cx) -> PageResult {
     let row = |url: String, icon, [title, about]: [&str; 2]| {
         icon_row(&url, Tint::Plain, icon, &t!(cx, title), &t!(cx, about))
     };
-    let mut rows = GROUPS
+    let mut rows = Group::VARIANTS
         .iter()
-        .map(|it| {
-            row(
-                cx.link_with("/settings/edit", "group", it.key),
-                it.icon,
-                it.texts,
-            )
+        .filter_map(|&group| {
+            let (icon, texts) = heading(group)?;
+            let url = cx.link_with("/settings/edit", "group", <&str>::from(group));
+            Some(row(url, icon, texts))
         })
         .collect_vec();
     if cx.may(Permit::Staff) {
@@ -170,17 +110,11 @@ fn defaults(currency: money::Currency) -> Value {
         ..Settings::default()
     };
     let returns = &base.unreceipted_returns;
-    let mut all = json!({
-        "time_zone": base.time_zone, "receipt_footer": base.receipt_footer, "language": base.language,
-        "embedded_codes": base.embedded_codes, "day_starts_at_hour": 0, "print_redirect_after_s": 0,
-        "lock_after_minutes": base.lock_after_minutes, "points": base.points, "history_days": 0,
-        "release": base.release, "working_days": base.working_days, "saved_discounts": base.saved_discounts,
-        "mail": { "port": 0, "security": base.mail.security },
-        "tax_rounding": base.tax_rounding, "tax_rounding_mode": base.tax_rounding_mode,
-        "past_best_before": base.past_best_before, "partial_returns": base.partial_returns,
-        "custom_amount_max_minor": base.custom_amount_limit().minor(),
-        "unverified_limit_minor": base.unverified_limit().minor(),
-    });
+    let declared = SETTINGS.children.iter().filter(|it| !it.default.is_null());
+    let mut all = Value::from_iter(declared.map(|it| (it.name.clone(), it.default.clone())));
+
+    all["custom_amount_max_minor"] = json!(base.custom_amount_limit().minor());
+    all["unverified_limit_minor"] = json!(base.unverified_limit().minor());
     all["unreceipted_returns"] = json!({
         "tenders": returns.tenders, "return_max_minor": returns.return_limit_minor(currency),
         "day_max_minor": returns.daily_limit_minor(currency), "cash_max_minor": returns.cash_limit_minor(currency),
@@ -235,30 +169,31 @@ fn digest(value: &Value) -> String {
 }
 
 fn edit(cx: &Cx) -> PageResult {
-    let group = Group::requested(cx)?;
+    let group = requested_group(cx)?;
+    let (_, [title, _]) = heading(group).ok_or(OfficeError::NotFound)?;
     let records = cx.records()?;
     let stored = json!(*records.settings);
     let defaults = defaults(cx.currency());
     let effective = effective_settings(&records.settings);
-    let has_preview = matches!(group.key, "store" | "receipts") && cx.may(Permit::Customers);
+    let has_preview = matches!(group, Group::Store | Group::Receipts) && cx.may(Permit::Customers);
     let fields = html! {
-        .stack hx-post=[has_preview.then(|| cx.link_with("/settings/preview", "group", group.key))]
+        .stack hx-post=[has_preview.then(|| cx.link_with("/settings/preview", "group", <&str>::from(group)))]
             hx-trigger=[has_preview.then_some("input delay:300ms")] hx-target="#preview" hx-params="not logo" {
-            @for node in group.nodes(cx) {
+            @for node in nodes(cx, group) {
                 @let name = &node.name;
                 @let seen = format!("seen-{name}");
                 (hidden(&seen, cx.posted(&seen).unwrap_or(&digest(&effective[name]))))
                 (node.render(cx, name, &stored[name], &defaults[name]))
             }
         }
-        @if group.key == "receipts" {
+        @if group == Group::Receipts {
             (field(cx, "logo", "settings-logo").kind("file"))
             @if !records.settings.receipt_logo.is_empty() { (field(cx, "no-logo", "settings-no-logo").checkbox(false)) }
         }
-        @if group.key == "mail" { (cx.notice(Tint::Info, "settings-mail-password")) }
+        @if group == Group::Mail { (cx.notice(Tint::Info, "settings-mail-password")) }
         (form::buttons(cx, "form-save", &cx.link("/settings")))
     };
-    let wrap = if group.key == "receipts" {
+    let wrap = if group == Group::Receipts {
         form::upload
     } else {
         form::post
@@ -266,17 +201,17 @@ fn edit(cx: &Cx) -> PageResult {
     let body = html! {
         .two {
             .stack {
-                @if group.key == "store" { (sample_data_card(cx, &records)) }
-                @if group.key == "selling" {
+                @if group == Group::Store { (sample_data_card(cx, &records)) }
+                @if group == Group::Selling {
                     .row { a.btn href=(cx.link("/items/labels")) { (t!(cx, "items-labels")) } }
                 }
-                @if group.key == "taxes" { (taxes::list(cx, &records)) }
+                @if group == Group::Taxes { (taxes::list(cx, &records)) }
                 .card.pad.settings { (wrap(&cx.own_url(), fields)) }
             }
             @if has_preview { #preview.stack { (preview(cx, Settings::clone(&records.settings))?) } }
         }
     };
-    cx.page(group.texts[0], body)
+    cx.page(title, body)
 }
 
 /// Offers to remove the sample data from setup, while the store has any.
@@ -345,7 +280,7 @@ fn problem(settings: &Settings, name: &str) -> Option<&'static str> {
 fn read(cx: &Cx) -> OfficeResult<Settings> {
     let mut settings = Settings::clone(&cx.records()?.settings);
     let defaults = defaults(cx.currency());
-    for node in Group::requested(cx)?.nodes(cx) {
+    for node in nodes(cx, requested_group(cx)?) {
         let name = &node.name;
         let mut all = json!(settings);
         let Some(seen) = cx.posted(&format!("seen-{name}")) else {
@@ -412,27 +347,63 @@ mod tests {
             && node.name != "language"
         {
             assert!(
-                all.iter().all(|it| labels::find("", it).is_some()),
+                all.iter().all(|it| schema::find_label("", it).is_some()),
                 "{all:?}"
             );
         }
         node.children.iter().for_each(check_labels);
     }
 
+    fn listed() -> impl Iterator<Item = &'static Node> {
+        let all = SETTINGS.children.iter();
+        all.filter(|it| Settings::declaration(&it.name).unwrap().group != Group::Unlisted)
+    }
+
     #[test]
     fn every_setting_has_a_group_and_labels() {
-        let grouped = GROUPS
-            .iter()
-            .flat_map(|it| it.names.split(' '))
-            .collect_vec();
-        for name in &grouped {
-            check_labels(SETTINGS.child(name).unwrap());
-        }
+        listed().for_each(check_labels);
+
         let all = SETTINGS.children.iter().map(|it| it.name.as_str());
-        let mut elsewhere = all.filter(|name| !grouped.contains(name)).sorted();
+        let elsewhere = all.filter(|name| listed().all(|it| it.name != *name));
         assert_eq!(
-            elsewhere.join(" "),
+            elsewhere.sorted().join(" "),
             "accounting currency permissions receipt_logo role_limits tiles"
         );
+    }
+
+    /// An empty field stands for the default, so the form must say what that is.
+    #[test]
+    fn every_number_shows_its_default() {
+        for node in listed().filter(|it| matches!(it.shape, schema::Shape::Integer(..))) {
+            assert!(node.default.is_number(), "{}", node.name);
+        }
+    }
+
+    /// The ids are built at run time, so the check for unused messages cannot judge them.
+    #[test]
+    fn every_label_is_used() {
+        fn collect(node: &Node, used: &mut Vec<String>) {
+            used.extend(node.label.clone().map(|(_, id)| id));
+            if let schema::Shape::Choice(all) | schema::Shape::Choices(all) = &node.shape {
+                used.extend(
+                    all.iter()
+                        .filter_map(|it| Some(schema::find_label("", it)?.1)),
+                );
+            }
+            for child in &node.children {
+                collect(child, used);
+            }
+        }
+
+        let mut used = Vec::new();
+        collect(&SETTINGS, &mut used);
+
+        let lines = crate::TEXTS
+            .fluent_source(catalog::Language::English)
+            .lines();
+        let ids = lines.filter_map(|line| Some(line.split_once(" =")?.0));
+        let mut unused =
+            ids.filter(|id| id.starts_with("setting-") && used.iter().all(|it| it != id));
+        assert_eq!(unused.join(" "), "");
     }
 }

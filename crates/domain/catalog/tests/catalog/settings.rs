@@ -95,6 +95,14 @@ fn schema_accepts_valid_settings_and_rejects_invalid_ones() {
 }
 
 #[test]
+fn every_setting_is_declared() {
+    for name in expected_names("nothing_like_it = 1") {
+        assert!(Settings::declaration(&name).is_some(), "{name}");
+    }
+    assert_eq!(Settings::declaration("nothing_like_it"), None);
+}
+
+#[test]
 fn schema_includes_the_defaults() {
     let schema = Settings::schema();
     let properties = &schema["properties"];

@@ -10,7 +10,6 @@ use maud::{Markup, Render, html};
 use money::Money;
 use serde_json::{Map, Value, json};
 
-use super::labels;
 use crate::form::{BLANK, field, hidden};
 use crate::{Cx, t};
 
@@ -43,10 +42,24 @@ pub(super) enum Shape {
 
 pub(super) struct Node {
     pub name: String,
-    pub label: Option<(usize, &'static str)>,
+    pub label: Option<(usize, String)>,
+    /// The default that the schema states, or null.
+    pub default: Value,
     pub shape: Shape,
     pub children: Vec<Node>,
     is_required: bool,
+}
+
+/// Returns the position and the id of the message for a setting or a choice. A message for the name within its
+/// parent takes precedence. The fields of a form appear in the order of their English messages.
+pub(super) fn find_label(parent: &str, name: &str) -> Option<(usize, String)> {
+    let source = crate::TEXTS.fluent_source(Language::English);
+    [format!("{parent}-{name}"), name.to_owned()]
+        .iter()
+        .find_map(|name| {
+            let id = format!("setting-{}", name.replace('_', "-"));
+            Some((source.find(&format!("\n{id} ="))?, id))
+        })
 }
 
 /// Follows references, and skips the `null` alternative of an optional value.
@@ -82,8 +95,8 @@ fn choice_label(cx: &Cx, choice: &str) -> String {
     let mut languages = Language::ALL
         .iter()
         .zip(["English", "Deutsch", "Français", "Español"]);
-    match labels::find("", choice) {
-        Some((_, id)) => t!(cx, id),
+    match find_label("", choice) {
+        Some((_, id)) => t!(cx, &id),
         None => languages
             .find(|it| it.0.code() == choice)
             .map_or(choice, |it| it.1)
@@ -113,6 +126,7 @@ fn known_texts(cx: &Cx, path: &str, current: &str) -> Option<Vec<(String, String
 
 impl Node {
     fn new(root: &Value, schema: &Value, parent: &str, name: &str) -> Node {
+        let default = schema["default"].clone();
         let schema = resolve(root, schema);
         let item = resolve(root, &schema["items"]);
         let other = &schema["additionalProperties"];
@@ -131,7 +145,7 @@ impl Node {
                 ..Node::new(root, child, name, key)
             })
             .collect_vec();
-        children.sort_by_key(|child| child.label);
+        children.sort_by(|one, other| one.label.cmp(&other.label));
         let bound = |key: &str, default| schema[key].as_i64().unwrap_or(default);
         let shape = match schema["type"]
             .as_str()
@@ -153,7 +167,8 @@ impl Node {
         };
         Node {
             name: name.to_owned(),
-            label: labels::find(parent, name),
+            label: find_label(parent, name),
+            default,
             shape,
             children,
             is_required: false,
@@ -167,6 +182,7 @@ impl Node {
     pub fn render(&self, cx: &Cx, path: &str, stored: &Value, default: &Value) -> Markup {
         let label = self
             .label
+            .as_ref()
             .map_or_else(|| self.name.clone(), |(_, id)| t!(cx, id));
         let value = if stored.is_null() { default } else { stored };
         let input = field(cx, path, &label).value(plain(value));
