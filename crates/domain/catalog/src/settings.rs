@@ -108,11 +108,11 @@ pub struct Settings {
     /// The number of days of history that each lane keeps. Older days are deleted once head office or a backup
     /// holds them, and are fetched again when they are needed. 0 keeps everything.
     #[serde(skip_serializing_if = "is_default")]
-    #[schemars(transform = setting(Group::Security, Protection::Ordinary), !skip_serializing_if)]
+    #[schemars(transform = setting(Group::Security, Protection::Security), !skip_serializing_if)]
     pub history_days: u32,
     /// The number of whole days, at least 1, after which entries are sealed into compressed segments.
     #[serde(skip_serializing_if = "is_default_working_days")]
-    #[schemars(transform = setting(Group::Security, Protection::Ordinary), !skip_serializing_if)]
+    #[schemars(transform = setting(Group::Security, Protection::Security), !skip_serializing_if)]
     pub working_days: u32,
     /// The release that the lanes run: `stable` (the default), or a version such as `0.1.0`.
     #[serde(skip_serializing_if = "is_stable")]

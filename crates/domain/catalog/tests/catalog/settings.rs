@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use boon::{Compiler, Schemas};
-use catalog::Settings;
+use catalog::{Protection, SettingGroup, Settings};
 use serde_json::Value;
 
 const REFERENCE: &str = include_str!("../../../../../node/docs/reference/settings.md");
@@ -100,6 +100,16 @@ fn every_setting_is_declared() {
         assert!(Settings::declaration(&name).is_some(), "{name}");
     }
     assert_eq!(Settings::declaration("nothing_like_it"), None);
+}
+
+#[test]
+fn settings_under_security_are_protected() {
+    for name in expected_names("nothing_like_it = 1") {
+        let declared = Settings::declaration(&name).unwrap();
+        if declared.group == SettingGroup::Security {
+            assert_eq!(declared.protection, Protection::Security, "{name}");
+        }
+    }
 }
 
 #[test]
