@@ -79,9 +79,10 @@ impl Permit {
     /// Returns the permit for changing a top-level setting.
     pub fn for_setting(name: &str) -> Permit {
         match Settings::declaration(name).map(|it| it.protection) {
-            Some(Protection::Ordinary) | None => Permit::Settings,
+            Some(Protection::Ordinary) => Permit::Settings,
             Some(Protection::Security) => Permit::Security,
-            Some(Protection::Staff) => Permit::Staff,
+            // Merging matches names loosely, so an unknown name may be another spelling of any setting.
+            Some(Protection::Staff) | None => Permit::Staff,
         }
     }
 

@@ -133,6 +133,7 @@ save-records = [{ Department = { id = "other", name = "" } }] | Catalog | refuse
 save-records = [{ SettingsPatch = "time_zone = 'Mars'" }] # head office | Settings | is not a time zone
 save-records = [{ SettingsPatch = "permissions.add-item = 'cashier'" }] # head office | Settings Staff | saved
 save-records = [{ SettingsPatch = "drawer_per_cashier = true" }] # head office | Settings Security | saved
+save-records = [{ SettingsPatch = "Role-Limits = {}" }] # head office | Settings Staff | saved
 save-records = [{ SettingsPatch = "history_days = 30" }] # head office | Settings Security | saved
 save-records = [{ SettingsPatch = "working_days = 1" }] # head office | Settings Security | saved
 save-records = [{ Promotions = "schema = 1\n[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\namount_off = '50'" }] | Promotions | items free
