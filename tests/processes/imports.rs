@@ -112,7 +112,7 @@ async fn missing_columns_leave_fields_unchanged() {
         .wait_for_view("both files", |view| view.status.hq.published == 1)
         .await;
     assert_eq!(
-        (view.receipt_footer.as_str(), view.address.len()),
+        (view.settings.receipt_footer.as_str(), view.address.len()),
         ("Bye", 3)
     );
     let after = beer().await;

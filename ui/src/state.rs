@@ -591,7 +591,7 @@ impl Model {
         let style = ReceiptStyle {
             address: view.map(|view| view.address.clone()).unwrap_or_default(),
             footer: view
-                .map(|view| view.receipt_footer.clone())
+                .map(|view| view.settings.receipt_footer.clone())
                 .unwrap_or_default(),
             locale: self.locale(),
             kind: PrintKind::Original,

@@ -697,16 +697,14 @@ impl FakeLaneState {
             store: StoreId([9; 16]),
             store_name: settings.store_name.clone(),
             address: settings.address.clone(),
-            receipt_footer: settings.receipt_footer.clone(),
+            settings: catalog::WindowSettings::from(settings),
             can_email: true,
-            receipt_qr: String::new(),
             language: settings.language,
             country: settings.country,
             lane: LaneId([1; 16]),
             lane_number: 1,
             lane_name: "Lane 1".to_owned(),
             currency: Currency::USD,
-            saved_discounts: settings.saved_discounts.clone(),
             daily_risk_limit: usd("1000.00"),
             now: NOW,
             hints: cart
@@ -720,7 +718,6 @@ impl FakeLaneState {
             newest_total: None,
             tenders: api::TenderOptions::new(settings, self.has_terminal),
             foreign_cash: vec![Currency::EUR],
-            permissions: settings.permissions.clone(),
             taxes: [("food", "Food"), ("standard", "Sales tax")]
                 .map(|(id, name)| (id.into(), name.to_owned()))
                 .into(),

@@ -32,7 +32,10 @@ pub(crate) struct DiscountSheet {
 }
 
 fn saved_discounts(model: &Model) -> impl Iterator<Item = (String, &catalog::SavedDiscount)> {
-    let saved = model.view.iter().flat_map(|view| &view.saved_discounts);
+    let saved = model
+        .view
+        .iter()
+        .flat_map(|view| &view.settings.saved_discounts);
     (1..)
         .map(|number| format!("{SAVED_PREFIX}{number}"))
         .zip(saved)

@@ -45,7 +45,10 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt) {
 
 fn encode(model: &Model, receipt: &Receipt) -> Option<EncodedReceipt> {
     // A store that prints a link to its receipts shows the same link.
-    let link = model.view.as_ref().map_or("", |view| &view.receipt_qr);
+    let link = model
+        .view
+        .as_ref()
+        .map_or("", |view| &view.settings.receipt_qr);
     let text = if link.contains("{receipt}") && !receipt.detail.training && model.has_printer() {
         link.replace("{receipt}", &receipt.barcode())
     } else {

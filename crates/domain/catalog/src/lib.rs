@@ -74,7 +74,7 @@ pub use scanner::{
 pub use settings::{
     Declaration as SettingDeclaration, ForeignRate, Group as SettingGroup, OfflineCards,
     PartialReturns, PastBestBefore, Permission, PointsValue, Protection, SavedDiscount, Settings,
-    TaxRounding, UnreceiptedReturns, normalize_brand,
+    TaxRounding, UnreceiptedReturns, WindowSettings, normalize_brand,
 };
 pub use tender_rule::TenderRule;
 pub use variant::{ProductId, Variant};

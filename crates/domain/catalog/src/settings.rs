@@ -266,6 +266,33 @@ pub struct Settings {
     pub tiles: BTreeMap<crate::DepartmentId, Vec<crate::ItemId>>,
 }
 
+/// The settings that the checkout window receives unchanged. They are part of every view of a lane, so they must be
+/// small, and fit for any program that may read the view.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WindowSettings {
+    /// The text at the end of a receipt. May be empty.
+    pub receipt_footer: String,
+    /// The template for a receipt's QR code. `{receipt}` is replaced with its barcode value. If the template
+    /// is empty, no QR code is printed.
+    pub receipt_qr: String,
+    /// The manual discounts that have a button of their own.
+    pub saved_discounts: Vec<SavedDiscount>,
+    /// The minimum roles that the store has changed from their defaults.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub permissions: BTreeMap<Permission, Role>,
+}
+
+impl From<&Settings> for WindowSettings {
+    fn from(settings: &Settings) -> WindowSettings {
+        WindowSettings {
+            receipt_footer: settings.receipt_footer.clone(),
+            receipt_qr: settings.receipt_qr.clone(),
+            saved_discounts: settings.saved_discounts.clone(),
+            permissions: settings.permissions.clone(),
+        }
+    }
+}
+
 /// How to compute a partial refund when promotions caused the units on a line to have different prices.
 /// Returning all units always refunds exactly what was paid for the line. A sale uses the setting that was in
 /// effect when it started.

@@ -18,11 +18,8 @@ pub struct LaneView {
     pub store_name: String,
     /// The lines printed under the store's name on a receipt.
     pub address: Vec<String>,
-    /// The text at the end of a receipt. May be empty.
-    pub receipt_footer: String,
-    /// The template for a receipt's QR code. `{receipt}` is replaced with its barcode value. If the template
-    /// is empty, no QR code is printed.
-    pub receipt_qr: String,
+    #[serde(flatten)]
+    pub settings: catalog::WindowSettings,
     /// Whether the store has a mail server for receipts.
     pub can_email: bool,
     /// The language of printed documents.
@@ -72,11 +69,6 @@ pub struct LaneView {
     /// The keys that the register would refuse now, with the reasons.
     #[serde(default)]
     pub keys: model::Keys,
-    /// The manual discounts that have a button of their own.
-    pub saved_discounts: Vec<catalog::SavedDiscount>,
-    /// The minimum roles that the store has changed from their defaults.
-    #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
-    pub permissions: std::collections::BTreeMap<Permission, Role>,
     /// The names of the tax categories.
     pub taxes: std::collections::BTreeMap<catalog::TaxId, String>,
     pub status: LaneStatus,
@@ -85,7 +77,7 @@ pub struct LaneView {
 impl LaneView {
     /// Returns the minimum role for an action in this store.
     pub fn required_role(&self, action: Permission) -> Role {
-        let changed = self.permissions.get(&action).copied();
+        let changed = self.settings.permissions.get(&action).copied();
         changed.unwrap_or_else(|| action.default_role())
     }
 
