@@ -854,16 +854,9 @@ setting-newest = Die spätere Änderung gilt
 setting-ask = Die Filialleitung entscheidet
 
 settings-add = Hinzufügen
-settings-bad-barcode = Anfang, Artikel, Wert und dessen Prüfziffer müssen zusammen 12 Stellen haben.
-settings-bad-change = Rückgeld gibt es nur bei Bargeld, Gutscheinen und Schecks.
-settings-bad-link = Der Link ist zu lang für einen QR-Code.
 settings-bad-logo = Wählen Sie ein kleines PNG-Bild.
-settings-bad-mail = Geben Sie einen Server wie smtp.example.com und die Absenderadresse ein. Ein Benutzername erfordert Verschlüsselung.
-settings-bad-rate = Geben Sie den Kurs mit Punkt ein, etwa 1.0845.
-settings-bad-types = Geben Sie bis zu sechs verschiedene Namen mit höchstens 20 Zeichen ein.
 settings-updates = Updates
 settings-updates-about = Die Version, mit der die Kassen laufen
-settings-bad-release = Geben Sie „stable“ oder eine Version wie 0.1.0 ein.
 settings-chain = Zentrale
 settings-chain-about = Filialnummer, Gruppen und Konflikte
 settings-invalid = Diese Eingabe ist ungültig. Prüfen Sie Format und Größe.

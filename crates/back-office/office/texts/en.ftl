@@ -855,16 +855,9 @@ setting-newest = The later change wins
 setting-ask = A manager decides
 
 settings-add = Add one
-settings-bad-barcode = The first digits, the item, the value and any check digit of the value must add up to 12 digits.
-settings-bad-change = Only cash, vouchers and checks can give change.
-settings-bad-link = This link is too long for a QR code.
 settings-bad-logo = Choose a small PNG image.
-settings-bad-mail = Enter a server such as smtp.example.com and the sender’s email address. A user name requires encryption.
-settings-bad-rate = Enter each rate with a decimal point, such as 1.0845.
-settings-bad-types = Enter up to six different names of at most 20 characters.
 settings-updates = Updates
 settings-updates-about = The version that the registers run
-settings-bad-release = Enter “stable”, or a version such as 0.1.0.
 settings-chain = Head office
 settings-chain-about = Store number, groups and conflicting changes
 settings-invalid = This cannot be used. Check its format and size.

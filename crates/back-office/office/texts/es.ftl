@@ -854,16 +854,9 @@ setting-newest = Prevalece el cambio más reciente
 setting-ask = Decide un gerente
 
 settings-add = Añadir
-settings-bad-barcode = El prefijo, el artículo, el valor y su dígito de control deben sumar 12 dígitos.
-settings-bad-change = Solo el efectivo, los vales y los cheques dan cambio.
-settings-bad-link = El enlace es demasiado largo para un código QR.
 settings-bad-logo = Elija una imagen PNG pequeña.
-settings-bad-mail = Indique un servidor como smtp.example.com y la dirección del remitente. Un usuario requiere cifrado.
-settings-bad-rate = Escriba el cambio con punto, por ejemplo 1.0845.
-settings-bad-types = Indique hasta seis nombres distintos de 20 caracteres como máximo.
 settings-updates = Actualizaciones
 settings-updates-about = La versión que usan las cajas
-settings-bad-release = Escriba «stable» o una versión como 0.1.0.
 settings-chain = Central
 settings-chain-about = Número de tienda, grupos y conflictos
 settings-invalid = No es válido. Revise el formato y el tamaño.

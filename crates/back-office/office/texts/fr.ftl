@@ -854,16 +854,9 @@ setting-newest = La plus récente l’emporte
 setting-ask = Un responsable décide
 
 settings-add = Ajouter
-settings-bad-barcode = Le préfixe, l’article, la valeur et sa clé éventuelle doivent totaliser 12 chiffres.
-settings-bad-change = Seuls les espèces, bons et chèques permettent de rendre la monnaie.
-settings-bad-link = Ce lien est trop long pour un code QR.
 settings-bad-logo = Choisissez une petite image PNG.
-settings-bad-mail = Saisissez un serveur tel que smtp.example.com et l’adresse de l’expéditeur. Un nom d’utilisateur exige le chiffrement.
-settings-bad-rate = Saisissez le taux avec un point, par exemple 1.0845.
-settings-bad-types = Saisissez au plus six noms distincts de 20 caractères au plus.
 settings-updates = Mises à jour
 settings-updates-about = La version utilisée par les caisses
-settings-bad-release = Saisissez « stable » ou une version comme 0.1.0.
 settings-chain = Siège
 settings-chain-about = Numéro du magasin, groupes et conflits
 settings-invalid = Saisie non valide. Vérifiez son format et sa taille.

@@ -14,6 +14,7 @@ mod item_index;
 mod items;
 mod products;
 mod review;
+mod settings;
 mod state;
 mod validation;
 
@@ -28,5 +29,6 @@ pub use items::{FAVORITES, TILES_MAX, blank_item, check_item, look_up, parse_sca
 pub use products::ProductFields;
 pub use review::review_cost;
 pub use sale::{changed_customer_fields, new_customer_fields, set_customer_field};
+pub use settings::{SettingsError, settings_error};
 pub use state::{AdminState, DecisionSite};
-pub use validation::{card_data_error, record_error, settings_error};
+pub use validation::{card_data_error, record_error};

@@ -7,14 +7,14 @@ use std::cell::{LazyCell, OnceCell};
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    Bitmap, Department, ImportKind, ItemCode, PromotionRecord, PromotionSection, QR_BYTES_MAX,
-    Record, Settings, TenderRule, UnreceiptedReturns, fold_text,
+    Department, ImportKind, ItemCode, PromotionRecord, PromotionSection, Record, Settings,
+    fold_text,
 };
 use model::Refusal;
-use money::{Currency, Money};
+use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
 
-use crate::{AdminRefusal, AdminState, Change, DecisionSite, NO_PIN, items};
+use crate::{AdminRefusal, AdminState, Change, DecisionSite, NO_PIN, items, settings_error};
 
 pub(crate) fn check(
     before: Option<&Record>,
@@ -84,12 +84,20 @@ pub(crate) fn check(
         }
         Record::SettingsPatch(text) => {
             let merged = patched_settings(text, state).map_err(AdminRefusal::Unusable)?;
-            refuse_unusable(settings_error(&merged))?;
+            check_settings(&merged)?;
         }
+        Record::Settings(settings) => check_settings(settings)?,
         _ => {}
     }
 
     refuse_unusable(content_error(record, state.settings().currency))
+}
+
+fn check_settings(settings: &Settings) -> Result<(), AdminRefusal> {
+    match settings_error(settings) {
+        Some(error) => Err(AdminRefusal::invalid(&error.field, error.note())),
+        None => Ok(()),
+    }
 }
 
 fn refuse_unusable(error: Option<String>) -> Result<(), AdminRefusal> {
@@ -249,9 +257,7 @@ fn content_error(record: &Record, currency: Currency) -> Option<String> {
         Record::Promotion(one) => {
             compile(&promotions::assemble(std::slice::from_ref(one)), currency).err()
         }
-        Record::Settings(settings) => {
-            settings_error(settings).map(|wrong| format!("The settings cannot be used: {wrong}."))
-        }
+        Record::Settings(settings) => settings_error(settings).map(|wrong| wrong.to_string()),
         _ => None,
     };
     error.or_else(|| Some(record.validate().err()?.0))
@@ -277,141 +283,4 @@ pub fn card_data_error(record: &Record) -> Option<String> {
     Some(format!(
         "Something in {place} looks like a payment card number, which is never stored. Remove it and try again."
     ))
-}
-
-/// Returns an error message if the settings are invalid.
-pub fn settings_error(settings: &Settings) -> Option<String> {
-    let release = &settings.release;
-    if release != Settings::STABLE_RELEASE && semver::Version::parse(release).is_err() {
-        return Some(format!(
-            "'{release}' is not a release: write stable, or a version such as 0.1.0"
-        ));
-    }
-    if jiff::tz::TimeZone::get(&settings.time_zone).is_err() {
-        return Some(format!(
-            "'{}' is not a time zone: write one such as Europe/Berlin",
-            settings.time_zone
-        ));
-    }
-    if let Some(fault) = settings.mail.validation_error() {
-        return Some(fault.to_owned());
-    }
-    if !settings.unreceipted_returns.is_valid() {
-        return Some(format!(
-            "unreceipted_returns has a negative limit or a tender that cannot be refunded \
-             to: write limits in minor units, and choose tenders from {}",
-            UnreceiptedReturns::TENDERS.join(", ")
-        ));
-    }
-    if !settings.offline_cards.is_valid() {
-        let message = "offline_cards has a limit below zero: write it in minor units, such as sum_max_minor = 50000";
-        return Some(message.to_owned());
-    }
-    if let Some(place) = settings.not_sold.iter().position(|ban| !ban.is_valid()) {
-        return Some(format!(
-            "not_sold number {} names no items, or a day or time that does not exist: write \
-             days like \"sun\", \"12-25\" or \"2027-05-09\", and times like \"06:00\"",
-            place + 1
-        ));
-    }
-    if !settings.points.is_valid() {
-        return Some(
-            "points have a negative value or an invalid step: write a step of 1 to 1000000, \
-             and its value in minor units"
-                .to_owned(),
-        );
-    }
-    for rate in &settings.foreign_cash {
-        let currency = rate.currency;
-        if rate
-            .convert(Money::from_minor(1, currency), settings.currency)
-            .is_none()
-        {
-            return Some(format!("foreign_cash has no usable rate for {currency}"));
-        }
-    }
-    if !settings.has_valid_payment_types() {
-        return Some(format!(
-            "disabled_tenders may only list {}, and custom_tenders up to {} different names of at most {} characters",
-            TenderRule::OPTIONAL_KINDS.join(", "),
-            Settings::CUSTOM_TENDERS_MAX,
-            Settings::TENDER_NAME_CHARS_MAX
-        ));
-    }
-    let mut rules = settings.tenders.iter();
-    if let Some((kind, _)) = rules.find(|(kind, rule)| !rule.is_valid(kind)) {
-        return Some(format!(
-            "the rule for the tender '{kind}' is invalid: it has a negative limit, sets \
-             overpay_max_minor although it is not one of {}, or is not one of {}",
-            TenderRule::OVERPAYABLE_KINDS.join(", "),
-            TenderRule::KINDS.join(", ")
-        ));
-    }
-    if let Some(fault) = receipt_image_error(settings) {
-        return Some(fault);
-    }
-    // With an invalid layout, the lanes could not read any barcode that has the layout's prefix.
-    let mut codes = settings.embedded_codes.iter();
-    let layout = codes.find(|code| !code.is_valid())?;
-    Some(format!(
-        "the embedded code with prefix '{}' is invalid: the prefix, item digits, value \
-         digits and value_check digit (if any) must add up to 12 digits; the item has 1 to 9 \
-         digits, and a value with its own check digit has 4 or 5",
-        layout.prefix
-    ))
-}
-
-/// The maximum length of the encoded logo in the settings. The limit is large enough for any image that fits
-/// on receipt paper.
-const LOGO_CHARS_MAX: usize = 24_000;
-
-fn receipt_image_error(settings: &Settings) -> Option<String> {
-    let logo = &settings.receipt_logo;
-    if logo.len() > LOGO_CHARS_MAX {
-        return Some("receipt_logo is too large for a receipt: import it as a file".to_owned());
-    }
-    if !logo.is_empty()
-        && let Err(error) = Bitmap::from_base64(logo)
-    {
-        return Some(format!("receipt_logo is not a valid image: {error}"));
-    }
-    // Leave room for the receipt number, which is at most a few characters longer than its placeholder.
-    let qr_max = QR_BYTES_MAX - 20;
-    let qr = &settings.receipt_qr;
-    (qr.len() > qr_max || qr.chars().any(char::is_control)).then(|| {
-        format!("receipt_qr is longer than {qr_max} bytes, or has control characters: write a shorter link")
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn validates_the_receipt_logo_and_qr_code() {
-        let check = |logo: &str, qr: &str, expected: Option<&str>| {
-            let settings = Settings {
-                receipt_logo: logo.to_owned(),
-                receipt_qr: qr.to_owned(),
-                ..Settings::default()
-            };
-            let error = settings_error(&settings);
-            match expected {
-                None => assert_eq!(error, None),
-                Some(expected) => assert!(error.as_ref().unwrap().contains(expected), "{error:?}"),
-            }
-        };
-        let logo = "iVBORw0KGgoAAAANSUhEUgAAABAAAAAQAQAAAAA3iMLMAAAAF0lEQVR42mNgYGCo/4dAFXLoCFmWgQEAcXEPbTZYubMAAAAASUVORK5CYII=";
-        check("", "", None);
-        check(logo, "https://example.com/{receipt}", None);
-        check(&logo[..40], "", Some("receipt_logo"));
-        check("logo.png", "", Some("Base64"));
-        check(
-            &"A".repeat(LOGO_CHARS_MAX + 1),
-            "",
-            Some("import it as a file"),
-        );
-        check("", &"x".repeat(281), Some("receipt_qr"));
-        check("", "a\nb", Some("receipt_qr"));
-    }
 }

@@ -131,6 +131,7 @@ save-employee = { name = "Bo", role = "cashier", is_active = true, pin = "1234" 
 save-records = [{ Employee = { id = "2", name = "Bo", role = "manager", pin_hash = "none" } }] | Staff | refused role
 save-records = [{ Department = { id = "other", name = "" } }] | Catalog | refused name
 save-records = [{ SettingsPatch = "time_zone = 'Mars'" }] # head office | Settings | is not a time zone
+save-records = [{ SettingsPatch = "day_starts_at_hour = 24" }] # head office | Settings | refused day_starts_at_hour
 save-records = [{ SettingsPatch = "permissions.add-item = 'cashier'" }] # head office | Settings Staff | saved
 save-records = [{ SettingsPatch = "drawer_per_cashier = true" }] # head office | Settings Security | saved
 save-records = [{ SettingsPatch = "Role-Limits = {}" }] # head office | Settings Staff | saved

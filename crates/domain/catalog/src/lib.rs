@@ -72,7 +72,7 @@ pub use scanner::{
     is_product_code, possible_lots, scan_readings, truncation_candidates, unwrap_scan,
 };
 pub use settings::{
-    Declaration as SettingDeclaration, ForeignRate, Group as SettingGroup, OfflineCards,
+    Declaration as SettingDeclaration, ForeignRate, Group as SettingGroup, Limit, OfflineCards,
     PartialReturns, PastBestBefore, Permission, PointsValue, Protection, SavedDiscount, Settings,
     TaxRounding, UnreceiptedReturns, WindowSettings, normalize_brand,
 };

@@ -21,7 +21,7 @@ use crate::{
     TenderRule,
 };
 use declaration::setting;
-pub use declaration::{Declaration, Group, Protection};
+pub use declaration::{Declaration, Group, Limit, Protection};
 
 /// The settings of a store. An omitted setting takes its default, which is `false`, 0 or empty unless stated
 /// otherwise.
@@ -51,6 +51,7 @@ pub struct Settings {
     /// a PNG file next to the settings file. Leave it empty for no logo.
     #[serde(skip_serializing_if = "String::is_empty")]
     #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
+    #[schemars(length(max = LOGO_CHARS_MAX))]
     pub receipt_logo: String,
     /// The contents of a QR code printed at the end of receipts, such as a link. `{receipt}` is replaced with
     /// the contents of the receipt's barcode, which identifies the receipt and the store. Leave it empty for
@@ -113,6 +114,7 @@ pub struct Settings {
     /// The number of whole days, at least 1, after which entries are sealed into compressed segments.
     #[serde(skip_serializing_if = "is_default_working_days")]
     #[schemars(transform = setting(Group::Security, Protection::Security), !skip_serializing_if)]
+    #[schemars(range(min = 1))]
     pub working_days: u32,
     /// The release that the lanes run: `stable` (the default), or a version such as `0.1.0`.
     #[serde(skip_serializing_if = "is_stable")]
@@ -200,6 +202,7 @@ pub struct Settings {
     /// do not open the drawer.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(transform = setting(Group::Payments, Protection::Ordinary))]
+    #[schemars(length(max = Settings::CUSTOM_TENDERS_MAX), inner(length(max = Settings::TENDER_NAME_CHARS_MAX)))]
     pub custom_tenders: Vec<String>,
     /// The limits on card payments while the acquirer is unreachable.
     #[serde(skip_serializing_if = "is_default")]
@@ -396,10 +399,6 @@ impl OfflineCards {
         self.sum_max_minor
             .unwrap_or_else(|| currency.approx_minor_for_usd(500))
     }
-
-    pub fn is_valid(&self) -> bool {
-        self.sum_max_minor.is_none_or(|limit| limit >= 0)
-    }
 }
 
 /// Normalizes the name of a card brand, which terminals spell differently. For example, `American Express`
@@ -543,6 +542,9 @@ impl ForeignRate {
 fn is_rounding_disabled(step: &i64) -> bool {
     *step <= 1
 }
+
+/// Large enough for any encoded image that fits on receipt paper.
+const LOGO_CHARS_MAX: usize = 24_000;
 
 const WORKING_DAYS: u32 = 7;
 

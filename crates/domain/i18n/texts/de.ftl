@@ -1102,6 +1102,22 @@ admin-tiles-full = Es ist Platz für { $max } Kacheln. Entfernen Sie zuerst eine
 admin-department-taken = Dieser Name ist nicht verfügbar. Wählen Sie einen anderen.
 admin-department-used = Verschieben Sie zuerst alle Artikel, auch archivierte, in eine andere Warengruppe.
 admin-manager-needs-pin = Diese Rolle braucht eine PIN. Wählen Sie eine andere, bis in der Filiale eine PIN festgelegt wurde.
+admin-bad-barcode = Anfang, Artikel, Wert und dessen Prüfziffer müssen zusammen 12 Stellen haben.
+admin-bad-change = Rückgeld gibt es nur bei Bargeld, Gutscheinen und Schecks.
+admin-bad-link = Der Link ist zu lang für einen QR-Code.
+admin-bad-mail = Geben Sie einen Server wie smtp.example.com und die Absenderadresse ein. Ein Benutzername erfordert Verschlüsselung.
+admin-bad-rate = Geben Sie den Kurs mit Punkt ein, etwa 1.0845.
+admin-bad-types = Geben Sie bis zu sechs verschiedene Namen mit höchstens 20 Zeichen ein.
+admin-bad-release = Geben Sie „stable“ oder eine Version wie 0.1.0 ein.
+admin-bad-setting = Die Einstellung { $name } kann nicht verwendet werden.
+admin-too-small = Mindestens { $min } eingeben.
+admin-too-large = Höchstens { $max } eingeben.
+admin-too-long = Höchstens { $max } Zeichen eingeben.
+admin-too-many = Höchstens { $max } Einträge angeben.
+admin-bad-time-zone = { $name } ist keine Zeitzone. Zum Beispiel Europe/Berlin eingeben.
+admin-bad-logo = Ein kleines PNG-Bild wählen.
+admin-bad-ban = Artikel wählen und Tage wie sun, 12-25 oder 2027-05-09 sowie Uhrzeiten wie 06:00 eingeben.
+admin-bad-refund-tender = Eine Rückgabe ohne Beleg kann nur bar, als Guthaben oder auf das Kundenkonto erstattet werden.
 admin-bad-attributes = Geben Sie bis zu 20 Paare ein, etwa bio=ja farbe=rot.
 printout-untaxed = Steuerfrei
 

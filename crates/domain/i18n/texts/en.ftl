@@ -1133,6 +1133,23 @@ admin-tiles-full = There is room for { $max } tiles. Remove one first.
 admin-department-taken = This name is not available. Choose another one.
 admin-department-used = First move its items, including archived ones, to another department.
 admin-manager-needs-pin = A manager needs a PIN. Choose another role until a PIN has been set in the store.
+admin-bad-barcode = The first digits, the item, the value and any check digit of the value must add up to 12 digits.
+admin-bad-change = Only cash, vouchers and checks can give change.
+admin-bad-link = This link is too long for a QR code.
+admin-bad-mail = Enter a server such as smtp.example.com and the sender’s email address. A user name requires encryption.
+admin-bad-rate = Enter each rate with a decimal point, such as 1.0845.
+admin-bad-types = Enter up to six different names of at most 20 characters.
+admin-bad-release = Enter “stable”, or a version such as 0.1.0.
+admin-bad-setting = The setting { $name } cannot be used.
+admin-too-small = Enter { $min } or more.
+admin-too-large = Enter { $max } or less.
+admin-too-long = Enter up to { $max } characters.
+admin-too-many = List up to { $max } entries.
+admin-bad-time-zone = { $name } is not a time zone. Enter one such as Europe/Berlin.
+admin-bad-logo = Choose a small PNG image.
+    .details = { $reason }
+admin-bad-ban = Choose some items, and enter days such as sun, 12-25 or 2027-05-09, and times such as 06:00.
+admin-bad-refund-tender = A return without a receipt can only be refunded in cash, as store credit or on account.
 admin-bad-attributes = Enter up to 20 pairs, such as organic=yes size=xl.
 printout-untaxed = No tax
 

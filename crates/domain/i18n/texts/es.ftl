@@ -1102,6 +1102,22 @@ admin-tiles-full = Caben { $max } botones. Quite uno primero.
 admin-department-taken = Este nombre no está disponible. Elija otro.
 admin-department-used = Mueva primero sus artículos, incluidos los archivados, a otra sección.
 admin-manager-needs-pin = Un gerente necesita un PIN. Elija otro rol hasta que se defina en la tienda.
+admin-bad-barcode = El prefijo, el artículo, el valor y su dígito de control deben sumar 12 dígitos.
+admin-bad-change = Solo el efectivo, los vales y los cheques dan cambio.
+admin-bad-link = El enlace es demasiado largo para un código QR.
+admin-bad-mail = Indique un servidor como smtp.example.com y la dirección del remitente. Un usuario requiere cifrado.
+admin-bad-rate = Escriba el cambio con punto, por ejemplo 1.0845.
+admin-bad-types = Indique hasta seis nombres distintos de 20 caracteres como máximo.
+admin-bad-release = Escriba «stable» o una versión como 0.1.0.
+admin-bad-setting = El ajuste { $name } no se puede usar.
+admin-too-small = Introduzca { $min } o más.
+admin-too-large = Introduzca { $max } o menos.
+admin-too-long = Introduzca hasta { $max } caracteres.
+admin-too-many = Indique hasta { $max } entradas.
+admin-bad-time-zone = { $name } no es una zona horaria. Introduzca una como Europe/Madrid.
+admin-bad-logo = Elija una imagen PNG pequeña.
+admin-bad-ban = Elija artículos e introduzca días como sun, 12-25 o 2027-05-09 y horas como 06:00.
+admin-bad-refund-tender = Una devolución sin recibo solo se puede reembolsar en efectivo, como saldo a favor o a cuenta.
 admin-bad-attributes = Escriba hasta 20 pares, como color=rojo talla=xl.
 printout-untaxed = Sin impuesto
 

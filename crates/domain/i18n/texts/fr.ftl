@@ -1102,6 +1102,22 @@ admin-tiles-full = Il y a de la place pour { $max } touches. Retirez-en une d'ab
 admin-department-taken = Ce nom n'est pas disponible. Choisissez-en un autre.
 admin-department-used = Déplacez d'abord ses articles, même archivés, vers un autre rayon.
 admin-manager-needs-pin = Un responsable doit avoir un PIN. Choisissez un autre rôle tant qu'il n'est pas défini en magasin.
+admin-bad-barcode = Le préfixe, l’article, la valeur et sa clé éventuelle doivent totaliser 12 chiffres.
+admin-bad-change = Seuls les espèces, bons et chèques permettent de rendre la monnaie.
+admin-bad-link = Ce lien est trop long pour un code QR.
+admin-bad-mail = Saisissez un serveur tel que smtp.example.com et l’adresse de l’expéditeur. Un nom d’utilisateur exige le chiffrement.
+admin-bad-rate = Saisissez le taux avec un point, par exemple 1.0845.
+admin-bad-types = Saisissez au plus six noms distincts de 20 caractères au plus.
+admin-bad-release = Saisissez « stable » ou une version comme 0.1.0.
+admin-bad-setting = Le paramètre { $name } est inutilisable.
+admin-too-small = Saisissez au moins { $min }.
+admin-too-large = Saisissez au plus { $max }.
+admin-too-long = Saisissez au plus { $max } caractères.
+admin-too-many = Indiquez au plus { $max } entrées.
+admin-bad-time-zone = { $name } n'est pas un fuseau horaire. Saisissez par exemple Europe/Paris.
+admin-bad-logo = Choisissez une petite image PNG.
+admin-bad-ban = Choisissez des articles, puis saisissez des jours comme sun, 12-25 ou 2027-05-09 et des heures comme 06:00.
+admin-bad-refund-tender = Un retour sans ticket ne peut être remboursé qu'en espèces, en avoir ou sur le compte client.
 admin-bad-attributes = Saisissez jusqu'à 20 paires, comme bio=oui taille=xl.
 printout-untaxed = Sans taxe
 

@@ -425,7 +425,7 @@ fn read_settings(old: &Settings, text: &str) -> Result<ImportPlan> {
     let (settings, summary) =
         validation::merged_settings(old, text).map_err(ImportError::Settings)?;
     if let Some(wrong) = admin::settings_error(&settings) {
-        return Err(ImportError::Settings(wrong));
+        return Err(ImportError::Settings(wrong.to_string()));
     }
 
     let mut report = ImportReport::new("settings");

@@ -260,21 +260,6 @@ fn preview(cx: &Cx, settings: Settings) -> OfficeResult<Markup> {
     Ok(html! { h2 { (t!(cx, "settings-preview")) } (paper) })
 }
 
-/// Returns the id of a message if the setting that was just changed has made the settings invalid.
-fn problem(settings: &Settings, name: &str) -> Option<&'static str> {
-    admin::settings_error(settings)?;
-    Some(match name {
-        "receipt_qr" => "settings-bad-link",
-        "mail" => "settings-bad-mail",
-        "release" => "settings-bad-release",
-        "custom_tenders" => "settings-bad-types",
-        "tenders" => "settings-bad-change",
-        "foreign_cash" => "settings-bad-rate",
-        "embedded_codes" => "settings-bad-barcode",
-        _ => "settings-invalid",
-    })
-}
-
 /// Applies the posted form to the current settings. A setting that the user did not touch keeps its current
 /// value, even if someone else has changed it since the form was shown.
 fn read(cx: &Cx) -> OfficeResult<Settings> {
@@ -294,8 +279,11 @@ fn read(cx: &Cx) -> OfficeResult<Settings> {
         }
         match serde_json::from_value::<Settings>(all) {
             Ok(new) if digest(&effective_settings(&new)[name]) == seen => {}
-            Ok(new) => match problem(&new, name) {
-                Some(message) => cx.reject(name, message),
+            Ok(new) => match admin::settings_error(&new) {
+                Some(error) if error.setting() == name => {
+                    cx.reject(name, error.reason.localize(cx.locale))
+                }
+                Some(error) => cx.reject(name, error.note().localize(cx.locale)),
                 None => settings = new,
             },
             Err(_) => cx.reject(name, "settings-invalid"),

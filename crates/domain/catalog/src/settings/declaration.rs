@@ -1,5 +1,5 @@
 //! The declarations on the fields of [`Settings`]. They are part of its JSON Schema, from which the back office
-//! generates its forms, and by which `admin` decides who may change a setting.
+//! generates its forms, and by which `admin` decides who may change a setting, and to what.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -105,5 +105,72 @@ impl Settings {
     /// Returns the declaration of a top-level setting, or `None` if there is no setting with this name.
     pub fn declaration(name: &str) -> Option<Declaration> {
         DECLARATIONS.get(name).copied()
+    }
+
+    /// Returns the first value that is outside its field's `range` or `length`, as a path such as `points.step`.
+    /// Only serialized values are checked, since the others mean the default.
+    pub fn broken_limit(&self) -> Option<(String, Limit)> {
+        let (path, limit) = broken_limit(&SCHEMA, &json!(self))?;
+        Some((path.trim_start_matches('.').to_owned(), limit))
+    }
+}
+
+/// A limit that is declared on a field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Limit {
+    Minimum(i64),
+    Maximum(i64),
+    /// The maximum length of a text.
+    Characters(u64),
+    /// The maximum length of a list.
+    Entries(u64),
+}
+
+fn broken_limit(schema: &Value, value: &Value) -> Option<(String, Limit)> {
+    // A field's type may have limits of its own. An optional type is the first of two alternatives.
+    let target = schema["$ref"]
+        .as_str()
+        .and_then(|path| SCHEMA.pointer(&path[1..]));
+    if let Some(inner) = target.or(schema["anyOf"].get(0))
+        && let Some(broken) = broken_limit(inner, value)
+    {
+        return Some(broken);
+    }
+
+    let here = |limit| Some((String::new(), limit));
+    let within = |name: String, schema, value| {
+        let (path, limit) = broken_limit(schema, value)?;
+        Some((format!(".{name}{path}"), limit))
+    };
+
+    match value {
+        Value::Null | Value::Bool(_) => None,
+        Value::Number(number) => {
+            let number = number.as_i64().unwrap_or(i64::MAX);
+            match (schema["minimum"].as_i64(), schema["maximum"].as_i64()) {
+                (Some(min), _) if number < min => here(Limit::Minimum(min)),
+                (_, Some(max)) if number > max => here(Limit::Maximum(max)),
+                _ => None,
+            }
+        }
+        Value::String(text) => match schema["maxLength"].as_u64() {
+            Some(max) if text.chars().count() as u64 > max => here(Limit::Characters(max)),
+            _ => None,
+        },
+        Value::Array(all) => match schema["maxItems"].as_u64() {
+            Some(max) if all.len() as u64 > max => here(Limit::Entries(max)),
+            _ => all
+                .iter()
+                .enumerate()
+                .find_map(|(at, one)| within(at.to_string(), &schema["items"], one)),
+        },
+        Value::Object(fields) => fields.iter().find_map(|(name, one)| {
+            let field = schema["properties"].get(name);
+            within(
+                name.clone(),
+                field.unwrap_or(&schema["additionalProperties"]),
+                one,
+            )
+        }),
     }
 }
