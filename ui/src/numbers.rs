@@ -5,17 +5,19 @@ use itertools::Itertools;
 use model::{Receipt, Tender};
 use money::{Currency, Money};
 
-/// The typographic minus sign, shown before amounts owed to the customer.
-const MINUS: &str = "\u{2212}";
+/// Returns the typographic minus sign for an amount that is owed to the customer, or else nothing.
+fn sign(money: Money) -> &'static str {
+    if money.is_negative() { "\u{2212}" } else { "" }
+}
 
 /// Formats an amount without a currency symbol, as on a sale line: `1,234.50`.
 pub fn format_amount(money: Money, locale: Locale) -> String {
-    locale.format_amount(money).replace('-', MINUS)
+    format!("{}{}", sign(money), locale.format_amount(money.abs()))
 }
 
 /// Formats an amount with its currency symbol, as used for totals: `$21.24` or `21,24 €`.
 pub fn format_total(money: Money, locale: Locale) -> String {
-    locale.format_money(money).replace('-', MINUS)
+    format!("{}{}", sign(money), locale.format_money(money.abs()))
 }
 
 /// Returns the cash amounts that a customer is likely to hand over, in ascending order and without

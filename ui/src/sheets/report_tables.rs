@@ -30,7 +30,7 @@ impl ReportTables<'_> {
     }
 
     fn number(&self, count: u64) -> String {
-        self.model.locale().format_amount(count)
+        self.model.locale().format_number(count)
     }
 
     /// Returns a label that the printed report uses too.

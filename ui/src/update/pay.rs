@@ -254,7 +254,7 @@ pub(super) fn handle_view(model: &mut Model) {
 /// Handles the Exact cash button or a bill.
 pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
     if let Some(typed) = model.typed_amount() {
-        let typed = model.locale().format_amount(typed);
+        let typed = model.locale().format_number(typed);
         let message = t!(model, "payment-amount-typed", amount = typed);
         return model.alert(NoticeKind::Refused, &message, "");
     }

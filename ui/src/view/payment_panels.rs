@@ -32,7 +32,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, panel: &PaymentPanel) {
 fn show_methods(c: &mut Canvas<'_>, rect: Rect, entries: &[MethodEntry], amount: Option<&str>) {
     let mut title = c.localize("action-other-tenders").to_owned();
     if let Some(amount) = amount {
-        title = format!("{title}: {}", c.locale().format_amount(amount));
+        title = format!("{title}: {}", c.locale().format_number(amount));
     }
     let body = show_title(c, rect, &title);
     let columns = if entries.len() > 12 { 4 } else { 3 };

@@ -155,15 +155,20 @@ impl Cx {
         })
     }
 
+    /// Parses a typed amount, with or without its currency symbol, into the form `1299.5`.
+    pub(crate) fn plain_amount(&self, text: &str) -> Option<String> {
+        let text = text.replace(&i18n::currency_symbol(self.currency()), "");
+        self.locale.parse_amount(&text)
+    }
+
     /// Reads an amount of at least zero in the site's currency. The currency symbol may be typed too.
     pub fn read_money(&self, name: &str) -> Option<Money> {
-        let example = self.number(self.amount(349));
+        let example = self.price(self.amount(349));
         self.read(
             name,
             t!(self, "form-bad-amount", example = example),
             |text| {
-                let text = text.replace(&i18n::currency_symbol(self.currency()), "");
-                let money = Money::parse(&self.locale.parse_amount(text.trim())?, self.currency());
+                let money = Money::parse(&self.plain_amount(text)?, self.currency());
                 money
                     .ok()
                     .filter(|it| (0..=AMOUNT_MINOR_MAX).contains(&it.minor()))

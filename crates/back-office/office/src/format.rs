@@ -2,11 +2,11 @@
 
 use std::fmt::Display;
 
-use catalog::Record;
+use catalog::{Locale, Record};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use model::{BusinessDay, LocalTime};
-use money::{Currency, Money, Quantity};
+use money::{Currency, Money, Quantity, UnitPrice};
 
 use crate::{Cx, t};
 
@@ -22,18 +22,17 @@ impl Cx {
 
     /// Formats an amount with its currency symbol: `$1,850.88`.
     pub fn money(&self, money: Money) -> String {
-        self.grouping_locale().format_money(money)
+        grouping(self.locale).format_money(money)
     }
 
-    /// Returns the locale for amounts that are only read. It groups digits even if no country is set.
-    pub(crate) fn grouping_locale(&self) -> i18n::Locale {
-        let unknown = "ZZ".parse().ok();
-        i18n::Locale::new(self.locale.language, self.locale.country.or(unknown))
+    /// Formats an amount without its currency symbol: `1,850.88`.
+    pub fn price(&self, amount: impl Into<UnitPrice>) -> String {
+        self.locale.format_amount(amount)
     }
 
-    /// Formats a count, or an amount without its currency symbol: `1,850.88`.
+    /// Formats a count or a measure: `1,850`.
     pub fn number(&self, number: impl Display) -> String {
-        self.locale.format_amount(number)
+        self.locale.format_number(number)
     }
 
     /// Formats a quantity without trailing zeros: `1,540` or `1.25 lb`.
@@ -150,6 +149,12 @@ impl Cx {
             self.locale.format_date_time(at)
         }
     }
+}
+
+/// Returns the locale for amounts that are only read. It groups digits even if no country is set.
+pub(crate) fn grouping(locale: Locale) -> Locale {
+    let unknown = "ZZ".parse().ok();
+    Locale::new(locale.language, locale.country.or(unknown))
 }
 
 /// Converts a Unix time to a time zone, or to UTC if the zone is unknown.

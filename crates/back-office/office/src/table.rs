@@ -5,13 +5,14 @@
 
 use std::fmt::Display;
 
+use catalog::Locale;
 use itertools::chain;
 use maud::{Markup, Render, html};
 use model::BusinessDay;
-use money::{Money, Quantity};
+use money::{Currency, Money, Quantity};
 use reports::accounting::escape_formula;
 
-use crate::format::percentage;
+use crate::format::{grouping, percentage};
 use crate::widgets::{Tint, icon, tag};
 use crate::{Cx, Icon, Label, OfficeError, PageReply, t};
 
@@ -78,10 +79,17 @@ impl DataCell {
 
     /// The currency is shown only if it is not the site's.
     pub fn money(cx: &Cx, money: Money) -> DataCell {
-        if money.currency() == cx.currency() {
-            return DataCell::new(cx.grouping_locale().format_amount(money).render(), money);
+        DataCell::amount(money, cx.locale, cx.currency())
+    }
+
+    fn amount(money: Money, locale: Locale, own: Currency) -> DataCell {
+        let currency = money.currency();
+        if currency == own {
+            return DataCell::new(grouping(locale).format_amount(money).render(), money);
         }
-        DataCell::number(cx, format!("{money} {}", money.currency()))
+
+        let shown = format!("{} {currency}", locale.format_amount(money));
+        DataCell::new(shown.render(), format!("{money} {currency}"))
     }
 
     pub fn quantity(cx: &Cx, quantity: Quantity) -> DataCell {

@@ -140,10 +140,14 @@ impl Locale {
         number.to_string().replace('.', &separator)
     }
 
-    /// Formats an amount without a currency symbol: `1,850.88` or `1.850,88`. The amount is a [`Money`] or a
-    /// number that is written with a decimal point.
-    pub fn format_amount(self, amount: impl Display) -> String {
-        let mut text = self.format_decimal(amount);
+    /// Formats a [`Money`] or a [`UnitPrice`] without a currency symbol: `1,850.88` or `1.850,88`.
+    pub fn format_amount(self, amount: impl Into<UnitPrice>) -> String {
+        self.format_number(amount.into())
+    }
+
+    /// Like [`Locale::format_decimal`], but also groups the digits: `1,540`.
+    pub fn format_number(self, number: impl Display) -> String {
+        let mut text = self.format_decimal(number);
         if self.country.is_some() {
             let start = usize::from(text.starts_with('-'));
             let digits = text[start..].bytes().take_while(u8::is_ascii_digit).count();
@@ -161,26 +165,36 @@ impl Locale {
 
     /// Like [`Locale::format_money`], but keeps any fraction of a minor unit: `$0.035`.
     pub fn format_price(self, price: UnitPrice) -> String {
-        self.with_symbol(price, price.ceiling)
+        let magnitude = UnitPrice {
+            ceiling: price.ceiling.abs(),
+            ..price
+        };
+        self.with_symbol(magnitude, price.ceiling)
     }
 
     /// Like [`Locale::format_money`], but writes a whole amount as a bill does: `$20` instead of `$20.00`.
     pub fn format_denomination(self, money: Money) -> String {
         let unit = 10_i64.pow(money.currency().minor_digits());
         if money.minor() % unit == 0 {
-            self.with_symbol(money.minor() / unit, money)
+            self.with_symbol(money.abs().minor() / unit, money)
         } else {
             self.format_money(money)
         }
     }
 
-    /// Formats `number` with the currency symbol of `money`, which has the same sign.
-    fn with_symbol(self, number: impl Display, money: Money) -> String {
-        let amount = self.format_amount(number);
+    /// Returns whether a currency symbol is written after its amount.
+    pub fn is_symbol_last(self) -> bool {
+        self.decimal_separator() == ','
+    }
+
+    /// Formats `magnitude` with the sign and the currency symbol of `money`.
+    fn with_symbol(self, magnitude: impl Display, money: Money) -> String {
+        let sign = if money.is_negative() { "-" } else { "" };
+        let digits = self.format_number(magnitude);
         let symbol = currency_symbol(money.currency());
-        let (sign, digits) = amount.split_at(usize::from(money.is_negative()));
-        if self.decimal_separator() == ',' {
-            format!("{amount} {symbol}")
+
+        if self.is_symbol_last() {
+            format!("{sign}{digits} {symbol}")
         } else if symbol.chars().count() == 1 {
             format!("{sign}{symbol}{digits}")
         } else {
@@ -262,7 +276,7 @@ impl Locale {
     pub fn format_value(self, text: &str) -> String {
         let digits = text.strip_prefix('-').unwrap_or(text);
         match digits.split_once('.') {
-            Some((whole, part)) if is_digits(whole) && is_digits(part) => self.format_amount(text),
+            Some((whole, part)) if is_digits(whole) && is_digits(part) => self.format_number(text),
             _ => self.format_date_time(self.format_date(text)),
         }
     }

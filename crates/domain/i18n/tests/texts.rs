@@ -421,7 +421,7 @@ fn amounts_dates_and_times_follow_the_locale() {
         ["12:05 AM", "12:00 PM"]
     );
     assert_eq!(
-        ["-999.00", "-1234567.00"].map(|amount| us.format_amount(amount)),
+        ["-999.00", "-1234567.00"].map(|amount| us.format_number(amount)),
         ["-999.00", "-1,234,567.00"]
     );
 }

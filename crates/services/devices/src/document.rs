@@ -175,7 +175,7 @@ impl Label for Text {
 
 impl Label for Money {
     fn text(&self, locale: Locale) -> String {
-        locale.format_amount(self)
+        locale.format_amount(*self)
     }
 }
 

@@ -496,13 +496,13 @@ fn tender_detail(tender: &Tender, locale: Locale) -> Option<String> {
         | Tender::StandaloneCard { .. }
         | Tender::Custom { .. } => return None,
         Tender::ForeignCash { given, rate, .. } => printout::ForeignRate {
-            amount: locale.format_amount(given),
+            amount: locale.format_amount(*given),
             currency: given.currency().code(),
             rate: locale.format_decimal(rate),
         }
         .localize(locale),
         Tender::Voucher { number, face, .. } => {
-            let amount = locale.format_amount(face);
+            let amount = locale.format_amount(*face);
             printout::FaceValue { number, amount }.localize(locale)
         }
         Tender::Check { number, .. } => number.clone(),
@@ -513,7 +513,7 @@ fn tender_detail(tender: &Tender, locale: Locale) -> Option<String> {
         Tender::GiftCard {
             number, balance, ..
         } => {
-            let amount = locale.format_amount(balance);
+            let amount = locale.format_amount(*balance);
             printout::Balance { number, amount }.localize(locale)
         }
         Tender::Points {

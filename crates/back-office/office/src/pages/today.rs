@@ -115,7 +115,7 @@ pub fn sales_card(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
             (comparison(&selection, &hours, &past))
             @for other in totals.iter().filter(|row| row.currency() != cx.currency()) {
                 @let url = selection.span.url(cx, "/reports", &[("currency", &other.currency().to_string())]);
-                p { a href=(url) { "+ " (cx.number(other.net)) " " (other.currency()) } }
+                p { a href=(url) { "+ " (cx.price(other.net)) " " (other.currency()) } }
             }
         },
         bars: selection.hour_bars(&hours, &past),
@@ -190,7 +190,7 @@ fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
             }
         };
         let picture = item.map_or_else(|| mark(Tint::Plain, Icon::Tag), |item| items::picture(cx, item));
-        amount_row(&selection.receipts_url(&[("item", &row.key)]), picture, &row.name, note, cx.number(row.net))
+        amount_row(&selection.receipts_url(&[("item", &row.key)]), picture, &row.name, note, cx.price(row.net))
     });
     let all = report_link(cx, day, "item", "today-all-items");
     Ok(cx.card_with_aside("today-best-sellers", all, widgets::list(rows)))
@@ -235,7 +235,7 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
             || t!(cx, "reports-lane-number", number = number),
             |last| last.source.by_name,
         );
-        let net = cx.number(selection.amount(net_of(&sold, &key)));
+        let net = cx.price(selection.amount(net_of(&sold, &key)));
         rows.push(amount_row(
             &selection.receipts_url(&[("lane", &key)]),
             html! { span.mark { (api::lane_badge(number, state.map_or("", |lane| &lane.name))) } },
@@ -292,7 +292,7 @@ fn closing(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
         symbol,
         &t!(cx, title),
         html! { (note) },
-        cx.number(total.net),
+        cx.price(total.net),
     );
     let report = report_link(cx, day, "day", "today-day-report");
     Ok(cx.card_with_aside(day_name(cx, day), report, widgets::list([row])))

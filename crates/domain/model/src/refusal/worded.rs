@@ -128,7 +128,7 @@ impl MessageArgument for MaskedCode {
 
 impl MessageArgument for Money {
     fn format_argument(&self, name: &str, locale: Locale) -> String {
-        let amount = locale.format_amount(self);
+        let amount = locale.format_amount(*self);
         match name {
             // This amount is in a foreign currency.
             "given" => format!("{amount} {}", self.currency()),

@@ -11,7 +11,7 @@ use itertools::Itertools;
 use maud::html;
 use money::Unit;
 
-use super::{price, requested, view_url};
+use super::{requested, view_url};
 use crate::form::{self, field};
 use crate::{Cx, OfficeError, OfficeResult, PageResult, Permit, SiteRecords, t};
 
@@ -202,7 +202,7 @@ fn read_fields(cx: &Cx, item: &Item) -> ItemFields {
     let before = |name: &str| original.get(name).map_or("", String::as_str);
     let text = |name: &str| (cx.param(name) != before(name)).then(|| cx.param(name).to_owned());
     // A text that is not a number is passed on as it is, to be refused.
-    let amount = |name: &str| text(name).map(|it| price::plain_amount(cx, &it).unwrap_or(it));
+    let amount = |name: &str| text(name).map(|it| cx.plain_amount(&it).unwrap_or(it));
     let integer = |name: &str, max| match text(name)?.as_str() {
         "" => Some(0),
         _ => cx.read_integer(name, 0, max),

@@ -294,7 +294,7 @@ fn changes(cx: &Cx, records: &SiteRecords, plan: &Preview) -> Markup {
                     @if before != after { p { (field_label(cx, name)) ": " del.soft { (before) } " " b { (after) } } }
                 }
             } @else {
-                (t!(cx, "items-new")) ": " b { (cx.number(item.exact_price())) (price::per_unit(item)) }
+                (t!(cx, "items-new")) ": " b { (cx.price(item.exact_price())) (price::per_unit(item)) }
                 " · " (super::tax_name(records, item))
             }
         };

@@ -396,7 +396,7 @@ impl ItemRows<'_> {
 
     fn price(&self, item: &Item, offer: Option<String>) -> Markup {
         let cx = self.cx;
-        let amount = cx.number(item.exact_price());
+        let amount = cx.price(item.exact_price());
         let url = list_url(cx, &item.id.0);
         html! {
             @if cx.may(Permit::Catalog) {

@@ -47,7 +47,7 @@ pub(super) fn net_of_hundred(records: &SiteRecords, item: &Item) -> i64 {
 
 /// Formats a cost for a list, rounded to a minor unit.
 pub(super) fn cost_text(cx: &Cx, cost: UnitCost) -> String {
-    cx.number(Money::from_minor(cost.value_minor(1000), cost.currency))
+    cx.price(Money::from_minor(cost.value_minor(1000), cost.currency))
 }
 
 /// Returns a suffix such as `/lb`, or nothing for an item that is sold by the piece.
@@ -58,15 +58,9 @@ pub(super) fn per_unit(item: &Item) -> String {
     }
 }
 
-/// Parses a typed amount, with or without its currency symbol, into the form `1299.5`.
-pub(super) fn plain_amount(cx: &Cx, text: &str) -> Option<String> {
-    cx.locale
-        .parse_amount(&text.replace(&i18n::currency_symbol(cx.currency()), ""))
-}
-
 /// Returns the item with the price in the field `price`, if it can have that price.
 pub(super) fn read_price(cx: &Cx, item: &Item) -> Option<Item> {
-    let text = plain_amount(cx, cx.param("price"))?;
+    let text = cx.plain_amount(cx.param("price"))?;
     let mut changed = item.clone();
     changed.set_price(UnitPrice::parse(&text, item.price.currency()).ok()?);
     admin::check_item(&changed).is_ok().then_some(changed)
@@ -131,7 +125,7 @@ impl FutureItem<'_> {
         if self.item.exact_price() == now.exact_price() {
             return t!(cx, "items-changes-from", from = from);
         }
-        format!("{} {from}", cx.number(self.item.exact_price()))
+        format!("{} {from}", cx.price(self.item.exact_price()))
     }
 }
 
@@ -230,7 +224,7 @@ pub(super) fn submit(cx: &Cx, item: &Item) -> OfficeResult<Option<(String, Saved
     let command = AdminCommand::SaveItem {
         item: Some(item.id.clone()),
         fields: Box::new(ItemFields {
-            price: Some(plain_amount(cx, cx.param("price")).unwrap_or_default()),
+            price: Some(cx.plain_amount(cx.param("price")).unwrap_or_default()),
             ..ItemFields::default()
         }),
     };

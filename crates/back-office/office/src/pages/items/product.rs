@@ -5,7 +5,7 @@ use catalog::{Item, Variant};
 use itertools::Itertools;
 use maud::{Markup, html};
 
-use super::{picture, price, requested, view_url};
+use super::{picture, requested, view_url};
 use crate::form::{self, field};
 use crate::widgets::list_row;
 use crate::{Cx, OfficeResult, PageResult, Permit, SiteRecords, t};
@@ -31,7 +31,7 @@ pub(super) fn variants_card(cx: &Cx, records: &SiteRecords, item: &Item) -> Offi
     let rows = html! { .list { @for (it, variant) in variants(records, item) {
         @let on_hand = cx.level_of(it, stock.of(&it.id).milli);
         @let note = format!("{}: {on_hand}", t!(cx, "items-on-hand"));
-        (list_row(&view_url(cx, it), picture(cx, it), &variant.label(), &note, html! { (cx.number(it.exact_price())) }))
+        (list_row(&view_url(cx, it), picture(cx, it), &variant.label(), &note, html! { (cx.price(it.exact_price())) }))
     } } };
     Ok(cx.card_with_aside("items-variants", add, rows))
 }
@@ -97,7 +97,7 @@ fn option_fields(cx: &Cx, variants: &[(&Item, &Variant)], number: usize) -> Mark
 pub(super) fn save(cx: &Cx) -> PageResult {
     let amount = |name| {
         cx.given(name)
-            .map(|typed| price::plain_amount(cx, &typed).unwrap_or(typed))
+            .map(|typed| cx.plain_amount(&typed).unwrap_or(typed))
     };
     let options = OPTION_NUMBERS.map(|number| {
         // Semicolons separate values that contain commas.

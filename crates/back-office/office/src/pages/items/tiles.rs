@@ -74,7 +74,7 @@ fn tile(cx: &Cx, item: &Item, all: &[ItemId]) -> Markup {
     ];
     html! {
         .card role="group" aria-label=(item.description) {
-            .row.between { (super::picture(cx, item)) span.soft { (cx.number(item.exact_price())) } }
+            .row.between { (super::picture(cx, item)) span.soft { (cx.price(item.exact_price())) } }
             b.grow { (item.description) }
             .row {
                 @for (name, symbol, label, end) in buttons {

@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use model::{BusinessDay, LocalTime};
-use money::{Money, Quantity, Unit};
+use money::{Quantity, Unit};
 use reports::{SalesGroup, SalesRanking, SalesRow};
 
 use super::period::DaySpan;
@@ -130,7 +130,7 @@ impl SalesSummary<'_> {
         let cx = selection.cx;
         let total = self.total;
         let url = selection.receipts_url(&[]);
-        let scale = Money::parse("1", selection.currency).map_or(1, Money::minor);
+        let scale = 10_i64.pow(selection.currency.minor_digits());
         let margin = total.margin_permille();
         let margin = margin.map_or("–".to_owned(), |it| cx.percent(it, 1000));
         let margin_url = selection

@@ -7,7 +7,6 @@ use std::sync::LazyLock;
 use catalog::{Country, Language, Settings};
 use itertools::{Itertools, chain};
 use maud::{Markup, Render, html};
-use money::Money;
 use serde_json::{Map, Value, json};
 
 use crate::form::{BLANK, field, hidden};
@@ -205,7 +204,7 @@ impl Node {
                 let symbol = i18n::currency_symbol(cx.currency());
                 let label = if !label.contains(BLANK) {
                     format!("{label} ({symbol})")
-                } else if cx.money(Money::zero(cx.currency())).starts_with('0') {
+                } else if cx.locale.is_symbol_last() {
                     label.replace(BLANK, &format!("{BLANK} {symbol}"))
                 } else {
                     label.replace(BLANK, &format!("{symbol}{BLANK}"))

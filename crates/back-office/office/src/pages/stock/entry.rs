@@ -88,10 +88,7 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
         cx.read(
             name,
             t!(cx, "form-bad-amount", example = cx.number("1.25")),
-            |text| {
-                let text = text.replace(&i18n::currency_symbol(cx.currency()), "");
-                UnitCost::parse(&cx.locale.parse_amount(text.trim())?, cx.currency())
-            },
+            |text| UnitCost::parse(&cx.plain_amount(text)?, cx.currency()),
         )
     });
     let line = StockTaskLine {
