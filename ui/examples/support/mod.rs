@@ -678,7 +678,9 @@ impl FakeLaneState {
             },
             description: item.description.clone(),
             department: department.map_or_else(String::new, |of| of.name),
-            price: format_unit_price(item.exact_price(), item.sold_by),
+            price: format_unit_price(item.exact_price(), item.sold_by, catalog::Locale::default()),
+            unit_price: item.exact_price(),
+            unit: item.sold_by,
             variants: None,
             stock_milli: None,
         }

@@ -65,7 +65,11 @@ impl ItemFinder {
             TableRow::pickable(format!("{RESULT_PREFIX}{place}"))
                 .cell(&item.description)
                 .cell(TableCell::toned(detail, Tone::Muted))
-                .cell(model.locale().format_decimal(&item.price))
+                .cell(api::format_unit_price(
+                    item.unit_price,
+                    item.unit,
+                    model.locale(),
+                ))
         });
         let empty = if self.is_waiting {
             "looking"

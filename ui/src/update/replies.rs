@@ -151,7 +151,7 @@ fn item_row(model: &Model, item: ItemMatch) -> ListRow {
         },
         title: item.description,
         detail: stock.unwrap_or(item.department),
-        amount: item.price,
+        amount: api::format_unit_price(item.unit_price, item.unit, model.locale()),
     }
 }
 
@@ -252,10 +252,9 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
         Some(line) => (line.code.clone(), line.exact_price()),
         None => (check.item.to_string(), check.unit_price.into()),
     };
-    let unit = api::format_unit_price(price, check.quantity.unit());
     let mut rows = vec![ListRow {
         title: check.description.clone(),
-        detail: locale.format_decimal(unit),
+        detail: api::format_unit_price(price, check.quantity.unit(), locale),
         amount: model.format_total(check.total),
         action: RowAction::Sell(code),
     }];

@@ -220,13 +220,7 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel, place: usize) {
     if !row.amount.is_empty() {
         let amount;
         (inner, amount) = split_right(inner, 120.0);
-        // A price may be followed by its unit.
-        let text = row
-            .amount
-            .split(' ')
-            .map(|word| c.locale().format_value(word))
-            .join(" ");
-        c.draw_text_right(amount, &text, theme::body_bold(), c.palette.text);
+        c.draw_text_right(amount, &row.amount, theme::body_bold(), c.palette.text);
     }
     show_row_text(c, inner, row);
 }

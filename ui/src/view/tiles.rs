@@ -163,7 +163,7 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, item: &ItemMatch) {
     let inner = rect.shrink(SPACE_S);
     let picture = Rect::from_min_size(inner.min, vec2(PICTURE_SIZE, PICTURE_SIZE));
     c.draw_item_image(picture, &item.description, &item.department);
-    let price = c.locale().format_decimal(&item.price);
+    let price = api::format_unit_price(item.unit_price, item.unit, c.locale());
     let beside = top_strip(inner, 22.0).with_min_x(picture.right() + SPACE_XS);
     let font = theme::small_bold();
     c.draw_decorative_text(

@@ -421,8 +421,11 @@ pub struct ItemMatch {
     pub description: String,
     /// The department's name.
     pub department: String,
-    /// The price formatted with its unit: `1.99` or `1.99 /kg`.
+    /// The price with its unit, in the same format for every store: `1.99` or `1.99 /kg`.
     pub price: String,
+    /// The price of one `unit`.
+    pub unit_price: money::UnitPrice,
+    pub unit: Unit,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub archived: bool,
     /// Set if the entry stands for several variants. The other fields then describe the first of them.
@@ -669,9 +672,10 @@ impl SuspendedSaleSummary {
 }
 
 /// Formats a price with a unit suffix such as `/kg`. Items sold by the piece get no suffix.
-pub fn format_unit_price(price: money::UnitPrice, unit: Unit) -> String {
+pub fn format_unit_price(price: money::UnitPrice, unit: Unit, locale: catalog::Locale) -> String {
+    let price = locale.format_amount(price);
     match unit {
-        Unit::Each => price.to_string(),
+        Unit::Each => price,
         unit => format!("{price} /{}", unit.symbol()),
     }
 }

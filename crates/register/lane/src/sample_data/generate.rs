@@ -197,7 +197,11 @@ mod tests {
             let beer = items.iter().find(|item| item.age_min.is_some());
             let described = items.first().into_iter().chain(beer).map(|item| {
                 let rate = taxes.iter().find(|tax| tax.id == item.tax).unwrap().rate;
-                let price = api::format_unit_price(item.exact_price(), item.sold_by);
+                let price = api::format_unit_price(
+                    item.exact_price(),
+                    item.sold_by,
+                    catalog::Locale::default(),
+                );
                 format!("{} {price} {rate} {:?}", item.description, item.age_min)
             });
             assert_eq!(described.collect::<Vec<_>>().join("; "), expected);
