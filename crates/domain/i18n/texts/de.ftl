@@ -798,6 +798,7 @@ exception-account-erased = Bon { $receipt } bucht { $amount } auf das Konto eine
 exception-returned-in-two-stores = Zu Bon { $receipt } wurde mehr erstattet als bezahlt. Eine andere Filiale hat davon { $amount } erstattet. Prüfen, wer das Geld bekommen hat.
 exception-account-over-limit = Kunde { $customer } schuldet { $owed } auf Rechnung, erlaubt sind höchstens { $most }; zuletzt wurde an Kasse { $lane } gekauft. Um Zahlung bitten.
 exception-overspent = wurde mit Bon { $receipt } an Kasse { $lane } um { $amount } überzogen. Prüfen, wer damit bezahlt hat.
+exception-overused = wurde mit Bon { $receipt } an Kasse { $lane } um { $count } überzogen. Prüfen, wer damit bezahlt hat.
 exception-lane-missing = Filialleitung { $by } hat die Filiale ohne Kasse { $number } ({ $name }) fortgeführt. Deren letzte Verkäufe kommen hinzu, sobald sie wieder eingeschaltet wird. Bis dahin können dort verbrauchte Guthaben erneut eingelöst werden, bis zum täglichen Offline-Limit jeder Kasse. Kommt sie nicht zurück, die Kasse entfernen oder diese Ausnahme erledigen, um das Limit aufzuheben.
 exception-lane-copied = Ein Computer startete mit einer Kopie der Daten von Kasse { $number } ({ $name }) und verkauft jetzt als Kasse { $successor }. Ersetzt dieser Computer Kasse { $number }? Dann Kasse { $number } stilllegen. Die Verkäufe beider Kassen werden gezählt.
 exception-duplicate-number = Zwei Kassen erhielten die Nummer { $number }, während sie getrennt waren. Die neuere erhält automatisch eine andere Nummer. Die Verkäufe beider Kassen werden gezählt, aber zwei Bons können dieselbe Nummer haben. Vor einer Erstattung die Artikel prüfen.
@@ -930,6 +931,7 @@ resource-offline-cards = Limit für Offline-Kartenzahlungen
 resource-slip = Verkauf { $slip }
 resource-open-sale = Offener Verkauf
 resource-amount = ({ $amount }).
+resource-count = ({ $count }).
 
 ## Setting up and testing devices
 

@@ -822,6 +822,7 @@ exception-account-erased = Receipt { $receipt } posts { $amount } to the account
 exception-returned-in-two-stores = More was refunded from receipt { $receipt } than was paid. Another store refunded { $amount } of it. Check who received the money.
 exception-account-over-limit = Customer { $customer } owes { $owed } on account, over the limit of { $most }. The last purchase was at register { $lane }. Ask them to pay.
 exception-overspent = was overspent by { $amount } with receipt { $receipt } at register { $lane }. Check who used it.
+exception-overused = was overspent by { $count } with receipt { $receipt } at register { $lane }. Check who used it.
 exception-lane-missing = Manager { $by } continued the store without register { $number } ({ $name }). Its last sales are added when it is switched on again. Until then, balances that it spent can be spent again, up to each register's daily offline limit. If it is gone for good, retire it or resolve this exception to lift the limit.
 exception-lane-copied = A computer started with a copy of the data of register { $number } ({ $name }), and now sells as register { $successor }. Does this computer replace register { $number }? If so, retire register { $number }. The sales of both are counted.
 exception-duplicate-number = Two registers were given the number { $number } while they were disconnected. The newer one gets another number automatically. The sales of both are counted, but two receipts may have the same number, so check the items before a refund.
@@ -961,6 +962,7 @@ resource-offline-cards = Limit for offline card payments
 resource-slip = Sale { $slip }
 resource-open-sale = Open sale
 resource-amount = ({ $amount }).
+resource-count = ({ $count }).
 
 ## Setting up and testing devices
 

@@ -798,6 +798,7 @@ exception-account-erased = El ticket { $receipt } anota { $amount } en la cuenta
 exception-returned-in-two-stores = Del ticket { $receipt } se reembolsó más de lo pagado. Otra tienda reembolsó { $amount }. Compruebe quién recibió el dinero.
 exception-account-over-limit = El cliente { $customer } debe { $owed } en su cuenta, cuando el máximo es { $most }; compró por última vez en la caja { $lane }. Pídale que pague.
 exception-overspent = superó su saldo en { $amount } con el ticket { $receipt }, en la caja { $lane }. Compruebe quién pagó así.
+exception-overused = superó su saldo en { $count } con el ticket { $receipt }, en la caja { $lane }. Compruebe quién pagó así.
 exception-lane-missing = El encargado { $by } continuó la tienda sin la caja { $number } ({ $name }). Sus últimas ventas se añadirán cuando vuelva a encenderse. Hasta entonces, los saldos gastados allí pueden gastarse otra vez, hasta el límite diario sin conexión de cada caja. Si no va a volver, retírela o resuelva esta incidencia para quitar el límite.
 exception-lane-copied = Un equipo arrancó con una copia de los datos de la caja { $number } ({ $name }) y ahora vende como caja { $successor }. ¿Sustituye este equipo a la caja { $number }? Si es así, retire la caja { $number }. Se cuentan las ventas de ambas.
 exception-duplicate-number = Dos cajas recibieron el número { $number } mientras estaban desconectadas. La más nueva recibe otro número automáticamente. Se cuentan las ventas de ambas, pero dos tickets pueden tener el mismo número. Compruebe los artículos antes de un reembolso.
@@ -930,6 +931,7 @@ resource-offline-cards = Límite de pagos con tarjeta sin conexión
 resource-slip = Venta { $slip }
 resource-open-sale = Venta abierta
 resource-amount = ({ $amount }).
+resource-count = ({ $count }).
 
 ## Setting up and testing devices
 

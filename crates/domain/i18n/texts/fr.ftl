@@ -798,6 +798,7 @@ exception-account-erased = Le ticket { $receipt } porte { $amount } au compte d'
 exception-returned-in-two-stores = Sur le ticket { $receipt }, il a été remboursé plus que ce qui a été payé. Un autre magasin en a remboursé { $amount }. Vérifiez qui a reçu l'argent.
 exception-account-over-limit = Le client { $customer } doit { $owed } sur son compte, le maximum étant de { $most } ; dernier achat à la caisse { $lane }. Demandez-lui de payer.
 exception-overspent = : solde dépassé de { $amount } avec le ticket { $receipt }, à la caisse { $lane }. Vérifiez qui a payé ainsi.
+exception-overused = : solde dépassé de { $count } avec le ticket { $receipt }, à la caisse { $lane }. Vérifiez qui a payé ainsi.
 exception-lane-missing = Le responsable { $by } a poursuivi sans la caisse { $number } ({ $name }). Ses dernières ventes seront ajoutées quand elle sera rallumée. D'ici là, les soldes qui y ont été dépensés peuvent l'être à nouveau, jusqu'au plafond quotidien hors ligne de chaque caisse. Si elle ne revient pas, retirez-la ou traitez cette anomalie pour lever le plafond.
 exception-lane-copied = Un ordinateur a démarré avec une copie des données de la caisse { $number } ({ $name }) et vend maintenant comme caisse { $successor }. Cet ordinateur remplace-t-il la caisse { $number } ? Si oui, retirez la caisse { $number }. Les ventes des deux sont comptées.
 exception-duplicate-number = Deux caisses ont reçu le numéro { $number } alors qu'elles étaient déconnectées. La plus récente reçoit automatiquement un autre numéro. Les ventes des deux sont comptées, mais deux tickets peuvent avoir le même numéro. Vérifiez les articles avant un remboursement.
@@ -930,6 +931,7 @@ resource-offline-cards = Plafond des paiements par carte hors ligne
 resource-slip = Vente { $slip }
 resource-open-sale = Vente ouverte
 resource-amount = ({ $amount }).
+resource-count = ({ $count }).
 
 ## Setting up and testing devices
 

@@ -216,16 +216,23 @@ impl LimitedResource {
         }
     }
 
-    /// Formats a number of units of this resource for display.
-    pub fn format_amount(&self, units: i64, currency: money::Currency) -> String {
+    /// Returns the value of some units, if this resource is measured in money.
+    pub fn money_value(&self, units: i64, currency: money::Currency) -> Option<Money> {
         match self.kind() {
             ResourceKind::StoredValue
             | ResourceKind::Account
             | ResourceKind::UnreceiptedRefund
-            | ResourceKind::OfflineCards => Money::from_minor(units, currency).to_string(),
-            ResourceKind::Stock => units.unsigned_abs().div_ceil(1000).to_string(),
-            ResourceKind::Refund => units.min(1).to_string(),
-            _ => units.to_string(),
+            | ResourceKind::OfflineCards => Some(Money::from_minor(units, currency)),
+            _ => None,
+        }
+    }
+
+    /// Returns the number to show for some units of a resource that is not measured in money.
+    pub fn shown_count(&self, units: i64) -> i128 {
+        match self.kind() {
+            ResourceKind::Stock => units.unsigned_abs().div_ceil(1000).into(),
+            ResourceKind::Refund => units.min(1).into(),
+            _ => units.into(),
         }
     }
 }

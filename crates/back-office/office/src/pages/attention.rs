@@ -66,10 +66,8 @@ impl AttentionItem {
             detail = i18n::without_details(&detail);
         }
 
-        let amount = record
-            .message
-            .argument("amount")
-            .and_then(|text| text.split(' ').next());
+        // A message stores its arguments as text. The one named `amount` is always money.
+        let amount = record.message.argument("amount");
         AttentionItem {
             id: record.number.to_string(),
             icon: Icon::TriangleAlert,

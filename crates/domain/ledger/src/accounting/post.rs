@@ -253,12 +253,23 @@ impl Rules<'_> {
             };
             (ExceptionKind::AccountOverLimit, over.note())
         } else {
-            let over = exception::Overspent {
-                receipt: &receipt.id,
-                lane,
-                amount: resource.format_amount(units, currency),
+            let receipt = &receipt.id;
+            let count = resource.shown_count(units);
+            let over = match resource.money_value(units, currency) {
+                Some(amount) => exception::Overspent {
+                    receipt,
+                    lane,
+                    amount,
+                }
+                .note(),
+                None => exception::Overused {
+                    receipt,
+                    lane,
+                    count,
+                }
+                .note(),
             };
-            let message = resource.display_name().followed_by(over.note());
+            let message = resource.display_name().followed_by(over);
             (ExceptionKind::CreditOverspent, message)
         };
 

@@ -73,14 +73,12 @@ impl StoreView<'_> {
                 .filter(|(holder, _)| holder.lane() == Some(record.lane));
             let units = own.fold(0_i64, |sum, (_, units)| sum.saturating_add(*units));
             if units > 0 {
-                held.push(
-                    escrow.resource.display_name().followed_by(
-                        resource::Amount {
-                            amount: escrow.resource.format_amount(units, currency),
-                        }
-                        .note(),
-                    ),
-                );
+                let count = escrow.resource.shown_count(units);
+                let size = match escrow.resource.money_value(units, currency) {
+                    Some(amount) => resource::Amount { amount }.note(),
+                    None => resource::Count { count }.note(),
+                };
+                held.push(escrow.resource.display_name().followed_by(size));
             }
         }
 
