@@ -114,6 +114,12 @@ mod tests {
     }
 
     #[test]
+    fn amounts_and_totals_read_back() {
+        testkit::amounts::check_formatter(&format_amount);
+        testkit::amounts::check_formatter(&format_total);
+    }
+
+    #[test]
     fn a_bill_drops_only_its_zero_cents() {
         for (text, code, language, country, expected) in [
             ("20.00", "USD", Language::English, "US", "$20"),

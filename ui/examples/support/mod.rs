@@ -439,6 +439,18 @@ impl FakeLaneState {
         self.store.settings.language = language;
     }
 
+    /// Moves the store to another currency and locale. It then sells only item 10001, at this price.
+    pub fn relocate(&mut self, price: Money, locale: catalog::Locale) {
+        let settings = &mut self.store.settings;
+        settings.currency = price.currency();
+        settings.language = locale.language;
+        settings.country = locale.country;
+
+        self.store.items.truncate(1);
+        self.store.items[0].set_price(price.into());
+        self.book = CompiledBook::default();
+    }
+
     /// Sends the window a new view. Before setup, there is none.
     pub fn publish_view(&mut self) {
         if !self.is_new {
@@ -584,7 +596,7 @@ impl FakeLaneState {
                     cart,
                     &self.book,
                     NOW,
-                    Currency::USD,
+                    self.store.settings.currency,
                 )),
                 None => return Err(refused(Refusal::NoSale)),
             },
@@ -692,7 +704,7 @@ impl FakeLaneState {
         let cart = register.cart.as_ref();
         let customer = self.register.active_register().cart.as_ref();
         let customer = customer.and_then(|cart| cart.customer.as_ref());
-        let totals = cart.map(|cart| price_cart(cart, &self.book, NOW, Currency::USD));
+        let totals = cart.map(|cart| price_cart(cart, &self.book, NOW, settings.currency));
         LaneView {
             customer_name: customer.map(|_| "Eva Lind".to_owned()),
             terminal_prompt: None,
@@ -706,7 +718,7 @@ impl FakeLaneState {
             lane: LaneId([1; 16]),
             lane_number: 1,
             lane_name: "Lane 1".to_owned(),
-            currency: Currency::USD,
+            currency: settings.currency,
             daily_risk_limit: usd("1000.00"),
             now: NOW,
             hints: cart

@@ -294,3 +294,32 @@ pub fn pager(cx: &Cx, has_more: bool) -> Markup {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use testkit::amounts::check_formatter;
+
+    use super::*;
+
+    fn shown(cell: DataCell) -> String {
+        cell.shown.into_string().replace("&#39;", "'")
+    }
+
+    #[test]
+    fn amounts_in_cells_read_back() {
+        check_formatter(&|amount, locale| {
+            shown(DataCell::amount(amount, locale, amount.currency()))
+        });
+    }
+
+    #[test]
+    fn foreign_amounts_in_cells_read_back() {
+        let own = "XTS".parse().unwrap();
+        check_formatter(&|amount, locale| shown(DataCell::amount(amount, locale, own)));
+    }
+
+    #[test]
+    fn amounts_in_figures_read_back() {
+        check_formatter(&|amount, locale| grouping(locale).format_money(amount));
+    }
+}

@@ -5,6 +5,7 @@
 //! `LANEMESH_DATA` names a directory of third-party data files. Tests use these files if they are present,
 //! and print a notice otherwise.
 
+pub mod amounts;
 pub mod browser;
 pub mod display;
 mod files;

@@ -29,6 +29,7 @@ macro_rules! plays {
     )*};
 }
 
+mod amounts;
 mod coverage;
 mod faults;
 mod fit;

@@ -1,5 +1,6 @@
 //! Tests of the rules that apply to the whole workspace.
 
+mod amounts;
 mod dependencies;
 mod links;
 mod sources;

@@ -1,6 +1,7 @@
 //! Compares receipts with golden files. After an intentional change, run with `UPDATE_GOLDEN=1` and review
 //! the diff.
 
+mod amounts;
 mod interpreter;
 mod scripts;
 
