@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog::{
     ConflictRule, Customer, CustomerDetail, CustomerId, Department, Employee, Item, ItemId,
-    Permission, PointsValue, Record, RecordKind, Role, Settings, TaxCategory,
+    Permission, PointsValue, Record, RecordKind, Role, Settings, TaxCategory, TenderKind,
 };
 use model::{Command, ReturnCommand};
 use money::{Currency, Money, Rate, Unit};
@@ -115,10 +115,10 @@ impl StoreRules {
             ..Default::default()
         };
         let tenders = &mut settings.tenders;
-        tenders.entry("ebt".to_owned()).or_default().only = Some(filter(&EBT_ITEMS));
-        tenders.entry("voucher".to_owned()).or_default().except = Some(filter(&[RESTRICTED_ITEM]));
+        tenders.entry(TenderKind::Ebt).or_default().only = Some(filter(&EBT_ITEMS));
+        tenders.entry(TenderKind::Voucher).or_default().except = Some(filter(&[RESTRICTED_ITEM]));
         let unreceipted = &mut settings.unreceipted_returns;
-        unreceipted.tenders.insert("store-credit".to_owned());
+        unreceipted.tenders.insert(TenderKind::StoreCredit);
         unreceipted.cash_max_minor = Some(UNRECEIPTED_CASH_MAX_MINOR);
         settings.tips = true;
         settings

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use catalog::{
     Import, ImportKind, Item, Record, Reference as _, SellingOptions, Settings, TaxCategory,
-    merge_settings,
+    TenderKind, merge_settings,
 };
 use itertools::Itertools;
 use jiff::civil::Date;
@@ -208,7 +208,7 @@ impl OwnStore {
             "the simulator supports only currencies with two decimals"
         );
         ensure!(
-            !self.settings.disabled_tenders.contains("cash"),
+            !self.settings.disabled_tenders.contains(&TenderKind::Cash),
             "simulated customers fall back on cash; remove it from disabled_tenders"
         );
         Ok(())

@@ -27,8 +27,8 @@ impl Model {
 
         if let Some(kind) = action_tender_kind(action) {
             // A refund goes back to the tender that paid, even if the store has since turned it off.
-            return (view.tenders.accepts(kind) || self.refundable_with(kind).is_some())
-                && (!self.is_refund() || TenderKind::named(kind).takes_refunds());
+            return (view.tenders.accepts(&kind) || self.refundable_with(&kind).is_some())
+                && (!self.is_refund() || kind.takes_refunds());
         }
 
         let has_peers = view.status.lanes.len() > 1;
@@ -41,7 +41,7 @@ impl Model {
             }
             Action::Email => view.can_email,
             Action::BottleReturn => self.tiles.goods.has_deposits,
-            Action::PayAccount => view.tenders.accepts("account"),
+            Action::PayAccount => view.tenders.accepts(&TenderKind::Account),
             Action::PriceForTender => {
                 view.keys.has_tender_prices && !self.is_refund() && !self.has_tenders()
             }
@@ -64,8 +64,8 @@ impl Model {
     /// Returns the reason why the lane would refuse an action.
     pub fn lane_refusal(&self, action: Action) -> Option<&Refusal> {
         let key = match action {
-            Action::Total => "cash",
-            Action::Card => "card",
+            Action::Total => TenderKind::Cash.id(),
+            Action::Card => TenderKind::Card.id(),
             Action::Price => "discount",
             Action::Reprice => "quote",
             Action::ChangeCustomer => "set-customer",
@@ -80,7 +80,10 @@ impl Model {
             Action::TakeOver | Action::CountDrawer | Action::VoidReceipt | Action::Training => {
                 "open-cart"
             }
-            _ => action_tender_kind(action).or(command_info(action).sends.first().copied())?,
+            _ => match action_tender_kind(action) {
+                Some(kind) => kind.id(),
+                None => command_info(action).sends.first()?,
+            },
         };
 
         let line = self.current_line().map(|line| line.number);

@@ -1,6 +1,7 @@
 //! The state of a payment at the register, and the panels that it uses. This module does not depend on egui.
 
 use api::RequestId;
+use itertools::Itertools;
 use model::{
     Command, ExpectedSale, PaymentMethod, RefundOption, RefusedScan, Tender, TenderCommand,
     TenderKind,
@@ -81,9 +82,8 @@ impl PaymentAttempt {
         self.with == Some(PaymentMethod::StandaloneCard)
     }
 
-    /// Returns the tender's kind. See [`Tender::kind`].
-    pub fn kind(&self) -> String {
-        (self.with.as_ref()).map_or("cash".to_owned(), PaymentMethod::kind)
+    pub fn kind(&self) -> TenderKind {
+        (self.with.as_ref()).map_or(TenderKind::Cash, PaymentMethod::kind)
     }
 
     /// Returns the amount that was entered, or else the balance. It is never negative.
@@ -185,8 +185,8 @@ impl PaymentPanel {
 }
 
 /// Returns the key that refunds with a kind of tender.
-pub fn refund_key(kind: &str) -> Action {
-    match TenderKind::named(kind) {
+pub fn refund_key(kind: &TenderKind) -> Action {
+    match kind {
         TenderKind::Cash => Action::Total,
         kind if kind.is_card() => Action::Card,
         _ => Action::OtherTenders,
@@ -194,16 +194,16 @@ pub fn refund_key(kind: &str) -> Action {
 }
 
 /// Returns the tender kind of an action in the list of payment methods.
-pub fn action_tender_kind(action: Action) -> Option<&'static str> {
+pub fn action_tender_kind(action: Action) -> Option<TenderKind> {
     Some(match action {
-        Action::GiftCard => "gift-card",
-        Action::Points => "points",
-        Action::Voucher => "voucher",
-        Action::StoreCredit => "store-credit",
-        Action::Account => "account",
-        Action::Check => "check",
-        Action::ForeignCash => "foreign-cash",
-        Action::Ebt => "ebt",
+        Action::GiftCard => TenderKind::GiftCard,
+        Action::Points => TenderKind::Points,
+        Action::Voucher => TenderKind::Voucher,
+        Action::StoreCredit => TenderKind::StoreCredit,
+        Action::Account => TenderKind::Account,
+        Action::Check => TenderKind::Check,
+        Action::ForeignCash => TenderKind::ForeignCash,
+        Action::Ebt => TenderKind::Ebt,
         _ => return None,
     })
 }
@@ -243,11 +243,6 @@ impl Model {
         }
     }
 
-    /// Returns the name of a tender kind, or the kind itself if it is a currency code.
-    pub fn tender_name<'k>(&self, kind: &'k str) -> &'k str {
-        model::localize_tender_kind(kind, self.locale()).unwrap_or(kind)
-    }
-
     /// Returns the amount that was typed before the list of payment methods was opened.
     pub fn listed_amount(&self) -> Option<String> {
         match self.payment_panel()? {
@@ -269,9 +264,9 @@ impl Model {
     }
 
     /// Returns the amount that can be refunded with a tender of this kind.
-    pub fn refundable_with(&self, kind: &str) -> Option<Money> {
+    pub fn refundable_with(&self, kind: &TenderKind) -> Option<Money> {
         let mut options = self.refund_options().iter();
-        Some(options.find(|option| option.kind == kind)?.amount)
+        Some(options.find(|option| option.kind == *kind)?.amount)
     }
 
     /// Returns the entries of the Other payment panel that apply to this store and sale.
@@ -283,14 +278,10 @@ impl Model {
         let actions = actions.filter(|action| self.is_offered(*action));
         let (methods, others): (Vec<_>, Vec<_>) =
             actions.partition(|action| action_tender_kind(*action).is_some());
-        let mut custom = view.tenders.types.custom.clone();
-        let paid_with = self.refund_options().iter();
-        for name in paid_with.filter_map(|option| model::custom_tender_name(&option.kind)) {
-            if !custom.iter().any(|known| known == name) {
-                custom.push(name.to_owned());
-            }
-        }
-        let custom = custom.into_iter().map(MethodEntry::Custom);
+        let defined = view.tenders.types.custom.iter().map(String::as_str);
+        let refunds = self.refund_options().iter();
+        let names = defined.chain(refunds.filter_map(|option| option.kind.custom_name()));
+        let custom = names.unique().map(|name| MethodEntry::Custom(name.into()));
         methods
             .into_iter()
             .map(MethodEntry::Do)

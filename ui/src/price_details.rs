@@ -44,7 +44,7 @@ pub fn explain(model: &Model, why: &Explanation, all: &[PromotionVerdict]) -> St
         Explanation::NeedsTender { tender } => t!(
             model,
             "explain-needs-tender",
-            tender = model.tender_name(tender)
+            tender = model::TenderKind::localize_id(tender, model.locale()).unwrap_or(tender)
         ),
         Explanation::LimitReached => text("explain-limit-reached"),
         Explanation::ShortOfUnits { units } => add(Quantity::each(*units)),

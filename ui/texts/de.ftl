@@ -182,9 +182,6 @@ discount-amount = Nachlass
 discount-item = Dieser Artikel
 discount-sale = Ganzer Verkauf
 discount-saved = Hausrabatt
-tender-cash = Bar
-tender-card = Karte
-tender-account = Auf Rechnung
 tender-any = Beliebig
 
 ## Notifications

@@ -190,9 +190,6 @@ discount-amount = Amount off
 discount-item = This item
 discount-sale = Whole sale
 discount-saved = Store discount
-tender-cash = Cash
-tender-card = Card
-tender-account = On account
 tender-any = Any
 
 ## Notifications

@@ -182,9 +182,6 @@ discount-amount = Importe a restar
 discount-item = Este artículo
 discount-sale = Toda la venta
 discount-saved = Descuento de la tienda
-tender-cash = Efectivo
-tender-card = Tarjeta
-tender-account = A cuenta
 tender-any = Cualquiera
 
 ## Notifications

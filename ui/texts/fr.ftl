@@ -182,9 +182,6 @@ discount-amount = Montant déduit
 discount-item = Cet article
 discount-sale = Toute la vente
 discount-saved = Remise du magasin
-tender-cash = Espèces
-tender-card = Carte
-tender-account = Sur compte
 tender-any = Peu importe
 
 ## Notifications

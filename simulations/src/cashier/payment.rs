@@ -9,7 +9,7 @@ use api::CommandOutput;
 use catalog::{CustomerField, CustomerId};
 use model::{
     Command, CustomerCommand, CustomerEvent, Event, PaymentMethod, Reason, Receipt, Refusal,
-    TenderCommand,
+    TenderCommand, TenderKind,
 };
 
 use super::SimCashier;
@@ -234,14 +234,14 @@ impl SimCashier {
     /// unavailable, this asks a manager to approve a cash refund and returns `None`.
     async fn refund_tender_for(
         &mut self,
-        tender: &str,
+        tender: &TenderKind,
         is_card_unknown: bool,
     ) -> Option<PaymentMethod> {
         let with = match tender {
-            "card" => Some(PaymentMethod::Card { tip: None }),
-            "account" => Some(PaymentMethod::Account),
-            "points" => Some(PaymentMethod::Points),
-            "store-credit" => Some(new_store_credit()),
+            TenderKind::Card => Some(PaymentMethod::Card { tip: None }),
+            TenderKind::Account => Some(PaymentMethod::Account),
+            TenderKind::Points => Some(PaymentMethod::Points),
+            TenderKind::StoreCredit => Some(new_store_credit()),
             // The lane that sold the gift card may be cut off.
             _ if is_card_unknown => None,
             _ => {

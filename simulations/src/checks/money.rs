@@ -12,13 +12,13 @@ use std::mem;
 use ledger::{DayFigures, Entry, LaneId};
 use model::{
     BusinessDay, Cart, CartEvent, CashMovement, DrawerEvent, Event, Receipt, SaleEvent, Tally,
-    Tender,
+    Tender, TenderKind,
 };
 
 use super::receipts::minor;
 
 /// Totals by kind of tender, in minor units.
-type Tenders = BTreeMap<String, i128>;
+type Tenders = BTreeMap<TenderKind, i128>;
 
 /// The cash flows recorded in a lane's journal, in minor units.
 #[derive(Clone, Debug, Default)]
@@ -122,12 +122,15 @@ impl CashFlows {
     fn add_prepayments(&mut self, cart: &Cart, sign: i128, is_takeover: bool) {
         for tender in &cart.tenders {
             match tender.kind() {
-                "gift-card" | "store-credit" | "points" | "account" => {}
-                "card" if is_takeover => {}
+                TenderKind::GiftCard
+                | TenderKind::StoreCredit
+                | TenderKind::Points
+                | TenderKind::Account => {}
+                TenderKind::Card if is_takeover => {}
                 kind => {
                     let minor = sign * minor(tender.amount());
                     let (tenders, _) = self.days.entry(cart.day).or_default();
-                    *tenders.entry(kind.to_owned()).or_default() += minor;
+                    *tenders.entry(kind).or_default() += minor;
                     self.moved.prepaid += minor;
                 }
             }
@@ -146,7 +149,7 @@ impl CashFlows {
             DrawerEvent::PrepaymentRefunded { tenders, .. } => {
                 let cash: i128 = tenders
                     .iter()
-                    .filter(|(kind, _)| kind == "cash")
+                    .filter(|(kind, _)| *kind == TenderKind::Cash)
                     .map(|(_, amount)| minor(*amount))
                     .sum();
                 self.prepaid = 0;
@@ -221,11 +224,11 @@ impl CashFlows {
             if receipt.voids_duplicate() && tender.is_cash() {
                 self.moved.prepaid -= minor;
             } else {
-                *tenders.entry(tender.kind().to_owned()).or_default() += minor;
+                *tenders.entry(tender.kind()).or_default() += minor;
             }
         }
         if change != 0 {
-            *tenders.entry("cash".to_owned()).or_default() -= change;
+            *tenders.entry(TenderKind::Cash).or_default() -= change;
         }
         *total += minor(receipt.totals.total);
     }
@@ -276,7 +279,7 @@ impl CashFlows {
             prepaid: all.prepaid.into(),
             refunded_prepayments: all
                 .refunded_prepayments
-                .get("cash")
+                .get(&TenderKind::Cash)
                 .map_or(0, |sum| sum.amount.into()),
         };
         let mut expected = Tenders::new();

@@ -166,7 +166,7 @@ fn identify(tender: &Tender) -> (TracedKind, String) {
         Tender::Account { customer, .. } => (TracedKind::Account, customer.to_string()),
         Tender::Points { customer, .. } => (TracedKind::Points, customer.to_string()),
         Tender::StandaloneCard { .. } | Tender::Custom { .. } => {
-            (TracedKind::Other, tender.kind().to_owned())
+            (TracedKind::Other, tender.kind().to_string())
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The situations that a script can bring about in the fake lane.
 
 use api::{FirstRun, Mode, PrinterStatus, Update};
-use catalog::{ForeignRate, SavedDiscount, TenderRule};
+use catalog::{ForeignRate, SavedDiscount, TenderKind, TenderRule};
 use model::{CardEvent, CardResponse, Event};
 use money::Currency;
 
@@ -68,11 +68,11 @@ impl FakeLaneState {
                     only,
                     ..Default::default()
                 };
-                settings.tenders.insert("ebt".to_owned(), rule);
+                settings.tenders.insert(TenderKind::Ebt, rule);
                 settings.points.value_minor = 500;
             }
             "@venmo-for-checks" => {
-                settings.disabled_tenders = ["check".to_owned()].into();
+                settings.disabled_tenders = [TenderKind::Check].into();
                 settings.custom_tenders = vec!["Venmo".to_owned()];
             }
             "@staff-discount" => {

@@ -5,8 +5,11 @@
 
 use std::collections::BTreeMap;
 
+use catalog::TenderKind;
 use lucide_icons::Icon;
-use model::{Command, CountedCash, DrawerCommand, DrawerCountTotals, Event, Tally, TrainingEvent};
+use model::{
+    Command, CountedCash, DrawerCommand, DrawerCountTotals, DrawerKey, Event, Tally, TrainingEvent,
+};
 use money::{Currency, Money};
 
 use super::report_tables::ReportTables;
@@ -107,11 +110,11 @@ fn entries(model: &Model) -> Vec<CountEntry> {
         return entries;
     };
     for (kind, label) in [
-        ("check", "drawer-count-checks"),
-        ("voucher", "drawer-count-vouchers"),
+        (TenderKind::Check, "drawer-count-checks"),
+        (TenderKind::Voucher, "drawer-count-vouchers"),
     ] {
-        if view.tenders.accepts(kind) {
-            entries.push(total(Some(kind), model.localize(label), currency));
+        if view.tenders.accepts(&kind) {
+            entries.push(total(Some(kind.id()), model.localize(label), currency));
         }
     }
     for foreign in &view.foreign_cash {
@@ -260,7 +263,7 @@ fn review_page(page: Page, model: &Model, values: &FieldValues) -> Page {
 #[derive(Clone, Default)]
 pub struct DrawerCountSheet {
     counter: DrawerCounter,
-    result: Option<BTreeMap<String, DrawerCountTotals>>,
+    result: Option<BTreeMap<DrawerKey, DrawerCountTotals>>,
 }
 
 impl Sheet for DrawerCountSheet {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use api::StoreSales;
 use i18n::{Text, printout};
 use itertools::Itertools;
-use model::{DrawerCountTotals, LaneDayStatus, Sum, Tally};
+use model::{DrawerCountTotals, DrawerKey, LaneDayStatus, Sum, Tally};
 use money::{Currency, Money};
 
 use crate::sheet::{Figure, PageBlock, PageTable, TableCell, TableColumn, TableRow, Tone};
@@ -72,7 +72,7 @@ impl ReportTables<'_> {
             .tenders
             .iter()
             .sorted_by_key(|(_, sum)| Reverse(sum.amount));
-        let taken = taken.map(|(kind, sum)| row(self.model.tender_name(kind), sum));
+        let taken = taken.map(|(kind, sum)| row(kind.localize(self.model.locale()), sum));
         let table = self
             .tender_table()
             .right("report-count", 1.3)
@@ -99,10 +99,10 @@ impl ReportTables<'_> {
     }
 
     /// Compares the counted with the expected amounts. `counts` is keyed like [`Tally::counts`].
-    pub fn drawer_counts(&self, counts: &BTreeMap<String, DrawerCountTotals>) -> Vec<PageBlock> {
+    pub fn drawer_counts(&self, counts: &BTreeMap<DrawerKey, DrawerCountTotals>) -> Vec<PageBlock> {
         let locale = self.model.locale();
-        let code = self.currency.code();
-        let cash = counts.get(code).copied().unwrap_or_default();
+        let local = DrawerKey::Cash(self.currency);
+        let cash = counts.get(&local).copied().unwrap_or_default();
         let amount = self.money(cash.over_short().saturating_abs());
         let (verdict, tone) = match cash.over_short() {
             0 if counts.values().all(|sum| sum.over_short() == 0) => {
@@ -115,11 +115,11 @@ impl ReportTables<'_> {
         let verdict = t!(self.model, verdict, amount = amount);
         let others = counts
             .iter()
-            .filter(|(kind, sum)| *kind != code && sum.counts > 0);
+            .filter(|(kind, sum)| **kind != local && sum.counts > 0);
         let rows = Vec::from_iter(others.map(|(kind, sum)| {
-            let money = |minor| Money::from_minor(minor, kind.parse().unwrap_or(self.currency));
+            let money = |minor| Money::from_minor(minor, kind.currency(self.currency));
             let (difference, tone) = self.over_short(money(sum.over_short()));
-            TableRow::new(self.model.tender_name(kind))
+            TableRow::new(kind.localize(locale))
                 .cell(locale.format_money(money(sum.expected)))
                 .cell(locale.format_money(money(sum.counted)))
                 .cell(TableCell::toned(difference, tone))

@@ -309,19 +309,17 @@ pub(super) fn announce_removed_tenders(model: &mut Model) {
     let mut sums = std::collections::BTreeMap::new();
     let removed = std::mem::take(&mut model.payment.removed_tenders);
     for tender in &removed {
-        if !tender.is_in_drawer() && tender.properties().location != TenderLocation::External {
+        if !tender.is_in_drawer() && tender.kind().properties().location != TenderLocation::External
+        {
             continue;
         }
         let amount = tender.foreign_amount().unwrap_or(tender.amount());
-        let key = (tender.kind(), amount.currency().to_string());
+        let key = (tender.kind(), amount.currency());
         *sums.entry(key).or_insert(Money::zero(amount.currency())) += amount;
     }
     let parts = Vec::from_iter(sums.into_iter().map(|((kind, _), sum)| {
-        format!(
-            "{} ({})",
-            model.format_total(sum.abs()),
-            model.tender_name(kind)
-        )
+        let name = kind.localize(model.locale());
+        format!("{} ({name})", model.format_total(sum.abs()))
     }));
     if !parts.is_empty() {
         let id = if removed[0].amount().is_negative() {

@@ -7,7 +7,7 @@
 use itertools::Itertools;
 use model::{
     CartCommand, Command, DocumentKind, DrawerCommand, LineCommand, PricingCommand, Refusal,
-    ReturnCommand, SessionCommand, TenderCommand,
+    ReturnCommand, SessionCommand, TenderCommand, TenderKind,
 };
 
 use super::{actions, approvals, open_sheet};
@@ -153,13 +153,10 @@ pub(super) fn ask_for(model: &mut Model, action: Action) {
             TenderCommand::PayAccount { amount }
         }),
         Action::PriceForTender => {
-            let tenders = [
-                ("cash", "tender-cash"),
-                ("card", "tender-card"),
-                ("account", "tender-account"),
-                ("", "tender-any"),
-            ];
-            let tenders = tenders.map(|(kind, id)| (kind, model.localize(id)));
+            let kinds = TenderKind::QUOTED;
+            let locale = model.locale();
+            let named = kinds.iter().map(|kind| (kind.id(), kind.localize(locale)));
+            let tenders = named.chain([("", model.localize("tender-any"))]);
             let field = SheetField::choice(ANSWER, model.localize("prompt-tender"), tenders);
             one_field(title, field, |kind| {
                 let tender = filled(kind);

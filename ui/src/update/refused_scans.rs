@@ -1,7 +1,7 @@
 //! Records and dismisses refused scans. The lane keeps them with the cart.
 
 use api::{LaneProblem, Query, QueryReply, Update};
-use catalog::is_product_code;
+use catalog::{TenderKind, is_product_code};
 use model::{BearerCode, ItemCommand, PaymentMethod, ReceiptCode, Refusal, RefusedScan};
 
 use super::{capitalize, discard_line_actions, enter, lists, tender_form};
@@ -77,7 +77,7 @@ pub(super) fn handle(
     let takes_gift_cards = model
         .view
         .as_ref()
-        .is_some_and(|view| view.tenders.accepts("gift-card"));
+        .is_some_and(|view| view.tenders.accepts(&TenderKind::GiftCard));
     let text = code.to_owned();
     let query = if is_name {
         model.name_quantity.clone_from(quantity);

@@ -88,7 +88,7 @@ impl Sheet for TenderSheet {
         };
         amount.currency = due.map(Money::currency);
 
-        Page::new(model.tender_name(&self.with.kind()))
+        Page::new(self.with.kind().localize(model.locale()))
             .beside_sale()
             .block(PageBlock::Facts(facts.collect()))
             .blocks(number)

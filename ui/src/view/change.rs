@@ -183,11 +183,8 @@ fn show_denominations(c: &mut Canvas<'_>, rect: Rect, change: Money, ink: Color3
 }
 
 fn tender_text(c: &Canvas<'_>, tender: &Tender) -> String {
-    format!(
-        "{} {}",
-        c.model.tender_name(tender.kind()),
-        c.format_total(tender.amount().abs())
-    )
+    let amount = c.format_total(tender.amount().abs());
+    format!("{} {amount}", tender.kind().localize(c.locale()))
 }
 
 /// Returns an instruction if a void reversed payments that were made outside the register, or cash back.
@@ -195,7 +192,7 @@ fn manual_refunds(c: &Canvas<'_>, receipt: &Receipt) -> Option<String> {
     receipt.detail.voids.as_ref()?;
     let tenders = receipt.tenders.iter();
     let external =
-        tenders.filter(|tender| tender.properties().location == TenderLocation::External);
+        tenders.filter(|tender| tender.kind().properties().location == TenderLocation::External);
     let parts = external.map(|tender| tender_text(c, tender)).join(", ");
     let refund = (!parts.is_empty()).then(|| t!(c, "outcome-refund-manually", tenders = parts));
     let cash_back = receipt.tenders.iter().filter_map(Tender::cash_back);

@@ -340,7 +340,7 @@ fn show_refund_tenders(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelecti
     let has_several = tenders.clone().count() > 1;
     let ways = tenders
         .map(|tender| {
-            let name = c.model.tender_name(&tender.refund_kind);
+            let name = tender.refund_kind.localize(c.locale());
             if has_several {
                 format!("{name} ≤ {}", c.format_total(tender.refundable))
             } else {

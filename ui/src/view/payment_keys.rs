@@ -121,7 +121,7 @@ fn show_refund_keys(c: &mut Canvas<'_>, layout: &ScreenLayout, typed: Option<Mon
         Some(next) => {
             let label = format!(
                 "{} {}",
-                c.model.tender_name(&next.kind),
+                next.kind.localize(c.locale()),
                 c.format_total(next.amount)
             );
             (label, ButtonKind::Refund)

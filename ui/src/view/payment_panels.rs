@@ -3,7 +3,7 @@
 use api::CardTerminalKind;
 use egui::{Align2, Rect};
 use lucide_icons::Icon;
-use model::{CardOperation, PendingCardRequest};
+use model::{CardOperation, PendingCardRequest, TenderKind};
 use money::Money;
 
 use super::banner::{Banner, BannerKind};
@@ -39,13 +39,13 @@ fn show_methods(c: &mut Canvas<'_>, rect: Rect, entries: &[MethodEntry], amount:
     let rows = entries.len().div_ceil(columns).max(3);
     for (i, (place, entry)) in grid_cells(body, columns, rows).zip(entries).enumerate() {
         let highlight =
-            |tender: &str| ButtonKind::Refund.when(c.model.refundable_with(tender).is_some());
+            |tender| ButtonKind::Refund.when(c.model.refundable_with(&tender).is_some());
         let kind = match entry {
             MethodEntry::Do(action) => {
                 let kind = action_tender_kind(*action).map_or(ButtonKind::Plain, highlight);
                 c.kind_for(*action, kind)
             }
-            MethodEntry::Custom(name) => highlight(&model::custom_tender_kind(name)),
+            MethodEntry::Custom(name) => highlight(TenderKind::Custom(name.clone())),
             MethodEntry::Foreign(_) => ButtonKind::Plain,
         };
         let label = entry.label(c.model);
@@ -86,7 +86,7 @@ fn show_warning(c: &mut Canvas<'_>, rect: Rect, warning: PaymentWarning, attempt
     let proceed = t!(
         c,
         "payment-continue",
-        tender = c.model.tender_name(&kind),
+        tender = kind.localize(c.locale()),
         amount = attempt.money()
     );
 

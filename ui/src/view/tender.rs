@@ -1,7 +1,7 @@
 //! The payment screen: the tenders so far, each with a void button, next to the keypad for cash.
 
 use egui::Rect;
-use model::{Tender, TenderKind};
+use model::Tender;
 
 use super::canvas::Canvas;
 use super::cart::show_void_button;
@@ -44,17 +44,17 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
 
 /// Draws a tender with a × button that voids it.
 fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
-    let is_card = TenderKind::from(tender).is_card();
+    let kind = tender.kind();
     let (fill, text_color) = if tender.amount().is_negative() {
         (c.palette.refund_bg, c.palette.refund_text)
-    } else if is_card {
+    } else if kind.is_card() {
         (c.palette.accent_bg, c.palette.accent_text)
     } else {
         (c.palette.money_bg, c.palette.money)
     };
     c.fill_rounded(rect, fill);
     let (inner, cross) = split_right(rect.with_min_x(rect.left() + theme::SPACE_S), 48.0);
-    let name = c.model.tender_name(tender.kind());
+    let name = kind.localize(c.locale());
     let detail = if let Some(card) = tender.card() {
         let brand = card.approval.brand.clone().unwrap_or_default();
         let digits = card.approval.last_four.clone().unwrap_or_default();

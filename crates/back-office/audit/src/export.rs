@@ -369,13 +369,13 @@ impl RegisterEvent<'_> {
             return Vec::new();
         };
         let own = TenderCount {
-            tender: "cash",
+            tender: model::TenderKind::Cash,
             pieces,
             counted: *counted,
             expected: *expected,
         };
         let others = others.iter().map(|(of, pile)| TenderCount {
-            tender: model::TenderKind::of_drawer_key(of).0.into(),
+            tender: of.item_kind().0,
             pieces: &pile.pieces,
             counted: pile.counted,
             expected: pile.expected,
@@ -406,8 +406,7 @@ impl RegisterEvent<'_> {
 
 /// The drawer count for one kind of tender.
 struct TenderCount<'a> {
-    /// The kind of tender, as receipts name it.
-    tender: &'static str,
+    tender: model::TenderKind,
     /// The (denomination, count) pairs. Empty if only the total was counted.
     pieces: &'a [(Money, u32)],
     counted: Money,

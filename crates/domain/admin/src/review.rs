@@ -134,7 +134,7 @@ fn cost_of_one(cost: UnitCost) -> Money {
 /// Asks about a new item that is named like a gift card, but would be taxed and load no balance.
 fn review_gift_card(item: &Item, state: &dyn AdminState) -> Option<Note> {
     let name = product_name(item);
-    let term = model::localize_tender_kind("gift-card", state.settings().language)?;
+    let term = model::TenderKind::GiftCard.localize(state.settings().language);
     let is_named_so = name
         .trim_matches(|c: char| !c.is_alphabetic())
         .eq_ignore_ascii_case(term);

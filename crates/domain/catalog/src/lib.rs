@@ -31,6 +31,7 @@ mod restrictions;
 mod scan;
 mod scanner;
 mod settings;
+mod tender_kind;
 mod tender_rule;
 mod validation;
 mod variant;
@@ -76,5 +77,6 @@ pub use settings::{
     PartialReturns, PastBestBefore, Permission, PointsValue, Protection, SavedDiscount, Settings,
     TaxRounding, UnreceiptedReturns, WindowSettings, normalize_brand,
 };
+pub use tender_kind::{TenderKind, TenderLocation, TenderProperties};
 pub use tender_rule::TenderRule;
 pub use variant::{ProductId, Variant};

@@ -18,7 +18,7 @@ use serde_json::{Map, Value, json};
 use crate::mail::MailServer;
 use crate::{
     CountryCode, EmbeddedLayout, Language, Locale, OfflinePolicy, Role, RoleLimits, SalesBan,
-    TenderRule,
+    TenderKind, TenderRule,
 };
 use declaration::setting;
 pub use declaration::{Declaration, Group, Limit, Protection};
@@ -186,8 +186,8 @@ pub struct Settings {
     /// Restrictions for each kind of tender.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(transform = setting(Group::Payments, Protection::Ordinary))]
-    #[schemars(extend("propertyNames" = { "enum": TenderRule::KINDS }))]
-    pub tenders: BTreeMap<String, TenderRule>,
+    #[schemars(extend("propertyNames" = { "enum": TenderKind::WITH_RULES }))]
+    pub tenders: BTreeMap<TenderKind, TenderRule>,
     /// Whether lanes without an integrated terminal take cards on a standalone terminal. The cashier enters
     /// the amount there and confirms the outcome.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -196,8 +196,8 @@ pub struct Settings {
     /// The kinds of tender that customers cannot pay with. Refunds still go back to them.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     #[schemars(transform = setting(Group::Payments, Protection::Ordinary))]
-    #[schemars(extend("items" = { "enum": TenderRule::OPTIONAL_KINDS }))]
-    pub disabled_tenders: BTreeSet<String>,
+    #[schemars(extend("items" = { "enum": TenderKind::OPTIONAL }))]
+    pub disabled_tenders: BTreeSet<TenderKind>,
     /// The names of up to six tenders that the store defines, such as `Bank transfer`. They give no change and
     /// do not open the drawer.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -325,8 +325,8 @@ pub struct UnreceiptedReturns {
     #[schemars(range(min = 0))]
     pub day_max_minor: Option<i64>,
     /// The tenders that the refund may use: `cash`, `store-credit` or `account`.
-    #[schemars(extend("items" = { "enum": UnreceiptedReturns::TENDERS }))]
-    pub tenders: BTreeSet<String>,
+    #[schemars(extend("items" = { "enum": TenderKind::UNRECEIPTED }))]
+    pub tenders: BTreeSet<TenderKind>,
     /// The maximum cash refund per return, in minor units. Defaults to 50 dollars, or a similar round amount
     /// in the store's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -335,9 +335,6 @@ pub struct UnreceiptedReturns {
 }
 
 impl UnreceiptedReturns {
-    /// The tenders that a refund can use when there is no card payment to refund.
-    pub const TENDERS: [&str; 3] = ["cash", "store-credit", "account"];
-
     /// Returns the configured maximum cash refund per return, or the default for `currency`.
     pub fn cash_limit_minor(&self, currency: Currency) -> i64 {
         self.cash_max_minor
@@ -363,9 +360,9 @@ impl UnreceiptedReturns {
             self.day_max_minor,
             self.cash_max_minor,
         ];
-        let mut tenders = self.tenders.iter().map(String::as_str);
+        let mut tenders = self.tenders.iter();
         limits.iter().flatten().all(|limit| *limit >= 0)
-            && tenders.all(|t| Self::TENDERS.contains(&t))
+            && tenders.all(|kind| TenderKind::UNRECEIPTED.contains(kind))
     }
 }
 
@@ -374,7 +371,7 @@ impl Default for UnreceiptedReturns {
         UnreceiptedReturns {
             return_max_minor: None,
             day_max_minor: None,
-            tenders: ["cash".to_owned()].into(),
+            tenders: [TenderKind::Cash].into(),
             cash_max_minor: None,
         }
     }

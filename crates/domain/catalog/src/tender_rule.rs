@@ -4,7 +4,7 @@ use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{ItemFilter, Settings, contains_card_data};
+use crate::{ItemFilter, Settings, TenderKind, contains_card_data};
 
 /// The restrictions on one kind of tender. Without a rule, a tender may pay any amount up to the balance due.
 /// A cash payment in any currency may exceed the balance, in which case the customer gets change.
@@ -37,43 +37,16 @@ pub struct TenderRule {
 }
 
 impl TenderRule {
-    /// The kinds of tender that can have a rule.
-    pub const KINDS: [&str; 10] = [
-        "cash",
-        "foreign-cash",
-        "voucher",
-        "check",
-        "store-credit",
-        "gift-card",
-        "account",
-        "points",
-        "card",
-        "ebt",
-    ];
-    /// The kinds of tender that a store can turn off.
-    pub const OPTIONAL_KINDS: [&str; 8] = [
-        "gift-card",
-        "store-credit",
-        "voucher",
-        "points",
-        "account",
-        "check",
-        "foreign-cash",
-        "ebt",
-    ];
-    /// The kinds of tender that may exceed the balance due.
-    pub const OVERPAYABLE_KINDS: [&str; 4] = ["cash", "foreign-cash", "voucher", "check"];
-
     /// Returns whether the tender is restricted to certain items.
     pub fn is_restricted(&self) -> bool {
         self.only.is_some() || self.except.is_some()
     }
 
-    pub fn is_valid(&self, kind: &str) -> bool {
+    pub fn is_valid(&self, kind: &TenderKind) -> bool {
         let limits = [Some(self.min_minor), self.max_minor, self.overpay_max_minor];
         let is_overpay_valid =
-            self.overpay_max_minor.is_none() || Self::OVERPAYABLE_KINDS.contains(&kind);
-        Self::KINDS.contains(&kind)
+            self.overpay_max_minor.is_none() || TenderKind::OVERPAYABLE.contains(kind);
+        TenderKind::WITH_RULES.contains(kind)
             && is_overpay_valid
             && limits.into_iter().flatten().all(|l| l >= 0)
     }
@@ -95,7 +68,7 @@ impl Settings {
                 && !contains_card_data(name)
         };
         let mut disabled = self.disabled_tenders.iter();
-        disabled.all(|kind| TenderRule::OPTIONAL_KINDS.contains(&kind.as_str()))
+        disabled.all(|kind| TenderKind::OPTIONAL.contains(kind))
             && names.len() <= Self::CUSTOM_TENDERS_MAX
             && names.iter().map(|name| name.to_lowercase()).all_unique()
             && names.iter().all(is_name)
@@ -110,7 +83,8 @@ mod tests {
     fn validates_a_rule_for_its_tender() {
         let check = |kind: &str, text: &str, expected: bool| {
             let rule: TenderRule = toml::from_str(text).unwrap();
-            assert_eq!(rule.is_valid(kind), expected, "{kind} {text}");
+            let is_valid = kind.parse().is_ok_and(|kind| rule.is_valid(&kind));
+            assert_eq!(is_valid, expected, "{kind} {text}");
         };
         check("card", "", true);
         check("card", "min_minor = 500", true);

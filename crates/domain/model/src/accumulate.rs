@@ -19,7 +19,7 @@ impl Accumulate for u64 {
     }
 }
 
-impl<T: Accumulate + Default> Accumulate for BTreeMap<String, T> {
+impl<K: Clone + Ord, T: Accumulate + Default> Accumulate for BTreeMap<K, T> {
     fn accumulate(&mut self, more: &Self) {
         for (name, total) in more {
             self.entry(name.clone()).or_default().accumulate(total);

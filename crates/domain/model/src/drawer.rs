@@ -10,7 +10,7 @@ use money::{Currency, Money};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Account, BusinessDay, DrawerEvent, LocalTime, Posting, TenderKind};
+use crate::{Account, BusinessDay, DrawerEvent, DrawerKey, LocalTime, Posting};
 
 /// A cash drawer whose float has been confirmed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -29,9 +29,8 @@ pub struct DrawerContents {
     pub cash_minor: i64,
     /// The cash that was moved to the safe.
     pub dropped_minor: i64,
-    /// The expected amounts of everything other than local cash. Each key is `check`, `voucher`, or the currency
-    /// code for foreign cash.
-    pub others: BTreeMap<String, i64>,
+    /// The expected amounts of everything other than local cash.
+    pub others: BTreeMap<DrawerKey, i64>,
 }
 
 impl DrawerContents {
@@ -67,7 +66,7 @@ impl DrawerCount {
 pub struct ClosingCount {
     pub counted: Money,
     pub expected: Money,
-    pub others: BTreeMap<String, DrawerCount>,
+    pub others: BTreeMap<DrawerKey, DrawerCount>,
     pub stays: Money,
     pub dropped: Money,
     pub day: BusinessDay,
@@ -108,7 +107,7 @@ impl ClosingCount {
             Posting::new(Account::Safe, Account::Undeposited, dropped),
         ];
         for (key, count) in &self.others {
-            let (_, asset) = TenderKind::of_drawer_key(key);
+            let (_, asset) = key.item_kind();
             all.push(Posting::new(Account::OverShort, asset, count.over_minor));
             all.push(remove_items(key, count.expected));
         }
@@ -120,9 +119,9 @@ impl ClosingCount {
 }
 
 /// Returns the posting that takes checks, vouchers or foreign cash out of the drawer.
-pub(crate) fn remove_items(key: &str, face: Money) -> Posting {
-    let from = Account::DrawerItems(key.to_owned());
-    Posting::new(from, Account::FaceValue(key.to_owned()), face.minor())
+pub(crate) fn remove_items(key: &DrawerKey, face: Money) -> Posting {
+    let from = Account::DrawerItems(key.clone());
+    Posting::new(from, Account::FaceValue(key.clone()), face.minor())
 }
 
 impl DrawerEvent {

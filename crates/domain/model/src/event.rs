@@ -17,10 +17,10 @@ use crate::topics::by_topic;
 use crate::{
     BearerCode, BusinessDay, CardOutcome, CardRequest, CardResponse, CardWriteOff, Cart,
     CartDiscount, CartId, ClosedBooks, ClosingCount, CustomerConcern, CustomerSnapshot, Demand,
-    DrawerCount, KeptPrices, KitTax, LocalTime, LockReason, OfflineCardPayment, OpeningBalance,
-    PostVoid, PresentedCoupon, Receipt, RefusedScan, Reservation, ReturnOrigin, Risk, SaleSite,
-    Share, ShelfCount, StockBooking, StockOperation, StockTransfer, StockValue, TakeoverSource,
-    Tally, Tender, is_default,
+    DrawerCount, DrawerKey, KeptPrices, KitTax, LocalTime, LockReason, OfflineCardPayment,
+    OpeningBalance, PostVoid, PresentedCoupon, Receipt, RefusedScan, Reservation, ReturnOrigin,
+    Risk, SaleSite, Share, ShelfCount, StockBooking, StockOperation, StockTransfer, StockValue,
+    TakeoverSource, Tally, Tender, TenderKind, is_default,
 };
 
 /// A line's tax category, as it was when the item was scanned.
@@ -480,8 +480,7 @@ by_topic! {
             },
             /// Foreign cash, checks or vouchers were moved to the safe.
             TenderDropped {
-                /// The kind of tender: `check`, `voucher`, or the currency code for foreign cash.
-                kind: String,
+                kind: DrawerKey,
                 /// Always positive.
                 amount: Money,
                 day: BusinessDay,
@@ -492,8 +491,8 @@ by_topic! {
             /// The event that removes them from the cart follows this one.
             PrepaymentRefunded {
                 cart: CartId,
-                /// The kind and amount of each tender. See [`Tender::kind`].
-                tenders: Vec<(String, Money)>,
+                /// The kind and amount of each tender.
+                tenders: Vec<(TenderKind, Money)>,
                 cashier: EmployeeId,
                 by: EmployeeId,
                 at: LocalTime,
@@ -507,7 +506,7 @@ by_topic! {
                 /// The counts for everything other than local cash. Each key is `check`, `voucher`, or the
                 /// currency code for foreign cash.
                 #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-                others: BTreeMap<String, DrawerCount>,
+                others: BTreeMap<DrawerKey, DrawerCount>,
                 /// The part of the counted cash that stays for the next drawer.
                 stays: Money,
                 /// The cash that this drawer dropped into the safe.

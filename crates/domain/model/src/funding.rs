@@ -7,14 +7,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use catalog::CustomerId;
+use catalog::{CustomerId, TenderKind};
 use money::{Money, apportion};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    CardTenderRef, CardTransaction, Line, LineTotal, Receipt, ReceiptId, RefundMethod, Tender,
-    is_default,
+    CardTenderRef, CardTransaction, Line, LineTotal, Receipt, ReceiptId, Tender, is_default,
 };
 
 /// The origin of some value. It decides how the value is refunded and which items it may pay for.
@@ -26,9 +25,9 @@ pub enum FundOrigin {
     Card(Box<CardCharge>),
     StandaloneCard,
     Ebt,
-    /// One of the store's custom tenders. See [`Tender::kind`].
+    /// One of the store's custom tenders.
     Custom {
-        kind: String,
+        kind: TenderKind,
     },
     /// `store` is the mark of the store that holds the balance, as in the next two variants.
     Account {
@@ -90,7 +89,7 @@ impl Fund {
             FundOrigin::BottleReturn | FundOrigin::NoReceipt { .. }
         );
         Fund {
-            is_unverified: is_claimed || !origin.properties().is_verifiable,
+            is_unverified: is_claimed || !origin.kind().properties().is_verifiable,
             origin,
             minor,
             line: None,
@@ -343,7 +342,7 @@ impl Receipt {
         let mut cash = self.change.minor().saturating_neg();
         for (number, tender) in (1..).zip(&self.tenders) {
             let minor = tender.amount().minor();
-            let is_unverified = !tender.properties().is_verifiable;
+            let is_unverified = !tender.kind().properties().is_verifiable;
             match self.origin(number, tender) {
                 FundOrigin::Cash if !is_unverified => cash = cash.saturating_add(minor),
                 origin => funds.push(Fund {
@@ -486,16 +485,42 @@ pub fn portions_taken<'a>(
 }
 
 impl FundOrigin {
+    /// Returns the kind of tender whose properties apply to this origin.
+    pub fn kind(&self) -> TenderKind {
+        match self {
+            Self::Cash | Self::BottleReturn | Self::NoReceipt { cash: true } => TenderKind::Cash,
+            Self::StoreCredit | Self::CreditOnly | Self::NoReceipt { cash: false } => {
+                TenderKind::StoreCredit
+            }
+            Self::Card(_) => TenderKind::Card,
+            Self::StandaloneCard => TenderKind::StandaloneCard,
+            Self::Ebt => TenderKind::Ebt,
+            Self::Custom { kind } => kind.clone(),
+            Self::Account { .. } => TenderKind::Account,
+            Self::GiftCard { .. } => TenderKind::GiftCard,
+            Self::Points { .. } => TenderKind::Points,
+            Self::Voucher => TenderKind::Voucher,
+        }
+    }
+
+    /// Whether this is a payment that the customer made, as opposed to value that the store granted.
+    pub fn is_payment(&self) -> bool {
+        !matches!(
+            self,
+            FundOrigin::CreditOnly | FundOrigin::NoReceipt { .. } | FundOrigin::BottleReturn
+        )
+    }
+
     /// Orders funds for spending: cash, then returns without a receipt, then the reverse of the refund order. The part
     /// of a return without a receipt that is not refundable in cash goes first, so that the rest stays refundable.
-    pub fn spending_order(&self) -> (u8, Reverse<RefundMethod>) {
+    pub fn spending_order(&self) -> (u8, Reverse<u8>) {
         let rank = match self {
             FundOrigin::Cash => 0,
             FundOrigin::BottleReturn => 1,
             FundOrigin::NoReceipt { cash } => 2 + u8::from(*cash),
             _ => 4,
         };
-        (rank, Reverse(self.properties().refund))
+        (rank, Reverse(self.kind().properties().refund_order))
     }
 
     /// Returns the origin that a fund has once it has paid for an item.
@@ -511,26 +536,23 @@ impl FundOrigin {
         }
     }
 
-    /// Returns the method that refunds this origin in the store with this mark. A balance in another store's
+    /// Returns the kind that refunds this origin in the store with this mark. A balance in another store's
     /// ledger is refunded as store credit.
-    pub fn refund_method(&self, mark: &str) -> RefundMethod {
+    pub fn refund_kind(&self, mark: &str) -> TenderKind {
         match self {
             FundOrigin::Account { store, .. }
             | FundOrigin::GiftCard { store }
             | FundOrigin::Points { store, .. }
                 if store != mark =>
             {
-                RefundMethod::StoreCredit
+                TenderKind::StoreCredit
             }
-            _ => self.properties().refund,
+            _ => self.kind().refund_kind(),
         }
     }
 
-    /// Returns the kind of the tender that refunds this origin. See [`FundOrigin::refund_method`].
-    pub fn refund_kind(&self, mark: &str) -> &str {
-        match self {
-            FundOrigin::Custom { kind } => kind,
-            _ => self.refund_method(mark).tender_kind(),
-        }
+    /// Returns this origin's place in the refund order, in the store with this mark.
+    pub fn refund_order(&self, mark: &str) -> u8 {
+        self.refund_kind(mark).properties().refund_order
     }
 }

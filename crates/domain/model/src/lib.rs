@@ -43,7 +43,6 @@ mod stock_task;
 mod stored_value;
 mod suspend;
 mod tender;
-mod tender_kinds;
 mod terms;
 mod text;
 mod time;
@@ -66,6 +65,7 @@ pub use card_result::{CardOutcome, CardResult, CardWriteOff, OfflineExposure};
 pub use catalog::pricing::{
     Explanation, Hint, PriorRedemptions, PromotionId, PromotionVerdict, Shortfall,
 };
+pub use catalog::{TenderKind, TenderLocation};
 pub use command::{
     CartCommand, Command, CountedCash, CustomerCommand, DrawerCommand, ItemCommand, LineCommand,
     Pin, PricingCommand, ReturnCommand, ReturnedLine, SessionCommand, StockCommand, TenderCommand,
@@ -103,7 +103,7 @@ pub use receipt_code::{
     BASE32_ALPHABET, RECEIPT_SERIES, ReceiptCode, STORE_CREDIT_PREFIX, is_receipt_or_ticket,
 };
 pub use receipt_search::{ReceiptTerm, SearchWord, split_search_day};
-pub use refund::{RefundMethod, RefundOption};
+pub use refund::RefundOption;
 pub use refusal::{Reason, Refusal};
 pub use refused_scan::{REFUSED_SCANS_MAX, RefusedScan};
 pub use register::{
@@ -130,11 +130,7 @@ pub use suspend::{
     DocumentKind, InheritedCardRequest, OpenSale, SYSTEM_EMPLOYEE_ID, SavedDocument, StrayCharge,
     TICKET_PREFIX, TakeoverSource, is_suspend_ticket, split_ticket_barcode,
 };
-pub use tender::{
-    EBT_TENDER_KIND, ExpectedSale, PaymentMethod, Tender, TenderKind, custom_tender_kind,
-    custom_tender_name, localize_tender_kind,
-};
-pub use tender_kinds::{TenderLocation, TenderProperties};
+pub use tender::{DrawerKey, ExpectedSale, PaymentMethod, Tender};
 pub use terms::{
     COUPON_SERIAL_SEPARATOR, COUPONS_MAX, CartDiscount, CustomerSnapshot, DISCOUNTS_MAX,
     DiscountValue, KeptPrices, PresentedCoupon, PrintedCoupon, PromotionUses, SaleSite, Terms,

@@ -16,8 +16,8 @@ use serde::{Deserialize, Serialize};
 pub use self::lines::{ItemLine, TaxRow, TaxRows, tax_label};
 pub use self::sums::{AccountGroup, PostingSum, PostingSums};
 use crate::{
-    BearerCode, BusinessDay, LimitedResource, StoreId, account_balance_key, gift_card_key,
-    parse_account_balance_key, parse_gift_card_key, parse_points_key, points_key,
+    BearerCode, BusinessDay, DrawerKey, LimitedResource, StoreId, TenderKind, account_balance_key,
+    gift_card_key, parse_account_balance_key, parse_gift_card_key, parse_points_key, points_key,
 };
 
 /// A movement of value, which credits `from` and debits `to`. Both accounts have the same [`AccountUnit`].
@@ -127,11 +127,10 @@ pub enum Account {
     /// The points exchanged with another store of the chain.
     OtherStorePoints(StoreId),
 
-    /// The face value of the checks, vouchers or foreign cash in a lane's drawer. The key is `check`,
-    /// `voucher` or a currency code.
-    DrawerItems(String),
+    /// The face value of the checks, vouchers or foreign cash in a lane's drawer.
+    DrawerItems(DrawerKey),
     /// The offset of the drawer items with the same key.
-    FaceValue(String),
+    FaceValue(DrawerKey),
 
     /// The part of net sales on which tax was charged.
     TaxableSales,
@@ -242,19 +241,24 @@ impl AccountClass {
         }
     }
 
-    /// Returns the kind of tender that pays into an account of this class. See [`crate::Tender::kind`].
+    /// Returns the kind of tender that pays into an account of this class.
     /// `name` is the account's [`Account::name`].
-    pub fn tender_kind(self, name: &str) -> Option<&str> {
+    pub fn tender_kind(self, name: &str) -> Option<TenderKind> {
         use AccountClass as C;
         Some(match self {
-            C::Cash | C::ForeignCash | C::StandaloneCard | C::Ebt => self.name(),
-            C::GiftCard | C::StoreCredit | C::Rounding => self.name(),
-            C::Checks => "check",
-            C::Vouchers => "voucher",
-            C::CardClearing => "card",
-            C::Receivable => "account",
-            C::PointsRedeemed => "points",
-            C::CustomTender => name,
+            C::Cash => TenderKind::Cash,
+            C::ForeignCash => TenderKind::ForeignCash,
+            C::StandaloneCard => TenderKind::StandaloneCard,
+            C::Ebt => TenderKind::Ebt,
+            C::GiftCard => TenderKind::GiftCard,
+            C::StoreCredit => TenderKind::StoreCredit,
+            C::Rounding => TenderKind::Rounding,
+            C::Checks => TenderKind::Check,
+            C::Vouchers => TenderKind::Voucher,
+            C::CardClearing => TenderKind::Card,
+            C::Receivable => TenderKind::Account,
+            C::PointsRedeemed => TenderKind::Points,
+            C::CustomTender => name.parse().ok()?,
             _ => return None,
         })
     }
@@ -280,9 +284,8 @@ impl Account {
             | Account::Tax(name)
             | Account::Sales(name)
             | Account::Returns(name)
-            | Account::Voids(name)
-            | Account::DrawerItems(name)
-            | Account::FaceValue(name) => name.into(),
+            | Account::Voids(name) => name.into(),
+            Account::DrawerItems(key) | Account::FaceValue(key) => key.to_string().into(),
             Account::Discounts { sponsor, .. } => sponsor.as_deref().unwrap_or_default().into(),
             Account::OtherStore(store) | Account::OtherStorePoints(store) => {
                 store.to_string().into()

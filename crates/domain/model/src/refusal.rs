@@ -12,7 +12,7 @@ use money::{Money, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{BusinessDay, MaskedCode};
+use crate::{BusinessDay, MaskedCode, TenderKind};
 pub use why::Reason;
 use worded::worded;
 
@@ -63,9 +63,9 @@ worded! {
             time: String,
         },
         BadDate,
-        TenderNotEligible { tender: String, left: Money },
+        TenderNotEligible { tender: TenderKind, left: Money },
         EbtNotAccepted,
-        RestrictedExchange { tender: String },
+        RestrictedExchange { tender: TenderKind },
         PriceNeeded {
             scanned: String,
             description: String,
@@ -122,6 +122,7 @@ worded! {
         DiscountTooLarge,
         BadTender,
         TenderChangesPrice {
+            /// The name under which to quote the sale for this tender.
             tender: String,
             told: Money,
             due: Money,
@@ -174,8 +175,8 @@ worded! {
         NotIdentified,
         NoDeposit { description: String },
         ReturnLimit { left: Money },
-        RefundLimit { tender: String, left: Money },
-        RefundFirst { tender: String, left: Money },
+        RefundLimit { tender: TenderKind, left: Money },
+        RefundFirst { tender: TenderKind, left: Money },
         KitStock { description: String },
         FeeStock { description: String },
         TransferStoreNeeded,
@@ -192,9 +193,9 @@ worded! {
         NotInTraining,
         ReturnLine,
         OverTender { left: Money },
-        TenderTooSmall { tender: String, least: Money },
-        TenderTooLarge { tender: String, left: Money },
-        TenderMustCoverTotal { tender: String, left: Money },
+        TenderTooSmall { tender: TenderKind, least: Money },
+        TenderTooLarge { tender: TenderKind, left: Money },
+        TenderMustCoverTotal { tender: TenderKind, left: Money },
         NotForRefunds,
         CurrencyNotAccepted { currency: String },
         BadNumber,
@@ -255,7 +256,7 @@ worded! {
         OtherSale,
         TotalChanged { due: Money },
         NotExecuted,
-        TenderNotAccepted { tender: String },
+        TenderNotAccepted { tender: TenderKind },
         UseStandaloneTerminal {
             /// The amount to charge, or to refund if it is negative.
             amount: Money,

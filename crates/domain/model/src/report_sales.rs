@@ -30,11 +30,8 @@ impl Tally {
                 self.add_item_posting(name, posting);
             }
             _ if from.class().holds_payments() => {
-                let name = to.name();
-                match to.class().tender_kind(&name) {
-                    Some(kind) if is_new => add_to(&mut self.tenders, kind, amount),
-                    Some(kind) => increase_named(&mut self.tenders, kind, amount),
-                    None => {}
+                if let Some(kind) = to.class().tender_kind(&to.name()) {
+                    add(self.tenders.entry(kind).or_default());
                 }
             }
             (Account::GiftCard(_), Account::Checkout) => add(&mut self.gift_cards),

@@ -1,18 +1,13 @@
 //! Tenders, and the payment methods that ask for them.
 //!
-//! The accessors here return the data of a tender. The properties of its kind are in `tender_kinds`.
+//! The accessors here return the data of a tender. The properties of its kind are in [`TenderKind::properties`].
 
-use catalog::{CustomerId, Locale};
-use money::Money;
+use catalog::{CustomerId, Locale, TenderKind, TenderLocation};
+use money::{Currency, Money};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::tender_kinds::rule_kind;
-use crate::{Account, BearerCode, CardPayment, CartId, LimitedResource, MaskCodes, TenderLocation};
-
-pub const EBT_TENDER_KIND: &str = "ebt";
-/// The prefix that turns a custom tender's name into its kind.
-const CUSTOM_KIND_PREFIX: &str = "custom:";
+use crate::{Account, BearerCode, CardPayment, CartId, LimitedResource, MaskCodes};
 
 /// The sale that the cashier saw when taking a payment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -27,9 +22,8 @@ pub struct ExpectedSale {
 }
 
 /// A payment method other than cash in the store's currency.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::IntoStaticStr)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
-#[strum(serialize_all = "kebab-case")]
 pub enum PaymentMethod {
     /// Foreign cash that the store accepts.
     ForeignCash {
@@ -70,21 +64,21 @@ pub enum PaymentMethod {
 }
 
 impl PaymentMethod {
-    /// Returns the name of the resulting tender type. See [`crate::Tender::kind`].
-    pub fn kind(&self) -> String {
+    /// Returns the kind of the resulting tender.
+    pub fn kind(&self) -> TenderKind {
         match self {
-            PaymentMethod::Custom { name } => custom_tender_kind(name),
-            _ => <&str>::from(self).to_owned(),
+            PaymentMethod::ForeignCash { .. } => TenderKind::ForeignCash,
+            PaymentMethod::Voucher { .. } => TenderKind::Voucher,
+            PaymentMethod::Check { .. } => TenderKind::Check,
+            PaymentMethod::StoreCredit { .. } => TenderKind::StoreCredit,
+            PaymentMethod::GiftCard { .. } => TenderKind::GiftCard,
+            PaymentMethod::Points => TenderKind::Points,
+            PaymentMethod::Ebt => TenderKind::Ebt,
+            PaymentMethod::Account => TenderKind::Account,
+            PaymentMethod::Card { .. } => TenderKind::Card,
+            PaymentMethod::StandaloneCard => TenderKind::StandaloneCard,
+            PaymentMethod::Custom { name } => TenderKind::Custom(name.clone()),
         }
-    }
-
-    /// Returns the kind whose rules and prices apply. A card is a card on any terminal.
-    pub fn rule_kind(&self) -> &'static str {
-        rule_kind(self.into())
-    }
-
-    pub fn tender_kind(&self) -> TenderKind {
-        TenderKind::named(self.into())
     }
 
     pub fn foreign_currency(&self) -> Option<&str> {
@@ -109,38 +103,46 @@ impl PaymentMethod {
     }
 }
 
-/// Returns the kind of the custom tender with this name. See [`crate::Tender::kind`].
-pub fn custom_tender_kind(name: &str) -> String {
-    format!("{CUSTOM_KIND_PREFIX}{name}")
+/// The key under which a drawer counts one kind of money: a currency code, `check` or `voucher`.
+// Currency codes are in upper case, so the keys sort like their text.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged)]
+#[derive(derive_more::Display)]
+pub enum DrawerKey {
+    Cash(Currency),
+    /// Checks or vouchers.
+    Paper(TenderKind),
 }
 
-/// Returns the name in a custom tender's kind, or `None` for any other kind.
-pub fn custom_tender_name(kind: &str) -> Option<&str> {
-    kind.strip_prefix(CUSTOM_KIND_PREFIX)
-}
+impl DrawerKey {
+    /// Returns the kind and the account of the items under this key. Local cash is not one of a drawer's items.
+    pub fn item_kind(&self) -> (TenderKind, Account) {
+        match self {
+            DrawerKey::Paper(TenderKind::Check) => (TenderKind::Check, Account::Checks),
+            DrawerKey::Paper(TenderKind::Voucher) => (TenderKind::Voucher, Account::Vouchers),
+            _ => (TenderKind::ForeignCash, Account::ForeignCash),
+        }
+    }
 
-/// Returns the localized name of a tender kind (see [`crate::Tender::kind`]), or `None` if this release does
-/// not know the kind.
-pub fn localize_tender_kind(kind: &str, locale: impl Into<Locale>) -> Option<&str> {
-    custom_tender_name(kind).or_else(|| i18n::TEXTS.find(locale, &format!("tender-{kind}")))
+    /// Returns the currency of the face values. `local` is the store's currency.
+    pub fn currency(&self, local: Currency) -> Currency {
+        match self {
+            DrawerKey::Cash(currency) => *currency,
+            DrawerKey::Paper(_) => local,
+        }
+    }
+
+    pub fn localize(&self, locale: Locale) -> &str {
+        match self {
+            DrawerKey::Cash(currency) => currency.code(),
+            DrawerKey::Paper(kind) => kind.localize(locale),
+        }
+    }
 }
 
 /// A payment or refund.
-#[derive(
-    Clone,
-    Debug,
-    PartialEq,
-    Eq,
-    Serialize,
-    Deserialize,
-    JsonSchema,
-    strum::IntoStaticStr,
-    strum::EnumDiscriminants,
-)]
-#[strum_discriminants(name(TenderKind), derive(strum::IntoStaticStr, strum::EnumString))]
-#[strum_discriminants(strum(serialize_all = "kebab-case"))]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[strum(serialize_all = "kebab-case")]
 pub enum Tender {
     Cash {
         amount: Money,
@@ -208,7 +210,7 @@ pub enum Tender {
     /// A payment or refund with a tender that the store defines.
     Custom {
         /// The tender's name with the prefix `custom:`.
-        kind: String,
+        kind: TenderKind,
         amount: Money,
     },
 }
@@ -270,7 +272,7 @@ impl Tender {
             Tender::Ebt { .. } => Account::Ebt,
             Tender::Card { card, .. } => Account::CardClearing(card.terminal.clone()),
             Tender::StandaloneCard { .. } => Account::StandaloneCard,
-            Tender::Custom { kind, .. } => Account::CustomTender(kind.clone()),
+            Tender::Custom { kind, .. } => Account::CustomTender(kind.to_string()),
         }
     }
 
@@ -280,19 +282,19 @@ impl Tender {
     }
 
     pub fn is_rounding(&self) -> bool {
-        self.properties().location == TenderLocation::Nowhere
+        self.kind().properties().location == TenderLocation::Nowhere
     }
 
     pub fn is_in_drawer(&self) -> bool {
-        self.properties().location == TenderLocation::Drawer
+        self.kind().properties().location == TenderLocation::Drawer
     }
 
     /// Returns the key and the face value of a check, a voucher or foreign cash. See [`Account::DrawerItems`].
-    pub fn drawer_item(&self) -> Option<(String, Money)> {
+    pub fn drawer_item(&self) -> Option<(DrawerKey, Money)> {
         match self {
-            Tender::ForeignCash { given, .. } => Some((given.currency().to_string(), *given)),
+            Tender::ForeignCash { given, .. } => Some((DrawerKey::Cash(given.currency()), *given)),
             Tender::Check { amount: face, .. } | Tender::Voucher { face, .. } => {
-                Some((self.kind().to_owned(), *face))
+                Some((DrawerKey::Paper(self.kind()), *face))
             }
             _ => None,
         }
@@ -389,18 +391,22 @@ impl Tender {
         (extra > 0).then(|| Money::from_minor(extra * amount.minor().signum(), amount.currency()))
     }
 
-    /// Returns the name of the tender type, such as `cash` or `gift-card`, as used in totals and reports.
-    /// Each custom tender is a kind of its own.
-    pub fn kind(&self) -> &str {
+    pub fn kind(&self) -> TenderKind {
         match self {
-            Tender::Custom { kind, .. } => kind,
-            _ => self.into(),
+            Tender::Cash { .. } => TenderKind::Cash,
+            Tender::Rounding { .. } => TenderKind::Rounding,
+            Tender::ForeignCash { .. } => TenderKind::ForeignCash,
+            Tender::Voucher { .. } => TenderKind::Voucher,
+            Tender::Check { .. } => TenderKind::Check,
+            Tender::StoreCredit { .. } => TenderKind::StoreCredit,
+            Tender::Account { .. } => TenderKind::Account,
+            Tender::GiftCard { .. } => TenderKind::GiftCard,
+            Tender::Points { .. } => TenderKind::Points,
+            Tender::Ebt { .. } => TenderKind::Ebt,
+            Tender::Card { .. } => TenderKind::Card,
+            Tender::StandaloneCard { .. } => TenderKind::StandaloneCard,
+            Tender::Custom { kind, .. } => kind.clone(),
         }
-    }
-
-    /// Returns the kind whose rules apply. See [`crate::PaymentMethod::rule_kind`].
-    pub fn rule_kind(&self) -> &str {
-        rule_kind(self.kind())
     }
 }
 

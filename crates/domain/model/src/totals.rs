@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::accumulate::{Accumulate, accumulate_fields};
 use crate::{
-    CartEvent, ClosingCount, DrawerEvent, Event, Figures, Receipt, SaleEvent, SessionEvent,
-    is_default,
+    CartEvent, ClosingCount, DrawerEvent, DrawerKey, Event, Figures, Receipt, SaleEvent,
+    SessionEvent, TenderKind, is_default,
 };
 
 /// A count and a total amount.
@@ -56,8 +56,8 @@ impl DrawerCountTotals {
     }
 }
 
-/// Totals keyed by name.
-pub type Sums = BTreeMap<String, Sum>;
+/// Totals by key, which is usually a name.
+pub type Sums<K = String> = BTreeMap<K, Sum>;
 
 pub(crate) fn add_to(sums: &mut Sums, name: &str, amount: i64) {
     match sums.get_mut(name) {
@@ -74,7 +74,7 @@ pub struct Tally {
     pub receipts: Sum,
     pub sales: Figures,
     /// The amount tendered minus change, by tender kind. The amounts add up to `receipts` plus `prepaid`.
-    pub tenders: Sums,
+    pub tenders: Sums<TenderKind>,
     /// Net sales by department.
     pub departments: Sums,
     /// Tax amounts, keyed by tax name and rate.
@@ -110,7 +110,7 @@ pub struct Tally {
     /// Payments that were collected earlier or elsewhere and handed back here, by tender kind. They are
     /// already deducted from `tenders`.
     #[serde(skip_serializing_if = "Sums::is_empty")]
-    pub refunded_prepayments: Sums,
+    pub refunded_prepayments: Sums<TenderKind>,
     /// Bottle return lines and their refunds, as a positive amount.
     #[serde(skip_serializing_if = "is_default")]
     pub bottle_returns: Sum,
@@ -124,9 +124,9 @@ pub struct Tally {
     pub prepaid: i64,
     /// The value over (positive) or short (negative) in drawer counts and floats.
     pub over_short: Sum,
-    /// Drawer count results. Each key is a currency code or one of the strings `check` and `voucher`.
+    /// Drawer count results.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub counts: BTreeMap<String, DrawerCountTotals>,
+    pub counts: BTreeMap<DrawerKey, DrawerCountTotals>,
     /// Tips charged to cards.
     #[serde(skip_serializing_if = "is_default")]
     pub tips: Sum,
@@ -212,7 +212,8 @@ impl Tally {
             DrawerEvent::NoSale { .. } => self.no_sales += 1,
             DrawerEvent::PrepaymentRefunded { tenders, .. } => {
                 for (kind, amount) in tenders {
-                    add_to(&mut self.refunded_prepayments, kind, amount.minor());
+                    let sum = self.refunded_prepayments.entry(kind.clone()).or_default();
+                    sum.add(amount.minor());
                 }
             }
             DrawerEvent::TenderDropped { kind, amount, .. } => {
@@ -250,8 +251,8 @@ impl Tally {
 
     /// Adds a count if `sign` is 1, and takes its amounts back if it is -1.
     pub fn add_drawer_count(&mut self, count: &ClosingCount, sign: i64) {
-        let mut add = |kind: &str, counted: i64, expected: i64, deposit: i64| {
-            let totals = self.counts.entry(kind.to_owned()).or_default();
+        let mut add = |key: &DrawerKey, counted: i64, expected: i64, deposit: i64| {
+            let totals = self.counts.entry(key.clone()).or_default();
             totals.merge(&DrawerCountTotals {
                 counts: u64::from(sign > 0),
                 expected: expected.saturating_mul(sign),
@@ -263,7 +264,7 @@ impl Tally {
 
         let currency = count.counted.currency();
         add(
-            currency.code(),
+            &DrawerKey::Cash(currency),
             count.counted.minor(),
             count.expected.minor(),
             count.deposit_minor(),
@@ -296,8 +297,8 @@ impl Tally {
     /// Returns the expected cash in the drawer: floats, cash tenders and pay-ins, minus drops, payouts and
     /// cash back.
     pub fn expected_cash_minor(&self) -> i64 {
-        let taken = self.tenders.get("cash").copied().unwrap_or_default();
-        let added = [self.floats, taken, self.paid_in].map(|sum| sum.amount);
+        let taken = self.tenders.get(&TenderKind::Cash).copied();
+        let added = [self.floats, taken.unwrap_or_default(), self.paid_in].map(|sum| sum.amount);
         let removed = [self.drops, self.paid_out, self.cash_back].map(|sum| sum.amount);
         let added = added.into_iter().fold(0, i64::saturating_add);
         removed.into_iter().fold(added, i64::saturating_sub)

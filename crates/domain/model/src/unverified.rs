@@ -26,7 +26,7 @@ impl Receipt {
         let tenders = self
             .tenders
             .iter()
-            .filter(|tender| !tender.properties().is_verifiable);
+            .filter(|tender| !tender.kind().properties().is_verifiable);
         let mut entered = tenders.fold(0_i64, |sum, tender| {
             sum.saturating_add(tender.amount().minor())
         });

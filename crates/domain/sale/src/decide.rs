@@ -6,7 +6,7 @@ use catalog::{EmployeeId, Permission};
 use model::{
     Approver, CartCommand, CartEvent, CartPhase, CashMovement, Cashier, Command, DrawerCommand,
     Event, ItemCommand, LockReason, PricingCommand, Refusal, Register, ReturnCommand, SaleEvent,
-    SessionCommand, SessionEvent, StockCommand, TenderCommand, Training,
+    SessionCommand, SessionEvent, StockCommand, TenderCommand, TenderKind, Training,
 };
 
 use crate::cart::custom_amounts::CustomAmountArgs;
@@ -337,7 +337,7 @@ impl Decider<'_> {
     fn decide_tender_command(&self, command: &TenderCommand) -> Decision {
         match command {
             TenderCommand::TenderCash { amount, expect } => {
-                self.check_sale("cash", *expect)?;
+                self.check_sale(&TenderKind::Cash, *expect)?;
                 self.tender_cash(amount.as_deref())
             }
             TenderCommand::Tender {
@@ -345,7 +345,7 @@ impl Decider<'_> {
                 amount,
                 expect,
             } => {
-                self.check_sale(with.rule_kind(), *expect)?;
+                self.check_sale(&with.kind().rule_kind(), *expect)?;
                 self.pay_with(with, amount.as_deref())
             }
             TenderCommand::PayAccount { amount } => self.add_account_payment(amount.as_deref()),

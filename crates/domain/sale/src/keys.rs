@@ -10,7 +10,7 @@ use catalog::Role;
 use model::{
     Cart, CartCommand, CartPhase, Command, CustomerCommand, DocumentKind, DrawerCommand, Keys,
     Line, LineCommand, PaymentMethod, PricingCommand, Reason, RefundOption, Refusal, RefusedKey,
-    Register, ReturnCommand, SessionCommand, TenderCommand, Totals, custom_tender_name,
+    Register, ReturnCommand, SessionCommand, TenderCommand, TenderKind, Totals,
 };
 
 use crate::cart::open::editable_cart;
@@ -237,15 +237,9 @@ impl Trial<'_> {
         methods.extend(rate.map(|rate| PaymentMethod::ForeignCash {
             currency: rate.currency.to_string(),
         }));
-        let paid_with = refunds
-            .iter()
-            .filter_map(|one| custom_tender_name(&one.kind));
-        let custom = settings
-            .custom_tenders
-            .iter()
-            .map(String::as_str)
-            .chain(paid_with);
-        methods.extend(custom.map(|name| PaymentMethod::Custom {
+        let paid_with = refunds.iter().filter_map(|one| one.kind.custom_name());
+        let defined = settings.custom_tenders.iter().map(String::as_str);
+        methods.extend(defined.chain(paid_with).map(|name| PaymentMethod::Custom {
             name: name.to_owned(),
         }));
 
@@ -258,7 +252,7 @@ impl Trial<'_> {
         };
 
         for with in [None].into_iter().chain(methods.into_iter().map(Some)) {
-            let kind = with.as_ref().map_or("cash".to_owned(), PaymentMethod::kind);
+            let kind = with.as_ref().map_or(TenderKind::Cash, PaymentMethod::kind);
             let amount = with.as_ref().and_then(PaymentMethod::foreign_currency);
             let amount = amount.map(|_| "1".to_owned());
             let expect = None;
@@ -276,14 +270,14 @@ impl Trial<'_> {
                     .and_then(|()| self.check_payment(paying, with.as_ref())),
                 None => self.decide(&command),
             };
-            self.record(&kind, None, outcome);
+            self.record(&kind.to_string(), None, outcome);
         }
     }
 
     /// Runs the checks of a payment that do not depend on what the cashier enters. `None` is cash.
     fn check_payment(&self, paying: &PaymentState<'_>, with: Option<&PaymentMethod>) -> Result {
         let ctx = self.ctx;
-        let kind = with.map_or("cash", PaymentMethod::rule_kind);
+        let kind = &with.map_or(TenderKind::Cash, |with| with.kind().rule_kind());
         if let Some(with) = with {
             methods::check_accepted(with, &paying.settings)?;
         }

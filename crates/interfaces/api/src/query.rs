@@ -536,7 +536,7 @@ pub struct ReturnableLine {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TenderBalance {
     /// The tender type used for the refund, such as `cash`.
-    pub refund_kind: String,
+    pub refund_kind: model::TenderKind,
     pub refundable: Money,
 }
 
@@ -553,12 +553,12 @@ impl TenderBalance {
         };
         let mut funds = Vec::from_iter((0..).zip(receipt.funding()));
         funds.retain(|(_, fund)| !fund.line.is_some_and(is_final));
-        funds.sort_by_key(|(_, fund)| fund.origin.refund_method(mark));
+        funds.sort_by_key(|(_, fund)| fund.origin.refund_order(mark));
         let mut all = Vec::new();
         for (index, fund) in funds {
             let minor = sold.remainder.fund_minor(index).max(0);
             let balance = TenderBalance {
-                refund_kind: fund.origin.refund_kind(mark).to_owned(),
+                refund_kind: fund.origin.refund_kind(mark),
                 refundable: Money::from_minor(minor, receipt.change.currency()),
             };
             balance.add_to(&mut all);
@@ -584,8 +584,8 @@ impl ReceiptLookup {
         if model::ReceiptCode::is_gift(code) {
             self.name = model::ReceiptCode::gift_receipt_id(&self.name);
             for mut refund in std::mem::take(&mut self.refunds) {
-                if !model::TenderProperties::of(&refund.refund_kind).needs_rule {
-                    "store-credit".clone_into(&mut refund.refund_kind);
+                if !refund.refund_kind.properties().needs_rule {
+                    refund.refund_kind = model::TenderKind::StoreCredit;
                 }
                 refund.add_to(&mut self.refunds);
             }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{BusinessDay, DrawerCountTotals, LaneDayStatus, Sum, Tally};
+use model::{BusinessDay, DrawerCountTotals, DrawerKey, LaneDayStatus, Sum, Tally};
 use serde::{Deserialize, Serialize};
 
 use crate::SuspendedSaleSummary;
@@ -47,7 +47,7 @@ pub struct EndOfDayStatus {
     pub unfinished: Vec<SuspendedSaleSummary>,
     /// The results of the drawer counts since the last Z report, keyed like [`Tally::counts`]. This is `None`
     /// while there is still money to count, because counts are blind.
-    pub counts: Option<BTreeMap<String, DrawerCountTotals>>,
+    pub counts: Option<BTreeMap<DrawerKey, DrawerCountTotals>>,
     /// The number of this lane's receipts that the store has not applied yet.
     pub unreplicated_receipts: u64,
     /// The number and figures of the Z report, once the lane has closed the day.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog::{ForeignRate, Settings, TenderRule};
+use catalog::{ForeignRate, Settings, TenderKind};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -22,7 +22,7 @@ pub enum CardTerminalKind {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PaymentTypes {
     pub standalone_terminal: bool,
-    pub disabled: BTreeSet<String>,
+    pub disabled: BTreeSet<TenderKind>,
     pub custom: Vec<String>,
 }
 
@@ -32,22 +32,21 @@ pub struct TenderOptions {
     pub terminal: CardTerminalKind,
     /// The optional tender kinds that work in this store unless they are turned off. EBT needs a rule, points
     /// need a value, and foreign cash needs an exchange rate.
-    pub available: Vec<String>,
+    pub available: Vec<TenderKind>,
     pub types: PaymentTypes,
     pub foreign_rates: Vec<ForeignRate>,
 }
 
 impl TenderOptions {
     pub fn new(settings: &Settings, has_integrated_terminal: bool) -> TenderOptions {
-        let is_available = |kind: &&str| model::TenderKind::named(kind).is_set_up(settings);
-        let available = TenderRule::OPTIONAL_KINDS.into_iter().filter(is_available);
+        let kinds = TenderKind::OPTIONAL.into_iter();
         TenderOptions {
             terminal: match (has_integrated_terminal, settings.standalone_terminal) {
                 (true, _) => CardTerminalKind::Integrated,
                 (false, true) => CardTerminalKind::Standalone,
                 (false, false) => CardTerminalKind::None,
             },
-            available: available.map(str::to_owned).collect(),
+            available: kinds.filter(|kind| kind.is_set_up(settings)).collect(),
             types: PaymentTypes {
                 standalone_terminal: settings.standalone_terminal,
                 disabled: settings.disabled_tenders.clone(),
@@ -58,7 +57,7 @@ impl TenderOptions {
     }
 
     /// Returns whether customers can pay with an optional tender kind, such as `check`.
-    pub fn accepts(&self, kind: &str) -> bool {
-        self.available.iter().any(|known| known == kind) && !self.types.disabled.contains(kind)
+    pub fn accepts(&self, kind: &TenderKind) -> bool {
+        self.available.contains(kind) && !self.types.disabled.contains(kind)
     }
 }

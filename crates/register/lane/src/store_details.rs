@@ -1,7 +1,7 @@
 //! Sets up a new store.
 
 use api::{NewStore, QueryReply, SetupFault};
-use catalog::{Employee, Locale, Record, Role, Settings, TaxCategory, TaxId};
+use catalog::{Employee, Locale, Record, Role, Settings, TaxCategory, TaxId, TenderKind};
 use ledger::Edit;
 use money::Rate;
 
@@ -30,7 +30,7 @@ fn new_settings(new: &NewStore, country: catalog::Country, current: &Settings) -
         ..current.clone()
     };
     if !CHECK_COUNTRIES.contains(&country.code) {
-        settings.disabled_tenders.insert("check".to_owned());
+        settings.disabled_tenders.insert(TenderKind::Check);
     }
     settings
 }
@@ -92,9 +92,7 @@ fn not_saved(error: impl std::fmt::Display) -> SetupFault {
 fn gift_card(currency: money::Currency, language: catalog::Language) -> [Record; 2] {
     let mut item = admin::blank_item(&[], currency);
     item.id = GIFT_CARD_ID.into();
-    item.description = model::localize_tender_kind("gift-card", language)
-        .unwrap_or(GIFT_CARD_ID)
-        .to_owned();
+    item.description = TenderKind::GiftCard.localize(language).to_owned();
     item.selling.gift_card = true;
     item.selling.open_price = true;
 

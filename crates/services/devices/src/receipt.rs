@@ -240,7 +240,7 @@ impl ReceiptWriter {
     fn write_tenders(&mut self, receipt: &Receipt) {
         let locale = self.locale;
         for tender in &receipt.tenders {
-            self.write_amount(tender_name(tender.kind(), locale), tender.amount());
+            self.write_amount(tender.kind().localize(locale), tender.amount());
             if let Some(detail) = tender_detail(tender, locale) {
                 self.write_detail(detail);
             }
@@ -469,10 +469,6 @@ pub(crate) fn total_label(total: Money, locale: Locale) -> String {
         currency: currency.code(),
     }
     .localize(locale)
-}
-
-pub(crate) fn tender_name(kind: &str, locale: Locale) -> &str {
-    model::localize_tender_kind(kind, locale).unwrap_or(kind)
 }
 
 /// Returns the value of the items and its nonzero adjustments, which add up to the total.

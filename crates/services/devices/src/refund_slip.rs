@@ -2,10 +2,9 @@
 
 use catalog::Locale;
 use i18n::printout;
-use model::LocalTime;
+use model::{LocalTime, TenderKind};
 use money::Money;
 
-use crate::receipt::tender_name;
 use crate::{Block, Document, Emphasis};
 
 /// The contents of a slip for a refunded prepayment.
@@ -13,7 +12,7 @@ pub struct RefundSlip<'a> {
     pub store_name: &'a str,
     pub lane_name: &'a str,
     /// The kind and amount of each refunded tender.
-    pub tenders: &'a [(String, Money)],
+    pub tenders: &'a [(TenderKind, Money)],
     pub cashier_name: &'a str,
     pub approver_name: &'a str,
     pub at: LocalTime,
@@ -28,7 +27,7 @@ impl RefundSlip<'_> {
         doc.push_pair(self.lane_name, &at);
         doc.push(Block::Rule);
         for (kind, amount) in self.tenders {
-            doc.push_columns(Emphasis::Bold, tender_name(kind, locale), -*amount);
+            doc.push_columns(Emphasis::Bold, kind.localize(locale), -*amount);
         }
         doc.push(Block::Rule);
         let name = self.cashier_name;

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 
 use catalog::Locale;
-use model::{DrawerCountTotals, LocalTime, Sum, Sums, Tally};
+use model::{DrawerCountTotals, DrawerKey, LocalTime, Sum, Sums, Tally, TenderKind};
 use money::{Currency, Money};
 
 use crate::document::Label;
-use crate::receipt::tender_name;
 use crate::{Align, Block, Document, Emphasis};
 use i18n::{Text, printout};
 
@@ -93,7 +92,7 @@ impl ReportWriter<'_> {
     pub fn write_tally(&mut self, tally: &Tally) {
         self.write_sales(tally);
         let locale = self.locale;
-        let kind = |kind: &str| tender_name(kind, locale).to_owned();
+        let kind = |kind: &TenderKind| kind.localize(locale).to_owned();
         self.write_breakdown(printout::TENDERS, &tally.tenders, &kind);
         for (label, sum) in [
             (printout::TIPS, tally.tips),
@@ -120,19 +119,19 @@ impl ReportWriter<'_> {
             (printout::TAXABLE, &tally.taxable),
             (printout::EXEMPT_SALES, &tally.exempt),
         ] {
-            self.write_breakdown(title, sums, &str::to_owned);
+            self.write_breakdown(title, sums, &String::clone);
         }
         // Where no tax is split and only sales are taxed, these sections would repeat the ones above.
         if tally.taxable_parts != tally.taxable {
             self.write_breakdown(
                 printout::TAXES_BY_AUTHORITY,
                 &tally.tax_parts,
-                &str::to_owned,
+                &String::clone,
             );
             self.write_breakdown(
                 printout::TAXABLE_BY_AUTHORITY,
                 &tally.taxable_parts,
-                &str::to_owned,
+                &String::clone,
             );
         }
         self.write_promotions(&tally.promotions);
@@ -169,7 +168,7 @@ impl ReportWriter<'_> {
             };
             named.entry(name).or_default().merge(sum);
         }
-        self.write_breakdown(printout::PROMOTIONS, &named, &str::to_owned);
+        self.write_breakdown(printout::PROMOTIONS, &named, &String::clone);
     }
 
     fn write_drawer(&mut self, tally: &Tally) {
@@ -180,7 +179,7 @@ impl ReportWriter<'_> {
         self.write_sum(printout::DROPS, tally.drops);
         self.write_sum(printout::OVER_SHORT, tally.over_short);
         self.write_amount(
-            tender_name("cash", self.locale),
+            TenderKind::Cash.localize(self.locale),
             tally.expected_cash_minor(),
         );
         if !tally.counts.is_empty() {
@@ -264,9 +263,9 @@ impl ReportWriter<'_> {
     }
 
     /// Writes the drawer count for one currency or tender type.
-    fn write_drawer_count(&mut self, tender_or_currency: &str, sum: &DrawerCountTotals) {
-        let currency = tender_or_currency.parse().unwrap_or(self.currency);
-        let tender = tender_name(tender_or_currency, self.locale);
+    fn write_drawer_count(&mut self, key: &DrawerKey, sum: &DrawerCountTotals) {
+        let currency = key.currency(self.currency);
+        let tender = key.localize(self.locale);
         let locale = self.locale;
         let mut write = |label: &str, minor| {
             self.doc
@@ -296,7 +295,7 @@ impl ReportWriter<'_> {
         }
     }
 
-    fn write_breakdown(&mut self, title: Text, sums: &Sums, named: &dyn Fn(&str) -> String) {
+    fn write_breakdown<K>(&mut self, title: Text, sums: &Sums<K>, named: &dyn Fn(&K) -> String) {
         if sums.is_empty() {
             return;
         }

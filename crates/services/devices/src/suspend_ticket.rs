@@ -4,7 +4,7 @@
 use catalog::Locale;
 use model::{Cart, DocumentKind, LocalTime, SavedDocument};
 
-use crate::receipt::{ReceiptWriter, tender_name};
+use crate::receipt::ReceiptWriter;
 use crate::{Block, Document, Emphasis};
 use i18n::printout;
 
@@ -70,7 +70,7 @@ fn unpriced_items(mut doc: Document, cart: &Cart) -> Document {
     doc.push(Block::Rule);
     if let Some(paid) = cart.amount_paid().filter(|paid| !paid.is_zero()) {
         for tender in &cart.tenders {
-            doc.push_pair(tender_name(tender.kind(), locale), tender.amount());
+            doc.push_pair(tender.kind().localize(locale), tender.amount());
         }
         doc.push_columns(Emphasis::Bold, printout::PAID_SO_FAR, paid);
     }
@@ -84,7 +84,7 @@ fn priced_items(doc: Document, cart: &Cart, saved: &SavedDocument) -> Document {
     writer.write_items(&cart.rows(Some(&saved.totals)), &saved.totals);
     if let Some(paid) = cart.amount_paid().filter(|paid| !paid.is_zero()) {
         for tender in &cart.tenders {
-            writer.write_amount(tender_name(tender.kind(), locale), tender.amount());
+            writer.write_amount(tender.kind().localize(locale), tender.amount());
         }
         writer.write_emphasized_amount(Emphasis::Bold, printout::PAID_SO_FAR, paid);
         let left = saved.due - paid;

@@ -154,8 +154,7 @@ impl SalesRow {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TenderReportRow {
-    /// See [`model::Tender::kind`].
-    pub kind: String,
+    pub kind: model::TenderKind,
     pub count: u64,
     /// The amount tendered, less change and refunds.
     pub amount: Money,
@@ -312,7 +311,7 @@ pub struct ReceiptHit {
     pub lines: u32,
     pub total: Money,
     /// The kinds of tender.
-    pub tenders: Vec<String>,
+    pub tenders: Vec<model::TenderKind>,
     pub voided_by: Option<ReceiptId>,
 }
 

@@ -331,8 +331,11 @@ fn report(tally: &Tally) -> Vec<String> {
     ] {
         rows.push(format!("{name} {} × {}", sum.count, sum.amount));
     }
+    let by_name = |sums: &model::Sums<model::TenderKind>| {
+        model::Sums::from_iter(sums.iter().map(|(kind, sum)| (kind.to_string(), *sum)))
+    };
     for (kind, sums) in [
-        ("tender", &tally.tenders),
+        ("tender", &by_name(&tally.tenders)),
         ("department", &tally.departments),
         ("tax", &tally.taxes),
         ("taxed", &tally.taxable),
@@ -341,7 +344,10 @@ fn report(tally: &Tally) -> Vec<String> {
         ("taxed by", &tally.taxable_parts),
         ("promotion", &tally.promotions),
         ("hour", &tally.hours),
-        ("prepayments refunded in", &tally.refunded_prepayments),
+        (
+            "prepayments refunded in",
+            &by_name(&tally.refunded_prepayments),
+        ),
         ("cashier", &tally.cashiers),
     ] {
         for (name, sum) in sums {

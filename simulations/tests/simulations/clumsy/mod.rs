@@ -216,7 +216,7 @@ impl World {
             .flat_map(|it| &it.tenders)
             .chain(cart.iter().flat_map(|it| &it.tenders));
         let mut recorded =
-            Vec::from_iter(tenders.map(|it| (it.kind().to_owned(), it.amount().minor())));
+            Vec::from_iter(tenders.map(|it| (it.kind().to_string(), it.amount().minor())));
         recorded.retain(|(_, cents)| *cents != 0);
         let offer = self.offer.take();
         if let Some(((kind, cents), _)) = offer.clone().filter(|_| recorded != self.paid) {
@@ -555,7 +555,7 @@ impl Cashier {
             self.rng.between(0, 7),
             &gift_card,
         ) {
-            (Some(refund), ..) => (refund.kind.as_str(), -refund.amount.minor()),
+            (Some(refund), ..) => (refund.kind.id(), -refund.amount.minor()),
             _ if due <= 0 => ("cash", due),
             (_, 0 | 1, _) => ("card", due),
             (_, 2, _) => ("card", part),

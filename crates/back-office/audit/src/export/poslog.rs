@@ -13,7 +13,7 @@ use catalog::{CustomerId, EmployeeId};
 use ledger::Seq;
 use model::{
     CashMovement, DrawerEvent, Event, Line, LineTotal, LocalTime, Receipt, SaleEvent, SessionEvent,
-    TaxTotal, Tender, TenderKind, TenderProperties, Totals,
+    TaxTotal, Tender, Totals,
 };
 use money::{Money, Unit};
 use quick_xml::Writer;
@@ -121,7 +121,7 @@ impl PosLog {
                 self.amount("Amount", *float);
             }
             Event::Drawer(DrawerEvent::TenderDropped { kind, amount, .. }) => {
-                let kind = TenderKind::of_drawer_key(kind).0.properties().poslog_type;
+                let kind = kind.item_kind().0.properties().poslog_type;
                 self.open_control(head, Some(amount));
                 self.open_as("TenderPickup", "TenderType", kind);
                 self.tender_amount("Totals", kind, *amount);
@@ -181,7 +181,7 @@ impl PosLog {
 
     /// Writes the drawer count for one tender, either by denomination or as a total.
     fn write_count(&mut self, of: &TenderCount<'_>) {
-        let kind = TenderProperties::of(of.tender).poslog_type;
+        let kind = of.tender.properties().poslog_type;
         for (denomination, count) in of.pieces {
             let all = denomination.times(i64::from(*count));
             let denomination = denomination.to_string();
@@ -584,7 +584,7 @@ impl PosLog {
             let direction = if amount.is_negative() { "Up" } else { "Down" };
             return self.amount_with("Rounding", amount, &[("RoundingDirection", direction)]);
         }
-        let kind = tender.properties().poslog_type;
+        let kind = tender.kind().properties().poslog_type;
         let code = if amount.is_negative() {
             "Refund"
         } else {
@@ -648,7 +648,7 @@ impl PosLog {
                 self.close();
             }
             Tender::Custom { kind, .. } => {
-                let name = model::custom_tender_name(kind).unwrap_or(kind);
+                let name = kind.custom_name().unwrap_or(kind.id());
                 self.text_with("TenderName", &[("xmlns", "urn:lanemesh:poslog")], name);
             }
             Tender::Cash { .. }

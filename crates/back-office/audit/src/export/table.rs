@@ -11,7 +11,7 @@ use std::io::{self, Write};
 
 use catalog::CustomerId;
 use itertools::{Itertools, chain};
-use model::{DrawerEvent, Event, Line, LineTotal, Receipt};
+use model::{DrawerEvent, Event, Line, LineTotal, Receipt, TenderKind};
 use money::{Currency, Money};
 use reports::accounting::escape_formula;
 
@@ -121,12 +121,12 @@ impl<'r, W: Write> RowWriter<'r, W> {
             self.line(kind, line, Some(total))?;
         }
         for tender in &receipt.tenders {
-            self.amount_row("tender", tender.kind(), tender.amount())?;
+            self.amount_row("tender", &tender.kind(), tender.amount())?;
         }
         if receipt.change.is_zero() {
             Ok(())
         } else {
-            self.amount_row("change", "cash", -receipt.change)
+            self.amount_row("change", &TenderKind::Cash, -receipt.change)
         }
     }
 
@@ -154,23 +154,24 @@ impl<'r, W: Write> RowWriter<'r, W> {
                 let mut cells = <[String; 15]>::default();
                 cells[QUANTITY] = count.to_string();
                 cells[UNIT_PRICE] = denomination.to_string();
-                self.row("count", cells, Some((tender, amount)))?;
+                self.row("count", cells, Some((&tender.to_string(), amount)))?;
             }
             if pieces.is_empty() {
-                self.amount_row("count", tender, counted)?;
+                self.amount_row("count", &tender, counted)?;
             }
             let over = counted - expected;
             if !over.is_zero() {
                 let kind = if over.is_negative() { "short" } else { "over" };
-                self.amount_row(kind, tender, over)?;
+                self.amount_row(kind, &tender, over)?;
             }
         }
         Ok(())
     }
 
     /// Writes a row that has a tender and an amount but no item line.
-    fn amount_row(&mut self, kind: &str, tender: &str, amount: Money) -> csv::Result<()> {
-        self.row(kind, Default::default(), Some((tender, amount)))
+    fn amount_row(&mut self, kind: &str, tender: &TenderKind, amount: Money) -> csv::Result<()> {
+        let tender = tender.to_string();
+        self.row(kind, Default::default(), Some((&tender, amount)))
     }
 
     fn line(&mut self, kind: &str, line: &Line, total: Option<&LineTotal>) -> csv::Result<()> {

@@ -101,10 +101,6 @@ pub(crate) fn store_names(cx: &Cx) -> OfficeResult<BTreeMap<StoreId, String>> {
     cx.report(|db| reports::store_names(db, &cx.site.scope))
 }
 
-pub(crate) fn tender_name<'a>(cx: &Cx, kind: &'a str) -> &'a str {
-    model::localize_tender_kind(kind, cx.locale).unwrap_or(kind)
-}
-
 /// Shows a time as the store's own clock showed it.
 pub(crate) fn time_cell(cx: &Cx, at: LocalTime) -> DataCell {
     DataCell::new(

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use catalog::TenderKind;
 use model::{AccountUnit, BusinessDay, DatedPostings, Event, Figures, LaneId, PostingSums};
 use money::Currency;
 use schemars::JsonSchema;
@@ -30,7 +31,7 @@ pub struct DayFigures {
     #[serde(flatten)]
     pub sales: Figures,
     /// The net amount per kind of tender: the amount tendered minus change.
-    pub tenders: BTreeMap<String, i64>,
+    pub tenders: BTreeMap<TenderKind, i64>,
 }
 
 /// An error from adding to a [`DayTotal`]. Only a corrupt or forged event can cause it. Callers must skip
@@ -133,7 +134,7 @@ impl DayTotal {
             .filter(|sum| sum.from.class.holds_payments())
         {
             if let Some(kind) = sum.to.class.tender_kind(sum.to.name) {
-                accumulate(tenders.entry(kind.to_owned()).or_default(), sum.amount);
+                accumulate(tenders.entry(kind).or_default(), sum.amount);
             }
         }
 

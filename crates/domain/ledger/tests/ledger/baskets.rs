@@ -251,7 +251,7 @@ fn refund(store: &mut Store, lane: &mut Lane) {
                 assert!(left.minor() > 0, "nothing is left to refund to {kind}");
                 lane.execute(
                     store,
-                    &format!("with {}", kind.trim_start_matches("store-")),
+                    &format!("with {}", kind.id().trim_start_matches("store-")),
                 );
             }
             Err(refusal) => panic!("{refusal}"),
@@ -263,7 +263,7 @@ fn refund(store: &mut Store, lane: &mut Lane) {
 fn totals_by_refund_method(receipt: &Receipt) -> BTreeMap<String, i64> {
     let mut sums = BTreeMap::from([("cash".to_owned(), -receipt.change.minor())]);
     for tender in &receipt.tenders {
-        let method = match tender.kind() {
+        let method = match tender.kind().id() {
             "voucher" => "store-credit",
             kind => kind,
         };

@@ -7,7 +7,7 @@ use ledger::{
     DayFigures, DayTotal, Entry, ExceptionKind, Fact, LaneId, Outcome, Proposal, StoreId,
     TotalError,
 };
-use model::{BusinessDay, Figures};
+use model::{BusinessDay, Figures, TenderKind};
 use money::{Currency, Money};
 use proptest::prelude::*;
 
@@ -167,7 +167,7 @@ fn totals_and_stock_match_the_receipts() {
             ..Figures::default()
         },
         // The cash total is net of change.
-        tenders: [("cash".to_owned(), minor)].into(),
+        tenders: [(TenderKind::Cash, minor)].into(),
         ..DayFigures::zero(Currency::USD)
     };
     let day = |text: &str| text.parse::<BusinessDay>().unwrap();
@@ -244,7 +244,7 @@ fn adding_totals_is_atomic() {
         (
             figures.sales.receipts,
             figures.sales.total,
-            figures.tenders["cash"]
+            figures.tenders[&TenderKind::Cash]
         ),
         (2, 150, 150)
     );

@@ -187,7 +187,7 @@ impl Stage {
         let cart = samples::full_cart(CartPhase::Selling).id;
         let ebt = samples::tenders()
             .into_iter()
-            .filter(|it| it.kind() == "ebt");
+            .filter(|it| it.kind() == model::TenderKind::Ebt);
         events.extend(ebt.map(|tender| Event::Cart(CartEvent::Tendered { cart, tender })));
         for event in events {
             sale::evolve(&mut register, &event);

@@ -9,7 +9,7 @@ use catalog::{Item, Record, Reference};
 use ledger::{DayFigures, DayTotal, DayTotals, StoreView, Table, Tables};
 use model::{
     AccountClass, AccountUnit, BusinessDay, CardEvent, CardOperation, CardResponse, DrawerEvent,
-    Event, Refusal, Share, Tally,
+    Event, Refusal, Share, Tally, TenderKind,
 };
 use money::Currency;
 use promotions::workload::{Product, SplitMix};
@@ -146,11 +146,11 @@ fn a_card_deposit_is_a_payment_and_a_liability_on_the_day_it_is_made() {
     shop.run("customer 700 / scan radio / with card 40 / keep order");
     let (report, figures) = shop.today();
     assert_eq!(
-        (report.tenders["card"].amount, report.prepaid),
+        (report.tenders[&TenderKind::Card].amount, report.prepaid),
         (4000, 4000)
     );
     assert_eq!(
-        (figures.tenders["card"], figures.sales.prepaid),
+        (figures.tenders[&TenderKind::Card], figures.sales.prepaid),
         (4000, 4000)
     );
     assert_eq!((figures.sales.gross, report.sales.gross), (0, 0));
@@ -160,10 +160,13 @@ fn a_card_deposit_is_a_payment_and_a_liability_on_the_day_it_is_made() {
     shop.run("resume S1-1 / with card");
     let (report, figures) = shop.today();
     assert_eq!(
-        (report.tenders["card"].amount, report.prepaid),
+        (report.tenders[&TenderKind::Card].amount, report.prepaid),
         (5900, -4000)
     );
-    assert_eq!((figures.tenders["card"], figures.sales.gross), (5900, 9900));
+    assert_eq!(
+        (figures.tenders[&TenderKind::Card], figures.sales.gross),
+        (5900, 9900)
+    );
     assert_eq!(shop.balance(AccountClass::Prepaid), 0);
     assert_eq!(shop.balance(AccountClass::CardClearing), 9900);
 }

@@ -14,14 +14,14 @@ use model::{
     AccountClass, CardApproval, CardCharge, CardEvent, CardOperation, CardPayment, CardRequest,
     CardResponse, CardTenderRef, CardWriteOff, Cart, CartDiscount, CartEvent, CartId, CartPhase,
     CashMovement, ClosedBooks, ClosingCount, CustomerConcern, CustomerEvent, CustomerSnapshot,
-    Demand, DiscountValue, DocumentKind, DrawerCount, DrawerEvent, Event, Fund,
+    Demand, DiscountValue, DocumentKind, DrawerCount, DrawerEvent, DrawerKey, Event, Fund,
     InheritedCardRequest, KeptPrices, KitTax, LaneCondition, LimitedResource, Line, LineDetail,
     LinePortion, LineTotal, LockReason, ModeKind, OfflineCardPayment, OpeningBalance,
     OverrideReason, PeerLink, PointsTotal, Portion, PostVoid, PresentedCoupon, PromotionTotal,
     PurchaseHistory, Receipt, RefusedScan, Reservation, ReturnBasis, ReturnFunding, ReturnOrigin,
     Returner, Risk, SaleEvent, SaleSite, SavedDocument, SessionEvent, Share, ShareId, StatusChange,
     StockEvent, StockOperation, TakeoverSource, Tally, TaxDetail, TaxPartTotal, TaxRules, TaxTotal,
-    Tender, Terms, TrainingEvent, UnreceiptedReturn, custom_tender_kind,
+    Tender, TenderKind, Terms, TrainingEvent, UnreceiptedReturn,
 };
 use money::{Currency, Money, Quantity, Rate, Rounding, Unit};
 use promotions::PricedUnits;
@@ -132,7 +132,7 @@ fn funds() -> Vec<Fund> {
         Origin::StandaloneCard,
         Origin::Ebt,
         Origin::Custom {
-            kind: "custom:Transfer".to_owned(),
+            kind: TenderKind::Custom("Transfer".to_owned()),
         },
         Origin::Account {
             store: store(),
@@ -402,7 +402,7 @@ pub fn tenders() -> Vec<Tender> {
         },
         Tender::StandaloneCard { amount },
         Tender::Custom {
-            kind: custom_tender_kind("Venmo"),
+            kind: TenderKind::Custom("Venmo".to_owned()),
             amount,
         },
         Tender::Ebt {
@@ -973,13 +973,13 @@ fn day_events() -> Vec<Event> {
         },
         DrawerEvent::PrepaymentRefunded {
             cart: cart(),
-            tenders: vec![("cash".to_owned(), eur(30_000))],
+            tenders: vec![(TenderKind::Cash, eur(30_000))],
             cashier: by(),
             by: by(),
             at,
         },
         DrawerEvent::TenderDropped {
-            kind: "EUR".to_owned(),
+            kind: DrawerKey::Cash(money::Currency::EUR),
             amount: eur(1000),
             day,
             by: by(),
@@ -989,13 +989,13 @@ fn day_events() -> Vec<Event> {
             pieces: vec![(usd(2000), 3), (usd(25), 4)],
             counted: usd(6100),
             expected: usd(6050),
-            others: [("EUR".to_owned(), euros.clone())].into(),
+            others: [(DrawerKey::Cash(money::Currency::EUR), euros.clone())].into(),
             stays: usd(5000),
             dropped: usd(2000),
             replaces: Some(Box::new(ClosingCount {
                 counted: usd(61_000),
                 expected: usd(6050),
-                others: [("EUR".to_owned(), euros)].into(),
+                others: [(DrawerKey::Cash(money::Currency::EUR), euros)].into(),
                 stays: usd(5000),
                 dropped: usd(2000),
                 day,

@@ -312,7 +312,7 @@ impl Chain {
             .filter(|last| Some(*last) != before.as_ref());
         for tender in new.flat_map(|receipt| &receipt.tenders) {
             if tender.amount().is_negative() {
-                *self.refunds.entry(tender.kind().to_owned()).or_default() -=
+                *self.refunds.entry(tender.kind().to_string()).or_default() -=
                     tender.amount().minor();
             }
         }

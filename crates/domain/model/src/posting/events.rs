@@ -166,7 +166,7 @@ impl Tender {
 
     /// Whether money moves as soon as this tender is accepted. Otherwise it only holds a balance.
     fn moves_at_once(&self) -> bool {
-        self.properties().location != TenderLocation::Ledger
+        self.kind().properties().location != TenderLocation::Ledger
     }
 
     /// Whether the lane that accepted this tender posts it even if another lane takes over the sale. A card

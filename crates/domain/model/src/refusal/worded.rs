@@ -8,7 +8,7 @@ use itertools::Itertools;
 use money::{Money, MoneyError, Quantity, QuantityError, Unit};
 
 use super::Reason;
-use crate::{BusinessDay, MaskedCode};
+use crate::{BusinessDay, MaskedCode, TenderKind};
 
 /// Declares an enum with a Fluent message for every variant. The message id is a prefix plus the variant's
 /// name in kebab case: `NoSale` with the prefix "refusal-" becomes `refusal-no-sale`. The variant's fields
@@ -91,7 +91,7 @@ pub(super) fn id(name: &str) -> String {
     id
 }
 
-/// A value that can be formatted as a message argument. Dates, quantities and tender types are plain strings,
+/// A value that can be formatted as a message argument. Dates, quantities and quoted tenders are plain strings,
 /// so the field name determines how they are formatted.
 pub(super) trait MessageArgument {
     fn format_argument(&self, name: &str, locale: Locale) -> String;
@@ -107,15 +107,17 @@ impl MessageArgument for String {
             "left" => locale.format_decimal(self),
             "day" | "expires" | "best_before" => locale.format_date(self),
             "time" => locale.format_time(self),
-            "tender" => match TEXTS.find(locale, &format!("with-{self}")) {
-                Some(known) => known.to_owned(),
-                // A tender kind from a later release, or one defined by the store.
-                None => with::Other {
-                    tender: crate::custom_tender_name(self).unwrap_or(self),
-                }
-                .localize(locale),
-            },
+            "tender" => TEXTS.format(locale, &format!("with-{self}"), []),
             _ => self.clone(),
+        }
+    }
+}
+
+impl MessageArgument for TenderKind {
+    fn format_argument(&self, name: &str, locale: Locale) -> String {
+        match self.custom_name() {
+            Some(tender) => with::Other { tender }.localize(locale),
+            None => self.to_string().format_argument(name, locale),
         }
     }
 }

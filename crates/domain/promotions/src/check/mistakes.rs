@@ -1,6 +1,6 @@
 //! Finds promotions that are valid but probably not what their author meant.
 
-use catalog::TenderRule;
+use catalog::TenderKind;
 use money::{Currency, Money, Rate};
 
 use super::{Finding, FindingKind};
@@ -70,11 +70,12 @@ fn suspicious_steps<T>(steps: &[(T, RewardSpec)]) -> Option<String> {
 /// Reports a tender name that looks like a typo. A typo would otherwise go unnoticed, because unknown names
 /// are treated as card brands.
 fn misspelled_tender(tender: &str) -> Option<String> {
+    let kinds = TenderKind::WITH_RULES.map(|kind| kind.id());
     let meant = match tender.trim_end_matches("-card") {
-        _ if TenderRule::KINDS.contains(&tender) => return None,
+        _ if kinds.contains(&tender) => return None,
         "credit" | "debit" => "card",
         "cheque" => "check",
-        _ => TenderRule::KINDS
+        _ => kinds
             .into_iter()
             .find(|kind| edit_distance(tender, kind) == 1)?,
     };

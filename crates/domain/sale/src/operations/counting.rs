@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 
 use catalog::{Permission, Settings};
 use model::{
-    ClosingCount, CountedCash, DrawerContents, DrawerCount, DrawerEvent, Event, Reason, Refusal,
-    Register,
+    ClosingCount, CountedCash, DrawerContents, DrawerCount, DrawerEvent, DrawerKey, Event, Reason,
+    Refusal, Register,
 };
 use money::Money;
 
@@ -135,22 +135,23 @@ fn count_piles(
     register: &Register,
     counted: &[CountedCash],
     settings: &Settings,
-) -> Result<(DrawerCount, BTreeMap<String, DrawerCount>)> {
+) -> Result<(DrawerCount, BTreeMap<DrawerKey, DrawerCount>)> {
     let contents = &register.contents;
     let mut own = DrawerCount::new(settings.currency, contents.cash_minor);
     let mut others = BTreeMap::new();
-    for (kind, expected) in contents.others.iter().filter(|(_, minor)| **minor != 0) {
-        if let Some((kind, currency)) = parse_drawer_key(Some(kind), register, settings)? {
-            others.insert(kind, DrawerCount::new(currency, *expected));
+    for (key, expected) in &contents.others {
+        if *expected != 0 && *key != DrawerKey::Cash(settings.currency) {
+            let pile = DrawerCount::new(key.currency(settings.currency), *expected);
+            others.insert(key.clone(), pile);
         }
     }
 
     for row in counted {
         match parse_drawer_key(row.kind.as_deref(), register, settings)? {
             None => add_row(&mut own, row)?,
-            Some((kind, currency)) => {
-                let pile = others.entry(kind);
-                add_row(pile.or_insert_with(|| DrawerCount::new(currency, 0)), row)?;
+            Some(key) => {
+                let empty = DrawerCount::new(key.currency(settings.currency), 0);
+                add_row(others.entry(key).or_insert(empty), row)?;
             }
         }
     }

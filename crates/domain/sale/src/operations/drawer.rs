@@ -2,7 +2,8 @@
 
 use catalog::{EmployeeId, Permission, Settings};
 use model::{
-    CashMovement, DrawerEvent, Event, Reason, Refusal, Register, TenderKind, truncate_text,
+    CashMovement, DrawerEvent, DrawerKey, Event, Reason, Refusal, Register, TenderKind,
+    truncate_text,
 };
 use money::{Currency, Money};
 
@@ -143,26 +144,20 @@ impl Decider<'_> {
     /// Moves cash, checks or vouchers from the drawer to the safe.
     pub fn drop_to_safe(&self, amount: &str, kind: Option<&str>) -> Decision {
         let named = parse_drawer_key(kind, self.register, &self.settings())?;
-        let (Some((kind, currency)), Some(_)) = (named, &self.register.drawer) else {
+        let (Some(kind), Some(_)) = (named, &self.register.drawer) else {
             return self.move_cash(CashMovement::Drop, amount, "");
         };
 
         self.require(Permission::CashDrop)?;
         self.check_drawer_assigned()?;
 
-        let amount = parse_movement_amount(amount, currency)?;
+        let amount = parse_movement_amount(amount, kind.currency(self.currency()))?;
         if amount.is_zero() {
             return Err(Refusal::bad_amount(Reason::ZeroMovement));
         }
 
-        let held_minor = self
-            .register
-            .contents
-            .others
-            .get(&kind)
-            .copied()
-            .unwrap_or(0);
-        self.check_in_drawer(amount, held_minor)?;
+        let held_minor = self.register.contents.others.get(&kind);
+        self.check_in_drawer(amount, held_minor.copied().unwrap_or(0))?;
 
         Ok(vec![Event::Drawer(DrawerEvent::TenderDropped {
             kind,
@@ -204,29 +199,27 @@ pub(crate) fn parse_movement_amount(text: &str, currency: Currency) -> Result<Mo
     }
 }
 
-/// Parses `kind`, which is either a currency code or one of the words `check` and `voucher`. Returns it
-/// together with its currency, or `None` for local cash.
+/// Parses `kind`, which is either a currency code or one of the words `check` and `voucher`. Returns `None` for
+/// local cash.
 pub(crate) fn parse_drawer_key(
     kind: Option<&str>,
     register: &Register,
     settings: &Settings,
-) -> Result<Option<(String, Currency)>> {
+) -> Result<Option<DrawerKey>> {
     let Some(kind) = kind.filter(|kind| *kind != settings.currency.code()) else {
         return Ok(None);
     };
-    if TenderKind::named(kind).is_paper() {
-        return Ok(Some((kind.to_owned(), settings.currency)));
+    if let Some(paper) = kind.parse().ok().filter(TenderKind::is_paper) {
+        return Ok(Some(DrawerKey::Paper(paper)));
     }
 
-    let mut accepted = settings
-        .foreign_cash
-        .iter()
-        .map(|rate| rate.currency.code());
-    // The drawer may still hold a currency that the store no longer accepts.
-    let is_held = register.contents.others.contains_key(kind);
-    let is_known = is_held || accepted.any(|code| code == kind);
-    if is_known && let Ok(currency) = kind.parse() {
-        return Ok(Some((kind.to_owned(), currency)));
+    if let Ok(currency) = kind.parse() {
+        let key = DrawerKey::Cash(currency);
+        let mut accepted = settings.foreign_cash.iter().map(|rate| rate.currency);
+        // The drawer may still hold a currency that the store no longer accepts.
+        if accepted.any(|one| one == currency) || register.contents.others.contains_key(&key) {
+            return Ok(Some(key));
+        }
     }
     Err(Refusal::CurrencyNotAccepted {
         currency: kind.chars().take(3).collect(),

@@ -21,8 +21,8 @@
 use catalog::{Permission, Role, code_contains_card_data, normalize_brand};
 use model::{
     CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Cart,
-    CartEvent, CartId, Cashier, Command, DrawerCommand, Event, PendingCardRequest, Reason,
-    RefundMethod, Refusal, Register, Tender, TenderCommand, truncate_text,
+    CartEvent, CartId, Cashier, Command, DrawerCommand, Event, PendingCardRequest, Reason, Refusal,
+    Register, Tender, TenderCommand, TenderKind, truncate_text,
 };
 use money::Money;
 
@@ -80,7 +80,7 @@ impl Decider<'_> {
         }
 
         let terminal = self.terminal.ok_or(Refusal::NoTerminal)?;
-        let mut paying = PaymentState::begin(self.register, "card", self.ctx)?;
+        let mut paying = PaymentState::begin(self.register, &TenderKind::Card, self.ctx)?;
         let left = paying.remaining_due();
         let operation = if left.is_negative() {
             self.refund_operation(&paying, -left, amount)?
@@ -106,7 +106,7 @@ impl Decider<'_> {
         let left = paying.remaining_due();
         let amount = match amount {
             Some(text) => parse_amount(text, left)?,
-            None => paying.payable_amount("card")?,
+            None => paying.payable_amount(&TenderKind::Card)?,
         };
 
         if amount.is_zero() {
@@ -115,7 +115,7 @@ impl Decider<'_> {
         if amount > left {
             return Err(Refusal::OverTender { left });
         }
-        paying.check_tender_rules("card", amount)?;
+        paying.check_tender_rules(&TenderKind::Card, amount)?;
 
         let tip = tip.map(|text| parse_amount(text, left)).transpose()?;
         let tip = tip.filter(|tip| !tip.is_zero());
@@ -146,7 +146,7 @@ impl Decider<'_> {
             return Err(Refusal::bad_amount(Reason::CardRefundOutOfRange(most)));
         }
         debug_assert!(amount <= owed, "a refund never exceeds what is owed");
-        refunds.check_allowed(RefundMethod::Card, amount)?;
+        refunds.check_allowed(&TenderKind::Card, amount)?;
 
         Ok(CardOperation::Refund {
             amount,

@@ -7,18 +7,23 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use catalog::{ItemFilter, Reference, Settings, TenderRule};
-use model::{Cart, Line, Tender, TenderProperties, Totals};
+use model::{Cart, Line, Tender, TenderKind, Totals};
 use money::Money;
 
 use crate::input::min_amount;
 use crate::returns::portions;
 
 /// Returns the store's rule for a tender type, if that rule excludes any items.
-pub(crate) fn restriction<'a>(settings: &'a Settings, kind: &str) -> Option<&'a TenderRule> {
+pub(crate) fn restriction<'a>(settings: &'a Settings, kind: &TenderKind) -> Option<&'a TenderRule> {
     settings
         .tenders
         .get(kind)
         .filter(|rule| rule.is_restricted())
+}
+
+/// Whether the tender may never pay for this line, whatever the store's rule says.
+pub(crate) fn is_barred(kind: &TenderKind, line: &Line) -> bool {
+    kind.properties().needs_rule && line.is_non_merchandise()
 }
 
 /// Whether the rule allows paying for this line. A kit is excluded if any of its components is.
@@ -42,20 +47,20 @@ pub(crate) fn payable_minor(
     cart: &Cart,
     totals: &Totals,
     reference: &dyn Reference,
-    kind: &str,
+    kind: &TenderKind,
 ) -> i64 {
     let settings = &*reference.settings();
     let brought = portions::brought(cart.live_lines());
     let brought = brought
         .iter()
-        .map(|fund| (fund.origin.rule_kind(), fund.minor));
+        .map(|fund| (fund.origin.kind().rule_kind(), fund.minor));
     let tendered = cart
         .tenders
         .iter()
-        .map(|one| (one.rule_kind(), one.amount().minor()));
+        .map(|one| (one.kind().rule_kind(), one.amount().minor()));
     let payments = Vec::from_iter(brought.chain(tendered));
 
-    let used: BTreeSet<&str> = payments.iter().map(|(kind, _)| *kind).collect();
+    let used: BTreeSet<&TenderKind> = payments.iter().map(|(kind, _)| kind).collect();
     let mut groups = vec![vec![kind]];
     for other in used {
         if other != kind && restriction(settings, other).is_some() {
@@ -68,17 +73,17 @@ pub(crate) fn payable_minor(
     }
 
     // A line that a tender may never pay for must not make room for it on an excluded item.
-    let may_pay = |kind: &str, line: &Line| {
-        !TenderProperties::of(kind).is_barred_from(line)
+    let may_pay = |kind: &TenderKind, line: &Line| {
+        !is_barred(kind, line)
             && restriction(settings, kind).is_some_and(|rule| allows(rule, line, reference))
     };
 
-    let left = |group: &Vec<&str>| {
+    let left = |group: &Vec<&TenderKind>| {
         let lines = cart.live_lines().zip(&totals.lines);
         let sold = lines.filter(|(line, _)| line.detail.returned.is_none());
         let allowed = sold.filter(|(line, _)| group.iter().any(|kind| may_pay(kind, line)));
         let costs = allowed.map(|(line, cost)| cost.value_minor(line));
-        let paid = payments.iter().filter(|(kind, _)| group.contains(kind));
+        let paid = payments.iter().filter(|(kind, _)| group.contains(&kind));
         costs.chain(paid.map(|(_, minor)| -minor)).sum::<i64>()
     };
     groups.iter().map(left).min().unwrap_or(0).max(0)

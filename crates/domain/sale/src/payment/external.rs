@@ -18,7 +18,7 @@ impl Decider<'_> {
             return Ok(());
         }
 
-        let paying = PaymentState::begin(self.register, "card", self.ctx);
+        let paying = PaymentState::begin(self.register, &TenderKind::Card, self.ctx);
         let refunds = match paying {
             Ok(paying) if paying.remaining_due().is_negative() => paying.refund_plan(self.ctx),
             _ => return Ok(()),
@@ -49,7 +49,7 @@ impl Decider<'_> {
         let mut lines = self.register.cart.iter().flat_map(Cart::live_lines);
         lines.any(|line| line.detail.returned.is_some())
             && (refund_options(self.register, self.ctx).first())
-                .is_some_and(|next| TenderKind::named(&next.kind).is_standalone_card())
+                .is_some_and(|next| next.kind == TenderKind::StandaloneCard)
     }
 
     /// Checks a card payment or refund that belongs on the standalone terminal. If it is allowed, the refusal

@@ -96,8 +96,8 @@ impl Flow {
 
 /// Whether an origin may only pay for certain items.
 fn is_restricted(origin: &FundOrigin, reference: &dyn Reference) -> bool {
-    origin.properties().needs_rule
-        || ebt::restriction(&reference.settings(), origin.rule_kind()).is_some()
+    let kind = origin.kind().rule_kind();
+    kind.properties().needs_rule || ebt::restriction(&reference.settings(), &kind).is_some()
 }
 
 fn may_pay(origin: &FundOrigin, line: &Line, reference: &dyn Reference) -> bool {
@@ -106,11 +106,11 @@ fn may_pay(origin: &FundOrigin, line: &Line, reference: &dyn Reference) -> bool 
         return true;
     }
     let settings = reference.settings();
-    let rule = ebt::restriction(&settings, origin.rule_kind());
-    let properties = origin.properties();
-    rule.map_or(!properties.needs_rule, |rule| {
+    let kind = origin.kind().rule_kind();
+    let rule = ebt::restriction(&settings, &kind);
+    rule.map_or(!kind.properties().needs_rule, |rule| {
         ebt::allows(rule, line, reference)
-    }) && !properties.is_barred_from(line)
+    }) && !ebt::is_barred(&kind, line)
 }
 
 /// Pays for the lines that cost something. A fund that names a line pays for that line.
@@ -206,7 +206,7 @@ pub(crate) fn check_exchange(cart: &Cart, totals: &Totals, reference: &dyn Refer
     let blocked = origins.find(|origin| sold().any(|line| !may_pay(origin, line, reference)));
     match blocked {
         Some(origin) => Err(Refusal::RestrictedExchange {
-            tender: origin.rule_kind().to_owned(),
+            tender: origin.kind().rule_kind(),
         }),
         None => Ok(()),
     }
@@ -234,7 +234,7 @@ pub(crate) fn for_receipt(receipt: &Receipt, reference: &dyn Reference) -> Optio
 
     for mut fund in payments.iter().cloned() {
         // An EBT tender names its lines, because it determined their tax.
-        if fund.origin.properties().needs_rule {
+        if fund.origin.kind().properties().needs_rule {
             for (line, amount) in receipt.tenders.iter().flat_map(Tender::covered_lines) {
                 let mut part = fund.split_off(amount.minor());
                 part.line = Some(*line);

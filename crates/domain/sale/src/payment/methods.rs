@@ -1,7 +1,7 @@
 //! Dispatches a payment or refund to its payment method.
 
 use catalog::{Permission, Settings};
-use model::{FundOrigin, PaymentMethod, Reason, Refusal, Tender};
+use model::{FundOrigin, PaymentMethod, Reason, Refusal, Tender, TenderKind};
 use money::Money;
 
 use crate::cart::barcodes::parse_new_number;
@@ -18,7 +18,8 @@ impl Decider<'_> {
             return self.pay_by_card(tip.as_deref(), amount);
         }
 
-        let mut paying = PaymentState::begin(self.register, with.rule_kind(), self.ctx)?;
+        let kind = with.kind().rule_kind();
+        let mut paying = PaymentState::begin(self.register, &kind, self.ctx)?;
         if paying.remaining_due().is_negative() {
             let tender = self.refund_tender(&paying, with, amount)?;
             return paying.apply_tenders(vec![tender], self);
@@ -31,7 +32,7 @@ impl Decider<'_> {
         } else {
             self.payment_tender(&mut paying, with, amount)?
         };
-        paying.check_tender_rules(with.rule_kind(), tender.amount())?;
+        paying.check_tender_rules(&kind, tender.amount())?;
         paying.apply_tenders(vec![tender], self)
     }
 
@@ -45,13 +46,14 @@ impl Decider<'_> {
         let requested = entered
             .map(|text| parse_amount(text, paying.remaining_due()))
             .transpose()?;
-        let left = paying.payable_amount(with.rule_kind())?;
+        let kind = with.kind().rule_kind();
+        let left = paying.payable_amount(&kind)?;
         let amount = requested.unwrap_or(left);
         if amount.is_zero() {
             return Err(Refusal::bad_amount(Reason::ZeroTender));
         }
 
-        let max = paying.max_tender(with.rule_kind());
+        let max = paying.max_tender(&kind);
         if amount > max && !matches!(with, PaymentMethod::Voucher { .. }) {
             return Err(Refusal::OverTender { left: max });
         }
@@ -91,17 +93,16 @@ impl Decider<'_> {
         with: &PaymentMethod,
         amount: Option<&str>,
     ) -> Result<Tender> {
-        let kind = with.tender_kind();
+        let kind = with.kind();
         if !kind.takes_refunds() {
             return Err(Refusal::NotForRefunds);
         }
 
-        let method = kind.properties().refund;
         let owed = -paying.remaining_due();
         let refunds = paying.refund_plan(self.ctx);
         let amount = match amount {
             Some(text) => parse_amount(text, owed)?,
-            None => refunds.default_amount(method),
+            None => refunds.default_amount(&kind),
         };
         if amount > owed {
             return Err(Refusal::bad_amount(Reason::RefundTooLarge(owed)));
@@ -109,9 +110,9 @@ impl Decider<'_> {
         if amount.is_zero() {
             return Err(Refusal::bad_amount(Reason::ZeroTender));
         }
-        refunds.check_allowed(method, amount)?;
+        refunds.check_allowed(&kind, amount)?;
 
-        let source = refunds.source(method, amount);
+        let source = refunds.source(&kind, amount);
         let payer = match source {
             Some(FundOrigin::Account { customer, .. } | FundOrigin::Points { customer, .. }) => {
                 Some(customer)
@@ -145,13 +146,13 @@ impl Decider<'_> {
             // An external tender refunds only what it paid, unless a manager overrides the refund method.
             _ => {
                 let tender = external_tender(with, amount);
-                match source.map(FundOrigin::rule_kind) {
-                    Some(paid_with) if paid_with == tender.rule_kind() => Ok(tender),
+                match source.map(FundOrigin::kind) {
+                    Some(paid_with) if paid_with == kind => Ok(tender),
                     _ if refunds.allows_any_method() => {
                         check_accepted(with, &paying.settings).map(|()| tender)
                     }
                     Some(paid_with) => Err(Refusal::RefundFirst {
-                        tender: paid_with.to_owned(),
+                        tender: paid_with,
                         left: -amount,
                     }),
                     None if kind.is_card() => Err(Refusal::NoCardToRefund),
@@ -180,13 +181,9 @@ pub(crate) fn check_accepted(with: &PaymentMethod, settings: &Settings) -> Resul
 
 /// Builds a tender for a standalone terminal or a custom tender.
 fn external_tender(with: &PaymentMethod, amount: Money) -> Tender {
-    if with.tender_kind().is_card() {
-        Tender::StandaloneCard { amount }
-    } else {
-        Tender::Custom {
-            kind: with.kind(),
-            amount,
-        }
+    match with.kind() {
+        TenderKind::StandaloneCard => Tender::StandaloneCard { amount },
+        kind => Tender::Custom { kind, amount },
     }
 }
 

@@ -43,7 +43,7 @@ pub(crate) fn refund_event(
     ctx: &Context<'_>,
 ) -> Option<Event> {
     let tenders = affected(register, number);
-    let tenders = Vec::from_iter(tenders.map(|tender| (tender.kind().to_owned(), tender.amount())));
+    let tenders = Vec::from_iter(tenders.map(|tender| (tender.kind(), tender.amount())));
     if tenders.is_empty() {
         return None;
     }

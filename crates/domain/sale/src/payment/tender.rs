@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use catalog::Settings;
 use model::{
-    CardOperation, CardRequest, Cart, CartEvent, CartId, CartPhase, EBT_TENDER_KIND, Event,
-    ExpectedSale, LocalTime, Reason, Receipt, ReceiptDetail, ReceiptId, RefundMethod, Refusal,
-    Register, SaleEvent, Tender, Totals, sum_unverified,
+    CardOperation, CardRequest, Cart, CartEvent, CartId, CartPhase, Event, ExpectedSale, LocalTime,
+    Reason, Receipt, ReceiptDetail, ReceiptId, Refusal, Register, SaleEvent, Tender, TenderKind,
+    Totals, sum_unverified,
 };
 use money::{Money, Rounding};
 use promotions::CompiledBook;
@@ -58,10 +58,10 @@ pub(crate) struct PaymentState<'a> {
 }
 
 impl<'a> PaymentState<'a> {
-    /// Starts or continues a payment with the given tender type, such as `cash`.
+    /// Starts or continues a payment with this kind of tender.
     pub fn begin(
         register: &'a Register,
-        tender: &str,
+        tender: &TenderKind,
         ctx: &Context<'a>,
     ) -> Result<PaymentState<'a>> {
         let cart = register.require_sale()?;
@@ -172,7 +172,7 @@ impl<'a> PaymentState<'a> {
 
     /// Returns the part of the amount due that this tender is allowed to pay. Refuses the tender if no items
     /// are eligible.
-    pub fn payable_amount(&self, tender: &str) -> Result<Money> {
+    pub fn payable_amount(&self, tender: &TenderKind) -> Result<Money> {
         let left = self.remaining_due();
         if left.minor() <= 0 || ebt::restriction(&self.settings, tender).is_none() {
             return Ok(left);
@@ -208,9 +208,9 @@ impl<'a> PaymentState<'a> {
     /// Builds an EBT tender and removes the tax from the amount it covers.
     pub fn ebt_tender(&mut self, requested: Option<Money>) -> Result<Tender> {
         let settings = self.settings.clone();
-        let rule = ebt::restriction(&settings, EBT_TENDER_KIND).ok_or(Refusal::EbtNotAccepted)?;
+        let rule = ebt::restriction(&settings, &TenderKind::Ebt).ok_or(Refusal::EbtNotAccepted)?;
         let totals = self.compute_totals();
-        let payable = self.payable_amount(EBT_TENDER_KIND)?;
+        let payable = self.payable_amount(&TenderKind::Ebt)?;
         let mut max = min_amount(requested.unwrap_or(payable), payable);
 
         // Removing tax lowers the amount due. EBT never gives change, so the tender may then have to shrink.
@@ -220,7 +220,7 @@ impl<'a> PaymentState<'a> {
             let tender = ebt::ebt_tender(&self.cart, &totals, rule, self.reference, max);
             let amount = tender.amount();
             if amount.is_zero() || requested.is_some_and(|requested| requested > amount) {
-                return Err(not_eligible(EBT_TENDER_KIND, amount));
+                return Err(not_eligible(&TenderKind::Ebt, amount));
             }
 
             self.set_ebt_coverage(register::ebt_by_line(
@@ -237,7 +237,7 @@ impl<'a> PaymentState<'a> {
     }
 
     /// Refuses an amount that the store's rules for the tender do not allow. `amount` is positive.
-    pub fn check_tender_rules(&self, tender: &str, amount: Money) -> Result {
+    pub fn check_tender_rules(&self, tender: &TenderKind, amount: Money) -> Result {
         let left = self.remaining_due();
         let Some(rule) = self.settings.tenders.get(tender) else {
             return Ok(());
@@ -250,14 +250,15 @@ impl<'a> PaymentState<'a> {
         }
 
         let minor = |minor| Money::from_minor(minor, left.currency());
-        let tender = tender.to_owned();
+        let tender = tender.clone();
 
         if counts.minor() < rule.min_minor {
             let least = minor(rule.min_minor);
             return Err(Refusal::TenderTooSmall { tender, least });
         }
 
-        let same = self.cart.tenders.iter().filter(|t| t.rule_kind() == tender);
+        let is_same = |paid: &&Tender| paid.kind().rule_kind() == tender;
+        let same = self.cart.tenders.iter().filter(is_same);
         let before = same.fold(0_i64, |sum, t| sum.saturating_add(t.amount().minor()));
         let max = rule.max_minor.unwrap_or(i64::MAX).saturating_sub(before);
         if counts.minor() > max {
@@ -278,7 +279,7 @@ impl<'a> PaymentState<'a> {
     }
 
     /// Returns the maximum amount that can be tendered, including any overpayment allowed for this tender.
-    pub fn max_tender(&self, tender: &str) -> Money {
+    pub fn max_tender(&self, tender: &TenderKind) -> Money {
         let rule = self.settings.tenders.get(tender);
         let over = rule.and_then(|rule| rule.overpay_max_minor).unwrap_or(0);
         let left = self.remaining_due();
@@ -295,7 +296,7 @@ impl<'a> PaymentState<'a> {
         let tenders = [&self.cart.tenders, added].concat();
         let is_verified = tenders
             .iter()
-            .all(|tender| tender.properties().is_verifiable);
+            .all(|tender| tender.kind().properties().is_verifiable);
         if is_verified && sum_unverified(&portions::brought(self.cart.live_lines())) == 0 {
             return Ok(());
         }
@@ -438,7 +439,7 @@ impl<'a> PaymentState<'a> {
 impl Decider<'_> {
     /// Runs the checks that precede every kind of tender: the sale is the one that the cashier saw, and it has no
     /// refused scans.
-    pub fn check_sale(&self, tender: &str, expect: Option<ExpectedSale>) -> Result {
+    pub fn check_sale(&self, tender: &TenderKind, expect: Option<ExpectedSale>) -> Result {
         let cart = self.register.cart.as_ref();
         if let Some(expect) = expect {
             let cart = cart.filter(|cart| cart.id == expect.cart);
@@ -467,7 +468,7 @@ impl Decider<'_> {
 
     /// Accepts cash, or refunds it if money is owed to the customer.
     pub fn tender_cash(&self, amount: Option<&str>) -> Decision {
-        let paying = PaymentState::begin(self.register, "cash", self.ctx)?;
+        let paying = PaymentState::begin(self.register, &TenderKind::Cash, self.ctx)?;
         self.check_drawer_assigned()?;
 
         let left = paying.remaining_due();
@@ -476,7 +477,7 @@ impl Decider<'_> {
         let refunds = left.is_negative().then(|| paying.refund_plan(self.ctx));
         let exact = refunds
             .as_ref()
-            .map_or(left, |plan| -plan.default_amount(RefundMethod::Cash));
+            .map_or(left, |plan| -plan.default_amount(&TenderKind::Cash));
         let to_pay = round_to_cash(exact, &paying.settings);
         let amount = match amount {
             None => to_pay,
@@ -490,9 +491,9 @@ impl Decider<'_> {
         let settles = amount == to_pay || (refunds.is_none() && amount > to_pay);
         match refunds {
             Some(plan) => {
-                plan.check_allowed(RefundMethod::Cash, -if settles { exact } else { amount })?
+                plan.check_allowed(&TenderKind::Cash, -if settles { exact } else { amount })?
             }
-            None => paying.check_tender_rules("cash", amount)?,
+            None => paying.check_tender_rules(&TenderKind::Cash, amount)?,
         }
 
         let mut tenders = vec![Tender::Cash { amount }];
@@ -561,8 +562,8 @@ impl Decider<'_> {
     }
 }
 
-fn not_eligible(tender: &str, left: Money) -> Refusal {
-    let tender = tender.to_owned();
+fn not_eligible(tender: &TenderKind, left: Money) -> Refusal {
+    let tender = tender.clone();
     Refusal::TenderNotEligible { tender, left }
 }
 

@@ -30,7 +30,8 @@ impl Decider<'_> {
     /// a suspended sale may never get one.
     pub fn check_unverified_suspend(&self, cart: &Cart) -> Result {
         let has_paid_out = cart.tenders.iter().any(|tender| {
-            tender.amount().is_negative() && tender.properties().location == TenderLocation::Drawer
+            tender.amount().is_negative()
+                && tender.kind().properties().location == TenderLocation::Drawer
         });
         if has_paid_out && sum_unverified(&portions::brought(cart.live_lines())) > 0 {
             self.require(Permission::ExceedLimit)?;

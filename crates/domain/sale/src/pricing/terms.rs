@@ -14,7 +14,7 @@ use catalog::{CouponCode, Language, Role};
 use model::{
     COUPON_SERIAL_SEPARATOR, COUPONS_MAX, Cart, CartDiscount, CartEvent, CartPhase, DISCOUNTS_MAX,
     DiscountValue, Event, LimitedResource, MaskedCode, PresentedCoupon, Reason, Refusal,
-    TenderKind, Totals, localize_tender_kind,
+    TenderKind, Totals,
 };
 use money::{Currency, Money, Rate};
 use promotions::{CompiledBook, PromotionId, refused_manual_discounts};
@@ -260,9 +260,8 @@ fn quoted(cart: &Cart, tender: Option<&str>) -> Cart {
 /// is treated as a brand.
 pub(crate) fn quoted_brand(cart: &Cart) -> Option<&str> {
     let tender = cart.terms.tender.as_deref()?;
-    localize_tender_kind(tender, Language::English)
-        .is_none()
-        .then_some(tender)
+    let is_kind = TenderKind::localize_id(tender, Language::English).is_some();
+    (!is_kind).then_some(tender)
 }
 
 /// Refuses a tender that would change the price from the one quoted. A card's brand is checked later, when
@@ -270,12 +269,13 @@ pub(crate) fn quoted_brand(cart: &Cart) -> Option<&str> {
 pub(crate) fn check_price_for_tender(
     cart: &Cart,
     book: &CompiledBook,
-    tender: &str,
+    kind: &TenderKind,
     currency: Currency,
     ctx: &Context<'_>,
 ) -> Result {
+    let tender = kind.id();
     let is_quoted = match quoted_brand(cart) {
-        Some(brand) => tender == brand || TenderKind::named(tender).is_card(),
+        Some(_) => kind.is_card(),
         None => cart.terms.tender.as_deref() == Some(tender),
     };
     if !book.depends_on_tenders() || is_quoted {

@@ -101,7 +101,7 @@ fn ledger_only_reversals(
     };
 
     for (number, tender) in (1..).zip(&receipt.tenders) {
-        let is_balance = tender.properties().location == TenderLocation::Ledger;
+        let is_balance = tender.kind().properties().location == TenderLocation::Ledger;
         if !is_balance && !posted_twice.contains(&number) {
             continue;
         }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use model::{
     Cart, CartEvent, Fund, FundOrigin, Line, LinePortion, LineTotal, Portion, ReceiptId,
-    ReturnFunding, ReturnOrigin, SoldReceipt, proportion, unreceipted_refund,
+    ReturnFunding, ReturnOrigin, SoldReceipt, TenderKind, proportion, unreceipted_refund,
 };
 use money::Money;
 
@@ -120,7 +120,8 @@ fn draw_funds(
 ) -> (Vec<(u32, i64)>, Vec<Fund>) {
     let mut funding = Vec::from_iter((0_u32..).zip(sold.receipt.funding()));
     funding.retain(|(_, fund)| fund.line.is_none_or(|own| own == line));
-    funding.sort_by_key(|(_, fund)| (fund.line.is_none(), fund.origin.properties().refund));
+    let order = |fund: &Fund| fund.origin.kind().properties().refund_order;
+    funding.sort_by_key(|(_, fund)| (fund.line.is_none(), order(fund)));
 
     let left = |index: u32| sold.remainder.fund_minor(index).max(0);
     let tied = funding.iter().filter(|(_, fund)| fund.line.is_some());
@@ -188,7 +189,7 @@ pub(crate) fn unreceipted_funding(minor: i64, cash_left: &mut i64) -> ReturnFund
 pub(crate) fn unreceipted_cash_limit(ctx: &Context<'_>) -> i64 {
     let settings = ctx.settings();
     let limits = &settings.unreceipted_returns;
-    if limits.tenders.contains("cash") {
+    if limits.tenders.contains(&TenderKind::Cash) {
         limits.cash_limit_minor(settings.currency)
     } else {
         0

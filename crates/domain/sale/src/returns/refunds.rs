@@ -1,15 +1,15 @@
 //! Refunds pay out the funds that a sale's returns brought into it, each by its own method.
 //!
-//! There is no other source of a refund. Payments are refunded in the order of [`RefundMethod`]. Cash comes
-//! last and may be refunded with any method. A sufficiently senior employee can override the method for an
+//! There is no other source of a refund. Payments are refunded by [`catalog::TenderProperties::refund_order`]. Cash
+//! comes last and may be refunded with any method. A sufficiently senior employee can override the method for an
 //! open sale, and the receipt then names them.
 
 use std::collections::BTreeSet;
 
 use catalog::{CustomerId, Permission};
 use model::{
-    CardCharge, Cart, CartEvent, CartPhase, Event, Fund, FundOrigin, RefundMethod, RefundOption,
-    Refusal, Register, StoreId, Tender, Totals, sum_unverified,
+    CardCharge, Cart, CartEvent, CartPhase, Event, Fund, FundOrigin, RefundOption, Refusal,
+    Register, StoreId, Tender, TenderKind, Totals, sum_unverified,
 };
 use money::{Currency, Money};
 
@@ -27,7 +27,7 @@ pub(crate) struct RefundPlan {
     /// The funds before any refund.
     original: Vec<Fund>,
     /// The tender types allowed for refunds without a receipt.
-    unreceipted_tenders: BTreeSet<String>,
+    unreceipted_tenders: BTreeSet<TenderKind>,
     allows_any_method: bool,
 }
 
@@ -36,7 +36,7 @@ impl RefundPlan {
     pub fn for_cart(cart: &Cart, totals: &Totals, ctx: &Context<'_>) -> RefundPlan {
         let mark = ctx.store.mark();
         let mut funds = funding::exchange(cart, totals, ctx.reference).unused;
-        funds.sort_by_key(|fund| (fund.origin.refund_method(&mark), !fund.origin.is_payment()));
+        funds.sort_by_key(|fund| (fund.origin.refund_order(&mark), !fund.origin.is_payment()));
         let mut plan = RefundPlan {
             currency: totals.total.currency(),
             store: ctx.store,
@@ -55,8 +55,9 @@ impl RefundPlan {
         Money::from_minor(minor, self.currency)
     }
 
-    fn method(&self, fund: &Fund) -> RefundMethod {
-        fund.origin.refund_method(&self.mark)
+    /// Whether `method` is the fund's own refund method. All custom tenders share one.
+    fn is_own(&self, fund: &Fund, method: &TenderKind) -> bool {
+        fund.origin.refund_order(&self.mark) == method.properties().refund_order
     }
 
     /// Subtracts refunds from the funds. Cash and its rounding are one refund.
@@ -69,13 +70,13 @@ impl RefundPlan {
 
     /// Subtracts a refund from its own funds, then from others that accept its method, and then from any.
     fn apply_tender(&mut self, tender: &Tender, mut rest: i64) {
-        let method = tender.properties().refund;
+        let method = &tender.kind().refund_kind();
         let is_own = |fund: &Fund| match (&fund.origin, tender) {
             (FundOrigin::Card(charge), Tender::Card { card, .. }) => {
                 card.refund_of == Some(voids::local_source(charge, self.store))
             }
-            (FundOrigin::Custom { kind }, _) => kind == tender.kind(),
-            _ => self.method(fund) == method,
+            (FundOrigin::Custom { kind }, _) => kind == method,
+            _ => self.is_own(fund, method),
         };
 
         let mut order = Vec::from_iter(0..self.funds.len());
@@ -93,20 +94,21 @@ impl RefundPlan {
 
     /// Whether a fund may be refunded with this method. An override does not lift the store's limits on
     /// returns without a receipt.
-    fn accepts(&self, fund: &Fund, method: RefundMethod) -> bool {
+    fn accepts(&self, fund: &Fund, method: &TenderKind) -> bool {
         match fund.origin {
-            FundOrigin::NoReceipt { cash } if method == RefundMethod::Cash => cash,
-            FundOrigin::NoReceipt { .. } => self.unreceipted_tenders.contains(method.tender_kind()),
+            FundOrigin::NoReceipt { cash } if *method == TenderKind::Cash => cash,
+            FundOrigin::NoReceipt { .. } => self.unreceipted_tenders.contains(method),
             FundOrigin::Cash | FundOrigin::BottleReturn => true,
             FundOrigin::Card(_) if failpoints::is("card-refunded-with-any-tender") => true,
-            _ => self.allows_any_method || self.method(fund) == method,
+            _ => self.allows_any_method || self.is_own(fund, method),
         }
     }
 
     /// Returns the most that can currently be refunded with this method.
-    fn max_refund(&self, method: RefundMethod) -> i64 {
+    fn max_refund(&self, method: &TenderKind) -> i64 {
         debug_assert!(
-            self.funds.is_sorted_by_key(|fund| self.method(fund)),
+            self.funds
+                .is_sorted_by_key(|fund| fund.origin.refund_order(&self.mark)),
             "funds stay in refund order"
         );
 
@@ -120,9 +122,9 @@ impl RefundPlan {
             } else if is_ordered && is_waiting {
                 // A refund must not reach this payment yet. `apply_tender` takes it before any later fund, and
                 // before all others if it is the method's own.
-                return if self.method(fund) == method { 0 } else { sum };
+                return if self.is_own(fund, method) { 0 } else { sum };
             } else {
-                if is_ordered && method.is_personal() && self.method(fund) == method {
+                if is_ordered && method.properties().is_personal && self.is_own(fund, method) {
                     return fund.minor;
                 }
                 sum += fund.minor;
@@ -135,24 +137,24 @@ impl RefundPlan {
     /// Returns the default amount to refund with this method. This is the amount of the method's own funds
     /// or, if there are none, the most that it can refund. If the method cannot refund anything, returns the
     /// full amount owed, so that `check_allowed` refuses it with an explanation.
-    pub fn default_amount(&self, method: RefundMethod) -> Money {
+    pub fn default_amount(&self, method: &TenderKind) -> Money {
         let sum = |counts: &dyn Fn(&Fund) -> bool| -> i64 {
             let funds = self.funds.iter().filter(|fund| counts(fund));
             funds.map(|fund| fund.minor).sum()
         };
 
         let mut minor = self.max_refund(method);
-        if !self.allows_any_method && sum(&|fund| self.method(fund) == method) > 0 {
+        if !self.allows_any_method && sum(&|fund| self.is_own(fund, method)) > 0 {
             minor = minor.min(sum(&|fund| {
                 self.accepts(fund, method)
-                    && (self.method(fund) == method || !fund.origin.is_payment())
+                    && (self.is_own(fund, method) || !fund.origin.is_payment())
             }));
         }
         self.money(if minor == 0 { sum(&|_| true) } else { minor })
     }
 
     /// Refuses a refund that exceeds the funds that may be refunded with this method now.
-    pub fn check_allowed(&self, method: RefundMethod, amount: Money) -> Result {
+    pub fn check_allowed(&self, method: &TenderKind, amount: Money) -> Result {
         let max = self.max_refund(method);
         if amount.minor() <= max {
             return Ok(());
@@ -163,11 +165,11 @@ impl RefundPlan {
         let next = next.ok_or(Refusal::NotForRefunds)?;
         Err(match next.origin {
             FundOrigin::NoReceipt { .. } => Refusal::RefundLimit {
-                tender: method.tender_kind().to_owned(),
+                tender: method.clone(),
                 left: self.money(max),
             },
             _ => Refusal::RefundFirst {
-                tender: next.origin.refund_kind(&self.mark).to_owned(),
+                tender: next.origin.refund_kind(&self.mark),
                 left: self.money(next.minor),
             },
         })
@@ -184,8 +186,8 @@ impl RefundPlan {
     }
 
     /// Returns the origin of the first fund that is refunded with this method, if that fund covers `amount`.
-    pub fn source(&self, method: RefundMethod, amount: Money) -> Option<&FundOrigin> {
-        let fund = self.funds.iter().find(|fund| self.method(fund) == method)?;
+    pub fn source(&self, method: &TenderKind, amount: Money) -> Option<&FundOrigin> {
+        let fund = self.funds.iter().find(|fund| self.is_own(fund, method))?;
         (amount.minor() <= fund.minor).then_some(&fund.origin)
     }
 
@@ -241,18 +243,16 @@ pub fn refund_options(register: &Register, ctx: &Context<'_>) -> Vec<RefundOptio
     plan.allows_any_method |= register.is_training;
 
     let original = plan.funds.iter().find(|fund| fund.origin.is_payment());
-    let original = original.map(|fund| (plan.method(fund), fund.origin.refund_kind(&plan.mark)));
-    let others = [RefundMethod::Cash, RefundMethod::StoreCredit]
-        .into_iter()
-        .filter(|method| original.is_none_or(|(first, _)| first != *method))
-        .map(|method| (method, method.tender_kind()));
+    let original = original.map(|fund| fund.origin.refund_kind(&plan.mark));
+    let mut others = vec![TenderKind::Cash, TenderKind::StoreCredit];
+    others.retain(|kind| Some(kind) != original.as_ref());
 
-    let methods = original.into_iter().chain(others);
-    methods
-        .filter(|(method, _)| plan.max_refund(*method) > 0)
-        .map(|(method, kind)| RefundOption {
-            kind: kind.to_owned(),
-            amount: plan.default_amount(method),
+    let kinds = original.into_iter().chain(others);
+    kinds
+        .filter(|kind| plan.max_refund(kind) > 0)
+        .map(|kind| RefundOption {
+            amount: plan.default_amount(&kind),
+            kind,
         })
         .collect()
 }

@@ -7,7 +7,7 @@
 
 use catalog::{Permission, code_contains_card_data};
 use model::{
-    BusinessDay, Cart, Line, Reason, Refusal, ReturnBasis, ReturnOrigin, Returner,
+    BusinessDay, Cart, Line, Reason, Refusal, ReturnBasis, ReturnOrigin, Returner, TenderKind,
     UnreceiptedReturn, unreceipted_refund,
 };
 
@@ -144,7 +144,7 @@ impl Decider<'_> {
         check_within(minor, left, self.ctx)?;
 
         // Cash is paid out only if the store allows no other refund.
-        let mut cash = if limits.tenders.iter().eq(["cash"]) {
+        let mut cash = if limits.tenders.iter().eq([&TenderKind::Cash]) {
             minor
         } else {
             0

@@ -70,7 +70,7 @@ pub(crate) fn has_external_effects(command: &Command) -> bool {
         )
         | Command::Tender(TenderCommand::CancelCard | TenderCommand::DeferCard { .. }) => true,
         Command::Tender(TenderCommand::Tender { with, .. }) => {
-            with.tender_kind().properties().location == TenderLocation::Terminal
+            with.kind().properties().location == TenderLocation::Terminal
         }
         Command::Item(ItemCommand::Scan { code, .. }) => is_suspend_ticket(code.trim()),
         _ => false,

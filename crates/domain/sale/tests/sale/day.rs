@@ -2,7 +2,7 @@
 //! day and reports.
 
 use catalog::{Permission, Role, Settings};
-use model::{DrawerEvent, Event, LaneAtClose, LaneDayStatus, Tally};
+use model::{DrawerEvent, DrawerKey, Event, LaneAtClose, LaneDayStatus, Tally, TenderKind};
 use testkit::assert_refused;
 
 use crate::commands::{ADA, MILK, check, refuse};
@@ -156,7 +156,13 @@ fn drawer_count_reports_over_and_short() {
 fn hides_the_expected_drawer_contents() {
     let lane = Lane::after(&format!("{DRAWER} / scan yogurt / with check 1001"));
     let drawer = &lane.register.contents;
-    assert_eq!((drawer.cash_minor, drawer.others["check"]), (10_000, 100));
+    assert_eq!(
+        (
+            drawer.cash_minor,
+            drawer.others[&DrawerKey::Paper(TenderKind::Check)]
+        ),
+        (10_000, 100)
+    );
     let shown = lane.register.redacted().contents;
     assert_eq!((shown.cash_minor, shown.others.len()), (0, 0));
     let shown = lane.register.redacted();
@@ -236,7 +242,7 @@ fn report_includes_every_total() {
     assert_eq!((sums.receipts.count, sums.receipts.amount), (1, total));
     assert_eq!(sums.hours["05"].amount, total);
     assert_eq!(sums.cashiers["102"].amount, total);
-    assert_eq!(sums.tenders["cash"].amount, total);
+    assert_eq!(sums.tenders[&TenderKind::Cash].amount, total);
     assert_eq!(sums.departments["wine"].amount, 1080);
     assert_eq!(sums.departments["grocery"].amount, 250 + 300 + 1000);
     assert_eq!(

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
-use model::{AccountClass, Posting};
+use model::{AccountClass, DrawerKey, Posting};
 use testkit::assert_refused;
 
 use crate::fixture::Lane;
@@ -178,7 +178,10 @@ fn a_count_after_a_card_sale_does_not_reverse_the_earlier_deposit() {
     ));
 
     assert_eq!(lane.register.period.over_short.amount, 0);
-    assert_eq!(lane.register.period.counts["USD"].deposit, 300);
+    assert_eq!(
+        lane.register.period.counts[&DrawerKey::Cash(money::Currency::USD)].deposit,
+        300
+    );
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
-use model::{CardOperation, DrawerEvent, Event, Tender, custom_tender_kind, points_key};
+use model::{CardOperation, DrawerEvent, Event, Tender, TenderKind, points_key};
 use sale::refund_options;
 
 use crate::fixture::{Lane, usd};
@@ -26,10 +26,12 @@ fn check_refund(lane: &mut Lane, returns: &str, expected: &str) {
     lane.run(returns);
     while lane.register.cart.is_some() {
         let options = refund_options(&lane.register, &lane.context());
-        let cash = options.iter().find(|option| option.kind == "cash");
+        let cash = options
+            .iter()
+            .find(|option| option.kind == TenderKind::Cash);
         let too_much = cash.map_or(usd(0), |option| option.amount) + usd(1);
         lane.refusal(&format!("cash {too_much}"));
-        lane.run(match options[0].kind.as_str() {
+        lane.run(match options[0].kind.id() {
             "cash" => "cash",
             "card" => BY_CARD,
             "gift-card" => "with gift-card G-1",
@@ -262,7 +264,7 @@ fn a_settled_card_deposit_is_refunded_when_the_order_is_canceled() {
         Event::Drawer(DrawerEvent::PrepaymentRefunded { tenders, .. }) => Some(tenders),
         _ => None,
     });
-    assert_eq!(refunded, Some(&vec![("card".to_owned(), usd(4000))]));
+    assert_eq!(refunded, Some(&vec![(TenderKind::Card, usd(4000))]));
     lane.run("void sale");
 }
 
@@ -285,7 +287,7 @@ fn store_credit_of_a_suspended_refund_is_named_after_its_own_receipt() {
 
 #[test]
 fn a_gift_receipt_does_not_lift_the_restrictions_of_a_custom_tender() {
-    let kind = custom_tender_kind("WIC");
+    let kind = TenderKind::Custom("WIC".to_owned());
     let rule = format!("custom_tenders = ['WIC']\ntenders.'{kind}'.only.items = ['gift']");
     let sale = "sell gift at 50 / with custom WIC";
     let lane = &mut lane_with(&rule, &format!("{sale} / return G3-000001 1 / scan lamp"));

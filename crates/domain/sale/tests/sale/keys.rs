@@ -1,6 +1,6 @@
 //! Tests that the keys agree with `decide`, and that a payment names the sale that the cashier saw.
 
-use model::{Keys, Refusal, Register};
+use model::{Keys, Refusal, Register, TenderKind};
 use proptest::prelude::*;
 use sale::decide_without_fetching;
 use testkit::assert_refused;
@@ -130,7 +130,7 @@ proptest! {
         let settings = &mut lane.reference.settings;
         settings.standalone_terminal = is_standalone;
         settings.drawer_per_cashier = has_own_drawers;
-        settings.disabled_tenders.extend((!has_checks).then(|| "check".to_owned()));
+        settings.disabled_tenders.extend((!has_checks).then_some(TenderKind::Check));
 
         for step in steps {
             if step.starts_with("terminal") && lane.register.cards.in_flight.is_none() {

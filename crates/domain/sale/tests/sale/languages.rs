@@ -1,7 +1,7 @@
 //! Tests of localized refusal messages.
 
 use catalog::{Language, Role};
-use model::{Reason, Refusal, localize_tender_kind};
+use model::{Reason, Refusal, TenderKind};
 use money::{Quantity, Unit};
 use testkit::journals::usd;
 
@@ -37,7 +37,7 @@ fn localizes_text_numbers_and_dates() {
     );
     check(
         Refusal::RefundLimit {
-            tender: "cash".to_owned(),
+            tender: TenderKind::Cash,
             left: usd(5),
         },
         [
@@ -85,17 +85,18 @@ fn localizes_text_numbers_and_dates() {
     );
 }
 
-/// A tender kind from a later release, or one defined by the store, is shown by its id.
 #[test]
-fn unknown_tender_falls_back_to_its_id() {
+fn a_custom_tender_is_shown_by_its_name() {
+    let kind = TenderKind::Custom("Bank transfer".to_owned());
     let refusal = Refusal::TenderMustCoverTotal {
-        tender: "store-card".to_owned(),
+        tender: kind.clone(),
         left: usd(300),
     };
     for language in Language::ALL {
-        assert_eq!(localize_tender_kind("store-card", language), None);
+        assert_eq!(kind.localize(language), "Bank transfer");
+        assert_eq!(TenderKind::localize_id("store-card", language), None);
         let (message, _) = refusal.localize(language);
-        assert!(message.contains("store-card"), "{message}");
+        assert!(message.contains(" Bank transfer"), "{message}");
     }
-    assert_eq!(localize_tender_kind("cash", Language::German), Some("Bar"));
+    assert_eq!(TenderKind::Cash.localize(Language::German), "Bar");
 }

@@ -2,7 +2,7 @@
 //! moves between the stores.
 
 use catalog::{OfflineRule, ResourceKind};
-use model::{SoldReceipt, Tender};
+use model::{SoldReceipt, Tender, TenderKind};
 use money::{Currency, Money};
 
 use crate::fixture::{Lane, usd};
@@ -113,7 +113,7 @@ fn refunds_another_stores_gift_card_as_store_credit() {
         "10.70 must be refunded with store credit first."
     );
     let receipt = lane.complete_sale("with credit -");
-    assert_eq!(receipt.tenders[0].kind(), "store-credit");
+    assert_eq!(receipt.tenders[0].kind(), TenderKind::StoreCredit);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use model::{
     Command, ExpectedSale, ItemCommand, REFUSED_SCANS_MAX, Refusal, RefusedScan, TenderCommand,
+    TenderKind,
 };
 use sale::{decide_without_fetching, refund_options};
 use testkit::assert_refused;
@@ -162,7 +163,7 @@ fn a_cart_that_held_only_refused_scans_closes() {
 #[test]
 fn a_standalone_card_obeys_the_rules_for_cards() {
     let mut lane = store_with_external_tenders();
-    let rule = lane.reference.settings.tenders.entry("card".to_owned());
+    let rule = lane.reference.settings.tenders.entry(TenderKind::Card);
     rule.or_default().max_minor = Some(150);
     let amount = usd(100);
     lane.assert_refuses("with card 1", Refusal::UseStandaloneTerminal { amount });
@@ -220,7 +221,13 @@ fn a_cash_sale_is_not_refunded_to_an_external_tender() {
 fn external_tenders_are_reported_and_voided_by_name() {
     let mut lane = store_with_external_tenders();
     lane.run("with standalone 1 / with custom Venmo");
-    let reported = Vec::from_iter(lane.register.period.tenders.keys());
+    let reported = Vec::from_iter(
+        lane.register
+            .period
+            .tenders
+            .keys()
+            .map(TenderKind::to_string),
+    );
     assert_eq!(reported, ["custom:Venmo", "standalone-card"]);
     check_tenders(
         &mut lane,

@@ -130,7 +130,7 @@ fn tendered_minor(lane: &Lane, kind: &str) -> i64 {
         .receipt()
         .tenders
         .iter()
-        .filter(|tender| tender.kind() == kind);
+        .filter(|tender| tender.kind().id() == kind);
     tenders.map(|tender| tender.amount().minor()).sum()
 }
 

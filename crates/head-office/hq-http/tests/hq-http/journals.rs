@@ -41,7 +41,7 @@ fn cash(receipts: u64, total: i64) -> DayFigures {
             total,
             ..model::Figures::default()
         },
-        tenders: [("cash".to_owned(), total)].into(),
+        tenders: [(model::TenderKind::Cash, total)].into(),
         ..DayFigures::zero(Currency::USD)
     }
 }

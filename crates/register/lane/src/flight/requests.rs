@@ -67,7 +67,7 @@ fn kind_of(command: &Command, cart: Option<&Cart>) -> Option<ResourceKind> {
         }
         Command::Tender(_) if refund_minor(cart) > 0 => Some(ResourceKind::Refund),
         Command::Tender(TenderCommand::Tender { with, .. }) => {
-            let resource = with.tender_kind().properties().resource;
+            let resource = with.kind().properties().resource;
             resource.or_else(|| coupon_in(cart?))
         }
         Command::Tender(_) => coupon_in(cart?),

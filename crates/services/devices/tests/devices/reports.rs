@@ -6,7 +6,7 @@ use devices::{
     render_text, report_document, store_report_document,
 };
 use itertools::Itertools;
-use model::{DrawerCountTotals, Figures, LaneDayStatus, Sum, Sums, Tally};
+use model::{DrawerCountTotals, DrawerKey, Figures, LaneDayStatus, Sum, Sums, Tally, TenderKind};
 use money::Currency;
 use testkit::journals::{business_day, fixed_time};
 
@@ -48,8 +48,8 @@ fn a_report_shows_the_count_for_each_currency_and_tender() {
     };
     let tally = Tally {
         counts: [
-            ("EUR".to_owned(), counted(1500, 1000, 500)),
-            ("check".to_owned(), counted(2000, 2000, 0)),
+            (DrawerKey::Cash(Currency::EUR), counted(1500, 1000, 500)),
+            (DrawerKey::Paper(TenderKind::Check), counted(2000, 2000, 0)),
         ]
         .into(),
         ..Tally::default()

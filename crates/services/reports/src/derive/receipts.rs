@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use catalog::TenderKind;
 use ledger::ReceiptHash;
 use model::{
     Account, Event, Figures, ItemLine, LaneId, Line, Posting, Receipt, ReceiptTerm, Tally, TaxRows,
@@ -109,7 +110,7 @@ fn tags(receipt: &Receipt) -> String {
             .map(|id| Tag::Promotion.line(id)),
     );
     for tender in &receipt.tenders {
-        tags.insert(Tag::Tender.line(tender.kind()));
+        tags.insert(Tag::Tender.line(&tender.kind().to_string()));
     }
     tags.extend(receipt.search_terms().iter().map(Tag::line_of));
     String::from_iter(tags)
@@ -137,9 +138,10 @@ impl Derived {
     }
 
     fn add_tenders(&mut self, origin: &Origin, currency: Currency, event: &Event, tally: &Tally) {
-        let mut add = |kind: &str, more| {
+        let mut add = |kind: &TenderKind, more| {
+            let id = kind.to_string();
             self.rollup
-                .add(origin.day, Some(currency), Kind::Tender, kind, more);
+                .add(origin.day, Some(currency), Kind::Tender, &id, more);
         };
         for (kind, sum) in &tally.tenders {
             let more = Measures {
@@ -163,14 +165,12 @@ impl Derived {
             let tips = Figures::of(std::slice::from_ref(posting)).tips;
             for (account, gross) in debits {
                 if let Some(kind) = account.class().tender_kind(&account.name()) {
-                    add(
-                        kind,
-                        Measures {
-                            gross,
-                            tips,
-                            ..Measures::default()
-                        },
-                    );
+                    let more = Measures {
+                        gross,
+                        tips,
+                        ..Measures::default()
+                    };
+                    add(&kind, more);
                 }
             }
         }

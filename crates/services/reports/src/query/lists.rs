@@ -13,7 +13,7 @@ use crate::rollup::Kind;
 use crate::value::{Cbor, Columns, FromSqlRow, ToSqlValue};
 use crate::{
     CashCountKind, CashCountRow, DayCloseRow, MovementCause, ReceiptCriteria, ReceiptHit, ReportDb,
-    ReportFilter, RowRange, RowSource, StockMovementRow, TrailCriteria, TrailRow,
+    ReportError, ReportFilter, RowRange, RowSource, StockMovementRow, TrailCriteria, TrailRow,
 };
 
 /// A query on a table `t` that starts with the columns of an [`Origin`].
@@ -187,7 +187,8 @@ impl FromSqlRow for ReceiptHit {
         let _is_salvaged: bool = row.take()?;
         let tenders = tags
             .lines()
-            .filter_map(|tag| tag.strip_prefix(char::from(Tag::Tender as u8)));
+            .filter_map(|tag| tag.strip_prefix(char::from(Tag::Tender as u8)))
+            .map(|kind| kind.parse().map_err(ReportError));
         Ok(ReceiptHit {
             source,
             number: number.into(),
@@ -195,7 +196,7 @@ impl FromSqlRow for ReceiptHit {
             customer: customer.map(CustomerId),
             lines,
             total: Money::from_minor(total, currency),
-            tenders: tenders.map(str::to_owned).collect(),
+            tenders: tenders.collect::<Result<_>>()?,
             voided_by: row.take::<Option<String>>()?.map(ReceiptId::from),
         })
     }

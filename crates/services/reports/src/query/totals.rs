@@ -14,8 +14,9 @@ use crate::db::{Bindings, Result, key_text, query_each};
 use crate::rollup::{Kind, Measures, Span, cover, period_start};
 use crate::value::FromSqlValue;
 use crate::{
-    CashierLossRow, LossCounts, PromotionReportRow, ReportDb, ReportFilter, ReportScope, RowRange,
-    SalesGroup, SalesRanking, SalesRow, TaxReportRow, TenderReportRow, params,
+    CashierLossRow, LossCounts, PromotionReportRow, ReportDb, ReportError, ReportFilter,
+    ReportScope, RowRange, SalesGroup, SalesRanking, SalesRow, TaxReportRow, TenderReportRow,
+    params,
 };
 
 /// The maximum number of days in [`daily_quantities`].
@@ -379,16 +380,16 @@ pub fn daily_quantities(
 /// Returns the takings by tender. As on a Z report, they include payments on suspended sales.
 pub fn tenders(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<TenderReportRow>> {
     let sums = ranked(db, filter, Kind::Tender, "sum(total)", RowRange::ALL)?;
-    let rows = sums
-        .into_iter()
-        .map(|(kind, currency, sum)| TenderReportRow {
-            kind,
+    let rows = sums.into_iter().map(|(id, currency, sum)| {
+        Ok(TenderReportRow {
+            kind: id.parse().map_err(ReportError)?,
             count: sum.quantity.unsigned_abs(),
             amount: Money::from_minor(sum.total, currency),
             tips: Money::from_minor(sum.tips, currency),
             received: Money::from_minor(sum.gross, currency),
-        });
-    Ok(rows.collect())
+        })
+    });
+    rows.collect()
 }
 
 fn taxes(db: &dyn ReportDb, filter: &ReportFilter, kind: Kind) -> Result<Vec<TaxReportRow>> {

@@ -82,7 +82,7 @@ fn every_scenario_agrees_with_the_z_report_and_the_day_total() {
         .query(reports::tenders)
         .into_iter()
         .map(|row| (row.kind, row.amount.minor()));
-    let nonzero = |(_, amount): &(String, i64)| *amount != 0;
+    let nonzero = |(_, amount): &(model::TenderKind, i64)| *amount != 0;
     assert_eq!(
         BTreeMap::from_iter(tenders.filter(nonzero)),
         day.tenders.into_iter().filter(nonzero).collect()

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{Command, CountedCash, DrawerCommand, Event, Receipt, SessionEvent};
+use model::{Command, CountedCash, DrawerCommand, DrawerKey, Event, Receipt, SessionEvent};
 use money::{Currency, Money};
 use sale::evolve;
 use workload::baskets::ShoppingTrip;
@@ -68,7 +68,7 @@ impl Shift<'_> {
 
     pub(super) fn record_receipt(&mut self, basket: &ShoppingTrip, receipt: &Receipt) {
         for tender in &receipt.tenders {
-            self.report.count_activity(tender.kind());
+            self.report.count_activity(&tender.kind().to_string());
         }
         let scans: u32 = basket
             .lines
@@ -91,13 +91,13 @@ impl Shift<'_> {
 /// Builds a drawer count from the given cash amount and other tenders.
 fn drawer_count(
     cash_minor: i64,
-    others: &BTreeMap<String, i64>,
+    others: &BTreeMap<DrawerKey, i64>,
     currency: Currency,
 ) -> Vec<CountedCash> {
-    let one = |minor: i64, of: Option<&str>, currency| CountedCash {
+    let one = |minor: i64, of: Option<&DrawerKey>, currency| CountedCash {
         value: Money::from_minor(minor, currency).to_string(),
         pieces: 1,
-        kind: of.map(str::to_owned),
+        kind: of.map(DrawerKey::to_string),
     };
     let mut left = cash_minor.max(0);
     let mut counted = Vec::new();
@@ -110,10 +110,7 @@ fn drawer_count(
     }
     counted.retain(|pile| pile.pieces > 0);
     let others = others.iter().filter(|(_, minor)| **minor > 0);
-    counted.extend(others.map(|(of, minor)| {
-        // Checks and vouchers are in the store's own currency.
-        one(*minor, Some(of), of.parse().unwrap_or(currency))
-    }));
+    counted.extend(others.map(|(of, minor)| one(*minor, Some(of), of.currency(currency))));
     counted
 }
 
@@ -123,7 +120,10 @@ mod tests {
 
     #[test]
     fn a_count_adds_up_to_the_drawer_contents() {
-        let others = [("voucher", 500), ("CAD", 2000)].map(|(of, minor)| (of.to_owned(), minor));
+        let others = [
+            (DrawerKey::Paper(model::TenderKind::Voucher), 500),
+            (DrawerKey::Cash("CAD".parse().unwrap()), 2000),
+        ];
         let found = drawer_count(16_743, &others.into(), Currency::USD);
         let shown: Vec<String> = found
             .iter()

@@ -1,21 +1,20 @@
 //! Limits the number of product files that match on the kind of a tender, instead of asking for a property.
 //!
 //! A file matches if it compares with, or has a pattern for, a variant of one of the [`TYPES`] or one of the
-//! [`NAMES`], or if it lists several of the names. Constructing a tender or passing its kind does not count.
+//! [`NAMES`], or if it lists several kinds or names. Constructing a tender or passing its kind does not count.
 
 use crate::sources::sources;
 
 const MATCHING_FILES_MAX: usize = 10;
 
-const TYPES: [&str; 5] = [
+const TYPES: [&str; 4] = [
     "Tender::",
     "TenderKind::",
     "PaymentMethod::",
-    "RefundMethod::",
     "FundOrigin::",
 ];
 /// `points` and `account` are missing, because promotions and head office use those words for other things.
-const NAMES: [&str; 12] = [
+const NAMES: [&str; 11] = [
     "\"cash\"",
     "\"rounding\"",
     "\"foreign-cash\"",
@@ -27,7 +26,6 @@ const NAMES: [&str; 12] = [
     "\"card\"",
     "\"standalone-card\"",
     "\"custom\"",
-    "EBT_TENDER_KIND",
 ];
 
 /// Returns the text after the bracket that closes an open one, or `None` if it stays open.
@@ -48,6 +46,7 @@ fn is_match(before: &str, after: &str) -> bool {
     let is_in_macro =
         (before.rsplit_once("matches!(")).is_some_and(|(_, rest)| after_closing(rest).is_none());
 
+    let is_kind_listed = before.trim_end().ends_with('[');
     let before = before.trim_end_matches(|c: char| c.is_alphanumeric() || ":&([ \n".contains(c));
     let next = after.strip_prefix(',').unwrap_or_default().trim_start();
     is_in_macro
@@ -57,11 +56,17 @@ fn is_match(before: &str, after: &str) -> bool {
         || ["==", "!="].iter().any(|sign| before.ends_with(sign))
         || next.starts_with("..")
         || (before.ends_with("\",") && NAMES.iter().any(|name| next.starts_with(name)))
+        || (is_kind_listed && next.starts_with("TenderKind::"))
 }
 
 fn matches_on_kind(source: &str) -> bool {
     let lines = source.lines().take_while(|line| *line != "mod tests {");
     let code = Vec::from_iter(lines.filter(|line| !line.trim_start().starts_with("//"))).join("\n");
+
+    // The table of properties names the kinds through `Self`.
+    if code.contains("impl TenderKind {") {
+        return true;
+    }
 
     TYPES.iter().chain(&NAMES).any(|word| {
         code.match_indices(word).any(|(start, _)| {
@@ -87,7 +92,7 @@ fn few_product_files_match_on_the_kind_of_tender() {
     println!("{paths:#?}");
     assert!(
         (1..=MATCHING_FILES_MAX).contains(&paths.len()),
-        "use a property from model/src/tender_kinds.rs or an accessor of `Tender`"
+        "use a property from catalog/src/tender_kind.rs or an accessor of `Tender`"
     );
 }
 
@@ -103,10 +108,14 @@ fn tells_matching_from_constructing() {
         ("tender.kind() != \"rounding\"", true),
         ("\"check\" | \"other\" => 1,", true),
         ("[\"cash\", \"check\", \"voucher\"]", true),
+        ("next.kind == TenderKind::StandaloneCard", true),
+        ("kind == &TenderKind::Cash", true),
+        ("[TenderKind::Cash, TenderKind::Check]", true),
+        ("impl TenderKind {", true),
         ("Ok(Tender::Cash { amount })", false),
         ("tenders.iter().map(Tender::amount) == other", false),
         (
-            "if matches!(a, B) { pay(RefundMethod::Cash, \"cash\"); }",
+            "if matches!(a, B) { pay(TenderKind::Cash, \"cash\"); }",
             false,
         ),
     ] {

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use catalog::{CustomerId, EmployeeId, ItemId};
 use itertools::Itertools;
 use maud::{Markup, html};
-use model::{SearchWord, split_search_day};
+use model::{SearchWord, TenderKind, split_search_day};
 use reports::{ReceiptClass, ReceiptCriteria, ReceiptHit, ReportFilter, RowRange};
 
-use super::{store_names, tender_name, time_cell, view_url};
+use super::{store_names, time_cell, view_url};
 use crate::form::{self, field};
 use crate::pages::customers::RECORDS_PER_READ;
 use crate::pages::reports::period::{DaySpan, date_field};
@@ -160,6 +160,7 @@ fn find(cx: &Cx, filter: &ReportFilter, words: Vec<SearchWord>) -> OfficeResult<
 
 /// Renders a button that removes each filter.
 fn active_filters(cx: &Cx, records: &SiteRecords) -> Markup {
+    let tender_name = |kind: TenderKind| kind.localize(cx.locale).to_owned();
     let describe = |name: &str, value: &str| match name {
         "item" => records
             .items
@@ -174,7 +175,7 @@ fn active_filters(cx: &Cx, records: &SiteRecords) -> Markup {
             .get(&value.into())
             .map(|it| it.name.clone()),
         "hour" => value.parse().ok().map(|hour| hour_label(cx, hour)),
-        "tender" => Some(tender_name(cx, value).to_owned()),
+        "tender" => value.parse().ok().map(tender_name),
         _ => None,
     };
     html! {
@@ -226,7 +227,7 @@ fn table(cx: &Cx, hits: &[ReceiptHit]) -> OfficeResult<Markup> {
                     .unwrap_or_default(),
             );
         }
-        let mut tenders = hit.tenders.iter().map(|kind| tender_name(cx, kind));
+        let mut tenders = hit.tenders.iter().map(|kind| kind.localize(cx.locale));
         cells.extend([
             DataCell::text(&hit.source.by_name),
             DataCell::text(tenders.join(", ")),

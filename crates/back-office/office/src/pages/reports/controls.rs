@@ -6,7 +6,7 @@ use money::Money;
 use reports::{CashCountKind, CashierLossRow, LossCounts, RowRange, TaxReportRow, TenderReportRow};
 
 use super::{Selection, share_cell};
-use crate::pages::receipts::{store_names, tender_name, time_cell};
+use crate::pages::receipts::{store_names, time_cell};
 use crate::table::{DataCell, DataTable};
 use crate::widgets::{Tint, tag};
 use crate::{OfficeResult, t};
@@ -60,10 +60,10 @@ pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
     table = table.optional_numeric("reports-share");
 
     for row in &rows {
-        let name = DataCell::text(tender_name(cx, &row.kind));
+        let name = DataCell::text(row.kind.localize(cx.locale));
         table.row(chain!(
             [
-                selection.linked(name, &[("tender", &row.kind)]),
+                selection.linked(name, &[("tender", &row.kind.to_string())]),
                 DataCell::number(cx, row.count)
             ],
             column_sums(selection, &columns, std::slice::from_ref(row)),

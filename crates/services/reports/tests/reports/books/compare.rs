@@ -269,10 +269,12 @@ impl Differences {
 
         let taxes = by(&|note| named(&note.about.tax));
         let group = |group| by(&|note| group_key(note, group));
+        let tenders = tally.tenders.iter();
+        let tenders = BTreeMap::from_iter(tenders.map(|(kind, sum)| (kind.to_string(), *sum)));
         let sections = [
             (
                 "tenders",
-                &tally.tenders,
+                &tenders,
                 &by(&|note| named(&note.about.tender)),
                 Tendered,
             ),
@@ -432,7 +434,7 @@ impl Differences {
         let rows = reports::tenders(db, filter);
         self.compare(
             "payments",
-            keyed(rows, |row| row.kind.clone()),
+            keyed(rows, |row| row.kind.to_string()),
             &by(&|note| named(&note.about.tender)),
             &[
                 ("amount", |it| it.amount.minor(), |sums| sums[Tendered]),

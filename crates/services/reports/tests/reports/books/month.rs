@@ -79,7 +79,7 @@ impl Country {
             tips: true,
             // The bookkeeper works out each line's tax on its own.
             tax_rounding: catalog::TaxRounding::Line,
-            tenders: [("ebt".to_owned(), ebt)].into(),
+            tenders: [(model::TenderKind::Ebt, ebt)].into(),
             ..Settings::default()
         };
 

@@ -231,7 +231,7 @@ fn hledger_computes_the_same_figures_from_the_export() {
     let taxes = reports::taxes_by_rate(&db, &filter).unwrap();
     let tenders = reports::tenders(&db, &filter).unwrap();
     let received = |kind: &str| {
-        let row = tenders.iter().find(|row| row.kind == kind);
+        let row = tenders.iter().find(|row| row.kind.id() == kind);
         row.unwrap().received.minor()
     };
     let counts = reports::cash_counts(&db, &filter, RowRange::ALL).unwrap();
