@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::PromotionFile;
 use crate::tree::{self, Node};
+pub use promotion::misspelled_tender;
 pub(crate) use reader::edit_distance;
 use reader::{Keys, Reader};
 pub use schema::json_schema;

@@ -48,7 +48,7 @@ pub use evaluate::{
     EVALUATION_WORK_MAX, changes_between, evaluate, evaluate_greedily, evaluate_with_work,
 };
 pub use explain::{ExplainedPricing, explain, hints, refused_manual_discounts};
-pub use file::{PromotionFileProblem, json_schema};
+pub use file::{PromotionFileProblem, json_schema, misspelled_tender};
 pub use limits::{exhausted_promotions, limited_promotions};
 pub use loyalty::{Period, month_of, tracked_promotions};
 pub use manual_discounts::RefusedManualDiscount;

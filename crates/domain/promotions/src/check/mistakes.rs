@@ -1,6 +1,5 @@
 //! Finds promotions that are valid but probably not what their author meant.
 
-use catalog::TenderKind;
 use money::{Currency, Money, Rate};
 
 use super::{Finding, FindingKind};
@@ -16,7 +15,6 @@ pub fn likely_mistakes(file: &PromotionFile, currency: Currency) -> Vec<Finding>
             .iter()
             .filter_map(|benefit| suspicious_number(&benefit.kind, currency));
         let zone = promotion.when.zone.as_deref().and_then(fixed_offset_zone);
-        let tender = promotion.tender.as_deref().and_then(misspelled_tender);
         let funder = promotion
             .funded_by
             .as_deref()
@@ -25,7 +23,6 @@ pub fn likely_mistakes(file: &PromotionFile, currency: Currency) -> Vec<Finding>
         findings.extend(
             numbers
                 .chain(zone)
-                .chain(tender)
                 .chain(funder)
                 .map(|message| Finding::new(promotion, FindingKind::Suspicious, message)),
         );
@@ -65,23 +62,6 @@ fn suspicious_steps<T>(steps: &[(T, RewardSpec)]) -> Option<String> {
         .iter()
         .find_map(|(_, reward)| fractional_percent(reward))
         .or(falls)
-}
-
-/// Reports a tender name that looks like a typo. A typo would otherwise go unnoticed, because unknown names
-/// are treated as card brands.
-fn misspelled_tender(tender: &str) -> Option<String> {
-    let kinds = TenderKind::WITH_RULES.map(|kind| kind.id());
-    let meant = match tender.trim_end_matches("-card") {
-        _ if kinds.contains(&tender) => return None,
-        "credit" | "debit" => "card",
-        "cheque" => "check",
-        _ => kinds
-            .into_iter()
-            .find(|kind| edit_distance(tender, kind) == 1)?,
-    };
-    Some(format!(
-        "the tender '{tender}' is treated as a card brand: did you mean '{meant}'?"
-    ))
 }
 
 /// Reports a likely misspelling of `manufacturer`. A misspelled name would be treated as a supplier, whose

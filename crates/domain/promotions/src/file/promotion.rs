@@ -1,9 +1,10 @@
 //! Parses promotions and file-wide settings.
 
-use catalog::ItemId;
+use catalog::{ItemId, TenderKind};
+use itertools::Itertools;
 use money::Rate;
 
-use super::reader::{Keys, Reader};
+use super::reader::{Keys, Reader, edit_distance};
 use crate::tree::{Node, Value};
 use crate::{
     Audience, Benefit, BenefitKind, CrossGroupStacking, Exclusivity, FileAmount, Group,
@@ -73,8 +74,9 @@ impl Reader<'_> {
             },
         };
         let place = keys.take("where").map(|node| self.parse_location(node));
-        let [coupon, tender, group] = ["coupon", "tender", "group"]
-            .map(|key| self.parse_text(keys.take(key)?, key, ID_CHARS_MAX));
+        let [coupon, group] =
+            ["coupon", "group"].map(|key| self.parse_text(keys.take(key)?, key, ID_CHARS_MAX));
+        let tender = keys.take("tender").and_then(|node| self.parse_tender(node));
 
         let basket = (coupon.is_some() && benefits.iter().any(is_once_per_coupon)).then_some(1);
         let default_spread = if benefits.iter().any(has_priced_part) {
@@ -93,8 +95,7 @@ impl Reader<'_> {
             audience,
             place: place.unwrap_or_default(),
             coupon,
-            // Normalize to the form used when a sale is priced: `Store Card` becomes `store-card`.
-            tender: tender.map(|name| name.to_lowercase().replace([' ', '_'], "-")),
+            tender,
             group,
             phase: self.parse_keyword(&mut keys, "phase", PHASES),
             priority: keys
@@ -260,6 +261,33 @@ impl Reader<'_> {
             self.report_problem(at, format!("the group '{id}' is already defined"), hint);
         }
         Some(Group { id, within, across })
+    }
+
+    fn parse_tender(&mut self, node: &Node) -> Option<String> {
+        // Normalize to the form used when a sale is priced: `Store Card` becomes `store-card`.
+        let name = self.parse_text(node, "tender", ID_CHARS_MAX)?;
+        let name = name.to_lowercase().replace([' ', '_'], "-");
+
+        if let Some(meant) = misspelled_tender(&name) {
+            let hint = format!("did you mean '{meant}'?");
+            return self.reject(node.at, format!("unknown tender '{name}'"), hint);
+        }
+        Some(name)
+    }
+}
+
+/// Returns the kind of tender that `name` is a misspelling of. Such a name must be refused, because any name that is
+/// not a kind is treated as a card brand.
+pub fn misspelled_tender(name: &str) -> Option<TenderKind> {
+    let is_near = |kind: &TenderKind| {
+        edit_distance(name, kind.id()) == 1 || name.chars().sorted().eq(kind.id().chars().sorted())
+    };
+
+    match name.trim_end_matches("-card") {
+        _ if name.parse::<TenderKind>().is_ok() => None,
+        "credit" | "debit" => Some(TenderKind::Card),
+        "cheque" => Some(TenderKind::Check),
+        _ => TenderKind::WITH_RULES.into_iter().find(is_near),
     }
 }
 

@@ -86,7 +86,7 @@ fn errors_have_a_line_number_and_a_hint() {
         "percent_of = 10",
         &["line 4: unknown key 'percent_of': did you mean percent_off?"],
     );
-    let keys = "id, name, gives, percent_off, amount_off, price, steps, n_for, cheapest, most_expensive, set, different, total_percent_off, total_amount_off, total_steps, prices, points, points_per, points_times, next_coupon, items, products, departments, brands, exclude_items, match, everything, fees, full_price, price_from, price_to, attributes, except, same_item, equal_or_lesser, cheapest_only, from, until, weekdays, times, month_days, weeks, windows, every_days, zone, tiers, needs, who, where, coupon, tender, group, phase, priority, exclusive, of, limit, cap, remainder, spread_over, stamp_card, allowance, add_gift, funded_by, printed_only";
+    let keys = "id, name, gives, percent_off, amount_off, price, steps, n_for, cheapest, most_expensive, set, different, total_percent_off, total_amount_off, total_steps, prices, points, points_per, points_times, next_coupon, items, products, departments, brands, exclude_items, match, everything, fees, full_price, price_from, price_to, attributes, except, same_item, equal_or_lesser, cheapest_only, from, until, weekdays, times, month_days, weeks, windows, every_days, zone, tiers, needs, who, where, coupon, group, tender, phase, priority, exclusive, of, limit, cap, remainder, spread_over, stamp_card, allowance, add_gift, funded_by, printed_only";
     check(
         "percent_off = 10\ncolour = \"red\"",
         &[&format!(

@@ -67,20 +67,45 @@ fn common_mistakes_get_helpful_hints() {
 }
 
 #[test]
+fn a_misspelled_tender_is_refused_and_a_card_brand_is_not() {
+    let parse = |tender: &str| {
+        let keys = format!("id = 'a'\nname = 'a'\ntotal_percent_off = 2\ntender = '{tender}'");
+        PromotionFile::parse(&format!("schema = 1\n[[promotion]]\n{keys}"))
+    };
+    let check = |tender: &str, meant: &str| {
+        let problems = messages(&parse(tender).unwrap_err());
+        let hint = format!("did you mean '{meant}'?");
+        assert!(
+            matches!(&problems[..], [one] if one.contains(&hint)),
+            "{problems:?}"
+        );
+    };
+
+    check("Credit Card", "card");
+    check("giftcard", "gift-card");
+    check("cheque", "check");
+    for kind in catalog::TenderKind::WITH_RULES.map(|kind| kind.id()) {
+        assert!(parse(kind).is_ok(), "{kind}");
+
+        let (first, rest) = kind.split_at(1);
+        let (second, rest) = rest.split_at(1);
+        check(&format!("{first}{rest}"), kind);
+        check(&format!("{first}{kind}"), kind);
+        check(&format!("{second}{first}{rest}"), kind);
+    }
+
+    check_messages("total_percent_off = 2; tender = 'Cash'", &[]);
+    for brand in ["visa", "Store Card", "jcb", "amex", "g-cash"] {
+        assert!(parse(brand).is_ok(), "{brand}");
+    }
+}
+
+#[test]
 fn valid_but_misleading_values_are_reported() {
     check_messages(
         "total_percent_off = 10; items = []",
         &["the selection list is empty"],
     );
-    check_messages(
-        "total_percent_off = 2; tender = 'Credit Card'",
-        &["did you mean 'card'"],
-    );
-    check_messages(
-        "total_percent_off = 2; tender = 'giftcard'",
-        &["did you mean 'gift-card'"],
-    );
-    check_messages("total_percent_off = 2; tender = 'Cash'", &[]);
     check_messages(
         "total_percent_off = 2; funded_by = 'manufactuer'",
         &["did you mean 'manufacturer'"],

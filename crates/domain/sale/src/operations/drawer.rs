@@ -213,15 +213,14 @@ pub(crate) fn parse_drawer_key(
         return Ok(Some(DrawerKey::Paper(paper)));
     }
 
-    if let Ok(currency) = kind.parse() {
-        let key = DrawerKey::Cash(currency);
-        let mut accepted = settings.foreign_cash.iter().map(|rate| rate.currency);
-        // The drawer may still hold a currency that the store no longer accepts.
-        if accepted.any(|one| one == currency) || register.contents.others.contains_key(&key) {
-            return Ok(Some(key));
-        }
+    let currency = kind.parse().map_err(|_| Refusal::BadTender)?;
+    let key = DrawerKey::Cash(currency);
+    let mut accepted = settings.foreign_cash.iter().map(|rate| rate.currency);
+    // The drawer may still hold a currency that the store no longer accepts.
+    if accepted.any(|one| one == currency) || register.contents.others.contains_key(&key) {
+        return Ok(Some(key));
     }
-    Err(Refusal::CurrencyNotAccepted {
-        currency: kind.chars().take(3).collect(),
-    })
+
+    let currency = currency.to_string();
+    Err(Refusal::CurrencyNotAccepted { currency })
 }

@@ -17,7 +17,7 @@ use model::{
     TenderKind, Totals,
 };
 use money::{Currency, Money, Rate};
-use promotions::{CompiledBook, PromotionId, refused_manual_discounts};
+use promotions::{CompiledBook, PromotionId, misspelled_tender, refused_manual_discounts};
 
 use crate::cart::open::{editable_cart, sold_line};
 use crate::input::{numbered, parse_amount};
@@ -210,7 +210,7 @@ impl Decider<'_> {
         let tender = tender.map(str::trim).filter(|tender| !tender.is_empty());
         let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         let named = tender.is_none_or(|t| t.len() <= TENDER_CHARS_MAX && t.chars().all(is_allowed));
-        if !named {
+        if !named || tender.and_then(misspelled_tender).is_some() {
             return Err(Refusal::BadTender);
         }
 

@@ -173,6 +173,29 @@ fn a_standalone_card_obeys_the_rules_for_cards() {
 }
 
 #[test]
+fn a_misspelled_tender_is_refused_in_every_command() {
+    let mut lane =
+        Lane::after("in 103 7391 / drawer 100").with_settings("custom_tenders = ['Venmo']");
+    for command in ["drop 3 cheque", "drop 3 custom:Venmo", "count vouhcer:5x1"] {
+        assert_eq!(lane.submit(command), Err(Refusal::BadTender), "{command}");
+    }
+
+    lane.run("scan bread");
+    for command in [
+        "quote csah",
+        "quote giftcard",
+        "quote acount",
+        "quote custom:Venmo",
+    ] {
+        assert_eq!(lane.submit(command), Err(Refusal::BadTender), "{command}");
+    }
+
+    let tender = TenderKind::Custom("Vemno".to_owned());
+    lane.assert_refuses("with custom Vemno", Refusal::TenderNotAccepted { tender });
+    lane.run("with custom Venmo");
+}
+
+#[test]
 fn a_tender_that_is_off_or_undefined_is_refused() {
     let mut lane = Lane::after(MILK).with_settings("disabled_tenders = ['check']");
     for tender in ["with check 1", "with standalone", "with custom Venmo"] {
