@@ -353,16 +353,10 @@ impl UnreceiptedReturns {
             .unwrap_or_else(|| currency.approx_minor_for_usd(50))
     }
 
-    /// Returns whether the limits are valid and every tender supports refunds.
+    /// Returns whether every tender supports refunds.
     pub fn is_valid(&self) -> bool {
-        let limits = [
-            self.return_max_minor,
-            self.day_max_minor,
-            self.cash_max_minor,
-        ];
         let mut tenders = self.tenders.iter();
-        limits.iter().flatten().all(|limit| *limit >= 0)
-            && tenders.all(|kind| TenderKind::UNRECEIPTED.contains(kind))
+        tenders.all(|kind| TenderKind::UNRECEIPTED.contains(kind))
     }
 }
 
@@ -915,16 +909,13 @@ mod tests {
     }
 
     #[test]
-    fn validates_unreceipted_return_limits() {
+    fn validates_unreceipted_return_tenders() {
         let check = |text: &str, expected: bool| {
             let settings: Settings = toml::from_str(text).unwrap();
             assert_eq!(settings.unreceipted_returns.is_valid(), expected, "{text}");
         };
         check("", true);
         check("[unreceipted_returns]\ncash_max_minor = 0", true);
-        check("[unreceipted_returns]\ncash_max_minor = -1", false);
-        check("[unreceipted_returns]\nday_max_minor = -1", false);
-        check("[unreceipted_returns]\nreturn_max_minor = -1", false);
         check(r#"unreceipted_returns = { tenders = ["card"] }"#, false);
         check(
             r#"unreceipted_returns = { tenders = ["store-credit"] }"#,

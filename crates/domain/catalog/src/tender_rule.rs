@@ -43,12 +43,9 @@ impl TenderRule {
     }
 
     pub fn is_valid(&self, kind: &TenderKind) -> bool {
-        let limits = [Some(self.min_minor), self.max_minor, self.overpay_max_minor];
         let is_overpay_valid =
             self.overpay_max_minor.is_none() || TenderKind::OVERPAYABLE.contains(kind);
-        TenderKind::WITH_RULES.contains(kind)
-            && is_overpay_valid
-            && limits.into_iter().flatten().all(|l| l >= 0)
+        TenderKind::WITH_RULES.contains(kind) && is_overpay_valid
     }
 }
 
@@ -58,18 +55,17 @@ impl Settings {
     /// The maximum length of a custom tender's name, in characters.
     pub const TENDER_NAME_CHARS_MAX: usize = 20;
 
-    /// Returns whether only optional tenders are turned off, and the custom tenders have short, distinct names.
+    /// Returns whether only optional tenders are turned off, and the custom tenders have distinct names.
     pub fn has_valid_payment_types(&self) -> bool {
         let names = &self.custom_tenders;
         let is_name = |name: &String| {
-            (1..=Self::TENDER_NAME_CHARS_MAX).contains(&name.chars().count())
+            !name.is_empty()
                 && name.trim() == name
                 && !name.contains(char::is_control)
                 && !contains_card_data(name)
         };
         let mut disabled = self.disabled_tenders.iter();
         disabled.all(|kind| TenderKind::OPTIONAL.contains(kind))
-            && names.len() <= Self::CUSTOM_TENDERS_MAX
             && names.iter().map(|name| name.to_lowercase()).all_unique()
             && names.iter().all(is_name)
     }
@@ -88,11 +84,8 @@ mod tests {
         };
         check("card", "", true);
         check("card", "min_minor = 500", true);
-        check("card", "min_minor = -1", false);
-        check("card", "max_minor = -1", false);
         check("card", "overpay_max_minor = 100", false);
         check("check", "overpay_max_minor = 100", true);
-        check("check", "overpay_max_minor = -1", false);
         check("shells", "min_minor = 500", false);
     }
 }
