@@ -1,6 +1,6 @@
 //! The rules for settings. A range or a length is declared on its field in `catalog`, and needs no code here.
 
-use catalog::{Bitmap, Limit, QR_BYTES_MAX, Settings};
+use catalog::{Bitmap, Limit, QR_BYTES_MAX, Settings, TenderKind};
 use i18n::{Note, admin};
 use money::Money;
 
@@ -92,7 +92,11 @@ pub fn settings_error(settings: &Settings) -> Option<SettingsError> {
             admin::BAD_REFUND_TENDER.note(),
         );
     }
-    if !settings.has_valid_payment_types() {
+    let mut disabled = settings.disabled_tenders.iter();
+    if let Some(name) = disabled.find(|kind| !TenderKind::OPTIONAL.contains(kind)) {
+        return error("disabled_tenders", admin::TenderRequired { name }.note());
+    }
+    if !settings.has_valid_custom_tenders() {
         return error("custom_tenders", admin::BAD_TYPES.note());
     }
     let (kind, _) = settings
@@ -161,12 +165,33 @@ mod tests {
             "foreign_cash.0.rate",
             "1.0845",
         );
+        check("disabled_tenders = ['cash']", "disabled_tenders", "cash");
         check("custom_tenders = ['a', 'A']", "custom_tenders", "different");
         check(
             "tenders.card.overpay_max_minor = 1",
             "tenders.card",
             "change",
         );
+    }
+
+    #[test]
+    fn a_misspelled_tender_is_refused_in_every_setting() {
+        for setting in [
+            "disabled_tenders = ['KIND']",
+            "tenders.'KIND'.whole = true",
+            "unreceipted_returns.tenders = ['KIND']",
+        ] {
+            let parse = |kind| Settings::from_toml(&setting.replace("KIND", kind));
+            let is_valid = |settings: Settings| settings_error(&settings).is_none();
+            assert!(is_valid(parse("account").unwrap()), "{setting}");
+            assert!(!is_valid(parse("custom:Vemno").unwrap()), "{setting}");
+
+            for kind in ["acount", "Account", "custom", "Venmo", ""] {
+                let error = parse(kind).unwrap_err().to_string();
+                let expected = format!("'{kind}' is not a kind of tender");
+                assert!(error.contains(&expected), "{setting}: {error}");
+            }
+        }
     }
 
     #[test]

@@ -55,8 +55,8 @@ impl Settings {
     /// The maximum length of a custom tender's name, in characters.
     pub const TENDER_NAME_CHARS_MAX: usize = 20;
 
-    /// Returns whether only optional tenders are turned off, and the custom tenders have distinct names.
-    pub fn has_valid_payment_types(&self) -> bool {
+    /// Returns whether the custom tenders have distinct, printable names.
+    pub fn has_valid_custom_tenders(&self) -> bool {
         let names = &self.custom_tenders;
         let is_name = |name: &String| {
             !name.is_empty()
@@ -64,10 +64,7 @@ impl Settings {
                 && !name.contains(char::is_control)
                 && !contains_card_data(name)
         };
-        let mut disabled = self.disabled_tenders.iter();
-        disabled.all(|kind| TenderKind::OPTIONAL.contains(kind))
-            && names.iter().map(|name| name.to_lowercase()).all_unique()
-            && names.iter().all(is_name)
+        names.iter().map(|name| name.to_lowercase()).all_unique() && names.iter().all(is_name)
     }
 }
 

@@ -1112,6 +1112,7 @@ admin-bad-rate = Geben Sie den Kurs mit Punkt ein, etwa 1.0845.
 admin-bad-types = Geben Sie bis zu sechs verschiedene Namen mit höchstens 20 Zeichen ein.
 admin-bad-release = Geben Sie „stable“ oder eine Version wie 0.1.0 ein.
 admin-bad-setting = Die Einstellung { $name } kann nicht verwendet werden.
+admin-tender-required = Die Zahlungsart { $name } kann nicht ausgeschaltet werden.
 admin-too-small = Mindestens { $min } eingeben.
 admin-too-large = Höchstens { $max } eingeben.
 admin-too-long = Höchstens { $max } Zeichen eingeben.

@@ -1143,6 +1143,7 @@ admin-bad-rate = Enter each rate with a decimal point, such as 1.0845.
 admin-bad-types = Enter up to six different names of at most 20 characters.
 admin-bad-release = Enter “stable”, or a version such as 0.1.0.
 admin-bad-setting = The setting { $name } cannot be used.
+admin-tender-required = The payment type { $name } cannot be turned off.
 admin-too-small = Enter { $min } or more.
 admin-too-large = Enter { $max } or less.
 admin-too-long = Enter up to { $max } characters.

@@ -1112,6 +1112,7 @@ admin-bad-rate = Escriba el cambio con punto, por ejemplo 1.0845.
 admin-bad-types = Indique hasta seis nombres distintos de 20 caracteres como máximo.
 admin-bad-release = Escriba «stable» o una versión como 0.1.0.
 admin-bad-setting = El ajuste { $name } no se puede usar.
+admin-tender-required = La forma de pago { $name } no se puede desactivar.
 admin-too-small = Introduzca { $min } o más.
 admin-too-large = Introduzca { $max } o menos.
 admin-too-long = Introduzca hasta { $max } caracteres.

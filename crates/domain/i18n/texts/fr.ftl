@@ -1112,6 +1112,7 @@ admin-bad-rate = Saisissez le taux avec un point, par exemple 1.0845.
 admin-bad-types = Saisissez au plus six noms distincts de 20 caractères au plus.
 admin-bad-release = Saisissez « stable » ou une version comme 0.1.0.
 admin-bad-setting = Le paramètre { $name } est inutilisable.
+admin-tender-required = Le moyen de paiement { $name } ne peut pas être désactivé.
 admin-too-small = Saisissez au moins { $min }.
 admin-too-large = Saisissez au plus { $max }.
 admin-too-long = Saisissez au plus { $max } caractères.

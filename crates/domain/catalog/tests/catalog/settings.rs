@@ -113,30 +113,6 @@ fn settings_under_security_are_protected() {
 }
 
 #[test]
-fn a_misspelled_tender_is_refused_in_every_setting() {
-    for setting in [
-        "disabled_tenders = ['KIND']",
-        "tenders.'KIND'.whole = true",
-        "unreceipted_returns.tenders = ['KIND']",
-    ] {
-        let parse = |kind| Settings::from_toml(&setting.replace("KIND", kind));
-        let is_valid = |settings: Settings| {
-            settings.has_valid_payment_types()
-                && settings.unreceipted_returns.is_valid()
-                && (settings.tenders.iter()).all(|(kind, rule)| rule.is_valid(kind))
-        };
-        assert!(is_valid(parse("account").unwrap()), "{setting}");
-        assert!(!is_valid(parse("custom:Vemno").unwrap()), "{setting}");
-
-        for kind in ["acount", "Account", "custom", "Venmo", ""] {
-            let error = parse(kind).unwrap_err().to_string();
-            let expected = format!("'{kind}' is not a kind of tender");
-            assert!(error.contains(&expected), "{setting}: {error}");
-        }
-    }
-}
-
-#[test]
 fn schema_includes_the_defaults() {
     let schema = Settings::schema();
     let properties = &schema["properties"];
