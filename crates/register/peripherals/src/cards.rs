@@ -148,6 +148,7 @@ impl CardTerminalActor {
             .into_iter()
             .chain(cards.deferred.values());
         let sent = pending.map(|open| (open.request.number, Duration::ZERO));
+
         CardTerminalActor {
             display: CustomerDisplay::default(),
             services,
@@ -165,9 +166,11 @@ impl CardTerminalActor {
         let mut state = self.register.state.clone();
         let mut in_flight: Option<InFlight> = None;
         let mut showing: Option<BoxFuture<'static, bool>> = None;
+
         loop {
             let now = state.borrow_and_update().clone();
             let cards = &now.register.cards;
+
             // The terminal handles one operation at a time.
             let is_busy = in_flight.is_some() || showing.is_some();
             if let Some(operation) = self.start_next(&now, is_busy) {
@@ -178,6 +181,7 @@ impl CardTerminalActor {
                     .update(&now, &self.services)
                     .map(|rows| self.terminal.show_text(rows));
             }
+
             let is_waiting = cards.in_flight.is_some() || !cards.deferred.is_empty();
             let polled_at = self.services.clock.monotonic_time();
             let mut answered = None;
@@ -197,9 +201,11 @@ impl CardTerminalActor {
                 answer = await_optional(&mut in_flight) => answered = Some(answer),
                 () = self.services.clock.sleep(POLL_INTERVAL), if is_waiting => {}
             }
+
             self.was_stalled = cards.in_flight.is_some()
                 && (self.was_stalled
                     || self.services.clock.monotonic_time() - polled_at > STALL_THRESHOLD);
+
             if let Some((number, answer)) = answered {
                 in_flight = None;
                 if std::mem::take(&mut self.was_stalled) {
@@ -214,13 +220,16 @@ impl CardTerminalActor {
     fn start_next(&mut self, now: &RegisterState, is_busy: bool) -> Option<InFlight> {
         let register = &now.register;
         let request = self.next_request(&register.cards, is_busy)?;
+
         let delivery = if self.sent.contains_key(&request.number) || request.inherited.is_some() {
             DeliveryState::MaybeSent
         } else {
             DeliveryState::NotSent
         };
+        // No status query is due until the response has arrived.
         self.sent.insert(request.number, Duration::MAX);
         let request = address_to_original_terminal(request, delivery, self.terminal.name());
+
         let is_new_for_sale =
             delivery == DeliveryState::NotSent && register.cards.in_flight.is_some();
         let cart = if is_new_for_sale {
@@ -228,6 +237,7 @@ impl CardTerminalActor {
         } else {
             None
         };
+
         let terminal = self.terminal.clone();
         let style = self.preferences();
         let taken_over_by = self.wait_until_sendable(now.seq, cart.map(Cart::takeover_id));
@@ -264,14 +274,17 @@ impl CardTerminalActor {
         } = self.services.clone();
         let payments = self.register.payments.clone();
         let began = clock.monotonic_time();
+
         Box::pin(async move {
             // Replicate the request first, because a lane that takes over the sale must know that the card
             // may have been charged.
             replicas.wait_for_replica(seq).await;
             let takeover_id = takeover_id?;
+
             if clock.monotonic_time() - began > STALL_THRESHOLD {
                 payments.catch_up(CATCH_UP_TIMEOUT).await;
             }
+
             // If this read misses a takeover, the card is charged for a sale that this lane no longer owns.
             // That charge is reversed later.
             tentative
@@ -300,6 +313,7 @@ impl CardTerminalActor {
     fn next_request(&mut self, cards: &CardState, is_busy: bool) -> Option<CardRequest> {
         self.sent
             .retain(|number, _| cards.pending_request(*number).is_some());
+
         let open = cards.in_flight.as_deref();
         if let Some(open) = open
             && open.canceled
@@ -308,14 +322,17 @@ impl CardTerminalActor {
             self.last_aborted = open.request.number;
             self.terminal.abort_request(open.request.number);
         }
+
         if is_busy {
             return None;
         }
+
         let now = self.services.clock.monotonic_time();
         let is_due = |open: &&PendingCardRequest| {
             let again = self.sent.get(&open.request.number);
             again.is_none_or(|again| *again <= now)
         };
+
         // The open sale's request has priority, because a customer is waiting for it.
         match open {
             Some(open) => Some(open).filter(is_due),

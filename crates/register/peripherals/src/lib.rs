@@ -67,6 +67,7 @@ pub fn start(
             last.map(|last| last.id.to_string()),
         )
     });
+
     let (actor, print) = PrintSpooler::new(services, register, reprint_log.clone());
     tasks.spawn(actor.run());
     let redirector = PrintRedirector {
@@ -74,7 +75,9 @@ pub fn start(
         print: print.clone(),
     };
     tasks.spawn(redirector.clone().run(register.printer.clone()));
+
     tasks.spawn(cards::run(services.clone(), register.clone()));
+
     let mail = mailer.and_then(|mailer| {
         let queue = MailQueue::open(services.clone())
             .inspect_err(|error| tracing::error!(%error, "failed to open the email queue"))
@@ -83,6 +86,7 @@ pub fn start(
         tasks.spawn(queue.clone().drop_erased());
         Some(queue)
     });
+
     Peripherals {
         mail,
         reprint_log,

@@ -202,6 +202,7 @@ impl MailQueue {
             .disk
             .read(&file_name(id))
             .map_err(temporary_error)?;
+
         // If the file is missing, the email was sent just before a crash.
         if let Some(email) = bytes.and_then(|bytes| serde_json::from_slice::<Email>(&bytes).ok()) {
             let is_old = self.services.clock.wall_ms() > email.made_at_ms + REJECTED_RETENTION_MS;

@@ -232,11 +232,14 @@ impl PrintSpooler {
         let events = register.events.subscribe();
         let attached = register.printer.clone();
         let printer = attached.borrow().clone();
+
         // Sales made before this lane had a printer are not printed.
         let seq = register.state.borrow().seq;
         let queue = PrintQueue::open(services.disk.clone(), printer.is_some().then_some(seq));
+
         let (waiting, waiting_seen) = watch::channel(Arc::new(queue.jobs()));
         let (status, status_seen) = watch::channel(None);
+
         let spooler = PrintSpooler {
             printer,
             attached,
@@ -262,6 +265,7 @@ impl PrintSpooler {
             status,
         };
         spooler.publish_status();
+
         let handle = PrintHandle {
             requests: request_sender,
             jobs: waiting_seen,
@@ -275,6 +279,7 @@ impl PrintSpooler {
         if self.printer.is_some() {
             self.catch_up();
         }
+
         let mut in_flight: Option<InFlight> = None;
         let mut opening: Option<Opening> = None;
         loop {
@@ -282,12 +287,14 @@ impl PrintSpooler {
                 self.hand_over();
                 in_flight = self.start_next_job();
             }
+
             let now = self.services.clock.monotonic_time();
             let pause = self.retry_at.saturating_sub(now);
             let waits = in_flight.is_none()
                 && self.redirect.is_none()
                 && self.printer.is_some()
                 && !self.queue.is_empty();
+
             tokio::select! {
                 biased;
                 Ok(()) = self.attached.changed(), if in_flight.is_none() => self.change_printer(),
@@ -337,10 +344,12 @@ impl PrintSpooler {
             // Events from the time without a printer must not open the drawer now.
             self.events = self.events.resubscribe();
         }
+
         self.printer = self.attached.borrow_and_update().clone();
         let seq = self.register.borrow().seq;
         self.queue
             .change_printer(self.printer.is_some().then_some(seq));
+
         self.fault = None;
         self.drawer_fault = None;
         self.character_warning = None;
@@ -391,6 +400,7 @@ impl PrintSpooler {
         if is_processed || self.read_retry.is_some() {
             return;
         }
+
         self.queue.mark_processed(seq);
         let mut documents = self.layout.documents_for(event);
         if let (Event::Drawer(model::DrawerEvent::ReportedZ { .. }), [(_, report)]) =
@@ -406,6 +416,7 @@ impl PrintSpooler {
                 failed => tracing::warn!(?failed, "printing a Z report without the journal's head"),
             }
         }
+
         if !documents.is_empty() {
             if let Err(QueueFull) = self.enqueue(documents) {
                 tracing::warn!("the print queue is full: a document was dropped");
@@ -463,6 +474,7 @@ impl PrintSpooler {
         let Some(redirect_request) = self.redirect_request.take() else {
             return;
         };
+
         let jobs = self.queue.begin_redirect();
         let numbers: Vec<u64> = jobs.iter().map(|(listed, _)| listed.number).collect();
         let (outcomes, gone) = oneshot::channel();
@@ -476,6 +488,7 @@ impl PrintSpooler {
                 .map(|number| (number, RedirectOutcome::NotSent));
             return self.on_redirected(unsent.collect());
         }
+
         self.redirect = Some(Box::pin(async move {
             let reported = gone.await;
             let of = |number| match &reported {
@@ -526,15 +539,18 @@ impl PrintSpooler {
         if let Some(why) = &self.fault {
             return Err(why.clone());
         }
+
         let document = serde_json::from_slice(&paper.document).map_err(|error| {
             tracing::warn!(%error, "failed to decode a print job from another lane");
             unsent::OTHER_VERSION.localize(language).to_owned()
         })?;
+
         let origin = JobOrigin {
             lane: paper.from,
             number: paper.number,
             made_at_ms: paper.created_at_ms,
         };
+
         let now_ms = self.services.clock.wall_ms();
         let reply = self
             .queue

@@ -48,6 +48,7 @@ impl StoreDay {
     ) -> Result<StoreDay, TableError> {
         let mut tallies = BTreeMap::from_iter(store.tallies(&day)?);
         let closed = store.store_day(&day)?;
+
         let mut sum = Tally::default();
         let mut lanes = Vec::new();
         for record in store.lanes()? {
@@ -59,6 +60,7 @@ impl StoreDay {
                 (None, current) => (current, None),
             };
             report.iter().for_each(|report| sum.merge(report));
+
             lanes.push(LaneDayData {
                 state: store.lane_day(record.lane)?,
                 status: if record.is_member() {
@@ -71,6 +73,7 @@ impl StoreDay {
                 record,
             });
         }
+
         Ok(StoreDay {
             day,
             closed,
@@ -107,6 +110,7 @@ impl StoreDay {
             receipts: lane.report.as_ref().map_or(Sum::default(), |r| r.receipts),
             late: lane.late.unwrap_or_default(),
         }));
+
         let closed = self.closed.as_ref();
         let head = StoreReportHeader {
             store_name: &settings.store_name,

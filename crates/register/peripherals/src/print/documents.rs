@@ -31,6 +31,7 @@ impl Layout {
                 let settings = self.settings();
                 // A void receipt is always printed, because it must be signed.
                 let is_printed = !settings.receipts_on_request || receipt.detail.voids.is_some();
+
                 // Always print the store credit, which is worth money, and the card slip, which must be
                 // signed.
                 let mut due = Vec::new();
@@ -43,6 +44,7 @@ impl Layout {
                 if !is_printed && due.is_empty() {
                     return Vec::new();
                 }
+
                 let style = receipt_style(settings, PrintKind::Original);
                 let due = due
                     .into_iter()
@@ -53,6 +55,7 @@ impl Layout {
                     let title = DocumentTitle::Receipt(&receipt.id).localize(style.locale);
                     (title, devices::receipt_document(receipt, &style))
                 });
+
                 receipt.into_iter().chain(due).collect()
             }
             Event::Sale(SaleEvent::Suspended {
@@ -96,6 +99,7 @@ impl Layout {
         let documents = self.state.view(|store| {
             let settings = store.settings();
             let name = |id: &EmployeeId| store.employee(id).map_or(id.to_string(), |of| of.name);
+
             match event {
                 DrawerEvent::PrepaymentRefunded {
                     tenders,
@@ -191,6 +195,7 @@ pub fn report_names(report: &Tally, store: &StoreView<'_>) -> Result<ReportNames
         let department = store.department(&id.as_str().into())?;
         Some((id.clone(), department.name))
     });
+
     let file = if report.promotions.is_empty() {
         None
     } else {
@@ -199,6 +204,7 @@ pub fn report_names(report: &Tally, store: &StoreView<'_>) -> Result<ReportNames
     // If a newer release wrote the promotion file, only the ids are available.
     let file = file.and_then(|text| PromotionFile::parse(&text).ok());
     let promotions = file.into_iter().flat_map(|file| file.promotions);
+
     Ok(ReportNames {
         cashiers: cashiers.collect(),
         departments: departments.collect(),

@@ -124,10 +124,12 @@ impl PrintQueue {
         for job in &mut state.jobs {
             job.reprint |= std::mem::take(&mut job.info.started);
         }
+
         let before = state.through;
         // A saved position beyond the end of the journal must belong to a different journal.
         let reached = before.filter(|through| printing_from.is_some_and(|end| *through <= end));
         state.through = reached.or(printing_from);
+
         let queue = PrintQueue { disk, state };
         if before != queue.state.through {
             queue.save();
@@ -172,6 +174,7 @@ impl PrintQueue {
         if self.state.jobs.len() + documents.len() > JOBS_MAX {
             return Err(QueueFull);
         }
+
         for (title, mut document) in documents {
             self.state.last += 1;
             let logo = self.state.extract_logo(&mut document);
@@ -188,6 +191,7 @@ impl PrintQueue {
                 expires: false,
             });
         }
+
         self.save();
         Ok(self.state.last)
     }
@@ -204,12 +208,14 @@ impl PrintQueue {
         if self.state.received.contains(&from) {
             return Ok(());
         }
+
         if self.state.jobs.len() >= JOBS_MAX {
             return Err(QueueFull);
         }
         if self.state.received.len() >= RECEIVED_MAX {
             self.state.received.pop_front();
         }
+
         // `push` saves the updated `received` list together with the job.
         self.state.received.push_back(from);
         self.push(vec![(title, document)], now_ms).map(|_| ())

@@ -73,6 +73,7 @@ impl PrintRedirector {
         if lanes.is_empty() {
             return Err(RedirectError::NoLane);
         }
+
         let (done, sent) = oneshot::channel();
         let redirector = self.clone();
         // Use a separate task, so that the transfer completes even if the caller stops waiting.
@@ -95,19 +96,23 @@ impl PrintRedirector {
     async fn transfer(&self, lanes: &[LaneRecord]) -> Result<RedirectedJobs, RedirectError> {
         let batch = self.print.hand_over().await;
         let RedirectBatch { jobs, outcomes } = batch.ok_or(RedirectError::InProgress)?;
+
         if jobs.is_empty() {
             // The last job was printed here in the meantime.
             return Err(RedirectError::NoJobs);
         }
+
         let jobs: Vec<ForwardedPrintJob> = jobs
             .into_iter()
             .map(|(listed, document)| self.to_wire(listed, &document))
             .collect();
+
         let mut refusals = Vec::new();
         let mut gone = BTreeMap::new();
         let mut sent = None;
         for lane in lanes {
             let refusal = self.send_to_lane(lane, &jobs, &mut gone).await;
+
             let taken = gone
                 .values()
                 .filter(|gone| **gone == RedirectOutcome::Accepted)
@@ -119,11 +124,14 @@ impl PrintRedirector {
                     jobs: taken,
                 });
             }
+
             refusals.extend(refusal.map(|why| format!("{}: {why}", lane.name)));
+            // Once a lane may have a job, offering it to another lane could print it twice.
             if !gone.is_empty() {
                 break;
             }
         }
+
         // This fails only if the lane is shutting down.
         drop(outcomes.send(gone));
         sent.ok_or_else(|| RedirectError::Refused(refusals.join("; ")))
@@ -154,10 +162,12 @@ impl PrintRedirector {
     ) -> Option<String> {
         let language = self.settings().language;
         let why = |text: Text| Some(text.localize(language).to_owned());
+
         let peer = PeerId(lane.peer.clone());
         if !self.services.network.connected_peers().contains(&peer) {
             return why(unsent::UNREACHABLE);
         }
+
         for job in jobs {
             let request = LaneRequest::Print(job.clone());
             let response =
@@ -187,6 +197,7 @@ impl PrintRedirector {
         if printer.wait_for(Option::is_some).await.is_err() {
             return;
         }
+
         let mut since = None;
         loop {
             self.services.clock.sleep(POLL_INTERVAL).await;
@@ -195,11 +206,13 @@ impl PrintRedirector {
                 since = None;
                 continue;
             }
+
             let stuck_for = now.saturating_sub(*since.get_or_insert(now));
             let after_s = self.settings().print_redirect_after_s;
             if after_s == 0 || stuck_for < Duration::from_secs(u64::from(after_s)) {
                 continue;
             }
+
             since = None;
             match self.redirect_jobs(None).await {
                 Ok(sent) => tracing::info!(?sent, "redirected print jobs to another lane"),
