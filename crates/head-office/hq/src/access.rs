@@ -314,6 +314,7 @@ pub(crate) fn issue(
             token.expires_ms
         ],
     )?;
+
     let detail = format!(
         "{} ({}) with {} for {}",
         token.name,
@@ -322,6 +323,7 @@ pub(crate) fn issue(
         token.region.as_deref().unwrap_or("the chain")
     );
     tx.audit(&token.created_by, action, &detail, token.created_ms)?;
+
     Ok(IssuedHqToken {
         secret: secret.text.clone(),
         token,

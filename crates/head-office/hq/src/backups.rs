@@ -47,14 +47,17 @@ impl HeadOffice {
         contents: Vec<u8>,
     ) -> Result<()> {
         check_name(&vault).and(check_name(&name))?;
+
         self.write(move |tx| {
             tx.lock_store(store)?;
             if owner(tx, &vault)?.is_some_and(|owner| owner != store) {
                 bail!(Forbidden, "these backups belong to another store");
             }
+
             let sql = "DELETE FROM backup_blob WHERE store = $1 AND vault = $2 AND name = $3 RETURNING size";
             let freed = tx.fetch_opt::<i64>(sql, params![store, vault, name])?;
             let mut growth = -freed.unwrap_or(0);
+
             if !contents.is_empty() {
                 let size = contents.len().max(BLOB_BYTES_MIN) as i64;
                 growth += size;
@@ -65,6 +68,7 @@ impl HeadOffice {
                 let sql = "INSERT INTO backup_blob (store, vault, name, size, contents) VALUES ($1, $2, $3, $4, $5)";
                 tx.execute(sql, params![store, vault, name, size, contents])?;
             }
+
             let sql = "INSERT INTO backup_vault (store, vault, size) VALUES ($1, $2, $3)
                        ON CONFLICT (store, vault) DO UPDATE SET size = backup_vault.size + excluded.size";
             tx.execute(sql, params![store, vault, growth])?;

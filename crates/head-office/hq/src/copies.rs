@@ -86,6 +86,7 @@ impl DatabaseCopy<'_> {
     pub fn copy_rows(&self) -> Result<u64> {
         let mut tables = schema_tables();
         tables.retain(|table| table.name != "copy_state");
+
         let mut rows = 0;
         self.source.transact(TxMode::Read, &mut || {
             let source = Tx::new(self.source);
@@ -103,6 +104,7 @@ impl DatabaseCopy<'_> {
                      it once to migrate it"
                 );
             }
+
             check_state(&source, self.is_move)?;
             self.claim_target(&tables)?;
             for table in &tables {
@@ -181,13 +183,17 @@ impl DatabaseCopy<'_> {
                 }
                 self.target.insert_rows(table.name, &table.columns, &rows)
             })?;
+
             count += rows.len() as u64;
             let Some(last) = rows.get(limit - 1) else {
                 return Ok(count);
             };
+
             let position = |key| table.columns.iter().position(|column| column == key);
             let key = table.primary_key.iter().filter_map(position);
             after = key.map(|index| last[index].clone()).collect();
+
+            // Size the next step by the largest row so far, and let it grow gradually.
             let largest = rows.iter().map(|row| row.iter().map(size).sum()).max();
             limit = (STEP_BYTES / largest.unwrap_or(1)).clamp(1, STEP_ROWS_MAX.min(limit * 4));
         }

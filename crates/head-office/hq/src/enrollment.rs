@@ -75,22 +75,27 @@ impl HeadOffice {
     ) -> Result<u64> {
         check_text("store's name", &offer.name)?;
         check_optional_text("region", &offer.region)?;
+
         let actor = actor.clone();
         let hash = hash_enrollment_secret(secret);
         let expires_ms = now_ms + CODE_LIFETIME_MS;
         let region = PublishScope::Region(offer.region.clone());
         let scope = offer.store.map_or(region, PublishScope::Store);
+
         self.write(move |tx| {
             authorize(tx, &actor, Permit::Manage, &scope)?;
+
             let mut detail = offer.name.clone();
             if let Some(store) = offer.store {
                 tx.lock_store(store)?;
                 detail = format!("{detail}, store {store}");
             }
+
             tx.execute(
                 "DELETE FROM enrollment_code WHERE expires_ms < $1",
                 params![now_ms.saturating_sub(CODE_LIFETIME_MS)],
             )?;
+
             tx.execute(
                 "INSERT INTO enrollment_code (secret_hash, name, region, for_store, expires_ms,
                                               issued_by)
@@ -104,6 +109,7 @@ impl HeadOffice {
                     actor.name
                 ],
             )?;
+
             tx.audit(&actor.name, "issue-enrollment-code", &detail, now_ms)?;
             Ok(expires_ms)
         })
@@ -204,6 +210,7 @@ impl HeadOffice {
                 params![store, expires_ms, request],
             )
         });
+
         if added.await? == 0 {
             bail!(
                 Unauthenticated,
@@ -398,6 +405,7 @@ fn admit(
     check_optional_text("currency", &profile.currency)?;
     check_optional_text("time zone", &profile.time_zone)?;
     check_lanes(&profile.lanes)?;
+
     let store = profile.store;
     let currency = &profile.currency;
     let zone = &profile.time_zone;
@@ -426,10 +434,12 @@ fn admit(
             );
         }
     }
+
     let before = Keyring::load(tx, store)?;
     let mut after = before.clone();
     after.reset(&profile.lanes);
     after.save(tx, store, &before)?;
+
     tx.signal(store, HqTopic::Keys)?;
     tx.signal_all(HqTopic::Stores)
 }

@@ -152,6 +152,7 @@ fn assign_positions(tx: &Tx<'_>) -> Result<bool> {
     let lock = "SELECT heads FROM feed_shard WHERE shard = $1 FOR UPDATE";
     let shards = (0..SHARDS).map(|shard| params![shard]);
     let heads: Vec<Positions> = tx.decode_each(lock, shards)?;
+
     let mut has_more = false;
     for (shard, mut heads) in heads.into_iter().enumerate() {
         let sql = "SELECT store, number, items FROM feed_pending WHERE shard = $1
@@ -162,6 +163,7 @@ fn assign_positions(tx: &Tx<'_>) -> Result<bool> {
             continue;
         }
         has_more |= pending.len() == ASSIGNED_ROWS_MAX;
+
         let mut chunks = Vec::new();
         for (store, _, Cbor(items)) in &pending {
             for (feed, items) in items {
@@ -174,11 +176,13 @@ fn assign_positions(tx: &Tx<'_>) -> Result<bool> {
         }
         let columns = ["shard", "feed", "place", "store", "items"];
         tx.insert_rows("feed_chunk", &columns, chunks)?;
+
         let done = pending
             .iter()
             .map(|(store, number, _)| params![store, number]);
         let sql = "DELETE FROM feed_pending WHERE store = $1 AND number = $2";
         tx.execute_each(sql, done)?;
+
         let sql = "UPDATE feed_shard SET heads = $2 WHERE shard = $1";
         tx.execute(sql, params![shard, Cbor(heads)])?;
     }
@@ -222,6 +226,7 @@ fn read_page(
                       from a backup: read the feed from the start and skip the lines that you have"
         );
     }
+
     // The shard that is furthest behind goes first, so that a busy shard cannot starve the others.
     let shards = (0..SHARDS)
         .filter(|at| cursor.positions[*at] < heads[*at])
@@ -231,6 +236,7 @@ fn read_page(
         if lines.len() >= limit {
             break;
         }
+
         let sql = "SELECT place, store, items FROM feed_chunk
                    WHERE shard = $1 AND feed = $2 AND place > $3 ORDER BY place LIMIT $4";
         let from = params![shard, feed.name(), cursor.positions[shard], PAGE_CHUNKS_MAX];

@@ -331,20 +331,24 @@ impl<'a> Ingestion<'a> {
     ) -> Result<usize> {
         let tx = self.tx;
         segments::insert(tx, std::mem::take(&mut self.unsaved_segments))?;
+
         let journal = self.journal(store, run.lane);
         let end = journal.head;
         let held = journal.held_prefix(tx, &run.heads)?;
         if let Some(head) = run.heads[..held].last() {
             placed.note_found(run.lane, *head);
         }
+
         let rest = &run.entries[held..];
         let Some(first) = rest.first() else {
             return Ok(held);
         };
+
         if first.check_follows(store, &end).is_ok() {
             self.extend_main(store, run, &Segment::pack(store, rest)?);
             return Ok(held);
         }
+
         if !journal.append_to_fork(tx, rest, now_ms)? {
             // After a gap, the store resends the entries once it has seen the head.
             for entry in rest.iter().take_while(|entry| entry.seq <= end.next_seq) {

@@ -50,6 +50,7 @@ impl HeadOffice {
             Some(keys) => keys,
             None => self.load_journal_keys(store).await?,
         };
+
         let listed = batch.roster.iter().flat_map(|roster| &roster.lanes);
         let new = listed.take(KEYS_MAX).filter(|listed| {
             !keys.lanes.peers.contains_key(&listed.lane)
@@ -62,6 +63,7 @@ impl HeadOffice {
         if new.is_empty() {
             return Ok(keys);
         }
+
         let added = self.write(move |tx| {
             tx.lock_store(store)?;
             let before = Keyring::load(tx, store)?;

@@ -332,6 +332,7 @@ pub(crate) fn entry_page(
 ) -> Result<EntryPage> {
     let Branch { store, lane, id } = branch;
     crate::stock::region_of(tx, store)?.ok_or(HqError::UnknownStore(store))?;
+
     let select = "SELECT lane, number, name, next_seq, hash, forks FROM lane
                   WHERE store = $1 AND lane = $2";
     let summary = tx.fetch_opt(select, params![store, lane])?;
@@ -341,6 +342,7 @@ pub(crate) fn entry_page(
         None if id == 0 => summary.entries + 1,
         None => bail!(NotFound, "lane {lane} has no fork {id}: check the id"),
     };
+
     let entries = branch.read(tx, from, limit.clamp(1, PAGE_ENTRIES_MAX), PAGE_BYTES_MAX)?;
     let next = entries.last().map(|last| last.seq + 1);
     let entries = entries.into_iter().map(|entry| StoredEntry {
@@ -349,6 +351,7 @@ pub(crate) fn entry_page(
         signature: entry.signature.map_or_else(Vec::new, |it| it.0.to_vec()),
         bytes: entry.bytes,
     });
+
     Ok(EntryPage {
         entries: entries.collect(),
         next: next.filter(|next| *next < next_seq),
@@ -418,6 +421,7 @@ pub(crate) fn totals(
             "the date range ends on {to}, before it starts on {from}: swap the dates"
         );
     }
+
     let cursor = listing
         .cursor::<BusinessDay>(1)?
         .zip(listing.cursor::<LaneId>(2)?);
@@ -425,6 +429,7 @@ pub(crate) fn totals(
     let text = |day: Option<BusinessDay>| day.map(|day| day.to_string());
     let from = text(from).unwrap_or_default();
     let to = text(to).unwrap_or("~".to_owned());
+
     listing.collect(tx, limit, |store, is_at_cursor, limit| {
         let after = if is_at_cursor { cursor } else { None };
         let after = after.map(|(day, lane)| (day.to_string(), lane.0.to_vec()));

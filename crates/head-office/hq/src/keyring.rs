@@ -118,6 +118,7 @@ impl Keyring {
             "DELETE FROM lane_key WHERE store = $1 AND number = $2",
             removed.map(|number| params![store, number]),
         )?;
+
         let mut rows = Vec::new();
         let mut changes = vec![format!("store {store}")];
         for (number, key) in &self.0 {
@@ -134,6 +135,7 @@ impl Keyring {
                 changes.push(format!("lane {} is {}", key.lane, key.standing));
             }
         }
+
         tx.execute_each(
             "INSERT INTO lane_key (store, number, lane, peer, standing, endorsed_by, is_expelled)
              VALUES ($1, $2, $3, $4, $5, $6, $7)
@@ -279,6 +281,7 @@ impl Keyring {
             .any(|key| key.conflicts_with(listed, standing));
         let kept = self.values().filter(|key| !key.standing.is_revoked());
         let has_room = kept.count() < KEYS_MAX;
+
         let known = self.find(listed).and_then(|number| self.get_mut(&number));
         if let Some(key) = known {
             if standing.is_retired() {

@@ -239,6 +239,7 @@ impl HeadOffice {
         if check_name(&name).is_err() {
             return Ok(None);
         }
+
         self.write(move |tx| {
             let found: Option<(u32, _, _)> = tx.fetch_opt(
                 "SELECT attempts, password_hash, totp_secret FROM account
@@ -248,12 +249,14 @@ impl HeadOffice {
             let Some((attempts, hash, totp_secret)) = found else {
                 return Ok(None);
             };
+
             let attempts = attempts.saturating_add(1);
             let retry_ms = delay_ms(attempts).map_or(0, |delay| now_ms + delay);
             tx.execute(
                 "UPDATE account SET attempts = $1, retry_ms = $2 WHERE name = $3",
                 params![attempts, retry_ms, name],
             )?;
+
             let detail = format!("{name}, attempt {attempts}");
             tx.audit("anonymous", "user.sign-in-attempt", &detail, now_ms)?;
             Ok(Some(OperatorCredentials {
@@ -284,10 +287,13 @@ impl HeadOffice {
             if accepted == 0 {
                 return Ok(None);
             }
+
             let sql = "DELETE FROM api_token WHERE is_session = 1 AND expires_ms <= $1";
             tx.execute(sql, params![now_ms])?;
+
             let sql = "SELECT name, role, region FROM account WHERE name = $1";
             let account: OperatorAccount = tx.fetch_one(sql, params![name])?;
+
             let token = HqToken {
                 id: secret.id.clone(),
                 name: account.name,

@@ -75,9 +75,11 @@ fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step> {
             (lane, Head { next_seq, hash }, cursor)
         },
     )?;
+
     lanes.retain(|(_, head, cursor)| *head != cursor.head);
     // Costs are cheapest to derive in timestamp order.
     lanes.sort_by_key(|(lane, _, cursor)| (cursor.at_ms, *lane));
+
     let mut entries = Vec::new();
     let mut lag = 0;
     let mut bytes = 0;
@@ -87,6 +89,7 @@ fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step> {
             return Ok(Step::Rebuild);
         }
         lag += head.next_seq - from;
+
         let limit = ((STEP_ENTRIES_MAX - entries.len()) as u64).min(head.next_seq - from);
         if limit > 0 && bytes < STEP_BYTES_MAX {
             let page = Branch::main(store, lane).read(tx, from, limit as usize, STEP_BYTES_MAX)?;
@@ -97,6 +100,7 @@ fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step> {
             entries.extend(page);
         }
     }
+
     Ok(Step::Apply {
         has_more: (entries.len() as u64) < lag,
         batch: ReportBatch::new(&keys.lanes, keys.verifier.as_ref(), entries),

@@ -53,6 +53,7 @@ impl Branch {
         let mut entries = Vec::new();
         let mut bytes = 0;
         let mut fetched = 1;
+
         loop {
             let segments: Vec<(Seq, Cbor<PackedEntries>)> = tx.fetch(
                 "SELECT next_seq, packed FROM segment
@@ -60,6 +61,7 @@ impl Branch {
                  ORDER BY next_seq LIMIT $5",
                 params![store, lane, id, from, fetched],
             )?;
+
             for (next_seq, Cbor(packed)) in &segments {
                 let unpacked = packed.unpack(store).map_err(|error| {
                     HqError::Database(format!(
@@ -75,6 +77,7 @@ impl Branch {
                 }
                 from = *next_seq;
             }
+
             if segments.len() < fetched {
                 return Ok(entries);
             }
@@ -222,6 +225,7 @@ fn plan_merge(tx: &Tx<'_>, main: Branch) -> Result<Option<Merge>> {
          ORDER BY next_seq LIMIT $4",
         params![main.store, main.lane, based_on.0, SEGMENT_ENTRIES_MAX],
     )?;
+
     let mut from = based_on.0;
     let mut to = based_on.0;
     let mut bytes = 0;
@@ -243,6 +247,7 @@ fn plan_merge(tx: &Tx<'_>, main: Branch) -> Result<Option<Merge>> {
             count = 1;
         }
     }
+
     let is_large = is_full || to.saturating_sub(from) >= COMPACTED_ENTRIES_MIN;
     let segment = if is_large && count > 1 {
         let mut entries = main.read(tx, from, (to - from) as usize, usize::MAX)?;
@@ -251,6 +256,7 @@ fn plan_merge(tx: &Tx<'_>, main: Branch) -> Result<Option<Merge>> {
     } else {
         None
     };
+
     let compacted_seq = if is_large { to } else { from };
     Ok((compacted_seq > based_on.0).then_some(Merge {
         based_on,

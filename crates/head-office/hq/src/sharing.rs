@@ -63,15 +63,18 @@ fn count_lookup(
         Lookup::Points => ("customers", ROUTINE_LOOKUPS_MAX),
         Lookup::Coupon => ("coupons", ROUTINE_LOOKUPS_MAX),
     };
+
     let hour = now_ms / HOUR_MS;
     let hash = blake3::hash(name.as_bytes());
     let key = params![store, hour, kind, hash.as_bytes()];
+
     tx.lock_store(store)?;
     let known = "SELECT kind FROM lookup
                  WHERE store = $1 AND unix_hour = $2 AND kind = $3 AND hash = $4";
     if tx.exists(known, key.clone())? {
         return Ok(());
     }
+
     let count = "SELECT count(*) FROM lookup WHERE store = $1 AND unix_hour = $2 AND kind = $3";
     let count: u64 = tx.fetch_one(count, params![store, hour, kind])?;
     if count >= max {
@@ -84,6 +87,7 @@ fn count_lookup(
     if count + 1 == max {
         tracing::warn!("store {store} has reached its hourly limit of {max} different {kind}");
     }
+
     let expire = "DELETE FROM lookup WHERE store = $1 AND unix_hour < $2";
     tx.execute(expire, params![store, hour])?;
     let insert = "INSERT INTO lookup (store, unix_hour, kind, hash) VALUES ($1, $2, $3, $4)";
@@ -127,6 +131,7 @@ pub(crate) fn record(
     changed.retain(|balance| holdings::can_be_overdrawn(balance));
     crate::books::record(tx, store, entries)?;
     receipts::index(tx, store, entries)?;
+
     let returned =
         sales(entries).flat_map(|(_, receipt)| receipts::returns(store, receipt).into_keys());
     let used = sales(counted).flat_map(|(_, receipt)| single_use::used(receipt));
@@ -140,10 +145,12 @@ pub(crate) fn record(
     let transferred = transferred.flatten().map(|one| one.balance.clone());
     let names = returned.chain(used).chain(transferred);
     lock_names(tx, names.chain(changed.iter().cloned()))?;
+
     settlement::record(tx, store, entries)?;
     for balance in &changed {
         holdings::cover_overdrafts(tx, balance, 1)?;
     }
+
     let mut findings = Vec::new();
     for (entry, receipt) in sales(entries) {
         let reason = receipts::record_returns(tx, store, entry, receipt)?;
@@ -153,6 +160,7 @@ pub(crate) fn record(
         let reason = single_use::record(tx, store, entry, receipt)?;
         findings.extend(reason.map(|reason| (entry.lane, entry.seq, reason)));
     }
+
     Ok(findings)
 }
 
@@ -184,6 +192,7 @@ fn handle_reservations(
         has_other_stores: tx.exists(other, params![store])?,
         ..HqReservationResponse::default()
     };
+
     match request {
         HqReservationRequest::Probe => {}
         HqReservationRequest::CardResults(references) => {

@@ -175,15 +175,18 @@ fn pass_on(tx: &Tx<'_>, store: StoreId, partner: StoreId, copy: &StockTransfer) 
     if !tx.decode_each(sql, rows)?.iter().all(is_same) {
         return Ok(());
     }
+
     create_transfer(tx, &copy.without_steps(), false)?;
     let lock = "SELECT document FROM stock_transfer WHERE store = $1 AND number = $2 FOR UPDATE";
     let Cbor::<StockTransfer>(mut merged) =
         tx.fetch_one(lock, params![copy.from.store, copy.number])?;
+
     let mut news = vec![(store, copy.clone().merge(&merged, partner))];
     if merged.merge(copy, store) {
         news.push((partner, true));
         tx.signal(partner, HqTopic::Stock)?;
     }
+
     let sql = "UPDATE stock_transfer SET is_open = $3, is_news = $4, document = $5
                WHERE store = $1 AND number = $2";
     let rows = news.into_iter().map(|(store, is_news)| {

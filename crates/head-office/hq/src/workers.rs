@@ -163,6 +163,7 @@ pub(crate) fn start(connections: HqConnections) -> (Queues, Vec<HqWorker>) {
     for connection in connections.readers {
         workers.push(Box::pin(run_reader(connection, inbox.clone())));
     }
+
     let mut start_writers = |connections: Vec<_>, weight_max| {
         let (jobs, inbox) = queue();
         for connection in connections {
@@ -170,6 +171,7 @@ pub(crate) fn start(connections: HqConnections) -> (Queues, Vec<HqWorker>) {
         }
         jobs
     };
+
     let (writes, uploads) = if connections.uploaders.is_empty() {
         let jobs = start_writers(connections.writers, GROUP_WEIGHT_MAX);
         (jobs.clone(), jobs)
@@ -178,6 +180,7 @@ pub(crate) fn start(connections: HqConnections) -> (Queues, Vec<HqWorker>) {
         let uploads = start_writers(connections.uploaders, GROUP_WEIGHT_MAX);
         (writes, uploads)
     };
+
     let queues = Queues {
         reads,
         writes,
@@ -291,6 +294,7 @@ impl Group {
             has_job_failed = result.is_err();
             result.map(|result| acks = result)
         });
+
         // A failed commit is never repeated, because it may have taken effect.
         let is_outage = matches!(outcome, Err(HqError::Unavailable(_)));
         let jobs = self.calls.len() + self.uploads.len();
@@ -307,9 +311,11 @@ impl Group {
             }
             return;
         }
+
         for call in self.calls {
             call.finish(outcome.clone());
         }
+
         let mut acks = acks.into_iter();
         for (_, reply) in self.uploads {
             let ack = acks.next().unwrap_or(Err(HqError::Closed));

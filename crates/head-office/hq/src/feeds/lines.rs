@@ -49,10 +49,12 @@ pub(super) fn render(
                 continue;
             }
         };
+
         let entries = loaded.entry(*lane).or_default();
         if !entries.iter().any(|entry| entry.seq == *seq) {
             *entries = journals::entries(tx, store, *lane, *seq, span(items, *lane, *seq))?;
         }
+
         let entry = entries.iter().find(|entry| entry.seq == *seq);
         lines.extend(entry.and_then(|entry| line(feed, store, entry)));
     }
@@ -78,6 +80,7 @@ fn line(feed: Feed, store: StoreId, entry: &Entry) -> Option<Value> {
         Fact::Register { event, .. } if is_listed => event.masked(),
         _ => return None,
     };
+
     let mut line = json!({
         "store": store,
         "lane": entry.lane,
@@ -85,6 +88,7 @@ fn line(feed: Feed, store: StoreId, entry: &Entry) -> Option<Value> {
         "hash": hex::encode(entry.hash().0),
         "at_ms": body.hlc.wall_ms,
     });
+
     if feed == Feed::Stock {
         let moves = event.stock_moves().into_iter().map(|moved| {
             let limit = if moved.milli < 0 { i64::MIN } else { i64::MAX };
@@ -97,6 +101,7 @@ fn line(feed: Feed, store: StoreId, entry: &Entry) -> Option<Value> {
         }
         line["moves"] = moves.into();
     }
+
     match event.receipt() {
         Some(receipt) if feed == Feed::Stock => line["receipt_id"] = json!(receipt.id),
         Some(receipt) => line["receipt"] = json!(receipt),

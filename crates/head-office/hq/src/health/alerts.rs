@@ -106,6 +106,7 @@ impl Check {
         let facts = StoreFacts::read(tx, store, self.now_ms)?;
         let now_ms = self.now_ms;
         let silent_since = facts.silent_since(tx, now_ms)?;
+
         let mut problems = Vec::new();
         let mut add = |cause, since_ms: u64, wait_ms: Option<u64>, detail: String| {
             // If head office itself was down, the stores first need time to reconnect.
@@ -124,15 +125,18 @@ impl Check {
                 detail,
             })
         };
+
         if let Some(since_ms) = silent_since {
             let seen = facts.local_time(facts.last_seen_ms).to_iso_string();
             let detail = format!("Last contact at {seen}.");
             add(AlertCause::Silent, since_ms, Some(PATIENCE_MS), detail);
         }
+
         for (day, is_new_problem, detail) in self.incomplete_days(tx, &facts)? {
             let wait_ms = (is_new_problem && silent_since.is_none()).then_some(0);
             add(AlertCause::IncompleteDay { day }, now_ms, wait_ms, detail);
         }
+
         if let Some(&since_ms) = self.unapplied.get(&store) {
             // A store that is switched off or has just reconnected has not had time to apply it.
             let sql =
@@ -144,6 +148,7 @@ impl Check {
             let detail = "See `lanemesh hq publications`.".to_owned();
             add(AlertCause::Publication, since_ms, wait_ms, detail);
         }
+
         let heartbeat = facts.heartbeat.clone().unwrap_or_default();
         for (cause, fault) in [
             (AlertCause::Clock, LaneFault::Clock),
@@ -157,10 +162,12 @@ impl Check {
                 add(cause, since_ms, Some(SETTLE_MS), lanes);
             }
         }
+
         if heartbeat.incident_ms > 0 && now_ms < heartbeat.incident_ms + DAY_MS {
             let detail = "See /v1/quarantine, and the forks in /v1/stores.".to_owned();
             add(AlertCause::Journal, heartbeat.incident_ms, Some(0), detail);
         }
+
         for it in super::problems::incidents(tx, store, now_ms.saturating_sub(DAY_MS))? {
             let detail = format!("Lane {}: {}", it.lane.short(), it.detail);
             add(it.cause, it.at_ms, Some(0), detail);
@@ -178,12 +185,14 @@ impl Check {
         let now = facts.local_time(self.now_ms);
         let due = now.business_day_starting_at(hour).previous();
         let open = self.open_days.iter().filter(|(id, _)| *id == facts.store);
+
         let mut found = Vec::new();
         for day in BTreeSet::from_iter(open.map(|(_, day)| *day).chain([due])) {
             let verdict = facts.verdict(tx, day, self.now_ms)?;
             if verdict.reasons.is_empty() {
                 continue;
             }
+
             // A store that is not in contact is either closed or reported as silent.
             let is_expected = verdict.status == Completeness::Partial
                 || (facts.is_in_contact(self.now_ms) && facts.heartbeat.is_some());
@@ -223,6 +232,7 @@ fn take_turn(tx: &Tx<'_>, now_ms: u64) -> Result<Option<Check>> {
     if pause < ALERT_CHECK_INTERVAL {
         return Ok(None);
     }
+
     if pause > Duration::from_millis(PATIENCE_MS / 2) {
         watching_ms = now_ms;
     }
@@ -231,12 +241,14 @@ fn take_turn(tx: &Tx<'_>, now_ms: u64) -> Result<Option<Check>> {
          WHERE id = 1 RETURNING started",
         params![now_ms, watching_ms],
     )?;
+
     let mut open_days = BTreeSet::new();
     for alert in open_alerts(tx)? {
         if let AlertCause::IncompleteDay { day } = alert.cause {
             open_days.extend(alert.remaining.iter().map(|store| (*store, day)));
         }
     }
+
     Ok(Some(Check {
         number,
         now_ms,
@@ -271,12 +283,14 @@ fn reconcile(tx: &Tx<'_>, stores: &[StoreId], problems: &[Problem], now_ms: u64)
     for mut alert in open_alerts(tx)? {
         let cause = alert.cause;
         let before = alert.remaining.len();
+
         let remaining = &mut alert.remaining;
         remaining.retain(|store| unreported.remove(&(cause, *store)).is_some());
         let is_day = matches!(cause, AlertCause::IncompleteDay { .. });
         if remaining.is_empty() || (is_day && now_ms > alert.raised_ms + DAY_ALERT_LIFETIME_MS) {
             alert.ended_ms = Some(now_ms);
         }
+
         // A store that was revoked has not recovered, so there is no good news to send.
         let is_checked = |store| stores.binary_search(store).is_ok();
         if alert.remaining.is_empty() && alert.stores.iter().all(is_checked) {
@@ -286,15 +300,18 @@ fn reconcile(tx: &Tx<'_>, stores: &[StoreId], problems: &[Problem], now_ms: u64)
             };
             outbox::announce(tx, &alert.region, &body, now_ms)?;
         }
+
         if alert.remaining.len() < before || alert.ended_ms.is_some() {
             save(tx, &alert)?;
         }
     }
+
     let mut groups: BTreeMap<_, Vec<&Problem>> = BTreeMap::new();
     for problem in unreported.into_values() {
         let key = (problem.cause, &problem.region);
         groups.entry(key).or_default().push(problem);
     }
+
     for mut group in groups.into_values() {
         let is_due = |it: &Problem, at_ms| it.due_ms.is_some_and(|due_ms| due_ms <= at_ms);
         if group.iter().any(|it| is_due(it, now_ms)) {
@@ -318,6 +335,7 @@ fn new_alert(id: u64, problems: &[&Problem], now_ms: u64) -> ChainAlert {
         (count, "") => (format!("{count} stores"), "have"),
         (count, region) => (format!("{count} stores in {region}"), "have"),
     };
+
     let time = first.since.to_civil();
     let mut since = format!("{}:{:02}", time.hour(), time.minute());
     let now = LocalTime {
@@ -327,6 +345,7 @@ fn new_alert(id: u64, problems: &[&Problem], now_ms: u64) -> ChainAlert {
     if now.business_day() != first.since.business_day() {
         since += &format!(" on {}", time.date());
     }
+
     let message = match first.cause {
         AlertCause::Silent => format!("{subject} {have} been offline since {since}."),
         AlertCause::IncompleteDay { day } => format!("{day} is still incomplete for {subject}."),
@@ -341,6 +360,7 @@ fn new_alert(id: u64, problems: &[&Problem], now_ms: u64) -> ChainAlert {
         AlertCause::Customers => format!("{subject} {have} changed unusually many customers."),
         AlertCause::Repudiation => format!("{subject} {have} repudiated gift cards or points."),
     };
+
     let details = problems.iter().take(DETAILS_MAX);
     let stores = Vec::from_iter(problems.iter().map(|it| it.store));
     ChainAlert {
@@ -385,12 +405,14 @@ impl HeadOffice {
         let Some(mut check) = self.write(move |tx| take_turn(tx, now_ms)).await? else {
             return Ok(());
         };
+
         let stores = self.read(|tx| store_ids(tx, None, None, usize::MAX));
         let stores = stores.await?;
         check
             .unapplied
             .extend(self.read(crate::publishing::unapplied).await?);
         let check = std::sync::Arc::new(check);
+
         let mut problems = Vec::new();
         for stores in stores.chunks(STORES_PER_READ) {
             let check = check.clone();
@@ -401,6 +423,7 @@ impl HeadOffice {
             });
             problems.extend(read.await?.into_iter().flatten());
         }
+
         self.write(move |tx| {
             // A slow check must not overwrite the result of a later one.
             let finish = "UPDATE alert_turn SET finished = $1 WHERE id = 1 AND finished < $1";

@@ -101,6 +101,7 @@ impl StoreFacts {
                 reasons.extend(self.check_lane(tx, lane, row)?);
             }
         }
+
         let store_finding = |kind, message: &str| DayFinding {
             kind,
             lane: None,
@@ -118,6 +119,7 @@ impl StoreFacts {
             let lanes = self.members();
             reasons.extend(lanes.filter_map(|lane| self.check_arrival(lane, day, &rows)));
         }
+
         Ok(DayVerdict {
             store: self.store,
             name: self.name.clone(),
@@ -194,6 +196,7 @@ impl StoreFacts {
         if self.day_at(confirmed_ms) > day || last_ms.is_some_and(|ms| confirmed_ms >= ms) {
             return None;
         }
+
         if reported.is_some_and(|it| it.vitals.next_seq > lane.next_seq) {
             let text = format!(
                 "has entries from {} on that have not arrived",
@@ -201,6 +204,7 @@ impl StoreFacts {
             );
             return Some(lane.finding(DayFindingKind::Gap, &text));
         }
+
         // The last lanes to shut down cannot send another heartbeat, so their journals must speak for them.
         let has_ended = lane.is_off && !rows.is_empty();
         if has_ended || rows.iter().any(|row| row.lane == lane.lane) {
@@ -223,10 +227,12 @@ impl HeadOffice {
         let cursor = cursor.map(|after| after.split_once('.').unwrap_or((after, "")));
         let after_store = parse_cursor(cursor.map(|parts| parts.0))?;
         let after = after_store.zip(parse_cursor::<BusinessDay>(cursor.map(|parts| parts.1))?);
+
         if query.from.zip(query.to).is_some_and(|(from, to)| from > to) {
             bail!(Invalid, "`from` is after `to`: swap them");
         }
         let limit = page_limit(query.limit);
+
         self.read(move |tx| {
             let region = region.as_deref();
             let mut rows = Vec::new();
@@ -235,6 +241,7 @@ impl HeadOffice {
                 stores.retain(|id| *id == store);
                 stores.first().ok_or(HqError::UnknownStore(store))?;
             }
+
             for store in stores {
                 let facts = StoreFacts::read(tx, store, now_ms)?;
                 let to = query.to.unwrap_or_else(|| facts.day_at(now_ms).previous());
@@ -244,9 +251,11 @@ impl HeadOffice {
                     Some((id, day)) if id == store => next(&day),
                     _ => Some(first).filter(|first| *first <= to),
                 };
+
                 for day in std::iter::successors(first, next).take(limit + 1 - rows.len()) {
                     rows.push(facts.verdict(tx, day, now_ms)?);
                 }
+
                 if rows.len() > limit {
                     break;
                 }

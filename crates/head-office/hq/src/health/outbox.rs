@@ -180,9 +180,11 @@ impl Destination {
             self.announced.extend(grown);
             self.queue(tx, name, NoticeBody::FeedsGrown { feeds }, now_ms)?;
         }
+
         self.leases += 1;
         self.due_ms = now_ms + LEASE_MS;
         self.save(tx, name)?;
+
         let (number, Cbor::<AlertNotice>(notice)) = tx.fetch_one(
             "SELECT number, notice FROM outbox WHERE destination = $1 ORDER BY number LIMIT 1",
             params![name],
@@ -355,6 +357,7 @@ impl HeadOffice {
             else {
                 return Ok(());
             };
+
             let is_expired = now_ms > delivery.notice.at_ms + NOTICE_LIFETIME_MS;
             if error.is_none() || is_expired {
                 let delete = "DELETE FROM outbox WHERE destination = $1 AND number = $2";
@@ -367,6 +370,7 @@ impl HeadOffice {
                 it.due_ms = now_ms + (RETRY_MS_MIN << it.failures.min(16)).min(RETRY_MS_MAX);
                 it.failures += 1;
             }
+
             it.error = error.as_ref().map(|text| printable(text, ERROR_CHARS_MAX));
             it.save(tx, &delivery.name)
         })

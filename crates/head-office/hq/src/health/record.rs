@@ -178,6 +178,7 @@ impl Recorder<'_> {
                 SUM_MODULUS
             ]
         });
+
         self.tx.defer(
             "INSERT INTO lane_day (store, day, lane, first_seq, last_seq, first_ms, last_ms,
                  last_sale_ms, receipts, unreported, unreported_sum, is_open, is_trading)

@@ -97,6 +97,7 @@ impl StoreFacts {
         } else {
             StoreCondition::Quiet
         };
+
         let heartbeat = self.heartbeat.as_ref();
         // The count in a heartbeat includes the sales that arrived with it or since.
         let has_all = self.members().all(|lane| {
@@ -104,6 +105,7 @@ impl StoreFacts {
                 (it.is_running || lane.is_off) && it.vitals.next_seq <= lane.next_seq
             })
         });
+
         Ok(StoreHealthSummary {
             store: self.store,
             name: self.name.clone(),
@@ -179,6 +181,7 @@ impl HeadOffice {
                 let earlier = std::iter::successors(Some(last), |day| Some(day.previous()));
                 let days = Vec::from_iter(earlier.take(days));
                 let mut rows = day_rows(tx, *store, *days.last().unwrap_or(&last), last)?;
+
                 let verdicts = days.into_iter().rev().map(|day| {
                     let rows = rows.extract_if(.., |row| row.day == day).collect();
                     facts.verdict_from(tx, day, rows, now_ms)
@@ -229,6 +232,7 @@ impl HeadOffice {
     ) -> Result<Paged<StoreOutage>> {
         let before_ms = parse_cursor(after)?.unwrap_or(u64::MAX);
         let limit = page_limit(limit);
+
         self.read(move |tx| {
             let facts = StoreFacts::read(tx, store, 0)?;
             let rows = tx.query(
@@ -243,6 +247,7 @@ impl HeadOffice {
                     until: facts.local_time(until_ms),
                 },
             )?;
+
             Ok(Paged::from_rows(rows, limit, |last| last.since.unix_ms))
         })
         .await

@@ -130,10 +130,13 @@ impl Journal {
         if let Some(fork) = self.forks.iter().find(|fork| follows(&fork.position.head)) {
             return self.extend_fork(tx, fork.id, entries).map(|()| true);
         }
+
         if self.forks.len() >= FORKS_MAX {
             return Ok(false);
         }
+
         let id = self.unused_fork_id();
+        // A fork that branches off another fork starts with a copy of the entries that they share.
         if !self
             .main_position(tx, first.seq)?
             .is_some_and(|at| follows(&at))
@@ -145,6 +148,7 @@ impl Journal {
             let parent = self.main.fork(parent.id);
             parent.for_each_page(tx, shared, |page| self.extend_fork(tx, id, &page))?;
         }
+
         tracing::warn!("the journal of store {store} forks at {first:?}: keeping both branches");
         self.forked_ms = now_ms;
         self.extend_fork(tx, id, entries).map(|()| true)

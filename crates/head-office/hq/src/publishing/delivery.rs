@@ -136,12 +136,14 @@ fn next_manifest(
     let Some((mut number, published_ms)) = first_after(tx, store, after + u64::from(skips))? else {
         return Ok(None);
     };
+
     let is_snapshot = after == 0 && published_ms < store.enrolled_ms;
     if is_snapshot {
         // Nothing may be published between choosing the number and reading the records.
         PublicationLock::acquire(tx)?;
         number = latest_number(tx, store)?;
     }
+
     let summary = PublicationSummary::load(tx, number)?;
     let chunks = if is_snapshot {
         cached_chunks(tx, store, number, true, now_ms, || {
@@ -161,6 +163,7 @@ fn next_manifest(
     } else {
         store_chunks(tx, writes_for(tx, store, &summary)?, now_ms)?
     };
+
     Ok(Some(HqManifest {
         number,
         author: summary.author.trim_start_matches("user:").to_owned(),

@@ -81,6 +81,7 @@ impl SubmittedRows {
         if objects.len() > PUBLICATION_RECORDS_MAX {
             return Err(HqError::BadPublication(too_many_rows()));
         }
+
         // Objects with the same members become one CSV file, so that a missing member changes nothing.
         let mut files: BTreeMap<String, (String, Vec<u64>)> = BTreeMap::new();
         let mut rows = SubmittedRows::default();
@@ -94,6 +95,7 @@ impl SubmittedRows {
             file.push_str(&line);
             places.push(place);
         }
+
         for (file, places) in files.into_values() {
             let place_of =
                 |line: u64| places[(line.saturating_sub(2) as usize).min(places.len() - 1)];
@@ -101,6 +103,7 @@ impl SubmittedRows {
             let failure = rows
                 .read_csv(kind, file.as_bytes(), currency, place_of)
                 .err();
+
             let read = std::collections::BTreeSet::from_iter(&rows.rows[start..]);
             let unread = places.iter().filter(|place| !read.contains(place));
             let reason = failure.unwrap_or_else(|| "it is empty".to_owned());
@@ -109,6 +112,7 @@ impl SubmittedRows {
                 problems.or_insert_with(|| vec![reason.clone()]);
             }
         }
+
         // If two objects set the same field, the later one wins.
         let numbered = rows.rows.into_iter().zip(rows.records);
         (rows.rows, rows.records) = numbered.sorted_by_key(|(row, _)| *row).unzip();

@@ -297,8 +297,10 @@ fn ask(
             tx.signal(holder, HqTopic::Balances)?;
         }
     }
+
     let sql = "UPDATE transfer SET wanted_ms = $3 WHERE balance = $1 AND receiver = $2";
     tx.execute(sql, params![balance, store, now_ms])?;
+
     // A transfer that was rebuilt from a journal may never have reached its receiver.
     let sql =
         "UPDATE transfer SET is_wanted = 1 WHERE balance = $1 AND is_wanted = 0 AND released > 0
@@ -382,6 +384,7 @@ pub(super) fn exchange(
     balances.extend(valid(store, sent).map(|one| one.balance.as_str()));
     let confirmed = valid(store, received).map(|one| one.balance.as_str());
     lock_names(tx, balances.iter().copied().chain(confirmed))?;
+
     let sql =
         "UPDATE transfer SET requested_ms = 0, sent = CASE WHEN sent < $4 THEN $4 ELSE sent END
                WHERE balance = $1 AND receiver = $2 AND sender = $3";
@@ -391,17 +394,20 @@ pub(super) fn exchange(
         }
     }
     receipts::record_reports(tx, store, sent)?;
+
     let confirmations =
         valid(store, received).map(|one| params![one.balance, store, one.store, one.total]);
     let sql = "UPDATE transfer SET received = CASE WHEN released < $4 THEN released ELSE $4 END
                WHERE balance = $1 AND receiver = $2 AND sender = $3 AND received < $4";
     tx.execute_each(sql, confirmations)?;
+
     for balance in balances {
         release(tx, balance)?;
     }
     for one in valid(store, sent) {
         holdings::cover_overdrafts(tx, &one.balance, now_ms + holdings::COVER_RETRY_MS)?;
     }
+
     let sql = "SELECT balance, sender, released FROM transfer
                WHERE receiver = $1 AND sent > received AND released > received AND is_wanted = 1
                ORDER BY balance, sender LIMIT $2";

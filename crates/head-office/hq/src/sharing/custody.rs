@@ -49,21 +49,25 @@ pub(super) fn locate(
     let Some(issuer) = issuer(tx, balance)? else {
         return Ok(HqCustody::Unknown);
     };
+
     let wanted_ms = |store: StoreId| {
         let sql = "SELECT wanted_ms FROM transfer WHERE balance = $1 AND receiver = $2
                    ORDER BY wanted_ms DESC LIMIT 1";
         let found = tx.fetch_opt::<u64>(sql, params![balance, store]);
         found.map(Option::unwrap_or_default)
     };
+
     // Polling is not counted against the hourly limit, so it must reveal nothing without a request.
     if wanted_ms(store)? == 0 {
         return Ok(HqCustody::Unknown);
     }
+
     let holder = match balances::holder(tx, balance)? {
         Some(holder) if holder == store => return Ok(HqCustody::Here),
         Some(holder) if balances::is_active(tx, holder)? => holder,
         _ => return Ok(HqCustody::Unknown),
     };
+
     let last_ms = wanted_ms(holder)?;
     let is_recent = last_ms > 0 && now_ms < last_ms.saturating_add(IN_USE_MS);
     // A coupon's holder has probably used it, but a receipt's holder has to say so.

@@ -75,12 +75,15 @@ pub(super) fn record_returns(
     let sql = "INSERT INTO returned (receipt, store, lane, seq, prev, cart, portion)
                VALUES ($1, $2, $3, $4, $5, $6, $7) ON CONFLICT DO NOTHING";
     tx.execute_each(sql, rows)?;
+
     for (code, portion) in &returns {
         let Some(sold) = sold(tx, code, store)? else {
             continue;
         };
+
         let mut by_store = uploaded_returns(tx, code)?;
         by_store.retain(|by, _| sold.is_resolved_by(*by));
+
         for line in portion.lines.iter().map(|taken| taken.line) {
             let returned = by_store.values().map(|portion| portion.milli(line));
             let mut elsewhere = by_store.iter().filter(|(by, _)| **by != sold.by);

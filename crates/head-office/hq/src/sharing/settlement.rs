@@ -64,7 +64,9 @@ pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
         else {
             continue;
         };
+
         receipts::record_reports(tx, store, sent)?;
+
         let sent = valid(store, sent).map(|one| (one, true));
         let all = sent.chain(valid(store, received).map(|one| (one, false)));
         for (one, is_sent) in all.filter(|(one, _)| one.total > 0) {
@@ -75,6 +77,7 @@ pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
             };
             let total = flows.entry(key).or_default();
             *total = one.total.max(*total);
+
             let is_posted =
                 ChainBalance::parse(&one.balance).is_some_and(|it| it.currency().is_some());
             if is_posted {
@@ -83,11 +86,13 @@ pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
             }
         }
     }
+
     let sql = "INSERT INTO transfer_day (store, balance, other, is_sent, day, total)
                VALUES ($1, $2, $3, $4, $5, $6)
                ON CONFLICT (store, balance, other, is_sent, day) DO UPDATE SET total = excluded.total
                WHERE transfer_day.total < excluded.total";
     tx.execute_each(sql, days)?;
+
     let flows = flows
         .into_iter()
         .map(|((balance, receiver, sender), total)| {
@@ -101,6 +106,7 @@ pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
             };
             params![balance, receiver, sender, sent, by_sender, by_receiver]
         });
+
     let sql = "INSERT INTO transfer (balance, receiver, sender, sent, journaled_sent, journaled_received)
                VALUES ($1, $2, $3, $4, $5, $6)
                ON CONFLICT (balance, receiver, sender) DO UPDATE SET

@@ -51,15 +51,18 @@ pub(super) fn record(
                 BearerCode::from(number)
             ));
         }
+
         let insert = "INSERT INTO coupon_use (code, store, receipt, lane, seq)
                       VALUES ($1, $2, $3, $4, $5) ON CONFLICT DO NOTHING";
         tx.execute(insert, params![code, store, id, entry.lane, entry.seq])?;
     }
+
     if let Some(voids) = &receipt.detail.voids {
         let freed = voids.released.iter().filter(|code| is_storable(code));
         let freed = freed.map(|code| params![code, store, voids.receipt.as_str()]);
         let sql = "DELETE FROM coupon_use WHERE code = $1 AND store = $2 AND receipt = $3";
         tx.execute_each(sql, freed)?;
     }
+
     Ok(twice)
 }

@@ -48,6 +48,7 @@ impl HeadOffice {
     ) -> Result<WitnessRecord> {
         self.write(move |tx| {
             tx.lock_store(store)?;
+
             let sql = "SELECT record FROM witness WHERE store = $1";
             let before: WitnessRecord = tx.decode_opt(sql, params![store])?.unwrap_or_default();
             let mut record = before.clone();
@@ -55,14 +56,17 @@ impl HeadOffice {
             if record == before {
                 return Ok(record.into_response(&request));
             }
+
             check_reachable(tx, store, record.index, now_ms)?;
             let encoded = Cbor(&record).to_sql_value();
             if matches!(&encoded, SqlValue::Bytes(bytes) if bytes.len() > RECORD_BYTES_MAX) {
                 bail!(Invalid, "the record is larger than {RECORD_BYTES_MAX} bytes, so the witness was not changed");
             }
+
             let sql = "INSERT INTO witness (store, record) VALUES ($1, $2)
                        ON CONFLICT (store) DO UPDATE SET record = excluded.record";
             tx.execute(sql, params![store, encoded])?;
+
 if Epoch::of(record.index) != Epoch::of(before.index) || record.closing != before.closing {
 tx.signal(store, HqTopic::Witness)?;
 }

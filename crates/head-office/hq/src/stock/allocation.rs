@@ -136,6 +136,7 @@ fn allocate(
 ) -> Result<BTreeMap<StoreId, Vec<StockTransferLine>>> {
     let pending = pending_changes(tx)?;
     let pending = |store, item: &ItemId| pending.get(&(store, item.clone())).copied().unwrap_or(0);
+
     let sql =
         "SELECT item, unit, milli FROM stock_level WHERE store = $1 AND milli > 0 ORDER BY item";
     let mut stocked: Vec<(ItemId, Unit, i64)> =
@@ -143,6 +144,7 @@ fn allocate(
             (ItemId(item), unit, milli)
         })?;
     stocked.retain(|(item, ..)| request.items.is_empty() || request.items.contains(item));
+
     let mut lines = BTreeMap::<_, Vec<_>>::new();
     let mut count = 0;
     for (item, unit, milli) in stocked {
@@ -159,11 +161,13 @@ fn allocate(
             },
         )?;
         selling.retain(|(store, _)| stores.contains_key(store));
+
         // Items that are still on their way to the warehouse cannot be shipped yet.
         let available = milli
             .saturating_add(pending(warehouse, &item).min(0))
             .max(0)
             / 1000;
+
         let (selling, supplies): (Vec<StoreId>, Vec<StoreSupply>) = selling.into_iter().unzip();
         let shares = selling
             .into_iter()
@@ -177,6 +181,7 @@ fn allocate(
                 cost: None,
             });
         }
+
         if count > LINES_MAX {
             bail!(
                 Invalid,
