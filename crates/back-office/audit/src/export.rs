@@ -128,10 +128,10 @@ pub fn export(args: &ExportArgs) -> Result<Value> {
     let (dir, identity) = args.lane_dir()?;
     check_journal_options(args)?;
     let (state, journal) = open_snapshots(dir)?;
-    let records = state
-        .as_ref()
-        .and_then(|state| StoreView::new(state.tables()).lanes().ok());
-    let records = records.unwrap_or_default();
+    let records = match &state {
+        Some(state) => StoreView::new(state.tables()).lanes()?,
+        None => Vec::new(),
+    };
     let mut numbers = LaneNumbers::from([(identity.lane, identity.number)]);
     numbers.extend(records.iter().map(|lane| (lane.lane, lane.number)));
 
@@ -158,7 +158,11 @@ pub fn export(args: &ExportArgs) -> Result<Value> {
     };
     let mut summary = write_output(args, |out| match args.format {
         Csv => write_table(out, &entries),
-        Poslog => write_poslog(out, &entries, &Store::load(dir, &identity)),
+        Poslog => write_poslog(
+            out,
+            &entries,
+            &Store::load(entries.state.as_ref(), &identity)?,
+        ),
         _ => write_lines(out, &entries),
     })?;
     if !summary.is_null() {
@@ -291,17 +295,18 @@ struct Store {
 }
 
 impl Store {
-    /// Reads the store's number and name from the lane's state. Falls back to the store id if the state
-    /// cannot be read.
-    fn load(dir: &Path, identity: &Identity) -> Store {
-        let state = OfflineState::open(dir).ok();
-        let settings = state.map(|state| StoreView::new(state.tables()).settings());
-        let settings = settings.unwrap_or_default();
+    /// Reads the store's number and name from the lane's state. Falls back to the store id if the lane
+    /// has no usable state, which [`open_snapshots`] has reported.
+    fn load(state: Option<&OfflineState>, identity: &Identity) -> Result<Store> {
+        let read = |store: &StoreView<'_>| Ok(store.settings());
+        let settings = state.map(|state| StoreView::query(state.tables(), read));
+        let settings = settings.transpose()?.unwrap_or_default();
+
         let numbered = Some(settings.store_number.clone()).filter(|number| !number.is_empty());
-        Store {
+        Ok(Store {
             number: numbered.unwrap_or_else(|| identity.store.to_string()),
             name: settings.store_name.clone(),
-        }
+        })
     }
 }
 
@@ -530,6 +535,7 @@ impl Entries {
         let Some((state, day)) = self.state.as_ref().zip(self.day) else {
             return false;
         };
+        // A segment whose time cannot be read is not skipped, so nothing is left out.
         let sealed = StoreView::new(state.tables()).segments_from(id.lane, id.end.next_seq - 1, 1);
         sealed.into_iter().flatten().any(|segment| {
             let end = LocalTime {

@@ -129,10 +129,7 @@ impl LaneOffice {
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
     ) -> OfficeResult<T> {
         let tables = self.link.snapshot(StateKind::Tentative)?;
-        let store = StoreView::new(&tables);
-        let result = read(&store)?;
-        store.check_read_errors()?;
-        Ok(result)
+        Ok(StoreView::query(&tables, read)?)
     }
 
     /// Reads up to `limit` entries from the lane's copy of a journal.

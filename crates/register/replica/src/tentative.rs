@@ -131,7 +131,7 @@ impl TentativeReader {
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
     ) -> Result<T, StorageError> {
-        Ok(self.read(|tables| read(&StoreView::new(tables)))??)
+        Ok(self.read(|tables| StoreView::query(tables, read))??)
     }
 
     pub fn settings(&self) -> Result<Arc<Settings>, StorageError> {

@@ -383,7 +383,7 @@ impl StateReader {
 
     /// Like [`StateReader::read`], for typed queries.
     pub fn view<T>(&self, read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>) -> Result<T> {
-        Ok(self.read(|tables| read(&StoreView::new(tables)))??)
+        Ok(self.read(|tables| StoreView::query(tables, read))??)
     }
 
     /// Returns [`StoreView::lanes`], which is read and decoded only once after each write.

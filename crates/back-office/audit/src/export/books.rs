@@ -38,7 +38,7 @@ impl Source {
     ) -> Result<Vec<StoreBooks>> {
         match self {
             Source::Lane(state) => {
-                let books = StoreView::new(state.tables()).books(from, to)?;
+                let books = StoreView::query(state.tables(), |store| store.books(from, to))?;
                 Ok(vec![books.context("this lane has not joined a store yet")?])
             }
             Source::HeadOffice(hq) => select_stores(hq, store)?
@@ -54,7 +54,7 @@ impl Source {
     ) -> Result<Vec<StoreLiabilities>> {
         match self {
             Source::Lane(state) => {
-                let owed = StoreView::new(state.tables()).store_liabilities(to)?;
+                let owed = StoreView::query(state.tables(), |store| store.store_liabilities(to))?;
                 Ok(vec![owed.context("this lane has not joined a store yet")?])
             }
             Source::HeadOffice(hq) => select_stores(hq, store)?

@@ -96,6 +96,16 @@ impl<'a> StoreView<'a> {
         }
     }
 
+    /// Runs `read` on a view of `tables`. Fails if any read failed, even one that could only return a default.
+    pub fn query<T>(
+        tables: &'a dyn Tables,
+        read: impl FnOnce(&StoreView<'a>) -> Result<T>,
+    ) -> Result<T> {
+        let store = StoreView::new(tables);
+        let found = read(&store)?;
+        store.check_read_errors().map(|()| found)
+    }
+
     /// Returns the first read error that was saved by an infallible query, such as a method of [`Reference`].
     /// Call this before acting on the results of such queries.
     pub fn check_read_errors(&self) -> Result<()> {
@@ -452,7 +462,7 @@ impl Reference for StoreView<'_> {
     }
 
     fn badge_holder(&self, code: &str) -> Option<Employee> {
-        match self.credential_holder(code).ok()?? {
+        match self.defer_error(self.credential_holder(code))?? {
             CredentialHolder::Employee(id) => self.employee(&id),
             _ => None,
         }

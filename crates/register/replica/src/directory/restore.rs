@@ -18,8 +18,8 @@ use backup::{BackupError, BackupManifest, Vault, segment_address};
 use catalog::Reference as _;
 use futures::future::BoxFuture;
 use ledger::{
-    Entry, Epoch, LaneId, LaneRecord, Seq, StoreEnrollment, StoreId, StoreView, Table, TableError,
-    Tables, WitnessRequest,
+    Entry, Epoch, LaneId, LaneRecord, Seq, StoreEnrollment, StoreId, Table, TableError, Tables,
+    WitnessRequest,
 };
 use providers::{DiskError, PeerId, Random, SharedClock, SharedDisk, timeout};
 use storage::{CustomerDb, Journal, Segment, SegmentId, StateDb, StorageError};
@@ -327,10 +327,7 @@ impl<'a> Attempt<'a> {
 
     /// Redeems the code, after which head office accepts only the new lane.
     async fn enroll(&mut self, code: &str) -> Result<StoreEnrollment, RestoreError> {
-        let settings = self
-            .state
-            .reader
-            .read(|tables| StoreView::new(tables).settings())?;
+        let settings = self.state.reader.view(|store| Ok(store.settings()))?;
         let key = |lane, peer: &str| HqLaneKey {
             lane,
             peer: peer.to_owned(),
@@ -484,11 +481,7 @@ impl<'a> Attempt<'a> {
         let entry = self.journal.read(lane, last, 1, 1).ok()?.pop()?;
         let unix_ms = entry.timestamp().ok()?.wall_ms;
 
-        let settings = self
-            .state
-            .reader
-            .read(|tables| StoreView::new(tables).settings())
-            .ok()?;
+        let settings = self.state.reader.view(|store| Ok(store.settings())).ok()?;
         Some(StoreTime::default().local_time(unix_ms, &settings.time_zone))
     }
 

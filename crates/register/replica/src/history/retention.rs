@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use catalog::Reference;
-use ledger::{LaneId, Seq, StoreView};
+use ledger::{LaneId, Seq};
 use providers::timeout;
 use storage::SegmentId;
 use storage::SegmentPresence::{self, Dropped, Held, Missing};
@@ -108,9 +108,7 @@ fn expired_ends(core: &Core, days: u32) -> Result<BTreeMap<LaneId, Seq>, LaneErr
 }
 
 async fn drop_expired(core: &Core) -> Result<(), LaneError> {
-    let days = core
-        .state
-        .read(|tables| StoreView::new(tables).settings().history_days)?;
+    let days = core.state.view(|store| Ok(store.settings().history_days))?;
     if days == 0 {
         return core.set_presence(list(core, Dropped).await?, Missing).await;
     }

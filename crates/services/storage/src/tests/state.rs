@@ -415,3 +415,19 @@ fn a_snapshot_being_sent_is_never_overwritten() {
     held.clear();
     state.snapshot();
 }
+
+#[test]
+fn a_query_fails_instead_of_returning_a_default_for_an_unreadable_row() {
+    let mut lane = Lane::new();
+    // Like the methods of `Reference`, this read has no way to return its error.
+    let read = |store: &ledger::StoreView<'_>| Ok(store.defer_error(store.items_after(None, 1)));
+    assert_eq!(lane.reader.view(read), Ok(Some(Vec::new())));
+
+    let written = lane.writer.transaction(|tables| {
+        tables.set(Table::Item, b"coffee", Some(b"\xff"))?;
+        tables.set_applied_index(1)
+    });
+    written.unwrap();
+
+    assert!(lane.reader.view(read).is_err());
+}
