@@ -58,7 +58,7 @@ pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
         return join_in(&args.dir, args).await;
     }
 
-    let identity = join_again(args, Identity::read(&disk).ok().as_ref()).await?;
+    let identity = join_again(args, Identity::read_if_intact(&disk)?.as_ref()).await?;
     prepare_identity(&args.dir, &disk)?;
     Ok(identity)
 }

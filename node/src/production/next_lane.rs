@@ -50,8 +50,8 @@ fn install_staged(dir: &Path, disk: &SharedDisk) -> Result<(), StartError> {
     }
     let staging = lock_dir(&path)?;
 
-    if let Ok(joined) = Identity::read(&staging) {
-        let old = Identity::read(disk).ok();
+    if let Some(joined) = Identity::read_if_intact(&staging)? {
+        let old = Identity::read_if_intact(disk)?;
         if old.is_none_or(|old| old.store == joined.store && old.lane != joined.lane) {
             replace_lane(disk, &staging, &joined)?;
         }
@@ -94,6 +94,20 @@ fn replace_lane(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_lane_that_has_joined_is_not_discarded_when_it_cannot_be_read() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path();
+        crate::commands::store::create(dir, "Shop".to_owned(), "Lane".to_owned()).unwrap();
+        let disk = lock_dir(dir).unwrap();
+
+        // Reading a directory fails, even for root.
+        std::fs::create_dir_all(staging_dir(dir).join(lane::LANE_FILE)).unwrap();
+
+        assert!(install_staged(dir, &disk).is_err());
+        assert!(staging_dir(dir).exists());
+    }
 
     #[tokio::test]
     async fn an_interrupted_succession_ends_with_one_successor_and_its_key() {

@@ -54,7 +54,7 @@ async fn lock(dir: &Path) -> Result<Option<SharedDisk>, SetupFault> {
 
 async fn rejoin(dir: &Path, code: String, language: Language) -> Result<(), SetupFault> {
     let disk = lock(dir).await?.ok_or(SetupFault::NotSaved)?;
-    let old = Identity::read(&disk).ok();
+    let old = Identity::read_if_intact(&disk).map_err(|_| SetupFault::NotSaved)?;
 
     let args = LaneArgs {
         dir: dir.to_owned(),

@@ -72,6 +72,12 @@ impl Identity {
         )
     }
 
+    /// Returns `None` if the identity is missing or damaged. A failed read is an error, because the file may be intact.
+    pub fn read_if_intact(disk: &SharedDisk) -> Result<Option<Identity>, DiskError> {
+        let bytes = storage::read_checked(disk.as_ref(), LANE_FILE)?;
+        Ok(bytes.and_then(|bytes| Identity::parse(bytes).ok()))
+    }
+
     /// Parses the contents of [`LANE_FILE`].
     pub fn parse(bytes: Vec<u8>) -> Result<Identity, IdentityError> {
         let text =

@@ -70,7 +70,7 @@ impl Core {
 /// forward the old lane's last entries. A damaged journal is left as it is, because it must not prevent the
 /// rejoin.
 pub fn sign_before_rejoin(disk: &SharedDisk, key: &dyn LaneSigner) -> Result<(), StorageError> {
-    let Ok(Identity { store, lane, .. }) = Identity::read(disk) else {
+    let Some(Identity { store, lane, .. }) = Identity::read_if_intact(disk)? else {
         return Ok(());
     };
     match storage::sign_stored_journal(disk, store, lane, key) {
