@@ -105,8 +105,9 @@ async fn follow_seals(core: Core, missing: watch::Sender<()>) {
     let mut failures = 0;
     loop {
         applied.mark_unchanged();
-        let mut is_done = true;
-        for record in core.lanes().unwrap_or_default() {
+        let lanes = core.lanes();
+        let mut is_done = lanes.is_ok();
+        for record in lanes.into_iter().flatten() {
             if let Err(error) = follow_lane(&core, record.lane, &missing).await {
                 is_done = false;
                 if failures == 0 {

@@ -274,7 +274,7 @@ fn joining_lane_id(providers: &Providers) -> Result<LaneId, IdentityError> {
         return Ok(lane);
     }
     let lane = LaneId(providers.random.next_id());
-    let bytes = serde_json::to_vec(&lane).unwrap_or_default();
+    let bytes = serde_json::to_vec(&lane).expect("plain data always encodes");
     disk.write(JOINING_FILE, &bytes)?;
     Ok(lane)
 }

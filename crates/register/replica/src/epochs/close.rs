@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use consensus::{RaftStatus, VoteRelease};
-use ledger::{LaneId, LaneRecord, StoreView};
+use ledger::{LaneRecord, StoreView};
 use providers::{PeerId, StreamClass, timeout};
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
@@ -184,6 +184,8 @@ async fn wait_for_release(core: &Core) -> Exit {
         } else if now.saturating_sub(worked_at) >= QUORUM_TIMEOUT {
             return Exit::Unconfirmed;
         }
+
+        // Without the lanes, the release stays pending until the next round reads them.
         let lanes = core.publish_closed_lanes().unwrap_or_default();
         let has_closed = |lane: &LaneRecord| {
             lane.closed && lane.head.next_seq >= core.journal.head(lane.lane).next_seq
@@ -242,30 +244,28 @@ impl Core {
     /// Returns the nodes that should give up their votes, because they are off or may be switched off at the wall.
     /// After End of day those are all of them, which leaves the vote with the leader. A leader that then shuts down
     /// still hands it to a lane that is on.
-    pub(crate) fn closed_nodes(&self, lanes: &[LaneRecord]) -> BTreeSet<u64> {
+    pub(crate) fn closed_nodes(&self, lanes: &[LaneRecord]) -> Result<BTreeSet<u64>, LaneError> {
         let is_off = |lane: &LaneRecord| lane.closed || !lane.is_member();
         let is_leaving = lanes
             .iter()
             .any(|lane| lane.lane == self.identity.lane && is_off(lane));
 
-        let resting = self.state.read(|tables| {
-            let store = StoreView::new(tables);
-            let is_over = store.is_day_over().unwrap_or(false);
-            let is_resting = |lane: &LaneId| {
-                if is_over {
+        Ok(self.state.view(|store| {
+            let is_over = store.is_day_over()?;
+
+            let mut closed = BTreeSet::new();
+            for lane in lanes {
+                let is_resting = if is_over {
                     !is_leaving
                 } else {
-                    store.is_resting(*lane).unwrap_or(false)
+                    store.is_resting(lane.lane)?
+                };
+                if is_off(lane) || is_resting {
+                    closed.insert(lane.node);
                 }
-            };
-            BTreeSet::from_iter(lanes.iter().map(|lane| lane.lane).filter(is_resting))
-        });
-        let resting = resting.unwrap_or_default();
-
-        let closed = lanes
-            .iter()
-            .filter(|lane| is_off(lane) || resting.contains(&lane.lane));
-        closed.map(|lane| lane.node).collect()
+            }
+            Ok(closed)
+        })?)
     }
 
     /// Reads the store's lanes and tells consensus right away which of them have closed.
@@ -274,7 +274,7 @@ impl Core {
         let (index, lanes) = self.state.read_with_index(read)?;
         let lanes = lanes?;
         self.consensus
-            .set_closed_lanes(index, self.closed_nodes(&lanes));
+            .set_closed_lanes(index, self.closed_nodes(&lanes)?);
         Ok(lanes)
     }
 }

@@ -198,8 +198,12 @@ pub async fn supply_reviews(core: Core) {
         applied.mark_unchanged();
         let waiting = core
             .state
-            .view(|store| store.receipts_to_review(REVIEWS_MAX))
-            .unwrap_or_default();
+            .view(|store| store.receipts_to_review(REVIEWS_MAX));
+        let Ok(waiting) = waiting else {
+            tracing::warn!(?waiting, "failed to read the receipts to review");
+            continue;
+        };
+
         let mut has_failed = false;
         for id in &waiting {
             has_failed |= core.raft_status().is_leader && !Box::pin(core.propose_review(id)).await;

@@ -34,11 +34,11 @@ pub async fn run(core: Core, mut missing: watch::Receiver<()>) {
         if let Err(error) = drop_expired(&core).await {
             tracing::warn!(%error, "failed to drop old segments");
         }
-        let is_complete = fetch_missing(&core).await.unwrap_or(false);
-        pause = if is_complete {
-            interval
-        } else {
-            (pause * 2).min(interval)
+
+        // After a failure, as after an incomplete round, the next round comes early.
+        pause = match fetch_missing(&core).await {
+            Ok(true) => interval,
+            Ok(false) | Err(_) => (pause * 2).min(interval),
         };
     }
 }

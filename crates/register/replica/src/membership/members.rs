@@ -100,7 +100,7 @@ impl MembershipTracker {
             list.lanes = core.lanes()?;
             let known = certified.insert(core.known_lanes()?);
             core.consensus
-                .set_closed_lanes(applied, core.closed_nodes(&list.lanes));
+                .set_closed_lanes(applied, core.closed_nodes(&list.lanes)?);
             self.apply_lane_list(known);
         }
         list.read_at = position;

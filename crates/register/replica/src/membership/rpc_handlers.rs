@@ -229,7 +229,10 @@ impl RpcHandlers {
     }
 
     async fn release_vote(&self, lane: LaneId) -> LaneResponse {
-        let lanes = self.core.publish_closed_lanes().unwrap_or_default();
+        let lanes = match self.core.publish_closed_lanes() {
+            Ok(lanes) => lanes,
+            Err(error) => return refused(error),
+        };
         let Some(record) = lanes.iter().find(|record| record.lane == lane) else {
             return refused("your lane is not known here yet");
         };
@@ -321,28 +324,23 @@ impl RpcHandlers {
     }
 
     /// Returns the id under which the invitation with this code's id is stored. See [`issuers`].
-    fn stored_invitation(&self, id: u32) -> u32 {
-        let exists = |id: &u32| {
-            matches!(
-                self.core.state.view(|store| store.invitation(*id)),
-                Ok(Some(_))
-            )
-        };
-        if exists(&id) {
-            return id;
-        }
+    fn stored_invitation(&self, id: u32) -> Result<u32, storage::StorageError> {
+        let fingerprints = self.core.tentative.view(issuers)?.into_values();
 
-        let issuers = self.core.tentative.view(issuers).unwrap_or_default();
-        issuers
-            .into_values()
-            .map(|it| id ^ it)
-            .find(exists)
-            .unwrap_or(id)
+        self.core.state.view(|store| {
+            for candidate in std::iter::once(id).chain(fingerprints.map(|it| id ^ it)) {
+                if store.invitation(candidate)?.is_some() {
+                    return Ok(candidate);
+                }
+            }
+            Ok(id)
+        })
     }
 
     async fn admit(&self, peer: &PeerId, request: &JoinRequest) -> Result<JoinWelcome, String> {
         let core = &self.core;
         let id = self.stored_invitation(request.invitation);
+        let id = id.map_err(|e| e.to_string())?;
         let invitation = core.state.view(|store| store.invitation(id));
         let invitation = invitation
             .map_err(|e| e.to_string())?

@@ -148,12 +148,13 @@ fn are_all_present(core: &Core, lanes: &[LaneRecord], committed: &[LaneRecord]) 
         && unlisted.iter().all(|peer| core.custody.has_answered(peer))
 }
 
-/// Whether a successor's certificate, which is the first entry of its journal, says that it is a copy.
+/// Whether a successor's certificate, which is the first entry of its journal, says that it is a copy. One
+/// that cannot be read may be a copy, and must not stand in for its original.
 fn is_copy(core: &Core, heir: &LaneRecord) -> bool {
-    let entries = core
-        .journal
-        .read_cached(heir.lane, 1, 1, 1)
-        .unwrap_or_default();
+    let Ok(entries) = core.journal.read_cached(heir.lane, 1, 1, 1) else {
+        return true;
+    };
+
     let certificate = entries.first().and_then(ledger::Entry::certificate);
     certificate.is_some_and(|it| it.admission.succession == Some(SuccessionCause::Copied))
 }

@@ -130,7 +130,12 @@ impl Backfill {
         let mut lane_count = 0;
         let mut uncertified = BTreeSet::new();
         loop {
-            let lanes = self.core.known_lanes().unwrap_or_default();
+            let lanes = self.core.known_lanes();
+            let Ok(lanes) = lanes else {
+                tracing::warn!(?lanes, "failed to read the lanes whose replicas to fill");
+                self.core.clock.sleep(RETRY_DELAY).await;
+                continue;
+            };
             if std::mem::replace(&mut lane_count, lanes.len()) != lanes.len() {
                 uncertified.clear();
             }

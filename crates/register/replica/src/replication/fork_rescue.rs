@@ -237,8 +237,11 @@ impl ForkRescue {
     async fn salvage(&self, lane: LaneId, common: Head, end: Head) -> Result<(), BranchError> {
         let journal = &self.core.journal;
         let read = |from| journal.read(lane, from, SALVAGE_ENTRIES_MAX, SALVAGE_BYTES_MAX);
-        // If the first entry has been sealed and is not here, its lane has long been known.
-        let first = journal.read(lane, 1, 1, 1).unwrap_or_default();
+        let first = match journal.read(lane, 1, 1, 1) {
+            // If the first entry has been sealed and is not here, its lane has long been known.
+            Err(StorageError::SegmentMissing(_) | StorageError::BadSegment { .. }) => Vec::new(),
+            first => first?,
+        };
         let certificate = first.first().and_then(Entry::certificate);
 
         let mut next = common.next_seq;
@@ -334,17 +337,20 @@ impl ForkRescue {
         }
 
         while let Some(source) = core.hq.link().map(Source::HeadOffice)
-            && let Some(mut page) = core.downloader().page(&source, lane, from).await
+            && let Some(page) = core.downloader().page(&source, lane, from).await
         {
             let Some(last) = page.last().filter(|last| last.seq >= from) else {
                 return Ok(true);
             };
             from = last.seq.saturating_add(1);
 
-            page.retain(|entry| {
-                has_foreign_entries(&core.journal, lane, entry.head()).unwrap_or(false)
-            });
-            self.salvage_page(&page, None).await?;
+            let mut foreign = Vec::new();
+            for entry in page {
+                if has_foreign_entries(&core.journal, lane, entry.head())? {
+                    foreign.push(entry);
+                }
+            }
+            self.salvage_page(&foreign, None).await?;
         }
         Ok(false)
     }

@@ -29,7 +29,7 @@ pub struct AddressBook {
 impl AddressBook {
     /// Saves contacts so that the lane can use them when it next starts.
     pub fn save_contacts(disk: &SharedDisk, contacts: &[LaneContact]) {
-        let bytes = serde_json::to_vec_pretty(contacts).unwrap_or_default();
+        let bytes = serde_json::to_vec_pretty(contacts).expect("plain data always encodes");
         if let Err(error) = storage::write_checked(disk.as_ref(), CONTACTS_FILE, &bytes) {
             tracing::warn!(%error, "failed to save peer addresses");
         }

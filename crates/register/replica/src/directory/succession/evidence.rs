@@ -52,13 +52,13 @@ fn holds_evidence(
     identity: &Identity,
     me: &PeerId,
     key: &dyn LaneSigner,
-) -> bool {
+) -> Result<bool, LaneError> {
     let Some(last) = page.iter().rfind(|entry| entry.signature.is_some()) else {
-        return false;
+        return Ok(false);
     };
 
-    last.is_signed_by(identity.store, &me.0, key)
-        && has_foreign_entries(journal, identity.lane, last.head()).unwrap_or(false)
+    Ok(last.is_signed_by(identity.store, &me.0, key)
+        && has_foreign_entries(journal, identity.lane, last.head())?)
 }
 
 /// Asks the committed state, the peers and head office before the lane writes anything. The wait is short, because
@@ -93,7 +93,7 @@ pub async fn is_overtaken(parts: &ReplicaDeps, dir: &mut DataDir) -> Result<bool
         };
         let Some(page) = page else { continue };
 
-        if holds_evidence(&page, &dir.journal, &dir.identity, &me, parts.key.as_ref()) {
+        if holds_evidence(&page, &dir.journal, &dir.identity, &me, parts.key.as_ref())? {
             return Ok(true);
         }
         if matches!(source, Source::Peer(..)) {
@@ -111,11 +111,12 @@ pub async fn watch_head_office(core: Core, hq_sync: watch::Receiver<Option<HqSyn
         let was_forked = fork_start().is_some();
         core.clock.sleep(FORK_TIMEOUT).await;
 
+        // If the download or the comparison fails, the next round repeats it.
         if was_forked
             && let Some(from) = fork_start()
             && let Some(source) = core.hq.link().map(Source::HeadOffice)
             && let Some(page) = core.downloader().page(&source, lane, from).await
-            && holds_evidence(
+            && let Ok(true) = holds_evidence(
                 &page,
                 &core.journal,
                 &core.identity,
