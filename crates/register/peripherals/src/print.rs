@@ -21,6 +21,7 @@ use ledger::{Fact, Seq};
 use model::Event;
 use providers::await_optional;
 use replica::LaneError;
+use storage::StorageError;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use wire::ForwardedPrintJob;
@@ -207,7 +208,7 @@ pub struct PrintSpooler {
     drawer_fault: Option<String>,
     /// A warning that is set if any characters have failed to print since the lane started.
     character_warning: Option<String>,
-    /// Set while a failed read of the journal waits for its retry. Events that arrive in the
+    /// Set while a failed read of the journal or the state waits for its retry. Events that arrive in the
     /// meantime are read from the journal afterwards.
     read_retry: Option<BoxFuture<'static, ()>>,
     /// A request to redirect the queued jobs, which is served once the printer is idle.
@@ -301,7 +302,7 @@ impl PrintSpooler {
                 event = self.events.recv(), if self.printer.is_some() => match event {
                     Ok(event) => {
                         if event.event.opens_drawer() && opening.is_none() {
-                            let language = self.layout.settings().language;
+                            let language = self.services.tentative.locale().language;
                             let printer = self.printer.as_ref();
                             opening = printer.map(|printer| printer.open_drawer(language));
                         }
@@ -369,17 +370,13 @@ impl PrintSpooler {
             let page = match page {
                 Ok(page) if page.is_empty() => return,
                 Ok(page) => page,
-                Err(error @ storage::StorageError::Io { .. }) => {
-                    tracing::warn!(%error, "failed to read the journal; printing is delayed");
-                    // Processing a later event now would permanently skip the unread ones.
-                    self.read_retry = Some(self.services.clock.sleep(RETRY_DELAY));
-                    return;
-                }
+                Err(error @ StorageError::Io { .. }) => return self.delay_printing(&error),
                 Err(error) => {
                     tracing::warn!(%error, "failed to read the journal; some documents will not be printed");
                     return;
                 }
             };
+
             for entry in page {
                 if self.read_retry.is_some() {
                     return;
@@ -392,6 +389,12 @@ impl PrintSpooler {
         }
     }
 
+    /// Processes no event until a failed read has been retried, because that would skip the earlier ones for good.
+    fn delay_printing(&mut self, error: &StorageError) {
+        tracing::warn!(%error, "failed to read what to print; printing is delayed");
+        self.read_retry = Some(self.services.clock.sleep(RETRY_DELAY));
+    }
+
     fn on_event(&mut self, seq: Seq, event: &Event) {
         let is_processed = self
             .queue
@@ -401,8 +404,12 @@ impl PrintSpooler {
             return;
         }
 
+        let mut documents = match self.layout.documents_for(event) {
+            Ok(documents) => documents,
+            Err(error) => return self.delay_printing(&error),
+        };
         self.queue.mark_processed(seq);
-        let mut documents = self.layout.documents_for(event);
+
         if let (Event::Drawer(model::DrawerEvent::ReportedZ { .. }), [(_, report)]) =
             (event, documents.as_mut_slice())
         {
@@ -532,7 +539,7 @@ impl PrintSpooler {
 
     /// Queues a job from another lane, if this lane can print.
     fn receive(&mut self, paper: ForwardedPrintJob) -> Result<(), String> {
-        let language = self.layout.settings().language;
+        let language = self.services.tentative.locale().language;
         if self.printer.is_none() {
             return Err(unsent::NO_PRINTER.localize(language).to_owned());
         }
@@ -605,7 +612,7 @@ impl PrintSpooler {
     fn on_drawer_opened(&mut self, opened: Result<(), String>) {
         self.drawer_fault = opened.err().map(|why| {
             tracing::warn!(why, "the drawer was not opened");
-            let language = self.layout.settings().language;
+            let language = self.services.tentative.locale().language;
             printer::DrawerNotOpened { why }.localize(language)
         });
         self.publish_status();

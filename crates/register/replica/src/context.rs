@@ -75,8 +75,7 @@ pub struct Core {
 impl Core {
     /// Returns the store's locale, or the default if the state cannot be read.
     pub fn locale(&self) -> Locale {
-        let locale = self.tentative.settings().map(|settings| settings.locale());
-        locale.unwrap_or_default()
+        self.tentative.locale()
     }
 
     pub fn lanes(&self) -> Result<Vec<LaneRecord>, LaneError> {

@@ -138,6 +138,12 @@ impl TentativeReader {
         self.view(|store| Ok(store.settings()))
     }
 
+    /// Returns the locale for a message. If it cannot be read, a message in the default language is better than none.
+    pub fn locale(&self) -> catalog::Locale {
+        let locale = self.settings().map(|settings| settings.locale());
+        locale.unwrap_or_default()
+    }
+
     /// Makes every change set in the journals visible, however long that takes. The worker also does this
     /// periodically.
     pub fn refresh_changes(&self) -> Result<(), LaneError> {

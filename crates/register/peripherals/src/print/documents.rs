@@ -12,6 +12,7 @@ use ledger::{StoreView, TableError};
 use model::{DrawerEvent, Event, LocalTime, Receipt, SaleEvent, Tally, TrainingEvent};
 use promotions::PromotionFile;
 use replica::{Identity, TentativeReader};
+use storage::StorageError;
 
 use crate::{ReprintLog, StoreDay};
 
@@ -23,12 +24,13 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Returns the documents to print for an event, with their titles.
-    pub fn documents_for(&self, event: &Event) -> Vec<(String, Document)> {
-        match event {
-            Event::Training(TrainingEvent::Training { event }) => self.documents_for(event),
+    /// Returns the documents to print for an event, with their titles. A failure records nothing as printed, so
+    /// the call can be repeated.
+    pub fn documents_for(&self, event: &Event) -> Result<Vec<(String, Document)>, StorageError> {
+        Ok(match event {
+            Event::Training(TrainingEvent::Training { event }) => self.documents_for(event)?,
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                let settings = self.settings();
+                let settings = Arc::unwrap_or_clone(self.state.settings()?);
                 // A void receipt is always printed, because it must be signed.
                 let is_printed = !settings.receipts_on_request || receipt.detail.voids.is_some();
 
@@ -42,7 +44,7 @@ impl Layout {
                     due.push(ReceiptAttachment::CardSlip);
                 }
                 if !is_printed && due.is_empty() {
-                    return Vec::new();
+                    return Ok(Vec::new());
                 }
 
                 let style = receipt_style(settings, PrintKind::Original);
@@ -61,7 +63,7 @@ impl Layout {
             Event::Sale(SaleEvent::Suspended {
                 ticket, open, at, ..
             }) => {
-                let settings = self.settings();
+                let settings = self.state.settings()?;
                 let store_name = &settings.store_name;
                 let locale = settings.locale();
                 let document =
@@ -74,10 +76,11 @@ impl Layout {
             Event::Drawer(DrawerEvent::ReportedZ {
                 number, report, at, ..
             }) => {
+                let settings = self.state.settings()?;
+                let names = self.state.view(|store| report_names(report, store))?;
+
                 let reprint = self.reprint_log.record_z_report(*number);
-                let settings = self.settings();
                 let title = DocumentTitle::ReportZ(*number).localize(settings.locale());
-                let names = self.read_report_names(report);
                 let document = z_report_document(
                     *number,
                     report,
@@ -89,14 +92,17 @@ impl Layout {
                 );
                 vec![(title, document)]
             }
-            Event::Drawer(event) => self.drawer_documents(event),
+            Event::Drawer(event) => self.drawer_documents(event)?,
             _ => Vec::new(),
-        }
+        })
     }
 
     /// Returns the slip for a refunded prepayment, or the store's Z report.
-    fn drawer_documents(&self, event: &DrawerEvent) -> Vec<(String, Document)> {
-        let documents = self.state.view(|store| {
+    fn drawer_documents(
+        &self,
+        event: &DrawerEvent,
+    ) -> Result<Vec<(String, Document)>, StorageError> {
+        self.state.view(|store| {
             let settings = store.settings();
             let name = |id: &EmployeeId| store.employee(id).map_or(id.to_string(), |of| of.name);
 
@@ -128,38 +134,20 @@ impl Layout {
                 } => {
                     let report = StoreDay::read(store, *day, lanes, *unreplicated_receipts)?;
                     let names = report_names(&report.sum, store)?;
+                    // Laying out the report records it as printed.
+                    store.check_read_errors()?;
                     let document = report.lay_out(&settings, &names, *at, &self.reprint_log);
                     Ok(vec![(report.title(settings.locale()), document)])
                 }
                 _ => Ok(Vec::new()),
             }
-        });
-        documents.unwrap_or_else(|error| {
-            tracing::warn!(%error, "failed to read the store's data; a document was not printed");
-            Vec::new()
         })
     }
 
     /// Ends a Z report with the head of the journal, which is the report's own `entry`.
     pub fn append_journal_head(&self, report: &mut Document, entry: &ledger::Entry) {
         let lines = ledger::JournalMark::new(self.identity.number, entry).lines();
-        devices::append_journal_head(report, &lines, self.settings().locale());
-    }
-
-    fn read_report_names(&self, report: &Tally) -> ReportNames {
-        let names = self.state.view(|store| report_names(report, store));
-        names.unwrap_or_else(|error| {
-            tracing::warn!(%error, "failed to read the names for a report");
-            ReportNames::default()
-        })
-    }
-
-    pub fn settings(&self) -> Settings {
-        let read = self.state.settings();
-        read.map(Arc::unwrap_or_clone).unwrap_or_else(|error| {
-            tracing::warn!(%error, "failed to read the settings; printing with the defaults");
-            Settings::default()
-        })
+        devices::append_journal_head(report, &lines, self.state.locale());
     }
 }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{Language, Locale, Settings};
+use catalog::{Language, Locale};
 use devices::Document;
 use i18n::{Text, unsent};
 use ledger::LaneRecord;
@@ -148,10 +148,6 @@ impl PrintRedirector {
         }
     }
 
-    fn settings(&self) -> Arc<Settings> {
-        self.services.tentative.settings().unwrap_or_default()
-    }
-
     /// Sends jobs to a lane until the lane stops accepting them. Each job that the lane received, or may have
     /// received, is recorded in `outcomes`. Returns the reason for stopping early, if any.
     async fn send_to_lane(
@@ -160,7 +156,7 @@ impl PrintRedirector {
         jobs: &[ForwardedPrintJob],
         outcomes: &mut BTreeMap<u64, RedirectOutcome>,
     ) -> Option<String> {
-        let language = self.settings().language;
+        let language = self.services.tentative.locale().language;
         let why = |text: Text| Some(text.localize(language).to_owned());
 
         let peer = PeerId(lane.peer.clone());
@@ -208,7 +204,11 @@ impl PrintRedirector {
             }
 
             let stuck_for = now.saturating_sub(*since.get_or_insert(now));
-            let after_s = self.settings().print_redirect_after_s;
+            // The jobs stay here until a later round can read the setting.
+            let Ok(settings) = self.services.tentative.settings() else {
+                continue;
+            };
+            let after_s = settings.print_redirect_after_s;
             if after_s == 0 || stuck_for < Duration::from_secs(u64::from(after_s)) {
                 continue;
             }
