@@ -137,7 +137,7 @@ impl MailQueue {
     pub fn warning(&self) -> Option<String> {
         let why = self.waiting.lock().values().flatten().next()?.clone();
         let count = self.waiting.lock().len();
-        let locale = self.services.tentative.settings().ok()?.locale();
+        let locale = self.services.tentative.locale();
         let why = why.localize(locale);
         Some(i18n::mail::Waiting { count, why }.localize(locale))
     }
@@ -169,18 +169,13 @@ impl MailQueue {
 
     /// Removes the queued emails of erased customers, whenever the customer directory has changed.
     pub(crate) async fn drop_erased(self: Arc<Self>) {
-        let customers = &self.services.customers;
-        let mut changes = customers.watch_buckets();
+        let mut changes = self.services.customers.watch_buckets();
         loop {
             let ids = self.waiting.lock().keys().cloned().collect_vec();
             for id in ids {
-                let bytes = storage::read_checked(self.services.disk.as_ref(), &file_name(&id))
-                    .ok()
-                    .flatten();
-                let email = bytes.and_then(|bytes| serde_json::from_slice::<Email>(&bytes).ok());
-                let record = email.and_then(|email| customers.get(&email.customer?.0).ok()?);
-                if record.is_some_and(|record| record.is_erased()) {
-                    drop(self.remove(&id));
+                // After a failure, the next round starts without waiting for another change.
+                if self.drop_if_erased(&id).is_err() {
+                    changes.mark_changed();
                 }
                 tokio::task::yield_now().await;
             }
@@ -191,20 +186,33 @@ impl MailQueue {
         }
     }
 
+    fn drop_if_erased(&self, id: &str) -> Result<(), MailError> {
+        if let Some(customer) = self.read(id)?.and_then(|email| email.customer) {
+            let record = self.services.customers.get(&customer.0);
+            if record
+                .map_err(temporary_error)?
+                .is_some_and(|it| it.is_erased())
+            {
+                self.remove(id)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns `None` if the email was sent just before a crash, or if both of its copies are damaged.
+    fn read(&self, id: &str) -> Result<Option<Email>, MailError> {
+        let bytes = storage::read_checked(self.services.disk.as_ref(), &file_name(id));
+        let bytes = bytes.map_err(temporary_error)?;
+        Ok(bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
+    }
+
     async fn send(&self, id: &str, mailer: &dyn Mailer) -> Result<(), MailError> {
         let settings = self
             .services
             .tentative
             .settings()
             .map_err(temporary_error)?;
-        let bytes = self
-            .services
-            .disk
-            .read(&file_name(id))
-            .map_err(temporary_error)?;
-
-        // If the file is missing, the email was sent just before a crash.
-        if let Some(email) = bytes.and_then(|bytes| serde_json::from_slice::<Email>(&bytes).ok()) {
+        if let Some(email) = self.read(id)? {
             let is_old = self.services.clock.wall_ms() > email.made_at_ms + REJECTED_RETENTION_MS;
             let subject = email.subject.clone();
             match mailer.send((*settings.mail).clone(), email).await {
