@@ -173,7 +173,11 @@ impl MergeContext {
                     Some(Record::Settings(old)) => old,
                     _ => &self.settings,
                 };
-                let merged = catalog::merge_settings(old, toml::from_str(text).unwrap_or_default());
+                // Like an invalid patch, an unreadable one yields no record.
+                let Ok(patch) = toml::from_str(text) else {
+                    return Vec::new();
+                };
+                let merged = catalog::merge_settings(old, patch);
                 Vec::from_iter(merged.map(|(settings, _)| Record::Settings(settings)))
             }
             complete => vec![complete.clone()],
