@@ -222,8 +222,9 @@ fn find_hole(connection: &Connection) -> rusqlite::Result<Option<String>> {
 }
 
 fn purged_to(connection: &Connection) -> rusqlite::Result<Option<u64>> {
-    let bytes = value(connection, PURGED_TO)?;
-    Ok(bytes.and_then(|bytes| bytes.try_into().ok().map(u64::from_be_bytes)))
+    let index = value(connection, PURGED_TO)?.map(|bytes| bytes.try_into().map(u64::from_be_bytes));
+    let unreadable = |_| corruption_error("its purged index is unreadable".to_owned());
+    index.transpose().map_err(unreadable)
 }
 
 fn has_purged_entries(connection: &Connection) -> rusqlite::Result<bool> {
