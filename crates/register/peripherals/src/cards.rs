@@ -182,6 +182,8 @@ impl CardTerminalActor {
                     .map(|rows| self.terminal.show_text(rows));
             }
 
+            debug_assert!(in_flight.is_none() || showing.is_none());
+
             let is_waiting = cards.in_flight.is_some() || !cards.deferred.is_empty();
             let polled_at = self.services.clock.monotonic_time();
             let mut answered = None;
@@ -342,6 +344,9 @@ impl CardTerminalActor {
     }
 
     async fn on_response(&mut self, number: u64, answer: CardResponse, cards: &CardState) {
+        // No status query was scheduled while the request was at the terminal.
+        debug_assert!(self.sent.get(&number).is_none_or(|at| *at == Duration::MAX));
+
         let open = cards.in_flight.as_ref();
         let pause = if open.is_some_and(|open| open.request.number == number) {
             OPEN_RETRY_DELAY

@@ -482,6 +482,7 @@ impl PrintSpooler {
             return;
         };
 
+        debug_assert!(self.redirect.is_none(), "one redirect runs at a time");
         let jobs = self.queue.begin_redirect();
         let numbers: Vec<u64> = jobs.iter().map(|(listed, _)| listed.number).collect();
         let (outcomes, gone) = oneshot::channel();
@@ -585,6 +586,8 @@ impl PrintSpooler {
     }
 
     fn on_printed(&mut self, number: u64, printed: Result<Option<String>, PrintFailure>) {
+        debug_assert!(self.redirect.is_none(), "a redirect pauses printing");
+
         match printed {
             Ok(warning) => {
                 self.queue.remove(number);

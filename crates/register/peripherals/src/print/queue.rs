@@ -129,6 +129,8 @@ impl PrintQueue {
         // A saved position beyond the end of the journal must belong to a different journal.
         let reached = before.filter(|through| printing_from.is_some_and(|end| *through <= end));
         state.through = reached.or(printing_from);
+        // A queue never skips entries that have yet to be written.
+        debug_assert!(state.through <= printing_from);
 
         let queue = PrintQueue { disk, state };
         if before != queue.state.through {
@@ -193,6 +195,7 @@ impl PrintQueue {
         }
 
         self.save();
+        debug_assert!(self.state.jobs.len() <= JOBS_MAX, "the queue is bounded");
         Ok(self.state.last)
     }
 

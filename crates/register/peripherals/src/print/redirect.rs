@@ -111,6 +111,7 @@ impl PrintRedirector {
         let mut gone = BTreeMap::new();
         let mut sent = None;
         for lane in lanes {
+            debug_assert!(gone.is_empty(), "at most one lane receives the jobs");
             let refusal = self.send_to_lane(lane, &jobs, &mut gone).await;
 
             let taken = gone
