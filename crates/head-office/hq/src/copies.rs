@@ -184,6 +184,7 @@ impl DatabaseCopy<'_> {
                 self.target.insert_rows(table.name, &table.columns, &rows)
             })?;
 
+            debug_assert!(rows.len() <= limit, "a step is bounded");
             count += rows.len() as u64;
             let Some(last) = rows.get(limit - 1) else {
                 return Ok(count);

@@ -248,6 +248,7 @@ fn read_page(
             if region.is_none() || crate::stock::region_of(tx, store)?.as_deref() == region {
                 lines.extend(lines::render(tx, feed, store, &items)?);
             }
+            debug_assert!(position > cursor.positions[shard], "a cursor advances");
             cursor.positions[shard] = position;
         }
     }

@@ -300,6 +300,7 @@ impl<'a> Ingestion<'a> {
             } else {
                 self.place_irregular(store, run, &mut placed, now_ms)?
             };
+            debug_assert!(from <= run.entries.len());
             placed.new_from.push(from);
         }
         Ok(placed)
@@ -399,6 +400,9 @@ impl<'a> Ingestion<'a> {
         new_from: &[usize],
         now_ms: u64,
     ) -> Result<()> {
+        debug_assert_eq!(new_from.len(), entries.runs.len(), "every run was placed");
+        debug_assert_eq!(entries.places.len(), entries.valid.len());
+
         let is_new = |(run, index): (usize, usize)| index >= new_from[run];
         let valid = entries.valid.iter().zip(&entries.places);
         let new = if new_from.iter().all(|from| *from == 0) {

@@ -284,6 +284,7 @@ impl Keyring {
 
         let known = self.find(listed).and_then(|number| self.get_mut(&number));
         if let Some(key) = known {
+            debug_assert!(!key.standing.is_revoked(), "a revocation is permanent");
             if standing.is_retired() {
                 key.standing = standing;
             } else if key.standing.is_suspended() && !is_disputed {

@@ -101,6 +101,8 @@ fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step> {
         }
     }
 
+    debug_assert!(entries.len() <= STEP_ENTRIES_MAX, "a step is bounded");
+    debug_assert!(entries.len() as u64 <= lag, "a step ends at the heads");
     Ok(Step::Apply {
         has_more: (entries.len() as u64) < lag,
         batch: ReportBatch::new(&keys.lanes, keys.verifier.as_ref(), entries),

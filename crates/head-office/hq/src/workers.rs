@@ -302,11 +302,11 @@ impl Group {
             let calls = self.calls.into_iter().map(Job::Call);
             let uploads = self.uploads.into_iter();
             let uploads = uploads.map(|(upload, reply)| Job::Upload(upload, reply));
-            let mut halves = [Group::default(), Group::default()];
-            for (index, job) in calls.chain(uploads).enumerate() {
-                halves[usize::from(index >= jobs / 2)].push(job);
-            }
-            for half in halves {
+            let mut rest = calls.chain(uploads);
+            for count in [jobs / 2, jobs - jobs / 2] {
+                debug_assert!((1..jobs).contains(&count), "splitting a group ends");
+                let mut half = Group::default();
+                rest.by_ref().take(count).for_each(|job| half.push(job));
                 half.commit(connection);
             }
             return;
@@ -316,6 +316,8 @@ impl Group {
             call.finish(outcome.clone());
         }
 
+        // A committed group has a response for each upload.
+        debug_assert!(outcome.is_err() || acks.len() == self.uploads.len());
         let mut acks = acks.into_iter();
         for (_, reply) in self.uploads {
             let ack = acks.next().unwrap_or(Err(HqError::Closed));

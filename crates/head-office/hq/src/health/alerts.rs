@@ -279,6 +279,8 @@ fn save(tx: &Tx<'_>, alert: &ChainAlert) -> Result<()> {
 /// Updates the open alerts to match `problems`, and queues their messages. `stores` are the stores that
 /// were checked, in order.
 fn reconcile(tx: &Tx<'_>, stores: &[StoreId], problems: &[Problem], now_ms: u64) -> Result<()> {
+    debug_assert!(stores.is_sorted(), "the stores are searched by bisection");
+
     let mut unreported = BTreeMap::from_iter(problems.iter().map(|it| ((it.cause, it.store), it)));
     for mut alert in open_alerts(tx)? {
         let cause = alert.cause;
@@ -330,6 +332,9 @@ fn reconcile(tx: &Tx<'_>, stores: &[StoreId], problems: &[Problem], now_ms: u64)
 /// Describes problems that share their cause and region. The oldest one comes first.
 fn new_alert(id: u64, problems: &[&Problem], now_ms: u64) -> ChainAlert {
     let first = problems[0];
+    debug_assert!(problems.iter().all(|it| it.cause == first.cause));
+    debug_assert!(problems.iter().all(|it| it.region == first.region));
+
     let (subject, have) = match (problems.len(), first.region.as_str()) {
         (1, _) => (first.name.clone(), "has"),
         (count, "") => (format!("{count} stores"), "have"),

@@ -260,6 +260,7 @@ impl HeadOffice {
                     break;
                 }
             }
+            debug_assert!(rows.len() <= limit + 1, "one extra row shows a next page");
             let cursor = |last: &DayVerdict| format!("{}.{}", last.store, last.day);
             Ok(Paged::from_rows(rows, limit, cursor))
         })

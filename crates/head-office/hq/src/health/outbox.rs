@@ -181,6 +181,7 @@ impl Destination {
             self.queue(tx, name, NoticeBody::FeedsGrown { feeds }, now_ms)?;
         }
 
+        debug_assert!(self.queued > 0, "a lease is for the oldest message");
         self.leases += 1;
         self.due_ms = now_ms + LEASE_MS;
         self.save(tx, name)?;

@@ -149,6 +149,7 @@ impl Journal {
             parent.for_each_page(tx, shared, |page| self.extend_fork(tx, id, &page))?;
         }
 
+        debug_assert!(self.forks.len() <= FORKS_MAX, "the forks are bounded");
         tracing::warn!("the journal of store {store} forks at {first:?}: keeping both branches");
         self.forked_ms = now_ms;
         self.extend_fork(tx, id, entries).map(|()| true)

@@ -169,6 +169,9 @@ impl PreparedEntries {
         heads: Vec<Head>,
         packed: Option<&PackedEntries>,
     ) -> Result<()> {
+        debug_assert_eq!(entries.len(), heads.len(), "each entry has its head");
+        debug_assert!(entries.iter().all(|entry| entry.lane == entries[0].lane));
+
         if let Some(first) = entries.first() {
             self.runs.push(Run {
                 lane: first.lane,

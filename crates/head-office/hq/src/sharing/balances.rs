@@ -216,7 +216,10 @@ fn release(tx: &Tx<'_>, balance: &str) -> Result<BTreeSet<StoreId>> {
     for sender in BTreeSet::from_iter(waiting.map(|flow| flow.sender)) {
         *allowances.entry(sender).or_default() += merged_allowance(tx, sender, balance)?;
     }
+
     let more = releasable(&flows, allowances);
+    debug_assert_eq!(more.len(), flows.len());
+
     for (flow, more) in flows.iter().zip(more).filter(|(_, more)| *more > 0) {
         let sql =
             "UPDATE transfer SET released = $4, sent = CASE WHEN sent < $4 THEN $4 ELSE sent END

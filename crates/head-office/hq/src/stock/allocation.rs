@@ -81,6 +81,7 @@ fn divide(available: i64, stores: &[StoreSupply], days: u32) -> Vec<i64> {
     }
     // The remainder goes to the stores that tie for the next unit.
     let mut left = available - units(fits).sum::<i64>();
+    debug_assert!(left >= 0, "the stores get no more than the warehouse has");
     let shares = units(fits).zip(units(exceeds)).map(|(share, next)| {
         let extra = (next - share).min(left);
         left -= extra;
