@@ -157,9 +157,9 @@ impl Model {
     /// opened.
     pub fn scan_ends_at_ms(&self) -> Option<u64> {
         let is_on_sheet = self.screen_state() == ScreenState::Sheet;
-        let entry = match self.sheet().filter(|_| is_on_sheet) {
-            Some(open) => &open.state.typed.as_ref()?.text,
-            None => &self.entry,
+        let entry = match self.sheet() {
+            Some(open) if is_on_sheet => &open.state.typed.as_ref()?.text,
+            _ => &self.entry,
         };
         let code = normalize(entry).1;
         let burst_end_ms = entry.burst_end_ms(code.chars().count().max(OWN_CODE_CHARS_MIN))?;

@@ -97,7 +97,9 @@ impl Sheet for DiscountSheet {
             SheetField::number(PERCENT, text("prompt-percent")).suffix("%"),
             SheetField::amount(AMOUNT, text("discount-amount")),
         ];
-        if let Some(line) = line.filter(|_| values.text(SCOPE) != WHOLE_SALE) {
+        if let Some(line) = line
+            && values.text(SCOPE) != WHOLE_SALE
+        {
             let price = locale.format_price(line.exact_price());
             page = page.subtitle(&line.description);
             changes.push(SheetField::amount(PRICE, text("discount-new-price")).placeholder(price));

@@ -40,8 +40,10 @@ const GTIN_DIGITS_MAX: usize = 14;
 /// Shows why the lane would refuse an action, and returns whether it would. While a command is in flight, the
 /// lane's keys are out of date.
 pub(super) fn is_refused(model: &mut Model, action: Action) -> bool {
-    let refusal = model.lane_refusal(action).cloned();
-    let Some(refusal) = refusal.filter(|_| model.in_flight.is_none()) else {
+    if model.in_flight.is_some() {
+        return false;
+    }
+    let Some(refusal) = model.lane_refusal(action).cloned() else {
         return false;
     };
 

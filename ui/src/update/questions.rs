@@ -68,8 +68,10 @@ fn one_field<C: Into<Command>>(
 ) -> FormSheet {
     let is_numeric = field.kind.is_numeric();
     let answer = move |model: &mut Model, values: &FieldValues| {
-        let answer = values.amount(ANSWER, model).filter(|_| is_numeric);
-        let answer = answer.unwrap_or_else(|| values.text(ANSWER).to_owned());
+        let answer = match values.amount(ANSWER, model) {
+            Some(amount) if is_numeric => amount,
+            _ => values.text(ANSWER).to_owned(),
+        };
         model.send(command(answer));
     };
     FormSheet::question(title, answer).last(field)

@@ -192,19 +192,17 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
         }),
     };
     let time = model.locale().format_time(found.opened_at);
+    let shows_ticket = found.customer_name.is_some() && !found.ticket.is_empty();
+    let first_item = match found.open_at {
+        Some(_) => None,
+        None => found.first_item.as_deref(),
+    };
     let parts = [
-        found
-            .customer_name
-            .as_ref()
-            .map(|_| found.ticket.as_str())
-            .filter(|ticket| !ticket.is_empty()),
+        shows_ticket.then_some(found.ticket.as_str()),
         kind,
         Some(lines.as_str()),
         Some(time.as_str()),
-        found
-            .first_item
-            .as_deref()
-            .filter(|_| found.open_at.is_none()),
+        first_item,
     ];
     let parts = parts.into_iter().flatten().collect_vec();
     let total = found.due.map(|due| format_amount(due, model.locale()));

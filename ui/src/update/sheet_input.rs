@@ -384,16 +384,17 @@ fn handle_enter(model: &mut Model, page: &Page, typed: Option<TypedRun>) {
         return leave_field(model, page, field, false);
     }
 
-    let field = field.filter(|_| run.undo.is_some());
     match (&input, field) {
         (Input::Amount(text) | Input::Typed(text) | Input::Scan(text), Some(field))
-            if takes(field, &input) =>
+            if run.undo.is_some() && takes(field, &input) =>
         {
             if field.accepts_scans && !field.is_masked && text != run.text.text().trim() {
                 undo_typing(model, &run);
-                let earlier = run.undo.iter().filter(|_| !run.replaced_value);
-                let value = String::from_iter(earlier.map(|(_, value)| value.as_str()));
-                change_value(model, &field.id, value + text);
+                let value = match &run.undo {
+                    Some((_, earlier)) if !run.replaced_value => format!("{earlier}{text}"),
+                    _ => text.clone(),
+                };
+                change_value(model, &field.id, value);
             }
             leave_field(model, page, field, input.is_scanned());
         }

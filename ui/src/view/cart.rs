@@ -93,7 +93,10 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
         let amounts = group.iter().map(|offer| offer.amount);
         if let Some(amount) = amounts.reduce(Money::saturating_add) {
             let label = format!("{} {}", c.format_amount(-amount), offer_labels(c, group));
-            let number = group[0].discount_number().filter(|_| group.len() == 1);
+            let number = match group {
+                [only] => only.discount_number(),
+                _ => None,
+            };
             chips.push((label, number.map(VoidTarget::Discount)));
         }
     }

@@ -58,7 +58,11 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout, open: &OpenSheet, page: &
     main = show_footer(&mut pen, main, page);
 
     // The text keyboard has digits of its own.
-    let pad = keypad_kind(page, typed).filter(|_| !has_keyboard);
+    let pad = if has_keyboard {
+        None
+    } else {
+        keypad_kind(page, typed)
+    };
     let mut side = None;
     if let Some(pad) = pad {
         keypad::show(pen.c, pad);
@@ -86,12 +90,12 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout, open: &OpenSheet, page: &
     if !page.is_beside_sale {
         main = notice::show(pen.c, main);
     }
-    match side.filter(|_| !page.side.is_empty()) {
-        Some(side) => {
+    match side {
+        Some(side) if !page.side.is_empty() => {
             pen.show_column(main, "main", &[&page.main]);
             pen.show_column(side, "side", &[&page.side]);
         }
-        None => pen.show_column(main, "main", &[&page.main, &page.side]),
+        _ => pen.show_column(main, "main", &[&page.main, &page.side]),
     }
 }
 

@@ -97,8 +97,10 @@ impl Pen<'_, '_> {
             (self.text_width(&option.label, &font) + 3.0 * SPACE_L).max(72.0)
         };
         let (places, height) = flow(area, options.iter().map(width));
-        let typed = self.open.typed_option(field).filter(|_| has_numbers);
-        let current = typed.map_or(self.open.values().raw(&field.id), |option| &option.value);
+        let current = match self.open.typed_option(field) {
+            Some(option) if has_numbers => &option.value,
+            _ => self.open.values().raw(&field.id),
+        };
         let chosen = options.iter().position(|option| option.value == current);
         for (i, (place, option)) in places.into_iter().zip(options).enumerate() {
             let is_chosen = chosen == Some(i);
@@ -232,12 +234,10 @@ impl Pen<'_, '_> {
         let length = value.chars().count();
         let caret_x = |index: usize| galley.pos_from_cursor(CCursor::new(index)).left();
         // A number is edited at its end, because its formatting adds characters.
-        let caret = self
-            .open
-            .state
-            .caret
-            .filter(|_| align != Align2::RIGHT_CENTER);
-        let caret = caret.unwrap_or(length).min(length);
+        let caret = match self.open.state.caret {
+            Some(caret) if align != Align2::RIGHT_CENTER => caret.min(length),
+            _ => length,
+        };
         let mut place = align.align_size_within_rect(galley.size(), rect);
         if place.width() > rect.width() {
             let hidden = if is_editing {
