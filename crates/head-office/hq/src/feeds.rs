@@ -214,12 +214,7 @@ fn read_page(
 ) -> Result<FeedPage> {
     let feed = cursor.feed;
     let heads = heads(tx, feed)?;
-    if cursor
-        .positions
-        .iter()
-        .zip(heads)
-        .any(|(at, head)| *at > head)
-    {
+    if (0..SHARDS).any(|at| cursor.positions[at] > heads[at]) {
         bail!(
             Conflict,
             "the cursor is beyond the end of the feed, so head office may have been restored \

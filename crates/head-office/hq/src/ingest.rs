@@ -312,11 +312,8 @@ impl<'a> Ingestion<'a> {
         journal.head = run.heads[run.heads.len() - 1];
         journal.is_changed = true;
         let row = segment.row(journal.main);
-        if !run
-            .entries
-            .iter()
-            .any(|_| failpoints::every(60, "hq-forgets-an-entry"))
-        {
+        let is_forgotten = |_| failpoints::every(60, "hq-forgets-an-entry");
+        if !run.entries.iter().any(is_forgotten) {
             self.unsaved_segments.push(row);
         }
     }

@@ -110,11 +110,8 @@ impl Check {
         let mut problems = Vec::new();
         let mut add = |cause, since_ms: u64, wait_ms: Option<u64>, detail: String| {
             // If head office itself was down, the stores first need time to reconnect.
-            let due = |wait_ms| {
-                since_ms
-                    .saturating_add(wait_ms)
-                    .max(self.watching_ms + SETTLE_MS)
-            };
+            let settled_ms = self.watching_ms + SETTLE_MS;
+            let due = |wait_ms| since_ms.saturating_add(wait_ms).max(settled_ms);
             problems.push(Problem {
                 store,
                 name: facts.name.clone(),
@@ -413,9 +410,8 @@ impl HeadOffice {
 
         let stores = self.read(|tx| store_ids(tx, None, None, usize::MAX));
         let stores = stores.await?;
-        check
-            .unapplied
-            .extend(self.read(crate::publishing::unapplied).await?);
+        let unapplied = self.read(crate::publishing::unapplied).await?;
+        check.unapplied.extend(unapplied);
         let check = std::sync::Arc::new(check);
 
         let mut problems = Vec::new();

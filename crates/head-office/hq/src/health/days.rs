@@ -108,10 +108,8 @@ impl StoreFacts {
             message: message.to_owned(),
         };
         if rows.is_empty() && self.day_at(now_ms) <= day {
-            reasons.push(store_finding(
-                DayFindingKind::NotOver,
-                "The day is not over.",
-            ));
+            let message = "The day is not over.";
+            reasons.push(store_finding(DayFindingKind::NotOver, message));
         } else if rows.is_empty() && self.day_at(self.last_seen_ms) <= day {
             let message = "The store has not been in contact since the day ended.";
             reasons.push(store_finding(DayFindingKind::Unheard, message));

@@ -137,10 +137,8 @@ impl Journal {
 
         let id = self.unused_fork_id();
         // A fork that branches off another fork starts with a copy of the entries that they share.
-        if !self
-            .main_position(tx, first.seq)?
-            .is_some_and(|at| follows(&at))
-        {
+        let on_main = self.main_position(tx, first.seq)?;
+        if !on_main.is_some_and(|at| follows(&at)) {
             let Some(parent) = self.find_fork(tx, first.seq, follows)? else {
                 return Ok(false);
             };

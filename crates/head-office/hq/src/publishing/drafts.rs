@@ -93,17 +93,16 @@ pub(super) fn hold(
     }
 
     // A draft is kept forever, so it must not hold personal details.
-    let (Some((id, _)), [scope], true) = (
-        &request.idempotency,
-        &request.scopes[..],
-        request.is_form && customers == 0,
-    ) else {
-        bail!(
+    let can_wait = request.is_form && customers == 0;
+    let (id, scope) = match (&request.idempotency, &request.scopes[..]) {
+        (Some((id, _)), [scope]) if can_wait => (id, scope),
+        _ => bail!(
             Forbidden,
             "a change to promotions, to staff or to more than {limit} records needs a second \
              person's approval: make it in the back office"
-        );
+        ),
     };
+
     if waiting(tx)?.len() >= WAITING_MAX {
         bail!(
             Conflict,

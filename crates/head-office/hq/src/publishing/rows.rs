@@ -100,13 +100,11 @@ impl SubmittedRows {
             let place_of =
                 |line: u64| places[(line.saturating_sub(2) as usize).min(places.len() - 1)];
             let start = rows.rows.len();
-            let failure = rows
-                .read_csv(kind, file.as_bytes(), currency, place_of)
-                .err();
+            let outcome = rows.read_csv(kind, file.as_bytes(), currency, place_of);
 
             let read = std::collections::BTreeSet::from_iter(&rows.rows[start..]);
             let unread = places.iter().filter(|place| !read.contains(place));
-            let reason = failure.unwrap_or_else(|| "it is empty".to_owned());
+            let reason = outcome.err().unwrap_or_else(|| "it is empty".to_owned());
             for place in unread {
                 let problems = rows.problems.entry(*place);
                 problems.or_insert_with(|| vec![reason.clone()]);

@@ -164,16 +164,12 @@ fn allocate(
         selling.retain(|(store, _)| stores.contains_key(store));
 
         // Items that are still on their way to the warehouse cannot be shipped yet.
-        let available = milli
-            .saturating_add(pending(warehouse, &item).min(0))
-            .max(0)
-            / 1000;
+        let outgoing = pending(warehouse, &item).min(0);
+        let available = milli.saturating_add(outgoing).max(0) / 1000;
 
         let (selling, supplies): (Vec<StoreId>, Vec<StoreSupply>) = selling.into_iter().unzip();
-        let shares = selling
-            .into_iter()
-            .zip(divide(available, &supplies, request.days));
-        for (store, units) in shares.filter(|(_, units)| *units > 0) {
+        let shares = divide(available, &supplies, request.days);
+        for (store, units) in std::iter::zip(selling, shares).filter(|(_, units)| *units > 0) {
             count += 1;
             lines.entry(store).or_default().push(StockTransferLine {
                 item: item.clone(),
