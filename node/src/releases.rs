@@ -265,6 +265,7 @@ impl Releases {
     }
 
     fn setting(&self) -> String {
+        // This is a copy of the store's setting, which a running lane rewrites before it switches releases.
         let text = fs::read_to_string(self.0.join(SETTING_FILE));
         text.unwrap_or_else(|_| Settings::STABLE_RELEASE.to_owned())
     }
@@ -275,6 +276,7 @@ impl Releases {
     }
 
     fn state(&self) -> State {
+        // The launcher must start some release, so an unreadable state is rebuilt like a damaged one.
         let bytes = fs::read(self.0.join(STATE_FILE)).unwrap_or_default();
         serde_json::from_slice(&bytes).unwrap_or_else(|_| {
             // The data may need the newest program, which was verified when it arrived.

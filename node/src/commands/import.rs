@@ -223,6 +223,7 @@ pub fn infer_toml_kind(file: &Path) -> Option<String> {
             .iter()
             .any(|start| line.trim_start().starts_with(start))
     };
+    // The import itself reports a file that cannot be read.
     let text = std::fs::read_to_string(file).unwrap_or_default();
     Some(
         if name.starts_with("promotions") || text.lines().any(is_promotions) {

@@ -26,6 +26,7 @@ struct MailLogin {
 impl SmtpMailer {
     /// Returns the stored password if it was entered for this server and user.
     pub fn password(&self, server: &MailServer) -> Option<String> {
+        // An unreadable password is reported as missing. The emails wait, and entering it again repairs the file.
         let login: MailLogin =
             serde_json::from_slice(&storage::read_checked(self.0.as_ref(), LOGIN_FILE).ok()??)
                 .ok()?;

@@ -59,6 +59,7 @@ impl StandingCache {
                 async { check(hq, &hq.stores_in(PublishScope::Chain).await?, None).await }.await;
             let checked =
                 checked.inspect_err(|error| tracing::warn!("cannot check the stores: {error}"));
+            // After a failure the stores count as not checked yet, rather than keeping standings that may be stale.
             *self.latest.lock() = checked.unwrap_or_default();
             tokio::time::sleep(REFRESH_INTERVAL).await;
         }

@@ -187,6 +187,7 @@ impl LaneOffice {
         {
             drop(tables);
             *walk = LogWalk::default();
+            // The read fails until the lane has fetched the segment. Reports say that they are waiting until then.
             let entries = self.entries(lane, from, BATCH_ENTRIES).unwrap_or_default();
             if entries.is_empty() {
                 return Ok(Backlog::Waiting {

@@ -97,6 +97,7 @@ fn review_records(
                     untaxed.cells.insert("tax".into(), "none".to_owned());
                     merge(untaxed)
                 });
+                // A row that cannot be merged changes nothing, so there is nothing to review.
                 let merged = merged.unwrap_or_default();
                 notes.extend(review_records(
                     &Vec::from_iter(&merged),

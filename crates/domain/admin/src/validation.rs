@@ -118,6 +118,7 @@ impl<'a> Coupons<'a> {
 
     pub fn contains(&self, code: &str) -> bool {
         let keys = self.keys.get_or_init(|| {
+            // A register offers nothing from an unreadable file, so none of its codes is in use.
             let file = PromotionFile::parse(&self.state.promotions()).unwrap_or_default();
             coupon_codes(&file).map(code_key).collect()
         });

@@ -180,6 +180,7 @@ impl Record {
                 fields.map(str::to_owned).collect()
             }
             Record::SettingsPatch(text) => {
+                // An unreadable patch is never applied, so it writes no field.
                 let named: toml::Table = toml::from_str(text).unwrap_or_default();
                 named.into_iter().map(|(name, _)| name).collect()
             }

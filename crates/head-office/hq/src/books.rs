@@ -83,6 +83,7 @@ fn books(
     let sql = "SELECT name, currency FROM store WHERE store = $1";
     let found = tx.fetch_opt(sql, params![store])?;
     let (name, currency): (String, String) = found.ok_or(HqError::UnknownStore(store))?;
+    // A store that has not reported its currency gets that of its totals below.
     let mut currency = currency.parse().unwrap_or(Currency::USD);
     // Days are compared as text, and every date sorts between these defaults.
     let from = from.map(|day| day.to_string()).unwrap_or_default();

@@ -462,6 +462,7 @@ pub(crate) fn quarantined(
     let hash = listing
         .cursor::<String>(3)?
         .and_then(|hash| hex::decode(hash).ok());
+    // Without a valid hash, the page starts with the cursor's entry, so nothing is skipped.
     let hash = hash.unwrap_or_default();
     listing.collect(tx, limit, |store, is_at_cursor, limit| {
         let lane = match lane {

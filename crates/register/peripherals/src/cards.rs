@@ -296,7 +296,8 @@ impl CardTerminalActor {
         })
     }
 
-    /// Returns the terminal options from the store's settings.
+    /// Returns the terminal options from the store's settings. They affect only the prompts, so a customer does not
+    /// wait for settings that cannot be read.
     fn preferences(&self) -> TerminalPreferences {
         let settings = self.services.tentative.settings();
         settings.map_or_else(

@@ -151,6 +151,7 @@ impl Core {
     /// Switches to the latest enrollment that this lane knows of, and returns it.
     pub fn refresh_head_office(&self) -> Option<HqTarget> {
         let committed = self.state.view(|store| store.enrollment());
+        // The enrollment only ever advances, so a failed read leaves the link as it is until the next call.
         let committed = committed.ok().flatten();
         let enrollment = committed.max(self.identity.hq.clone())?;
         let mut slot = self.hq.target.lock();

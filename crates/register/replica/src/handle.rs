@@ -274,7 +274,7 @@ impl Replica {
         let fingerprint = issuer.map_or(0, |name| {
             match self.core.tentative.view(invitation::issuers) {
                 Ok(all) if all.is_empty() => 0,
-                // The invitation of an issuer who has just lost access can never be found.
+                // The invitation of an issuer who has just lost access, or cannot be checked, can never be found.
                 all => all
                     .ok()
                     .and_then(|mut all| all.remove(name))

@@ -252,6 +252,7 @@ pub fn known_lanes(
 
     let mut certificates = Vec::from_iter(own.filter(|it| is_unknown(&it.admission.lane)).cloned());
     for lane in journal.heads().into_keys().filter(is_unknown) {
+        // A lane whose certificate cannot be read stays unknown, and is not trusted, until it is committed.
         let first = journal.read_cached(lane, 1, 1, 1).unwrap_or_default();
         certificates.extend(first.first().and_then(Entry::certificate));
     }

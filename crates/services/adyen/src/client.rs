@@ -95,6 +95,7 @@ impl TerminalTransport for AdyenTransport {
         if sent[REQUEST]["MessageHeader"]["MessageCategory"] == "Abort" {
             return Ok(Value::Null);
         }
+        // A body that is not JSON has no signature either, and fails below.
         let body: Value = serde_json::from_slice(&body).unwrap_or_default();
         if let Some(received) = self.key.open(RESPONSE, &body) {
             return dialect::from_adyen_response(request, &sent, &received);

@@ -71,6 +71,7 @@ fn compare(file: &str, found: &[u8], copy: Option<&[u8]>) -> Comparison {
 /// Like [`Disk::write`]. A write that fails may still take effect.
 pub fn write_checked(disk: &dyn Disk, file: &str, bytes: &[u8]) -> Result<(), DiskError> {
     let _shared = WRITING.read();
+    // An unreadable file must still be replaceable. It is only needed to tell an interrupted write from damage.
     let before = disk.read(file).ok().flatten();
     write_copy(disk, file, before.as_deref().unwrap_or(bytes), bytes)?;
     disk.write(file, bytes)
@@ -118,6 +119,7 @@ pub fn read_checked(disk: &dyn Disk, file: &str) -> Result<Option<Vec<u8>>, Disk
 /// Like [`read_checked`], for a directory that must not be locked or changed.
 pub fn read_checked_offline(dir: &Path, file: &str) -> std::io::Result<Vec<u8>> {
     let found = std::fs::read(dir.join(file))?;
+    // The copy only serves to repair the file, which is normally intact.
     let copy = std::fs::read(dir.join(copy_name(file))).ok();
     Ok(match compare(file, &found, copy.as_deref()) {
         Comparison::Interrupted(bytes) | Comparison::Damaged(bytes) => bytes,

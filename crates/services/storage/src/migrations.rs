@@ -24,6 +24,7 @@ pub struct Migration {
 /// Returns the highest cluster version whose migrations may run.
 pub fn migration_limit(disk: &dyn Disk) -> Result<u16> {
     let bytes = read_checked(disk, LIMIT_FILE)?.unwrap_or_default();
+    // The lowest limit is safe, because it only postpones migrations.
     Ok(String::from_utf8_lossy(&bytes).parse().unwrap_or(1))
 }
 

@@ -38,6 +38,7 @@ pub fn required_step(lane: Option<&Lane>) -> Option<FirstRun> {
     let people = lane.view_tentative(|store| store.employees());
     // Only the first lane needs setup. A lane that has joined will receive the employees shortly.
     let is_first = lane.identity().number == 1;
+    // A failed read must not open setup, in which anyone can become a manager.
     let nobody = people.is_ok_and(|people| people.is_empty());
     (is_first && nobody).then_some(FirstRun::NoEmployees)
 }

@@ -33,6 +33,7 @@ impl DataDirUse {
 
 /// Adds up the sizes of the files in a folder and its subfolders, without following links.
 fn folder_bytes(folder: &Path) -> u64 {
+    // This is an estimate, and a running lane removes files while they are counted.
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
     let sizes = entries.map(|entry| match entry.metadata() {
         Ok(metadata) if metadata.is_dir() => folder_bytes(&entry.path()),

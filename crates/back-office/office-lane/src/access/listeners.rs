@@ -39,6 +39,7 @@ pub(crate) async fn serve(office: Arc<LaneOffice>, dir: &Path) -> io::Result<()>
 /// Binds the port of the previous run if it is free, so that open pages and bookmarks keep working.
 async fn listen_on_loopback(dir: &Path) -> io::Result<(TcpListener, String)> {
     let file = dir.join(ADDRESS_FILE);
+    // The previous port is only a preference.
     let previous = std::fs::read_to_string(&file).unwrap_or_default();
     let port = previous.rsplit(':').next().and_then(|it| it.parse().ok());
     let listener = match TcpListener::bind((Ipv4Addr::LOCALHOST, port.unwrap_or(0))).await {
@@ -117,6 +118,7 @@ fn poll(office: &LaneOffice, call: AccessCall, is_overdue: bool) -> OfficeResult
     let view = office.view()?;
     let now = jiff::Timestamp::from_millisecond(view.now.unix_ms.cast_signed()).unwrap_or_default();
     let year = i32::from(now.to_zoned(jiff::tz::TimeZone::UTC).year());
+    // Unreadable certificates are replaced, like missing ones.
     let held = plan
         .certificates
         .and_then(|text| serde_json::from_str::<StoreCertificates>(&text).ok());

@@ -124,6 +124,7 @@ impl StoreView<'_> {
             let part = self.tables.get(Table::ChangePart, &part_key(lane, seq))?;
             bytes.extend(part.unwrap_or_default());
         }
+        // A change set without parts has no bytes. Unreadable parts are reported when the set is applied.
         set.changes
             .extend(decode::<Vec<RecordChange>>(&bytes).unwrap_or_default());
         Ok(Some(set))

@@ -209,6 +209,7 @@ impl MergeContext {
             }])
         });
 
+        // A row that cannot be merged yields no record, as in a store.
         let mut records = merged.unwrap_or_default();
         records.retain(|record| !matches!(record, Record::Stock { .. }));
         if let Some(Record::Item(item)) = records.last_mut() {

@@ -153,6 +153,7 @@ impl ScopeStore {
         if !self.time_zone.is_empty() {
             settings.time_zone.clone_from(&self.time_zone);
         }
+        // The currency is empty until the store has reported it.
         settings.currency = self.currency.parse().unwrap_or(settings.currency);
         settings
     }

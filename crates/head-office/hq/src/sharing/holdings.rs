@@ -69,6 +69,7 @@ pub(super) fn posted_elsewhere(tx: &Tx<'_>, store: StoreId, balance: &str) -> Re
         // The other name is that of a negative points balance.
         *total.get_or_insert(0) += if name == balance { sum } else { -sum };
     }
+    // Only forged journals add up to more than fits, and they must not be worth anything.
     Ok(total.map(|total: i128| i64::try_from(total).unwrap_or(0)))
 }
 

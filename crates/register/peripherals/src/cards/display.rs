@@ -27,6 +27,7 @@ impl CustomerDisplay {
         if totals.is_none() && self.rows.len() <= 1 {
             return None;
         }
+        // The display keeps its rows until a later update can read the settings.
         let settings = services.tentative.settings().ok()?;
         let rows = match totals {
             Some(totals) => devices::customer_display_rows(totals, settings.locale()),

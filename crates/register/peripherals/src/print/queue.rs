@@ -120,6 +120,7 @@ impl PrintQueue {
             format: QUEUE_FORMAT,
             ..Default::default()
         };
+        // A lane must sell without its queue, and anything that was in it can be reprinted.
         let mut state = read(&disk).unwrap_or(nothing);
         for job in &mut state.jobs {
             job.reprint |= std::mem::take(&mut job.info.started);

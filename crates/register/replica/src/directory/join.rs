@@ -270,6 +270,7 @@ pub fn reset_for_rejoin(disk: &SharedDisk) -> Result<(), DiskError> {
 fn joining_lane_id(providers: &Providers) -> Result<LaneId, IdentityError> {
     let disk = &providers.disk;
     let saved = disk.read(JOINING_FILE)?;
+    // A damaged file names no id that could be reused.
     if let Some(lane) = saved.and_then(|bytes| serde_json::from_slice(&bytes).ok()) {
         return Ok(lane);
     }

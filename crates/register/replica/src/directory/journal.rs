@@ -40,6 +40,7 @@ pub fn record_end(core: &Core) {
 
 fn recorded_end(disk: &dyn Disk) -> Result<Option<Seq>, LaneError> {
     let bytes = read_checked(disk, END_FILE)?.unwrap_or_default();
+    // A damaged record, like a missing one, means that the end is unknown.
     Ok(bytes.try_into().ok().map(Seq::from_be_bytes))
 }
 

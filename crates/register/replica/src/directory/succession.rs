@@ -47,7 +47,8 @@ pub fn read_doubt(disk: &SharedDisk, lane: LaneId) -> Result<Option<SuccessionCa
     Ok(marker.map(|bytes| serde_json::from_slice(&bytes).unwrap_or(SuccessionCause::Copied)))
 }
 
-/// Whether the directory needs [`appoint_successor`] before it can start.
+/// Whether the directory needs [`appoint_successor`] before it can start. After a failed read it is left as it
+/// is, because starting the lane reads both files again and reports the error.
 pub fn is_identity_doubted(disk: &SharedDisk) -> bool {
     Identity::read(disk)
         .is_ok_and(|identity| matches!(read_doubt(disk, identity.lane), Ok(Some(_))))

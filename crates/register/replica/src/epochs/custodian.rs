@@ -63,6 +63,7 @@ impl Core {
     /// Returns this lane's part of a hello response.
     pub(crate) fn cluster_report(&self) -> ClusterReport {
         let has_quorum = self.consensus.watch_status().borrow().has_quorum;
+        // Without the lanes this names no voters, and a peer never finds a majority among none.
         let voters = || voter_numbers(&self.raft_status(), &self.lanes().unwrap_or_default());
         let candidacy = self.custody.status.borrow().candidacy.clone();
         ClusterReport {
@@ -177,6 +178,7 @@ impl Core {
             return Vec::new();
         }
 
+        // Without the lanes, no peer counts as present, so nothing that is needed is hidden.
         let lanes = self.lanes().unwrap_or_default();
         let is_absent = |number: &u32| *number > 0 && !self.is_present(*number, &lanes);
         let mut needed = BTreeSet::from_iter(self.latest_voters(&self.raft_status(), &lanes));

@@ -135,6 +135,7 @@ impl JournalMerge {
                 let count = (backlog.end - backlog.next).min(BATCH_ENTRIES_MAX as u64) as usize;
                 let page = core.read_signed(*lane, backlog.next, count, BATCH_BYTES_MAX)?;
                 backlog.next = page.last().map_or(backlog.end, |last| last.seq + 1);
+                // An entry without a readable timestamp goes first, and is quarantined when it is applied.
                 backlog.read = page
                     .into_iter()
                     .map(|entry| (entry.timestamp().unwrap_or_default(), entry))

@@ -39,6 +39,7 @@ impl Core {
     pub(crate) async fn obtain_segment(&self, id: SegmentId) -> Result<Segment, LaneError> {
         let stored = self
             .on_history_worker(|core| async move { Ok(core.journal.segment_files().get(&id)?) });
+        // An unreadable copy is fetched again, like a missing one.
         let stored = stored.await.ok().flatten();
         let presence = self.journal.segment_presence(&id)?;
         let segment = match stored {
@@ -139,6 +140,7 @@ impl Core {
     }
 
     pub(super) async fn backed_up_segment(&self, id: SegmentId) -> Option<Segment> {
+        // Without the lanes, this lane's own destinations are still searched. The caller retries a miss.
         let mut peers = self.lanes().unwrap_or_default();
         peers.retain(|lane| self.can_reach(lane));
 

@@ -80,6 +80,7 @@ impl Heartbeat {
         let core = &self.core;
         let lane = core.identity.lane;
         let me = core.network.local_peer();
+        // A failed read is no proof, and must not stop the lane. The next heartbeat repeats the comparison.
         proof.is_signed_by(core.identity.store, lane, &me.0, core.key.as_ref())
             && has_foreign_entries(&core.journal, lane, proof.head).unwrap_or(false)
     }

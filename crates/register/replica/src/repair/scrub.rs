@@ -122,6 +122,7 @@ pub async fn run(core: Core) {
             scrubber
         };
         let done = run_on_worker(&core.disk, "scrub", step);
+        // If the worker is lost, so is its position, and scrubbing starts over.
         scrubber = done.await.unwrap_or_default();
     }
 }

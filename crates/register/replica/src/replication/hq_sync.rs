@@ -41,6 +41,7 @@ impl HqSync {
         let flushed = async {
             // Upload what this lane holds even if it cannot copy the rest, for example on a full disk.
             let is_copied = backfill::copy_applied(core).await;
+            // Without the lanes, the upload still happens but is not reported as complete.
             let lanes = core.lanes().unwrap_or_default();
             if !self.uploader.flush().await || lanes.is_empty() {
                 return false;

@@ -331,6 +331,7 @@ impl Ingestor {
         }
     }
 
+    /// Returns no lanes after a failed read. Entries then count as unapplied, and offering them again is harmless.
     fn applied_lanes(&self) -> BTreeMap<LaneId, LaneRecord> {
         let lanes = self.core.known_lanes().unwrap_or_else(|error| {
             tracing::error!(%error, "failed to read the store's lanes");

@@ -31,6 +31,7 @@ pub struct RepairLog {
 
 impl RepairLog {
     pub fn open(disk: &SharedDisk) -> RepairLog {
+        // Losing the history of repairs must not prevent the start of a lane whose disk is failing.
         let bytes = read_checked(&**disk, REPAIRS_FILE).ok().flatten();
         let history = serde_json::from_slice(&bytes.unwrap_or_default());
         RepairLog {

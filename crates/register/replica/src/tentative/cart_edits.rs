@@ -78,6 +78,7 @@ impl EditRun {
         }
         while self.end.next_seq < head.next_seq {
             let next = journal.read_cached(lane, self.end.next_seq, 1, 1);
+            // An unreadable entry ends the run, so it counts as an entry that must be applied.
             let edit = next.unwrap_or_default().pop().filter(|entry| {
                 let body = entry.decode();
                 body.is_ok_and(|body| body.prev == self.end.hash && is_deferrable(&body.fact))

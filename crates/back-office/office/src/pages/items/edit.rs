@@ -197,6 +197,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 
 /// Reads the fields that the user changed. The caller must check for errors.
 fn read_fields(cx: &Cx, item: &Item) -> ItemFields {
+    // The form for a new item has no original, so every field that is filled in counts as changed.
     let original: BTreeMap<String, String> =
         serde_json::from_str(cx.param("original")).unwrap_or_default();
     let before = |name: &str| original.get(name).map_or("", String::as_str);

@@ -143,6 +143,7 @@ fn read_text(cx: &Cx, records: &SiteRecords) -> Option<(PromotionRecord, Promoti
         .promotions
         .pop();
 
+    // A text without sections is refused below.
     let sections = PromotionRecord::split(&text).unwrap_or_default();
     let error = match (&sections[..], promotion) {
         ([one], _) if !cx.has("id") && stored(records, &one.id).is_some_and(|it| it != *one) => {

@@ -37,6 +37,7 @@ pub fn remote_sources(parts: &ReplicaDeps, dir: &DataDir) -> Result<Vec<Source>,
 
     let committed = dir.state.reader.view(|store| store.enrollment())?;
     let enrollment = committed.max(dir.identity.hq.clone());
+    // An unusable address is like an unreachable head office, which must not prevent the start.
     let link = enrollment.and_then(|hq| parts.hq.connect(&hq.address).ok());
 
     let rpc = RpcClient::new(&parts.providers, None);
