@@ -30,6 +30,7 @@ pub fn bars(cx: &Cx, description: &str, bars: &[ChartBar], scale: i64) -> Markup
     let y = |value: f64| ((top - value) / (top - bottom) * HEIGHT).round() + 8.0;
     let slot = 100.0 / bars.len().max(7) as f64;
     let x = |index: usize, offset: f64| format!("{:.2}%", (index as f64 + offset) * slot);
+
     let rect = |class: &str, index: usize, value: i64, width: f64| {
         let end = y(value as f64);
         let zero = y(0.0);
@@ -40,6 +41,7 @@ pub fn bars(cx: &Cx, description: &str, bars: &[ChartBar], scale: i64) -> Markup
             }
         }
     };
+
     let has_past = bars.iter().any(|bar| bar.past != 0);
     let step = grid_step((top - bottom) / scale as f64);
     let lines = (0..5).map(|line| f64::from(line) * step);

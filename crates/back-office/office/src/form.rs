@@ -426,6 +426,7 @@ impl Render for FormField<'_> {
         let invalid = error.as_ref().map(|_| "true");
         let note = (error.is_some() || !self.hint.is_empty()).then(|| format!("{id}-note"));
         let focus = error.is_some() || (self.autofocus && !self.cx.has_errors());
+
         let label = html! { label for=(id) { (self.label) } };
         let input = |kind: &str, mode: Option<&str>| {
             html! {
@@ -433,6 +434,7 @@ impl Render for FormField<'_> {
                     autocomplete=(self.autocomplete) aria-invalid=[invalid] aria-describedby=[&note];
             }
         };
+
         html! {
             .field {
                 @match &self.control {

@@ -218,6 +218,7 @@ fn document(cx: &Cx, title: &str, frame: Markup) -> PageReply {
             }
         }
     });
+
     let reply = reply.with_status(if cx.has_errors() { 422 } else { 200 });
     match toast {
         Some(_) => cx.set_cookie(reply, TOAST_COOKIE, "", 0),
@@ -250,6 +251,7 @@ fn site_badge(cx: &Cx) -> Markup {
     } else {
         t!(cx, "nav-all-lanes", count = connected)
     };
+
     let content = html! {
         b { (cx.site_name()) }
         small.row { span.dot.low[connected < count] {} (status) }
@@ -360,13 +362,17 @@ pub(crate) fn error_page(cx: &Cx, error: &OfficeError) -> PageResult {
         }
         _ => None,
     };
+
     if cx.is_htmx() {
         return Ok(error_toast(status, &reason.unwrap_or(hint)));
     }
+
     let is_waiting = matches!(error, OfficeError::NeedsApproval { .. });
+    // A password must never be written into a page, and a file cannot be.
     let has_password = cx.fields.iter().any(|(name, _)| name.contains("password"));
     let can_repeat =
         cx.is_post && cx.files.is_empty() && !has_password && (is_waiting || status == 503);
+
     let body = html! {
         @if let Some(reason) = &reason { (cx.notice(Tint::Stop, reason)) }
         @if let OfficeError::NeedsApproval { code, summary } = error {
@@ -384,6 +390,7 @@ pub(crate) fn error_page(cx: &Cx, error: &OfficeError) -> PageResult {
             a.btn href=(cx.link("/")) data-back { (t!(cx, "form-back")) }
         }
     };
+
     let reply = if cx.may(Permit::View) {
         cx.page(&title, html! { .card.pad.stack { (body) } })
     } else {

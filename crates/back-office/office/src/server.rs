@@ -161,6 +161,7 @@ impl Server {
         if let Some(reply) = assets::find(parts.uri.path()) {
             return Ok(reply);
         }
+
         let host = self.host.clone();
         let admit = move || match refusal(&parts, &|name| host.has_name(name)) {
             Some((status, text)) => {
@@ -175,14 +176,18 @@ impl Server {
             Ok(cx) => cx,
             Err(reply) => return Ok(reply),
         };
+
         let route = self
             .routes
             .iter()
             .copied()
             .rfind(|it| it.is_post == cx.is_post && it.path == cx.path);
+        // The body is read only for a user who may post it.
         if cx.is_post && route.is_some_and(|route| cx.may(route.permit)) {
             read_form(&mut cx, body).await?;
         }
+
+        // Requests without a session have their own limit, so they cannot delay the others.
         let limit = if cx.may(Permit::View) {
             &self.renders
         } else {
@@ -261,9 +266,11 @@ fn context(host: Arc<dyn OfficeHost>, parts: Parts) -> OfficeResult<Cx> {
         Some(token) => host.authenticate(token)?,
         None => None,
     };
+
     let scope = find(&query, "scope").filter(|scope| viewer.is_some() && !scope.is_empty());
     let site = host.site(viewer.as_ref(), scope)?;
     let language = preferred_language(&parts.headers).unwrap_or(site.settings.language);
+
     let unknown = ClientInfo {
         address: Ipv4Addr::UNSPECIFIED.into(),
         is_tls: false,

@@ -252,6 +252,7 @@ impl Render for DataTable<'_> {
         if self.rows.is_empty() {
             return html! { p.empty { (self.empty) } };
         }
+
         let has_more = self.is_paged && self.rows.len() > PAGE_ROWS;
         let shown = if has_more { PAGE_ROWS } else { self.rows.len() };
         html! {

@@ -140,12 +140,14 @@ fn page(cx: &Cx) -> PageResult {
     } else {
         store_table(cx, &stores)?
     };
+
     let step = |day, symbol| {
         html! { a.btn href=(cx.link_with("/accounting", "month", &month_of(day))) aria-label=(cx.month(day)) { (icon(symbol)) } }
     };
     let months = html! {
         .row { (step(first.previous(), Icon::ChevronLeft)) b { (cx.month(first)) } @if last < cx.site.today { (step(last.next(), Icon::ChevronRight)) } }
     };
+
     let open = open_count(&entries);
     let download = html! {
         form.pad.stack action="/accounting/export" {
@@ -158,6 +160,7 @@ fn page(cx: &Cx) -> PageResult {
             .row.wrap.button-bar { @for (_, value, name) in FORMATS { button.btn name="format" value=(value) { (icon(Icon::Download)) (name) } } }
         }
     };
+
     let body = html! {
         (cx.missing_notices(first, last.min(cx.site.today))?)
         @if !entries.is_empty() || !is_store {

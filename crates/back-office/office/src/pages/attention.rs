@@ -136,6 +136,8 @@ fn findings(cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
             reports::audit_trail(db, &filter, &criteria, HISTORY)?,
         ))
     })?;
+
+    // The rows are newest first, and the latest entry about a finding decides.
     let mut reviewed = BTreeSet::new();
     for row in reviews.iter().rev() {
         let id = row.what.trim_start_matches("review ");
@@ -144,14 +146,17 @@ fn findings(cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
             None => reviewed.remove(id),
         };
     }
+
     let mut items = Vec::from_iter(counts.iter().filter_map(|row| cash_difference(cx, row)));
     items.retain(|item| !reviewed.contains(item.id.as_str()));
+
     let stock = cx.host.stock(cx)?;
     items.extend(low_stock(cx, &*cx.records()?, &stock));
     let times = reviewed
         .iter()
         .filter_map(|id| u64::from_str_radix(id.strip_prefix("costs-")?, 16).ok());
     items.extend(cost_increases(cx, &stock, times.max().unwrap_or(0)));
+
     if cx.site.is_head_office {
         items.iter_mut().for_each(|item| item.decisions.clear());
     }
@@ -164,6 +169,7 @@ fn cash_difference(cx: &Cx, row: &CashCountRow) -> Option<AttentionItem> {
     if minor.unsigned_abs() < CASH_TOLERANCE_MINOR {
         return None;
     }
+
     let difference = Money::from_minor(minor.saturating_abs(), row.over_short.currency());
     let title = if minor < 0 {
         "attention-short"
@@ -171,6 +177,7 @@ fn cash_difference(cx: &Cx, row: &CashCountRow) -> Option<AttentionItem> {
         "attention-over"
     };
     let day = source.day.to_string();
+
     Some(AttentionItem {
         id: format!("cash-{}-{}", source.lane.short(), source.seq),
         icon: Icon::Banknote,
@@ -195,6 +202,7 @@ fn low_stock(cx: &Cx, records: &SiteRecords, stock: &SiteStock) -> Option<Attent
         .values()
         .filter(|item| item.selling.min_stock_milli.is_some());
     let low = Vec::from_iter(watched.filter(|item| stock.of(&item.id).is_low(item)));
+
     let weekly = low.iter().map(|item| {
         stock
             .of(&item.id)
@@ -204,6 +212,7 @@ fn low_stock(cx: &Cx, records: &SiteRecords, stock: &SiteStock) -> Option<Attent
             / 1000
     });
     let at_stake = Some(amount(cx, sum(weekly))).filter(|it| !it.is_zero());
+
     (!low.is_empty()).then(|| AttentionItem {
         id: "low".to_owned(),
         icon: Icon::Truck,

@@ -138,6 +138,7 @@ pub(super) fn search(
     if cx.viewer.region.is_some() && (words.chars().count() < 3 || offset > 0) {
         return Ok(Vec::new());
     }
+
     let mut found = Vec::new();
     let mut after = None;
     while found.len() < offset.saturating_add(limit) {
@@ -150,6 +151,7 @@ pub(super) fn search(
             .filter_map(CustomerRecord::customer);
         found.extend(current.filter(|it| words.is_empty() || it.matches_search(words)));
     }
+
     if found.is_empty() && CustomerId::from(words).is_valid() {
         // The number of a merged customer leads to the one that was kept.
         return Ok(Vec::from_iter(
@@ -158,6 +160,7 @@ pub(super) fn search(
                 .map(|it| it.customer),
         ));
     }
+
     let found = found.into_iter().skip(offset).take(limit).collect_vec();
     cx.host
         .audit_customers(cx, found.iter().map(|it| it.id.clone()).collect())?;
@@ -169,6 +172,7 @@ fn list(cx: &Cx) -> PageResult {
         // Unlike other tables, this one needs approval.
         return cx.redirect(&cx.link_with("/customers/export", "q", cx.param("q")));
     }
+
     let title = "nav-customers";
     let mut table = DataTable::new(cx, "customers", title)
         .column("customers-name")
@@ -177,6 +181,7 @@ fn list(cx: &Cx) -> PageResult {
         .optional_column("customers-groups")
         .when_empty("customers-none")
         .paged();
+
     for one in search(cx, cx.param("q"), cx.paging())? {
         let cell = |field| DataCell::text(one.field_text(field));
         table.row([
@@ -188,6 +193,7 @@ fn list(cx: &Cx) -> PageResult {
             cell(CustomerField::Groups),
         ]);
     }
+
     let actions = html! {
         (cx.page_button("/customers/gift-card", Icon::Gift, "customers-gift-card"))
         @if cx.may(Permit::EditCustomers) { (cx.main_button("/customers/edit", Icon::Plus, "customers-new")) }
@@ -223,6 +229,7 @@ fn details(cx: &Cx, file: &CustomerFile) -> Markup {
         };
         facts.push((t!(cx, label), text));
     }
+
     let link = |path| cx.link_to(path, &customer.id.0);
     html! {
         .pad.stack {
@@ -240,6 +247,7 @@ fn details(cx: &Cx, file: &CustomerFile) -> Markup {
 
 fn view(cx: &Cx) -> PageResult {
     let file = requested(cx, "id")?;
+
     let (offset, limit) = cx.paging();
     let heading = "customers-purchases";
     let mut table = DataTable::new(cx, "purchases", heading)
@@ -258,11 +266,13 @@ fn view(cx: &Cx) -> PageResult {
             DataCell::money(cx, hit.total),
         ]);
     }
+
     let link = |path| cx.link_to(path, &file.customer.id.0);
     let actions = html! {
         (cx.button(&link("/customers/statement"), Icon::FileText, "customers-statement"))
         @if cx.may(Permit::EditCustomers) { (cx.button(&link("/customers/edit"), Icon::Pencil, "customers-edit")) }
     };
+
     let body = html! {
         (cx.missing_notices(cx.site.today, cx.site.today)?)
         .card.figures {
@@ -280,6 +290,7 @@ fn view(cx: &Cx) -> PageResult {
 /// that no page repeats it.
 fn gift_card(cx: &Cx) -> PageResult {
     const FIELD: &str = "card-password";
+
     let mut answer = None;
     if cx.is_post
         && let Some(number) = cx.read_text(FIELD, 64).map(BearerCode::from)
@@ -297,6 +308,7 @@ fn gift_card(cx: &Cx) -> PageResult {
             _ => cx.reject(FIELD, "customers-gift-unknown"),
         }
     }
+
     let fields = html! {
         @if let Some(answer) = answer { (cx.notice(Tint::Good, &answer)) }
         (field(cx, FIELD, "customers-gift-number").kind("password").autocomplete("one-time-code").autofocus())

@@ -93,6 +93,7 @@ fn page(cx: &Cx) -> PageResult {
     let days = chosen.unwrap_or(PERIODS_DAYS[1]);
     let first = DaySpan::ending(cx.site.today, days).first;
     let is_store = cx.is_one_store();
+
     let actions = html! {
         @if !cx.site.is_head_office { (cx.button("/lanes/timeline", Icon::Activity, "lanes-timeline")) }
         @if !cx.site.is_head_office && cx.may(Permit::Manage) {
@@ -101,11 +102,13 @@ fn page(cx: &Cx) -> PageResult {
             (cx.page_button("/stores", Icon::Store, "nav-stores"))
         }
     };
+
     let periods = html! {
         .tabs { @for count in PERIODS_DAYS {
             (cx.view_tab(("days", &count.to_string()), t!(cx, "lanes-days", count = count), None, count == days))
         } }
     };
+
     let body = html! {
         (cx.missing_notices( first, cx.site.today)?)
         @if is_store {
@@ -188,10 +191,12 @@ fn headline(cx: &Cx, outage: &OutageReportRow) -> String {
         OutageSubject::Lane(number) => t!(cx, "lanes-cut-off", number = number),
         OutageSubject::Stopped(number) => t!(cx, "lanes-stopped", number = number),
     };
+
     let from = cx.local(outage.from_ms);
     let Some(until) = outage.until_ms.map(|ms| cx.local(ms)) else {
         return t!(cx, "lanes-since", what = what, from = cx.when(from.unix_ms));
     };
+
     let seconds = until.unix_ms.saturating_sub(from.unix_ms).div_ceil(1000);
     if seconds < 60 {
         return t!(
@@ -202,6 +207,7 @@ fn headline(cx: &Cx, outage: &OutageReportRow) -> String {
             from = cx.time(from)
         );
     }
+
     let time = |at: model::LocalTime| {
         if from.business_day() == until.business_day() {
             cx.time(at)
@@ -249,6 +255,7 @@ fn outage_table(cx: &Cx, first: BusinessDay) -> OfficeResult<Markup> {
     let outages = cx.report(|db| reports::outages(db, &filter, cx.row_range()))?;
     let mut table = DataTable::new(cx, "outages", "lanes-outages").paged();
     let stores = super::receipts::store_names(cx)?;
+
     if !cx.is_one_store() {
         table = table.column("lanes-store");
     }
@@ -258,18 +265,21 @@ fn outage_table(cx: &Cx, first: BusinessDay) -> OfficeResult<Markup> {
         .optional_numeric("lanes-minutes")
         .optional_numeric("lanes-sold")
         .when_empty("lanes-no-outages");
+
     let mut completeness = Completeness::default();
     for outage in &outages {
         let store = (!cx.is_one_store()).then(|| {
             let url = cx.here_in_store(outage.store);
             DataCell::text(stores.get(&outage.store).map_or("–", String::as_str)).link(&url)
         });
+
         let headline = headline(cx, outage);
         let outcome = outcome(cx, outage, completeness.covers(cx, outage)?);
         let minutes = outage
             .until_ms
             .map(|ms| ms.saturating_sub(outage.from_ms).div_ceil(60_000));
         let day = cx.local(outage.from_ms).business_day();
+
         let cells = [
             DataCell::new(cx.short_date(day).render(), day),
             DataCell::new(html! { b { (headline) } }, format!("{headline}. {outcome}"))
@@ -298,6 +308,7 @@ pub fn outage_cards(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     };
     outages.retain(|outage| length_ms(outage) >= NOTABLE_MS);
     outages.sort_by_key(|outage| std::cmp::Reverse(length_ms(outage)));
+
     let mut completeness = Completeness::default();
     Ok(html! {
         @for outage in outages.iter().take(CARDS_MAX) {

@@ -85,6 +85,7 @@ fn parsed(records: &SiteRecords) -> Arc<Offers> {
     if let Some(offers) = last.as_ref().filter(|it| it.text == records.promotions) {
         return offers.clone();
     }
+
     // Like a register, treat an unreadable file as having no promotions.
     let file = PromotionFile::parse(&records.promotions).unwrap_or_default();
     let mut shelf: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -106,6 +107,7 @@ fn parsed(records: &SiteRecords) -> Arc<Offers> {
             shelf.entry(key).or_default().push(position);
         }
     }
+
     last.insert(Arc::new(Offers {
         text: records.promotions.clone(),
         file,
@@ -206,6 +208,7 @@ fn table<'a>(
     })?;
     let used = BTreeMap::from_iter(used.iter().map(|it| (&it.id, it)));
     shown.sort_by_cached_key(|it| it.name.to_lowercase());
+
     let mut table = DataTable::new(cx, "promotions", "nav-promotions")
         .column("promotions-promotion")
         .optional_column("promotions-dates")
@@ -215,12 +218,14 @@ fn table<'a>(
         .numeric("promotions-cost")
         .when_empty("promotions-none")
         .paged();
+
     let zero = Money::zero(cx.currency());
     for promotion in cx.current_page(shown) {
         let id = &promotion.id.0;
         let (receipts, sales, cost) = used
             .get(id)
             .map_or((0, zero, zero), |it| (it.receipts, it.net, it.discount));
+
         let mut name = DataCell::text(&promotion.name);
         let mut count = DataCell::number(cx, receipts);
         if cx.may(Permit::Promotions) {
@@ -229,6 +234,7 @@ fn table<'a>(
         if cx.may(Permit::Customers) && receipts > 0 {
             count = count.link(&period.url(cx, "/receipts", &[("promotion", id)]));
         }
+
         table.row([
             name,
             DataCell::text(dates(cx, promotion)),
@@ -251,6 +257,7 @@ fn list(cx: &Cx) -> PageResult {
             .iter()
             .filter(move |it| Phase::of(cx, it) == phase)
     };
+
     let current = PHASES
         .iter()
         .find(|it| it.0.key() == cx.param("tab"))
@@ -258,12 +265,14 @@ fn list(cx: &Cx) -> PageResult {
     let shown = in_phase(current).filter(|it| fold_text(&it.name).contains(&words));
     let days = if current == Phase::Ended { 365 } else { 30 };
     let period = DaySpan::ending(cx.site.today, days);
+
     let actions = html! {
         @if cx.may(Permit::Promotions) {
             (cx.page_button("/promotions/file", Icon::Code, "promotions-file"))
             (cx.main_button("/promotions/new", Icon::Plus, "promotions-new"))
         }
     };
+
     let body = html! {
         (cx.missing_notices(period.first, period.last)?)
         .card {

@@ -59,6 +59,7 @@ pub(crate) fn load_receipts(
     let range = RowRange::first(limit + 1);
     let hits =
         cx.report(|db| reports::receipts(db, &filter, &ReceiptCriteria::default(), range))?;
+
     let mut wanted: BTreeMap<_, BTreeSet<Seq>> = BTreeMap::new();
     for source in hits.iter().take(limit).map(|hit| &hit.source) {
         wanted
@@ -66,6 +67,8 @@ pub(crate) fn load_receipts(
             .or_default()
             .insert(source.seq);
     }
+
+    // One read covers all of the wanted entries that fit in a page.
     let mut found = BTreeMap::new();
     for ((store, lane), mut seqs) in wanted {
         while let Some(from) = seqs.pop_first() {
@@ -85,6 +88,7 @@ pub(crate) fn load_receipts(
             }
         }
     }
+
     let receipts = hits.iter().filter_map(|hit| {
         let mut receipt = found.remove(&(hit.source.store, hit.source.lane, hit.source.seq))?;
         receipt.detail.voided_by.clone_from(&hit.voided_by);

@@ -114,16 +114,19 @@ fn page(cx: &Cx) -> PageResult {
         .iter()
         .find(|it| it.0 == cx.param("by") || !cx.has("by"));
     let &(by, _, render) = found.ok_or(OfficeError::NotFound)?;
+
     let span = DaySpan::selected(cx);
     let totals =
         cx.report(|db| reports::sales(db, &span.filter(cx), reports::SalesGroup::Total))?;
     let currencies = Vec::from_iter(totals.iter().map(reports::SalesRow::currency));
+    // Prefer the requested currency, and then the store's own.
     let preference = |it: &Currency| (it.to_string() == cx.param("currency"), *it == cx.currency());
     let currency = currencies
         .iter()
         .copied()
         .max_by_key(preference)
         .unwrap_or(cx.currency());
+
     let body = html! {
         nav.tabs.report-tabs aria-label=(t!(cx, "nav-reports")) {
             @for (name, label, _) in REPORTS.into_iter().filter(|it| it.0 != hidden) {

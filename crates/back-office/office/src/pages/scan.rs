@@ -80,6 +80,7 @@ pub(crate) fn matches(cx: &Cx, records: &SiteRecords) -> Markup {
     if code.is_empty() {
         return Markup::default();
     }
+
     let found = items::search(cx, records, code, MATCHES_MAX);
     let is_barcode = code.bytes().all(|byte| byte.is_ascii_digit());
     let new = cx.url(
@@ -89,6 +90,7 @@ pub(crate) fn matches(cx: &Cx, records: &SiteRecords) -> Markup {
             ("back", &cx.own_url()),
         ],
     );
+
     html! {
         @if found.is_empty() || is_barcode {
             .card.pad.row.wrap.between {
@@ -113,6 +115,7 @@ pub(crate) fn heading(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
 fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let found = find(cx, &records);
+
     let allowed = ACTIONS.iter().filter(|it| stock::may(cx, &records, it.2));
     let mut tabs = vec![("", "scan-price")];
     tabs.extend(allowed.map(|it| (it.0, it.1)));
@@ -120,6 +123,7 @@ fn page(cx: &Cx) -> PageResult {
         .iter()
         .find(|it| it.0 == cx.param("do"))
         .map_or("", |it| it.0);
+
     let body = html! {
         .stack.scan-page {
             (scanner(cx, "do", found.is_none()))

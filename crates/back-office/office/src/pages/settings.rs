@@ -109,6 +109,7 @@ fn defaults(currency: money::Currency) -> Value {
         currency,
         ..Settings::default()
     };
+
     let returns = &base.unreceipted_returns;
     let declared = SETTINGS.children.iter().filter(|it| !it.default.is_null());
     let mut all = Value::from_iter(declared.map(|it| (it.name.clone(), it.default.clone())));
@@ -122,6 +123,7 @@ fn defaults(currency: money::Currency) -> Value {
     all["offline_cards"]["sum_max_minor"] = json!(base.offline_cards.total_limit_minor(currency));
     all["offline"]["risk_max_minor"] = json!(base.offline.risk_limit_minor(currency));
     all["offline"]["other_store_returns"] = json!(catalog::OfflineRule::Manager);
+
     let names = |node: Option<&'static Node>| {
         node.into_iter()
             .flat_map(|it| &it.children)
@@ -175,6 +177,7 @@ fn edit(cx: &Cx) -> PageResult {
     let stored = json!(*records.settings);
     let defaults = defaults(cx.currency());
     let effective = effective_settings(&records.settings);
+
     let has_preview = matches!(group, Group::Store | Group::Receipts) && cx.may(Permit::Customers);
     let fields = html! {
         .stack hx-post=[has_preview.then(|| cx.link_with("/settings/preview", "group", <&str>::from(group)))]
@@ -193,11 +196,13 @@ fn edit(cx: &Cx) -> PageResult {
         @if group == Group::Mail { (cx.notice(Tint::Info, "settings-mail-password")) }
         (form::buttons(cx, "form-save", &cx.link("/settings")))
     };
+
     let wrap = if group == Group::Receipts {
         form::upload
     } else {
         form::post
     };
+
     let body = html! {
         .two {
             .stack {
@@ -232,6 +237,7 @@ fn sample_data_card(cx: &Cx, records: &crate::SiteRecords) -> Markup {
 fn preview(cx: &Cx, settings: Settings) -> OfficeResult<Markup> {
     cx.require(Permit::Customers)?;
     let first = days_before(cx.site.today, 7);
+
     let paper = match receipts::load_receipts(cx, first, cx.site.today, 1)?
         .0
         .pop()
@@ -265,18 +271,21 @@ fn preview(cx: &Cx, settings: Settings) -> OfficeResult<Markup> {
 fn read(cx: &Cx) -> OfficeResult<Settings> {
     let mut settings = Settings::clone(&cx.records()?.settings);
     let defaults = defaults(cx.currency());
+
     for node in nodes(cx, requested_group(cx)?) {
         let name = &node.name;
         let mut all = json!(settings);
         let Some(seen) = cx.posted(&format!("seen-{name}")) else {
             continue;
         };
+
         let errors = cx.errors.borrow().len();
         match node.read(cx, name, &defaults[name]) {
             _ if cx.errors.borrow().len() > errors => continue,
             Some(value) => all[name] = value,
             None => drop(all.as_object_mut().and_then(|it| it.remove(name))),
         }
+
         match serde_json::from_value::<Settings>(all) {
             Ok(new) if digest(&effective_settings(&new)[name]) == seen => {}
             Ok(new) => match admin::settings_error(&new) {
@@ -289,6 +298,7 @@ fn read(cx: &Cx) -> OfficeResult<Settings> {
             Err(_) => cx.reject(name, "settings-invalid"),
         }
     }
+
     match cx
         .file("logo")
         .filter(|it| !it.bytes.is_empty())

@@ -98,12 +98,14 @@ fn list(cx: &Cx) -> PageResult {
         .values()
         .filter(matches)
         .sorted_by_cached_key(|one| (one.left, fold_text(&one.name)));
+
     let mut table = DataTable::new(cx, "employees", "staff-employees")
         .column("items-name")
         .optional_column("staff-number")
         .column("staff-role")
         .column("staff-sign-in")
         .paged();
+
     for one in cx.current_page(employees) {
         let (tint, status) = match (one.left, &*one.pin_hash, badges.contains(&one.id)) {
             (true, ..) => (Tint::Stop, "staff-left"),
@@ -111,6 +113,7 @@ fn list(cx: &Cx) -> PageResult {
             (.., true) => (Tint::Info, "staff-pin-or-badge"),
             (.., false) => (Tint::Plain, "staff-pin"),
         };
+
         let name = html! {
             .row {
                 span.face.wide-only aria-hidden="true" { (api::images::initials(&one.name)) }
@@ -124,6 +127,7 @@ fn list(cx: &Cx) -> PageResult {
             DataCell::tag(tint, &t!(cx, status)),
         ]);
     }
+
     let body = html! {
         (tabs(cx))
         .card { .toolbar { (form::search(cx, "staff-search", &[])) } #results { (table) } }
@@ -141,12 +145,14 @@ fn edit_page(cx: &Cx) -> PageResult {
     let (name, role) = old
         .as_ref()
         .map_or(("", Role::Cashier), |one| (&one.name, one.role));
+
     let fields = html! {
         (field(cx, "name", "items-name").value(name))
         (field(cx, "role", "staff-role").choice(role_options(cx)).value(role).hint("staff-role-hint"))
         p.soft { (t!(cx, if cx.site.is_head_office { "staff-pin-in-store" } else { "staff-approval-hint" })) }
         (form::buttons(cx, "form-save", &cx.link("/staff")))
     };
+
     let body = html! {
         .two {
             .card.pad { (form::post(&cx.here(&[("do", "")]), fields)) }
@@ -197,12 +203,14 @@ fn read_edit(cx: &Cx, old: Option<&Employee>) -> Option<(EmployeeEdit, &'static 
         (_, "pin") => (old, was_active, "staff-ask-pin"),
         _ => (None, was_active, "staff-ask-change"),
     };
+
     let (name, role) = match kept {
         Some(one) => (one.name.clone(), one.role),
         None => cx
             .read_text("name", NAME_CHARS_MAX)
             .zip(read_role(cx, "role"))?,
     };
+
     let id = old.map(|one| one.id.clone());
     Some((
         EmployeeEdit {

@@ -143,9 +143,11 @@ impl SiteStock {
         let cause = Some(MovementCause::Delivery);
         let range = RowRange::first(DELIVERIES_MAX);
         let deliveries = reports::stock_movements(db, &filter, None, cause, range)?;
+
         for item in std::mem::take(&mut self.increases).into_keys() {
             self.items.entry(item).or_default().previous_cost = None;
         }
+
         for row in deliveries.into_iter().rev() {
             if row.milli < 0 {
                 self.increases.remove(&row.item);
@@ -161,6 +163,7 @@ impl SiteStock {
                 self.increases.remove(&row.item);
             }
         }
+
         for (item, increase) in &self.increases {
             self.items.entry(item.clone()).or_default().previous_cost = Some(increase.from);
         }
@@ -252,6 +255,7 @@ fn section(cx: &Cx, records: &SiteRecords, body: Markup) -> PageResult {
         ("/stock/value", Permit::Costs, "stock-value"),
         ("/stock/transfers", Permit::View, "stock-transfers"),
     ];
+
     let header = html! {
         h1 { (t!(cx, "nav-stock")) }
         .row.wrap.button-bar {
@@ -269,6 +273,7 @@ fn section(cx: &Cx, records: &SiteRecords, body: Markup) -> PageResult {
             }
         }
     };
+
     let body = html! {
         .tabs {
             @for (path, _, label) in tabs.into_iter().filter(|tab| cx.may(tab.1)) {

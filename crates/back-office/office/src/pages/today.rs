@@ -24,8 +24,10 @@ pub fn page(cx: &Cx) -> PageResult {
     if !cx.may(Permit::Reports) {
         return cx.redirect(&cx.link("/scan"));
     }
+
     let day = optional_day(cx, "day").unwrap_or(cx.site.today);
     let is_today = day == cx.site.today;
+
     let body = html! {
         (cx.missing_notices(day, day)?)
         @if is_today { (super::backups::warning(cx)?) }
@@ -41,6 +43,7 @@ pub fn page(cx: &Cx) -> PageResult {
             }
         }
     };
+
     let days = html! {
         .presets {
             @for day in (0..6).map(|ago| days_before(cx.site.today, ago)) {
@@ -50,6 +53,7 @@ pub fn page(cx: &Cx) -> PageResult {
         }
         (form::filters(cx, &[], date_field(cx, "day", "reports-day", Some(day))))
     };
+
     cx.page_with_actions(
         day_name(cx, day),
         date_menu(cx, &DaySpan::day(day).describe(cx), days),
@@ -97,6 +101,7 @@ pub fn sales_card(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
         Ok((reports::sales(db, filter, SalesGroup::Hour)?, totals, total))
     })?;
     let past = selection.past_sales(SalesGroup::Hour)?;
+
     let (heading, past_name) = if day == cx.site.today {
         (
             t!(cx, "today-net-at", time = cx.time(cx.site.now)),
@@ -108,6 +113,7 @@ pub fn sales_card(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
             selection.span.comparable().describe(cx),
         )
     };
+
     let summary = SalesSummary {
         heading,
         total: &total,
@@ -128,6 +134,7 @@ pub fn sales_card(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
 fn comparison(selection: &Selection<'_>, hours: &[SalesRow], past: &[SalesRow]) -> Markup {
     let cx = selection.cx;
     let day = selection.span.first;
+
     let by_clock = cx
         .site
         .now
@@ -138,6 +145,7 @@ fn comparison(selection: &Selection<'_>, hours: &[SalesRow], past: &[SalesRow]) 
         over.map(|hour| net_of(rows, &format!("{hour:02}")))
             .fold(0, i64::saturating_add)
     });
+
     let sentence = if day == by_clock {
         t!(
             cx,
@@ -169,8 +177,10 @@ fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     if rows.is_empty() {
         return Ok(html! {});
     }
+
     let records = cx.records()?;
     let stock = cx.host.stock(cx)?;
+
     let rows = rows.iter().map(|row| {
         let item = records.items.get(&row.key.as_str().into());
         let left = item.and_then(|item| {
@@ -181,6 +191,7 @@ fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
             let milli = level.milli.filter(|milli| *milli >= 0)?;
             Some((cx.quantity_of(item, milli), level.is_low(item)))
         });
+
         let note = html! {
             (t!(cx, "today-sold", quantity = cx.quantity(sales::quantity_sold(&records, row))))
             @match left {
@@ -192,6 +203,7 @@ fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
         let picture = item.map_or_else(|| mark(Tint::Plain, Icon::Tag), |item| items::picture(cx, item));
         amount_row(&selection.receipts_url(&[("item", &row.key)]), picture, &row.name, note, cx.price(row.net))
     });
+
     let all = report_link(cx, day, "item", "today-all-items");
     Ok(cx.card_with_aside("today-best-sellers", all, widgets::list(rows)))
 }
@@ -207,6 +219,7 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     let sold = selection.report(|db, filter| reports::sales(db, filter, SalesGroup::Lane))?;
     let mut numbers = BTreeSet::from_iter(states.iter().map(|lane| lane.number));
     numbers.extend(sold.iter().filter_map(|row| row.key.parse::<u32>().ok()));
+
     let mut rows = Vec::new();
     for number in numbers {
         let criteria = ReceiptCriteria {
@@ -216,12 +229,14 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
         let last = selection
             .report(|db, filter| reports::receipts(db, filter, &criteria, RowRange::first(1)))?
             .pop();
+
         let key = number.to_string();
         let state = states.iter().find(|lane| lane.number == number);
         let count = sold
             .iter()
             .find(|row| row.key == key)
             .map_or(0, |row| row.receipts);
+
         let note = html! {
             (t!(cx, "today-sales", count = count))
             @match (state, &last) {
@@ -235,6 +250,7 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
             || t!(cx, "reports-lane-number", number = number),
             |last| last.source.by_name,
         );
+
         let net = cx.price(selection.amount(net_of(&sold, &key)));
         rows.push(amount_row(
             &selection.receipts_url(&[("lane", &key)]),
@@ -244,6 +260,7 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
             net,
         ));
     }
+
     let drawers = report_link(cx, day, "cash", "reports-drawers");
     Ok(html! {
         @if !rows.is_empty() { (cx.card_with_aside("nav-lanes", drawers, widgets::list(rows))) }
@@ -257,6 +274,7 @@ fn closing(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
         let close = reports::day_closes(db, &selection.span.filter(cx), RowRange::ALL)?.pop();
         Ok((reports::sales_total(db, filter, cx.currency())?, close))
     })?;
+
     let warning = |title, note| (mark(Tint::Warn, Icon::TriangleAlert), title, note);
     let (symbol, title, note) = match close {
         None if total.receipts == 0 => return Ok(html! {}),
@@ -287,6 +305,7 @@ fn closing(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
             ),
         },
     };
+
     let row = amount_row(
         &selection.receipts_url(&[]),
         symbol,

@@ -26,6 +26,7 @@ pub(super) fn list(cx: &Cx) -> PageResult {
         .column("accounting-number")
         .column("accounting-account")
         .column("accounting-key");
+
     let parts = accounting
         .accounts
         .keys()
@@ -39,6 +40,7 @@ pub(super) fn list(cx: &Cx) -> PageResult {
         }
         table.row([DataCell::text(number), name, DataCell::text(key)]);
     }
+
     let orders = [
         ("", t!(cx, "theme-auto")),
         ("false", "12/31".to_owned()),
@@ -50,6 +52,7 @@ pub(super) fn list(cx: &Cx) -> PageResult {
         (field(cx, "rate", "accounting-xero-rate").value(accounting.xero_tax_rate.as_deref().unwrap_or_default()).hint("accounting-xero-hint"))
         (form::buttons(cx, "form-save", ""))
     };
+
     let body = html! {
         @if cx.site.is_head_office { (cx.notice(Tint::Info, "accounting-next-close")) }
         .two {

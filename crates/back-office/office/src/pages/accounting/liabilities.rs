@@ -38,12 +38,14 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let day = cx.if_given("day", Cx::read_day);
     let shown = day.unwrap_or(cx.site.today);
     let stores = cx.host.liabilities(cx, day, cx.row_range())?;
+
     if cx.has("csv") {
         let mut file = Vec::new();
         let is_chain = cx.site.scope == ReportScope::Chain;
         write_liabilities(&mut file, &stores, is_chain).map_err(OfficeError::unavailable)?;
         return Ok(PageReply::csv(&format!("liabilities-{shown}.csv"), file));
     }
+
     let mut table = DataTable::new(cx, "liabilities", "accounting-liabilities");
     if cx.is_one_store()
         && let [store] = stores.as_slice()
@@ -66,6 +68,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             table.row(itertools::chain!([name], amounts, [total]));
         }
     }
+
     let filter = html! { (field(cx, "day", "accounting-as-of").date(shown)) };
     let body = html! {
         (cx.missing_notices(shown, shown)?)

@@ -31,19 +31,23 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
             .unwrap_or(today),
     );
     let last = day("to", today).max(first);
+
     let all = movements(cx, &file)?;
     let title = "customers-statement";
+
     let opening = all
         .iter()
         .filter(|it| it.day < first)
         .map(|it| it.amount)
         .fold(0, i64::saturating_add);
+
     let mut table = DataTable::new(cx, "statement", title)
         .column("customers-date")
         .column("customers-receipt")
         .numeric("customers-amount")
         .numeric("customers-balance")
         .when_empty("customers-no-charges");
+
     let mut balance = opening;
     for one in all.iter().filter(|it| (first..=last).contains(&it.day)) {
         balance = balance.saturating_add(one.amount);
@@ -58,10 +62,12 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
             DataCell::money(cx, cx.amount(balance)),
         ]);
     }
+
     let period = html! {
         (field(cx, "from", "promotions-from").date(first))
         (field(cx, "to", "promotions-until").date(last))
     };
+
     let body = html! {
         (form::filters(cx, &["id"], period))
         (cx.missing_notices(first, last)?)
@@ -120,8 +126,10 @@ pub(super) fn export(cx: &Cx) -> PageResult {
     } else if cx.has("id") {
         return export_one(cx);
     }
+
     cx.host
         .authorize_customer_export(cx, t!(cx, "customers-export-list"))?;
+
     let mut out = csv::Writer::from_writer(Vec::from("\u{feff}"));
     let header = chain(["customer_id"], CustomerField::ALL.map(CustomerField::name));
     out.write_record(header).map_err(OfficeError::unavailable)?;
@@ -133,6 +141,7 @@ pub(super) fn export(cx: &Cx) -> PageResult {
         out.write_record(cells.map(|it| escape_formula(&it)))
             .map_err(OfficeError::unavailable)?;
     }
+
     let body = out.into_inner().map_err(OfficeError::unavailable)?;
     Ok(PageReply::csv("customers.csv", body))
 }

@@ -32,6 +32,7 @@ fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &'static 
     let text = customer.field_text(which);
     let seen = format!("seen-{}", which.name());
     let input = field(cx, which.name(), label).value(&text);
+
     let input = match which {
         _ if is_flag(which) => input.checkbox(text == "yes"),
         CustomerField::Tier => {
@@ -54,6 +55,7 @@ fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &'static 
         CustomerField::Groups | CustomerField::Contracts => input.hint("customers-words-hint"),
         _ => input,
     };
+
     html! { (hidden(&seen, cx.posted(&seen).unwrap_or(&text))) (input) }
 }
 
@@ -101,6 +103,7 @@ fn changed_fields(cx: &Cx) -> BTreeMap<CustomerField, String> {
 
 pub(super) fn save(cx: &Cx) -> PageResult {
     cx.require(Permit::Customers)?;
+
     let before = cx
         .has("id")
         .then(|| requested(cx, "id"))
@@ -113,9 +116,11 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         (None, "") => CustomerId(format!("K-{form:.10}").to_uppercase()),
         (None, number) => number.into(),
     };
+
     if before.is_none() && !id.is_valid() {
         cx.reject("number", "customers-bad-number");
     }
+
     if cx.has_errors() {
         return page(cx);
     } else if written.is_empty() {
@@ -130,6 +135,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     {
         return page(cx);
     }
+
     let undo_url = before.map(|before| {
         let mut edits = PAST_EDITS.lock();
         let url = cx.url("/customers/undo", &[("id", &id.0), ("edit", &form)]);
@@ -143,6 +149,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         });
         url
     });
+
     cx.done_with_undo(
         &view_url(cx, &id),
         "customers-saved",
@@ -182,6 +189,7 @@ pub(super) fn merge(cx: &Cx) -> PageResult {
     let kept = requested(cx, "id")?.customer;
     let title = "customers-merge";
     let back = view_url(cx, &kept.id);
+
     if cx.has("from") {
         let from = requested(cx, "from")?.customer;
         if cx.is_post
@@ -200,6 +208,7 @@ pub(super) fn merge(cx: &Cx) -> PageResult {
             &back,
         );
     }
+
     let mut found = search(
         cx,
         if cx.has("q") {
@@ -210,6 +219,7 @@ pub(super) fn merge(cx: &Cx) -> PageResult {
         (0, CANDIDATES_MAX),
     )?;
     found.retain(|it| it.id != kept.id);
+
     let body = html! {
         .card {
             .toolbar { (form::search(cx, "customers-search", &["id"])) }
@@ -232,6 +242,7 @@ pub(super) fn erase(cx: &Cx) -> PageResult {
         Err(OfficeError::NotFound) if cx.is_post => return done(),
         other => other?,
     };
+
     let id = &file.customer.id;
     let name = &file.customer.name;
     if cx.is_post && file.owed.minor() > 0 {
@@ -250,6 +261,7 @@ pub(super) fn erase(cx: &Cx) -> PageResult {
             .retain(|it| !file.numbers.contains(&it.before.id));
         return done();
     }
+
     confirm(
         cx,
         "customers-erase",

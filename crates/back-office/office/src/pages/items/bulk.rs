@@ -54,6 +54,7 @@ impl BulkChange {
             minor,
             ending,
         };
+
         let amount = || cx.read_money("value").map(Money::minor);
         let parse = |text: &str| {
             Rate::parse_percent(&i18n::parse_decimal(text.trim_end_matches(['%', ' ']))?).ok()
@@ -62,6 +63,7 @@ impl BulkChange {
             cx.read("value", "items-bad-percent", parse)
                 .map(Rate::millionths)
         };
+
         Some(match cx.param("change") {
             "percent-up" => price(Rate::SCALE + rate()?, 0),
             "percent-down" => price(Rate::SCALE - rate()?, 0),
@@ -99,6 +101,7 @@ impl BulkChange {
                     || how.is_deposit
                     || old.price.is_zero()
                     || is_fractional;
+
                 item.price = Money::from_minor(
                     new_price(old.price.minor(), factor, minor, ending)?,
                     old.price.currency(),
@@ -162,6 +165,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let mut items = list::select(cx, &records, usize::MAX)?.items;
     items.retain(|row| ids.is_empty() || ids.contains(&*row.item.id.0));
     let starts = price::read_start(cx);
+
     let mut preview = html! {};
     if let Some(change) = BulkChange::read(cx, &records)
         && !cx.has_errors()
@@ -177,6 +181,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
                 changed.iter().any(|(_, new)| new == item)
             });
         }
+
         changed.retain(|(row, new)| *row.item != *new);
         let count = changed.len();
         let new = changed.iter().map(|(_, new)| Record::Item(new.clone()));
@@ -202,6 +207,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
                 &saved,
             );
         }
+
         let apply = form::post_here(
             cx,
             form::buttons(cx, t!(cx, "items-bulk-apply", count = count), ""),
@@ -215,6 +221,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             ))
         };
     }
+
     let body =
         html! { .bulk { (change_form(cx, &records, items.len())) .stack #preview { (preview) } } };
     cx.page("items-bulk", body)
@@ -236,6 +243,7 @@ fn change_form(cx: &Cx, records: &SiteRecords, count: usize) -> Markup {
             ),
         )
     }));
+
     html! {
         form.card.pad.form action="/items/bulk#preview" novalidate data-previewed {
             @for name in FILTERS.iter().chain(&["id", "scope"]) {
@@ -268,6 +276,7 @@ fn table(
     if cx.may(Permit::Costs) {
         table = table.optional_numeric("items-margin");
     }
+
     for (row, new) in cx.current_page(changed) {
         let name = DataCell::text(&new.description).note(&super::subtitle(records, new));
         let mut cells = vec![
@@ -284,6 +293,7 @@ fn table(
         }
         table.row(cells);
     }
+
     table.render()
 }
 

@@ -20,6 +20,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     for item in records.items.values().filter(|item| !item.archived) {
         *counts.entry(&item.department.0).or_default() += 1;
     }
+
     let mut table = DataTable::new(cx, "departments", title)
         .column("items-department")
         .numeric("nav-items")
@@ -34,6 +35,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             )),
         ]);
     }
+
     let id = [("id", cx.param("id"))];
     let name = field(cx, "name", "items-name");
     let (heading, name, cancel, remove) = match records.department(&cx.param("id").into()) {
@@ -49,6 +51,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             )
         }
     };
+
     let form = form::post(
         &cx.url(PATH, &id),
         html! { (name) (form::buttons(cx, "form-save", &cancel)) },

@@ -193,6 +193,7 @@ pub(super) fn import(cx: &Cx) -> PageResult {
             ))
         });
         let mut plan = Preview::read(&file.bytes, &map.collect(), &records, &stock);
+
         let is_confirmed = (cx.has("confirm") || cx.is_confirmed()) && plan.obstacle(cx).is_none();
         let starts = if is_confirmed {
             price::read_start(cx)
@@ -203,6 +204,7 @@ pub(super) fn import(cx: &Cx) -> PageResult {
             let changed = std::collections::BTreeSet::from_iter(plan.items().map(|item| &item.id));
             price::check_pending(cx, &records, &|item| !changed.contains(&item.id));
         }
+
         if is_confirmed
             && !cx.has_errors()
             && let Some(saved) = plan.submit(cx, starts)?
@@ -215,11 +217,13 @@ pub(super) fn import(cx: &Cx) -> PageResult {
             );
             return cx.saved(&cx.link("/items"), message, &saved);
         }
+
         preview = html! { (summary(cx, &plan)) (problems(cx, &plan.report)) (changes(cx, &records, &plan)) (columns(cx, &plan)) };
     }
     if cx.is_htmx() {
         return Ok(PageReply::html(preview));
     }
+
     let url = cx.own_url();
     let body = html! {
         form.stack.item-import method="post" action=(url) enctype="multipart/form-data" novalidate hx-post=(url)
@@ -249,6 +253,7 @@ fn summary(cx: &Cx, plan: &Preview) -> Markup {
         ("items-import-stock", stock.count() as u64),
         ("items-import-skipped", plan.report.rows_skipped),
     ];
+
     let body = html! {
         .figures role="status" { @for (label, count) in figures { (cx.figure(label, cx.number(count), "")) } }
         .pad.stack {
@@ -325,6 +330,7 @@ fn columns(cx: &Cx, plan: &Preview) -> Markup {
             .select(options)
             .hint(&column.example)
     };
+
     let selects = plan
         .report
         .columns

@@ -198,6 +198,7 @@ fn show(cx: &Cx, editing: &str, toast: Markup) -> PageResult {
     if cx.has("csv") {
         return super::files::export(cx);
     }
+
     let records = cx.records()?;
     let (offset, limit) = cx.paging();
     let selection = select(cx, &records, offset + limit - 1)?;
@@ -210,6 +211,7 @@ fn show(cx: &Cx, editing: &str, toast: Markup) -> PageResult {
         upcoming: price::upcoming(&records, &ids),
         editing: if cx.may(Permit::Catalog) { editing } else { "" },
     };
+
     let results = html! {
         #results {
             @if shown.is_empty() { (nothing_found(cx, &records)) }
@@ -222,6 +224,7 @@ fn show(cx: &Cx, editing: &str, toast: Markup) -> PageResult {
     if cx.is_htmx() {
         return Ok(PageReply::html(html! { (results) (toast) }));
     }
+
     let body = html! { .card { (toolbar(cx, &records, &selection)) (results) } };
     cx.page_with_header("nav-items", header(cx, selection.tab_counts[0]), body)
 }
@@ -232,6 +235,7 @@ fn header(cx: &Cx, count: usize) -> Markup {
         (cx.page_button("/items/import", Icon::Upload, "items-import"))
         (cx.page_button("/items/export", Icon::Download, "items-export"))
     };
+
     html! {
         .counted { h1 { (t!(cx, "nav-items")) } span.soft { (cx.number(count)) } }
         @if cx.may(Permit::Catalog) {
@@ -258,6 +262,7 @@ fn header(cx: &Cx, count: usize) -> Markup {
 fn toolbar(cx: &Cx, records: &SiteRecords, selection: &Selection) -> Markup {
     let current = cx.param("tab");
     let hint = t!(cx, "items-search");
+
     html! {
         form.toolbar.item-filters role="search" action="/items" hx-get="/items" hx-target="#results"
             hx-trigger="input delay:120ms, submit" hx-swap="outerHTML" hx-replace-url="true" hx-sync="this:replace" {
@@ -327,6 +332,7 @@ impl ItemRows<'_> {
     fn table(&self, rows: &[ListedItem]) -> Markup {
         let cx = self.cx;
         let offers = RunningOffers::new(cx, self.records);
+
         html! {
             table.items {
                 caption.sr { (t!(cx, "nav-items")) }
@@ -360,6 +366,7 @@ impl ItemRows<'_> {
             .sales
             .as_ref()
             .map(|all| all.get(&item.id).map_or(&[][..], Vec::as_slice));
+
         html! {
             tr.editing[is_editing] {
                 td { .row {

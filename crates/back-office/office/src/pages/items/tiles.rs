@@ -34,6 +34,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let url = cx.own_url();
     let (key, tiles) = current(cx, &records);
     let favorites = (TileCatalog::FAVORITES.to_owned(), t!(cx, "items-favorites"));
+
     let body = html! {
         .tabs {
             @for (id, name) in [favorites].into_iter().chain(super::department_options(&records)) {
@@ -89,6 +90,7 @@ fn tile(cx: &Cx, item: &Item, all: &[ItemId]) -> Markup {
 pub(super) fn save(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let (key, mut tiles) = current(cx, &records);
+
     let position = |name| Some((name, tiles.iter().position(|id| id.0 == cx.param(name))?));
     match ["first", "earlier", "later", "remove"]
         .into_iter()
@@ -108,6 +110,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         }
         _ => {}
     }
+
     let codes = (!cx.has("reset")).then(|| tiles.into_iter().map(|id| id.0).collect());
     let command = admin::AdminCommand::SetTiles { page: key, codes };
     cx.save_form(command, &cx.own_url(), "items-tiles-saved", page)

@@ -17,6 +17,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let item = requested(cx, "id")?;
     let id = ("id", &*item.id.0);
     let may_edit = cx.may(Permit::Catalog);
+
     let actions = html! {
         @if may_edit {
             @let (restore, label) = if item.archived { ("yes", "items-restore") } else { ("", "items-archive") };
@@ -26,6 +27,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             (cx.button(&cx.url("/items/edit", &[id]), Icon::Pencil, "items-edit"))
         }
     };
+
     let body = html! {
         @if item.archived { (cx.notice(Tint::Warn, t!(cx, "items-archived-note", name = item.description))) }
         .two {
@@ -50,6 +52,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 fn overview(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup> {
     let stock = cx.stock_of(item)?;
     let sales = list::recent_sales(cx, std::slice::from_ref(&item.id))?;
+
     let link = |path, permit| {
         if cx.may(permit) {
             cx.link_with(path, "item", &item.id.0)
@@ -58,6 +61,7 @@ fn overview(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup>
         }
     };
     let on_hand = cx.level_of(item, stock.milli);
+
     Ok(html! {
         .card {
             .pad.item-hero {

@@ -19,16 +19,19 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
     without.promotions.retain(|it| it.id.0 != id);
     let tried = with.promotions.iter_mut().find(|it| it.id.0 == id);
     let is_upper_bound = tried.is_some_and(open_to_the_past);
+
     let compile = |file| {
         CompiledBook::compile(file, cx.currency()).map_err(|it| OfficeError::invalid(&it[0]))
     };
     let books = (compile(&with)?, compile(&without)?);
     let mut with = BasketReplay::new(&books.0, &with);
     let mut without = BasketReplay::new(&books.1, &without);
+
     let month = DaySpan::ending(cx.site.today, 30)
         .filter(cx)
         .in_currency(cx.currency());
     let (receipts, mut is_sample) = load_receipts(cx, month.first, month.last, RECEIPTS_MAX)?;
+
     let started = Instant::now();
     let mut seen = 0_u64;
     for receipt in receipts
@@ -47,6 +50,7 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
             without.price(basket, shopper, receipt.priced_at.into());
         }
     }
+
     let all = if is_sample {
         cx.report(|db| reports::sales_total(db, &month, cx.currency()))?
             .receipts
@@ -54,12 +58,15 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
     } else {
         seen
     };
+
+    // Only a sample may have been priced, so its figures are scaled to all receipts.
     let scale = |part: i64| {
         i64::try_from(i128::from(part) * i128::from(all) / i128::from(seen.max(1)))
             .unwrap_or(i64::MAX)
     };
     let money = |minor| cx.money(cx.amount(scale(minor)));
     let stats = with.stats.remove(&id.into()).unwrap_or_default();
+
     let body = html! {
         .figures #estimate tabindex="-1" autofocus {
             (cx.figure("promotions-extra-cost", money(with.totals.discount_minor - without.totals.discount_minor), ""))

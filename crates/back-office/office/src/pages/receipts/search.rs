@@ -50,6 +50,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 
     // A date in the text does not replace the period in the fields.
     let period = recent.map(|recent| recent.or_entered(cx));
+
     let kinds = cx.options(&[
         ("", "receipts-all"),
         ("sale", "receipts-sales"),
@@ -60,6 +61,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         (date_field(cx, "to", "reports-to", period.map(|it| it.last)))
         (field(cx, "kind", "receipts-kind").select(kinds).value(cx.param("kind")))
     };
+
     let keep = |more: &[&'static str]| [&FILTERS.map(|it| it.0)[..], more].concat();
     let last = span.last.min(cx.site.today);
     let first = if cx.has("from") {
@@ -67,6 +69,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     } else {
         last
     };
+
     let body = html! {
         (cx.missing_notices(first, last)?)
         .card.receipts {
@@ -178,6 +181,7 @@ fn active_filters(cx: &Cx, records: &SiteRecords) -> Markup {
         "tender" => value.parse().ok().map(tender_name),
         _ => None,
     };
+
     html! {
         @for (name, label) in FILTERS.into_iter().filter(|it| cx.has(it.0)) {
             a.btn href=(cx.here(&[(name, "")])) {
@@ -191,6 +195,7 @@ fn active_filters(cx: &Cx, records: &SiteRecords) -> Markup {
 
 fn table(cx: &Cx, hits: &[ReceiptHit]) -> OfficeResult<Markup> {
     let stores = store_names(cx)?;
+
     let mut table = DataTable::new(cx, "receipts", "nav-receipts")
         .paged()
         .when_empty("receipts-none")
@@ -204,6 +209,7 @@ fn table(cx: &Cx, hits: &[ReceiptHit]) -> OfficeResult<Markup> {
         .optional_column("reports-tender")
         .optional_numeric("nav-items")
         .numeric("reports-total");
+
     for hit in hits {
         let status = match hit.class {
             _ if hit.voided_by.is_some() => Some("receipts-voided"),
@@ -215,6 +221,7 @@ fn table(cx: &Cx, hits: &[ReceiptHit]) -> OfficeResult<Markup> {
             a.clock href=(view_url(cx, hit.source.store, &hit.number)) { (hit.number) }
             @if let Some(status) = status { " " (cx.tag(Tint::Warn, status)) }
         };
+
         let mut cells = vec![
             DataCell::new(number, &hit.number),
             time_cell(cx, hit.source.at),

@@ -41,11 +41,13 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     };
     let mut hits = cx.report(|db| reports::receipts(db, &filter, &criteria, RowRange::ALL))?;
     hits.retain(|hit| code.other_store_code(hit.source.store).is_none());
+
     let hit = hits.first().ok_or(OfficeError::NotFound)?;
     let store = hit.source.store;
     if hits.iter().any(|other| other.source.store != store) {
         return cx.redirect(&cx.link_with("/receipts", "q", &code.id));
     }
+
     let receipt = load(cx, hit)?.masked();
     let settings = Arc::unwrap_or_clone(store_site(cx, &store.to_string())?.settings);
     let document = devices::receipt_document(
@@ -53,6 +55,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         &devices::receipt_style(settings, PrintKind::Reprint),
     );
     let title = DocumentTitle::Receipt(&receipt.id).localize(cx.locale);
+
     if cx.has("pdf") {
         let name = format!("receipt-{}.pdf", code.id);
         let format = DocumentFormat::Pdf;
@@ -62,6 +65,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             format.render(&document, &title),
         ));
     }
+
     let body = html! {
         @if let Some(void) = &hit.voided_by { (cx.notice(Tint::Warn, t!(cx, "receipts-voided-by", number = void))) }
         .receipt-view {
@@ -126,6 +130,7 @@ fn copy_actions(cx: &Cx, receipt: &Receipt, title: &str, document: &Document) ->
             }
         };
     }
+
     let hint = receipt
         .customer
         .as_ref()
@@ -135,6 +140,7 @@ fn copy_actions(cx: &Cx, receipt: &Receipt, title: &str, document: &Document) ->
         (form::buttons(cx, "receipts-send", ""))
     };
     let print = html! { button.btn { (widgets::icon(Icon::Printer)) (t!(cx, "receipts-print")) } };
+
     html! {
         .pad.stack {
             .row.wrap { (form::post_here(cx, print)) (pdf) }

@@ -96,6 +96,7 @@ pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
         .map(|row| row.discount.minor())
         .max()
         .unwrap_or(0);
+
     let mut table = selection
         .table("promotions", title)
         .paged()
@@ -104,6 +105,7 @@ pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
         .optional_numeric("reports-net")
         .numeric("reports-discounts")
         .optional_numeric("reports-share");
+
     for row in cx.current_page(&rows) {
         table.row([
             selection.linked(DataCell::text(&row.name), &[("promotion", &row.id)]),
@@ -113,6 +115,7 @@ pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
             share_cell(cx, row.discount, total, largest),
         ]);
     }
+
     let blank = DataCell::default;
     table.total(
         "reports-total",
@@ -195,6 +198,7 @@ pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
     // A drawer may also hold foreign cash, so every currency is listed.
     let filter = selection.span.filter(cx);
     let rows = cx.report(|db| reports::cash_counts(db, &filter, cx.row_range()))?;
+
     let title = "reports-cash";
     let mut table = selection
         .table("drawers", title)
@@ -207,6 +211,7 @@ pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
         .optional_numeric("reports-counted")
         .numeric("reports-difference")
         .numeric("reports-deposit");
+
     for row in &rows {
         let lane = t!(cx, "reports-lane-number", number = row.source.lane_number);
         let place = stores
@@ -218,6 +223,7 @@ pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
             CashCountKind::Opening => format!("{name} · {}", t!(cx, "reports-starting-cash")),
             CashCountKind::Replaced => format!("{name} · {}", t!(cx, "reports-recounted")),
         };
+
         let marked = |tint| DataCell::new(tag(tint, &cx.money(row.over_short)), row.over_short);
         table.row([
             time_cell(cx, row.source.at),
@@ -233,6 +239,7 @@ pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
             DataCell::money(cx, row.deposit),
         ]);
     }
+
     if cx.is_one_store() {
         let all = cx.report(|db| reports::cash_counts(db, &filter, RowRange::ALL))?;
         let own = all
@@ -243,6 +250,7 @@ pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
         let sums = [difference, deposit].map(|sum| DataCell::money(cx, sum));
         table.total("reports-total", chain(vec![DataCell::default(); 4], sums));
     }
+
     let body = html! { (table) small.report-note { (t!(cx, "reports-drawers-note")) } };
     // The payments and their tips are needed to reconcile the deposit.
     Ok(html! { (cx.card(title, body)) (tenders(selection)?) })
@@ -266,6 +274,7 @@ pub(super) fn loss_prevention(selection: &Selection<'_>) -> OfficeResult<Markup>
         let is_usual = |it: &&LossMeasure| !is_unusual(&row.counts, &row.store_counts, it.1);
         LOSS_MEASURES.iter().filter(is_usual).count()
     });
+
     let mut table = selection
         .table("loss-prevention", title)
         .paged()
@@ -278,9 +287,11 @@ pub(super) fn loss_prevention(selection: &Selection<'_>) -> OfficeResult<Markup>
     table = table
         .numeric("reports-refunded")
         .numeric("reports-unverified");
+
     for row in cx.current_page(&rows) {
         table.row(loss_cells(selection, row, stores.get(&row.store)));
     }
+
     Ok(cx.card(
         title,
         html! { .loss { (table) } small.report-note { (t!(cx, "reports-loss-note")) } },
@@ -297,6 +308,7 @@ fn loss_cells(
     let mut params = vec![("cashier", row.cashier.0.as_str())];
     params.extend(store.map(|_| ("scope", scope.as_str())));
     let name = store.map_or(row.name.clone(), |store| format!("{} · {store}", row.name));
+
     let mut cells = vec![
         selection.linked(DataCell::text(name), &params),
         DataCell::number(cx, row.counts.receipts),
@@ -317,6 +329,7 @@ fn loss_cells(
         );
         cells.push(DataCell::new(shown, count).note(&note));
     }
+
     params.push(("kind", "money-back"));
     let refunded = row
         .refunded

@@ -136,6 +136,7 @@ impl SalesSummary<'_> {
         let margin_url = selection
             .span
             .url(cx, "/reports", &[("by", "item"), ("sort", "profit")]);
+
         html! {
             section.card.sales-card { div {
                 .sales-total {
@@ -189,12 +190,14 @@ fn summary(
     } else {
         0
     };
+
     let trend = trend(
         cx,
         total.net.minor(),
         past,
         &t!(cx, "reports-against", period = legend[1]),
     );
+
     let heading = t!(cx, "reports-net");
     SalesSummary {
         heading,
@@ -232,6 +235,7 @@ impl<'a> SalesTable<'a> {
         } else {
             ranked.iter().map(|row| row.net.minor()).max()
         };
+
         let mut table = selection
             .table(name, "reports-sales")
             .paged()
@@ -246,6 +250,7 @@ impl<'a> SalesTable<'a> {
         table = table
             .numeric("reports-net")
             .optional_numeric(largest.map_or("reports-tax", |_| "reports-share"));
+
         let rows = if ranked.is_empty() {
             std::slice::from_ref(total)
         } else {
@@ -255,11 +260,13 @@ impl<'a> SalesTable<'a> {
         if has_tips {
             table = table.numeric("reports-tips");
         }
+
         if cx.may(Permit::Costs) {
             table = table
                 .optional_numeric("reports-profit")
                 .optional_numeric("reports-margin");
         }
+
         SalesTable {
             table,
             cx,
@@ -346,6 +353,7 @@ pub(super) fn by_period(selection: &Selection<'_>) -> OfficeResult<Markup> {
     if span.days() == 1 {
         return by_hour(selection);
     }
+
     let offered = || {
         STEPS
             .into_iter()
@@ -354,11 +362,13 @@ pub(super) fn by_period(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let chosen = offered().find(|it| it.0 == cx.param("step"));
     let step = chosen.or_else(|| offered().find(|it| span.days() <= it.2 * 35));
     let (step, title, _, group, unit) = step.unwrap_or(STEPS[2]);
+
     let (rows, total) = selection.sales(group)?;
     let past = selection.past_sales(group)?;
     let key = |part: &DaySpan| unit(part.first).first.to_string();
     let parts = span.split(unit);
     let past_parts = span.comparable().split(unit);
+
     let bars = parts.iter().enumerate().map(|(index, part)| {
         // The months of the earlier period do not line up with these.
         let earlier = if group == SalesGroup::Month {
@@ -372,6 +382,7 @@ pub(super) fn by_period(selection: &Selection<'_>) -> OfficeResult<Markup> {
             ..selection.bar(cx.short_date(part.first), net_of(&rows, &key(part)), past)
         }
     });
+
     let sold = parts.iter().rev().filter_map(|part| {
         let key = key(part);
         Some((*part, rows.iter().find(|row| row.key == key)?))
@@ -387,6 +398,7 @@ pub(super) fn by_period(selection: &Selection<'_>) -> OfficeResult<Markup> {
         let name = DataCell::new(html! { (part.describe(cx)) }, part.first);
         table.add(selection.during(part).linked(name, &[]), row);
     }
+
     let steps = html! {
         .tabs { @for (name, label, ..) in offered() { (cx.view_tab(("step", name), label, None, name == step)) } }
     };
@@ -433,11 +445,13 @@ pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
         .iter()
         .find(|it| it.0 == cx.param("sort"))
         .map_or(SalesRanking::Net, |it| it.2);
+
     let records = cx.records()?;
     let (rows, total) = selection.report(|db, filter| {
         let rows = reports::item_sales(db, filter, order, cx.row_range())?;
         Ok((rows, reports::sales_total(db, filter, selection.currency)?))
     })?;
+
     let mut sales = SalesTable::new(
         selection,
         "items",
@@ -446,6 +460,7 @@ pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
         &rows,
     );
     sales.table = sales.table.optional_numeric("reports-item-number");
+
     for row in &rows {
         let name = selection.linked(DataCell::text(&row.name), &[("item", &row.key)]);
         let mut cells = sales.cells(
@@ -460,6 +475,7 @@ pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
         });
         sales.table.row(cells);
     }
+
     let tabs = html! {
         .tabs { @for (name, label, it) in orders { (cx.view_tab(("sort", name), label, None, it == order)) } }
     };

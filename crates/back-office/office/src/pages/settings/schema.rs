@@ -136,6 +136,7 @@ impl Node {
             "rules" => choices(schemars::schema_for!(catalog::ResourceKind).as_value()),
             _ => choices(resolve(root, &schema["propertyNames"])),
         };
+
         let listed = object["properties"].as_object().into_iter().flatten();
         let mut children = listed
             .chain(keys.iter().map(|key| (key, other)))
@@ -145,6 +146,7 @@ impl Node {
             })
             .collect_vec();
         children.sort_by(|one, other| one.label.cmp(&other.label));
+
         let bound = |key: &str, default| schema[key].as_i64().unwrap_or(default);
         let shape = match schema["type"]
             .as_str()
@@ -164,6 +166,7 @@ impl Node {
             "object" => Shape::Object,
             _ => Shape::Text,
         };
+
         Node {
             name: name.to_owned(),
             label: find_label(parent, name),
@@ -192,6 +195,7 @@ impl Node {
                 .hint("settings-per-line")
                 .render()
         };
+
         match &self.shape {
             Shape::Flag => input.checkbox(*value == true).render(),
             Shape::Text if path == "receipt_footer" => input.lines(2).render(),
@@ -290,6 +294,7 @@ impl Node {
         let is_text = |text: &&str| {
             text.chars().count() <= TEXT_CHARS_MAX && !text.contains(char::is_control)
         };
+
         let value = match &self.shape {
             Shape::Integer(..) | Shape::Amount | Shape::Choice(_) if !cx.has(path) => return None,
             Shape::Flag => json!(cx.has(path)),
@@ -320,6 +325,7 @@ impl Node {
                     .collect()
             }
         };
+
         let is_blank = [json!(false), json!(""), json!([]), json!({})].contains(&value);
         (value != *default && !(is_blank && default.is_null())).then_some(value)
     }

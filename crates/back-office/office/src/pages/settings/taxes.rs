@@ -16,6 +16,7 @@ pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
         .column("settings-tax-name")
         .numeric("settings-tax-rate")
         .numeric("nav-items");
+
     for tax in records.taxes.values() {
         let note = t!(
             cx,
@@ -37,6 +38,7 @@ pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
             DataCell::number(cx, items.count()),
         ]);
     }
+
     cx.card_with_aside(
         title,
         cx.page_button("/settings/tax", Icon::Plus, "settings-tax-new"),
@@ -82,6 +84,7 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
     if cx.has("id") && old.is_none() {
         return Err(OfficeError::NotFound);
     }
+
     if cx.is_post
         && let Some(tax) = read(cx, &records, old)
     {
@@ -94,11 +97,13 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
             return cx.saved(&back, "settings-saved", &saved);
         }
     }
+
     let percent = |rate: money::Rate| cx.locale.format_decimal(rate).replace('%', "");
     let parts = old.map_or(&[][..], |it| &it.parts);
     let is_included = old
         .or(records.taxes.values().max_by_key(|it| it.rate))
         .is_some_and(|it| it.included);
+
     let fields = html! {
         (field(cx, "name", "settings-tax-name").value(old.map_or("", |it| &it.name)))
         @if parts.is_empty() { (field(cx, "rate", "settings-tax-rate").decimal().value(old.map(|it| percent(it.rate)).unwrap_or_default())) }

@@ -100,6 +100,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         });
         cx.card(heading, crate::widgets::list(fields))
     });
+
     let limits = ROLES.map(|role| {
         let mut limits = settings.role_limits.get(&role).copied().unwrap_or_default();
         let fields = amounts(&mut limits).map(|(label, minor)| {
@@ -123,6 +124,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             html! { .list role="group" aria-label=(heading) { (discount) @for field in fields { (field) } } },
         )
     });
+
     let body = html! {
         (super::tabs(cx))
         (cx.hint("staff-permissions-hint"))

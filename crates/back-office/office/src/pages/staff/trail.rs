@@ -77,6 +77,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         criteria.subject = Some(format!("item {}", item.id));
         criteria.text = None;
     }
+
     let select = |name, label, mut options: Vec<(String, String)>| {
         options.insert(0, (String::new(), t!(cx, "items-tab-all")));
         field(cx, name, label).select(options).value(cx.param(name))
@@ -90,6 +91,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         (select("subject", "staff-subject", cx.options(&SUBJECTS)))
         (select("by", "staff-by", people.collect()))
     };
+
     let body = html! {
         (super::tabs(cx))
         (cx.missing_notices(span.first, span.last)?)
@@ -110,6 +112,7 @@ pub(crate) fn trail_table(
     let records = cx.records()?;
     let rows = cx.report(|db| reports::audit_trail(db, filter, criteria, cx.row_range()))?;
     let stores = crate::pages::receipts::store_names(cx)?;
+
     let mut table = DataTable::new(cx, "audit-trail", "staff-audit")
         .column("staff-when")
         .optional_column("staff-by")
@@ -117,6 +120,7 @@ pub(crate) fn trail_table(
         .column("items-change")
         .when_empty("staff-audit-empty")
         .paged();
+
     for row in &rows {
         let source = &row.source;
         let at_ms = source.at.unix_ms;
@@ -127,6 +131,7 @@ pub(crate) fn trail_table(
         let by = stores
             .get(&source.store)
             .map_or_else(|| name.clone(), |store| format!("{name} · {store}"));
+
         table.row([
             DataCell::new(
                 html! { (cx.when(at_ms)) small.narrow-only { (by) } },
@@ -191,6 +196,7 @@ fn change(cx: &Cx, row: &TrailRow) -> DataCell {
         Some((end, _)) => format!("{}…", &value[..end]),
         None => value.to_owned(),
     };
+
     let markup = html! {
         .trail-change {
             @if let Some(before) = &row.before { del.soft { (shown(before)) } " " }
@@ -198,6 +204,7 @@ fn change(cx: &Cx, row: &TrailRow) -> DataCell {
             @if row.is_unconfirmed { (cx.tag(Tint::Warn, "staff-unconfirmed")) }
         }
     };
+
     let [before, after] =
         [&row.before, &row.after].map(|value| value.as_deref().unwrap_or_default());
     let note = if row.is_unconfirmed {

@@ -45,12 +45,14 @@ pub(crate) fn fields(
     } else {
         field(cx, "quantity", label).integer()
     };
+
     let cost = cx.stock_of(item)?.cost;
     let cost = if cx.may(Permit::Costs) { cost } else { None };
     let hint = cost.map_or_else(
         || t!(cx, "stock-optional"),
         |cost| t!(cx, "stock-cost-hint", cost = cost_text(cx, cost)),
     );
+
     let records = cx.records()?;
     let mut parts = item
         .selling
@@ -58,6 +60,7 @@ pub(crate) fn fields(
         .iter()
         .filter_map(|part| records.items.get(&part.item));
     let has_lots = item.selling.by_lot || parts.any(|part| part.selling.by_lot);
+
     Ok(html! {
         .pair {
             (quantity.autofocus())
@@ -84,6 +87,7 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
     let units = cx
         .if_given("case", |cx, name| cx.read_integer(name, 1, CASE_UNITS_MAX))
         .unwrap_or(1);
+
     let cost = cx.if_given("cost", |cx, name| {
         cx.read(
             name,
@@ -91,6 +95,7 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
             |text| UnitCost::parse(&cx.plain_amount(text)?, cx.currency()),
         )
     });
+
     let line = StockTaskLine {
         item: item.id.clone(),
         lot,

@@ -55,17 +55,20 @@ pub(super) fn movements(cx: &Cx) -> PageResult {
         .iter()
         .find(|it| it.1 == cx.param("cause"))
         .map(|it| it.0);
+
     let filter = cx.filter(first, last);
     let (rows, stores) = cx.report(|db| {
         let rows = reports::stock_movements(db, &filter, item.as_ref(), cause, cx.row_range())?;
         Ok((rows, reports::store_names(db, &cx.site.scope)?))
     })?;
+
     let offered = CAUSES
         .iter()
         .filter(|it| item.is_some() || !["sale", "return"].contains(&it.1));
     let mut causes = cx.options(&[("", "stock-all")]);
     causes.extend(offered.map(|it| (it.1.to_owned(), t!(cx, it.2))));
     let fields = html! { (fields) (field(cx, "cause", "stock-cause").select(causes).value(cx.param("cause"))) };
+
     let body = html! {
         section.card {
             @if let Some(item) = &item {
@@ -103,6 +106,7 @@ fn movement_table<'a>(
     if cx.may(Permit::Costs) {
         table = table.optional_numeric("stock-value");
     }
+
     for row in rows {
         let item = &row.item;
         let at_ms = row.source.at.unix_ms;
@@ -116,6 +120,7 @@ fn movement_table<'a>(
             a href=(cx.here(&[("item", &item.0)])) { (item_name(records, item)) }
             small.narrow-only { (cause) " · " (cx.when(at_ms)) @if !reference.is_empty() { " · " (reference) } }
         };
+
         let employee = records.employees.get(&row.source.by.as_str().into());
         let by = employee.map_or(&row.source.by_name, |it| &it.name);
         let store = if has_stores {
@@ -123,6 +128,7 @@ fn movement_table<'a>(
         } else {
             None
         };
+
         let mut cells = vec![
             DataCell::new(name, item_name(records, item)),
             DataCell::time(cx, at_ms),
@@ -146,6 +152,7 @@ pub(super) fn value(cx: &Cx) -> PageResult {
     let days = cx
         .host
         .stock_days(cx, ReportFilter::all_time(&cx.site.scope).first, last)?;
+
     let mut table = DataTable::new(cx, "value", "stock-value")
         .paged()
         .column("stock-day")
@@ -155,6 +162,7 @@ pub(super) fn value(cx: &Cx) -> PageResult {
         .optional_numeric("stock-other-changes")
         .numeric("stock-shrinkage")
         .numeric("stock-closing-value");
+
     let closing = sum(days.iter().map(|(_, totals)| totals.inventory_change()));
     let mut total = StockDayTotals::default();
     let (offset, limit) = cx.paging();
@@ -181,6 +189,7 @@ pub(super) fn value(cx: &Cx) -> PageResult {
             ));
         }
     }
+
     let money = |minor| cx.money(amount(cx, minor));
     let body = html! {
         @if total.uncosted_lines > 0 { (cx.notice(Tint::Info, t!(cx, "stock-uncosted", count = total.uncosted_lines))) }

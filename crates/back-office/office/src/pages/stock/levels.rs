@@ -61,6 +61,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     }
     let unpublished = unpublished(cx, &records, &stock);
     let mut rows = levels(&records, &unpublished, &stock);
+
     let is_shown = |show: &str, row: &Level<'_>| match show {
         "low" => row.1.is_low(row.0),
         "dead" => is_dead(row),
@@ -68,6 +69,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         "recount" => recounts.contains(&row.0.id),
         _ => true,
     };
+
     let tabs = [
         ("", "stock-all"),
         ("low", "stock-low"),
@@ -85,6 +87,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             }
         }
     };
+
     rows.retain(|row| is_shown(show, row));
     if cx.has("q") {
         let found = items::search(cx, &records, cx.param("q"), records.items.len());
@@ -96,6 +99,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     } else {
         rows.sort_by_cached_key(|(_, stock)| stock.days_of_supply().unwrap_or(i64::MAX));
     }
+
     let body = html! {
         (start::open_sheets(cx, &records)?)
         (summary)
@@ -136,6 +140,7 @@ fn table<'a>(cx: &'a Cx, records: &SiteRecords, rows: &[Level<'_>]) -> DataTable
         "" if !cx.has("q") => "stock-empty",
         _ => "table-empty",
     };
+
     let mut table = DataTable::new(cx, "stock", "stock-on-hand")
         .paged()
         .when_empty(empty);
@@ -151,12 +156,14 @@ fn table<'a>(cx: &'a Cx, records: &SiteRecords, rows: &[Level<'_>]) -> DataTable
     for title in titles {
         table = table.optional_numeric(title);
     }
+
     for (item, stock) in cx.current_page(rows) {
         let quantity = |milli: Option<i64>| {
             milli
                 .map(|milli| quantity_cell(cx, records, &item.id, milli))
                 .unwrap_or_default()
         };
+
         let mut cells = Vec::from_iter(cx.has("csv").then(|| DataCell::text(&item.id)));
         cells.extend([
             if records.items.contains_key(&item.id) {

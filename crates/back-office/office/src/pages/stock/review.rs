@@ -72,6 +72,7 @@ fn uncounted(
 ) -> OfficeResult<Vec<Variance>> {
     let counted = BTreeSet::from_iter(lines.iter().map(|line| (&line.item, line.lot.as_deref())));
     let stock = cx.host.stock(cx)?;
+
     let mut all = Vec::new();
     for item in records
         .items
@@ -86,6 +87,7 @@ fn uncounted(
                 .map(|(lot, milli)| (Some(lot), milli))
                 .collect();
         }
+
         places.retain(|(lot, milli)| *milli != 0 && !counted.contains(&(&item.id, lot.as_deref())));
         all.extend(places.into_iter().map(|(lot, expected_milli)| Variance {
             item: item.id.clone(),
@@ -105,6 +107,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     if sheet.state != WorksheetState::Open || !sheet.kind.is_count() {
         return cx.redirect(&back);
     }
+
     let lines = WorksheetLine::totals(lines);
     let counted = compare(cx, &lines)?;
     let uncounted = uncounted(cx, &records, &sheet, &lines)?;
@@ -117,12 +120,14 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let replaced = lines.len() - counted.len();
     let shows_uncounted = cx.has("uncounted");
     let differing = counted.iter().filter(|row| row.milli() != 0).count();
+
     let fields = html! {
         @if !uncounted.is_empty() {
             (field(cx, "zero", t!(cx, "stock-zero", count = uncounted.len(), value = value(&uncounted))).checkbox(false))
         }
         .row.wrap { button.btn.go { (t!(cx, "stock-post-count")) } a.btn href=(back) { (t!(cx, "stock-keep-counting")) } }
     };
+
     let body = html! {
         (cx.missing_notices(cx.site.today, cx.site.today)?)
         @if replaced > 0 { (cx.notice(Tint::Info, t!(cx, "stock-replaced", count = replaced))) }
@@ -161,6 +166,7 @@ fn table<'a>(
             row.value_minor(stock).map_or(u64::MAX, i64::unsigned_abs),
         ))
     });
+
     let mut table = DataTable::new(cx, "variances", "stock-differences")
         .paged()
         .column("stock-item")
@@ -168,6 +174,7 @@ fn table<'a>(
         .optional_numeric("stock-counted")
         .numeric("stock-difference")
         .numeric("stock-value");
+
     for row in cx.current_page(rows) {
         let quantity = |milli| quantity_cell(cx, records, &row.item, milli);
         let recount = cx.url(

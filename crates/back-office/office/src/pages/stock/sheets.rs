@@ -66,6 +66,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let (sheet, lines) = load(cx, &records)?;
     let found = scan::find(cx, &records);
+
     // Finishing now would drop the line that is being typed.
     let can_finish = sheet.state == WorksheetState::Open && found.is_none();
     let entry = match (sheet.state, found) {
@@ -76,11 +77,13 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         (WorksheetState::Posted, _) => cx.notice(Tint::Good, "stock-sheet-posted"),
         (WorksheetState::Discarded, _) => cx.notice(Tint::Info, "stock-sheet-discarded"),
     };
+
     let total = sum(lines
         .iter()
         .filter_map(|line| Some(visible_cost(cx, line)?.value_minor(line.count.milli))));
     let total = html! { @if total > 0 { b { (cx.money(amount(cx, total))) } } };
     let list = table(cx, &records, &sheet, &lines);
+
     let body = html! {
         .worksheet {
             .stack { (entry) }
@@ -114,6 +117,7 @@ fn line_form(
     } else {
         "stock-quantity"
     };
+
     let earlier = Vec::from_iter(lines.iter().filter(|line| line.item == found.item.id));
     let entered = sum(earlier.iter().map(|line| line.count.milli));
     let modes = cx.options(&[("add", "stock-mode-add"), ("replace", "stock-mode-replace")]);
@@ -126,6 +130,7 @@ fn line_form(
     } else {
         "add"
     };
+
     let fields = html! {
         (entry::fields(cx, found, label, sheet.kind == WorksheetKind::Delivery)?)
         @if sheet.kind.is_count() { small { (t!(cx, "stock-count-everywhere")) } }
@@ -150,6 +155,7 @@ fn actions(cx: &Cx, sheet: &Worksheet, is_empty: bool) -> Markup {
         WorksheetKind::Transfer(Request { .. }) => Some("stock-send-request"),
         WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => Some("stock-ship"),
     };
+
     html! {
         .row.wrap {
             @if let Some(label) = label {
@@ -174,6 +180,7 @@ fn table<'a>(
 ) -> DataTable<'a> {
     let is_open = sheet.state == WorksheetState::Open;
     let is_delivery = sheet.kind == WorksheetKind::Delivery;
+
     let mut table = DataTable::new(cx, "lines", title(cx, records, sheet))
         .paged()
         .when_empty("stock-no-lines")
@@ -184,6 +191,7 @@ fn table<'a>(
             .optional_numeric("stock-unit-cost")
             .numeric("stock-value");
     }
+
     for line in cx.current_page(lines) {
         let mut name = name_cell(records, &line.item, line.lot.as_deref());
         if is_open && !cx.has("csv") {
@@ -200,6 +208,7 @@ fn table<'a>(
             };
             name = DataCell::new(shown, "");
         }
+
         let mut cells = vec![
             name,
             quantity_cell(cx, records, &line.item, line.count.milli),

@@ -53,10 +53,12 @@ fn start_page(cx: &Cx, title: &'static str, permission: Permission, fields: Mark
     if !may(cx, &records, permission) {
         return Err(OfficeError::Forbidden);
     }
+
     let mut past = all_sheets(cx, &records)?;
     past.retain(|sheet| {
         sheet.kind.permission() == permission && sheet.state == WorksheetState::Posted
     });
+
     let mut table = DataTable::new(cx, "finished", "stock-finished")
         .paged()
         .column("stock-reference")
@@ -69,6 +71,7 @@ fn start_page(cx: &Cx, title: &'static str, permission: Permission, fields: Mark
             DataCell::time(cx, sheet.at.unix_ms),
         ]);
     }
+
     let fields = html! { (fields) (form::buttons(cx, "stock-start", "")) };
     let body = html! {
         (open_sheets(cx, &records)?)

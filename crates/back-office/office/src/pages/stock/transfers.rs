@@ -18,6 +18,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let open = chain(&list.incoming, &list.outgoing)
         .sorted_by_key(|it| &it.number)
         .dedup();
+
     let mut table = DataTable::new(cx, "transfers", "stock-transfers")
         .paged()
         .when_empty("stock-no-transfers")
@@ -27,6 +28,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     for transfer in cx.current_page(open) {
         table.row(cells(cx, &records, transfer));
     }
+
     let stores = list
         .stores
         .iter()
@@ -41,6 +43,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         (field(cx, "store", "stock-store").select(stores))
         (form::buttons(cx, "stock-start", ""))
     };
+
     let body = html! {
         (start::open_sheets(cx, &records)?)
         section.card { (table) }
@@ -64,6 +67,7 @@ fn cells(cx: &Cx, records: &SiteRecords, transfer: &StockTransfer) -> Vec<DataCe
         (true, true) => cx.small_button(&link("/stock/delivery-note"), "stock-delivery-note"),
         (false, false) => Markup::default(),
     };
+
     let route = format!("{} – {}", transfer.from.name, transfer.to.name);
     let lines = html! {
         details {
@@ -72,6 +76,7 @@ fn cells(cx: &Cx, records: &SiteRecords, transfer: &StockTransfer) -> Vec<DataCe
         }
         small.narrow-only { (route) }
     };
+
     let status = t!(
         cx,
         if is_shipped {
@@ -80,6 +85,7 @@ fn cells(cx: &Cx, records: &SiteRecords, transfer: &StockTransfer) -> Vec<DataCe
             "stock-requested"
         }
     );
+
     vec![
         DataCell::new(lines, &transfer.number),
         DataCell::text(route),
