@@ -166,9 +166,14 @@ fn add_user(cx: &Cx) -> PageResult {
     if role == Some(OperatorRole::Admin) && region.is_some() {
         cx.reject("region", "admin-regional-admin");
     }
-    let (Some(name), Some(role), false) = (name, role, cx.has_errors()) else {
+
+    let Some((name, role)) = name.zip(role) else {
         return users(cx);
     };
+    if cx.has_errors() {
+        return users(cx);
+    }
+
     let title = t!(cx, "admin-totp-title", name = name);
     let added = wait(chain(cx).services.add_user(
         &actor(cx),
@@ -242,10 +247,14 @@ fn add_token(cx: &Cx) -> PageResult {
     if scopes.is_empty() {
         cx.reject("read", "admin-no-scope");
     }
-    let (Some(name), Some(days), false) = (name, cx.read_integer("days", 1, 366), cx.has_errors())
-    else {
+
+    let Some((name, days)) = name.zip(cx.read_integer("days", 1, 366)) else {
         return tokens(cx);
     };
+    if cx.has_errors() {
+        return tokens(cx);
+    }
+
     let request = HqTokenRequest {
         name,
         scopes,
@@ -339,11 +348,13 @@ fn read_channel(cx: &Cx) -> Option<AlertChannel> {
 
 fn add_destination(cx: &Cx) -> PageResult {
     let region = read_region(cx);
-    let (Some(name), Some(channel), false) =
-        (read_name(cx, "-"), read_channel(cx), cx.has_errors())
-    else {
+    let Some((name, channel)) = read_name(cx, "-").zip(read_channel(cx)) else {
         return alerts(cx);
     };
+    if cx.has_errors() {
+        return alerts(cx);
+    }
+
     let password = cx
         .posted("password")
         .filter(|it| !it.is_empty())

@@ -204,12 +204,8 @@ fn low_stock(cx: &Cx, records: &SiteRecords, stock: &SiteStock) -> Option<Attent
     let low = Vec::from_iter(watched.filter(|item| stock.of(&item.id).is_low(item)));
 
     let weekly = low.iter().map(|item| {
-        stock
-            .of(&item.id)
-            .daily_milli
-            .saturating_mul(7)
-            .saturating_mul(item.price.minor())
-            / 1000
+        let weekly_milli = stock.of(&item.id).daily_milli.saturating_mul(7);
+        weekly_milli.saturating_mul(item.price.minor()) / 1000
     });
     let at_stake = Some(amount(cx, sum(weekly))).filter(|it| !it.is_zero());
 

@@ -154,11 +154,8 @@ pub(super) fn search(
 
     if found.is_empty() && CustomerId::from(words).is_valid() {
         // The number of a merged customer leads to the one that was kept.
-        return Ok(Vec::from_iter(
-            cx.host
-                .customer_file(cx, &words.into())?
-                .map(|it| it.customer),
-        ));
+        let kept = cx.host.customer_file(cx, &words.into())?;
+        return Ok(Vec::from_iter(kept.map(|it| it.customer)));
     }
 
     let found = found.into_iter().skip(offset).take(limit).collect_vec();
@@ -198,11 +195,8 @@ fn list(cx: &Cx) -> PageResult {
         (cx.page_button("/customers/gift-card", Icon::Gift, "customers-gift-card"))
         @if cx.may(Permit::EditCustomers) { (cx.main_button("/customers/edit", Icon::Plus, "customers-new")) }
     };
-    cx.page_with_actions(
-        title,
-        actions,
-        html! { .card { .toolbar { (form::search(cx, "customers-search", &[])) } #results { (table) } } },
-    )
+    let body = html! { .card { .toolbar { (form::search(cx, "customers-search", &[])) } #results { (table) } } };
+    cx.page_with_actions(title, actions, body)
 }
 
 /// Returns the latest receipts under any of the customer's numbers.
@@ -255,10 +249,8 @@ fn view(cx: &Cx) -> PageResult {
         .column("customers-date")
         .numeric("customers-amount")
         .paged();
-    for hit in purchases(cx, &file, offset + limit)?
-        .into_iter()
-        .skip(offset)
-    {
+    let hits = purchases(cx, &file, offset + limit)?;
+    for hit in hits.into_iter().skip(offset) {
         let url = receipt_url(cx, &hit.number, hit.source.store);
         table.row([
             DataCell::text(&hit.number).link(&url),

@@ -230,9 +230,11 @@ struct Completeness(BTreeMap<(BusinessDay, BusinessDay), bool>);
 
 impl Completeness {
     fn covers(&mut self, cx: &Cx, outage: &OutageReportRow) -> OfficeResult<bool> {
-        let (Some(until_ms), true) = (outage.until_ms, cx.is_one_store()) else {
-            return Ok(false);
+        let until_ms = match outage.until_ms {
+            Some(until_ms) if cx.is_one_store() => until_ms,
+            _ => return Ok(false),
         };
+
         let days = (cx.day_at(outage.from_ms), cx.day_at(until_ms));
         if let Some(known) = self.0.get(&days) {
             return Ok(*known);
@@ -275,22 +277,17 @@ fn outage_table(cx: &Cx, first: BusinessDay) -> OfficeResult<Markup> {
 
         let headline = headline(cx, outage);
         let outcome = outcome(cx, outage, completeness.covers(cx, outage)?);
-        let minutes = outage
-            .until_ms
-            .map(|ms| ms.saturating_sub(outage.from_ms).div_ceil(60_000));
+        let minutes = |until_ms: u64| until_ms.saturating_sub(outage.from_ms).div_ceil(60_000);
+        let length = outage.until_ms.map(|ms| DataCell::number(cx, minutes(ms)));
+        let sold = outage.total.map(|total| DataCell::money(cx, total));
         let day = cx.local(outage.from_ms).business_day();
 
         let cells = [
             DataCell::new(cx.short_date(day).render(), day),
             DataCell::new(html! { b { (headline) } }, format!("{headline}. {outcome}"))
                 .note(&outcome),
-            minutes
-                .map(|minutes| DataCell::number(cx, minutes))
-                .unwrap_or_default(),
-            outage
-                .total
-                .map(|total| DataCell::money(cx, total))
-                .unwrap_or_default(),
+            length.unwrap_or_default(),
+            sold.unwrap_or_default(),
         ];
         table.row(store.into_iter().chain(cells));
     }
@@ -302,9 +299,8 @@ pub fn outage_cards(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     let filter = cx.filter(day, day);
     let mut outages = cx.report(|db| reports::outages(db, &filter, RowRange::first(50)))?;
     let length_ms = |it: &OutageReportRow| {
-        it.until_ms
-            .unwrap_or(cx.site.now.unix_ms)
-            .saturating_sub(it.from_ms)
+        let until_ms = it.until_ms.unwrap_or(cx.site.now.unix_ms);
+        until_ms.saturating_sub(it.from_ms)
     };
     outages.retain(|outage| length_ms(outage) >= NOTABLE_MS);
     outages.sort_by_key(|outage| std::cmp::Reverse(length_ms(outage)));

@@ -250,13 +250,8 @@ fn table<'a>(
 fn list(cx: &Cx) -> PageResult {
     let offers = parsed(&*cx.records()?);
     let words = fold_text(cx.param("q"));
-    let in_phase = |phase| {
-        offers
-            .file
-            .promotions
-            .iter()
-            .filter(move |it| Phase::of(cx, it) == phase)
-    };
+    let all = &offers.file.promotions;
+    let in_phase = |phase| all.iter().filter(move |it| Phase::of(cx, it) == phase);
 
     let current = PHASES
         .iter()

@@ -72,18 +72,12 @@ pub(crate) fn load_receipts(
     let mut found = BTreeMap::new();
     for ((store, lane), mut seqs) in wanted {
         while let Some(from) = seqs.pop_first() {
-            let until = seqs
-                .range(..from + PAGE_ENTRIES)
-                .next_back()
-                .unwrap_or(&from);
-            for entry in cx
-                .host
-                .journal_page(store, lane, from, (until - from + 1) as usize)?
-            {
+            let until = seqs.range(..from + PAGE_ENTRIES).next_back();
+            let count = until.unwrap_or(&from) - from + 1;
+            for entry in cx.host.journal_page(store, lane, from, count as usize)? {
                 if entry.seq == from || seqs.remove(&entry.seq) {
-                    found.extend(
-                        receipt_in(&entry).map(|receipt| ((store, lane, entry.seq), receipt)),
-                    );
+                    let key = (store, lane, entry.seq);
+                    found.extend(receipt_in(&entry).map(|receipt| (key, receipt)));
                 }
             }
         }

@@ -83,13 +83,8 @@ pub(crate) fn matches(cx: &Cx, records: &SiteRecords) -> Markup {
 
     let found = items::search(cx, records, code, MATCHES_MAX);
     let is_barcode = code.bytes().all(|byte| byte.is_ascii_digit());
-    let new = cx.url(
-        "/items/new",
-        &[
-            ("code", if is_barcode { code } else { "" }),
-            ("back", &cx.own_url()),
-        ],
-    );
+    let barcode = if is_barcode { code } else { "" };
+    let new = cx.url("/items/new", &[("code", barcode), ("back", &cx.own_url())]);
 
     html! {
         @if found.is_empty() || is_barcode {

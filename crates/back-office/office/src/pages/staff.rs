@@ -133,11 +133,8 @@ fn list(cx: &Cx) -> PageResult {
         .card { .toolbar { (form::search(cx, "staff-search", &[])) } #results { (table) } }
         @if !cx.is_one_store() { (cx.hint("staff-chain-note")) }
     };
-    cx.page_with_actions(
-        "nav-staff",
-        cx.page_button("/staff/edit", Icon::Plus, "staff-add"),
-        body,
-    )
+    let add = cx.page_button("/staff/edit", Icon::Plus, "staff-add");
+    cx.page_with_actions("nav-staff", add, body)
 }
 
 fn edit_page(cx: &Cx) -> PageResult {
@@ -164,11 +161,8 @@ fn edit_page(cx: &Cx) -> PageResult {
             (cx.button(&cx.link_with("/staff/audit", "by", &one.id.0), Icon::ScrollText, "staff-audit"))
         }
     };
-    cx.page_with_actions(
-        old.map_or_else(|| t!(cx, "staff-add"), |one| one.name),
-        activity,
-        body,
-    )
+    let title = old.map_or_else(|| t!(cx, "staff-add"), |one| one.name);
+    cx.page_with_actions(title, activity, body)
 }
 
 fn access(cx: &Cx, one: &Employee) -> OfficeResult<Markup> {
@@ -179,7 +173,8 @@ fn access(cx: &Cx, one: &Employee) -> OfficeResult<Markup> {
     let rows = html! {
         .list.staff-access {
             (row(Icon::Hash, "staff-number", html! { b { (one.id) } }))
-            @if let (Some(badges), false) = (cx.host.badge_holders()?, one.left) {
+            @let badges = if one.left { None } else { cx.host.badge_holders()? };
+            @if let Some(badges) = badges {
                 (row(Icon::KeyRound, "staff-pin", action("/staff/edit", ("do", "pin"), "staff-set-pin")))
                 (row(Icon::IdCard, "staff-badge", html! {
                     @if badges.contains(&one.id) { (action("/staff/badge", ("revoke", "yes"), "staff-revoke")) }
@@ -212,16 +207,14 @@ fn read_edit(cx: &Cx, old: Option<&Employee>) -> Option<(EmployeeEdit, &'static 
     };
 
     let id = old.map(|one| one.id.clone());
-    Some((
-        EmployeeEdit {
-            id,
-            name,
-            role,
-            is_active,
-            pin: None,
-        },
-        summary,
-    ))
+    let edit = EmployeeEdit {
+        id,
+        name,
+        role,
+        is_active,
+        pin: None,
+    };
+    Some((edit, summary))
 }
 
 fn save(cx: &Cx) -> PageResult {

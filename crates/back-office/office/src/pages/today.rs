@@ -54,11 +54,8 @@ pub fn page(cx: &Cx) -> PageResult {
         (form::filters(cx, &[], date_field(cx, "day", "reports-day", Some(day))))
     };
 
-    cx.page_with_actions(
-        day_name(cx, day),
-        date_menu(cx, &DaySpan::day(day).describe(cx), days),
-        body,
-    )
+    let menu = date_menu(cx, &DaySpan::day(day).describe(cx), days);
+    cx.page_with_actions(day_name(cx, day), menu, body)
 }
 
 fn day_name(cx: &Cx, day: BusinessDay) -> String {
@@ -135,10 +132,8 @@ fn comparison(selection: &Selection<'_>, hours: &[SalesRow], past: &[SalesRow]) 
     let cx = selection.cx;
     let day = selection.span.first;
 
-    let by_clock = cx
-        .site
-        .now
-        .business_day_starting_at(cx.site.settings.day_starts_at_hour);
+    let first_hour = cx.site.settings.day_starts_at_hour;
+    let by_clock = cx.site.now.business_day_starting_at(first_hour);
     let is_over = |hour: &u8| day < by_clock || (day == by_clock && *hour != cx.hour());
     let [now, past] = [hours, past].map(|rows| {
         let over = sales::business_hours(cx).take_while(is_over);
@@ -159,11 +154,8 @@ fn comparison(selection: &Selection<'_>, hours: &[SalesRow], past: &[SalesRow]) 
             time = sales::hour_label(cx, cx.hour()),
         )
     } else {
-        t!(
-            cx,
-            "reports-against",
-            period = selection.span.comparable().describe(cx)
-        )
+        let period = selection.span.comparable().describe(cx);
+        t!(cx, "reports-against", period = period)
     };
     sales::trend(cx, now, past, &sentence)
 }

@@ -24,12 +24,8 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
     let file = requested(cx, "id")?;
     let today = cx.site.today;
     let day = |name, default| cx.if_given(name, Cx::read_day).unwrap_or(default);
-    let first = day(
-        "from",
-        format!("{:.8}01", today.to_string())
-            .parse()
-            .unwrap_or(today),
-    );
+    let month_start = format!("{:.8}01", today.to_string()).parse();
+    let first = day("from", month_start.unwrap_or(today));
     let last = day("to", today).max(first);
 
     let all = movements(cx, &file)?;
@@ -83,11 +79,8 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
             (table)
         }
     };
-    cx.page_with_actions(
-        title,
-        html! { button.btn type="button" data-print { (icon(Icon::Printer)) (t!(cx, "customers-print")) } },
-        body,
-    )
+    let print = html! { button.btn type="button" data-print { (icon(Icon::Printer)) (t!(cx, "customers-print")) } };
+    cx.page_with_actions(title, print, body)
 }
 
 /// Exports the data about one customer as JSON, as for a data access request.
@@ -117,12 +110,8 @@ fn export_one(cx: &Cx) -> PageResult {
 pub(super) fn export(cx: &Cx) -> PageResult {
     cx.require(Permit::Customers)?;
     if !cx.is_post {
-        return edit::confirm(
-            cx,
-            "customers-export",
-            "customers-export-warning",
-            &cx.link("/customers"),
-        );
+        let back = cx.link("/customers");
+        return edit::confirm(cx, "customers-export", "customers-export-warning", &back);
     } else if cx.has("id") {
         return export_one(cx);
     }

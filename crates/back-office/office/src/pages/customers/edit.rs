@@ -41,11 +41,8 @@ fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &'static 
                 ("silver", Tier::Silver),
                 ("gold", Tier::Gold),
             ];
-            input.choice(
-                tiers
-                    .map(|(key, tier)| (key.to_owned(), tier_name(cx, tier)))
-                    .into(),
-            )
+            let options = tiers.map(|(key, tier)| (key.to_owned(), tier_name(cx, tier)));
+            input.choice(options.into())
         }
         CustomerField::Phone => input.kind("tel"),
         CustomerField::Email => input.kind("email"),
@@ -150,11 +147,8 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         url
     });
 
-    cx.done_with_undo(
-        &view_url(cx, &id),
-        "customers-saved",
-        &undo_url.unwrap_or_default(),
-    )
+    let undo_url = undo_url.unwrap_or_default();
+    cx.done_with_undo(&view_url(cx, &id), "customers-saved", &undo_url)
 }
 
 pub(super) fn undo(cx: &Cx) -> PageResult {
@@ -209,15 +203,8 @@ pub(super) fn merge(cx: &Cx) -> PageResult {
         );
     }
 
-    let mut found = search(
-        cx,
-        if cx.has("q") {
-            cx.param("q")
-        } else {
-            &kept.name
-        },
-        (0, CANDIDATES_MAX),
-    )?;
+    let words = cx.given("q").unwrap_or_else(|| kept.name.clone());
+    let mut found = search(cx, &words, (0, CANDIDATES_MAX))?;
     found.retain(|it| it.id != kept.id);
 
     let body = html! {

@@ -170,11 +170,10 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     if let Some(change) = BulkChange::read(cx, &records)
         && !cx.has_errors()
     {
-        let mut changed = Vec::from_iter(
-            items
-                .iter()
-                .filter_map(|row| Some((row, change.apply(cx, &row.item)?))),
-        );
+        let mut changed = Vec::new();
+        for row in &items {
+            changed.extend(change.apply(cx, &row.item).map(|new| (row, new)));
+        }
         let skipped = items.len() - changed.len();
         if starts.is_some() {
             price::check_pending(cx, &records, &|item| {
@@ -201,17 +200,12 @@ pub(super) fn page(cx: &Cx) -> PageResult {
                     from = price::from_day(cx, day)
                 ),
             };
-            return cx.saved(
-                &cx.url("/items", &FILTERS.map(|name| (name, cx.param(name)))),
-                message,
-                &saved,
-            );
+            let back = cx.url("/items", &FILTERS.map(|name| (name, cx.param(name))));
+            return cx.saved(&back, message, &saved);
         }
 
-        let apply = form::post_here(
-            cx,
-            form::buttons(cx, t!(cx, "items-bulk-apply", count = count), ""),
-        );
+        let buttons = form::buttons(cx, t!(cx, "items-bulk-apply", count = count), "");
+        let apply = form::post_here(cx, buttons);
         preview = html! {
             @if skipped > 0 { (cx.notice(Tint::Warn, t!(cx, "items-bulk-skipped", count = skipped))) }
             (cx.card_with_aside(
@@ -286,10 +280,8 @@ fn table(
         ];
         if cx.may(Permit::Costs) {
             let margin = UnitMargin::of(records, new, row.stock.cost);
-            cells.push(DataCell::new(
-                list::margin(cx, margin),
-                margin.map(|it| it.text(cx)).unwrap_or_default(),
-            ));
+            let exported = margin.map(|it| it.text(cx)).unwrap_or_default();
+            cells.push(DataCell::new(list::margin(cx, margin), exported));
         }
         table.row(cells);
     }

@@ -26,13 +26,10 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .numeric("nav-items")
         .paged();
     for (id, name) in cx.current_page(&department_options(&records)) {
+        let items = cx.link_with("/items", "department", id);
         table.row([
             DataCell::text(name).link(&cx.link_to(PATH, id)),
-            DataCell::number(cx, counts.get(&**id).unwrap_or(&0)).link(&cx.link_with(
-                "/items",
-                "department",
-                id,
-            )),
+            DataCell::number(cx, counts.get(&**id).unwrap_or(&0)).link(&items),
         ]);
     }
 
@@ -43,19 +40,13 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         Some(it) => {
             let remove =
                 cx.action_button(&cx.url("/items/departments/remove", &id), "items-remove");
-            (
-                "items-department-rename",
-                name.value(it.name).autofocus(),
-                cx.link(PATH),
-                remove,
-            )
+            let name = name.value(it.name).autofocus();
+            ("items-department-rename", name, cx.link(PATH), remove)
         }
     };
 
-    let form = form::post(
-        &cx.url(PATH, &id),
-        html! { (name) (form::buttons(cx, "form-save", &cancel)) },
-    );
+    let fields = html! { (name) (form::buttons(cx, "form-save", &cancel)) };
+    let form = form::post(&cx.url(PATH, &id), fields);
     let editor = cx.card_with_aside(heading, remove, html! { .pad { (form) } });
     cx.page(title, html! { .two { .card { (table) } (editor) } })
 }

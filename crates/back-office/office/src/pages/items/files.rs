@@ -187,10 +187,8 @@ pub(super) fn import(cx: &Cx) -> PageResult {
         let stock = cx.host.stock(cx)?;
         let chosen = cx.fields.iter().filter(|(_, field)| !field.is_empty());
         let map = chosen.filter_map(|(name, field)| {
-            Some((
-                name.strip_prefix("column:")?.to_owned(),
-                field.replace(IGNORED, ""),
-            ))
+            let column = name.strip_prefix("column:")?;
+            Some((column.to_owned(), field.replace(IGNORED, "")))
         });
         let mut plan = Preview::read(&file.bytes, &map.collect(), &records, &stock);
 
@@ -331,17 +329,9 @@ fn columns(cx: &Cx, plan: &Preview) -> Markup {
             .hint(&column.example)
     };
 
-    let selects = plan
-        .report
-        .columns
-        .iter()
-        .take(COLUMNS_MAX)
-        .enumerate()
-        .map(select);
-    cx.card(
-        "items-import-columns",
-        html! { .pad.cols { @for select in selects { (select) } } },
-    )
+    let shown = plan.report.columns.iter().take(COLUMNS_MAX).enumerate();
+    let selects = html! { .pad.cols { @for column in shown { (select(column)) } } };
+    cx.card("items-import-columns", selects)
 }
 
 #[cfg(test)]

@@ -92,10 +92,8 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     let (key, mut tiles) = current(cx, &records);
 
     let position = |name| Some((name, tiles.iter().position(|id| id.0 == cx.param(name))?));
-    match ["first", "earlier", "later", "remove"]
-        .into_iter()
-        .find_map(position)
-    {
+    let buttons = ["first", "earlier", "later", "remove"];
+    match buttons.into_iter().find_map(position) {
         Some(("first", at)) => tiles[..=at].rotate_right(1),
         Some(("earlier", at @ 1..)) => tiles.swap(at, at - 1),
         Some(("later", at)) if at + 1 < tiles.len() => tiles.swap(at, at + 1),
@@ -103,10 +101,8 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         None if cx.posted("item").is_some() && !cx.has("reset") => {
             let find = |text: &str| super::picked(cx, &records, text).filter(|item| !item.archived);
             let item = cx.read("item", "items-bad-pick", find);
-            tiles.extend(
-                item.map(|item| item.id.clone())
-                    .filter(|id| !tiles.contains(id)),
-            );
+            let id = item.map(|item| item.id.clone());
+            tiles.extend(id.filter(|id| !tiles.contains(id)));
         }
         _ => {}
     }

@@ -34,11 +34,8 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
 
     let started = Instant::now();
     let mut seen = 0_u64;
-    for receipt in receipts
-        .iter()
-        .rev()
-        .filter(|it| it.change.currency() == cx.currency())
-    {
+    let oldest_first = receipts.iter().rev();
+    for receipt in oldest_first.filter(|it| it.change.currency() == cx.currency()) {
         if started.elapsed() > PRICING_TIME_MAX {
             is_sample = true;
             break;
@@ -52,9 +49,8 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
     }
 
     let all = if is_sample {
-        cx.report(|db| reports::sales_total(db, &month, cx.currency()))?
-            .receipts
-            .max(seen)
+        let total = cx.report(|db| reports::sales_total(db, &month, cx.currency()))?;
+        total.receipts.max(seen)
     } else {
         seen
     };

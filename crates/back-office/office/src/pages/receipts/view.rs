@@ -50,20 +50,15 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 
     let receipt = load(cx, hit)?.masked();
     let settings = Arc::unwrap_or_clone(store_site(cx, &store.to_string())?.settings);
-    let document = devices::receipt_document(
-        &receipt,
-        &devices::receipt_style(settings, PrintKind::Reprint),
-    );
+    let style = devices::receipt_style(settings, PrintKind::Reprint);
+    let document = devices::receipt_document(&receipt, &style);
     let title = DocumentTitle::Receipt(&receipt.id).localize(cx.locale);
 
     if cx.has("pdf") {
         let name = format!("receipt-{}.pdf", code.id);
         let format = DocumentFormat::Pdf;
-        return Ok(PageReply::download(
-            &name,
-            format.media_type(),
-            format.render(&document, &title),
-        ));
+        let file = format.render(&document, &title);
+        return Ok(PageReply::download(&name, format.media_type(), file));
     }
 
     let body = html! {

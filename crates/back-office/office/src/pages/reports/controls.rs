@@ -117,10 +117,8 @@ pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
     }
 
     let blank = DataCell::default;
-    table.total(
-        "reports-total",
-        [blank(), blank(), DataCell::money(cx, total), blank()],
-    );
+    let sums = [blank(), blank(), DataCell::money(cx, total), blank()];
+    table.total("reports-total", sums);
     Ok(cx.card(title, table))
 }
 
@@ -292,10 +290,8 @@ pub(super) fn loss_prevention(selection: &Selection<'_>) -> OfficeResult<Markup>
         table.row(loss_cells(selection, row, stores.get(&row.store)));
     }
 
-    Ok(cx.card(
-        title,
-        html! { .loss { (table) } small.report-note { (t!(cx, "reports-loss-note")) } },
-    ))
+    let body = html! { .loss { (table) } small.report-note { (t!(cx, "reports-loss-note")) } };
+    Ok(cx.card(title, body))
 }
 
 fn loss_cells(
@@ -335,11 +331,8 @@ fn loss_cells(
         .refunded
         .map(|it| selection.linked(DataCell::money(cx, it), &params));
     cells.push(refunded.unwrap_or_default());
-    cells.push(
-        row.unverified
-            .map(|it| DataCell::money(cx, it))
-            .unwrap_or_default(),
-    );
+    let unverified = row.unverified.map(|it| DataCell::money(cx, it));
+    cells.push(unverified.unwrap_or_default());
     cells
 }
 

@@ -191,12 +191,8 @@ fn summary(
         0
     };
 
-    let trend = trend(
-        cx,
-        total.net.minor(),
-        past,
-        &t!(cx, "reports-against", period = legend[1]),
-    );
+    let against = t!(cx, "reports-against", period = legend[1]);
+    let trend = trend(cx, total.net.minor(), past, &against);
 
     let heading = t!(cx, "reports-net");
     SalesSummary {
@@ -387,13 +383,8 @@ pub(super) fn by_period(selection: &Selection<'_>) -> OfficeResult<Markup> {
         let key = key(part);
         Some((*part, rows.iter().find(|row| row.key == key)?))
     });
-    let mut table = SalesTable::new(
-        selection,
-        "sales",
-        [title, "reports-transactions"],
-        &total,
-        &[],
-    );
+    let titles = [title, "reports-transactions"];
+    let mut table = SalesTable::new(selection, "sales", titles, &total, &[]);
     for (part, row) in cx.current_page(sold) {
         let name = DataCell::new(html! { (part.describe(cx)) }, part.first);
         table.add(selection.during(part).linked(name, &[]), row);
@@ -452,21 +443,14 @@ pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
         Ok((rows, reports::sales_total(db, filter, selection.currency)?))
     })?;
 
-    let mut sales = SalesTable::new(
-        selection,
-        "items",
-        ["reports-item", "reports-quantity"],
-        &total,
-        &rows,
-    );
+    let titles = ["reports-item", "reports-quantity"];
+    let mut sales = SalesTable::new(selection, "items", titles, &total, &rows);
     sales.table = sales.table.optional_numeric("reports-item-number");
 
     for row in &rows {
         let name = selection.linked(DataCell::text(&row.name), &[("item", &row.key)]);
-        let mut cells = sales.cells(
-            vec![name, DataCell::quantity(cx, quantity_sold(&records, row))],
-            row,
-        );
+        let quantity = DataCell::quantity(cx, quantity_sold(&records, row));
+        let mut cells = sales.cells(vec![name, quantity], row);
         let number = DataCell::text(&row.key);
         cells.push(if records.items.contains_key(&row.key.as_str().into()) {
             number.link(&cx.link_to("/items/view", &row.key))

@@ -18,14 +18,11 @@ pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
         .numeric("nav-items");
 
     for tax in records.taxes.values() {
-        let note = t!(
-            cx,
-            if tax.included {
-                "settings-tax-included"
-            } else {
-                "settings-tax-added"
-            }
-        );
+        let note = if tax.included {
+            t!(cx, "settings-tax-included")
+        } else {
+            t!(cx, "settings-tax-added")
+        };
         let items = records
             .items
             .values()
@@ -39,11 +36,8 @@ pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
         ]);
     }
 
-    cx.card_with_aside(
-        title,
-        cx.page_button("/settings/tax", Icon::Plus, "settings-tax-new"),
-        table,
-    )
+    let add = cx.page_button("/settings/tax", Icon::Plus, "settings-tax-new");
+    cx.card_with_aside(title, add, table)
 }
 
 fn read(cx: &Cx, records: &SiteRecords, old: Option<&TaxCategory>) -> Option<TaxCategory> {

@@ -166,12 +166,8 @@ pub(super) fn value(cx: &Cx) -> PageResult {
     let closing = sum(days.iter().map(|(_, totals)| totals.inventory_change()));
     let mut total = StockDayTotals::default();
     let (offset, limit) = cx.paging();
-    for (at, (day, totals)) in days
-        .iter()
-        .rev()
-        .take_while(|(day, _)| *day >= first)
-        .enumerate()
-    {
+    let newest_first = days.iter().rev().take_while(|(day, _)| *day >= first);
+    for (at, (day, totals)) in newest_first.enumerate() {
         let amounts = [
             totals.received,
             totals.cost_of_sales,

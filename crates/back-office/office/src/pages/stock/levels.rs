@@ -163,6 +163,8 @@ fn table<'a>(cx: &'a Cx, records: &SiteRecords, rows: &[Level<'_>]) -> DataTable
                 .map(|milli| quantity_cell(cx, records, &item.id, milli))
                 .unwrap_or_default()
         };
+        let unless_zero = |milli: i64| quantity((milli > 0).then_some(milli));
+        let days = stock.days_of_supply();
 
         let mut cells = Vec::from_iter(cx.has("csv").then(|| DataCell::text(&item.id)));
         cells.extend([
@@ -172,17 +174,12 @@ fn table<'a>(cx: &'a Cx, records: &SiteRecords, rows: &[Level<'_>]) -> DataTable
                 DataCell::text(&item.id).note(&t!(cx, "stock-unpublished"))
             },
             on_hand_cell(cx, item, stock),
-            stock
-                .days_of_supply()
-                .map(|days| DataCell::number(cx, days))
-                .unwrap_or_default(),
+            days.map_or_else(DataCell::default, |days| DataCell::number(cx, days)),
             quantity(item.selling.min_stock_milli),
-            quantity(Some(stock.incoming_milli).filter(|milli| *milli > 0)),
+            unless_zero(stock.incoming_milli),
         ]);
         if !cx.site.is_head_office {
-            cells.push(quantity(
-                Some(stock.reserved_milli).filter(|milli| *milli > 0),
-            ));
+            cells.push(unless_zero(stock.reserved_milli));
         }
         if cx.may(Permit::Costs) {
             cells.push(amount_cell(cx, stock.value_minor()));

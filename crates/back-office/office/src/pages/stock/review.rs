@@ -74,11 +74,8 @@ fn uncounted(
     let stock = cx.host.stock(cx)?;
 
     let mut all = Vec::new();
-    for item in records
-        .items
-        .values()
-        .filter(|item| sheet.kind.covers(item))
-    {
+    let items = records.items.values();
+    for item in items.filter(|item| sheet.kind.covers(item)) {
         let mut places = vec![(None, stock.of(&item.id).milli.unwrap_or(0))];
         if item.selling.by_lot {
             let lots = read_ledger(cx, |store| store.lots(&item.id, usize::MAX))?;
@@ -112,10 +109,8 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let counted = compare(cx, &lines)?;
     let uncounted = uncounted(cx, &records, &sheet, &lines)?;
     let value = |rows: &[Variance]| {
-        cx.money(amount(
-            cx,
-            sum(rows.iter().filter_map(|row| row.value_minor(&stock))),
-        ))
+        let minor = sum(rows.iter().filter_map(|row| row.value_minor(&stock)));
+        cx.money(amount(cx, minor))
     };
     let replaced = lines.len() - counted.len();
     let shows_uncounted = cx.has("uncounted");

@@ -215,14 +215,9 @@ fn table<'a>(
         ];
         if is_delivery {
             let cost = visible_cost(cx, line);
-            cells.push(
-                cost.map(|cost| DataCell::new(html! { (cost_text(cx, cost)) }, cost))
-                    .unwrap_or_default(),
-            );
-            cells.push(amount_cell(
-                cx,
-                cost.map(|cost| cost.value_minor(line.count.milli)),
-            ));
+            let each = cost.map(|cost| DataCell::new(html! { (cost_text(cx, cost)) }, cost));
+            let value = cost.map(|cost| cost.value_minor(line.count.milli));
+            cells.extend([each.unwrap_or_default(), amount_cell(cx, value)]);
         }
         table.row(cells);
     }

@@ -77,14 +77,11 @@ fn cells(cx: &Cx, records: &SiteRecords, transfer: &StockTransfer) -> Vec<DataCe
         small.narrow-only { (route) }
     };
 
-    let status = t!(
-        cx,
-        if is_shipped {
-            "stock-in-transit"
-        } else {
-            "stock-requested"
-        }
-    );
+    let status = if is_shipped {
+        t!(cx, "stock-in-transit")
+    } else {
+        t!(cx, "stock-requested")
+    };
 
     vec![
         DataCell::new(lines, &transfer.number),
