@@ -27,6 +27,7 @@ pub fn bars(cx: &Cx, description: &str, bars: &[ChartBar], scale: i64) -> Markup
     let values = || bars.iter().flat_map(|bar| [bar.value, bar.past]);
     let top = values().fold(scale.max(1), i64::max) as f64;
     let bottom = values().fold(0, i64::min) as f64;
+    debug_assert!(top > bottom, "the axis has a length");
     let y = |value: f64| ((top - value) / (top - bottom) * HEIGHT).round() + 8.0;
     let slot = 100.0 / bars.len().max(7) as f64;
     let x = |index: usize, offset: f64| format!("{:.2}%", (index as f64 + offset) * slot);

@@ -312,6 +312,8 @@ fn parse_pairs(encoded: &[u8]) -> Vec<(String, String)> {
 }
 
 async fn read_form(cx: &mut Cx, body: Body) -> OfficeResult<()> {
+    debug_assert!(cx.is_post && cx.fields.is_empty(), "a body is read once");
+
     let (bytes_max, timeout) = if cx.may(Permit::Catalog) {
         (EDITOR_BODY_BYTES_MAX, BODY_TIMEOUT)
     } else if cx.may(Permit::View) {
@@ -356,6 +358,9 @@ async fn read_multipart(cx: &mut Cx, bytes: Bytes, boundary: String) -> multer::
 
 fn dispatch(cx: &Cx, route: Option<PageRoute>) -> PageResult {
     let route = route.ok_or(OfficeError::NotFound)?;
+    // The body of a user who may not use the route was never read.
+    debug_assert!(cx.may(route.permit) || cx.fields.is_empty());
+
     if cx.may(route.permit) {
         let reply = (route.page)(cx)?;
         cx.export.take().unwrap_or(Ok(reply))

@@ -253,6 +253,7 @@ impl Render for DataTable<'_> {
             return html! { p.empty { (self.empty) } };
         }
 
+        debug_assert!(!self.columns.is_empty(), "rows need columns to be shown");
         let has_more = self.is_paged && self.rows.len() > PAGE_ROWS;
         let shown = if has_more { PAGE_ROWS } else { self.rows.len() };
         html! {

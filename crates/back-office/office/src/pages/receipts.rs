@@ -74,6 +74,8 @@ pub(crate) fn load_receipts(
         while let Some(from) = seqs.pop_first() {
             let until = seqs.range(..from + PAGE_ENTRIES).next_back();
             let count = until.unwrap_or(&from) - from + 1;
+            debug_assert!(count <= PAGE_ENTRIES, "a read is bounded");
+
             for entry in cx.host.journal_page(store, lane, from, count as usize)? {
                 if entry.seq == from || seqs.remove(&entry.seq) {
                     let key = (store, lane, entry.seq);

@@ -56,6 +56,7 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
     };
 
     // Only a sample may have been priced, so its figures are scaled to all receipts.
+    debug_assert!(seen <= all, "a sample is only ever scaled up");
     let scale = |part: i64| {
         i64::try_from(i128::from(part) * i128::from(all) / i128::from(seen.max(1)))
             .unwrap_or(i64::MAX)

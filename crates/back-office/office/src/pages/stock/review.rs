@@ -52,6 +52,8 @@ fn compare(cx: &Cx, lines: &[WorksheetLine]) -> OfficeResult<Vec<Variance>> {
                 .map(|line| store.expected_milli(line))
                 .collect()
         })?;
+        debug_assert_eq!(expected.len(), batch.len());
+
         all.extend(batch.iter().zip(expected).filter_map(|(line, expected)| {
             Some(Variance {
                 item: line.item.clone(),
