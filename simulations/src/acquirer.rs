@@ -70,7 +70,11 @@ async fn import_report(store: &Store, results: &[CardResult], turn: usize) {
         return;
     };
 
-    let import = async move |lane: Lane| lane.import_card_results("manager", report, false).await;
+    let import = async move |lane: Lane| {
+        lane.changes
+            .import_card_results("manager", report, false)
+            .await
+    };
     // The lane may be frozen or stopped. The next import repeats the results.
     let _ = tokio::time::timeout(WEBHOOK_INTERVAL, process.run_in_process(import)).await;
 }

@@ -130,7 +130,10 @@ impl Shop {
             let mut heads = Vec::new();
             for (register, slot) in self.store.slots().iter().enumerate() {
                 if self.unplugged != Some(register) {
-                    heads.push(slot.process().map(|process| process.lane.journal().heads()));
+                    heads.push(
+                        slot.process()
+                            .map(|process| process.lane.store.journal().heads()),
+                    );
                 }
             }
             if heads.iter().all(|held| held.is_some() && *held == heads[0]) {
@@ -408,7 +411,7 @@ impl Shop {
         let expected = self.books.sum(|_| true);
 
         for (slot, process) in self.store.running_lanes() {
-            let (books, tallies) = process.lane.view_committed(|store| {
+            let (books, tallies) = process.lane.store.view_committed(|store| {
                 let day = self.day.parse().expect("the day was formatted");
                 Ok((store.books(None, None)?, store.tallies(&day)?))
             })?;

@@ -72,6 +72,7 @@ impl TwoStores {
             store.running_lanes().iter().all(|(_, process)| {
                 let found = process
                     .lane
+                    .store
                     .view_tentative(|view| view.resolve_customer(&CUSTOMER.into()));
                 matches!(found, Ok(Some(_)))
             })
@@ -109,14 +110,14 @@ impl TwoStores {
         // Send a cash payment first, to complete any sale that an earlier process left open.
         for command in [&sign_in, &CASH].into_iter().chain(commands) {
             let requested_at = Instant::now();
-            let waits = process.lane.reservation_wait_stats();
+            let waits = process.lane.store.reservation_wait_stats();
             let response = process.execute_command(command.clone()).await;
             if response.is_some() {
                 self.stores[0].check_latency(
                     slot,
                     command,
                     requested_at,
-                    process.lane.reservation_wait_stats() != waits,
+                    process.lane.store.reservation_wait_stats() != waits,
                 );
             }
             let printed = match response {

@@ -535,6 +535,7 @@ impl FaultDriver {
         }
         let applied = process
             .lane
+            .store
             .view_committed(|view| view.entry_count())
             .unwrap_or(0);
         sleep_until(end).await;
@@ -633,6 +634,7 @@ impl FaultDriver {
         let fault_id = self.record_start(&[&slot]);
         let before = process
             .lane
+            .store
             .view_tentative(|view| Ok(catalog::Reference::version(view)))
             .unwrap_or_default();
         let began = Instant::now();
@@ -650,7 +652,7 @@ impl FaultDriver {
         if !slot.is_current_incarnation(process.run) {
             return;
         }
-        let Ok(read) = process.lane.view_tentative(PriceList::read) else {
+        let Ok(read) = process.lane.store.view_tentative(PriceList::read) else {
             return;
         };
         let is_shown = prices
@@ -659,6 +661,7 @@ impl FaultDriver {
         // If another change set arrived in the meantime, it may be newer.
         let since = process
             .lane
+            .store
             .view_tentative(|view| view.change_sets_since(before));
         let is_only_change = since.is_ok_and(|since| since.len() <= 1);
         match result {

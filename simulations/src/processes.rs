@@ -64,7 +64,7 @@ fn term(process: &SimProcess) -> u64 {
 async fn change_prices(process: &SimProcess) {
     let (records, _) = fixtures::random_prices(&mut SimRng::new(5), 1);
     let version = process.edit(Edit::new("manager", records)).await;
-    let committed = process.lane.view_committed(|view| Ok(view.version()));
+    let committed = process.lane.store.view_committed(|view| Ok(view.version()));
     assert_eq!(version.unwrap().unwrap(), committed.unwrap());
 }
 
@@ -76,7 +76,7 @@ fn a_frozen_leader_is_replaced_and_follows_when_it_wakes_up() {
             let old_term = term(&old_process);
             store.freeze_lane(&old);
             sleep(Duration::from_secs(3)).await;
-            let view = old_process.lane.view();
+            let view = old_process.lane.store.view();
             assert!(
                 view.borrow().status.is_leader,
                 "the frozen leader should not have noticed"
@@ -168,6 +168,7 @@ fn an_import_is_atomic_wherever_the_power_fails() {
             let counts = store.running_lanes().into_iter().map(|(_, process)| {
                 let items = process
                     .lane
+                    .store
                     .view_tentative(|view| view.items_after(Some(&"X".into()), ITEMS));
                 items
                     .unwrap()

@@ -324,7 +324,7 @@ impl Run {
             let lanes = self.store.running_lanes();
             lanes
                 .iter()
-                .all(|(_, process)| process.lane.raft_status().members.len() >= lanes.len())
+                .all(|(_, process)| process.lane.store.raft_status().members.len() >= lanes.len())
         };
         while !is_formed() {
             sleep(POLL_INTERVAL).await;

@@ -585,7 +585,11 @@ impl Store {
         }
         match started {
             Ok(Boot::Running(lane)) => {
-                self.record_identity(slot, lane.identity().lane, lane.identity().number);
+                self.record_identity(
+                    slot,
+                    lane.store.identity().lane,
+                    lane.store.identity().number,
+                );
                 let since = Instant::now();
                 slot.state().phase = LanePhase::Open { since };
                 slot.record_event(format!("is running as process {run}"));
@@ -872,7 +876,7 @@ impl Store {
             known_lanes: vec![contact],
             limit: JOIN_TIMEOUT,
         };
-        let epoch = || Epoch::of(process.lane.raft_status().applied);
+        let epoch = || Epoch::of(process.lane.store.raft_status().applied);
         let first_epoch = epoch();
         let requested_us = self.timeline.elapsed_us();
         let joined = async move { join(deps).await.map_err(|error| error.to_string()) };

@@ -154,7 +154,7 @@ fn wait_for_databases(dir: &Path) {
 }
 
 fn announce(running: &RunningLane, json: bool) {
-    let identity = running.lane.identity();
+    let identity = running.lane.store.identity();
     let network = &running.lane.providers().network;
     if json {
         let line = json!({

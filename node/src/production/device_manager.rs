@@ -85,8 +85,8 @@ impl DeviceManager {
         lane: &Lane,
         request: DeviceRequest,
     ) -> Result<DeviceReply, LaneProblem> {
-        let author = lane.require_permit(admin::Permit::Manage)?.name;
-        let language = lane.view().borrow().language;
+        let author = lane.access.require_permit(admin::Permit::Manage)?.name;
+        let language = lane.store.view().borrow().language;
         let reply = async {
             match request {
                 DeviceRequest::Show => {}
@@ -215,7 +215,7 @@ impl DeviceManager {
         let before = stored.describe(kind);
         let after = new.describe(kind);
         if after.as_deref().is_some_and(catalog::contains_card_data) {
-            let language = lane.view().borrow().language;
+            let language = lane.store.view().borrow().language;
             return Err(LaneProblem::from_refusal(Refusal::CardData, language).into());
         }
         self.attach(lane, kind, &new).await?;
@@ -231,7 +231,7 @@ impl DeviceManager {
                 before,
                 after,
             };
-            lane.audit_device_change(author, change).await;
+            lane.checkout.audit_device_change(author, change).await;
         }
         match standalone {
             Some(is_on) => edit_settings(lane, author, |it| it.standalone_terminal = is_on).await,
@@ -246,11 +246,15 @@ impl DeviceManager {
         stored: &StoredDevices,
     ) -> Result<(), LaneProblem> {
         match kind {
-            DeviceKind::Printer => lane.attach_printer(self.printer(stored)),
-            DeviceKind::Scale => lane.attach_scale(self.scale(stored).map(|it| it as _)),
+            DeviceKind::Printer => lane.checkout.attach_printer(self.printer(stored)),
+            DeviceKind::Scale => lane
+                .checkout
+                .attach_scale(self.scale(stored).map(|it| it as _)),
             DeviceKind::Terminal => {
-                let terminal = self.terminal(stored, lane.identity());
-                lane.attach_terminal(terminal.map(|it| it as _)).await?;
+                let terminal = self.terminal(stored, lane.store.identity());
+                lane.checkout
+                    .attach_terminal(terminal.map(|it| it as _))
+                    .await?;
             }
             DeviceKind::Mail => {}
         }
@@ -292,23 +296,23 @@ impl DeviceManager {
         let stored = self.stored.lock().await.clone();
         match kind {
             DeviceKind::Printer => {
-                lane.print_test_page().await?;
+                lane.receipts.print_test_page().await?;
                 Ok(device::TEST_PAGE_SENT.localize(language).to_owned())
             }
             DeviceKind::Terminal => {
-                let terminal = self.terminal(&stored, lane.identity());
+                let terminal = self.terminal(&stored, lane.store.identity());
                 let terminal = terminal.ok_or(device::NOT_SET_UP)?;
-                if lane.working_register().cards.in_flight.is_some() {
+                if lane.store.working_register().cards.in_flight.is_some() {
                     return Err(device::TERMINAL_IN_USE.into());
                 }
-                let checked = terminal.check(lane.view().borrow().now, language);
+                let checked = terminal.check(lane.store.view().borrow().now, language);
                 checked.await?;
                 Ok(device::TERMINAL_READY.localize(language).to_owned())
             }
             DeviceKind::Scale => {
                 match self.scale(&stored).ok_or(device::NOT_SET_UP)?.read().await {
                     Ok(weight) => {
-                        let weight = lane.view().borrow().locale().format_decimal(weight);
+                        let weight = lane.store.view().borrow().locale().format_decimal(weight);
                         Ok(device::ScaleReads { weight }.localize(language))
                     }
                     Err(ScaleError::Empty) => Ok(device::SCALE_EMPTY.localize(language).to_owned()),
@@ -354,7 +358,7 @@ impl DeviceManager {
 }
 
 fn settings(lane: &Lane) -> Result<Settings, DeviceFailure> {
-    let settings = lane.settings();
+    let settings = lane.store.settings();
     settings.map(Arc::unwrap_or_clone).map_err(not_saved)
 }
 
@@ -369,7 +373,7 @@ async fn edit_settings(
     change(&mut after);
     if after != before {
         let edit = Edit::new(author, vec![Record::Settings(after)]);
-        lane.edit(edit).await.map_err(not_saved)?;
+        lane.store.edit(edit).await.map_err(not_saved)?;
     }
     Ok(())
 }

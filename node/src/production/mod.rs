@@ -358,7 +358,7 @@ pub async fn start_lane_with(
             StartError::Lane(error)
         }
     })?;
-    lane.set_release_status(releases.status());
+    lane.monitoring.set_release_status(releases.status());
 
     let token = api_token(&disk)?;
     let api_url = format!("http://{address}");

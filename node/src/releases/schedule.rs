@@ -85,7 +85,7 @@ pub async fn restart_due(dir: &Path, server: &WindowServer) {
     tokio::select! {
         biased;
         () = report_health(&lane) => {}
-        () = schedule.wait() => lane.stay_unlocked_at_close(),
+        () = schedule.wait() => lane.checkout.stay_unlocked_at_close(),
     }
 }
 
@@ -93,10 +93,13 @@ pub async fn restart_due(dir: &Path, server: &WindowServer) {
 async fn report_health(lane: &Lane) {
     loop {
         // Any answer shows that the register's task is running.
-        let _ = lane.look_up_command(String::new()).await;
+        let _ = lane.checkout.look_up_command(String::new()).await;
 
-        if let Ok(items) = lane.view_tentative(|store| store.items_after(None, 1)) {
-            let price = items.first().map(|item| lane.check_price(&item.id.0));
+        if let Ok(items) = lane
+            .store
+            .view_tentative(|store| store.items_after(None, 1))
+        {
+            let price = items.first().map(|item| lane.store.check_price(&item.id.0));
             if !matches!(price, Some(Err(LaneProblem::Unavailable { .. }))) {
                 send_heartbeat();
             }
@@ -118,7 +121,7 @@ impl Drop for Schedule {
     fn drop(&mut self) {
         // The launcher also stops a lane to change releases, for example when the window has failed.
         if self.releases.state().current != self.release {
-            self.lane.stay_unlocked_at_close();
+            self.lane.checkout.stay_unlocked_at_close();
         }
     }
 }
@@ -142,8 +145,11 @@ impl Schedule {
 
     /// Returns whether the lane must restart now.
     async fn step(&self, uptime: Duration) -> anyhow::Result<bool> {
-        let view = self.lane.view().borrow().clone();
-        let cluster_version = self.lane.view_committed(|store| store.cluster_version())?;
+        let view = self.lane.store.view().borrow().clone();
+        let cluster_version = self
+            .lane
+            .store
+            .view_committed(|store| store.cluster_version())?;
         self.report_failures().await?;
         self.follow_setting()?;
         self.advance_trial(&view, cluster_version)?;
@@ -188,18 +194,21 @@ impl Schedule {
         let now_ms = self.lane.providers().clock.wall_ms();
 
         pace.is_turn(rank, lanes.len(), now_ms)
-            && self.lane.idle_time() >= pace.quiet
-            && !self.lane.working_register().has_sale()
-            && !self.lane.is_office_kiosk_open()
+            && self.lane.checkout.idle_time() >= pace.quiet
+            && !self.lane.store.working_register().has_sale()
+            && !self.lane.access.is_office_kiosk_open()
     }
 
     async fn report_failures(&self) -> anyhow::Result<()> {
-        self.lane.set_release_status(self.releases.status());
+        self.lane
+            .monitoring
+            .set_release_status(self.releases.status());
 
         let state = self.releases.state();
         if let Some((release, problem)) = state.failures.get(state.reported) {
             let reported = self
                 .lane
+                .monitoring
                 .report_failed_update(release.to_string(), *problem);
             // A lane that cannot write its journal must still be able to update. It reports later.
             if let Ok(Ok(())) = tokio::time::timeout(minute() / 6, reported).await {
@@ -211,7 +220,7 @@ impl Schedule {
 
     /// Passes a new `release` setting to the updater. Choosing a release that failed earlier tries it again.
     fn follow_setting(&self) -> anyhow::Result<()> {
-        let setting = &self.lane.settings()?.release;
+        let setting = &self.lane.store.settings()?.release;
         if *setting == self.releases.setting() {
             return Ok(());
         }
@@ -236,9 +245,10 @@ impl Schedule {
     fn advance_trial(&self, view: &LaneView, cluster_version: u16) -> anyhow::Result<()> {
         let today = view
             .now
-            .business_day_starting_at(self.lane.settings()?.day_starts_at_hour);
+            .business_day_starting_at(self.lane.store.settings()?.day_starts_at_hour);
         let has_traded = self
             .lane
+            .store
             .view_tentative(|store| store.has_traded_on(today))?;
 
         Ok(self.releases.change(|state| {

@@ -31,7 +31,7 @@ pub(super) fn card_request_number(done: &CommandOutput) -> Option<u64> {
 /// Returns the events that a lane journaled after `seq`, or `None` if the journal cannot be read right now.
 fn events_after(process: &SimProcess, seq: u64) -> Option<CommandOutput> {
     let lane = process.lane_id();
-    let journal = process.lane.journal();
+    let journal = process.lane.store.journal();
     // After an outage, hundreds of the acquirer's results can lie between a request and its response.
     let entries = journal.read(lane, seq + 1, usize::MAX, usize::MAX).ok()?;
     let mut result = CommandOutput {

@@ -366,7 +366,7 @@ impl SimCashier {
         }
 
         if let Some(process) = self.slot.process() {
-            self.cash.inherit(&process.lane.working_register());
+            self.cash.inherit(&process.lane.store.working_register());
         }
     }
 
@@ -494,7 +494,7 @@ impl SimCashier {
 
     /// Returns the lane's open cart, if its process is running.
     fn open_cart(&self) -> Option<model::Cart> {
-        self.slot.process()?.lane.working_register().cart
+        self.slot.process()?.lane.store.working_register().cart
     }
 
     /// Notes that the next command may raise an exception of this kind.

@@ -65,7 +65,7 @@ impl SimCashier {
 
         let mut is_at_open_lane = false;
         for (slot, process) in store.running_lanes() {
-            if place.is_covered_by(&process.lane.journal().heads()) {
+            if place.is_covered_by(&process.lane.store.journal().heads()) {
                 // A lane that has just been switched on may be the one that brings the card.
                 if !slot.is_open_for(WARM_UP / 2) {
                     return false;

@@ -92,6 +92,7 @@ impl SimCashier {
             && store.running_lanes().iter().all(|(_, process)| {
                 let found = process
                     .lane
+                    .store
                     .query(|it| it.store.resolve_customer(&customer.into()));
                 !matches!(found, Ok(Some(_)))
             })

@@ -65,10 +65,10 @@ impl SimCashier {
         let Some(process) = self.slot.process() else {
             return BTreeMap::new();
         };
-        let mut heads = process.lane.journal().heads();
+        let mut heads = process.lane.store.journal().heads();
         // A peer's journal may be replicated before that peer is admitted to the store, so skip unknown
         // lanes.
-        if let Ok(lanes) = process.lane.view_committed(|view| view.lanes()) {
+        if let Ok(lanes) = process.lane.store.view_committed(|view| view.lanes()) {
             let own = process.lane_id();
             heads.retain(|id, _| *id == own || lanes.iter().any(|known| known.lane == *id));
         }
@@ -223,7 +223,7 @@ impl SimCashier {
         let employee = self
             .slot
             .process()
-            .and_then(|process| Some(process.lane.working_register().cashier?.employee));
+            .and_then(|process| Some(process.lane.store.working_register().cashier?.employee));
         let mut response = None;
         if let Some(employee) = employee {
             let command = sign_in_as(&employee.0);
@@ -257,17 +257,17 @@ impl SimCashier {
         let running = self.process.wait_for(Option::is_some).await.ok()?.clone();
         let SimProcess { lane, run, .. } = running?;
         let sent_at = Instant::now();
-        let waits = lane.reservation_wait_stats();
+        let waits = lane.store.reservation_wait_stats();
         let response = tokio::select! {
             biased;
             _ = self.process.changed() => return None,
-            response = lane.execute(request.clone()) => response,
+            response = lane.checkout.execute(request.clone()) => response,
         };
         if !self.slot.is_current_incarnation(run) {
             return None;
         }
         tracing::trace!("{} {:?} -> {response:?}", self.slot.name, request.command);
-        let has_reserved = lane.reservation_wait_stats() != waits;
+        let has_reserved = lane.store.reservation_wait_stats() != waits;
         self.store
             .check_latency(&self.slot, &request.command, sent_at, has_reserved);
         if response.is_ok() {

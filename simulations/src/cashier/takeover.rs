@@ -37,7 +37,7 @@ impl SimCashier {
     pub(super) async fn run_interrupted_sale(&mut self) {
         let store = self.store.clone();
         let has_voters = store.leader().is_some_and(|(_, leader)| {
-            let raft = leader.lane.raft_status();
+            let raft = leader.lane.store.raft_status();
             raft.voters.len() >= 3 && !raft.is_changing
         });
         if !has_voters {

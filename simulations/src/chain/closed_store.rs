@@ -70,7 +70,7 @@ impl TwoStores {
     fn expect_balances(&self, key: &str, expected: [i64; 2]) -> Result<()> {
         for (store, expected) in expected.into_iter().enumerate() {
             let lane = self.register(store)?.lane;
-            let found = lane.view_committed(|view| view.credit_minor(key))?;
+            let found = lane.store.view_committed(|view| view.credit_minor(key))?;
             let what = format!("store {store} should hold {expected} of {key}");
             self.expect(found.unwrap_or(0) == expected, found, &what);
         }
@@ -79,7 +79,8 @@ impl TwoStores {
 
     async fn expect_card_lookup(&self, store: usize, minor: i64) -> Result<()> {
         let process = self.register(store)?;
-        let look_up = async |lane: lane::Lane| lane.gift_card_balance(GIFT_CARD).await.ok();
+        let look_up =
+            async |lane: lane::Lane| lane.checkout.gift_card_balance(GIFT_CARD).await.ok();
         let found = process.run_in_process(look_up).await.flatten();
 
         let what = format!("a lookup in store {store} should show {minor} cents");
@@ -109,7 +110,8 @@ impl TwoStores {
         ];
         self.run(SECOND, &sale).await?;
 
-        let look_up = async |lane: lane::Lane| lane.customer_profile(&CUSTOMER.into()).await.ok();
+        let look_up =
+            async |lane: lane::Lane| lane.customers.customer_profile(&CUSTOMER.into()).await.ok();
         let profile = self.register(SECOND)?.run_in_process(look_up).await;
         let points = profile.flatten().map(|profile| profile.points);
         self.expect(points == Some(POINTS), points, "all points should be shown");

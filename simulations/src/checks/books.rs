@@ -58,6 +58,7 @@ pub fn check_books(store: &Store) -> anyhow::Result<()> {
     for (slot, process) in store.running_lanes() {
         let (booked, broken) = process
             .lane
+            .store
             .view_committed(|view| Ok((card_clearing_minor(view)?, view.check_invariants()?)))?;
         let mut wrong = terminals
             .compare("the card clearing postings", booked)

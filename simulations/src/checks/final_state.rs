@@ -259,7 +259,7 @@ fn read_snapshot(
     counted: &[&AcknowledgedSale],
     before: Option<&LaneSnapshot>,
 ) -> Result<LaneSnapshot> {
-    let heads = lane.journal().heads();
+    let heads = lane.store.journal().heads();
     let mut journals = Journals::new();
     for id in heads.keys() {
         let entries = read_journal(lane, *id)?;
@@ -280,7 +280,7 @@ fn read_snapshot(
             known.unwrap_or_else(|| Arc::new(Applied::from_entries(entries)))
         }
     };
-    let snapshot = lane.read_committed(|tables| {
+    let snapshot = lane.store.read_committed(|tables| {
         let view = StoreView::new(tables);
         let totals = view.daily_totals()?.into_iter();
         let lanes = view.lanes()?;
@@ -294,13 +294,13 @@ fn read_snapshot(
         });
         Ok(LaneSnapshot {
             name: name.to_owned(),
-            lane: lane.identity().lane,
+            lane: lane.store.identity().lane,
             applied,
             totals: totals
                 .map(|(day, lane, total)| ((day, lane), total.figures()))
                 .collect(),
             reports: reports(tables)?,
-            period: lane.working_register().period,
+            period: lane.store.working_register().period,
             stock: stock.collect::<Result<_, TableError>>()?,
             recounts: Vec::from_iter(
                 view.recounts(PAGE_SIZE)?
@@ -322,7 +322,7 @@ fn read_snapshot(
                 .filter(|it| it.is_member())
                 .map(|it| (it.lane, it.number))
                 .collect(),
-            register: lane.view().borrow().register.clone(),
+            register: lane.store.view().borrow().register.clone(),
             journals,
             heads,
         })
@@ -332,7 +332,7 @@ fn read_snapshot(
 
 /// Returns whether a lane's state holds exactly these entries, without loading a second copy of all of them.
 fn has_applied(lane: &Lane, expected: &[(u64, Entry)]) -> Result<bool> {
-    Ok(lane.view_committed(|view| {
+    Ok(lane.store.view_committed(|view| {
         let mut after = 0;
         for page in expected.chunks(PAGE_SIZE) {
             if view.entries_after(after, page.len())? != page {
@@ -377,7 +377,10 @@ pub fn read_journal(lane: &Lane, owner: LaneId) -> Result<Vec<Entry>> {
     let mut entries: Vec<Entry> = Vec::new();
     loop {
         let from = entries.last().map_or(1, |entry| entry.seq + 1);
-        let page = lane.journal().read(owner, from, PAGE_SIZE, PAGE_BYTES)?;
+        let page = lane
+            .store
+            .journal()
+            .read(owner, from, PAGE_SIZE, PAGE_BYTES)?;
         if page.is_empty() {
             return Ok(entries);
         }

@@ -71,7 +71,7 @@ pub fn inspect(store: &Store) -> BTreeSet<InspectedDamage> {
 fn inspect_journals(process: &SimProcess) -> Findings {
     let view = process.view();
     let mut findings = Findings::new();
-    for owner in process.lane.journal().heads().into_keys() {
+    for owner in process.lane.store.journal().heads().into_keys() {
         match read_journal(&process.lane, owner) {
             Ok(entries) if owner == view.lane => {
                 let mut register = Register::default();
@@ -107,7 +107,7 @@ fn inspect_journals(process: &SimProcess) -> Findings {
 }
 
 fn inspect_state(slot: &LaneSlot, process: &SimProcess) -> Findings {
-    let findings = process.lane.read_committed(|tables| {
+    let findings = process.lane.store.read_committed(|tables| {
         let mut findings = Findings::new();
         if stored_hash(tables)? != compute_hash(tables)? {
             let message = "its state hash does not match its rows".to_owned();

@@ -64,7 +64,7 @@ fn settled_seq(status: &LaneStatus) -> u64 {
 
 /// Returns the last entry of its own journal that a lane has applied.
 pub(super) fn applied_seq(lane: &lane::Lane) -> u64 {
-    super::lost_lanes::applied_entry_count(lane, lane.identity().lane).unwrap_or(0)
+    super::lost_lanes::applied_entry_count(lane, lane.store.identity().lane).unwrap_or(0)
 }
 
 /// Returns whether a lane has started a newer epoch on the other side of a partition. The lane must then stop

@@ -40,7 +40,7 @@ type Journals = BTreeMap<LaneId, Vec<Entry>>;
 
 /// Returns how many of `owner`'s entries the store has applied, as far as `lane` knows.
 pub fn applied_entry_count(lane: &Lane, owner: LaneId) -> Result<Seq, LaneError> {
-    let record = lane.view_committed(|view| view.lane(owner))?;
+    let record = lane.store.view_committed(|view| view.lane(owner))?;
     Ok(record.map_or(0, |record| record.head.next_seq - 1))
 }
 
@@ -90,7 +90,7 @@ pub fn unsalvaged_branch(store: &Store) -> Option<String> {
     for (lane, forked) in store.forked_lanes() {
         let applied = applied_of_lane(store, lane).ok()?;
         for (slot, process) in store.running_lanes() {
-            let head = process.lane.journal().head(lane);
+            let head = process.lane.store.journal().head(lane);
             let last = applied.iter().find(|entry| entry.seq + 1 == head.next_seq);
             if last.is_some_and(|entry| entry.hash() != head.hash) {
                 return Some(format!(

@@ -119,7 +119,11 @@ impl Monitor {
         {
             self.books_checked_at = most;
             // A lane whose disk is failing cannot be read, which other checks cover.
-            if let Ok(wrong) = process.lane.view_committed(|view| view.check_invariants()) {
+            if let Ok(wrong) = process
+                .lane
+                .store
+                .view_committed(|view| view.check_invariants())
+            {
                 slot.judge(Check::Money, wrong.into_iter().next());
             }
         }
@@ -203,7 +207,7 @@ impl Monitor {
             follows_since: status.leader.is_some().then_some(process.started_at),
             term: 0,
             // The founding lane is a voter from the start, and a clone inherits the original's role.
-            voted: process.lane.identity().number == 1 || slot.has_twin(),
+            voted: process.lane.store.identity().number == 1 || slot.has_twin(),
             stopped: false,
             progress: (0, 0),
             stalled_at: Instant::now(),
@@ -229,7 +233,7 @@ impl Monitor {
             seen.term = seen.term.max(status.term);
         }
 
-        let raft = process.lane.raft_status();
+        let raft = process.lane.store.raft_status();
         let votes = raft.voters.contains(&raft.me)
             && status.lanes.iter().any(|lane| lane.this_lane && lane.voter);
         if status.leader.is_some() {
@@ -351,7 +355,8 @@ impl Monitor {
 
 /// Returns whether the run was halted during a sale, which then keeps its reservations.
 fn has_halted_sale(store: &Store) -> bool {
-    let has_cart = |(_, process): &RunningLane| process.lane.working_register().cart.is_some();
+    let has_cart =
+        |(_, process): &RunningLane| process.lane.store.working_register().cart.is_some();
     store.steering.is_halted() && store.running_lanes().iter().any(has_cart)
 }
 
@@ -374,7 +379,7 @@ pub fn sample(status: &api::LaneStatus) -> LaneSample {
 
 /// Returns the state hash at each log index after `seen`.
 fn hashes_after(lane: &Lane, seen: u64) -> Result<Vec<(u64, StateHash)>, LaneError> {
-    let rows = lane.read_committed(|tables| {
+    let rows = lane.store.read_committed(|tables| {
         let from = (seen + 1).to_be_bytes();
         tables.scan(Table::HashAt, &from, HASHES_PER_POLL)
     })?;
@@ -410,7 +415,7 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
         let newer = hashes_after(&process.lane, status.applied_index).unwrap_or_default();
         applied.extend(newer.last().map(|(index, _)| *index));
         applied.insert(status.applied_index);
-        let mut held = process.lane.journal().heads();
+        let mut held = process.lane.store.journal().heads();
         let own = held.get(&process.lane_id());
         if own.is_some_and(|head| head.next_seq > status.journal_seq + 1) {
             // The lane has just made a sale, and its status does not reflect it yet.
@@ -439,7 +444,8 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
     if applied.len() != 1 {
         return Some(format!("the lanes have applied up to {applied:?}"));
     }
-    let hash = |(_, process): &RunningLane| process.lane.read_committed(ledger::stored_hash).ok();
+    let hash =
+        |(_, process): &RunningLane| process.lane.store.read_committed(ledger::stored_hash).ok();
     if store.may_have_forks()
         && running
             .array_windows()
@@ -466,7 +472,9 @@ pub async fn wait_until_settled(stores: &[Arc<Store>], poll_interval: Duration) 
 
 /// Returns the customers in a lane's directory, with `None` for an erased one.
 fn customers_of(lane: &Lane) -> Vec<Option<catalog::Customer>> {
-    let records = lane.view_tentative(|view| view.customer_records_after(None, usize::MAX));
+    let records = lane
+        .store
+        .view_tentative(|view| view.customer_records_after(None, usize::MAX));
     Vec::from_iter(records.unwrap_or_default().iter().map(|it| it.customer()))
 }
 
@@ -502,6 +510,7 @@ fn pending_work_at(
     }
     let cards = process
         .lane
+        .store
         .view_tentative(|it| Ok((it.exposure()?.payments, it.due_write_offs()?.len())));
     if let Ok((waiting, unposted)) = cards
         && (waiting, unposted) != (0, 0)
@@ -525,6 +534,7 @@ fn pending_work_at(
     };
     if let Ok(Some(behind)) = process
         .lane
+        .store
         .view_committed(|view| view.lanes_blocking(gate))
     {
         return Some(format!("{behind} were not updated"));
@@ -535,7 +545,7 @@ fn pending_work_at(
 
     // The head office lag in the lane's status can be slightly out of date, so also compute the lag from the
     // applied state. Read errors are reported by another check.
-    let applied = process.lane.view_committed(|view| view.entry_count());
+    let applied = process.lane.store.view_committed(|view| view.entry_count());
     let backlog = applied.map_or(0, |it| {
         it.abs_diff(store.office.acknowledged_entries(store.id))
     });
@@ -546,7 +556,7 @@ fn pending_work_at(
 /// Describes a payment that a lost lane left unfinished, if the store has not reported it yet.
 fn unreported_payment(store: &Store, process: &SimProcess) -> Option<String> {
     store.lost_lanes().into_iter().find_map(|lost| {
-        let unreported = process.lane.view_committed(|view| {
+        let unreported = process.lane.store.view_committed(|view| {
             let record = view.lane(lost.lane)?;
             record.map_or(Ok(Vec::new()), |record| {
                 view.unreported_stranded_sales(&record, false)
@@ -567,6 +577,7 @@ fn leaked_reservation(store: &Store, process: &SimProcess) -> Option<String> {
     );
     let (escrows, totals) = process
         .lane
+        .store
         .view_committed(|view| Ok((view.escrows()?, view.reservation_totals()?)))
         .ok()?;
     store

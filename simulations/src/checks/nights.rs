@@ -141,9 +141,10 @@ impl Figures {
         self.ends.iter().all(|(id, end)| {
             let from = evening.ends.get(id).copied().unwrap_or(1);
             let count = (end - from) as usize;
-            let later = lane
-                .journal()
-                .read(*id, from, count.min(IDLE_ENTRIES_MAX), usize::MAX);
+            let later =
+                lane.store
+                    .journal()
+                    .read(*id, from, count.min(IDLE_ENTRIES_MAX), usize::MAX);
             count == 0
                 || later.is_ok_and(|later| later.len() == count && !later.iter().any(is_business))
         })
@@ -186,7 +187,7 @@ fn is_business(entry: &Entry) -> bool {
 
 /// Returns whether a lane has applied no business after its first `entries` entries.
 fn is_idle_since(lane: &Lane, entries: u64) -> bool {
-    let is_idle = lane.view_committed(|view| {
+    let is_idle = lane.store.view_committed(|view| {
         let later = view.entries_after(entries, IDLE_ENTRIES_MAX)?;
         let is_complete = entries + later.len() as u64 >= view.entry_count()?;
         Ok(is_complete && !later.iter().any(|(_, entry)| is_business(entry)))
@@ -213,7 +214,7 @@ struct Inner {
 impl Inner {
     /// Compares a lane with the evenings and returns its figures, unless it is behind or cannot be read.
     fn compare(&self, store: &Store, slot: &LaneSlot, lane: &Lane) -> Option<Figures> {
-        let index = lane.raft_status().applied;
+        let index = lane.store.raft_status().applied;
         let is_behind = self
             .evenings
             .get(&false)
@@ -224,6 +225,7 @@ impl Inner {
         }
 
         let figures = lane
+            .store
             .read_committed(|tables| Figures::read(tables, index))
             .ok()??;
         for evening in self.evenings.values() {
@@ -288,7 +290,7 @@ impl Nights {
         }
 
         for (slot, process) in store.running_lanes() {
-            let epoch = Epoch::of(process.lane.raft_status().applied);
+            let epoch = Epoch::of(process.lane.store.raft_status().applied);
             let key = (
                 slot.name.clone(),
                 process.run,

@@ -42,7 +42,7 @@ struct Inner {
 }
 
 fn epoch_of(lane: &Lane) -> Epoch {
-    Epoch::of(lane.raft_status().applied)
+    Epoch::of(lane.store.raft_status().applied)
 }
 
 /// Returns whether a lane's state lists an absent lane that may have granted something.
@@ -51,7 +51,7 @@ pub fn misses_a_lane(lane: &Lane) -> bool {
         return false;
     }
 
-    let missing = lane.view_committed(|view| view.missing_lanes());
+    let missing = lane.store.view_committed(|view| view.missing_lanes());
     missing.is_ok_and(|missing| !missing.is_empty())
 }
 
@@ -91,7 +91,7 @@ impl Openings {
             }
 
             let has_started = slot.is_open_for(TRANSITION_TIME);
-            let is_working = has_started && process.lane.raft_status().has_quorum;
+            let is_working = has_started && process.lane.store.raft_status().has_quorum;
             if misses_a_lane(&process.lane) {
                 inner.doubted_at = Some(Instant::now());
                 let epoch = epoch_of(&process.lane);

@@ -218,7 +218,7 @@ pub fn check_prices(
 
     let newest = book_version(writes.0.keys());
     for (slot, process) in &lanes {
-        process.lane.view_committed(|view| {
+        process.lane.store.view_committed(|view| {
             let found = PriceList::read(view)?;
             let expected = writes.prices_at(newest, view)?;
             if found.version != newest || expected.as_ref() != Some(&found.prices) {
@@ -245,7 +245,7 @@ pub fn check_prices(
     let Some((_, process)) = lanes.first() else {
         return Ok(());
     };
-    Ok(process.lane.view_committed(|view| {
+    Ok(process.lane.store.view_committed(|view| {
         for read in &history.price_reads {
             let expected = writes.prices_at(read.version, view)?;
             if let Some(expected) = expected.filter(|expected| *expected != read.prices) {

@@ -37,7 +37,7 @@ pub fn check_publications(store: &Store) -> anyhow::Result<()> {
 
     // Every lane must have applied exactly those publications.
     for (slot, process) in store.running_lanes() {
-        let (taken, reported) = process.lane.view_committed(|view| {
+        let (taken, reported) = process.lane.store.view_committed(|view| {
             let unusable = view
                 .exception_list()?
                 .into_iter()

@@ -20,8 +20,9 @@ fn segments(view: &StoreView<'_>) -> Result<Vec<SegmentRef>, TableError> {
 
 /// Returns all entries that the store has applied, in order. Sealed ones come from this lane's own disk.
 pub fn applied_entries(lane: &Lane) -> Result<Vec<(u64, Entry)>> {
-    let (mut applied, segments) =
-        lane.view_committed(|view| Ok((view.entries_after(0, ROWS_MAX)?, segments(view)?)))?;
+    let (mut applied, segments) = lane
+        .store
+        .view_committed(|view| Ok((view.entries_after(0, ROWS_MAX)?, segments(view)?)))?;
     for segments in segments.chunk_by(|one, next| one.lane == next.lane) {
         let journal = read_journal(lane, segments[0].lane)?;
         for segment in segments {
@@ -50,12 +51,14 @@ pub fn applied_by_store(store: &Store) -> Result<Vec<(u64, Entry)>> {
 
 /// Describes a review that is still waiting, or a segment that this lane has not stored yet.
 pub fn pending_work(lane: &Lane) -> Option<String> {
-    let read = lane.view_committed(|view| Ok((view.receipts_to_review(1)?, segments(view)?)));
+    let read = lane
+        .store
+        .view_committed(|view| Ok((view.receipts_to_review(1)?, segments(view)?)));
     let (reviews, segments) = read.ok()?;
     if let Some(receipt) = reviews.first() {
         return Some(format!("sealed receipt {receipt} has not been reviewed"));
     }
-    let journal = lane.journal();
+    let journal = lane.store.journal();
     let is_behind = |one: &&SegmentRef| {
         journal
             .base(one.lane)

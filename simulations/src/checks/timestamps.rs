@@ -50,8 +50,8 @@ impl TimestampChecker {
         run: u32,
         clock: &SimClock,
     ) -> Result<Option<String>, LaneError> {
-        let own = lane.identity().lane;
-        let heads = lane.journal().heads();
+        let own = lane.store.identity().lane;
+        let heads = lane.store.journal().heads();
         let held = self.lanes.entry(own).or_default();
         let wall_ms = clock.wall_ms().saturating_sub(MARGIN_MS);
         let clock_was_set =
@@ -88,7 +88,7 @@ impl TimestampChecker {
 }
 
 fn timestamp_of(lane: &Lane, of: LaneId, seq: Seq) -> Result<Option<Hlc>, LaneError> {
-    let entries = match lane.journal().read_cached(of, seq.max(1), 1, 1) {
+    let entries = match lane.store.journal().read_cached(of, seq.max(1), 1, 1) {
         // The lane has not seen this entry yet.
         Err(storage::StorageError::SegmentMissing(_)) => return Ok(None),
         entries => entries?,

@@ -20,14 +20,14 @@ pub fn voter_mismatch(store: &Store) -> Option<String> {
     let Some((slot, leader)) = store.leader() else {
         return Some("there is no leader".to_owned());
     };
-    let raft = leader.lane.raft_status();
+    let raft = leader.lane.store.raft_status();
     if raft.is_changing {
         return Some(format!("{} is in the middle of a voter change", slot.name));
     }
     let voters = raft.voters.len();
     let lanes = raft.members.len();
     // A store that has closed its day keeps one voter, so that the lanes can be switched off at the wall.
-    let is_day_over = leader.lane.view_committed(|view| view.is_day_over());
+    let is_day_over = leader.lane.store.view_committed(|view| view.is_day_over());
     let wanted = if is_day_over.unwrap_or(false) {
         1
     } else {

@@ -67,7 +67,7 @@ impl FaultDriver {
         if self.store.scenario.limited_promotions && end > began + lease {
             let has_share = || {
                 slot.process()
-                    .is_some_and(|process| !process.lane.spendable_shares().is_empty())
+                    .is_some_and(|process| !process.lane.store.spendable_shares().is_empty())
             };
             wait_until(SHARE_TIMEOUT, has_share).await;
         }
@@ -80,7 +80,7 @@ impl FaultDriver {
         let slept = slept.saturating_sub(Duration::from_millis(WAKE_OFFSET_MS_MAX));
         let shares = slot
             .process()
-            .map(|process| process.lane.spendable_shares());
+            .map(|process| process.lane.store.spendable_shares());
         for share in shares.into_iter().flatten() {
             let lease_ms = ledger::lease_expiry_ms(share.reservation.resource.kind());
             if slept >= Duration::from_millis(lease_ms) {

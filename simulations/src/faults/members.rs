@@ -48,7 +48,7 @@ impl FaultDriver {
         let mut settled = None;
         while Instant::now() < self.until {
             if let Some((slot, process)) = self.store.leader() {
-                let raft = process.lane.raft_status();
+                let raft = process.lane.store.raft_status();
                 if !raft.is_changing {
                     settled = Some(raft.voters);
                 } else if !voters_only
@@ -89,7 +89,7 @@ impl FaultDriver {
         let is_replaced = || {
             let planned = planned_voter_count(self.store.running_lanes().len());
             self.store.leader().is_some_and(|(_, leader)| {
-                let raft = leader.lane.raft_status();
+                let raft = leader.lane.store.raft_status();
                 !raft.is_changing && !raft.voters.contains(&node) && raft.voters.len() == planned
             })
         };
@@ -110,7 +110,7 @@ impl FaultDriver {
     /// Picks a running voter: the one that the scenario names, or a random one.
     fn pick_voter(&mut self) -> Option<RunningLane> {
         let (_, leader) = self.store.leader()?;
-        let voters = leader.lane.raft_status().voters;
+        let voters = leader.lane.store.raft_status().voters;
         let votes = |process: &SimProcess| voters.contains(&process.node());
         if self.spec.lane != FaultTarget::Any {
             return self.pick_target().filter(|(_, process)| votes(process));
@@ -147,13 +147,13 @@ impl FaultDriver {
         let Some(process) = slot.process() else {
             return;
         };
-        let raft = process.lane.raft_status();
+        let raft = process.lane.store.raft_status();
         let others = || {
             let mut running = self.store.running_lanes();
             running.retain(|(other, _)| !Arc::ptr_eq(other, slot));
             running
                 .into_iter()
-                .map(|(_, other)| other.lane.raft_status())
+                .map(|(_, other)| other.lane.store.raft_status())
         };
         let must_hand_over =
             raft.is_leader && raft.has_quorum && others().any(|other| other.has_quorum);
@@ -215,7 +215,7 @@ impl FaultDriver {
         let Some((_, leader)) = self.store.leader() else {
             return false;
         };
-        let raft = leader.lane.raft_status();
+        let raft = leader.lane.store.raft_status();
         let node = process.node();
         let running = self.store.running_lanes();
         let survives =

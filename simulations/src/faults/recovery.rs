@@ -50,7 +50,7 @@ impl FaultDriver {
         }
         sleep(self.rng.millis(DECISION_DELAY_MS)).await;
         let continues =
-            self.store.continue_on(&process).await && process.lane.raft_status().has_quorum;
+            self.store.continue_on(&process).await && process.lane.store.raft_status().has_quorum;
         if !continues && !self.was_disturbed_since(began) {
             survivor.record_violation(Check::Recovers, "cannot continue without the lost lanes");
         }
@@ -96,7 +96,7 @@ impl FaultDriver {
         others.retain(|(slot, _)| !Arc::ptr_eq(slot, &survivor.0));
         self.rng.shuffle(&mut others);
         // The only voter of a small store is a majority by itself.
-        let raft = survivor.1.lane.raft_status();
+        let raft = survivor.1.lane.store.raft_status();
         if raft.voters.iter().eq([&raft.me]) {
             std::mem::swap(&mut survivor, others.first_mut()?);
         }
@@ -105,7 +105,7 @@ impl FaultDriver {
 
     /// Kills enough lanes that the store loses its quorum, plus a random subset of the rest.
     fn lose_majority(&mut self, survivor: &LaneSlot, others: &[RunningLane]) {
-        let voters = others[0].1.lane.raft_status().voters;
+        let voters = others[0].1.lane.store.raft_status().voters;
         let votes = |process: &SimProcess| voters.contains(&process.node());
         let mut left = usize::from(survivor.process().is_some_and(|process| votes(&process)));
         for (slot, process) in others {

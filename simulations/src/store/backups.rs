@@ -37,7 +37,7 @@ impl Store {
             return;
         };
 
-        let back_up = async |lane: Lane| lane.back_up().await.ok();
+        let back_up = async |lane: Lane| lane.backups.back_up().await.ok();
         let wrong = match process.run_in_process(back_up).await.flatten() {
             Some(status) => status
                 .destinations

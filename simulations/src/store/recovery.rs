@@ -13,7 +13,8 @@ impl Store {
         // The new epoch starts to grant before the manager gets a response.
         self.allow_missing_except(process.lane_id());
         let request = async |lane: lane::Lane| {
-            lane.continue_without_absent_lanes(fixtures::MANAGER_ID)
+            lane.decisions
+                .continue_without_absent_lanes(fixtures::MANAGER_ID)
                 .await
         };
         let Some(Ok(numbers)) = process.run_in_process(request).await else {

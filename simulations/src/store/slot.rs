@@ -135,31 +135,31 @@ pub type RunningLane = (Arc<LaneSlot>, SimProcess);
 
 impl SimProcess {
     pub fn lane_id(&self) -> LaneId {
-        self.lane.identity().lane
+        self.lane.store.identity().lane
     }
 
     /// Returns what the lane shows now.
     pub fn view(&self) -> Arc<api::LaneView> {
-        self.lane.view().borrow().clone()
+        self.lane.store.view().borrow().clone()
     }
 
     /// Returns the exceptions in the committed state.
     pub fn exceptions(&self) -> Result<Vec<ledger::ExceptionRecord>, lane::LaneError> {
-        self.lane.view_committed(|view| view.exception_list())
+        self.lane.store.view_committed(|view| view.exception_list())
     }
 
     /// Returns the number of entries that this lane holds of `owner`'s journal.
     pub fn journal_length(&self, owner: LaneId) -> Seq {
-        self.lane.journal().head(owner).next_seq - 1
+        self.lane.store.journal().head(owner).next_seq - 1
     }
 
     pub fn awaits_terminal(&self) -> bool {
-        self.lane.working_register().cards.in_flight.is_some()
+        self.lane.store.working_register().cards.in_flight.is_some()
     }
 
     /// Returns the Raft node id.
     pub fn node(&self) -> u64 {
-        self.lane.raft_status().me
+        self.lane.store.raft_status().me
     }
 
     /// Runs `work` in this process. Returns `None` if the process is killed first.
@@ -178,41 +178,44 @@ impl SimProcess {
 
     /// Changes reference data. Returns `None` if the process is killed before it responds.
     pub async fn edit(&self, edit: Edit) -> Option<Result<BookVersion, EditError>> {
-        self.run_in_process(async move |lane: Lane| lane.edit(edit).await)
+        self.run_in_process(async move |lane: Lane| lane.store.edit(edit).await)
             .await
     }
 
     /// Proposes a change and waits for the store to commit it.
     pub async fn propose(&self, command: Proposal) -> Result<Outcome, ProposeFailure> {
-        self.run_in_process(async move |lane: Lane| lane.propose(&command).await)
+        self.run_in_process(async move |lane: Lane| lane.store.propose(&command).await)
             .await
             .unwrap_or(Err(ProposeFailure::NoQuorum))
     }
 
     /// Retires a lane from the store on behalf of a manager.
     pub async fn retire_lane(&self, retired: LaneId) -> Result<Outcome, DecisionError> {
-        self.run_in_process(async move |lane: Lane| lane.retire_lane(retired, "manager").await)
-            .await
-            .unwrap_or(Err(DecisionError::Pending))
+        self.run_in_process(async move |lane: Lane| {
+            lane.decisions.retire_lane(retired, "manager").await
+        })
+        .await
+        .unwrap_or(Err(DecisionError::Pending))
     }
 
     /// Executes a register command. Returns `None` if the process is killed before it responds.
     pub async fn execute_command(&self, command: model::Command) -> Option<api::CommandResult> {
         let request = CommandRequest { id: None, command };
-        self.run_in_process(async move |lane: Lane| lane.execute(request).await)
+        self.run_in_process(async move |lane: Lane| lane.checkout.execute(request).await)
             .await
     }
 
     /// Waits up to `limit` for the store to apply this lane's journal entries up to and including `seq`.
     /// Returns the last applied sequence number.
     pub async fn wait_committed(&self, seq: Seq, limit: Duration) -> Option<Seq> {
-        let waited = self
-            .run_in_process(async move |lane: Lane| lane.wait_until_committed(seq, limit).await);
+        let waited = self.run_in_process(async move |lane: Lane| {
+            lane.store.wait_until_committed(seq, limit).await
+        });
         waited.await?.ok()
     }
 
     pub async fn create_invitation(&self) -> Result<InvitationCode, ProposeFailure> {
-        self.run_in_process(async move |lane: Lane| lane.invite(None).await)
+        self.run_in_process(async move |lane: Lane| lane.decisions.invite(None).await)
             .await
             .unwrap_or(Err(ProposeFailure::NoQuorum))
     }

@@ -120,7 +120,7 @@ impl Store {
         self.may_have_forks()
             && slot
                 .process()
-                .is_some_and(|it| self.is_split_at(it.lane.raft_status().applied))
+                .is_some_and(|it| self.is_split_at(it.lane.store.raft_status().applied))
     }
 
     /// Notices if an exact clone runs with its original's vote, which Raft cannot prevent.
@@ -131,7 +131,7 @@ impl Store {
 
         let node = process.node();
         for (_, other) in self.running_lanes() {
-            let raft = other.lane.raft_status();
+            let raft = other.lane.store.raft_status();
             if raft.voters.contains(&node) {
                 self.timeline.excuse(Excuse::UnseenClone);
                 self.identities
@@ -290,6 +290,7 @@ impl Store {
     fn lists_every_machine(&self, process: &SimProcess) -> bool {
         let lanes = process
             .lane
+            .store
             .view_committed(|view| view.lanes())
             .unwrap_or_default();
         self.slots()
@@ -336,6 +337,7 @@ impl Store {
 async fn answer(process: &SimProcess, predecessor: LaneId, replaces: bool) -> Option<()> {
     let state = process
         .lane
+        .store
         .view_committed(|view| Ok((view.lane(predecessor)?, view.exception_list()?)));
     let Ok((Some(record), exceptions)) = state else {
         return None;
@@ -353,7 +355,8 @@ async fn answer(process: &SimProcess, predecessor: LaneId, replaces: bool) -> Op
         return Some(());
     };
     let settle = async move |lane: Lane| {
-        lane.settle_exception(MANAGER_ID.to_owned(), number, "both are in use", false)
+        lane.decisions
+            .settle_exception(MANAGER_ID.to_owned(), number, "both are in use", false)
             .await
             .ok()
     };

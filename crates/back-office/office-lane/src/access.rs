@@ -7,7 +7,7 @@ mod connections;
 mod listeners;
 mod pages;
 
-use lane::office::access::{AccessCall, AccessReply, ApprovalStop};
+use lane::{AccessCall, AccessReply, ApprovalStop};
 use office::{Cx, OfficeError, OfficeResult, Permit, Viewer};
 
 pub(crate) use certificates::StoreCertificates;

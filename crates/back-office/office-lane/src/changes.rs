@@ -150,7 +150,7 @@ fn page(cx: &Cx) -> PageResult {
                 DataCell::default()
             } else {
                 DataCell::new(
-                    cx.undo_button(&lane::office::format_change_id(change.id), "undo-button"),
+                    cx.undo_button(&lane::format_change_id(change.id), "undo-button"),
                     "",
                 )
             },

@@ -25,7 +25,7 @@ use std::sync::Arc;
 use api::link::LinkKey;
 use api::{LaneProblem, LaneView, Query, QueryReply};
 use catalog::Reference;
-use lane::office::BrowserForm;
+use lane::BrowserForm;
 use lane::{QueryError, QueryResult};
 use ledger::{Entry, LaneId, Seq, StoreId, StoreView, TableError};
 use model::{BusinessDay, Refusal};

@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use api::Query;
 use api::link::{HEADER_BYTES, LinkKey, frame, payload_length};
-use lane::office::BrowserForm;
-use lane::office::access::AccessCall;
+use lane::AccessCall;
+use lane::BrowserForm;
 use lane::{Lane, QueryCaller};
 use ledger::{LaneId, Row, Seq, Table, TableError, Tables};
 use parking_lot::Mutex;
@@ -147,45 +147,52 @@ fn respond(lane: &Lane, mut office: Connection, runtime: &Handle) -> io::Result<
             Message::Snapshot(kind) => {
                 let serve = |tables: &dyn Tables| Ok(serve_snapshot(tables, &mut office));
                 let served = match kind {
-                    StateKind::Committed => lane.read_committed(serve),
-                    StateKind::Tentative => lane.read_tentative(serve),
+                    StateKind::Committed => lane.store.read_committed(serve),
+                    StateKind::Tentative => lane.store.read_tentative(serve),
                 };
                 served.map_err(io::Error::other)?
             }
             Message::View => {
-                let view = lane.view().borrow().clone();
+                let view = lane.store.view().borrow().clone();
                 office.write(&serde_json::to_vec(&*view)?)
             }
-            Message::Heads => office.send(&Ok::<_, String>(lane.journal().heads())),
+            Message::Heads => office.send(&Ok::<_, String>(lane.store.journal().heads())),
             Message::Entries {
                 lane: of,
                 from,
                 limit,
             } => {
                 // Entries from the head onward are not durable yet.
-                let durable = lane.journal().head(of).next_seq.saturating_sub(from);
+                let durable = lane.store.journal().head(of).next_seq.saturating_sub(from);
                 let entries = match usize::try_from(durable).unwrap_or(limit).min(limit) {
                     0 => Ok(Vec::new()),
-                    limit => lane
-                        .journal()
-                        .read(of, from, limit.min(PAGE_ENTRIES), PAGE_BYTES),
+                    limit => {
+                        lane.store
+                            .journal()
+                            .read(of, from, limit.min(PAGE_ENTRIES), PAGE_BYTES)
+                    }
                 };
                 office.send(&entries.map_err(failed))
             }
             Message::Vitals { token } => {
                 let vitals = lane
+                    .access
                     .require_session(token, office::Permit::View)
                     .map_err(|problem| problem.message().to_owned())
-                    .and_then(|()| runtime.block_on(lane.vitals()).map_err(failed));
+                    .and_then(|()| runtime.block_on(lane.monitoring.vitals()).map_err(failed));
                 office.send(&vitals)
             }
             Message::Recordings { token, period_ms } => {
-                let allowed = lane.require_session(token, office::Permit::Reports).ok();
-                let bundle = allowed.map(|()| runtime.block_on(lane.flight_bundle(period_ms)));
+                let allowed = lane
+                    .access
+                    .require_session(token, office::Permit::Reports)
+                    .ok();
+                let bundle =
+                    allowed.map(|()| runtime.block_on(lane.monitoring.flight_bundle(period_ms)));
                 office.write(&serde_json::to_vec(&bundle)?)
             }
             Message::Access(call) => {
-                let reply = runtime.block_on(lane.office_access(call));
+                let reply = runtime.block_on(lane.access.office_access(call));
                 office.send(&reply.map_err(|problem| problem.message().to_owned()))
             }
             Message::Query(form) => {

@@ -105,7 +105,7 @@ impl RecordCache {
             }
             records.scheduled.push(UpcomingChange {
                 id: if set.source == ledger::ChangeSource::Store {
-                    lane::office::format_change_id(*id)
+                    lane::format_change_id(*id)
                 } else {
                     String::new()
                 },

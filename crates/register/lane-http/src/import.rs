@@ -143,6 +143,7 @@ async fn import_card_results(
 
     let mut report = ImportReport::new(CARD_RESULTS);
     report.imported = lane
+        .changes
         .import_card_results(&actor.name, results, source.dry_run)
         .await?;
     Ok(report)
@@ -161,14 +162,14 @@ impl FileImport {
     }
 
     fn read(&self, progress: &dyn Fn(u64)) -> Result<ImportPlan> {
-        let settings = self.lane.settings()?;
+        let settings = self.lane.store.settings()?;
         match self.source.kind.as_deref() {
             Some("promotions") => {
                 self.require(Permit::Promotions)?;
                 let text = read_text(&self.source)?;
                 let mut plan = read_promotions(&text, settings.currency);
                 if plan.report.imported > 0 {
-                    plan.report.summary = self.lane.view_tentative(|store| {
+                    plan.report.summary = self.lane.store.view_tentative(|store| {
                         validation::summarize_promotion_changes(store, &text)
                     })?;
                 }
@@ -206,7 +207,7 @@ impl FileImport {
             hash_pin,
             &self.source.map,
         )
-        .with_taxes(self.lane.view_tentative(|store| store.taxes())?);
+        .with_taxes(self.lane.store.view_tentative(|store| store.taxes())?);
         match rows.kind() {
             Some(ImportKind::Employees) => self.require(Permit::Staff)?,
             Some(ImportKind::Customers | ImportKind::GiftCards) => {
@@ -219,7 +220,7 @@ impl FileImport {
         let mut plan = ImportPlan::default();
         let mut is_complete = false;
         while !is_complete {
-            is_complete = self.lane.view_tentative(|store| {
+            is_complete = self.lane.store.view_tentative(|store| {
                 let is_complete = rows.read_into(&mut plan, Some(store), RECORDS_PER_BATCH);
                 store.check_read_errors().map(|()| is_complete)
             })?;
@@ -237,6 +238,7 @@ impl FileImport {
                 && let Some(pin) = typed_pins.get(&new.pin_hash)
                 && let Some(old) = self
                     .lane
+                    .store
                     .view_tentative(|store| Ok(store.employee(&new.id)))?
                 && pins::verify_pin(&old, pin)
             {
@@ -250,10 +252,11 @@ impl FileImport {
 
     /// Decides on the whole file before any of it is saved, and lists the questions in the report.
     fn review(&self, plan: &mut ImportPlan) -> Result<()> {
-        let locale = self.lane.locale();
+        let locale = self.lane.store.locale();
         for records in plan.records.values() {
             match self
                 .lane
+                .changes
                 .decide_change(&self.actor, request(records.clone(), &plan.stated))?
             {
                 Decision::Refusal(refusal) => return Err(ImportError::Refused(refusal)),
@@ -279,6 +282,7 @@ impl FileImport {
 
         let opened = self
             .lane
+            .changes
             .import_balances(&self.actor, &plan.balances, self.source.dry_run)
             .await?;
         let report = &mut plan.report;
@@ -297,7 +301,7 @@ impl FileImport {
 
     /// Saves the records of each start time as one change.
     async fn commit(&self, plan: ImportPlan) -> Result<ImportReport> {
-        let zone = self.lane.settings()?.time_zone.clone();
+        let zone = self.lane.store.settings()?.time_zone.clone();
         let now_ms = self.lane.providers().clock.wall_ms();
         let first_ms = self
             .source
@@ -326,6 +330,7 @@ impl FileImport {
             if self.source.dry_run {
                 let unusable = self
                     .lane
+                    .store
                     .view_tentative(|store| store.remove_unusable(&mut records))?;
                 match unusable.into_iter().next() {
                     Some(reason) => return Err(EditError::Refused(reason).into()),
@@ -338,7 +343,7 @@ impl FileImport {
                 starts,
                 ..request(records, &plan.stated).confirmed()
             };
-            match self.lane.administer(&self.actor, confirmed).await? {
+            match self.lane.changes.administer(&self.actor, confirmed).await? {
                 AdminReply::Saved(saved) => {
                     if is_immediate {
                         report.version = saved.version.0;

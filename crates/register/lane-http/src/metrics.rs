@@ -20,7 +20,10 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const ACCEPT_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(crate) async fn scrape(lane: State<Lane>) -> impl IntoResponse {
-    ([(CONTENT_TYPE, OPEN_METRICS)], lane.metrics_text().await)
+    (
+        [(CONTENT_TYPE, OPEN_METRICS)],
+        lane.monitoring.metrics_text().await,
+    )
 }
 
 /// Serves only `/metrics` at `address`, until the future is dropped.
@@ -59,7 +62,7 @@ async fn respond(mut stream: TcpStream, lane: Lane) -> std::io::Result<()> {
         .is_some_and(|line| !line.is_empty())
     {}
     let (status, body) = if request.split([' ', '?']).take(2).eq(["GET", "/metrics"]) {
-        ("200 OK", lane.metrics_text().await)
+        ("200 OK", lane.monitoring.metrics_text().await)
     } else {
         (
             "404 Not Found",

@@ -92,7 +92,7 @@ static DESCRIPTION: LazyLock<Value> = LazyLock::new(|| description::describe(&ro
 /// Verifies the number and PIN that a manager has sent in a request's body.
 async fn verify_manager(lane: &Lane, number: &str, pin: Pin) -> Result<QueryCaller, LaneProblem> {
     let credentials = Authorization::Manager(number.into(), pin);
-    lane.authorize(&credentials).await.map(Verified)
+    lane.access.authorize(&credentials).await.map(Verified)
 }
 
 type Shared = State<Lane>;
@@ -174,7 +174,7 @@ fn conflict(problem: impl Into<LaneProblem>) -> ApiError {
 }
 
 fn not_found(lane: &Lane, missing: Text) -> ApiError {
-    ApiError::new(StatusCode::NOT_FOUND, missing.localize(lane.locale()))
+    ApiError::new(StatusCode::NOT_FOUND, missing.localize(lane.store.locale()))
 }
 
 /// Binds the API to loopback. Port 0 picks any free port.
@@ -406,10 +406,11 @@ async fn authorize(
     }
 
     if let Some(token) = credentials
-        && let Ok(Some(program)) = lane.program(token)
+        && let Ok(Some(program)) = lane.access.program(token)
     {
         if let Err(refusal) = program.require(token_permit(request.uri().path())) {
-            return ApiError(StatusCode::FORBIDDEN, lane.admin_problem(refusal)).into_response();
+            return ApiError(StatusCode::FORBIDDEN, lane.store.admin_problem(refusal))
+                .into_response();
         }
         request.extensions_mut().insert(program);
         return next.run(request).await;
@@ -426,7 +427,7 @@ async fn openapi() -> Json<&'static Value> {
 }
 
 async fn view(lane: Shared) -> Json<LaneView> {
-    let view = lane.fresh_view().await;
+    let view = lane.store.fresh_view().await;
     Json(masked_view(&view))
 }
 
@@ -437,11 +438,11 @@ fn masked_view(view: &LaneView) -> LaneView {
 }
 
 async fn status(lane: Shared) -> Json<LaneStatus> {
-    Json(lane.fresh_view().await.status.clone())
+    Json(lane.store.fresh_view().await.status.clone())
 }
 
 async fn command(lane: Shared, Json(request): Json<CommandRequest>) -> JsonResult<CommandOutput> {
-    to_response(lane.execute(request).await)
+    to_response(lane.checkout.execute(request).await)
 }
 
 /// Converts the result of a command into an HTTP response.
@@ -455,7 +456,7 @@ fn to_response(answer: CommandResult) -> JsonResult<CommandOutput> {
 }
 
 async fn events(lane: Shared) -> EventStream {
-    let facts = BroadcastStream::new(lane.subscribe_events()).map(|event| match event {
+    let facts = BroadcastStream::new(lane.store.subscribe_events()).map(|event| match event {
         Ok(recorded) => {
             let seq = recorded.seq;
             let event = recorded.event.clone().masked();
@@ -464,7 +465,7 @@ async fn events(lane: Shared) -> EventStream {
         // The subscriber was too slow and must fetch the view again.
         Err(_) => Event::default().event("missed").data("{}"),
     });
-    let views = WatchStream::new(lane.view()).map(|view| sse("view", &masked_view(&view)));
+    let views = WatchStream::new(lane.store.view()).map(|view| sse("view", &masked_view(&view)));
     let all = futures::stream::select(facts, views).map(Ok::<_, Infallible>);
     EventStream(
         Sse::new(all)
@@ -512,6 +513,7 @@ struct Applied {
 
 async fn committed(lane: Shared, Query(query): Query<CommittedQuery>) -> JsonResult<Applied> {
     let applied_seq = lane
+        .store
         .wait_until_committed(query.seq, COMMIT_WAIT_TIMEOUT)
         .await?;
     Ok(Json(Applied { applied_seq }))
@@ -534,8 +536,8 @@ async fn item(lane: Shared, Path(code): Path<String>) -> JsonResult<Item> {
 
 /// Looks up the item for a code.
 fn find_item(lane: &Lane, code: &str) -> Result<Item, ApiError> {
-    let now = lane.view().borrow().now;
-    let found = lane.view_tentative(|store| {
+    let now = lane.store.view().borrow().now;
+    let found = lane.store.view_tentative(|store| {
         let found = admin::look_up(code, store, now).map(|(item, _)| item);
         store.check_read_errors()?;
         Ok(found)
@@ -556,9 +558,10 @@ struct TotalRow {
 /// Returns the totals per lane and day. Totals by tender reveal how much cash should be in a drawer, so
 /// including them requires permission to read reports.
 async fn totals(lane: Shared) -> JsonResult<Vec<TotalRow>> {
-    let may_see_tenders = lane.require_permission(Permission::ReportX).is_ok();
-    let (totals, lanes) =
-        lane.view_committed(|store| Ok((store.daily_totals()?, store.lanes()?)))?;
+    let may_see_tenders = lane.access.require_permission(Permission::ReportX).is_ok();
+    let (totals, lanes) = lane
+        .store
+        .view_committed(|store| Ok((store.daily_totals()?, store.lanes()?)))?;
     let rows = totals
         .into_iter()
         .map(|(day, lane, total)| {
@@ -599,8 +602,8 @@ struct Exception {
 }
 
 async fn exceptions(lane: Shared) -> JsonResult<Vec<Exception>> {
-    let list = lane.view_committed(|store| store.exception_list())?;
-    let locale = lane.locale();
+    let list = lane.store.view_committed(|store| store.exception_list())?;
+    let locale = lane.store.locale();
 
     let localized = list.into_iter().map(|record| Exception {
         number: record.number,
@@ -682,7 +685,7 @@ async fn retire(
         return Err(conflict(problem));
     }
 
-    let changes = lane.change_sets_of(id)?;
+    let changes = lane.store.change_sets_of(id)?;
     Ok(Json(RetiredLane { lane: id, changes }))
 }
 
@@ -700,7 +703,7 @@ async fn continue_without_lanes(
     // Use a separate task, so that a client that disconnects does not interrupt the start of the epoch.
     let continued = tokio::spawn(async move {
         let manager = request.manager.as_str().into();
-        lane.continue_as(&manager, &request.pin).await
+        lane.decisions.continue_as(&manager, &request.pin).await
     });
     let continued = continued.await.map_err(unavailable)?;
     let without = continued.map_err(conflict)?;

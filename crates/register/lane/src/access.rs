@@ -1,17 +1,24 @@
 //! Authorizes callers to change the store or to access customer data, and records both actions in the
 //! journal.
 
-use std::collections::BTreeSet;
+pub mod forms;
+pub mod sessions;
+
+use std::sync::Arc;
 use std::time::Duration;
 
-use admin::Actor;
-use api::{IssuedToken, LaneProblem, QueryReply};
-use catalog::{CustomerId, EmployeeId, Role, TokenScope};
-use ledger::{AuditAction, Credential, CredentialHolder, Edit, StoreView};
-use model::{Pin, Refusal};
+use admin::{Actor, Permit};
+use api::LaneProblem;
+use catalog::{CustomerId, Employee, EmployeeId, Permission, Reference, Role, Settings};
+use ledger::{AuditAction, CredentialHolder, StoreView};
+use model::{Cashier, Pin, Refusal};
+use replica::{MANAGER_TIMEOUT, ProposeFailure};
 
-use crate::replies::unavailable;
-use crate::{Lane, MANAGER_TIMEOUT, ProposeFailure, QueryError, QueryResult, audit_trail};
+use crate::problems::unavailable;
+use crate::register::idle_lock::IdleLock;
+use crate::register::inputs::Input;
+use crate::store::Store;
+use sessions::OfficeAccess;
 
 /// The author that is recorded for changes made while the store has no manager.
 pub(crate) const NO_MANAGER_AUTHOR: &str = "no manager";
@@ -36,7 +43,16 @@ pub(crate) fn any_manager(store: &StoreView<'_>) -> Result<bool, ledger::TableEr
         .any(catalog::Employee::is_active_manager))
 }
 
-impl Lane {
+/// Finds out who a caller is and what they may do.
+pub struct AccessControl {
+    pub(crate) store: Arc<Store>,
+    pub(crate) idle_lock: Arc<IdleLock>,
+    pub(crate) office: Arc<OfficeAccess>,
+    /// Held while a form of the back office is carried out, so that a double click counts once.
+    pub(crate) form_turn: tokio::sync::Mutex<()>,
+}
+
+impl AccessControl {
     /// Verifies a caller's credentials.
     pub async fn authorize(&self, authorization: &Authorization) -> Result<Actor, LaneProblem> {
         if !self.has_managers().await? {
@@ -47,38 +63,24 @@ impl Lane {
         let actor = match authorization {
             Authorization::Manager(number, pin) => {
                 let manager = self.authenticate(number, pin, needs).await?;
-                Some(Actor::employee(&manager, &*self.settings()?))
+                Some(Actor::employee(&manager, &*self.store.settings()?))
             }
             Authorization::Token(token) => self.program(token)?,
             Authorization::None => None,
         };
-        actor.ok_or_else(|| self.refusal_problem(Refusal::NotAllowed { needs }))
+        actor.ok_or_else(|| self.store.refusal_problem(Refusal::NotAllowed { needs }))
     }
 
     /// Returns the program that has this token.
     pub fn program(&self, token: &str) -> Result<Option<Actor>, LaneProblem> {
         Ok(
-            match self.view_tentative(|store| store.credential(token))? {
+            match self.store.view_tentative(|store| store.credential(token))? {
                 Some((CredentialHolder::Program(name), token)) => {
                     Some(Actor::program(&name, &token.scopes))
                 }
                 _ => None,
             },
         )
-    }
-
-    pub(crate) fn tokens(&self) -> Result<Vec<IssuedToken>, LaneProblem> {
-        let mut tokens = Vec::new();
-        for (holder, credential) in self.credentials()? {
-            if let CredentialHolder::Program(name) = holder {
-                tokens.push(IssuedToken {
-                    name,
-                    scopes: Vec::from_iter(credential.scopes),
-                    issued_by: credential.issuer.map(|issuer| issuer.employee),
-                });
-            }
-        }
-        Ok(tokens)
     }
 
     /// Whether the store has a manager.
@@ -88,126 +90,22 @@ impl Lane {
     /// latest journal entry. Without a quorum it cannot catch up, so its first entry is enough: the store
     /// applied that one after everything that happened before the lane joined.
     async fn has_managers(&self) -> Result<bool, LaneProblem> {
-        let seq = self.register.state.borrow().seq;
-        let clock = &self.core.clock;
+        let seq = self.store.register.state.borrow().seq;
+        let clock = &self.store.core.clock;
         let deadline = clock.monotonic_time() + MANAGER_TIMEOUT;
         while clock.monotonic_time() < deadline {
-            let own = self.view_committed(|store| store.lane(self.identity().lane))?;
-            let has_managers = self.view_tentative(any_manager)?;
-            let needed = if self.core.has_quorum() { seq } else { 1 };
+            let own = self
+                .store
+                .view_committed(|store| store.lane(self.store.identity().lane))?;
+            let has_managers = self.store.view_tentative(any_manager)?;
+            let needed = if self.store.core.has_quorum() { seq } else { 1 };
             if has_managers || own.is_some_and(|own| own.head.next_seq > needed) {
                 return Ok(has_managers);
             }
-            self.register.flush_signal.flush(seq);
+            self.store.register.flush_signal.flush(seq);
             clock.sleep(CATCH_UP_POLL_INTERVAL).await;
         }
         Err(unavailable(ProposeFailure::NoQuorum))
-    }
-
-    pub(crate) async fn set_credential(
-        &self,
-        manager: EmployeeId,
-        holder: CredentialHolder,
-        credential: Option<Credential>,
-    ) -> Result<(), LaneProblem> {
-        let edit = Edit {
-            credentials: vec![(holder, credential)],
-            ..Edit::new(manager.0, Vec::new())
-        };
-        self.edit(edit).await.map(drop).map_err(unavailable)
-    }
-
-    /// Appends an entry to the audit trail.
-    pub(crate) async fn audit(&self, by: &str, action: AuditAction) -> Result<(), LaneProblem> {
-        let written = self.register.append_audit(by, action).await;
-        written.map(drop).map_err(unavailable)
-    }
-
-    pub(crate) async fn journal_change(
-        &self,
-        by: &str,
-        what: &str,
-        after: &str,
-    ) -> Result<(), LaneProblem> {
-        let action = AuditAction::Changed(vec![audit_trail::audited_change(
-            what.to_owned(),
-            None,
-            Some(after),
-        )]);
-        self.audit(by, action).await
-    }
-
-    /// Authenticates a manager and calls [`Lane::continue_without_absent_lanes`]. The credentials are ignored
-    /// if the store has no manager.
-    pub async fn continue_as(
-        &self,
-        manager: &EmployeeId,
-        pin: &Pin,
-    ) -> Result<Vec<u32>, LaneProblem> {
-        // Without a quorum, this lane cannot catch up as `authorize` requires. If it has applied one of its
-        // own entries, it at least knows every manager that the store had when it joined.
-        let needs_manager = self.view_committed(|store| {
-            let own = store.lane(self.identity().lane)?;
-            let has_caught_up = own.is_some_and(|own| own.head.next_seq > 1);
-            Ok(!has_caught_up || any_manager(store)?)
-        })?;
-        let author = if !needs_manager {
-            NO_MANAGER_AUTHOR.to_owned()
-        } else if pin.0.is_empty() {
-            let needs = Role::Manager;
-            return self.refuse(Refusal::NotAllowed { needs });
-        } else {
-            self.authenticate(manager, pin, Role::Manager).await?.id.0
-        };
-        self.continue_without_absent_lanes(&author).await
-    }
-
-    /// Returns the name of a current employee, and a badge for them that is not valid yet.
-    pub(crate) fn new_badge(&self, id: &EmployeeId) -> Result<(String, Pin), LaneProblem> {
-        let holder = self.find_employee(id)?;
-        if holder.left {
-            let employee = id.to_string();
-            return self.refuse(Refusal::UnknownEmployee { employee });
-        }
-        Ok((
-            holder.name,
-            Pin::new_badge(self.providers.random.next_u64()),
-        ))
-    }
-
-    /// Makes a badge or a token valid. Only the hash of its secret is stored.
-    pub(crate) async fn issue_credential(
-        &self,
-        author: &str,
-        holder: CredentialHolder,
-        secret: Pin,
-        scopes: BTreeSet<TokenScope>,
-    ) -> QueryResult {
-        if catalog::value_contains_card_data(&holder) {
-            return self.refuse(Refusal::CardData);
-        }
-        // A credential must have an issuer, whose dismissal can end it.
-        let issuer = self.find_employee(&author.into())?.id;
-
-        let credential = Credential::new(&secret.0, scopes);
-        self.set_credential(issuer, holder, Some(credential))
-            .await?;
-        Ok(QueryReply::Issued(secret))
-    }
-
-    pub(crate) async fn revoke_credential(
-        &self,
-        author: &str,
-        holder: CredentialHolder,
-    ) -> QueryResult {
-        if !self.credentials()?.contains_key(&holder) {
-            return Err(QueryError::NotFound(unavailable(
-                "There is no such badge or token. Check the number or name.",
-            )));
-        }
-
-        self.set_credential(author.into(), holder, None).await?;
-        Ok(QueryReply::Acknowledged)
     }
 
     /// Journals that the signed-in employee viewed `customers`. Fails if nobody is signed in. Call this
@@ -218,11 +116,107 @@ impl Lane {
     ) -> Result<(), LaneProblem> {
         let by = self.require_role(Role::Cashier)?.employee;
         // Do not journal unknown customer numbers, because they may come from a swiped payment card.
-        customers.retain(|number| matches!(self.read_customer_profile(number), Ok(Some(_))));
+        customers.retain(|number| {
+            matches!(
+                self.store
+                    .query(|queries| queries.store.resolve_customer(number)),
+                Ok(Some(_))
+            )
+        });
         if customers.is_empty() {
             return Ok(());
         }
         let action = AuditAction::ViewedCustomers(customers);
-        self.audit(&by.0, action).await
+        self.store.audit(&by.0, action).await
+    }
+
+    /// Authenticates an employee and checks that they have at least the given role. A wrong PIN is recorded
+    /// and delays the next attempt.
+    pub async fn authenticate(
+        &self,
+        employee: &EmployeeId,
+        pin: &Pin,
+        min_role: Role,
+    ) -> Result<Employee, LaneProblem> {
+        let proof = Input::Authenticate {
+            employee: employee.clone(),
+            pin: pin.clone(),
+            min_role,
+        };
+        self.store.register.submit(proof).await?;
+        let found = self.store.view_tentative(|store| {
+            Ok(store
+                .badge_holder(&pin.0)
+                .or_else(|| store.employee(employee)))
+        })?;
+        let language = self.store.view.borrow().language;
+        found.ok_or_else(|| LaneProblem::from_refusal(Refusal::WrongPin, language))
+    }
+
+    /// Returns the employee at this register if they have a permit, and their PIN has not been replaced since they
+    /// entered it.
+    pub fn require_permit(&self, permit: Permit) -> Result<Actor, LaneProblem> {
+        let present = self.require_role(Role::Cashier)?;
+        let current = self
+            .store
+            .view_tentative(|store| Ok(store.employee(&present.employee)))?;
+        let entered = self
+            .idle_lock
+            .entered_pins
+            .lock()
+            .get(&present.employee)
+            .cloned();
+        if current
+            .zip(entered)
+            .is_some_and(|(now, entered)| now.pin_hash != entered)
+        {
+            return self.store.refuse(Refusal::NotSignedIn);
+        }
+
+        let actor = Actor {
+            name: present.employee.0,
+            permits: Permit::of_role(present.role, &*self.store.settings()?),
+            region: None,
+        };
+        self.store.check_permit(&actor, permit)?;
+        Ok(actor)
+    }
+
+    /// Returns the employee at this register if they have at least the given role. During manager access
+    /// that is the manager, and otherwise the signed-in cashier. Fails if the register is locked.
+    pub fn require_role(&self, role: Role) -> Result<Cashier, LaneProblem> {
+        let state = self.store.register.state.borrow().clone();
+        let register = &state.register;
+        if register.locked {
+            return self.store.refuse(Refusal::Locked);
+        }
+        let present = register.cashier.iter().chain(register.manager.as_deref());
+        let highest = self.store.view_tentative(|store| {
+            // An employee may have been deactivated or demoted since entering their PIN.
+            let current = present.filter(|person| {
+                let known = store.employee(&person.employee);
+                known.is_none_or(|known| !known.left && known.role >= person.role)
+            });
+            Ok(current.max_by_key(|person| person.role).cloned())
+        })?;
+        match highest {
+            None => self.store.refuse(Refusal::NotSignedIn),
+            Some(person) if person.role < role => {
+                self.store.refuse(Refusal::NotAllowed { needs: role })
+            }
+            Some(person) => Ok(person),
+        }
+    }
+
+    /// Checks that the signed-in cashier has `permission`, and returns the settings used for the check.
+    pub fn require_permission(&self, permission: Permission) -> Result<Arc<Settings>, LaneProblem> {
+        let settings = self.store.settings()?;
+        self.require_role(settings.required_role(permission))?;
+        Ok(settings)
+    }
+
+    /// Returns whether the employee at this register may see what items cost the store.
+    pub fn may_see_costs(&self) -> bool {
+        self.require_permission(Permission::ReceiveStock).is_ok()
     }
 }

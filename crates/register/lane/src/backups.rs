@@ -21,8 +21,10 @@ use ledger::StoreEnrollment;
 use providers::{SharedDisk, run_on_worker};
 use replica::{RestoreDeps, RestoreError};
 
-use crate::replies::unavailable;
-use crate::{Core, Lane};
+use crate::problems::unavailable;
+use crate::shared::Core;
+use crate::store::Store;
+
 pub use records::{BackupRecords, add_backup_destination, create_recovery_key};
 pub(crate) use schedule::{BackupService, finish, start};
 pub use stopped::back_up_stopped_lane;
@@ -62,7 +64,7 @@ impl BackupMedia for Arc<MemoryBlobs> {
     }
 }
 
-/// Restores a store and leaves the directory ready for [`Lane::start`]. See [`replica::restore_store`].
+/// Restores a store and leaves the directory ready for starting a lane. See [`replica::restore_store`].
 pub fn restore_store(
     deps: RestoreDeps,
 ) -> BoxFuture<'static, Result<api::RestoreSummary, RestoreError>> {
@@ -78,16 +80,20 @@ async fn on_worker<T: Send + 'static>(
 }
 
 /// Changes the records durably, and only then in memory.
-async fn update(core: &Core, change: impl FnOnce(&mut BackupRecords)) -> Result<(), BackupError> {
-    let turn = core.backups.saving.clone().lock_owned().await;
-    let old = core.backups.records();
+async fn update(
+    core: &Core,
+    service: &Arc<BackupService>,
+    change: impl FnOnce(&mut BackupRecords),
+) -> Result<(), BackupError> {
+    let turn = service.saving.clone().lock_owned().await;
+    let old = service.records();
     let mut new = old.clone();
     change(&mut new);
     if new == old {
         return Ok(());
     }
     let disk = core.disk.clone();
-    let records = core.backups.records.clone();
+    let records = service.records.clone();
     on_worker(&core.disk, async move {
         new.save(&disk, &old)?;
         records.send_replace(new);
@@ -97,10 +103,10 @@ async fn update(core: &Core, change: impl FnOnce(&mut BackupRecords)) -> Result<
     .await
 }
 
-fn status(core: &Core) -> Result<BackupStatus, LaneProblem> {
+fn status(core: &Core, service: &Arc<BackupService>) -> Result<BackupStatus, LaneProblem> {
     // Read the progress first, so that a finished backup is never reported without its result.
-    let percent_done = core.backups.percent_done();
-    let records = core.backups.records();
+    let percent_done = service.percent_done();
+    let records = service.records();
     let now_ms = core.clock.wall_ms();
     let status = core
         .tentative
@@ -112,9 +118,9 @@ fn status(core: &Core) -> Result<BackupStatus, LaneProblem> {
 }
 
 /// Returns a warning if the store has retired its last destination, or has gone three days without a backup.
-pub(crate) fn warning(core: &Core) -> Option<String> {
-    core.backups.media.as_ref()?;
-    let records = core.backups.records();
+pub(crate) fn warning(core: &Core, service: &Arc<BackupService>) -> Option<String> {
+    service.media.as_ref()?;
+    let records = service.records();
 
     let lanes = core.replica.lanes().ok()?;
     let retired = lanes.iter().filter(|lane| !lane.is_member());
@@ -126,7 +132,7 @@ pub(crate) fn warning(core: &Core) -> Option<String> {
         return None;
     }
     let locale = core.locale();
-    Some(match status(core).ok()?.last {
+    Some(match status(core, service).ok()?.last {
         Some(last) => i18n::backup::Overdue {
             since: locale.format_date(last.business_day()),
         }
@@ -135,38 +141,48 @@ pub(crate) fn warning(core: &Core) -> Option<String> {
     })
 }
 
-impl Lane {
+pub struct Backups {
+    pub(crate) store: Arc<Store>,
+    pub(crate) service: Arc<BackupService>,
+}
+
+impl Backups {
     pub fn backup_status(&self) -> Result<BackupStatus, LaneProblem> {
-        let core = &self.core;
-        let drives = core
-            .backups
+        let core = &self.store.core;
+        let service = &self.service;
+        let drives = service
             .media
             .iter()
             .flat_map(|media| media.drives())
             .collect();
         Ok(BackupStatus {
             drives,
-            ..status(core)?
+            ..status(core, service)?
         })
     }
 
     /// Backs up to each of this lane's destinations, and waits for the result.
     pub async fn back_up(&self) -> Result<BackupStatus, LaneProblem> {
-        self.core.backups.request();
-        self.core.backups.idle().await;
+        self.service.request();
+        self.service.idle().await;
         self.backup_status()
     }
 
     /// Returns the recovery key for an authorized manager, and records that they know it.
     pub async fn reveal_recovery_key(&self, author: &str) -> Result<RecoveryKeyText, LaneProblem> {
-        let core = &self.core;
-        let key = core.backups.records().key().cloned();
-        let key = key.ok_or_else(|| self.localized_problem(i18n::backup::NO_KEY))?;
+        let core = &self.store.core;
+        let service = &self.service;
+        let key = service.records().key().cloned();
+        let key = key.ok_or_else(|| self.store.localized_problem(i18n::backup::NO_KEY))?;
 
-        self.journal_change(author, "recovery key", "shown").await?;
-        update(core, |records| records.note_shown(&key, author.into()))
-            .await
-            .map_err(unavailable)?;
+        self.store
+            .journal_change(author, "recovery key", "shown")
+            .await?;
+        update(core, service, |records| {
+            records.note_shown(&key, author.into())
+        })
+        .await
+        .map_err(unavailable)?;
         Ok(RecoveryKeyText(key.reveal()))
     }
 
@@ -177,37 +193,39 @@ impl Lane {
         author: &str,
         request: BackupRequest,
     ) -> Result<BackupReply, LaneProblem> {
-        let core = &self.core;
-        let failed =
-            |error| LaneProblem::unavailable(records::Trouble::from(error).localize(self.locale()));
-        let audit = |what, action| self.journal_change(author, what, action);
+        let core = &self.store.core;
+        let service = &self.service;
+        let failed = |error| {
+            LaneProblem::unavailable(records::Trouble::from(error).localize(self.store.locale()))
+        };
+        let audit = |what, action| self.store.journal_change(author, what, action);
         match &request {
             BackupRequest::Status | BackupRequest::ShowKey => {}
-            BackupRequest::Start => core.backups.request(),
+            BackupRequest::Start => service.request(),
             BackupRequest::Add { destination } => {
                 self.prepare_destination(destination)
                     .await
                     .map_err(failed)?;
                 audit("backup destination", "added").await?;
-                update(core, |records| records.add(destination))
+                update(core, service, |records| records.add(destination))
                     .await
                     .map_err(failed)?;
-                core.backups.request();
+                service.request();
             }
             BackupRequest::Remove { destination } => {
                 audit("backup destination", "removed").await?;
-                update(core, |records| records.remove(destination))
+                update(core, service, |records| records.remove(destination))
                     .await
                     .map_err(failed)?;
             }
             BackupRequest::ReplaceKey => {
                 audit("recovery key", "replaced").await?;
-                let random = self.providers.random.as_ref();
+                let random = self.store.core.random.as_ref();
                 let now_ms = core.clock.wall_ms();
-                update(core, |records| records.replace_key(random, now_ms))
+                update(core, service, |records| records.replace_key(random, now_ms))
                     .await
                     .map_err(failed)?;
-                core.backups.request();
+                service.request();
             }
         }
         if matches!(request, BackupRequest::ShowKey | BackupRequest::ReplaceKey) {
@@ -220,9 +238,9 @@ impl Lane {
         &self,
         destination: &BackupDestination,
     ) -> Result<(), BackupError> {
-        let core = &self.core;
-        let media = core
-            .backups
+        let core = &self.store.core;
+        let service = &self.service;
+        let media = service
             .media
             .clone()
             .ok_or_else(|| BackupError::failed("this lane makes no backups"))?;

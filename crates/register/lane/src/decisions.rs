@@ -3,15 +3,28 @@
 //! A decision is a fact in this lane's journal, so it cannot be withdrawn once it is written. The lane therefore
 //! first makes sure that the store is committing, and checks the decision against the current state.
 
-use api::LaneProblem;
+use std::sync::Arc;
+
+use api::{LaneProblem, QueryReply};
+use catalog::{EmployeeId, Role};
+use i18n::enroll;
 use ledger::{
     AuditAction, ChangeSource, Decision, Departure, DepartureReason, Edit, Fact, LaneId, Outcome,
-    Proposal, Settlement, StoreView, TableError,
+    Proposal, Settlement, StoreEnrollment, StoreView, TableError,
 };
-use model::Refusal;
+use model::{Pin, Refusal};
+use replica::{
+    EnrollAttempt, HqConnector, InvitationCode, LaneError, MANAGER_TIMEOUT, ProposeFailure,
+};
+use tokio::sync::watch;
+use wire::HqStoreProfile;
 
-use crate::replies::unavailable;
-use crate::{Lane, LaneError, MANAGER_TIMEOUT, ProposeFailure, audit_trail};
+use crate::access::{AccessControl, NO_MANAGER_AUTHOR, any_manager};
+use crate::head_office::enrollment::{has_remote_lanes, lane_keys};
+use crate::head_office::upload::lane_records;
+use crate::problems::{QueryResult, unavailable};
+use crate::store::audit_trail::audited_change;
+use crate::store::{Store, audit_trail};
 
 /// The reason that a manager's decision has no outcome.
 #[derive(Debug, thiserror::Error)]
@@ -29,7 +42,16 @@ pub enum DecisionError {
     Pending,
 }
 
-impl Lane {
+/// The author of a retirement that follows a revocation.
+const HEAD_OFFICE: &str = "head office";
+
+pub struct Decisions {
+    pub(crate) store: Arc<Store>,
+    pub(crate) access: Arc<AccessControl>,
+    pub(crate) hq_connector: Arc<dyn HqConnector>,
+}
+
+impl Decisions {
     /// Continues the store without the lanes that it is waiting for (see [`api::LaneStatus::waiting_for`]),
     /// on behalf of an authorized manager. Returns their numbers once the store works again.
     ///
@@ -39,9 +61,11 @@ impl Lane {
         &self,
         manager: &str,
     ) -> Result<Vec<u32>, LaneProblem> {
-        let core = &self.core;
+        let core = &self.store.core;
         if let Some(fault) = &*core.fault.borrow() {
-            return Err(LaneProblem::unavailable(fault.localize(self.locale())));
+            return Err(LaneProblem::unavailable(
+                fault.localize(self.store.locale()),
+            ));
         }
         let numbers = core.replica.watch_custody().borrow().waiting_for.clone();
         if numbers.is_empty()
@@ -51,20 +75,20 @@ impl Lane {
                 .await
                 .map_err(unavailable)?
         {
-            return Err(self.localized_problem(i18n::membership::NOT_WAITING));
+            return Err(self.store.localized_problem(i18n::membership::NOT_WAITING));
         }
-        let mut view = self.view();
+        let mut view = self.store.view();
         let works = view.wait_for(|view| view.status.mode == api::Mode::Connected);
         match core.timeout(MANAGER_TIMEOUT, works).await {
             Some(Ok(_)) => Ok(numbers),
-            _ => Err(self.localized_problem(i18n::membership::CATCHING_UP)),
+            _ => Err(self.store.localized_problem(i18n::membership::CATCHING_UP)),
         }
     }
 
     /// Permanently removes a lane from the store on behalf of an authorized manager. Fails as soon as the
     /// store is known to be waiting for absent lanes.
     pub async fn retire_lane(&self, lane: LaneId, manager: &str) -> Result<Outcome, DecisionError> {
-        let mut custody = self.core.replica.watch_custody();
+        let mut custody = self.store.core.replica.watch_custody();
         let is_waiting = async {
             let waiting = custody.wait_for(|status| !status.waiting_for.is_empty());
             drop(waiting.await);
@@ -75,13 +99,13 @@ impl Lane {
             ready = self.prepare_to_decide() => ready?,
         }
 
-        let mut members = self.view_committed(|store| store.lanes())?;
+        let mut members = self.store.view_committed(|store| store.lanes())?;
         members.retain(|record| record.is_member());
         let departure = Departure {
             members: members.iter().map(|record| record.lane).collect(),
             reason: DepartureReason::Retired,
             by: manager.to_owned(),
-            at_ms: self.core.clock.wall_ms(),
+            at_ms: self.store.core.clock.wall_ms(),
         };
         let outcome = self
             .commit_decision(Decision::Departed { lane, departure })
@@ -90,6 +114,7 @@ impl Lane {
         // A failure to write the audit trail is only logged, because the decision also names the manager.
         if !matches!(outcome, Outcome::Refused { .. })
             && let Err(problem) = self
+                .store
                 .journal_change(manager, &format!("lane {lane}"), "retired")
                 .await
         {
@@ -108,13 +133,13 @@ impl Lane {
     ) -> Result<(), LaneProblem> {
         const DECISION_CHARS_MAX: usize = 500;
         if catalog::contains_card_data(decision) {
-            return self.refuse(Refusal::CardData);
+            return self.store.refuse(Refusal::CardData);
         }
         let decision: String = decision.trim().chars().take(DECISION_CHARS_MAX).collect();
         if decision.is_empty() {
-            return self.refuse(Refusal::ReasonNeeded);
+            return self.store.refuse(Refusal::ReasonNeeded);
         }
-        let at = self.with_context(|_, context| context.now)?;
+        let at = self.store.with_context(|_, context| context.now)?;
         if accept_published {
             self.accept_published(&manager, number).await?;
         }
@@ -122,7 +147,7 @@ impl Lane {
         // The audit trail also shows an attempt that fails.
         let change =
             audit_trail::audited_change(format!("exception {number}"), None, Some(&decision));
-        let register = &self.register;
+        let register = &self.store.register;
         let journaled = register.append_audit(&manager, AuditAction::Changed(vec![change]));
         let seq = journaled.await.map_err(unavailable)?;
 
@@ -153,7 +178,7 @@ impl Lane {
 
     /// Applies the head office records that were held back for a manager's decision on an exception.
     async fn accept_published(&self, manager: &str, number: u64) -> Result<(), LaneProblem> {
-        let (records, is_open) = self.view_tentative(|store| {
+        let (records, is_open) = self.store.view_tentative(|store| {
             Ok((
                 store.held_back_records(number)?,
                 store.is_exception_open(number)?,
@@ -172,7 +197,7 @@ impl Lane {
             source: ChangeSource::Accepted,
             ..Edit::new(manager, records)
         };
-        let accepted = self.edit(edit).await.map(drop);
+        let accepted = self.store.edit(edit).await.map(drop);
         accepted.map_err(|error| unavailable(format!("{error} Nothing was settled.")))
     }
 
@@ -182,7 +207,10 @@ impl Lane {
         settlement: Settlement,
     ) -> Result<Outcome, DecisionError> {
         // A new epoch may renumber the exceptions while this lane catches up.
-        let read_key = || self.view_committed(|store| store.exception_key(number));
+        let read_key = || {
+            self.store
+                .view_committed(|store| store.exception_key(number))
+        };
         let seen = read_key()?;
         self.prepare_to_decide().await?;
 
@@ -199,12 +227,12 @@ impl Lane {
 
     /// Waits until the store has committed a proposal, and this lane has applied its own journal.
     async fn prepare_to_decide(&self) -> Result<(), DecisionError> {
-        let me = self.identity().lane;
-        let end = self.core.own_head().next_seq;
-        self.register.flush_signal.flush(end - 1);
+        let me = self.store.identity().lane;
+        let end = self.store.core.own_head().next_seq;
+        self.store.register.flush_signal.flush(end - 1);
 
         let entries = Vec::new();
-        self.propose(&Proposal::Ingest { entries }).await?;
+        self.store.propose(&Proposal::Ingest { entries }).await?;
 
         let applied =
             self.wait_for_state(|store| Ok(store.lane(me)?.filter(|own| own.head.next_seq >= end)));
@@ -214,19 +242,24 @@ impl Lane {
 
     /// Journals a decision, unless it would change nothing, and waits for its outcome.
     async fn commit_decision(&self, decision: Decision) -> Result<Outcome, DecisionError> {
-        let me = self.identity().lane;
-        let known = self.view_committed(|store| store.decision_outcome(me, &decision))?;
+        let me = self.store.identity().lane;
+        let known = self
+            .store
+            .view_committed(|store| store.decision_outcome(me, &decision))?;
         if let Some(outcome) = known {
             return Ok(outcome);
         }
 
         let facts = vec![Fact::Decided(decision.clone())];
-        let written = self.register.append_facts(facts).await;
+        let written = self.store.register.append_facts(facts).await;
         let seq = written.map_err(DecisionError::Journal)?;
 
         // The store stops replicating to a lane that retires itself, so that lane may never apply its decision.
         let outcome = if matches!(decision, Decision::Departed { lane, .. } if lane == me) {
-            let committed = self.wait_until_committed(seq, MANAGER_TIMEOUT).await?;
+            let committed = self
+                .store
+                .wait_until_committed(seq, MANAGER_TIMEOUT)
+                .await?;
             (committed >= seq).then_some(Outcome::Done)
         } else {
             self.wait_for_state(|store| store.decision_outcome(me, &decision))
@@ -240,17 +273,130 @@ impl Lane {
         &self,
         find: impl Fn(&StoreView<'_>) -> Result<Option<T>, TableError>,
     ) -> Result<Option<T>, LaneError> {
-        let mut applied = self.core.replica.watch_applied_index();
+        let mut applied = self.store.core.replica.watch_applied_index();
         let search = async {
             loop {
                 applied.mark_unchanged();
-                let found = self.view_committed(&find)?;
+                let found = self.store.view_committed(&find)?;
                 if found.is_some() || applied.changed().await.is_err() {
                     return Ok::<_, LaneError>(found);
                 }
             }
         };
-        let found = self.core.timeout(MANAGER_TIMEOUT, search).await;
+        let found = self.store.core.timeout(MANAGER_TIMEOUT, search).await;
         found.unwrap_or(Ok(None))
+    }
+
+    /// Authenticates a manager and calls [`Self::continue_without_absent_lanes`]. The credentials are ignored
+    /// if the store has no manager.
+    pub async fn continue_as(
+        &self,
+        manager: &EmployeeId,
+        pin: &Pin,
+    ) -> Result<Vec<u32>, LaneProblem> {
+        // Without a quorum, this lane cannot catch up as `authorize` requires. If it has applied one of its
+        // own entries, it at least knows every manager that the store had when it joined.
+        let needs_manager = self.store.view_committed(|store| {
+            let own = store.lane(self.store.identity().lane)?;
+            let has_caught_up = own.is_some_and(|own| own.head.next_seq > 1);
+            Ok(!has_caught_up || any_manager(store)?)
+        })?;
+        let author = if !needs_manager {
+            NO_MANAGER_AUTHOR.to_owned()
+        } else if pin.0.is_empty() {
+            let needs = Role::Manager;
+            return self.store.refuse(Refusal::NotAllowed { needs });
+        } else {
+            self.access
+                .authenticate(manager, pin, Role::Manager)
+                .await?
+                .id
+                .0
+        };
+        self.continue_without_absent_lanes(&author).await
+    }
+
+    /// Opens an invitation that lets one new lane join the store.
+    pub async fn invite(&self, issuer: Option<&str>) -> Result<InvitationCode, ProposeFailure> {
+        let random = self.store.core.random.as_ref();
+        self.store.core.replica.invite(random, issuer).await
+    }
+
+    /// Enrolls the store on behalf of an authorized manager, and returns head office's URL. `code` is an
+    /// enrollment code, or the new URL of the store's head office. All lanes start syncing within a second.
+    ///
+    /// No program's token is sufficient, because head office can publish managers.
+    pub async fn enroll_as(&self, author: &str, code: &str) -> Result<String, LaneProblem> {
+        let core = &self.store.core;
+        // Do not spend the code if its result cannot be committed.
+        if !core.replica.watch_custody().borrow().waiting_for.is_empty() {
+            return Err(unavailable(ProposeFailure::NoQuorum));
+        }
+        let current = core
+            .replica
+            .refresh_head_office()
+            .map(|target| target.enrollment);
+        let settings = self.store.settings()?;
+        let attempt = EnrollAttempt {
+            code: code.trim(),
+            current: current.as_ref().map(|current| current.address.as_str()),
+            profile: HqStoreProfile {
+                store: core.identity.store,
+                currency: settings.currency.to_string(),
+                time_zone: settings.time_zone.clone(),
+                lanes: lane_keys(core.replica.lanes()?),
+            },
+            has_remote_lanes: has_remote_lanes(&core.replica.contacts()),
+        };
+        let address = self.hq_connector.enroll(attempt).await;
+        let address = address
+            .map_err(|error| LaneProblem::unavailable(error.localize(self.store.locale())))?;
+        let enrollment = StoreEnrollment::after(current.as_ref(), address);
+        let url = enrollment.url().to_owned();
+        // Journal the change before proposing it, so that a crash cannot hide who made it.
+        self.store
+            .journal_change(author, "head office", &url)
+            .await?;
+        match self.store.propose(&Proposal::Enroll(enrollment)).await {
+            Ok(Outcome::Refused { reason }) => Err(unavailable(reason)),
+            Ok(_) => Ok(url),
+            Err(_) => Err(self.store.localized_problem(enroll::NOT_COMMITTED)),
+        }
+    }
+
+    pub(crate) async fn journal_review(
+        &self,
+        author: &str,
+        id: &str,
+        decision: Option<String>,
+    ) -> QueryResult {
+        if decision.as_deref().is_some_and(catalog::contains_card_data) {
+            return self.store.refuse(Refusal::CardData);
+        }
+
+        let change = audited_change(format!("review {id}"), None, decision.as_deref());
+        self.store
+            .audit(author, AuditAction::Changed(vec![change]))
+            .await?;
+        Ok(QueryReply::Acknowledged)
+    }
+
+    /// Retires the lanes that head office has revoked, which ends the credentials that they issued. Every lane does
+    /// this, because the leader may be one of them. Head office names them again until that succeeds.
+    pub(crate) async fn retire_revoked_lanes(
+        self: Arc<Self>,
+        mut reports: watch::Receiver<Vec<LaneId>>,
+    ) {
+        while reports.changed().await.is_ok() {
+            let revoked = reports.borrow_and_update().clone();
+            for record in lane_records(&self.store.core) {
+                if record.is_member()
+                    && revoked.contains(&record.lane)
+                    && let Err(error) = self.retire_lane(record.lane, HEAD_OFFICE).await
+                {
+                    tracing::debug!(%error, "failed to retire a revoked lane");
+                }
+            }
+        }
     }
 }

@@ -1,15 +1,13 @@
 //! Communication with head office. The syncing lane holds one long poll for the store, and every other exchange
 //! sleeps until its topic or its local input changes, or a retry is due.
 
-pub mod chain_reservations;
+pub mod card_results;
 pub mod enrollment;
 pub mod health;
-pub mod hq_receipts;
 pub mod publications;
 pub mod status;
 pub mod stock;
 pub mod upload;
-pub mod validation;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,8 +17,8 @@ use sync::{Downloader, DownloaderDeps, HqLink, TopicWatch, Uploader, UploaderDep
 use tokio::sync::watch;
 use wire::{HqNews, HqTopic};
 
-use crate::Core;
-use crate::register::RegisterHandle;
+use crate::register::handle::RegisterHandle;
+use crate::shared::Core;
 
 /// Syncs with head office from the moment that the store is enrolled, and starts over whenever head office's
 /// address changes. The returned channel holds `None` until then.
@@ -94,7 +92,7 @@ fn start_tasks(
     ));
     tasks.spawn(stock::run(register.clone(), link.clone(), handle.clone()));
     let results = TopicWatch::new(news, HqTopic::CardResults);
-    tasks.spawn(chain.clone().run_card_results(register.clone(), results));
+    tasks.spawn(card_results::follow(register.clone(), results));
     tasks.spawn(chain.clone().run_exchange(news.clone()));
     tasks.spawn(chain.clone().run_send_back(news.clone()));
     let downloader = Downloader::new(DownloaderDeps {
@@ -106,22 +104,6 @@ fn start_tasks(
     });
     tasks.spawn(downloader.run());
     core.replica.hq_sync(handle, enrollment)
-}
-
-/// Returns a future that completes once an entry has been stored or applied after this call.
-pub(crate) fn next_entry(core: &Core) -> impl Future<Output = ()> + use<> {
-    let mut stored = core.journal.subscribe();
-    let mut applied = core.replica.watch_applied_index();
-    stored.mark_unchanged();
-    applied.mark_unchanged();
-    async move {
-        tokio::select! {
-            biased;
-            Ok(()) = stored.changed() => {}
-            Ok(()) = applied.changed() => {}
-            else => std::future::pending().await,
-        }
-    }
 }
 
 /// Fetches the time from head office whenever its vote could matter. The syncing lane gets it from the long poll.

@@ -6,17 +6,24 @@ use async_trait::async_trait;
 use catalog::Reference as _;
 use ledger::{LaneId, StoreView, TableError};
 use model::Approver;
+use peripherals::PrintHandle;
 use providers::PeerId;
 use wire::{LaneRequest, LaneResponse};
 
+use crate::access::sessions;
+use crate::access::sessions::OfficeAccess;
+use crate::backups::BackupService;
+use crate::checkout::approvals::Approvals;
 use crate::customers::gossip;
-use crate::head_office::health::vitals;
-use crate::register::approvals::Approvals;
-use crate::{Core, PrintHandle};
+use crate::monitoring::recordings;
+use crate::shared::Core;
+use crate::shared::health::vitals;
 
 pub struct PeerRequests {
     pub core: Core,
     pub approvals: Arc<Approvals>,
+    pub office: Arc<OfficeAccess>,
+    pub backups: Arc<BackupService>,
     pub print: PrintHandle,
 }
 
@@ -56,14 +63,14 @@ impl replica::Application for PeerRequests {
                 received.await.map_or_else(refused, LaneResponse::Customers)
             }
             LaneRequest::OfficeAccess(call) => {
-                crate::office::access::answer_peer(&self.core, &call).unwrap_or_else(refused)
+                sessions::answer_peer(&self.office, &call).unwrap_or_else(refused)
             }
             LaneRequest::Backups(call) => {
-                let answer = crate::backups::peers::answer(&self.core, lane, &call);
+                let answer = crate::backups::peers::answer(&self.core, &self.backups, lane, &call);
                 answer.await.unwrap_or_else(refused)
             }
             LaneRequest::Recording(day) => {
-                let answer = crate::flight::answer(&self.core, &day).await;
+                let answer = recordings::answer(&self.core, &day).await;
                 answer.unwrap_or_else(|| refused("the recording cannot be read"))
             }
             _ => refused("this request is not allowed on this stream"),

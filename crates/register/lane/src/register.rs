@@ -6,14 +6,17 @@
 //! If the commit fails, the register rolls back and the lane stops selling. The lane keeps retrying the
 //! journal and resumes selling as soon as a write succeeds.
 
-pub mod approvals;
+pub mod attached;
 pub mod books;
+pub mod chain_reservations;
+pub mod freshness;
 pub mod handle;
+pub mod hq_receipts;
+pub mod idle_lock;
 pub mod inputs;
 pub mod needs;
-pub mod prices;
+pub mod queries;
 pub mod reservations;
-pub mod search;
 
 mod decide;
 mod outbox;
@@ -32,20 +35,21 @@ use model::{
 };
 use money::Money;
 use promotions::Hint;
-use replica::{ReplicaWatch, StoreTime, is_deferrable};
+use replica::{LaneError, ReplicaWatch, StoreTime, is_deferrable};
 use sale::evolve;
 use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
-use crate::register::books::BookCache;
-use crate::register::needs::NeedSources;
-use crate::{Core, LaneError};
+use crate::shared::Core;
+use books::BookCache;
 use decide::{DecideOutcome, StoreSnapshot, unreadable_problem};
-use handle::{FactWrite, RegisterRequest, Reply, Request, event_fact};
-pub use handle::{ReceiptMark, RegisterHandle};
+use handle::{FactWrite, Reply, Request, event_fact};
+use needs::NeedSources;
 use outbox::RegisterOutbox;
-pub use peripherals::{LaneEvent, RegisterState};
 use response_cache::ResponseCache;
+
+pub use handle::{ReceiptMark, RegisterHandle};
+pub use peripherals::{LaneEvent, RegisterState};
 
 /// The capacity of the register's command queue. Callers wait when it is full.
 const QUEUE_MAX: usize = 1024;

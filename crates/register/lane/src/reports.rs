@@ -1,5 +1,7 @@
 //! The X and Z reports of this lane and of the store.
 
+mod end_of_day;
+
 use std::sync::Arc;
 
 use api::LaneProblem;
@@ -7,10 +9,14 @@ use catalog::{Permission, Settings};
 use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
 use ledger::JournalMark;
 use model::{BusinessDay, DrawerEvent, Event, LocalTime, Tally};
-use peripherals::{report_names, z_report_document};
+use peripherals::{Peripherals, StoreDay, report_names, z_report_document};
+use replica::LaneError;
 use sale::LiveQueries as _;
 
-use crate::{Lane, LaneError, QueryError, StoreDay};
+use crate::access::AccessControl;
+use crate::checkout::Checkout;
+use crate::problems::QueryError;
+use crate::store::Store;
 
 /// A search for a report reads at most `ENTRIES_MAX` journal entries, `PAGE_ENTRIES` at a time.
 const ENTRIES_MAX: u64 = 200_000;
@@ -18,7 +24,7 @@ const PAGE_ENTRIES: u64 = 1000;
 
 /// The totals since the lane's last Z report.
 pub struct XReport<'a> {
-    lane: &'a Lane,
+    reports: &'a Reports,
     /// The number of Z reports before this period.
     reports_z: u64,
     pub totals: Arc<Tally>,
@@ -27,15 +33,15 @@ pub struct XReport<'a> {
 
 impl XReport<'_> {
     pub fn title(&self) -> String {
-        DocumentTitle::ReportX.localize(self.lane.locale())
+        DocumentTitle::ReportX.localize(self.reports.store.locale())
     }
 
     /// Lays out the report for printing. It is marked as a reprint if the totals have not changed since it
     /// was last printed.
     pub fn lay_out_for_print(&self) -> Document {
-        let log = &self.lane.peripherals.reprint_log;
+        let log = &self.reports.peripherals.reprint_log;
         let reprint = !self.is_training && log.record_x(self.reports_z, &self.totals);
-        let view = self.lane.current_view();
+        let view = self.reports.store.current_view();
         let head = ReportHeader {
             store_name: view.store_name.clone(),
             kind: if self.is_training {
@@ -47,7 +53,7 @@ impl XReport<'_> {
             at: view.now,
             locale: view.locale(),
             reprint,
-            names: self.lane.report_names(&self.totals),
+            names: self.reports.report_names(&self.totals),
         };
         devices::report_document(&head, &self.totals, view.currency)
     }
@@ -63,14 +69,21 @@ pub struct ZReport {
     pub head: JournalMark,
 }
 
-impl Lane {
+pub struct Reports {
+    pub(crate) store: Arc<Store>,
+    pub(crate) access: Arc<AccessControl>,
+    pub(crate) checkout: Arc<Checkout>,
+    pub(crate) peripherals: Arc<Peripherals>,
+}
+
+impl Reports {
     /// Returns the X report. This requires permission, because the report reveals how much cash should be in
     /// the drawer.
     pub fn x_report(&self) -> Result<XReport<'_>, LaneProblem> {
-        self.require_permission(Permission::ReportX)?;
-        let register = self.working_register();
+        self.access.require_permission(Permission::ReportX)?;
+        let register = self.store.working_register();
         Ok(XReport {
-            lane: self,
+            reports: self,
             reports_z: register.reports_z,
             totals: register.period,
             is_training: register.is_training,
@@ -79,16 +92,18 @@ impl Lane {
 
     /// Returns one of this lane's Z reports to an employee who may read it.
     pub fn z_report(&self, number: u64) -> Result<ZReport, QueryError> {
-        self.require_permission(Permission::ReportZ)?;
+        self.access.require_permission(Permission::ReportZ)?;
         let found = self.find_z_report(number)?;
-        found.ok_or_else(|| QueryError::NotFound(self.localized_problem(i18n::missing::REPORT_Z)))
+        found.ok_or_else(|| {
+            QueryError::NotFound(self.store.localized_problem(i18n::missing::REPORT_Z))
+        })
     }
 
     /// Lays out a Z report. Every document after the first is marked as a reprint.
     pub fn z_report_document(&self, z: &ZReport) -> Document {
-        let settings = self.settings().unwrap_or_default();
+        let settings = self.store.settings().unwrap_or_default();
         let reprint = self.peripherals.reprint_log.record_z_report(z.number);
-        let lane_name = &self.identity().lane_name;
+        let lane_name = &self.store.identity().lane_name;
         let names = self.report_names(&z.totals);
 
         let mut document = z_report_document(
@@ -100,13 +115,15 @@ impl Lane {
 
     /// Looks up the names used in a report. Falls back to ids if the store's data cannot be read.
     pub fn report_names(&self, report: &Tally) -> ReportNames {
-        let names = self.view_tentative(|store| report_names(report, store));
+        let names = self
+            .store
+            .view_tentative(|store| report_names(report, store));
         names.unwrap_or_default()
     }
 
     /// Finds one of this lane's Z reports by searching the journal backward.
     pub fn find_z_report(&self, number: u64) -> Result<Option<ZReport>, LaneError> {
-        let core = &self.core;
+        let core = &self.store.core;
         let mut before = core.own_head().next_seq;
         let oldest = before.saturating_sub(ENTRIES_MAX).max(1);
         while before > oldest {
@@ -142,9 +159,9 @@ impl Lane {
     /// Returns the store's report for `day`, which defaults to this lane's current business day. An open day
     /// needs the permission for X reports, and a closed day also the one for Z reports.
     pub fn store_day(&self, day: Option<BusinessDay>) -> Result<StoreDay, LaneProblem> {
-        let settings = self.require_permission(Permission::ReportX)?;
+        let settings = self.access.require_permission(Permission::ReportX)?;
         let day = day.unwrap_or_else(|| self.current_business_day(&settings));
-        let found = self.query(|queries| {
+        let found = self.store.query(|queries| {
             let statuses = queries.lane_day_statuses(&day);
             StoreDay::read(
                 &queries.store,
@@ -154,25 +171,25 @@ impl Lane {
             )
         })?;
         if found.closed.is_some() {
-            self.require_permission(Permission::ReportZ)?;
+            self.access.require_permission(Permission::ReportZ)?;
         }
         Ok(found)
     }
 
     /// Lays out the store's report for printing.
     pub fn store_day_document(&self, report: &StoreDay) -> Document {
-        let settings = self.settings();
+        let settings = self.store.settings();
         let names = self.report_names(&report.sum);
-        let now = self.view.borrow().now;
+        let now = self.store.view.borrow().now;
         let reprint_log = &self.peripherals.reprint_log;
         report.lay_out(&settings.unwrap_or_default(), &names, now, reprint_log)
     }
 
     pub(crate) fn current_business_day(&self, settings: &Settings) -> BusinessDay {
-        let now = self.view.borrow().now;
+        let now = self.store.view.borrow().now;
         let by_clock = now.business_day_starting_at(settings.day_starts_at_hour);
         // Reports default to the latest day that has sales, so they stay on a closed day until the next sale.
-        let register = self.working_register();
+        let register = self.store.working_register();
         let last_sale = register.last_receipt.as_ref().map(|receipt| receipt.day);
         by_clock.or_started_early(register.day.max(last_sale))
     }

@@ -6,22 +6,39 @@ use consensus::LogLimits;
 use futures::future::BoxFuture;
 use peripherals::{CardTerminal, Peripherals, ReceiptPrinter};
 use providers::{Discovery, Providers};
-use replica::{Host, OpenedReplica, Replica, ReplicaDeps, Tasks};
+use replica::{Host, LaneError, LaneTimeouts, OpenedReplica, Replica, ReplicaDeps, Tasks};
 use tokio::sync::watch;
 
-use crate::attached::AttachedDevices;
-use crate::backups::{BackupService, peers::BackedUpSegments};
-use crate::head_office::{
-    self, chain_reservations::ChainReservations, hq_receipts::HqReceiptCache,
-};
-use crate::idle_lock::IdleLock;
+use crate::access::AccessControl;
+use crate::access::sessions::OfficeAccess;
+use crate::backups::BackupService;
+use crate::backups::Backups;
+use crate::backups::peers::BackedUpSegments;
+use crate::changes::Changes;
+use crate::checkout::Checkout;
+use crate::checkout::approvals::Approvals;
+use crate::customers::Customers;
+use crate::decisions::Decisions;
+use crate::flight::FlightRecorder;
+use crate::items::Items;
+use crate::monitoring::warnings::WarningSources;
+use crate::monitoring::{Monitoring, observer, status};
 use crate::peer_requests::PeerRequests;
-use crate::register::approvals::Approvals;
+use crate::receipts::Receipts;
+use crate::register::attached::AttachedDevices;
+use crate::register::chain_reservations::ChainReservations;
+use crate::register::hq_receipts::HqReceiptCache;
+use crate::register::idle_lock::IdleLock;
 use crate::register::needs::{NeedSources, Scale};
 use crate::register::reservations::ReservationClient;
-use crate::register::{self, PinCheck, RegisterDeps};
-use crate::warnings::WarningSources;
-use crate::{Core, Lane, LaneError, LaneTimeouts, Shared, status};
+use crate::register::{PinCheck, RegisterDeps};
+use crate::reports::Reports;
+use crate::shared::directory::Directory;
+use crate::shared::{Core, health};
+use crate::stock::Stock;
+use crate::store::metrics::CommandMetrics;
+use crate::store::{Store, edits};
+use crate::{Lane, head_office, register};
 
 /// The dependencies needed to start a lane.
 #[derive(Clone)]
@@ -60,10 +77,11 @@ impl Lane {
     }
 
     async fn open_and_spawn(mut parts: LaneDeps) -> Result<Lane, LaneError> {
-        let backups = BackupService::open(&parts);
+        let backups = BackupService::open(parts.backups.clone(), &parts.providers.disk);
         let opened = Replica::open(replica_deps(&parts, &backups)).await?;
         parts.providers.clock = opened.time.clone();
-        let core = new_core(&parts, &opened, backups);
+        let core = new_core(&parts, &opened);
+        let office = OfficeAccess::new(core.clone());
         // Read the PINs before the peers report any that were replaced while this lane was down.
         let employees = core
             .state
@@ -91,16 +109,19 @@ impl Lane {
             application: Arc::new(PeerRequests {
                 core: core.clone(),
                 approvals: approvals.clone(),
+                office: office.clone(),
+                backups: backups.clone(),
                 print: peripherals.print.clone(),
             }),
             hq_sync: hq_sync.clone(),
         };
         let committed_seq = opened.start(host, &mut tasks);
 
-        crate::backups::start(&core, &mut tasks);
+        crate::backups::start(&core, &backups, &mut tasks);
         let (warn, warnings) = watch::channel(Vec::new());
         let warning_sources = WarningSources {
             core: core.clone(),
+            backups: backups.clone(),
             mail: peripherals.mail.clone(),
             discovery: parts.discovery.clone(),
         };
@@ -122,36 +143,92 @@ impl Lane {
             hq_sync.clone(),
             warnings,
         );
-        let shared = Arc::new(Shared {
-            core,
-            providers: parts.providers,
-            register,
-            prices: Default::default(),
-            items: Default::default(),
-            idle_lock,
-            pin_hasher: parts.pin_hash,
-            metrics: crate::metrics::CommandMetrics::new(),
-            form_turn: Default::default(),
 
-            approvals,
-            peripherals,
-            view,
-            guesses: Default::default(),
+        let store = Arc::new(Store {
+            core: core.clone(),
+            register: register.clone(),
+            view: view.clone(),
             committed_seq,
+            prices: Default::default(),
+            metrics: CommandMetrics::new(),
+        });
+        let access = Arc::new(AccessControl {
+            store: store.clone(),
+            idle_lock: idle_lock.clone(),
+            office,
+            form_turn: Default::default(),
+        });
+        let checkout = Arc::new(Checkout {
+            store: store.clone(),
+            approvals,
+            idle_lock,
+            guesses: Default::default(),
+        });
+        let peripherals = Arc::new(peripherals);
+        let receipts = Arc::new(Receipts {
+            store: store.clone(),
+            access: access.clone(),
+            peripherals: peripherals.clone(),
+        });
+        let backups = Arc::new(Backups {
+            store: store.clone(),
+            service: backups,
+        });
+        let decisions = Arc::new(Decisions {
+            store: store.clone(),
+            access: access.clone(),
+            hq_connector: parts.hq,
+        });
+
+        health::connect(&core, view.clone(), parts.release);
+        let revoked = core.revoked_lanes.subscribe();
+        tasks.spawn(decisions.clone().retire_revoked_lanes(revoked));
+        tasks.spawn(observer::run(core, register, view));
+
+        Ok(Lane {
+            items: Arc::new(Items {
+                store: store.clone(),
+                cached: Default::default(),
+                building: Default::default(),
+            }),
+            customers: Arc::new(Customers {
+                store: store.clone(),
+                access: access.clone(),
+            }),
+            reports: Arc::new(Reports {
+                store: store.clone(),
+                access: access.clone(),
+                checkout: checkout.clone(),
+                peripherals,
+            }),
+            stock: Arc::new(Stock {
+                store: store.clone(),
+                access: access.clone(),
+                lookups: Default::default(),
+            }),
+            changes: Arc::new(Changes {
+                store: store.clone(),
+                access: access.clone(),
+                backups: backups.clone(),
+                receipts: receipts.clone(),
+                pin_hasher: parts.pin_hash,
+                editing: Default::default(),
+            }),
+            monitoring: Arc::new(Monitoring {
+                store: store.clone(),
+                backups: backups.clone(),
+            }),
+            store,
+            access,
+            checkout,
+            receipts,
+            decisions,
+            backups,
+            providers: parts.providers,
             hq_sync,
             closing,
             tasks,
-        });
-
-        head_office::health::connect(&shared, parts.release);
-        head_office::enrollment::retire_revoked_lanes(&shared);
-        let observer = crate::flight::observer::run(
-            shared.core.clone(),
-            shared.register.clone(),
-            shared.view.clone(),
-        );
-        shared.tasks.clone().spawn(observer);
-        Ok(Lane { shared })
+        })
     }
 }
 
@@ -172,7 +249,7 @@ fn replica_deps(parts: &LaneDeps, backups: &Arc<BackupService>) -> ReplicaDeps {
     }
 }
 
-fn new_core(parts: &LaneDeps, opened: &OpenedReplica, backups: Arc<BackupService>) -> Core {
+fn new_core(parts: &LaneDeps, opened: &OpenedReplica) -> Core {
     let disk = &parts.providers.disk;
     Core {
         replica: opened.replica.clone(),
@@ -191,17 +268,17 @@ fn new_core(parts: &LaneDeps, opened: &OpenedReplica, backups: Arc<BackupService
         network: parts.providers.network.clone(),
         disk: disk.clone(),
         key: parts.key.clone(),
-        customers: crate::customers::Directory::new(disk, opened),
-        hq_connector: parts.hq.clone(),
+        customers: Directory::new(disk, opened),
         timeouts: Arc::new(parts.timeouts.clone()),
-        stock_lookups: Default::default(),
         hq_reports: watch::Sender::default(),
         revoked_lanes: watch::Sender::default(),
         health: Arc::default(),
         stays_unlocked: Arc::default(),
-        backups,
-        flight: crate::flight::FlightRecorder::open(parts),
-        office_access: Arc::default(),
+        flight: FlightRecorder::open(
+            &parts.providers,
+            parts.recording.clone(),
+            parts.recorder_never_idles,
+        ),
     }
 }
 
@@ -241,8 +318,8 @@ fn start_register_tasks(
     let reservations = &register.sources.reservations;
     tasks.spawn(reservations.clone().run(register.clone()));
     tasks.spawn(reservations.clone().void_duplicates(register.clone()));
-    tasks.spawn(crate::edits::start_scheduled(register.clone()));
-    tasks.spawn(crate::card_results::review(register.clone()));
+    tasks.spawn(edits::start_scheduled(register.clone()));
+    tasks.spawn(head_office::card_results::review(register.clone()));
     crate::customers::start(core, register, tasks);
     approvals
 }

@@ -1,5 +1,7 @@
 //! Answers the queries about stock: its lists, its levels in other stores, and delivery notes.
 
+pub mod tasks;
+
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,9 +15,10 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use wire::HqStockRequest;
 
-use crate::Lane;
+use crate::access::AccessControl;
 use crate::head_office::stock::{refresh_stores, request};
-use crate::replies::unavailable;
+use crate::problems::unavailable;
+use crate::store::Store;
 
 /// The maximum number of rows in a list.
 const ROWS_MAX: usize = 500;
@@ -92,23 +95,30 @@ fn listed(
     })
 }
 
-impl Lane {
-    /// Like [`Lane::check_price`], and adds the item's stock in other stores. If head office does not respond
+pub struct Stock {
+    pub(crate) store: Arc<Store>,
+    pub(crate) access: Arc<AccessControl>,
+    pub(crate) lookups: StockLookups,
+}
+
+impl Stock {
+    /// Like [`Store::check_price`], and adds the item's stock in other stores. If head office does not respond
     /// quickly, its last answer is used.
     pub async fn check_price_in_chain(&self, code: &str) -> Result<PriceCheck, LaneProblem> {
-        let mut check = self.check_price(code)?;
-        let core = &self.core;
-        let lookups = &core.stock_lookups;
+        let mut check = self.store.check_price(code)?;
+        let core = &self.store.core;
+        let lookups = &self.lookups;
         if let Some(link) = core.hq.link()
             && let Ok(permit) = lookups.in_flight.clone().try_acquire_owned()
         {
             let own = core.clone();
+            let answers = lookups.clone();
             let item = check.item.clone();
             let lookup = providers::spawn(async move {
                 let _permit = permit;
                 let asked = HqStockRequest::LookUp(item.clone());
                 if let Some(response) = request(&own, link.as_ref(), asked).await {
-                    (own.stock_lookups).record(item, own.clock.monotonic_time(), response.levels);
+                    answers.record(item, own.clock.monotonic_time(), response.levels);
                 }
             });
             core.timeout(LOOKUP_TIMEOUT, lookup).await;
@@ -119,18 +129,18 @@ impl Lane {
 
     /// Returns the first 500 rows of a list. Transfers have no costs unless the employee may see them.
     pub async fn stock_list(&self, kind: StockListKind) -> Result<StockList, LaneProblem> {
-        let core = &self.core;
+        let core = &self.store.core;
         let mut list = StockList::default();
         match kind {
             StockListKind::Transfers => {
                 if let Some(link) = core.hq.link() {
-                    let refresh = refresh_stores(&self.register, link.as_ref());
+                    let refresh = refresh_stores(&self.store.register, link.as_ref());
                     core.timeout(STORES_TIMEOUT, refresh).await;
                 }
                 let (stores, mut open) = self.read_stock(|store| {
                     Ok((store.other_stores()?, store.open_stock_transfers(ROWS_MAX)?))
                 })?;
-                if !self.may_see_costs() {
+                if !self.access.may_see_costs() {
                     let steps = open.iter_mut().filter_map(|one| one.shipped.as_mut());
                     steps
                         .flat_map(|step| &mut step.lines)
@@ -153,16 +163,12 @@ impl Lane {
         Ok(list)
     }
 
-    /// Returns whether the employee at this register may see what items cost the store.
-    pub fn may_see_costs(&self) -> bool {
-        self.require_permission(Permission::ReceiveStock).is_ok()
-    }
-
     fn read_stock<T>(
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
     ) -> Result<T, LaneProblem> {
-        self.query(|queries| read(&queries.store))
+        self.store
+            .query(|queries| read(&queries.store))
             .map_err(unavailable)
     }
 
@@ -186,14 +192,17 @@ impl Lane {
                 return Ok(low);
             }
             // Let scans run between the pages of a large catalog.
-            self.core.clock.sleep(Duration::from_millis(1)).await;
+            self.store.core.clock.sleep(Duration::from_millis(1)).await;
         }
     }
 
     /// Lays out the delivery note of a transfer that has been shipped, and returns it with its title.
     pub fn delivery_note(&self, number: &str) -> Result<(String, Document), LaneProblem> {
         // The QR codes contain costs.
-        let locale = self.require_permission(Permission::TransferStock)?.locale();
+        let locale = self
+            .access
+            .require_permission(Permission::TransferStock)?
+            .locale();
         let note = self.read_stock(|store| {
             let describe = |id: &ItemId| {
                 store
@@ -208,8 +217,8 @@ impl Lane {
         let Some(note) = note else {
             let number = model::truncate_text(number);
             let unknown = Refusal::UnknownTransfer { number };
-            self.confirm_missing(&unknown)?;
-            return self.refuse(unknown);
+            self.store.confirm_missing(&unknown)?;
+            return self.store.refuse(unknown);
         };
         let title = i18n::printout::DeliveryNote { number }.localize(locale);
         Ok((title, note))

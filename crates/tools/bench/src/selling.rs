@@ -41,7 +41,10 @@ impl Transport<'_> {
             Transport::InProcess(lane) => lane,
             Transport::Http(client) => return execute(client, command).await,
         };
-        let response = lane.execute(CommandRequest { id: None, command }).await;
+        let response = lane
+            .checkout
+            .execute(CommandRequest { id: None, command })
+            .await;
         response.map_err(|problem| anyhow!("a command failed: {problem:?}"))
     }
 
@@ -55,7 +58,9 @@ impl Transport<'_> {
 
         let started = Instant::now();
         let applied = match self {
-            Transport::InProcess(lane) => lane.wait_until_committed(seq, COMMIT_TIMEOUT).await?,
+            Transport::InProcess(lane) => {
+                lane.store.wait_until_committed(seq, COMMIT_TIMEOUT).await?
+            }
             Transport::Http(client) => client.wait_until_committed(seq).await?,
         };
         ensure!(
@@ -73,7 +78,7 @@ pub async fn measure_selling(store: &mut Store, scans: u32) -> Result<Vec<Measur
     let lane = &mut store.lanes[0];
     lane.process.kill();
     let inside = start_lane(&lane.dir, &LaneOptions::default()).await?;
-    let mut view = inside.lane.view();
+    let mut view = inside.lane.store.view();
     let connected = view.wait_for(|view| {
         view.status.leader.is_some() && view.status.lanes.iter().all(|lane| lane.reachable)
     });

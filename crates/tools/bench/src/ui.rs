@@ -160,7 +160,7 @@ async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> Result<Vec<String>> 
     };
     let tax = inventory.tax(&"standard".into()).context("no tax")?;
     let promotions = workload::sparse_book(&products, args.promotions);
-    let import = |records: Vec<Record>| lane.edit(ledger::Edit::new("bench", records));
+    let import = |records: Vec<Record>| lane.store.edit(ledger::Edit::new("bench", records));
     import(vec![Record::Tax(tax), Record::Employee(employee)]).await?;
     let items: Vec<Record> = inventory
         .items

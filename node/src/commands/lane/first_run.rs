@@ -35,9 +35,9 @@ pub fn required_step(lane: Option<&Lane>) -> Option<FirstRun> {
     let Some(lane) = lane else {
         return Some(FirstRun::NoLane);
     };
-    let people = lane.view_tentative(|store| store.employees());
+    let people = lane.store.view_tentative(|store| store.employees());
     // Only the first lane needs setup. A lane that has joined will receive the employees shortly.
-    let is_first = lane.identity().number == 1;
+    let is_first = lane.store.identity().number == 1;
     // A failed read must not open setup, in which anyone can become a manager.
     let nobody = people.is_ok_and(|people| people.is_empty());
     (is_first && nobody).then_some(FirstRun::NoEmployees)
@@ -118,7 +118,7 @@ pub async fn rejoin_lane(
 
 pub async fn set_up_store(lane: &Lane, new: NewStore) -> Result<QueryReply, SetupFault> {
     let pin_hash = pins::hash(&new.pin.0, lane.providers().random.as_ref());
-    lane.set_up_store(new, pin_hash).await
+    lane.changes.set_up_store(new, pin_hash).await
 }
 
 pub fn drives_with_backups() -> Vec<String> {

@@ -212,10 +212,11 @@ impl Host {
         responder: Responder,
     ) {
         let Ok(lane) = self.lane() else { return };
-        lane.close_office_kiosk();
+        lane.access.close_office_kiosk();
         let _turn = self.kiosk.lock().await;
 
         let link = lane
+            .access
             .open_office_kiosk()
             .map_err(|problem| self.explain(problem));
         let reply = link.map(model::Pin).map(QueryReply::Issued);
@@ -223,8 +224,8 @@ impl Host {
 
         loop {
             let hangup = tokio::time::timeout(KIOSK_CHECK_INTERVAL, reader.receive()).await;
-            if hangup.is_ok() || !lane.is_office_kiosk_open() {
-                return lane.close_office_kiosk();
+            if hangup.is_ok() || !lane.access.is_office_kiosk_open() {
+                return lane.access.close_office_kiosk();
             }
         }
     }
@@ -254,9 +255,9 @@ impl Host {
         // Dropping `tasks` aborts the task when this connection ends.
         let mut tasks = JoinSet::new();
         let searched = lane.clone();
-        tasks.spawn(async move { searched.maintain_search_index().await });
-        let mut view = lane.view();
-        let mut events = lane.subscribe_events();
+        tasks.spawn(async move { searched.items.maintain_search_index().await });
+        let mut view = lane.store.view();
+        let mut events = lane.store.subscribe_events();
         view.mark_changed();
         let mut heartbeat = tokio::time::interval(HEARTBEAT_INTERVAL);
         heartbeat.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
@@ -296,7 +297,7 @@ impl Host {
             let result = match self.lane() {
                 Ok(lane) => {
                     let result = execute(&lane, request).await;
-                    lane.fresh_view().await;
+                    lane.store.fresh_view().await;
                     result
                 }
                 Err(problem) => Err(problem),
@@ -312,7 +313,7 @@ impl Host {
             && let Some(error) = i18n::only_details(message)
         {
             tracing::warn!(error, "a request from the window failed");
-            let locale = self.lane().map(|lane| lane.view().borrow().locale());
+            let locale = self.lane().map(|lane| lane.store.view().borrow().locale());
             i18n::register::REQUEST_FAILED
                 .localize(locale.unwrap_or_default())
                 .clone_into(message);
@@ -332,8 +333,8 @@ impl Host {
     /// A manager may always join again, because a lane from before a restore does not know that it has left.
     fn may_rejoin(&self) -> bool {
         let Ok(lane) = self.lane() else { return false };
-        let has_left = lane.view().borrow().status.has_left;
-        has_left || lane.require_permit(admin::Permit::Manage).is_ok()
+        let has_left = lane.store.view().borrow().status.has_left;
+        has_left || lane.access.require_permit(admin::Permit::Manage).is_ok()
     }
 
     async fn handle_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
@@ -348,7 +349,7 @@ impl Host {
             Query::Join { code, language, .. } if self.may_rejoin() => {
                 let lane = self.lane()?;
                 let joined =
-                    first_run::rejoin_lane(&self.args, Some(lane.identity()), code, language);
+                    first_run::rejoin_lane(&self.args, Some(lane.store.identity()), code, language);
                 if let Err(fault) = joined.await {
                     return Ok(QueryReply::SetupFailed(fault));
                 }
@@ -381,7 +382,8 @@ impl Host {
                     .await
                     .as_ref()
                     .map(|it| it.devices.clone());
-                let closing = i18n::register::SHUTTING_DOWN.localize(lane.view().borrow().language);
+                let closing =
+                    i18n::register::SHUTTING_DOWN.localize(lane.store.view().borrow().language);
                 let devices = devices.ok_or_else(|| LaneProblem::unavailable(closing))?;
                 devices
                     .handle(&lane, request)
@@ -448,9 +450,9 @@ async fn execute(lane: &Lane, mut request: WindowRequest) -> CommandResult {
     }
     match request {
         WindowRequest::Command(_, request) | WindowRequest::CommandBefore(_, request, _) => {
-            lane.execute(request).await
+            lane.checkout.execute(request).await
         }
-        WindowRequest::Lookup(_, id) => lane.look_up_command(id).await,
+        WindowRequest::Lookup(_, id) => lane.checkout.look_up_command(id).await,
         WindowRequest::Query(..) => unreachable!("queries are not queued"),
     }
 }

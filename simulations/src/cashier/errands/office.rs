@@ -43,7 +43,8 @@ impl SimCashier {
 
         // This fails if another lane settles the same exception first.
         let settle = async move |lane: Lane| {
-            lane.settle_exception(MANAGER_ID.to_owned(), number, "checked", false)
+            lane.decisions
+                .settle_exception(MANAGER_ID.to_owned(), number, "checked", false)
                 .await
                 .is_ok()
         };
@@ -104,7 +105,7 @@ impl SimCashier {
         // This fails at a lane that has not received the key yet.
         let recover = async |lane: Lane| {
             let query = api::Query::RecoverPin {
-                key: lane.reveal_recovery_key(MANAGER_ID).await?,
+                key: lane.backups.reveal_recovery_key(MANAGER_ID).await?,
                 employee: MANAGER_ID.into(),
                 pin: Pin(PIN.to_owned()),
             };
@@ -234,8 +235,12 @@ impl SimCashier {
         };
         let record = *self.rng.pick(<BadRecord as strum::VariantArray>::VARIANTS);
         let now = process.view().now;
-        let facts = record.facts(process.lane.identity().number, now, fixtures::currency());
-        let append = async move |lane: Lane| lane.append_unchecked(facts).await;
+        let facts = record.facts(
+            process.lane.store.identity().number,
+            now,
+            fixtures::currency(),
+        );
+        let append = async move |lane: Lane| lane.store.append_unchecked(facts).await;
         let result = process.run_in_process(append).await;
         let outcome = describe_outcome(result.as_ref());
         let message = format!("journals an {record} record: {outcome}");
@@ -249,7 +254,7 @@ impl SimCashier {
         };
         let store = self.store.id;
         let lane = process.lane_id();
-        let head = process.lane.journal().head(lane);
+        let head = process.lane.store.journal().head(lane);
         let is_signed = self.rng.chance_permille(500);
         let mut entries = vec![Entry::from_body(&EntryBody {
             v: ledger::CLUSTER_VERSION,

@@ -253,7 +253,7 @@ impl SimCashier {
     async fn is_outcome_unknown(&self, number: Option<u64>) -> bool {
         loop {
             if let Some(process) = self.slot.process() {
-                let in_flight = process.lane.working_register().cards.in_flight;
+                let in_flight = process.lane.store.working_register().cards.in_flight;
                 match in_flight.filter(|it| Some(it.request.number) == number) {
                     None => return false,
                     Some(card) if card.unknown_reason.is_some() => return true,
@@ -267,8 +267,8 @@ impl SimCashier {
     pub(super) async fn race_takeover(&mut self) {
         self.expect_ok(scan(CONTESTED_ITEM)).await;
         let take_over = self.slot.process().and_then(|process| {
-            let lane = process.lane.identity().number;
-            let cart = process.lane.working_register().cart?.id;
+            let lane = process.lane.store.identity().number;
+            let cart = process.lane.store.working_register().cart?.id;
             Some(command("take-over", json!({ "lane": lane, "cart": cart })))
         });
         if let Some(take_over) = take_over {

@@ -699,9 +699,10 @@ impl Cashier {
         let lane = self.window.slot.process().unwrap().lane;
 
         let mut receipts = Vec::new();
-        for entry in lane
-            .journal()
-            .read(lane.identity().lane, 1, usize::MAX, usize::MAX)?
+        for entry in
+            lane.store
+                .journal()
+                .read(lane.store.identity().lane, 1, usize::MAX, usize::MAX)?
         {
             let text = String::from_utf8_lossy(&entry.bytes);
             // The simulator does not hash the PINs in employees' records.

@@ -79,11 +79,11 @@ async fn answer(lane: &Lane, (request_id, request): (RequestId, Request)) -> Upd
     let id = format!("window{request_id}");
     let result = if command.may_wait() || Instant::now() < deadline {
         let id = Some(id);
-        lane.execute(CommandRequest { id, command }).await
+        lane.checkout.execute(CommandRequest { id, command }).await
     } else {
-        lane.look_up_command(id).await
+        lane.checkout.look_up_command(id).await
     };
-    lane.fresh_view().await;
+    lane.store.fresh_view().await;
     Update::CommandResult { request_id, result }
 }
 
@@ -93,8 +93,8 @@ async fn serve(
     mut requests: UnboundedReceiver<(RequestId, Request)>,
     updates: UnboundedSender<Update>,
 ) {
-    let mut view = lane.view();
-    let mut events = lane.subscribe_events();
+    let mut view = lane.store.view();
+    let mut events = lane.store.subscribe_events();
     let mut answers = FuturesUnordered::new();
     view.mark_changed();
 

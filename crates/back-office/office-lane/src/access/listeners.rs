@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::Router;
-use lane::office::access::{AccessCall, AccessReply};
+use lane::{AccessCall, AccessReply};
 use office::{OfficeError, OfficeResult, STORE_PORTS};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;

@@ -1,6 +1,6 @@
 //! The landing page, pairing, the list of paired devices, and "Trust this store".
 
-use lane::office::access::{AccessCall, AccessReply, ApprovalStop, OFFICE_SESSION_MS};
+use lane::{AccessCall, AccessReply, ApprovalStop, OFFICE_SESSION_MS};
 use maud::{Markup, html};
 use office::table::{DataCell, DataTable};
 use office::widgets::Tint;

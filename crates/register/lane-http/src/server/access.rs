@@ -87,7 +87,7 @@ impl FromRequestParts<Lane> for Author {
             }
             _ => Authorization::None,
         };
-        match lane.authorize(&credentials).await {
+        match lane.access.authorize(&credentials).await {
             Ok(author) => Ok(Author(author)),
             Err(problem @ LaneProblem::Refused { .. }) => {
                 Err(ApiError(StatusCode::FORBIDDEN, problem))

@@ -65,14 +65,14 @@ struct ApproveBody {
 }
 
 async fn approvals(lane: Shared) -> Json<Vec<ApprovalRequest>> {
-    Json(lane.approval_requests())
+    Json(lane.checkout.approval_requests())
 }
 
 async fn request_approval(
     lane: Shared,
     Json(body): Json<RequestApprovalBody>,
 ) -> JsonResult<ApprovalRequest> {
-    let asked = lane.request_approval(&body.command, &body.reason);
+    let asked = lane.checkout.request_approval(&body.command, &body.reason);
     Ok(Json(asked?))
 }
 
@@ -81,7 +81,7 @@ async fn approve(
     Path(id): Path<String>,
     Json(body): Json<ApproveBody>,
 ) -> JsonResult<CommandOutput> {
-    to_response(lane.approve(&id, body.employee, body.pin).await)
+    to_response(lane.checkout.approve(&id, body.employee, body.pin).await)
 }
 
 async fn decline(
@@ -89,10 +89,10 @@ async fn decline(
     Path(id): Path<String>,
     Json(body): Json<ApproveBody>,
 ) -> JsonResult<CommandOutput> {
-    to_response(lane.decline(&id, body.employee, body.pin).await)
+    to_response(lane.checkout.decline(&id, body.employee, body.pin).await)
 }
 
 async fn withdraw(lane: Shared, Path(id): Path<String>) -> Result<NoContent, ApiError> {
-    lane.withdraw_approval(&id).await?;
+    lane.checkout.withdraw_approval(&id).await?;
     Ok(NoContent)
 }

@@ -28,7 +28,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 async fn status(lane: Shared) -> JsonResult<BackupStatus> {
-    Ok(Json(lane.backup_status()?))
+    Ok(Json(lane.backups.backup_status()?))
 }
 
 async fn start(lane: Shared) -> JsonResult<BackupStatus> {

@@ -40,11 +40,11 @@ async fn search(
     lane: Shared,
     Query(query): Query<CustomerQuery>,
 ) -> JsonResult<Vec<CustomerMatch>> {
-    Ok(Json(lane.find_customers(&query.search).await?))
+    Ok(Json(lane.customers.find_customers(&query.search).await?))
 }
 
 async fn customer(lane: Shared, Path(number): Path<CustomerId>) -> JsonResult<CustomerProfile> {
-    Ok(Json(lane.customer_profile(&number).await?))
+    Ok(Json(lane.customers.customer_profile(&number).await?))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -64,8 +64,10 @@ async fn receipts(
     Query(query): Query<ReceiptsQuery>,
 ) -> JsonResult<Vec<PurchaseSummary>> {
     if query.other_stores {
-        return Ok(Json(lane.purchases_elsewhere(&number).await?));
+        return Ok(Json(lane.customers.purchases_elsewhere(&number).await?));
     }
-    let page = lane.customer_purchases(&number, query.after.as_deref(), query.limit);
+    let page = lane
+        .customers
+        .customer_purchases(&number, query.after.as_deref(), query.limit);
     Ok(Json(page.await?))
 }

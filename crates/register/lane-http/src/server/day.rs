@@ -62,7 +62,7 @@ async fn report_x(
     lane: Shared,
     Query(query): Query<FormatQuery>,
 ) -> Result<Rendered<ReportX>, ApiError> {
-    let x = lane.x_report()?;
+    let x = lane.reports.x_report()?;
     let json = || {
         let report = x.totals.clone();
         if x.is_training {
@@ -82,11 +82,11 @@ async fn report_z(
     Path(number): Path<u64>,
     Query(query): Query<FormatQuery>,
 ) -> Result<Rendered<ReportZ>, ApiError> {
-    let stored = lane.z_report(number)?;
+    let stored = lane.reports.z_report(number)?;
     render(
         &lane,
         &query,
-        &DocumentTitle::ReportZ(number).localize(lane.locale()),
+        &DocumentTitle::ReportZ(number).localize(lane.store.locale()),
         || ReportZ {
             number,
             report: stored.totals.clone().into(),
@@ -94,6 +94,6 @@ async fn report_z(
             at: stored.at,
             journal_head: stored.head.to_string(),
         },
-        || lane.z_report_document(&stored),
+        || lane.reports.z_report_document(&stored),
     )
 }

@@ -49,7 +49,10 @@ async fn change_pin(
 ) -> Result<NoContent, ApiError> {
     let Some(manager) = body.manager else {
         // Every employee may change their own PIN, and nothing else is changed here.
-        let own = lane.authenticate(&number, &body.pin, Role::Cashier).await?;
+        let own = lane
+            .access
+            .authenticate(&number, &body.pin, Role::Cashier)
+            .await?;
         let caller = QueryCaller::Verified(Actor::unrestricted(&own.id.0));
         return save(&lane, caller, own, Some(body.new_pin)).await;
     };
@@ -58,7 +61,7 @@ async fn change_pin(
     save(
         &lane,
         caller,
-        lane.find_employee(&number)?,
+        lane.store.find_employee(&number)?,
         Some(body.new_pin),
     )
     .await
@@ -70,7 +73,7 @@ async fn leave(
     Json(body): Json<ManagerConfirmation>,
 ) -> Result<NoContent, ApiError> {
     let manager = verify_manager(&lane, &body.manager, body.pin).await?;
-    let mut employee = lane.find_employee(&number)?;
+    let mut employee = lane.store.find_employee(&number)?;
     employee.left = true;
     save(&lane, manager, employee, None).await
 }
@@ -90,7 +93,9 @@ async fn save(
     };
     let request = AdminRequest::new(AdminCommand::SaveEmployee(edit)).confirmed();
     match lane.answer(caller, Query::Admin(Box::new(request))).await? {
-        QueryReply::Admin(AdminReply::Refusal(refusal)) => Err(lane.admin_problem(refusal).into()),
+        QueryReply::Admin(AdminReply::Refusal(refusal)) => {
+            Err(lane.store.admin_problem(refusal).into())
+        }
         _ => Ok(NoContent),
     }
 }

@@ -34,7 +34,8 @@ struct OutageQuery {
 async fn outages(lane: Shared, Query(query): Query<OutageQuery>) -> JsonResult<OutageHistory> {
     let days = query.days.unwrap_or(DEFAULT_DAYS);
     let runtime = tokio::runtime::Handle::current();
-    let read = tokio::task::spawn_blocking(move || runtime.block_on(lane.outage_history(days)));
+    let read =
+        tokio::task::spawn_blocking(move || runtime.block_on(lane.monitoring.outage_history(days)));
 
     let history = read.await.map_err(unavailable)?;
     history
@@ -48,6 +49,8 @@ async fn recordings(
 ) -> JsonResult<recording::FlightBundle> {
     let period_ms = u64::from(query.days.unwrap_or(DEFAULT_DAYS)) * recording::DAY_MS;
     let runtime = tokio::runtime::Handle::current();
-    let read = tokio::task::spawn_blocking(move || runtime.block_on(lane.flight_bundle(period_ms)));
+    let read = tokio::task::spawn_blocking(move || {
+        runtime.block_on(lane.monitoring.flight_bundle(period_ms))
+    });
     Ok(Json(read.await.map_err(unavailable)?))
 }

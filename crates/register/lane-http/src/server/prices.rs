@@ -56,7 +56,7 @@ struct ExplainedVerdict {
 }
 
 async fn gift_card(lane: Shared, Path(number): Path<String>) -> JsonResult<GiftCard> {
-    let balance = lane.gift_card_balance(&number).await?;
+    let balance = lane.checkout.gift_card_balance(&number).await?;
     Ok(Json(GiftCard { number, balance }))
 }
 

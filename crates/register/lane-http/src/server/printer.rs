@@ -95,7 +95,7 @@ struct PrinterView {
 }
 
 async fn printer(lane: Shared) -> Json<PrinterView> {
-    let print = lane.print_queue();
+    let print = lane.receipts.print_queue();
     let jobs = print.jobs();
     let jobs = jobs.iter().map(|job| QueuedJob {
         number: job.number,
@@ -111,17 +111,17 @@ async fn printer(lane: Shared) -> Json<PrinterView> {
 
 /// Queues a document for printing and responds with the job number, without waiting for the printer.
 async fn print(lane: Shared, Json(request): Json<Printable>) -> JsonResult<JobNumber> {
-    let queue = lane.print_queue();
+    let queue = lane.receipts.print_queue();
     let queued = match request {
-        Printable::Receipt(id) => lane.print_receipt(&id).await,
-        Printable::GiftReceipt(id) => lane.print_attachment(GiftReceipt, &id).await,
-        Printable::CardSlip(id) => lane.print_attachment(CardSlip, &id).await,
+        Printable::Receipt(id) => lane.receipts.print_receipt(&id).await,
+        Printable::GiftReceipt(id) => lane.receipts.print_attachment(GiftReceipt, &id).await,
+        Printable::CardSlip(id) => lane.receipts.print_attachment(CardSlip, &id).await,
         Printable::StoreCredit(id) => {
             check_store_credit_reprint(&lane)?;
-            lane.print_attachment(StoreCredit, &id).await
+            lane.receipts.print_attachment(StoreCredit, &id).await
         }
         Printable::DeliveryNote(number) => {
-            let (title, note) = lane.delivery_note(&number)?;
+            let (title, note) = lane.stock.delivery_note(&number)?;
             queue.print(title, note).await
         }
         Printable::Ticket(ticket) => {
@@ -129,14 +129,16 @@ async fn print(lane: Shared, Json(request): Json<Printable>) -> JsonResult<JobNu
             queue.print(title, ticket).await
         }
         Printable::ReportX => {
-            let report = lane.x_report()?;
+            let report = lane.reports.x_report()?;
             queue
                 .print(report.title(), report.lay_out_for_print())
                 .await
         }
         Printable::ReportZ(number) => {
-            let title = DocumentTitle::ReportZ(number).localize(lane.locale());
-            let document = lane.z_report_document(&lane.z_report(number)?);
+            let title = DocumentTitle::ReportZ(number).localize(lane.store.locale());
+            let document = lane
+                .reports
+                .z_report_document(&lane.reports.z_report(number)?);
             queue.print(title, document).await
         }
     };
@@ -156,7 +158,7 @@ pub(super) fn print_error(lane: &Lane, error: &PrintRequestError) -> ApiError {
         | PrintRequestError::Closing
         | PrintRequestError::Unreadable(_) => StatusCode::SERVICE_UNAVAILABLE,
     };
-    ApiError::new(status, error.localize(lane.locale()))
+    ApiError::new(status, error.localize(lane.store.locale()))
 }
 
 /// A request to redirect the queued print jobs to another lane.
@@ -168,7 +170,7 @@ struct RedirectRequest {
 }
 
 async fn redirect(lane: Shared, Json(to): Json<RedirectRequest>) -> JsonResult<RedirectedJobs> {
-    let sent = lane.redirect_print_jobs(to.lane).await;
+    let sent = lane.receipts.redirect_print_jobs(to.lane).await;
     sent.map(Json).map_err(|error| {
         let status = match error {
             RedirectError::NoLane => StatusCode::NOT_FOUND,
@@ -177,12 +179,12 @@ async fn redirect(lane: Shared, Json(to): Json<RedirectRequest>) -> JsonResult<R
             }
             RedirectError::Unreadable(_) => StatusCode::SERVICE_UNAVAILABLE,
         };
-        ApiError::new(status, error.localize(lane.locale()))
+        ApiError::new(status, error.localize(lane.store.locale()))
     })
 }
 
 async fn cancel(lane: Shared, Path(number): Path<u64>) -> JsonResult<JobNumber> {
-    match lane.print_queue().cancel_job(number).await {
+    match lane.receipts.print_queue().cancel_job(number).await {
         Some(true) => Ok(Json(JobNumber { number })),
         Some(false) => Err(not_found(&lane, missing::PRINT_JOB)),
         None => Err(print_error(&lane, &PrintRequestError::Closing)),
@@ -217,6 +219,6 @@ async fn email(lane: Shared, Json(request): Json<EmailRequest>) -> JsonResult<Re
 /// Checks that a supervisor is signed in. This is required because a reprinted store credit voucher can be
 /// spent like the original.
 pub(super) fn check_store_credit_reprint(lane: &Lane) -> Result<(), ApiError> {
-    lane.require_permit(admin::Permit::Customers)?;
+    lane.access.require_permit(admin::Permit::Customers)?;
     Ok(())
 }

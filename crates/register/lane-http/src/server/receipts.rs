@@ -40,7 +40,7 @@ async fn receipt(
         if matches!(attachment, ReceiptAttachment::StoreCredit) {
             printer::check_store_credit_reprint(&lane)?;
         }
-        let laid_out = lane.masked_attachment_document(attachment, &id);
+        let laid_out = lane.receipts.masked_attachment_document(attachment, &id);
         let (title, document) = laid_out.map_err(|error| printer::print_error(&lane, &error))?;
         return match format {
             Some("json") => Err(not_found(&lane, missing::JSON_FORM)),
@@ -49,10 +49,10 @@ async fn receipt(
     }
     let failed = |error| printer::print_error(&lane, &error);
     let Some(format) = format.filter(|format| *format != "json") else {
-        let found = lane.look_up_receipt(&id).await;
+        let found = lane.receipts.look_up_receipt(&id).await;
         return found.map(Rendered::Json).map_err(failed);
     };
-    let (sold, settings) = lane.find_receipt(&id).await.map_err(failed)?;
+    let (sold, settings) = lane.receipts.find_receipt(&id).await.map_err(failed)?;
     let title = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
     render_document(&lane, format, &title, || {
         receipt_document(&sold.receipt.masked(), settings, PrintKind::Reprint)

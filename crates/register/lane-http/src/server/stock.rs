@@ -103,8 +103,8 @@ impl StockRow {
 
 async fn stock_of(lane: Shared, Path(code): Path<String>) -> JsonResult<StockRow> {
     let item = find_item(&lane, &code)?.id;
-    let with_cost = lane.may_see_costs();
-    let row = lane.query(|queries| {
+    let with_cost = lane.access.may_see_costs();
+    let row = lane.store.query(|queries| {
         let store = &queries.store;
         Ok(StockRow {
             lots: store.lots(&item, ROWS_MAX)?,
@@ -130,8 +130,8 @@ struct StockQuery {
 
 async fn stock(lane: Shared, Query(query): Query<StockQuery>) -> JsonResult<Vec<StockRow>> {
     let limit = query.limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
-    let with_cost = lane.may_see_costs();
-    let rows = lane.query(|queries| {
+    let with_cost = lane.access.may_see_costs();
+    let rows = lane.store.query(|queries| {
         let store = &queries.store;
         let page = store.stock_after(query.after.as_ref(), limit)?.into_iter();
         let rows = page.map(|(id, level)| StockRow::new(store, id, Some(level), with_cost));
@@ -153,8 +153,8 @@ struct StockDayReport {
 }
 
 async fn stock_day(lane: Shared, Path(day): Path<BusinessDay>) -> JsonResult<StockDayReport> {
-    lane.require_permission(Permission::ReceiveStock)?;
-    let report = lane.query(|queries| {
+    lane.access.require_permission(Permission::ReceiveStock)?;
+    let report = lane.store.query(|queries| {
         Ok(StockDayReport {
             changes: queries.store.stock_day(&day)?,
             inventory_value: queries.store.inventory_value_minor(&day)?,

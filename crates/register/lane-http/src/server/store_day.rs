@@ -90,13 +90,13 @@ pub(super) async fn report_day(
 ) -> Result<Rendered<DayReport>, ApiError> {
     let day = query.day.map(|day| day.parse()).transpose();
     let day = day.map_err(|_| not_found(&lane, missing::DAY))?;
-    let found = lane.store_day(day)?;
-    let locale = lane.locale();
+    let found = lane.reports.store_day(day)?;
+    let locale = lane.store.locale();
     render(
         &lane,
         &format,
         &found.title(locale),
         || DayReport::new(&found),
-        || lane.store_day_document(&found),
+        || lane.reports.store_day_document(&found),
     )
 }

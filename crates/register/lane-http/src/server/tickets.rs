@@ -61,7 +61,7 @@ async fn tickets(
     Query(query): Query<TicketsQuery>,
 ) -> JsonResult<Vec<SuspendedSaleSummary>> {
     let limit = query.limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
-    let page = lane.suspended_sales(query.after.as_deref(), limit);
+    let page = lane.checkout.suspended_sales(query.after.as_deref(), limit);
     Ok(Json(page?))
 }
 
@@ -90,28 +90,30 @@ pub(super) fn ticket_document(lane: &Lane, number: &str) -> Result<(String, Docu
 }
 
 fn ticket_title(lane: &Lane, number: &str) -> String {
-    DocumentTitle::SuspendTicket(number).localize(lane.locale())
+    DocumentTitle::SuspendTicket(number).localize(lane.store.locale())
 }
 
 fn find_suspended(lane: &Lane, number: &str) -> Result<Cart, ApiError> {
-    let found = lane.query(|queries| Ok(queries.store.suspended_sale(number)));
+    let found = lane
+        .store
+        .query(|queries| Ok(queries.store.suspended_sale(number)));
     if let Some(cart) = found? {
         return Ok(cart);
     }
 
     let slip = number.to_owned();
     let unknown = Refusal::UnknownTicket { slip };
-    lane.confirm_missing(&unknown)?;
+    lane.store.confirm_missing(&unknown)?;
     Err(not_found(lane, missing::TICKET))
 }
 
 fn render_ticket(lane: &Lane, number: &str, open: &Cart) -> Document {
-    let view = lane.current_view();
+    let view = lane.store.current_view();
     devices::suspend_ticket_document(number, open, &view.store_name, view.now, view.locale())
 }
 
 async fn open_sales(lane: Shared) -> JsonResult<Vec<SuspendedSaleSummary>> {
-    Ok(Json(lane.open_sales()?))
+    Ok(Json(lane.checkout.open_sales()?))
 }
 
 /// A report on the store's limited resources.
@@ -126,8 +128,10 @@ struct ReservationsReport {
 }
 
 async fn reservations(lane: Shared) -> JsonResult<ReservationsReport> {
-    let kinds = lane.view_committed(|store| store.reservation_totals())?;
-    let (round_trips, waited) = lane.reservation_wait_stats();
+    let kinds = lane
+        .store
+        .view_committed(|store| store.reservation_totals())?;
+    let (round_trips, waited) = lane.store.reservation_wait_stats();
     Ok(Json(ReservationsReport {
         kinds,
         round_trips,

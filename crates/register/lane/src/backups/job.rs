@@ -18,11 +18,11 @@ use ledger::{
     Entry, Head, LaneId, LaneSigner, Rows, Seq, StoreEnrollment, StoreView, Table, Tables,
 };
 use providers::SharedDisk;
-use replica::{SECRET_FILES, StoreTime};
+use replica::{Identity, SECRET_FILES, StoreTime};
 use storage::{CustomerDb, Segment, SegmentId, StorageError};
 
 use super::BackupMedia;
-use crate::{Core, Identity};
+use crate::shared::Core;
 
 /// The number of records that are read at once. It is small, because the register shares the connections.
 pub(super) const PAGE_RECORDS: usize = 128;

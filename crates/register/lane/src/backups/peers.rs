@@ -15,8 +15,10 @@ use serde_bytes::ByteBuf;
 use storage::SegmentId;
 use wire::{LaneRequest, LaneResponse, WireError};
 
-use super::{BackupRecords, BackupService, on_worker, update};
-use crate::Core;
+use super::records::BackupRecords;
+use super::schedule::BackupService;
+use super::{on_worker, update};
+use crate::shared::Core;
 
 const EXCHANGE_INTERVAL: Duration = Duration::from_secs(2);
 const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -33,18 +35,19 @@ enum Call {
 /// Handles [`LaneRequest::Backups`] from a member.
 pub(crate) async fn answer(
     core: &Core,
+    service: &Arc<BackupService>,
     from: LaneId,
     call: &[u8],
 ) -> Result<LaneResponse, WireError> {
     let own = core.identity.lane;
     let reply = match wire::decode(call)? {
         Call::Exchange(theirs) => {
-            let saved = update(core, |records| records.merge(own, from, theirs)).await;
-            wire::encode(&saved.ok().map(|()| (own, core.backups.records())))
+            let saved = update(core, service, |records| records.merge(own, from, theirs)).await;
+            wire::encode(&saved.ok().map(|()| (own, service.records())))
         }
         Call::Segment(address) => {
             let segments = BackedUpSegments {
-                backups: core.backups.clone(),
+                backups: service.clone(),
                 clock: core.clock.clone(),
                 disk: core.disk.clone(),
             };
@@ -68,16 +71,16 @@ async fn ask<T: DeserializeOwned>(rpc: &RpcClient, peer: &PeerId, call: Call) ->
 }
 
 /// Exchanges records with each member once after the lane starts, and once after each change.
-pub(super) async fn exchange(core: Core) {
-    let mut changes = core.backups.records.subscribe();
+pub(super) async fn exchange(core: Core, service: Arc<BackupService>) {
+    let mut changes = service.records.subscribe();
     let mut wakeups = core.replica.wakeups();
     let mut informed = BTreeSet::new();
     loop {
         let peers = core.connected_members();
         for peer in &peers - &informed {
             if let Some((from, theirs)) =
-                ask(&core.rpc, &peer, Call::Exchange(core.backups.records())).await
-                && update(&core, |records| {
+                ask(&core.rpc, &peer, Call::Exchange(service.records())).await
+                && update(&core, &service, |records| {
                     records.merge(core.identity.lane, from, theirs)
                 })
                 .await

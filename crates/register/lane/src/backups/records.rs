@@ -8,10 +8,8 @@ use catalog::{Employee, EmployeeId, Locale, Reference};
 use ledger::{LaneId, StoreView, TableError};
 use providers::{Random, SharedDisk};
 use recording::DAY_MS;
-use replica::StoreTime;
+use replica::{Identity, StoreTime};
 use serde::{Deserialize, Serialize};
-
-use crate::Identity;
 
 pub(super) const KEYS_FILE: &str = "backup.key";
 const LOG_FILE: &str = "backups.json";

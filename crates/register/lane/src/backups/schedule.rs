@@ -8,15 +8,14 @@ use std::time::Duration;
 
 use api::BackupDestination;
 use backup::{BackupError, WrittenBackup};
-use providers::timeout;
+use providers::{SharedDisk, timeout};
 use replica::Tasks;
 use tokio::sync::{Mutex, watch};
 
 use super::job::Job;
-use super::records::{Occasion, Trouble};
-use super::{BackupMedia, BackupRecords, on_worker, peers, update};
-use crate::Core;
-use crate::start::LaneDeps;
+use super::records::{BackupRecords, Occasion, Trouble};
+use super::{BackupMedia, on_worker, peers, update};
+use crate::shared::Core;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 const RETRY_DELAY_MIN: Duration = Duration::from_secs(30);
@@ -42,13 +41,10 @@ pub(crate) struct BackupService {
 }
 
 impl BackupService {
-    pub fn open(parts: &LaneDeps) -> Arc<BackupService> {
-        let records = parts
-            .backups
-            .as_ref()
-            .map(|_| BackupRecords::load(&parts.providers.disk));
+    pub fn open(media: Option<Arc<dyn BackupMedia>>, disk: &SharedDisk) -> Arc<BackupService> {
+        let records = media.as_ref().map(|_| BackupRecords::load(disk));
         Arc::new(BackupService {
-            media: parts.backups.clone(),
+            media,
             records: watch::Sender::new(records.unwrap_or_default()),
             saving: Arc::default(),
             activity: watch::Sender::default(),
@@ -78,23 +74,24 @@ impl BackupService {
     }
 }
 
-pub(crate) fn start(core: &Core, tasks: &mut Tasks) {
-    if let Some(media) = core.backups.media.clone() {
+pub(crate) fn start(core: &Core, service: &Arc<BackupService>, tasks: &mut Tasks) {
+    if let Some(media) = service.media.clone() {
         let scheduler = Scheduler {
+            service: service.clone(),
             core: core.clone(),
             media,
             retries: Vec::new(),
         };
-        tasks.spawn(peers::exchange(core.clone()));
+        tasks.spawn(peers::exchange(core.clone(), service.clone()));
         tasks.spawn(scheduler.run());
     }
 }
 
 /// Completes the backup of a lane that is switched off right after its end of day.
-pub(crate) async fn finish(core: &Core) {
-    if !core.backups.records().targets().is_empty() {
-        core.backups.activity.send_modify(|it| it.is_woken = true);
-        core.timeout(FINISH_TIMEOUT, core.backups.idle()).await;
+pub(crate) async fn finish(core: &Core, service: &Arc<BackupService>) {
+    if !service.records().targets().is_empty() {
+        service.activity.send_modify(|it| it.is_woken = true);
+        core.timeout(FINISH_TIMEOUT, service.idle()).await;
     }
 }
 
@@ -107,6 +104,7 @@ struct Retry {
 }
 
 struct Scheduler {
+    service: Arc<BackupService>,
     core: Core,
     media: Arc<dyn BackupMedia>,
     retries: Vec<Retry>,
@@ -114,7 +112,7 @@ struct Scheduler {
 
 impl Scheduler {
     async fn run(mut self) {
-        let service = self.core.backups.clone();
+        let service = self.service.clone();
         let clock = self.core.clock.clone();
         loop {
             let woken = service.wait_for(|it| it.is_requested || it.is_woken);
@@ -127,8 +125,12 @@ impl Scheduler {
             let mut result = self.back_up_due(is_requested).await;
             service.activity.send_modify(|it| it.percent_done = None);
             if !self.core.time.is_in_doubt() {
-                result = result
-                    .and(update(&self.core, |it| it.note_running(Some(clock.wall_ms()))).await);
+                result = result.and(
+                    update(&self.core, &service, |it| {
+                        it.note_running(Some(clock.wall_ms()))
+                    })
+                    .await,
+                );
             }
             if let Err(error) = result {
                 tracing::debug!(%error, "failed to save the backup status");
@@ -138,10 +140,11 @@ impl Scheduler {
 
     async fn back_up_due(&mut self, is_requested: bool) -> Result<(), BackupError> {
         let mut saved = Ok(());
-        for target in self.core.backups.records().targets() {
+        for target in self.service.records().targets() {
             let core = &self.core;
+            let service = &self.service;
             let destination = &target.destination;
-            let records = core.backups.records();
+            let records = service.records();
             let at_ms = core.clock.wall_ms();
             let now = core.tentative.view(|store| records.occasion(store, at_ms));
             // If the state is unreadable, the backup fails and reports that.
@@ -167,8 +170,12 @@ impl Scheduler {
                 _ => RETRY_DELAY_MIN,
             };
             let is_complete = result.as_ref().is_ok_and(|it| it.segments_missing == 0);
-            saved =
-                saved.and(update(core, |records| records.record(destination, &now, result)).await);
+            saved = saved.and(
+                update(core, service, |records| {
+                    records.record(destination, &now, result)
+                })
+                .await,
+            );
             self.retries.retain(|it| it.destination != *destination);
             if !is_complete || saved.is_err() {
                 let until = core.clock.monotonic_time() + delay;
@@ -198,13 +205,14 @@ impl Scheduler {
         }
         let key = records.key().ok_or(Trouble::NoKey)?.clone();
         let core = self.core.clone();
+        let service = self.service.clone();
         let media = self.media.clone();
         // The worker stops at its next blob once this task has been aborted.
         let (_running, stopped) = watch::channel(());
         let work = async move {
             media.yield_to_sales();
             let progress = |percent| {
-                core.backups
+                service
                     .activity
                     .send_modify(|it| it.percent_done = Some(percent));
                 stopped.has_changed().map(drop).map_err(BackupError::failed)

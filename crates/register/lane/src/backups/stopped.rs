@@ -8,12 +8,12 @@ use backup::BackupError;
 use futures::future::BoxFuture;
 use ledger::{Entry, Head, LaneId, LaneSigner, Seq, StoreView};
 use providers::SharedDisk;
+use replica::Identity;
 use storage::{CustomerDb, OfflineJournal, OfflineState, Segment, SegmentId, StorageError};
 
+use super::BackupMedia;
 use super::job::{CapturedState, Job, PAGE_BYTES, PAGE_RECORDS, Source};
-use super::records::Trouble;
-use super::{BackupMedia, BackupRecords};
-use crate::Identity;
+use super::records::{BackupRecords, Trouble};
 
 struct Files {
     state: OfflineState,

@@ -10,12 +10,13 @@ use std::time::Duration;
 use api::PurchaseSummary;
 use catalog::{CustomerId, Reference};
 use ledger::{CustomerCursor, CustomerRecord, StoreView};
+use replica::LaneError;
 use serde::{Deserialize, Serialize};
 use sync::{HqLink, HqLinkError, TopicWatch};
 use wire::{CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, HqCustomerPage, HqCustomerSync};
 
 use super::{HistoryPosition, SyncError};
-use crate::{Core, LaneError};
+use crate::shared::Core;
 
 /// How long new totals accumulate, and how soon a failed request or a deferred record is sent again.
 const SEND_INTERVAL: Duration = Duration::from_secs(3);

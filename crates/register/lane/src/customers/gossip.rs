@@ -18,7 +18,7 @@ use wire::{
 };
 
 use super::SyncError;
-use crate::Core;
+use crate::shared::Core;
 
 /// How often a lane looks for new peers, and passes on records that it received from a peer.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

@@ -10,13 +10,12 @@ use catalog::{CustomerField, Reference};
 use itertools::Itertools;
 use ledger::{CustomerRecord, StoreView};
 use model::{CustomerConcern, CustomerEvent, Event, LocalTime};
-use replica::StoreTime;
+use replica::{LaneError, StoreTime};
 use serde::{Deserialize, Serialize};
 
 use super::{HistoryPosition, SyncError};
-use crate::register::RegisterHandle;
-use crate::register::handle::event_fact;
-use crate::{Core, LaneError};
+use crate::register::handle::{RegisterHandle, event_fact};
+use crate::shared::Core;
 
 /// A change is reviewed one to two intervals after it arrives, when its own journal entry has arrived too.
 const REVIEW_INTERVAL: Duration = Duration::from_secs(2);

@@ -7,16 +7,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::LaneProblem;
-use i18n::enroll;
-use ledger::{LaneRecord, Outcome, Proposal, StoreEnrollment};
-use replica::EnrollAttempt;
+use ledger::LaneRecord;
 use sync::{HqLink, HqLinkError, TopicWatch};
-use wire::{HqLaneKey, HqLaneKeys, HqStoreProfile, LaneContact};
+use wire::{HqLaneKey, HqLaneKeys, LaneContact};
 
-use crate::head_office::upload::lane_records;
-use crate::replies::unavailable;
-use crate::{Core, Lane, ProposeFailure, Shared};
+use super::upload::lane_records;
+use crate::shared::Core;
 
 /// The minimum interval between two reads of the committed state.
 pub(super) const THROTTLE_INTERVAL: Duration = Duration::from_millis(250);
@@ -25,10 +21,8 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 /// How often an unchanged report is repeated while the store has no long poll.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(30);
-/// The author of a retirement that follows a revocation.
-const HEAD_OFFICE: &str = "head office";
 
-fn lane_keys(lanes: Vec<LaneRecord>) -> HqLaneKeys {
+pub(crate) fn lane_keys(lanes: Vec<LaneRecord>) -> HqLaneKeys {
     let mut keys = HqLaneKeys::default();
     for record in lanes {
         let list = if record.is_member() {
@@ -93,29 +87,6 @@ pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWat
     }
 }
 
-/// Retires the lanes that head office has revoked, which ends the credentials that they issued. Every lane does
-/// this, because the leader may be one of them. Head office names them again until that succeeds.
-pub(crate) fn retire_revoked_lanes(shared: &Arc<Shared>) {
-    let mut reports = shared.core.revoked_lanes.subscribe();
-    let weak = Arc::downgrade(shared);
-    shared.tasks.clone().spawn(async move {
-        while reports.changed().await.is_ok()
-            && let Some(shared) = weak.upgrade()
-        {
-            let revoked = reports.borrow_and_update().clone();
-            let this = Lane { shared };
-            for record in lane_records(&this.core) {
-                if record.is_member()
-                    && revoked.contains(&record.lane)
-                    && let Err(error) = this.retire_lane(record.lane, HEAD_OFFICE).await
-                {
-                    tracing::debug!(%error, "failed to retire a revoked lane");
-                }
-            }
-        }
-    });
-}
-
 /// Waits until the committed lanes differ from `known`. Returns `None` once consensus has stopped.
 async fn wait_for_other_lanes(core: &Core, known: &HqLaneKeys) -> Option<HqLaneKeys> {
     let mut applied = core.replica.watch_applied_index();
@@ -131,7 +102,7 @@ async fn wait_for_other_lanes(core: &Core, known: &HqLaneKeys) -> Option<HqLaneK
 }
 
 /// Returns whether any lane is known to run on another machine than the first one in `contacts`.
-fn has_remote_lanes(contacts: &[LaneContact]) -> bool {
+pub(crate) fn has_remote_lanes(contacts: &[LaneContact]) -> bool {
     let mut machines = contacts.iter().map(|contact| {
         let ips = contact.addresses.iter();
         let ips = ips.filter_map(|address| address.split('/').nth(2)?.parse::<IpAddr>().ok());
@@ -139,48 +110,6 @@ fn has_remote_lanes(contacts: &[LaneContact]) -> bool {
     });
     let own = machines.next().unwrap_or_default();
     machines.any(|other| !other.is_empty() && other.is_disjoint(&own))
-}
-
-impl Lane {
-    /// Enrolls the store on behalf of an authorized manager, and returns head office's URL. `code` is an
-    /// enrollment code, or the new URL of the store's head office. All lanes start syncing within a second.
-    ///
-    /// No program's token is sufficient, because head office can publish managers.
-    pub async fn enroll_as(&self, author: &str, code: &str) -> Result<String, LaneProblem> {
-        let core = &self.core;
-        // Do not spend the code if its result cannot be committed.
-        if !core.replica.watch_custody().borrow().waiting_for.is_empty() {
-            return Err(unavailable(ProposeFailure::NoQuorum));
-        }
-        let current = core
-            .replica
-            .refresh_head_office()
-            .map(|target| target.enrollment);
-        let settings = self.settings()?;
-        let attempt = EnrollAttempt {
-            code: code.trim(),
-            current: current.as_ref().map(|current| current.address.as_str()),
-            profile: HqStoreProfile {
-                store: core.identity.store,
-                currency: settings.currency.to_string(),
-                time_zone: settings.time_zone.clone(),
-                lanes: lane_keys(core.replica.lanes()?),
-            },
-            has_remote_lanes: has_remote_lanes(&core.replica.contacts()),
-        };
-        let address = core.hq_connector.enroll(attempt).await;
-        let address =
-            address.map_err(|error| LaneProblem::unavailable(error.localize(self.locale())))?;
-        let enrollment = StoreEnrollment::after(current.as_ref(), address);
-        let url = enrollment.url().to_owned();
-        // Journal the change before proposing it, so that a crash cannot hide who made it.
-        self.journal_change(author, "head office", &url).await?;
-        match self.propose(&Proposal::Enroll(enrollment)).await {
-            Ok(Outcome::Refused { reason }) => Err(unavailable(reason)),
-            Ok(_) => Ok(url),
-            Err(_) => Err(self.localized_problem(enroll::NOT_COMMITTED)),
-        }
-    }
 }
 
 #[cfg(test)]

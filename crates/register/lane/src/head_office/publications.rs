@@ -14,9 +14,9 @@ use providers::run_on_worker;
 use sync::{CommittedStateError, PublicationSink};
 use wire::HqPublication;
 
-use crate::edits;
-use crate::head_office::validation;
-use crate::register::RegisterHandle;
+use crate::register::handle::RegisterHandle;
+use crate::store::sample_marker::adopt_edited_items;
+use crate::store::{edits, validation};
 
 fn sink_error(error: impl ToString) -> CommittedStateError {
     CommittedStateError(error.to_string())
@@ -211,7 +211,7 @@ fn merge(
         }
         whole => vec![whole],
     };
-    crate::sample_data::adopt_edited_items(&mut records, store);
+    adopt_edited_items(&mut records, store);
 
     let error = records
         .iter()

@@ -11,7 +11,7 @@ use storage::Journal;
 use sync::{HqLinkError, SyncProblem, UploadStatus};
 use tokio::sync::watch;
 
-use crate::register::ReceiptMark;
+use crate::register::handle::ReceiptMark;
 
 /// Combines the uploader's status with the entries that are too new for it, so that a sale shows as missing
 /// as soon as it is complete.

@@ -17,9 +17,8 @@ use wire::{
     HqStockResponse, HqTopic,
 };
 
-use crate::Core;
-use crate::head_office::next_entry;
-use crate::register::RegisterHandle;
+use crate::register::handle::RegisterHandle;
+use crate::shared::{Core, next_entry};
 
 /// The pause between two comparisons, and the additional pause for each page of items that the last one read.
 const PAUSE: Duration = Duration::from_secs(2);

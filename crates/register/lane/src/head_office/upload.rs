@@ -12,9 +12,9 @@ use wire::{
     Heads, HqHeartbeat, HqJournals, HqLane, HqRoster, HqSyncReport, LaneRequest, LaneResponse,
 };
 
-use crate::Core;
-use crate::card_results::PaymentCursor;
-use crate::head_office::health;
+use super::card_results::PaymentCursor;
+use super::health;
+use crate::shared::Core;
 
 /// The file that holds head office's last known heads. It affects only the status, and can be deleted.
 const HEADS_FILE: &str = "hq-heads";

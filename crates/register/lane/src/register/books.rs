@@ -9,7 +9,7 @@ use model::{LocalTime, Register};
 use promotions::{CompiledBook, PromotionFile};
 use sale::Context;
 
-use crate::LaneQueries;
+use super::queries::LaneQueries;
 
 /// The maximum number of compiled books to cache. An older book is recompiled if a cart needs it.
 const CACHED_BOOKS_MAX: usize = 4;

@@ -9,15 +9,16 @@ use model::{
     CardEvent, CartEvent, Event, Keys, LimitedResource, LocalTime, Refusal, Register, SaleEvent,
     SessionEvent,
 };
+use peripherals::CardTerminal;
 use replica::LaneTables;
 use sale::{Context, DecideError, Need, price_cart};
 
 use super::books::BookCache;
-use super::handle::CATCH_UP_INTERVAL;
-use super::{CartPricing, RegisterDeps, RegisterRequest, RegisterTask};
-use crate::CardTerminal;
-use crate::freshness::Freshness;
-use crate::queries::LaneQueries;
+use super::freshness::Freshness;
+use super::handle::{CATCH_UP_INTERVAL, RegisterRequest};
+use super::queries::LaneQueries;
+use super::{CartPricing, RegisterDeps, RegisterTask};
+use crate::shared::Core;
 
 /// The store's state, settings and current time, captured once for a group of commands.
 pub struct StoreSnapshot<'a> {
@@ -33,11 +34,11 @@ pub(super) struct Display {
 }
 
 pub fn unreadable_problem(error: impl std::fmt::Display) -> LaneProblem {
-    crate::replies::unavailable(format!("The store's data cannot be read: {error}"))
+    crate::problems::unavailable(format!("The store's data cannot be read: {error}"))
 }
 
 /// Marks the counts that need a recount because this lane's time may be wrong.
-fn doubt_counts(events: &mut [Event], core: &crate::Core) {
+fn doubt_counts(events: &mut [Event], core: &Core) {
     for event in events {
         if let Event::Stock(model::StockEvent::StockCounted { count, .. }) = event {
             count.is_clock_in_doubt |= core.replica.is_time_unconfirmed();

@@ -12,8 +12,8 @@ use sale::{Lookups, Need};
 use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
-use crate::register::inputs::Input;
-use crate::register::needs::{NeedSources, SCAN_WAIT_MAX, TENDER_WAIT_MAX};
+use super::inputs::Input;
+use super::needs::{NeedSources, SCAN_WAIT_MAX, TENDER_WAIT_MAX};
 
 /// How often a command is decided again while this lane catches up. A scan cannot wait this long.
 pub(super) const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);

@@ -12,11 +12,11 @@ use money::Quantity;
 use replica::SealedReceiptCache;
 use sale::{Lookups, Need};
 
-use crate::Core;
-use crate::attached::AttachedDevices;
-use crate::head_office::chain_reservations::ChainReservations;
-use crate::head_office::hq_receipts::HqReceiptCache;
-use crate::register::reservations::ReservationClient;
+use super::attached::AttachedDevices;
+use super::chain_reservations::ChainReservations;
+use super::hq_receipts::HqReceiptCache;
+use super::reservations::ReservationClient;
+use crate::shared::Core;
 
 /// A lane's scale.
 pub trait Scale: Send + Sync {

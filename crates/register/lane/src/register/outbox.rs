@@ -8,10 +8,11 @@
 
 use ledger::{Fact, Head, StoreView};
 use model::{Event, SessionEvent};
+use replica::LaneError;
 use serde::{Deserialize, Serialize};
 use storage::StorageError;
 
-use crate::{Core, LaneError};
+use crate::shared::Core;
 
 const NOTE: &str = "outbox";
 

@@ -2,15 +2,15 @@
 
 use ledger::{Entry, EntryError, Fact, Head, Hlc, Seq};
 use model::Register;
-use replica::StoreTime;
+use replica::{LaneError, StoreTime};
 use sale::{evolve, skip_quarantined};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{broadcast, mpsc};
 
+use super::books::BookCache;
+use super::handle::ReceiptMark;
 use super::response_cache::{CACHED_RESPONSES_MAX, ResponseCache};
-use super::{ReceiptMark, RegisterDeps, RegisterTask, WorkingState};
-use crate::LaneError;
-use crate::register::books::BookCache;
+use super::{RegisterDeps, RegisterTask, WorkingState};
 
 /// The number of entries read at once during a rebuild.
 const REPLAY_PAGE_ENTRIES: usize = 2000;

@@ -10,11 +10,12 @@ use consensus::RaftStatus;
 use ledger::{Entry, Fact, Grant, LaneId, Outcome, Proposal, ShareRequest, StoreView, Wallet};
 use model::{CartEvent, Event, LimitedResource, Reservation, Share, Shortage};
 use parking_lot::{Mutex, MutexGuard};
+use replica::LaneError;
 use sale::Lookups;
 
-use crate::register::RegisterHandle;
-use crate::register::inputs::Input;
-use crate::{Core, LaneError};
+use super::handle::RegisterHandle;
+use super::inputs::Input;
+use crate::shared::Core;
 
 /// The timeout for claiming a share. The claim keeps running after the command has stopped waiting, so that
 /// the share is available when the cashier retries.
@@ -69,7 +70,7 @@ impl Core {
 pub struct ReservationClient {
     core: Core,
     wallet: Arc<Mutex<Wallet>>,
-    round_trips: Arc<Mutex<(u64, Duration)>>,
+    pub round_trips: Arc<Mutex<(u64, Duration)>>,
     /// The latest denials, with the times at which they expire. On a slow network, each one arrives too late for
     /// its own command.
     denials: Arc<Mutex<BTreeMap<LimitedResource, (Shortage, u64)>>>,
@@ -421,19 +422,5 @@ impl ReservationClient {
             self.wallet().mark_returned(&shares);
         }
         Ok(has_work)
-    }
-}
-
-impl crate::Lane {
-    /// Returns the shares that this lane can spend now without asking the store.
-    pub fn spendable_shares(&self) -> Vec<Share> {
-        self.register.sources.reservations.shares()
-    }
-
-    /// Returns the number of reservation requests that commands have sent to the store, and the total time
-    /// spent waiting for them. Both are counted since this process started.
-    pub fn reservation_wait_stats(&self) -> (u64, Duration) {
-        let counted = &self.register.sources.reservations.round_trips;
-        *counted.lock()
     }
 }

@@ -1,0 +1,141 @@
+//! Answers the employee who types a code, turns phone access on or opens the back office at a register.
+
+use std::time::Duration;
+
+use admin::{Actor, Permit};
+use api::{BackOfficeReply, BackOfficeRequest, BrowserRequest, LaneProblem};
+use model::Refusal;
+
+use super::codes::Answer;
+use super::peers::{PeerCall, PeerReply};
+use super::{Kiosk, OfficeUser, peers};
+use crate::access::AccessControl;
+use crate::problems::unavailable;
+
+/// How long a link waits for the back office process to start.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
+/// The device name of a session that a link signs in to.
+const LINK_DEVICE: &str = "lanemesh office link";
+
+impl AccessControl {
+    fn present_user(&self, author: &str) -> Result<OfficeUser, LaneProblem> {
+        let user = self.active_user(&author.into())?;
+        user.ok_or_else(|| self.store.refusal_problem(Refusal::NotSignedIn))
+    }
+
+    /// Handles a request from `actor`, who must have authenticated at this machine.
+    pub(crate) async fn back_office_request(
+        &self,
+        actor: &Actor,
+        request: BackOfficeRequest,
+    ) -> Result<BackOfficeReply, LaneProblem> {
+        let user = self.present_user(&actor.name)?;
+        match request {
+            BackOfficeRequest::Status => self.office_status().map(BackOfficeReply::Status),
+            BackOfficeRequest::SetPhoneAccess { is_on } => {
+                self.set_phone_access(user.id, is_on).await?;
+                self.office_status().map(BackOfficeReply::Status)
+            }
+            BackOfficeRequest::LookUp { code } => self.enter_code(actor, &code, None).await,
+            BackOfficeRequest::Confirm { code, new_pin: pin } => {
+                let by = user.id;
+                self.enter_code(actor, &code, Some(Answer::Confirmed { by, pin }))
+                    .await
+            }
+            BackOfficeRequest::Decline { code } => {
+                self.enter_code(actor, &code, Some(Answer::Declined)).await
+            }
+            BackOfficeRequest::OpenHere => {
+                Err(unavailable("Only a register's own window can ask that."))
+            }
+        }
+    }
+
+    async fn enter_code(
+        &self,
+        actor: &Actor,
+        code: &str,
+        answer: Option<Answer>,
+    ) -> Result<BackOfficeReply, LaneProblem> {
+        let core = &self.store.core;
+        let refused = |refusal| self.store.refusal_problem(refusal);
+        // The lock is held during the lookup, so that parallel guesses are counted too.
+        let guesses = self.office.guesses.lock().await;
+        let now = core.clock.monotonic_time();
+        guesses.check_allowed(now).map_err(refused)?;
+        let code: String = code.chars().filter(char::is_ascii_digit).collect();
+        let found = peers::ask_all(&self.office, &PeerCall::Code(code.clone(), None)).await;
+        // If two lanes drew the same code, either one may belong to a stranger.
+        let Ok([(peer, PeerReply::Request(request))]) = <[_; 1]>::try_from(found) else {
+            guesses.record_miss(now);
+            return Ok(BackOfficeReply::UnknownCode);
+        };
+        let Some(answer) = answer else {
+            return Ok(BackOfficeReply::Found { request });
+        };
+        if let (Answer::Confirmed { pin, .. }, BrowserRequest::Change { needs_pin, .. }) =
+            (&answer, &request)
+        {
+            self.store.check_permit(actor, Permit::Manage)?;
+            if *needs_pin {
+                let pin = pin.as_ref().ok_or(Refusal::BadPin);
+                pin.and_then(|pin| pin.check_new()).map_err(refused)?;
+            }
+        }
+        let reply = match answer {
+            Answer::Confirmed { .. } => BackOfficeReply::Confirmed { request },
+            Answer::Declined => BackOfficeReply::Declined,
+        };
+        let delivered = peers::ask(&self.office, &peer, PeerCall::Code(code, Some(answer))).await;
+        Ok(delivered.map_or(BackOfficeReply::UnknownCode, |_| reply))
+    }
+
+    /// Returns an address that signs a browser on this machine in as `author`, who must be authorized.
+    pub(crate) async fn office_link(&self, author: &str) -> Result<String, LaneProblem> {
+        let user = self.present_user(author)?;
+
+        let started = async {
+            loop {
+                if let Some(url) = self.access_state().local_url.clone() {
+                    return url;
+                }
+                self.store.core.clock.sleep(super::POLL_INTERVAL).await;
+            }
+        };
+        let url = self.store.core.timeout(STARTUP_TIMEOUT, started).await;
+        let url = url.ok_or_else(not_running)?;
+        let token = self.open_session(user.id, LINK_DEVICE.to_owned()).await?;
+        Ok(format!("{url}/sign-in?link={token}"))
+    }
+
+    /// Starts a session for a browser on this register's screen. Returns an address that works once.
+    pub fn open_office_kiosk(&self) -> Result<String, LaneProblem> {
+        // A browser's file dialogs can reach the lane's keys, so no other role may open one.
+        let employee = self
+            .store
+            .find_employee(&self.require_permit(Permit::Manage)?.name.as_str().into())?;
+        let link = self.new_secret();
+        let mut state = self.access_state();
+        let url = state.local_url.clone().ok_or_else(not_running)?;
+        state.kiosk = Some(Kiosk {
+            employee,
+            secret: blake3::hash(link.as_bytes()),
+            is_redeemed: false,
+            used_at: self.store.core.clock.monotonic_time(),
+        });
+        Ok(format!("{url}/sign-in?link={link}"))
+    }
+
+    /// Returns false once the user has signed out or been idle, or the register has been locked.
+    pub fn is_office_kiosk_open(&self) -> bool {
+        self.kiosk().is_some()
+    }
+
+    pub fn close_office_kiosk(&self) {
+        self.access_state().kiosk = None;
+    }
+}
+
+fn not_running() -> LaneProblem {
+    unavailable("The back office is not running at this lane.")
+}

@@ -1,0 +1,262 @@
+//! Carries out the decisions of the `admin` crate. Changes are change sets, so they need no quorum.
+
+pub mod access_changes;
+pub mod forms;
+pub mod opening_balances;
+mod sample_data;
+pub mod setup;
+mod staff;
+
+use std::sync::Arc;
+
+use admin::{
+    Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, ChangedRecord, Decision,
+    DecisionSite, EmployeeEdit,
+};
+use api::{AdminReply, LaneProblem, SavedRecords};
+use catalog::{
+    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, Reference,
+    Settings, TaxCategory, TaxId,
+};
+use ledger::{Edit, StoreView};
+use model::{CardResult, LocalTime};
+use providers::run_on_worker;
+
+use crate::access::AccessControl;
+use crate::backups::Backups;
+use crate::head_office::card_results;
+use crate::problems::unavailable;
+use crate::receipts::Receipts;
+use crate::register::PinHash;
+use crate::store::edits::EditError;
+use crate::store::{Store, validation};
+
+/// The number of items read at once.
+const PAGE_ITEMS: usize = 1000;
+
+/// Changes reference data, employees and credentials.
+#[derive(Clone)]
+pub struct Changes {
+    pub(crate) store: Arc<Store>,
+    pub(crate) access: Arc<AccessControl>,
+    pub(crate) backups: Arc<Backups>,
+    pub(crate) receipts: Arc<Receipts>,
+    pub(crate) pin_hasher: PinHash,
+    /// Held while a change is decided and journaled, so that two new items never get the same number or code.
+    pub(crate) editing: Arc<tokio::sync::Mutex<()>>,
+}
+
+impl Changes {
+    /// Decides on a request without changing anything. For a large file, this computes for a long time.
+    pub fn decide_change(
+        &self,
+        actor: &Actor,
+        request: AdminRequest,
+    ) -> Result<Decision, LaneProblem> {
+        let pin_hash = match &request.command {
+            AdminCommand::SaveEmployee(EmployeeEdit { pin: Some(pin), .. }) => {
+                self.hash_new_pin(pin).ok()
+            }
+            _ => None,
+        };
+        let now = self.store.view.borrow().now;
+
+        Ok(self.store.view_tentative(|store| {
+            let state = LaneState {
+                store,
+                number: ledger::short_lane_number(self.store.identity().number),
+                now,
+                pin_hash,
+            };
+            let decision = admin::decide(actor, request, &state);
+            store.check_read_errors()?;
+            Ok(decision)
+        })?)
+    }
+
+    /// Decides on a request, and journals the change in the actor's name.
+    pub async fn administer(
+        &self,
+        actor: &Actor,
+        request: AdminRequest,
+    ) -> Result<AdminReply, LaneProblem> {
+        self.administer_with(actor, request, |_| Ok(())).await
+    }
+
+    /// Like [`Self::administer`], but lets `amend` complete or stop the edit before it is journaled.
+    pub(crate) async fn administer_with<E: From<LaneProblem>>(
+        &self,
+        actor: &Actor,
+        request: AdminRequest,
+        amend: impl FnOnce(&mut Edit) -> Result<(), E>,
+    ) -> Result<AdminReply, E> {
+        let unusable = |reason| AdminReply::Refusal(AdminRefusal::Unusable(reason));
+
+        // Two requests must not be given the same unused id.
+        let _turn = self.editing.lock().await;
+        let mut edit = Edit::new(&actor.name, Vec::new());
+        edit.only_stated = matches!(request.command, AdminCommand::SaveItem { .. });
+        if let AdminCommand::ImportRecords { stated, .. } = &request.command {
+            edit.stated.clone_from(stated);
+        }
+
+        let changes = self.clone();
+        let author = actor.clone();
+        let work = async move { changes.decide_change(&author, request) };
+        let decision = run_on_worker(&self.store.core.disk, "edit", work).await;
+        let change = match decision.map_err(unavailable)?? {
+            Decision::Change(change) => change,
+            Decision::Question(questions) => return Ok(AdminReply::Question(questions)),
+            Decision::Refusal(refusal) => return Ok(AdminReply::Refusal(refusal)),
+        };
+
+        let (settings, version) = self
+            .store
+            .view_tentative(|store| Ok((store.settings(), store.version())))
+            .map_err(unavailable)?;
+        if let Some(starts) = &change.starts {
+            match validation::parse_start_time(starts, &settings.time_zone, 0) {
+                Ok(ms) if ms > self.store.core.clock.wall_ms() => edit.starts_ms = Some(ms),
+                Ok(_) => {}
+                Err(reason) => return Ok(unusable(reason)),
+            }
+        }
+
+        let mut saved = Box::new(SavedRecords {
+            version,
+            item: None,
+            employee: None,
+            skipped: change.skipped,
+        });
+        for ChangedRecord { record, fields } in change.records {
+            match &record {
+                Record::Item(item) if saved.item.is_none() => saved.item = Some(item.clone()),
+                Record::Employee(one) => saved.employee = Some(one.clone().into()),
+                _ => {}
+            }
+            if edit.only_stated {
+                edit.stated.extend(fields.iter().map(ToString::to_string));
+            }
+            if !fields.is_empty() {
+                edit.records.push(record);
+            }
+        }
+
+        amend(&mut edit)?;
+        if !edit.records.is_empty() || edit.form.is_some() {
+            saved.version = match self.store.edit(edit).await {
+                Ok(version) => version,
+                Err(EditError::Refused(reason)) => return Ok(unusable(reason)),
+                Err(error) => return Err(unavailable(error).into()),
+            };
+        }
+        Ok(AdminReply::Saved(saved))
+    }
+
+    /// Records the results from an acquirer's report, and returns the number of offline payments that got one.
+    pub async fn import_card_results(
+        &self,
+        author: &str,
+        results: Vec<CardResult>,
+        dry_run: bool,
+    ) -> Result<u64, EditError> {
+        card_results::record(&self.store.register, results, Some(author), dry_run).await
+    }
+}
+
+/// A snapshot of the store. Read errors are reported afterward by [`StoreView::check_read_errors`].
+struct LaneState<'a, 't> {
+    store: &'a StoreView<'t>,
+    number: u32,
+    now: LocalTime,
+    pin_hash: Option<String>,
+}
+
+impl Reference for LaneState<'_, '_> {
+    fn item(&self, id: &ItemId) -> Option<Item> {
+        self.store.item(id)
+    }
+
+    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
+        self.store.item_by_code(code)
+    }
+
+    fn department(&self, id: &DepartmentId) -> Option<Department> {
+        self.store.department(id)
+    }
+
+    fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
+        self.store.tax(id)
+    }
+
+    fn employee(&self, id: &EmployeeId) -> Option<Employee> {
+        self.store.employee(id)
+    }
+
+    fn settings(&self) -> Arc<Settings> {
+        self.store.settings()
+    }
+}
+
+impl AdminState for LaneState<'_, '_> {
+    fn site(&self) -> DecisionSite {
+        DecisionSite::Lane(self.number)
+    }
+
+    fn now(&self) -> LocalTime {
+        self.now
+    }
+
+    fn departments(&self) -> Vec<Department> {
+        self.store
+            .defer_error(self.store.departments())
+            .unwrap_or_default()
+    }
+
+    fn taxes(&self) -> Vec<TaxCategory> {
+        self.store
+            .defer_error(self.store.taxes())
+            .unwrap_or_default()
+    }
+
+    fn employees(&self) -> Vec<Employee> {
+        self.store
+            .defer_error(self.store.employees())
+            .unwrap_or_default()
+    }
+
+    fn promotions(&self) -> String {
+        let file = self.store.promotions_at(self.store.version());
+        self.store.defer_error(file).flatten().unwrap_or_default()
+    }
+
+    fn any_item(&self, is_wanted: &mut dyn FnMut(&Item) -> bool) -> bool {
+        let mut after = None;
+        loop {
+            let page = self.store.items_after(after.as_ref(), PAGE_ITEMS);
+            let page = self.store.defer_error(page).unwrap_or_default();
+            let Some(last) = page.last() else {
+                return false;
+            };
+            if page.iter().any(&mut *is_wanted) {
+                return true;
+            }
+            after = Some(last.id.clone());
+        }
+    }
+
+    fn cost(&self, item: &ItemId) -> Option<money::UnitCost> {
+        self.store
+            .defer_error(self.store.stock_level(item))??
+            .stock
+            .cost
+    }
+
+    fn is_reserved_code(&self, code: &str) -> bool {
+        sale::is_reserved_code(code, self.store, self.store)
+    }
+
+    fn new_pin_hash(&self) -> Option<String> {
+        self.pin_hash.clone()
+    }
+}

@@ -1,0 +1,173 @@
+//! Saves, undoes and cancels a browser's changes. A PIN is typed at a register and a badge is printed there, so
+//! neither ever reaches a browser.
+
+use admin::{AdminCommand, AdminRequest};
+use api::{AdminReply, ChangeProgress, LaneProblem, Query, QueryReply};
+use catalog::Role;
+use ledger::{Credential, CredentialHolder, Edit, FormOrigin, Revision};
+
+use super::Changes;
+use crate::access::forms::{OfficeCaller, forbidden};
+use crate::problems::{QueryError, QueryResult};
+use crate::store::edits::EditError;
+use crate::store::validation;
+
+/// Formats the id of a change set for [`Query::Undo`].
+pub fn format_change_id(id: Revision) -> String {
+    format!("{}-{}-{}", id.ms, id.step, id.lane)
+}
+
+fn parse_id(text: &str) -> Option<Revision> {
+    let mut parts = text.splitn(3, '-');
+    Some(Revision {
+        ms: parts.next()?.parse().ok()?,
+        step: parts.next()?.parse().ok()?,
+        lane: parts.next()?.parse().ok()?,
+        ..Revision::default()
+    })
+}
+
+impl Changes {
+    /// Makes a change in the caller's name, at most once for each form. The reply is
+    /// [`QueryReply::Acknowledged`] if there is nothing left to undo.
+    pub(crate) async fn change_once(&self, caller: &OfficeCaller, query: Query) -> QueryResult {
+        let _turn = self.access.form_turn.lock().await;
+        self.store.core.tentative.refresh_changes()?;
+        if let Some(progress) = self.change_progress(&caller.form)? {
+            return Ok(QueryReply::Changed(progress));
+        }
+
+        let form = FormOrigin {
+            id: caller.form.clone(),
+            ..FormOrigin::default()
+        };
+        let reply = match query {
+            Query::Admin(request) => self.administer_form(caller, *request, form).await?,
+            Query::Undo { change } => self.undo(caller, &change, form).await?,
+            Query::Badge { employee, revoke } => {
+                self.access.require_office_approval(
+                    caller,
+                    &caller.summary,
+                    &(&employee, revoke),
+                )?;
+
+                // Print a badge before it becomes valid, so that the old one keeps working if the printer fails.
+                let mut credential = None;
+                if !revoke {
+                    let (name, badge) = self.new_badge(&employee)?;
+                    self.receipts
+                        .print_secret(devices::badge_document(&name, &badge.0))
+                        .await?;
+                    credential = Some(Credential::new(&badge.0, [].into()));
+                }
+
+                let holder = CredentialHolder::Employee(self.store.find_employee(&employee)?.id);
+                let mut edit = Edit::new(&caller.actor.name, Vec::new());
+                edit.credentials = vec![(holder, credential)];
+                self.edit_for_form(edit, form).await?
+            }
+            _ => return Err(forbidden(Role::Manager)),
+        };
+
+        let Some(mut progress) = self.change_progress(&caller.form)? else {
+            return Ok(reply);
+        };
+        if let QueryReply::Admin(AdminReply::Saved(saved)) = reply {
+            progress.skipped = saved.skipped;
+        }
+        Ok(QueryReply::Changed(progress))
+    }
+
+    async fn administer_form(
+        &self,
+        caller: &OfficeCaller,
+        mut request: AdminRequest,
+        form: FormOrigin,
+    ) -> QueryResult {
+        let mut is_approved = false;
+        if let AdminCommand::SaveEmployee(edit) = &mut request.command {
+            self.store
+                .check_permit(&caller.actor, admin::Permit::Staff)?;
+            edit.pin = self
+                .access
+                .require_office_approval(caller, &caller.summary, &*edit)?;
+            is_approved = true;
+        }
+
+        let amend = |edit: &mut Edit| {
+            edit.form = Some(form);
+            if is_approved {
+                return Ok(());
+            }
+            self.access
+                .require_approval_if_sensitive(caller, &edit.records)
+        };
+        let reply = self.administer_with(&caller.actor, request, amend).await?;
+        Ok(QueryReply::Admin(reply))
+    }
+
+    async fn undo(&self, caller: &OfficeCaller, change: &str, mut form: FormOrigin) -> QueryResult {
+        let Some(id) = parse_id(change) else {
+            return Ok(QueryReply::Acknowledged);
+        };
+        let scheduled = self
+            .store
+            .view_tentative(|store| store.scheduled_change_set(&id))?;
+        let records = self
+            .store
+            .view_tentative(|store| store.inverse_records(id))?;
+
+        // Only head office can withdraw what it has scheduled.
+        if scheduled.is_some_and(|set| set.source == ledger::ChangeSource::Store) {
+            form.cancels = Some(id);
+        } else if records.is_empty() {
+            return Ok(QueryReply::Acknowledged);
+        } else {
+            form.undoes = Some(id);
+        }
+
+        let currency = self.store.settings()?.currency;
+        if let Some(reason) = records
+            .iter()
+            .find_map(|it| validation::record_error(it, currency))
+        {
+            return Err(LaneProblem::unavailable(reason).into());
+        }
+
+        self.access
+            .require_approval_if_sensitive(caller, &records)?;
+        self.edit_for_form(Edit::new(&caller.actor.name, records), form)
+            .await
+    }
+
+    async fn edit_for_form(&self, mut edit: Edit, form: FormOrigin) -> QueryResult {
+        edit.form = Some(form);
+        match self.store.edit(edit).await {
+            Ok(_) => Ok(QueryReply::Acknowledged),
+            Err(EditError::Refused(reason)) => Err(LaneProblem::unavailable(reason).into()),
+            Err(error) => Err(QueryError::technical(error)),
+        }
+    }
+
+    /// Returns the state of the change that a form made, or `None` if it has not made one.
+    fn change_progress(&self, form: &str) -> Result<Option<ChangeProgress>, QueryError> {
+        let committed = self
+            .store
+            .view_committed(|store| store.change_set_of_form(form))?;
+        Ok(self.store.view_tentative(|store| {
+            let Some(id) = store.change_set_of_form(form)? else {
+                return Ok(None);
+            };
+            let can_undo = store.scheduled_change_sets()?.contains(&id)
+                || store
+                    .undoable_changes()?
+                    .iter()
+                    .any(|change| change.id == id);
+            Ok(Some(ChangeProgress {
+                id: can_undo.then(|| format_change_id(id)),
+                is_committed: committed.is_some(),
+                skipped: Vec::new(),
+            }))
+        })?)
+    }
+}

@@ -1,0 +1,132 @@
+//! Lists employees, and replaces a manager's forgotten PIN with the store's recovery key.
+//!
+//! A recovery is a change set, so it needs no quorum. Employees are never deleted, so their past actions
+//! stay attributed to them.
+
+use std::collections::BTreeSet;
+
+use api::{EmployeeSummary, IssuedToken, LaneProblem, QueryReply, RecoveryKeyText};
+use catalog::{Employee, EmployeeId, Record, TokenScope};
+use ledger::{Credential, CredentialHolder, Edit};
+use model::{Pin, Refusal};
+
+use super::Changes;
+use crate::problems::{QueryError, QueryResult, unavailable};
+use crate::register::inputs::Input;
+
+impl Changes {
+    /// Lists the employees by name. Only a manager sees those who have left.
+    pub(crate) fn list_employees(&self) -> QueryResult {
+        let is_manager = self.access.require_permit(admin::Permit::Staff).is_ok();
+        let mut all = self.store.employees()?;
+        all.retain(|one| is_manager || !one.left);
+        all.sort_by_key(|one| (one.left, one.name.to_lowercase()));
+        let all = all.into_iter().map(EmployeeSummary::from);
+        Ok(QueryReply::Employees(all.collect()))
+    }
+
+    pub(crate) fn hash_new_pin(&self, pin: &Pin) -> Result<String, LaneProblem> {
+        pin.check_new()
+            .map_err(|why| self.store.refusal_problem(why))?;
+        Ok((self.pin_hasher)(pin, self.store.core.random.as_ref()))
+    }
+
+    /// Sets a manager's PIN with the recovery key.
+    pub(crate) async fn recover_pin(
+        &self,
+        key: &RecoveryKeyText,
+        employee: EmployeeId,
+        pin: &Pin,
+    ) -> QueryResult {
+        let pin_hash = self.hash_new_pin(pin)?;
+        let records = self.backups.service.records();
+
+        // Journal the use of the key first, so that a crash cannot hide it.
+        let attempt = Input::RecoverPin {
+            employee: employee.clone(),
+            is_code_correct: records.resets_pins(&key.0, &self.store.employees()?),
+        };
+        self.store.register.submit(attempt).await?;
+
+        let changed = Employee {
+            pin_hash,
+            ..self.store.find_employee(&employee)?
+        };
+        let edit = Edit::new(employee.0, vec![Record::Employee(changed)]);
+        self.store.edit(edit).await.map_err(unavailable)?;
+        Ok(QueryReply::Acknowledged)
+    }
+
+    pub(crate) async fn print_recovery_key(&self, author: &str) -> QueryResult {
+        let key = self.backups.reveal_recovery_key(author).await?;
+        let view = self.store.current_view();
+        let document = devices::recovery_key_document(&key.0, &view.store_name, view.language);
+        self.receipts.print_secret(document).await?;
+        Ok(QueryReply::Printing)
+    }
+
+    pub(crate) fn tokens(&self) -> Result<Vec<IssuedToken>, LaneProblem> {
+        let mut tokens = Vec::new();
+        for (holder, credential) in self.store.credentials()? {
+            if let CredentialHolder::Program(name) = holder {
+                tokens.push(IssuedToken {
+                    name,
+                    scopes: Vec::from_iter(credential.scopes),
+                    issued_by: credential.issuer.map(|issuer| issuer.employee),
+                });
+            }
+        }
+        Ok(tokens)
+    }
+
+    /// Returns the name of a current employee, and a badge for them that is not valid yet.
+    pub(crate) fn new_badge(&self, id: &EmployeeId) -> Result<(String, Pin), LaneProblem> {
+        let holder = self.store.find_employee(id)?;
+        if holder.left {
+            let employee = id.to_string();
+            return self.store.refuse(Refusal::UnknownEmployee { employee });
+        }
+        Ok((
+            holder.name,
+            Pin::new_badge(self.store.core.random.next_u64()),
+        ))
+    }
+
+    /// Makes a badge or a token valid. Only the hash of its secret is stored.
+    pub(crate) async fn issue_credential(
+        &self,
+        author: &str,
+        holder: CredentialHolder,
+        secret: Pin,
+        scopes: BTreeSet<TokenScope>,
+    ) -> QueryResult {
+        if catalog::value_contains_card_data(&holder) {
+            return self.store.refuse(Refusal::CardData);
+        }
+        // A credential must have an issuer, whose dismissal can end it.
+        let issuer = self.store.find_employee(&author.into())?.id;
+
+        let credential = Credential::new(&secret.0, scopes);
+        self.store
+            .set_credential(issuer, holder, Some(credential))
+            .await?;
+        Ok(QueryReply::Issued(secret))
+    }
+
+    pub(crate) async fn revoke_credential(
+        &self,
+        author: &str,
+        holder: CredentialHolder,
+    ) -> QueryResult {
+        if !self.store.credentials()?.contains_key(&holder) {
+            return Err(QueryError::NotFound(unavailable(
+                "There is no such badge or token. Check the number or name.",
+            )));
+        }
+
+        self.store
+            .set_credential(author.into(), holder, None)
+            .await?;
+        Ok(QueryReply::Acknowledged)
+    }
+}

@@ -1,0 +1,196 @@
+//! Finds customers, with their balances and purchases.
+
+use std::collections::BTreeMap;
+
+use api::{CustomerMatch, CustomerProfile, LaneProblem, PurchaseSummary, QueryReply};
+use catalog::{Customer, CustomerId};
+use i18n::missing;
+use model::{Refusal, account_balance_key, points_key};
+use money::Money;
+use replica::{LaneError, TentativeReader};
+
+use super::Customers;
+use crate::problems::{QueryError, QueryResult, unavailable};
+use crate::store::PAGE_SIZE;
+
+/// The maximum number of customers that one search returns.
+const RESULTS_MAX: usize = 30;
+/// The maximum number of purchases in one response.
+const ROWS_MAX: usize = 100;
+
+impl Customers {
+    /// Returns a page of a customer's purchases, newest first, on behalf of the signed-in employee. The default
+    /// and maximum `limit` is 100.
+    pub async fn customer_purchases(
+        &self,
+        customer: &CustomerId,
+        after: Option<&str>,
+        limit: Option<usize>,
+    ) -> Result<Vec<PurchaseSummary>, QueryError> {
+        self.access
+            .audit_customer_access(vec![customer.clone()])
+            .await?;
+        let limit = limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
+        let page = self
+            .store
+            .query(|queries| queries.store.customer_receipts(customer, after, limit))?;
+        let page = page.ok_or_else(|| self.missing_customer(customer))?;
+        let mut purchases = Vec::new();
+        for id in page {
+            let receipt = self.store.core.replica.any_receipt(&id).await;
+            purchases.extend(receipt?.map(PurchaseSummary::from));
+        }
+        Ok(purchases)
+    }
+
+    /// Fetches a customer's latest purchases in other stores from head office, newest first, on behalf of the
+    /// signed-in employee.
+    pub async fn purchases_elsewhere(
+        &self,
+        number: &CustomerId,
+    ) -> Result<Vec<PurchaseSummary>, QueryError> {
+        let customer = self.customer_profile(number).await?.found.customer;
+        let fetched = self.store.core.purchases_elsewhere(&customer).await;
+        Ok(fetched.map_err(unavailable)?)
+    }
+
+    /// Looks up a customer on behalf of the signed-in employee.
+    pub async fn customer_profile(
+        &self,
+        number: &CustomerId,
+    ) -> Result<CustomerProfile, QueryError> {
+        self.access
+            .audit_customer_access(vec![number.clone()])
+            .await?;
+        let known = self.chain_profile(number).await?;
+        known.ok_or_else(|| self.missing_customer(number))
+    }
+
+    /// Like [`Self::read_customer_profile`], but adds the points and the debt that other stores hold.
+    pub(crate) async fn chain_profile(
+        &self,
+        number: &CustomerId,
+    ) -> Result<Option<CustomerProfile>, LaneError> {
+        let Some(known) = self.read_customer_profile(number)? else {
+            return Ok(None);
+        };
+
+        let points = model::LimitedResource::Points(known.found.customer.clone());
+        let account = model::LimitedResource::Account(known.found.customer);
+        tokio::join!(
+            self.store.look_up_in_chain(&points),
+            self.store.look_up_in_chain(&account)
+        );
+
+        // A transfer may have arrived in the meantime.
+        let Some(mut profile) = self.read_customer_profile(number)? else {
+            return Ok(None);
+        };
+        self.store.query(|queries| {
+            let elsewhere = |of| sale::LiveQueries::balance_elsewhere(queries, of).units();
+            let owed = profile.owed.minor().saturating_add(elsewhere(&account));
+            profile.owed = Money::from_minor(owed, profile.owed.currency());
+            profile.points = profile.points.saturating_add(elsewhere(&points));
+            Ok(Some(profile))
+        })
+    }
+
+    fn missing_customer(&self, number: &CustomerId) -> QueryError {
+        let customer = number.to_string();
+        match self
+            .store
+            .confirm_missing(&Refusal::UnknownCustomer { customer })
+        {
+            Ok(()) => QueryError::NotFound(self.store.localized_problem(missing::CUSTOMER)),
+            Err(problem) => QueryError::Failed(problem),
+        }
+    }
+
+    /// Searches for customers, unless this lane has none because it has not received them yet.
+    pub(crate) async fn customers_reply(&self, words: &str) -> QueryResult {
+        let core = &self.store.core;
+        let is_synced = || {
+            self.store
+                .query(|queries| Ok(core.has_synced_customers(&queries.store)))
+        };
+        if core.customers.db.summary() == 0 && !is_synced()? {
+            return self.store.refuse(Refusal::CustomersNotSynced);
+        }
+        Ok(QueryReply::Customers(self.find_customers(words).await?))
+    }
+
+    /// Searches for customers on behalf of the signed-in employee.
+    pub async fn find_customers(&self, words: &str) -> Result<Vec<CustomerMatch>, LaneProblem> {
+        let found = find_customers(&self.store.core.tentative, words).await?;
+        self.access
+            .audit_customer_access(found.iter().map(|one| one.id.clone()).collect())
+            .await?;
+        self.store
+            .with_context(|register, context| {
+                let found = found.into_iter().map(|one| CustomerMatch {
+                    savings: sale::savings_for_customer(register, &one.id, context),
+                    ..one.into()
+                });
+                found.collect()
+            })
+            .map_err(unavailable)
+    }
+
+    /// Looks up a customer by number, along with a summary of their purchases.
+    pub(crate) fn read_customer_profile(
+        &self,
+        number: &CustomerId,
+    ) -> Result<Option<CustomerProfile>, LaneError> {
+        let currency = self.store.view.borrow().currency;
+        self.store.query(|queries| {
+            let store = &queries.store;
+            let Some(customer) = store.resolve_customer(number)? else {
+                return Ok(None);
+            };
+            let history = store.chain_history(&customer.id)?;
+            let points = store.credit_minor(&points_key(&customer.id))?;
+            let owed = store.credit_minor(&account_balance_key(&customer.id))?;
+            Ok(Some(CustomerProfile {
+                found: customer.into(),
+                receipts: history.receipts,
+                spent: Money::from_minor(history.spent_minor, currency),
+                points: points.unwrap_or(0),
+                owed: Money::from_minor(owed.unwrap_or(0), currency),
+            }))
+        })
+    }
+}
+
+/// Returns up to [`RESULTS_MAX`] customers that match `words`, ordered by number. An exact match on the
+/// customer number is always included.
+async fn find_customers(
+    tentative: &TentativeReader,
+    words: &str,
+) -> Result<Vec<Customer>, LaneError> {
+    let number = CustomerId(words.trim().to_owned());
+    // The number may be an alias left behind when two customers were merged.
+    let by_number = tentative.view(|store| store.resolve_customer(&number))?;
+    let by_number = by_number.map(|customer| (customer.id.clone(), customer));
+    let mut found = BTreeMap::from_iter(by_number);
+    let mut after = None;
+    while found.len() < RESULTS_MAX {
+        after = tentative.view(|store| {
+            let mut page = store.customer_records_after(after.as_ref(), PAGE_SIZE)?;
+            let customers = page.iter().filter_map(ledger::CustomerRecord::customer);
+            for matching in customers.filter(|customer| customer.matches_search(words)) {
+                // An alias keeps its details, and leads to the customer that it was merged into.
+                if found.len() < RESULTS_MAX
+                    && let Some(customer) = store.resolve_customer(&matching.id)?
+                {
+                    found.insert(customer.id.clone(), customer);
+                }
+            }
+            Ok(page.pop().map(|last| last.id))
+        })?;
+        if after.is_none() {
+            break;
+        }
+        tokio::task::yield_now().await;
+    }
+    Ok(found.into_values().collect())
+}

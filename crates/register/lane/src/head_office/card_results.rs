@@ -1,0 +1,211 @@
+//! Journals the acquirer's results of offline card payments, and posts the losses. See `ledger`'s module of the
+//! same name for why each counts once.
+
+use std::collections::BTreeMap;
+use std::pin::pin;
+use std::time::Duration;
+
+use catalog::Reference;
+use ledger::{AuditAction, Fact, OfflineCardRecord};
+use model::{CardEvent, CardOutcome, CardResult, Event};
+use replica::StoreTime;
+use sync::TopicWatch;
+use wire::{HQ_CARD_RESULTS_MAX, HqReservationRequest};
+
+use crate::register::chain_reservations::EXCHANGE_INTERVAL;
+use crate::register::handle::{RegisterHandle, audit_facts};
+use crate::register::inputs::Input;
+use crate::shared::{Core, next_entry};
+use crate::store::audit_trail::audited_change;
+use crate::store::edits::{EditError, failed};
+
+const REVIEW_INTERVAL: Duration = Duration::from_secs(3);
+const DAY_MS: u64 = 24 * 3_600_000;
+/// How long the store keeps asking about a declined or refunded payment. Adyen retries one for up to 48 days.
+const RETRIES_END_MS: u64 = 50 * DAY_MS;
+
+/// Journals the results that are news about this store's offline payments, and returns their number. `importer`
+/// names who imported them, for the audit trail.
+pub async fn record(
+    register: &RegisterHandle,
+    results: Vec<CardResult>,
+    importer: Option<&str>,
+    dry_run: bool,
+) -> Result<u64, EditError> {
+    let core = &register.sources.core;
+    let zone = &core.tentative.settings().map_err(failed)?.time_zone;
+    let at = StoreTime::default().local_time(core.clock.wall_ms(), zone);
+
+    let mut news = BTreeMap::new();
+    for CardResult { reference, outcome } in results {
+        let known = core.tentative.view(|store| store.offline_card(&reference));
+        let Some(known) = known.map_err(failed)? else {
+            continue;
+        };
+
+        let currency = known.payment.card.approval.amount.currency();
+        let is_foreign = matches!(&outcome, CardOutcome::Approved { amount, .. } if amount.currency() != currency);
+        let latest = news.get(&reference).map(|(_, outcome)| outcome);
+        if !is_foreign && outcome.supersedes(latest.or(known.outcome.as_ref())) {
+            news.insert(reference, (known.payment, outcome.sanitized()));
+        }
+    }
+
+    let count = news.len() as u64;
+    if dry_run || count == 0 {
+        return Ok(count);
+    }
+
+    let change = audited_change(
+        "offline card results".to_owned(),
+        None,
+        Some(&count.to_string()),
+    );
+    let audited = importer.map(|by| audit_facts(by, AuditAction::Changed(vec![change])));
+    let mut facts = audited.unwrap_or_default();
+    facts.extend(news.into_values().map(|(payment, outcome)| Fact::Register {
+        event: Event::Card(CardEvent::CardSettled {
+            payment: Box::new(payment),
+            outcome,
+            at,
+        }),
+        request: None,
+    }));
+    register.append_and_flush(facts).await.map_err(failed)?;
+    Ok(count)
+}
+
+/// Reads the offline payments one page at a time, so that a long outage never delays a scan.
+#[derive(Default)]
+pub struct PaymentCursor {
+    after: String,
+}
+
+impl PaymentCursor {
+    /// Returns the next page. After the last one, the cursor starts over.
+    fn next_page(&mut self, core: &Core) -> Vec<OfflineCardRecord> {
+        let after = std::mem::take(&mut self.after);
+        let page = (core.tentative).view(|store| store.offline_cards(&after, HQ_CARD_RESULTS_MAX));
+        let page = page.unwrap_or_default();
+        if let Some(last) = page.get(HQ_CARD_RESULTS_MAX - 1) {
+            self.after = last.payment.card.reference.clone();
+        }
+        page
+    }
+
+    /// Returns the references in the next page for which the acquirer may still have news.
+    pub fn next_references(&mut self, core: &Core) -> Vec<String> {
+        let mut page = self.next_page(core);
+        page.retain(|record| record.exposed_minor() > 0 || age_ms(core, record) < RETRIES_END_MS);
+        Vec::from_iter(page.into_iter().map(|it| it.payment.card.reference))
+    }
+
+    pub fn is_at_start(&self) -> bool {
+        self.after.is_empty()
+    }
+}
+
+fn age_ms(core: &Core, record: &OfflineCardRecord) -> u64 {
+    (core.clock.wall_ms()).saturating_sub(record.payment.at.unix_ms)
+}
+
+/// Reports overdue payments and posts write-offs, while this lane is the leader.
+pub async fn review(register: RegisterHandle) {
+    let core = register.sources.core.clone();
+    let mut raft = core.replica.watch_status();
+    let mut cursor = PaymentCursor::default();
+    let mut noticed_at = BTreeMap::new();
+    loop {
+        core.clock.sleep(REVIEW_INTERVAL).await;
+        if raft
+            .wait_for(|it| it.is_leader && it.has_quorum)
+            .await
+            .is_err()
+        {
+            return;
+        }
+
+        let entry = next_entry(&core);
+        let is_first_page = cursor.is_at_start();
+        let mut page = cursor.next_page(&core);
+        page.retain(|record| record.exposed_minor() > 0);
+        let is_settled = is_first_page && cursor.is_at_start() && page.is_empty();
+
+        if is_settled {
+            noticed_at.clear();
+        }
+
+        let now = core.clock.monotonic_time();
+        page.retain(|record| age_ms(&core, record) >= DAY_MS);
+        page.retain(|record| {
+            let reference = record.payment.card.reference.clone();
+            now >= *noticed_at.entry(reference).or_insert(now) + core.timeouts.overdue_grace
+        });
+        let overdue = page.into_iter().map(|record| CardResult {
+            reference: record.payment.card.reference,
+            outcome: CardOutcome::Overdue,
+        });
+        if !core.time.is_in_doubt()
+            && let Err(error) = record(&register, overdue.collect(), None, false).await
+        {
+            tracing::debug!(%error, "failed to report overdue card payments");
+        }
+
+        let due = core.tentative.view(|store| {
+            let mut due = store.due_write_offs()?;
+            // The store would quarantine a posting in another currency, and it would stay due forever.
+            due.retain(|it| it.amount.currency() == store.settings().currency);
+            Ok(due)
+        });
+        let due = due.unwrap_or_default();
+        if is_settled && due.is_empty() {
+            entry.await;
+        } else if !due.is_empty()
+            && let Ok(done) = register.submit(Input::WriteOffs(due)).await
+        {
+            register.flush_signal.flush(done.seq);
+        }
+    }
+}
+
+/// Fetches the results of offline card payments while this lane is syncing.
+pub async fn follow(register: RegisterHandle, mut topic: TopicWatch) {
+    let clock = &register.sources.core.clock;
+    let mut entry = pin!(next_entry(&register.sources.core));
+    let mut ask_until = Duration::ZERO;
+    while topic.connected().await {
+        topic.mark_seen();
+        let is_done = fetch(&register).await.is_some();
+        clock.sleep(EXCHANGE_INTERVAL).await;
+        if !is_done || clock.monotonic_time() < ask_until {
+            continue;
+        }
+
+        tokio::select! {
+            biased;
+            () = &mut entry => {
+                // The entry may be an offline payment, which the open long poll does not know about.
+                ask_until = clock.monotonic_time() + wire::HQ_HEARTBEAT_INTERVAL;
+                entry.set(next_entry(&register.sources.core));
+            }
+            () = topic.changed() => {}
+        }
+    }
+}
+
+/// Asks head office about the offline card payments that await a result, and journals the answers. Head office
+/// keeps no record of what it has delivered, so any lane can continue, also after a restore.
+async fn fetch(register: &RegisterHandle) -> Option<()> {
+    let mut cursor = PaymentCursor::default();
+    loop {
+        let references = cursor.next_references(&register.sources.core);
+        if !references.is_empty() {
+            let request = HqReservationRequest::CardResults(references);
+            let results = register.sources.chain.call(request).await?.card_results;
+            record(register, results, None, false).await.ok()?;
+        }
+        if cursor.is_at_start() {
+            return Some(());
+        }
+    }
+}

@@ -1,0 +1,213 @@
+//! Searches for items by name, department or code.
+//!
+//! Item search ignores case and accents. It tolerates one typo per word, and lists the best matches first.
+
+mod tiles;
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+use std::time::Duration;
+
+use admin::ItemIndex;
+use api::{ItemDetails, ItemMatch, LaneProblem, QueryReply, format_unit_price};
+use catalog::{Item, ItemCode, ItemId, Reference};
+use ledger::StoreView;
+use replica::LaneError;
+use tokio::sync::Mutex;
+
+use crate::store::{PAGE_SIZE, Store};
+
+/// The maximum number of items that one search returns.
+const RESULTS_MAX: usize = 30;
+/// The maximum number of items that are read in order to list their products.
+const VARIANT_RESULTS_MAX: usize = 300;
+
+/// The maximum number of unknown barcodes in one response.
+const UNKNOWN_CODES_MAX: usize = 200;
+
+/// Finds items. Its index is cached between keystrokes.
+pub struct Items {
+    pub(crate) store: Arc<Store>,
+    pub(crate) cached: Mutex<Option<Arc<ItemIndex>>>,
+    /// Held while a new index is being built. Searches use the old index in the meantime.
+    pub(crate) building: Mutex<()>,
+}
+
+impl Items {
+    pub(crate) async fn find_items(
+        &self,
+        words: &str,
+        with_archived: bool,
+    ) -> Result<Vec<ItemMatch>, LaneError> {
+        let index = self.item_index().await?;
+        self.store.view_tentative(|store| {
+            let items = matching_items(&index, store, words, RESULTS_MAX, with_archived);
+            let found = Vec::from_iter(items.iter().map(|item| to_item_match(item, store)));
+            store.check_read_errors().map(|()| found)
+        })
+    }
+
+    /// Searches for items on sale, and lists a product with variants once.
+    pub(crate) async fn find_products(&self, words: &str) -> Result<Vec<ItemMatch>, LaneError> {
+        let index = self.item_index().await?;
+        self.store.view_tentative(|store| {
+            let mut items = matching_items(&index, store, words, RESULTS_MAX, false);
+            // The variants of two products could fill the list.
+            if items.len() == RESULTS_MAX && items.iter().any(|item| item.product().is_some()) {
+                items = matching_items(&index, store, words, VARIANT_RESULTS_MAX, false);
+            }
+
+            let mut found = api::group_variants(&items, words, &|item| to_item_match(item, store));
+            found.truncate(RESULTS_MAX);
+            store.check_read_errors().map(|()| found)
+        })
+    }
+
+    pub(crate) async fn variants(
+        &self,
+        choice: &api::VariantChoice,
+    ) -> Result<Vec<ItemMatch>, LaneError> {
+        let index = self.item_index().await?;
+        self.store.view_tentative(|store| {
+            let ids = index.variants_of(&choice.product);
+            let items = Vec::from_iter(ids.iter().filter_map(|id| store.item(id)));
+            let stock = |id: &ItemId| sale::StoreQueries::stock_milli(store, id);
+            let found = choice.next_entries(&items, &stock, &|item| to_item_match(item, store));
+            store.check_read_errors().map(|()| found)
+        })
+    }
+
+    async fn item_index(&self) -> Result<Arc<ItemIndex>, LaneError> {
+        let cached = self.cached.lock().await.clone();
+        if let Some(cached) = cached
+            && self.building.try_lock().is_err()
+        {
+            return Ok(cached);
+        }
+        self.refresh_index().await
+    }
+
+    /// Returns an up-to-date index, rebuilding it if necessary.
+    pub(crate) async fn refresh_index(&self) -> Result<Arc<ItemIndex>, LaneError> {
+        let _building = self.building.lock().await;
+        let version = self.store.view_tentative(|store| Ok(store.version()))?;
+        let cached = self.cached.lock().await.clone();
+        if let Some(cached) = cached.filter(|cached| cached.version == version) {
+            return Ok(cached);
+        }
+        let language = self.store.settings()?.language;
+        let mut index = ItemIndex::new(version, language);
+        let mut after = None;
+        loop {
+            let page = self
+                .store
+                .view_tentative(|store| store.items_after(after.as_ref(), PAGE_SIZE))?;
+            let Some(last) = page.last() else {
+                break;
+            };
+            after = Some(last.id.clone());
+            page.iter().for_each(|item| index.push(item));
+            tokio::task::yield_now().await;
+        }
+        let index = Arc::new(index);
+        *self.cached.lock().await = Some(index.clone());
+        Ok(index)
+    }
+
+    pub(crate) fn item_details(&self, code: &str) -> Result<QueryReply, LaneProblem> {
+        self.store.try_with_context(|ctx| {
+            let (item, quantity, lot) = sale::look_up_item(code, ctx)?;
+            let lot = if item.selling.by_lot { lot } else { None };
+            let stock_milli = match &lot {
+                Some(lot) => ctx.queries.lot_milli(&item.id, lot),
+                None => ctx.queries.stock_milli(&item.id),
+            };
+            Ok(QueryReply::Item(Box::new(ItemDetails {
+                item,
+                stock_milli,
+                quantity,
+                lot,
+            })))
+        })
+    }
+
+    pub(crate) fn unknown_codes(&self) -> Result<QueryReply, LaneProblem> {
+        let mut sold = self.store.view_tentative(|store| store.unknown_codes())?;
+        sold.sort_by_key(|record| Reverse(record.at.unix_ms));
+        self.store.try_with_context(|ctx| {
+            let unknown = sold
+                .into_iter()
+                .filter(|record| sale::look_up_item(&record.code, ctx).is_err());
+            let rows = unknown.take(UNKNOWN_CODES_MAX);
+            Ok(QueryReply::UnknownCodes(rows.collect()))
+        })
+    }
+
+    /// Searches for items by name, department or partial code.
+    pub async fn search_items(&self, words: &str) -> Result<Vec<ItemMatch>, LaneError> {
+        self.find_items(words, false).await
+    }
+
+    /// Keeps the search index up to date, so that a cashier's first keystroke never waits for indexing. Runs
+    /// until the lane closes.
+    pub async fn maintain_search_index(&self) {
+        /// The delay before indexing, which lets startup or an import in progress finish first.
+        const SETTLE_DELAY: Duration = Duration::from_secs(1);
+
+        let mut view = self.store.view();
+        loop {
+            let version = view.borrow().status.book_version;
+            self.store.core.clock.sleep(SETTLE_DELAY).await;
+            let has_settled = view.borrow().status.book_version == version;
+            if has_settled && let Err(error) = self.refresh_index().await {
+                tracing::warn!(%error, "failed to index the items");
+            }
+            let changed = view.wait_for(|view| view.status.book_version != version);
+            if changed.await.is_err() {
+                return;
+            }
+        }
+    }
+}
+
+fn matching_items(
+    index: &ItemIndex,
+    store: &StoreView<'_>,
+    words: &str,
+    limit: usize,
+    with_archived: bool,
+) -> Vec<Item> {
+    // An exact code comes before the many barcodes that merely contain its digits.
+    let own = ItemCode::Internal(words.trim().to_owned());
+    let mut codes = [own].into_iter().chain(ItemCode::parse(words));
+    let exact = codes.find_map(|code| store.item_by_code(&code));
+    let exact_id = exact.as_ref().map(|item| item.id.clone());
+
+    let ids = index.find(words, limit, with_archived);
+    let others = ids.iter().filter(|id| Some(*id) != exact_id.as_ref());
+    let items = exact
+        .into_iter()
+        .chain(others.filter_map(|id| store.item(id)));
+    let items = items.filter(|item| with_archived || !item.archived);
+    items.take(limit).collect()
+}
+
+/// Builds an item's search result, including the code that a cashier enters to sell the item.
+pub fn to_item_match(item: &Item, store: &StoreView<'_>) -> ItemMatch {
+    let plu = item.codes.iter().find_map(|code| match code {
+        ItemCode::Plu(plu) => Some(plu.to_string()),
+        _ => None,
+    });
+    let department = store.department(&item.department);
+    ItemMatch {
+        code: plu.unwrap_or_else(|| item.id.0.clone()),
+        description: item.description.clone(),
+        department: department.map_or_else(|| item.department.0.clone(), |named| named.name),
+        price: format_unit_price(item.exact_price(), item.sold_by, catalog::Locale::default()),
+        unit_price: item.exact_price(),
+        unit: item.sold_by,
+        archived: item.archived,
+        variants: None,
+        stock_milli: None,
+    }
+}

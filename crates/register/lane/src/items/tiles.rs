@@ -1,0 +1,110 @@
+//! The tiles that sell an item with one touch.
+//!
+//! By default, a department shows its items that have no barcode. A manager can replace that list, and can
+//! choose favorites. Those lists are settings, so every register shows the same tiles.
+
+use std::collections::BTreeMap;
+
+use api::{DepartmentTiles, ItemMatch, QueryReply, StoreGoods, TileCatalog};
+use catalog::{DepartmentId, Item, ItemId, Reference, TaxId};
+use ledger::StoreView;
+use replica::LaneError;
+
+use super::{Items, to_item_match};
+use crate::problems::QueryResult;
+use crate::store::PAGE_SIZE;
+
+/// The maximum number of catalog pages to read for default tiles, taxes and age limits.
+const CATALOG_PAGES_MAX: usize = 20;
+
+/// A summary of the items in one department.
+#[derive(Default)]
+struct Survey {
+    taxes: BTreeMap<TaxId, usize>,
+    ages: Vec<Option<u8>>,
+    without_barcode: Vec<Item>,
+}
+
+impl Survey {
+    fn add(&mut self, item: Item) {
+        // A gift card is never taxed, so it says nothing about its neighbors.
+        if !item.selling.gift_card {
+            *self.taxes.entry(item.tax.clone()).or_default() += 1;
+        }
+        self.ages.push(item.age_min);
+        if !item.has_barcode() {
+            self.without_barcode.push(item);
+        }
+    }
+}
+
+fn to_tiles(ids: &[ItemId], store: &StoreView<'_>) -> Vec<ItemMatch> {
+    let ids = ids.iter().take(TileCatalog::TILES_MAX);
+    let items = ids.filter_map(|id| store.item(id).filter(|item| !item.archived));
+    let items = Vec::from_iter(items);
+    api::group_variants(&items, "", &|item| to_item_match(item, store))
+}
+
+impl Items {
+    pub(crate) async fn tiles(&self) -> QueryResult {
+        let mut goods = StoreGoods::default();
+        let mut surveys = self.survey_departments(&mut goods).await?;
+        let catalog = self.store.view_tentative(|store| {
+            let settings = store.settings();
+            let departments = store.departments()?.into_iter().map(|department| {
+                let survey = surveys.remove(&department.id).unwrap_or_default();
+                let arranged = settings.tiles.get(&department.id).cloned();
+                let ids = arranged
+                    .unwrap_or_else(|| TileCatalog::default_tiles(survey.without_barcode.iter()));
+                let most_common = survey.taxes.into_iter().max_by_key(|(_, count)| *count);
+                DepartmentTiles {
+                    tiles: to_tiles(&ids, store),
+                    tax: most_common.map(|(tax, _)| tax),
+                    age_min: sale::usual_age_min(survey.ages),
+                    id: department.id,
+                    name: department.name,
+                }
+            });
+            let favorites = settings
+                .tiles
+                .get(&DepartmentId::from(TileCatalog::FAVORITES));
+            Ok(TileCatalog {
+                departments: departments.collect(),
+                favorites: favorites.map_or_else(Vec::new, |ids| to_tiles(ids, store)),
+                default_tax: Some(sale::default_tax(store)),
+                goods,
+            })
+        });
+        Ok(QueryReply::Tiles(catalog?))
+    }
+
+    async fn survey_departments(
+        &self,
+        goods: &mut StoreGoods,
+    ) -> Result<BTreeMap<DepartmentId, Survey>, LaneError> {
+        let mut surveys: BTreeMap<DepartmentId, Survey> = BTreeMap::new();
+        let mut after = None;
+        for _ in 0..CATALOG_PAGES_MAX {
+            let page = self
+                .store
+                .view_tentative(|store| store.items_after(after.as_ref(), PAGE_SIZE))?;
+            let Some(last) = page.last() else {
+                return Ok(surveys);
+            };
+            after = Some(last.id.clone());
+            for item in page.into_iter().filter(|item| !item.archived) {
+                goods.add(&item);
+                surveys
+                    .entry(item.department.clone())
+                    .or_default()
+                    .add(item);
+            }
+            tokio::task::yield_now().await;
+        }
+
+        // The rest of the catalog may have items of any kind.
+        goods.has_deposits = true;
+        goods.has_perishables = true;
+        Ok(surveys)
+    }
+}

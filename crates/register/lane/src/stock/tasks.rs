@@ -1,0 +1,296 @@
+//! Stock work from the back office. It is journaled in the name of the browser's employee, and needs neither
+//! the register nor a quorum.
+
+mod worksheets;
+
+use admin::Permit;
+use api::{QueryReply, StockTaskReply};
+use catalog::{Permission, Role};
+use ledger::{AuditAction, EntryBody, Fact, LaneId, Seq};
+use model::{
+    EnteredStockLine, Event, LocalTime, Refusal, StockEvent, StockOperation, StockTask,
+    StockTaskLine, format_milli,
+};
+use sale::{Context, OfficeClerk};
+
+use super::Stock;
+use crate::access::forms::{OfficeCaller, forbidden};
+use crate::problems::{QueryError, QueryResult};
+use crate::register::handle::event_fact;
+use crate::store::Store;
+
+/// The maximum number of rows that are read or written at once, so that a scan never waits long.
+const BATCH_ROWS: usize = 200;
+const BATCH_BYTES: usize = 1024 * 1024;
+
+struct StockDesk<'a> {
+    store: &'a Store,
+    caller: &'a OfficeCaller,
+    now: LocalTime,
+}
+
+type TaskResult = Result<StockTaskReply, QueryError>;
+
+pub(crate) async fn handle(
+    stock: &Stock,
+    mut caller: OfficeCaller,
+    task: StockTask,
+) -> QueryResult {
+    let mut repeated = StockTaskReply::Done(None);
+    match &task {
+        // Movements are undone once, whoever asks.
+        StockTask::Undo { lane, first, .. } => caller.form = format!("undo/{lane}/{first}"),
+        StockTask::Start { .. } => repeated = StockTaskReply::Started(caller.form.clone()),
+        _ => {}
+    }
+    let caller = &caller;
+    let run = async {
+        let now = stock.store.with_context(|_, context| context.now)?;
+        StockDesk {
+            store: &stock.store,
+            caller,
+            now,
+        }
+        .run(task)
+        .await
+    };
+    let reply = stock.access.once(caller, run).await?.unwrap_or(repeated);
+    Ok(QueryReply::Stock(Box::new(reply)))
+}
+
+fn entered(line: &StockTaskLine) -> EnteredStockLine {
+    EnteredStockLine {
+        code: line.item.0.clone(),
+        quantity: format_milli(line.milli),
+        lot: line.lot.clone(),
+    }
+}
+
+impl StockDesk<'_> {
+    async fn run(&self, task: StockTask) -> TaskResult {
+        match task {
+            StockTask::Move(operation, line) => {
+                let events = self.movement(&operation, &line)?;
+                let undo = self
+                    .write(events.into_iter().map(event_fact).collect())
+                    .await?;
+                Ok(StockTaskReply::Done(Some(undo)))
+            }
+            StockTask::Start { kind, name } => self.start(kind, &name).await,
+            StockTask::Add {
+                sheet,
+                line,
+                replaces,
+            } => self.add(&sheet, line, replaces).await,
+            StockTask::SetRemoved {
+                sheet,
+                line,
+                is_removed,
+            } => self.set_removed(sheet, line, is_removed).await,
+            StockTask::SetDiscarded {
+                sheet,
+                is_discarded,
+            } => self.set_discarded(sheet, is_discarded).await,
+            StockTask::Post {
+                sheet,
+                zeroes_uncounted,
+            } => self.post(&sheet, zeroes_uncounted).await,
+            StockTask::Undo { lane, first, last } => self.undo(lane, first, last).await,
+        }
+    }
+
+    fn require(&self, permission: Permission) -> Result<(), QueryError> {
+        let needs = self.store.settings()?.required_role(permission);
+        if self.caller.employee.role < needs {
+            return Err(forbidden(needs));
+        }
+        Ok(())
+    }
+
+    fn refuse_card_data(&self, text: &str) -> Result<(), QueryError> {
+        if catalog::contains_card_data(text) {
+            return self.store.refuse(Refusal::CardData);
+        }
+        Ok(())
+    }
+
+    fn decide(
+        &self,
+        decide: impl FnOnce(&OfficeClerk<'_>) -> Result<Vec<Event>, Refusal>,
+    ) -> Result<Vec<Event>, QueryError> {
+        Ok(self.store.try_with_context(|context| {
+            // All events of a task have the same time, by which an undo recognizes them.
+            let context = Context {
+                now: self.now,
+                ..*context
+            };
+            decide(&OfficeClerk::new(&self.caller.employee, &context))
+        })?)
+    }
+
+    fn movement(
+        &self,
+        operation: &StockOperation,
+        line: &StockTaskLine,
+    ) -> Result<Vec<Event>, QueryError> {
+        self.require(operation.permission())?;
+        if let StockOperation::Adjust { reason: text }
+        | StockOperation::Receive {
+            reference: Some(text),
+        } = operation
+        {
+            self.refuse_card_data(text)?;
+        }
+        let cost = line.cost.map(|cost| cost.to_string());
+        self.decide(|clerk| clerk.move_stock(operation, &entered(line), cost.as_deref()))
+    }
+
+    async fn append(&self, facts: Vec<Fact>) -> Result<Seq, QueryError> {
+        let written = self.store.register.append_facts(facts);
+        written.await.map_err(QueryError::technical)
+    }
+
+    /// Journals the form's marker and the facts atomically. Returns the task that undoes their movements.
+    async fn write(&self, mut facts: Vec<Fact>) -> Result<StockTask, QueryError> {
+        let count = facts.len() as Seq;
+        facts.insert(0, self.caller.form_fact());
+        let lane = self.store.identity().lane;
+        let last = self.append(facts).await?;
+        Ok(StockTask::Undo {
+            lane,
+            first: last - count,
+            last,
+        })
+    }
+
+    /// Returns the stock events of the task whose marker is the entry `first`, with their positions and timestamps. Only a
+    /// manager gets those of another employee.
+    fn task_events(
+        &self,
+        lane: LaneId,
+        first: Seq,
+        last: Seq,
+    ) -> Result<Vec<(Seq, u64, StockEvent)>, QueryError> {
+        let mut events = Vec::<(Seq, u64, StockEvent)>::new();
+        let mut next = first;
+        while next <= last {
+            let page = self
+                .store
+                .journal()
+                .read(lane, next, BATCH_ROWS, BATCH_BYTES);
+            let page = page.map_err(QueryError::technical)?;
+            let Some(end) = page.last() else {
+                return Ok(Vec::new());
+            };
+            next = end.seq + 1;
+            for entry in page.iter().filter(|entry| entry.seq <= last) {
+                let EntryBody { seq, hlc, fact, .. } =
+                    entry.body().map_err(QueryError::technical)?;
+                match fact {
+                    Fact::Audit {
+                        by,
+                        action: AuditAction::SubmittedForm(_),
+                    } if seq == first => {
+                        let is_own = by == self.caller.employee.id.0;
+                        let permit = if is_own { Permit::Stock } else { Permit::Edit };
+                        self.store.check_permit(&self.caller.actor, permit)?;
+                    }
+                    Fact::Register {
+                        event: Event::Stock(event),
+                        ..
+                    } if seq > first => {
+                        let is_own = events
+                            .first()
+                            .is_none_or(|(.., one)| one.at() == event.at());
+                        events.extend(is_own.then_some((seq, hlc.wall_ms, event)));
+                    }
+                    Fact::Audit {
+                        action: AuditAction::SubmittedForm(_),
+                        ..
+                    } => return Ok(events),
+                    _ if events.is_empty() => return Ok(events),
+                    _ => {}
+                }
+            }
+        }
+        Ok(events)
+    }
+
+    /// Returns an event as it has to be undone, or `None` if a later count has already made up for it.
+    fn undoable(
+        &self,
+        mut written_ms: u64,
+        mut event: StockEvent,
+    ) -> Result<Option<StockEvent>, QueryError> {
+        let (item, lot) = match &mut event {
+            StockEvent::StockMoved {
+                item,
+                lot,
+                operation,
+                ..
+            } => {
+                self.require(operation.permission())?;
+                (item, lot)
+            }
+            StockEvent::StockCounted {
+                item,
+                lot,
+                count,
+                before_milli,
+                ..
+            } => {
+                self.require(Permission::CountStock)?;
+                let counted_ms = count.taken.map_or(written_ms, |(_, ms)| ms);
+                written_ms = counted_ms.max(count.replaces_ms.saturating_add(1));
+
+                // Late sales may have corrected the variance since.
+                let latest = self
+                    .store
+                    .view_tentative(|store| store.latest_count(item, lot.as_deref()))?;
+                if let Some(variance) = latest.and_then(|it| it.variance_milli) {
+                    *before_milli = Some(count.milli.saturating_sub(variance));
+                }
+                (item, lot)
+            }
+            StockEvent::TransferRecorded { .. } => return Err(forbidden(Role::Manager)),
+        };
+
+        let counted_ms = self
+            .store
+            .view_tentative(|store| store.count_rank_ms(item, lot.as_deref()))?;
+        Ok((counted_ms <= written_ms).then_some(event))
+    }
+
+    async fn undo(&self, lane: LaneId, first: Seq, last: Seq) -> TaskResult {
+        let events = self.task_events(lane, first, last)?;
+        let mut undone = Vec::new();
+        if events.is_empty() {
+            // An error leaves the undo available for when the entries have arrived.
+            return Err(QueryError::technical(
+                "this lane does not hold the movements",
+            ));
+        }
+        let count = events.len();
+        for (seq, written_ms, event) in events {
+            undone.extend(
+                self.undoable(written_ms, event)?
+                    .map(|event| (lane, seq, event)),
+            );
+        }
+        if undone.is_empty() {
+            return Ok(StockTaskReply::Recounted);
+        }
+        // The browser supplies the range, so a worksheet counts only if it directly follows these movements.
+        let is_whole = undone.len() == count && last - first == count as Seq + 1;
+        let reopened = if is_whole {
+            self.reopen(lane, last)?
+        } else {
+            None
+        };
+        let events = self.decide(|clerk| Ok(clerk.undo_stock(undone)))?;
+        let mut facts = Vec::from_iter(events.into_iter().map(event_fact));
+        facts.extend(reopened);
+        self.write(facts).await?;
+        Ok(StockTaskReply::Done(None))
+    }
+}

@@ -1,0 +1,367 @@
+//! Fills in worksheets, and posts them to the stock ledger.
+
+use std::collections::BTreeSet;
+
+use admin::Permit;
+use api::StockTaskReply;
+use catalog::Reference;
+use ledger::{Fact, LaneId, Seq, Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
+use model::{
+    COUNT_LANES_MAX, Event, ShelfCount, StockEvent, StockOperation, StockTask, StockTaskLine,
+    StockTransferAction, WorksheetKind,
+};
+
+use super::{BATCH_BYTES, BATCH_ROWS, StockDesk, TaskResult, entered};
+use crate::problems::QueryError;
+use crate::register::handle::event_fact;
+
+/// The maximum number of lots of one item that a count sets to zero.
+const LOTS_MAX: usize = 1000;
+
+fn sheet_fact(sheet: Worksheet, state: WorksheetState) -> Fact {
+    Fact::Worksheet(Box::new(WorksheetRow::Sheet(Worksheet { state, ..sheet })))
+}
+
+fn line_fact(line: WorksheetLine, is_removed: bool) -> Fact {
+    Fact::Worksheet(Box::new(WorksheetRow::Line(WorksheetLine {
+        is_removed,
+        ..line
+    })))
+}
+
+fn task_line(line: WorksheetLine) -> StockTaskLine {
+    StockTaskLine {
+        item: line.item,
+        lot: line.lot,
+        milli: line.count.milli,
+        cost: line.cost,
+    }
+}
+
+impl StockDesk<'_> {
+    /// Returns a worksheet if it is in this state. Fails if the caller may not work on it.
+    fn sheet(&self, id: &str, state: WorksheetState) -> Result<Option<Worksheet>, QueryError> {
+        let sheet = self.store.view_tentative(|store| store.worksheet(id))?;
+        if let Some(sheet) = &sheet {
+            self.require(sheet.kind.permission())?;
+        }
+        Ok(sheet.filter(|sheet| sheet.state == state))
+    }
+
+    fn new_line(&self, sheet: &str, number: usize, line: StockTaskLine) -> WorksheetLine {
+        WorksheetLine {
+            sheet: sheet.to_owned(),
+            id: format!("{}{number:03}", self.caller.form),
+            item: line.item,
+            lot: line.lot,
+            count: ShelfCount {
+                milli: line.milli,
+                ..ShelfCount::default()
+            },
+            cost: line.cost,
+            by: self.caller.employee.id.clone(),
+            at: self.now,
+            is_removed: false,
+        }
+    }
+
+    fn transfer(
+        &self,
+        action: &StockTransferAction,
+        lines: &[StockTaskLine],
+    ) -> Result<Vec<Event>, QueryError> {
+        // Tasks run one at a time and each extends the journal, so no two transfers get the same number.
+        let serial = self.store.core.own_head().next_seq;
+        let lines = Vec::from_iter(lines.iter().map(entered));
+        self.decide(|clerk| clerk.transfer(action, &lines, serial))
+    }
+
+    pub(super) async fn start(&self, kind: WorksheetKind, name: &str) -> TaskResult {
+        use StockTransferAction::{Fulfill, Receive};
+        self.require(kind.permission())?;
+        self.refuse_card_data(name)?;
+        let id = self.caller.form.clone();
+        let mut facts = Vec::new();
+        if let WorksheetKind::Transfer(Fulfill { number } | Receive { number }) = &kind {
+            let transfer = self
+                .store
+                .view_tentative(|store| store.stock_transfer(number))?;
+            let Some(transfer) = transfer.filter(|transfer| transfer.is_open()) else {
+                return Ok(StockTaskReply::Gone);
+            };
+            for (number, line) in transfer.lines().iter().cloned().enumerate() {
+                let line = StockTaskLine {
+                    item: line.item,
+                    lot: line.lot,
+                    milli: line.quantity.milli(),
+                    cost: None,
+                };
+                facts.push(line_fact(self.new_line(&id, number, line), false));
+            }
+        }
+        let zero = self.store.with_context(|_, context| ShelfCount {
+            seen: Vec::from_iter(
+                context
+                    .live
+                    .journal_ends()
+                    .into_iter()
+                    .take(COUNT_LANES_MAX),
+            ),
+            is_clock_in_doubt: context.live.is_date_uncertain()
+                || self.store.core.replica.is_time_unconfirmed(),
+            taken: Some((context.lane, self.now.unix_ms)),
+            ..ShelfCount::default()
+        })?;
+        let state = WorksheetState::Open;
+        let sheet = Worksheet {
+            id: id.clone(),
+            kind,
+            name: model::truncate_text(name.trim()),
+            state,
+            by: self.caller.employee.id.clone(),
+            at: self.now,
+            zero,
+            round: 0,
+        };
+        facts.push(sheet_fact(sheet, state));
+        self.write(facts).await?;
+        Ok(StockTaskReply::Started(id))
+    }
+
+    pub(super) async fn add(&self, id: &str, line: StockTaskLine, replaces: bool) -> TaskResult {
+        let Some(sheet) = self.sheet(id, WorksheetState::Open)? else {
+            return Ok(StockTaskReply::Gone);
+        };
+        // Deciding the line now reports a mistake while the person is still holding the item.
+        let mut events = match &sheet.kind {
+            WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => {
+                self.movement(&StockOperation::Count, &line)?
+            }
+            WorksheetKind::Delivery => {
+                self.movement(&StockOperation::Receive { reference: None }, &line)?
+            }
+            WorksheetKind::Transfer(action) => {
+                self.transfer(action, std::slice::from_ref(&line))?
+            }
+        };
+        let mut new = self.new_line(id, 0, line);
+        if let Some(Event::Stock(StockEvent::StockCounted { lot, count, .. })) = events.pop() {
+            let taken = Some((self.store.identity().lane, self.now.unix_ms));
+            new.lot = lot;
+            new.count = ShelfCount { taken, ..count };
+            new.count.is_clock_in_doubt |= self.store.core.replica.is_time_unconfirmed();
+        }
+        let mut facts = Vec::new();
+        if replaces {
+            let mut lines = self
+                .store
+                .view_tentative(|store| store.worksheet_lines(id))?;
+            lines.retain(|old| {
+                !old.is_removed && old.item == new.item && (old.lot.is_none() || old.lot == new.lot)
+            });
+            facts.extend(lines.into_iter().map(|old| line_fact(old, true)));
+        }
+        let undo = facts.is_empty().then(|| StockTask::SetRemoved {
+            sheet: sheet.id,
+            line: new.id.clone(),
+            is_removed: true,
+        });
+        facts.push(line_fact(new, false));
+        self.write(facts).await?;
+        Ok(StockTaskReply::Done(undo))
+    }
+
+    pub(super) async fn set_removed(
+        &self,
+        sheet: String,
+        line: String,
+        is_removed: bool,
+    ) -> TaskResult {
+        let is_open = self.sheet(&sheet, WorksheetState::Open)?.is_some();
+        let lines = self
+            .store
+            .view_tentative(|store| store.worksheet_lines(&sheet))?;
+        let Some(found) = lines.into_iter().find(|one| is_open && one.id == line) else {
+            return Ok(StockTaskReply::Gone);
+        };
+        self.write(vec![line_fact(found, is_removed)]).await?;
+        let is_removed = !is_removed;
+        Ok(StockTaskReply::Done(Some(StockTask::SetRemoved {
+            sheet,
+            line,
+            is_removed,
+        })))
+    }
+
+    pub(super) async fn set_discarded(&self, sheet: String, is_discarded: bool) -> TaskResult {
+        use WorksheetState::{Discarded, Open};
+        let (from, to) = if is_discarded {
+            (Open, Discarded)
+        } else {
+            (Discarded, Open)
+        };
+        let Some(found) = self.sheet(&sheet, from)? else {
+            return Ok(StockTaskReply::Gone);
+        };
+        if found.by != self.caller.employee.id {
+            self.store.check_permit(&self.caller.actor, Permit::Edit)?;
+        }
+        self.write(vec![sheet_fact(found, to)]).await?;
+        let is_discarded = !is_discarded;
+        Ok(StockTaskReply::Done(Some(StockTask::SetDiscarded {
+            sheet,
+            is_discarded,
+        })))
+    }
+
+    pub(super) async fn post(&self, id: &str, zeroes_uncounted: bool) -> TaskResult {
+        let Some(sheet) = self.sheet(id, WorksheetState::Open)? else {
+            return Ok(StockTaskReply::Gone);
+        };
+        let mut lines = self
+            .store
+            .view_tentative(|store| store.worksheet_lines(id))?;
+        lines.retain(|line| !line.is_removed);
+        lines.sort_by_key(|line| line.at.unix_ms);
+        let mut events = Vec::new();
+        match &sheet.kind {
+            WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => {
+                return self
+                    .post_count(sheet, WorksheetLine::totals(lines), zeroes_uncounted)
+                    .await;
+            }
+            WorksheetKind::Delivery => {
+                let operation = StockOperation::Receive {
+                    reference: Some(sheet.name.clone()),
+                };
+                for line in lines {
+                    events.extend(self.movement(&operation, &task_line(line))?);
+                }
+                let document = format!("{id}/{}", sheet.round);
+                events = self.decide(|clerk| Ok(clerk.post_delivery(&document, events)))?;
+            }
+            WorksheetKind::Transfer(action) => {
+                let lines = WorksheetLine::totals(lines).into_iter().map(task_line);
+                events = self.transfer(action, &Vec::from_iter(lines))?;
+            }
+        }
+        let can_undo = sheet.kind == WorksheetKind::Delivery && !events.is_empty();
+        let mut facts = Vec::from_iter(events.into_iter().map(event_fact));
+        facts.push(sheet_fact(sheet, WorksheetState::Posted));
+        let undo = self.write(facts).await?;
+        Ok(StockTaskReply::Done(can_undo.then_some(undo)))
+    }
+
+    /// If an entry posted a delivery, returns the fact that reopens its worksheet for corrections.
+    pub(super) fn reopen(&self, lane: LaneId, seq: Seq) -> Result<Option<Fact>, QueryError> {
+        let page = self.store.journal().read(lane, seq, 1, BATCH_BYTES);
+        let page = page.map_err(QueryError::technical)?;
+        let Some(entry) = page.first() else {
+            return Ok(None);
+        };
+
+        let body = entry.body().map_err(QueryError::technical)?;
+        if let Fact::Worksheet(row) = body.fact
+            && let WorksheetRow::Sheet(sheet) = *row
+            && sheet.kind == WorksheetKind::Delivery
+        {
+            let round = sheet.round.saturating_add(1);
+            return Ok(Some(sheet_fact(
+                Worksheet { round, ..sheet },
+                WorksheetState::Open,
+            )));
+        }
+        Ok(None)
+    }
+
+    /// Returns a line of zero for each item or lot that a count covers, has stock, and was not counted.
+    fn uncounted(
+        &self,
+        sheet: &Worksheet,
+        counted: &[WorksheetLine],
+    ) -> Result<Vec<WorksheetLine>, QueryError> {
+        let counted =
+            BTreeSet::from_iter(counted.iter().map(|line| (&line.item, line.lot.as_deref())));
+        let mut lines = Vec::new();
+        let mut after = None;
+        loop {
+            after = self.store.view_tentative(|store| {
+                let page = store.stock_after(after.as_ref(), BATCH_ROWS)?;
+                let stocked = page.iter().filter(|(_, level)| level.stock.milli != 0);
+                let items = stocked.filter_map(|(id, _)| store.item(id));
+                for item in items.filter(|item| sheet.kind.covers(item)) {
+                    let mut lots = vec![None];
+                    if item.selling.by_lot {
+                        lots = store
+                            .lots(&item.id, LOTS_MAX)?
+                            .into_keys()
+                            .map(Some)
+                            .collect();
+                    }
+                    lots.retain(|lot| !counted.contains(&(&item.id, lot.as_deref())));
+                    for lot in lots {
+                        let line = StockTaskLine {
+                            item: item.id.clone(),
+                            lot,
+                            milli: 0,
+                            cost: None,
+                        };
+                        lines.push(WorksheetLine {
+                            count: sheet.zero.clone(),
+                            ..self.new_line(&sheet.id, 0, line)
+                        });
+                    }
+                }
+                Ok(page.get(BATCH_ROWS - 1).map(|(id, _)| id.clone()))
+            })?;
+            if after.is_none() {
+                return Ok(lines);
+            }
+        }
+    }
+
+    /// Posts a count in batches. After a crash the worksheet is still open, and posting a line again changes
+    /// nothing.
+    async fn post_count(
+        &self,
+        sheet: Worksheet,
+        mut lines: Vec<WorksheetLine>,
+        zeroes_uncounted: bool,
+    ) -> TaskResult {
+        self.store.check_permit(&self.caller.actor, Permit::Edit)?;
+        if zeroes_uncounted {
+            lines.extend(self.uncounted(&sheet, &lines)?);
+        }
+        let mut undo = None;
+        for batch in lines.chunks(BATCH_ROWS) {
+            let mut facts = Vec::new();
+            for line in batch.iter().cloned() {
+                let before_milli = self
+                    .store
+                    .view_tentative(|store| store.expected_milli(&line))?;
+                let level = self
+                    .store
+                    .view_tentative(|store| store.stock_level(&line.item))?;
+                let event = StockEvent::StockCounted {
+                    code: line.item.0.clone(),
+                    item: line.item,
+                    lot: line.lot,
+                    count: line.count,
+                    before_milli,
+                    stock_before: level.map(|level| level.stock),
+                    by: line.by,
+                    at: self.now,
+                };
+                facts.extend(before_milli.map(|_| event_fact(Event::Stock(event))));
+            }
+            match &mut undo {
+                _ if facts.is_empty() => {}
+                Some(StockTask::Undo { last, .. }) => *last = self.append(facts).await?,
+                _ => undo = Some(self.write(facts).await?),
+            }
+        }
+        self.append(vec![sheet_fact(sheet, WorksheetState::Posted)])
+            .await?;
+        Ok(StockTaskReply::Done(undo))
+    }
+}
