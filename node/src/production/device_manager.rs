@@ -104,8 +104,8 @@ impl DeviceManager {
             Ok(DeviceReply::Setup(Box::new(setup)))
         };
         reply.await.map_err(|failure| match failure {
-            DeviceFailure::Text(text) => LaneProblem::unavailable(text.localize(language)),
-            DeviceFailure::Localized(message) => LaneProblem::Unavailable { message },
+            DeviceFailure::Text(text) => LaneProblem::conflict(text.localize(language)),
+            DeviceFailure::Localized(message) => LaneProblem::Conflict { message },
             DeviceFailure::Lane(problem) => problem,
         })
     }

@@ -100,7 +100,7 @@ async fn report_health(lane: &Lane) {
             .view_tentative(|store| store.items_after(None, 1))
         {
             let price = items.first().map(|item| lane.store.check_price(&item.id.0));
-            if !matches!(price, Some(Err(LaneProblem::Unavailable { .. }))) {
+            if !matches!(price, Some(Err(LaneProblem::Internal { .. }))) {
                 send_heartbeat();
             }
         }

@@ -213,7 +213,7 @@ impl SimCashier {
                         );
                     }
                 }
-                Some(Err(LaneProblem::Unavailable { .. })) | None => sleep(RETRY_DELAY).await,
+                Some(Err(_)) | None => sleep(RETRY_DELAY).await,
             }
         }
     }

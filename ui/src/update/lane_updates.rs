@@ -183,7 +183,10 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
             model.notify(NoticeKind::Failed, &message, hint);
             connection::report_unrecorded_card(model, &sent.command);
         }
-        Err(LaneProblem::Unavailable { message }) => handle_unavailable(model, sent, message),
+        Err(LaneProblem::Unavailable { message } | LaneProblem::Internal { message }) => {
+            handle_unavailable(model, sent, message)
+        }
+        Err(problem) => model.show_problem(&problem),
     }
 }
 

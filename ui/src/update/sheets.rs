@@ -209,7 +209,7 @@ fn route_reply(model: &mut Model, ticket: RequestId, reply: Result<QueryReply, L
             AdminRefusal::Rule { refusal, .. } => {
                 LaneProblem::from_refusal(*refusal, model.locale())
             }
-            other => LaneProblem::unavailable(other.localize(model.locale())),
+            other => LaneProblem::invalid(other.localize(model.locale())),
         }),
         other => other,
     };

@@ -7,14 +7,15 @@ mod connections;
 mod listeners;
 mod pages;
 
-use lane::{AccessCall, AccessReply, ApprovalStop};
+use api::ApprovalStop;
+use lane::{AccessCall, AccessReply};
 use office::{Cx, OfficeError, OfficeResult, Permit, Viewer};
+
+use crate::LaneOffice;
 
 pub(crate) use certificates::StoreCertificates;
 pub(crate) use listeners::serve;
 pub(crate) use pages::routes;
-
-use crate::LaneOffice;
 
 fn ask(office: &LaneOffice, call: AccessCall) -> OfficeResult<AccessReply> {
     Ok(office.link.ask(&crate::Message::Access(call))?)

@@ -26,7 +26,6 @@ use api::link::LinkKey;
 use api::{LaneProblem, LaneView, Query, QueryReply};
 use catalog::Reference;
 use lane::BrowserForm;
-use lane::{QueryError, QueryResult};
 use ledger::{Entry, LaneId, Seq, StoreId, StoreView, TableError};
 use model::{BusinessDay, Refusal};
 use office::{
@@ -35,8 +34,9 @@ use office::{
 use parking_lot::Mutex;
 use reports::{ReportDb, ReportScope};
 
-pub use link::serve_link;
 use link::{Link, Message, StateKind};
+
+pub use link::serve_link;
 
 /// The messages of the pages that only a lane has.
 static TEXTS: i18n::Texts = i18n::Texts::new([
@@ -91,8 +91,9 @@ fn unexpected_reply() -> OfficeError {
     OfficeError::unavailable("the lane answered a different query")
 }
 
-fn from_problem(problem: LaneProblem) -> OfficeError {
+fn from_problem(cx: &Cx, problem: LaneProblem) -> OfficeError {
     match problem {
+        _ if problem.is_unknown_gift_card() => OfficeError::NotFound,
         LaneProblem::Refused {
             refusal: Refusal::NotAllowed { .. } | Refusal::NotSignedIn,
             ..
@@ -100,10 +101,15 @@ fn from_problem(problem: LaneProblem) -> OfficeError {
         LaneProblem::Refused { message, hint, .. } => {
             OfficeError::Invalid(format!("{message} {hint}").trim_end().to_owned())
         }
-        other => match i18n::only_details(other.message()) {
-            Some(details) => OfficeError::unavailable(details),
-            None => OfficeError::Invalid(i18n::without_details(other.message())),
-        },
+        LaneProblem::Invalid { message }
+        | LaneProblem::NotFound { message }
+        | LaneProblem::Conflict { message }
+        | LaneProblem::Stopped { message }
+        | LaneProblem::Unavailable { message } => {
+            OfficeError::Invalid(i18n::without_details(&message))
+        }
+        LaneProblem::Internal { message } => OfficeError::Unavailable(message),
+        LaneProblem::Unapproved { stop } => access::explain(cx, stop),
     }
 }
 
@@ -173,13 +179,10 @@ impl LaneOffice {
             summary,
             asks_pin,
         };
-        let reply: QueryResult = self.link.ask_json(&Message::Query(form), Some(&query))?;
+        let reply: Result<QueryReply, LaneProblem> =
+            self.link.ask_json(&Message::Query(form), Some(&query))?;
 
-        reply.map_err(|error| match error {
-            QueryError::NotFound(_) => OfficeError::NotFound,
-            QueryError::Unapproved(stop) => access::explain(cx, stop),
-            QueryError::Failed(problem) => from_problem(problem),
-        })
+        reply.map_err(|problem| from_problem(cx, problem))
     }
 }
 

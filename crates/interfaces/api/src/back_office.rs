@@ -120,3 +120,19 @@ pub enum StockTaskReply {
     /// Nothing was undone, because the items have been counted since.
     Recounted,
 }
+
+/// The reason why a request that needs someone at a register cannot proceed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ApprovalStop {
+    /// The browser must show this code and repeat the request.
+    Waiting {
+        code: String,
+        summary: String,
+    },
+    Declined,
+    Expired,
+    /// Too many codes are open.
+    TooMany,
+    /// A PIN must be typed in the register's window, which the browser is covering.
+    NeedsWindow,
+}

@@ -8,7 +8,7 @@ use model::{Command, Event, Refusal};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{FirstRun, LaneView, Query, QueryReply};
+use crate::{ApprovalStop, FirstRun, LaneView, Query, QueryReply};
 
 /// Matches a response to its request.
 pub type RequestId = u64;
@@ -31,7 +31,9 @@ pub struct CommandOutput {
     pub events: Vec<Event>,
 }
 
-/// The reason a command was not executed.
+/// The reason why a command or a request was not carried out. The variant decides the HTTP status.
+///
+/// Messages are in the store's language, and may contain English details for logs and API clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "problem", rename_all = "kebab-case")]
 pub enum LaneProblem {
@@ -44,10 +46,21 @@ pub enum LaneProblem {
         /// A suggestion for what the user can do next.
         hint: String,
     },
+    /// The input is wrong, and must be corrected.
+    Invalid { message: String },
+    /// The requested record does not exist.
+    NotFound { message: String },
+    /// The store or a device is not in a state that allows this.
+    Conflict { message: String },
     /// The journal could not be made durable. Nothing was changed, and the lane must not sell.
     Stopped { message: String },
-    /// The lane is starting up or shutting down.
+    /// The lane is starting, is closing or needs something that it cannot reach. Trying again later may work.
     Unavailable { message: String },
+    /// The lane failed. The message is technical and in English, so a window or a page shows general advice instead.
+    Internal { message: String },
+    /// Nobody has approved a browser's request at a register.
+    #[schemars(skip)]
+    Unapproved { stop: ApprovalStop },
 }
 
 impl LaneProblem {
@@ -61,17 +74,51 @@ impl LaneProblem {
         }
     }
 
-    /// Reports that a request cannot be handled, with a localized message for the cashier.
-    pub fn unavailable(message: impl Into<String>) -> LaneProblem {
-        let message = message.into();
+    pub fn invalid(message: impl ToString) -> LaneProblem {
+        let message = message.to_string();
+        LaneProblem::Invalid { message }
+    }
+
+    pub fn not_found(message: impl ToString) -> LaneProblem {
+        let message = message.to_string();
+        LaneProblem::NotFound { message }
+    }
+
+    pub fn conflict(message: impl ToString) -> LaneProblem {
+        let message = message.to_string();
+        LaneProblem::Conflict { message }
+    }
+
+    pub fn unavailable(message: impl ToString) -> LaneProblem {
+        let message = message.to_string();
         LaneProblem::Unavailable { message }
+    }
+
+    pub fn internal(message: impl ToString) -> LaneProblem {
+        let message = message.to_string();
+        LaneProblem::Internal { message }
+    }
+
+    pub fn is_unknown_gift_card(&self) -> bool {
+        matches!(
+            self,
+            LaneProblem::Refused {
+                refusal: Refusal::UnknownGiftCard { .. },
+                ..
+            }
+        )
     }
 
     pub fn message(&self) -> &str {
         match self {
             LaneProblem::Refused { message, .. }
+            | LaneProblem::Invalid { message }
+            | LaneProblem::NotFound { message }
+            | LaneProblem::Conflict { message }
             | LaneProblem::Stopped { message }
-            | LaneProblem::Unavailable { message } => message,
+            | LaneProblem::Unavailable { message }
+            | LaneProblem::Internal { message } => message,
+            LaneProblem::Unapproved { .. } => "nobody has approved the request",
         }
     }
 }

@@ -28,8 +28,8 @@ mod view;
 pub use address::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 pub use admin::EmployeeEdit;
 pub use back_office::{
-    BackOfficeReply, BackOfficeRequest, BackOfficeStatus, BrowserRequest, ChangeProgress,
-    CustomerCall, StockTaskReply,
+    ApprovalStop, BackOfficeReply, BackOfficeRequest, BackOfficeStatus, BrowserRequest,
+    ChangeProgress, CustomerCall, StockTaskReply,
 };
 pub use backups::{
     BackupDestination, BackupReply, BackupRequest, BackupStatus, DestinationStatus, RecoveryKeyText,

@@ -218,7 +218,11 @@ impl LaneClient {
         path: &str,
         payload: &impl Serialize,
     ) -> Pending<Result<T, LaneProblem>> {
-        let refusals = &[StatusCode::CONFLICT, StatusCode::SERVICE_UNAVAILABLE];
+        let refusals = &[
+            StatusCode::CONFLICT,
+            StatusCode::INTERNAL_SERVER_ERROR,
+            StatusCode::SERVICE_UNAVAILABLE,
+        ];
         fetch_refusable(self.post_request(path, payload), refusals)
     }
 

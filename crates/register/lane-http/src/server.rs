@@ -12,9 +12,7 @@ macro_rules! ask {
         match $lane.answer($caller, $query).await? {
             $reply => $value,
             _ => {
-                return Err($crate::server::unavailable(
-                    "the lane answered a different query",
-                ))
+                return Err(api::LaneProblem::internal("the lane answered a different query").into())
             }
         }
     };
@@ -46,22 +44,22 @@ use api::{
     CommandOutput, CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneStatus, LaneView,
     QueryReply,
 };
-use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::extract::rejection::JsonRejection;
 use axum::extract::{DefaultBodyLimit, FromRequest, Path, Query, Request, State};
 use axum::handler::Handler;
 use axum::http::{StatusCode, header};
-use axum::middleware::{self, Next};
+use axum::middleware::Next;
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{self, MethodRouter};
+use axum::routing::MethodRouter;
+use axum::{Router, middleware, routing};
 use catalog::{ImportKind, Item, Permission};
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use i18n::{Text, missing};
 use lane::QueryCaller::{Register, Verified};
-use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, QueryCaller, QueryError};
+use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, QueryCaller};
 use ledger::{DayFigures, ExceptionKind, LaneId, Seq};
 use model::{BusinessDay, MaskCodes, Pin};
 use openapi::{DescribeHandler, DescribeResponse, Operation};
@@ -73,7 +71,8 @@ use tokio::net::TcpListener;
 use tokio_stream::wrappers::{BroadcastStream, ReceiverStream, WatchStream};
 
 use crate::client::{ImportLine, Invitation};
-use crate::import::{self, ImportError, ImportReport, ImportSource};
+use crate::import;
+use crate::import::{ImportError, ImportReport, ImportSource};
 use access::Author;
 
 /// The maximum size of a command's request body.
@@ -124,57 +123,30 @@ struct ApiError(StatusCode, LaneProblem);
 
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
-        let ApiError(status, mut problem) = self;
-        // API clients get technical errors as they are.
-        if let LaneProblem::Unavailable { message } = &mut problem
-            && let Some(details) = i18n::only_details(message)
-        {
-            *message = details.to_owned();
-        }
-        (status, Json(problem)).into_response()
+        (self.0, Json(self.1)).into_response()
     }
 }
 
-impl From<QueryError> for ApiError {
-    fn from(error: QueryError) -> ApiError {
-        match error {
-            QueryError::NotFound(problem) => ApiError(StatusCode::NOT_FOUND, problem),
-            other => LaneProblem::from(other).into(),
-        }
+impl<E: Into<LaneProblem>> From<E> for ApiError {
+    fn from(error: E) -> ApiError {
+        let problem = error.into();
+        let status = match problem {
+            LaneProblem::Invalid { .. } => StatusCode::BAD_REQUEST,
+            LaneProblem::NotFound { .. } => StatusCode::NOT_FOUND,
+            LaneProblem::Refused { .. }
+            | LaneProblem::Conflict { .. }
+            | LaneProblem::Unapproved { .. } => StatusCode::CONFLICT,
+            LaneProblem::Stopped { .. } | LaneProblem::Unavailable { .. } => {
+                StatusCode::SERVICE_UNAVAILABLE
+            }
+            LaneProblem::Internal { .. } => StatusCode::INTERNAL_SERVER_ERROR,
+        };
+        ApiError(status, problem)
     }
-}
-
-impl From<LaneProblem> for ApiError {
-    fn from(problem: LaneProblem) -> ApiError {
-        match problem {
-            LaneProblem::Refused { .. } => conflict(problem),
-            _ => ApiError(StatusCode::SERVICE_UNAVAILABLE, problem),
-        }
-    }
-}
-
-impl From<lane::LaneError> for ApiError {
-    fn from(error: lane::LaneError) -> ApiError {
-        unavailable(error)
-    }
-}
-
-impl ApiError {
-    fn new(status: StatusCode, message: impl ToString) -> ApiError {
-        ApiError(status, LaneProblem::unavailable(message.to_string()))
-    }
-}
-
-fn unavailable(error: impl ToString) -> ApiError {
-    ApiError::new(StatusCode::SERVICE_UNAVAILABLE, error)
-}
-
-fn conflict(problem: impl Into<LaneProblem>) -> ApiError {
-    ApiError(StatusCode::CONFLICT, problem.into())
 }
 
 fn not_found(lane: &Lane, missing: Text) -> ApiError {
-    ApiError::new(StatusCode::NOT_FOUND, missing.localize(lane.store.locale()))
+    LaneProblem::not_found(lane.store.localize(missing)).into()
 }
 
 /// Binds the API to loopback. Port 0 picks any free port.
@@ -368,7 +340,13 @@ pub fn serve(
 }
 
 async fn convert_rejection(response: Response) -> Response {
-    let to_json = |status, message| ApiError::new(status, message).into_response();
+    let to_json = |status, message| {
+        let problem = match status {
+            StatusCode::NOT_FOUND => LaneProblem::not_found(message),
+            _ => LaneProblem::invalid(message),
+        };
+        ApiError(status, problem).into_response()
+    };
     openapi::convert_rejection(response, to_json).await
 }
 
@@ -649,8 +627,7 @@ async fn settle(
         decision: request.decision,
         accept_published: request.accept_published,
     };
-    let settled = lane.answer(manager, query).await;
-    settled.map_err(conflict)?;
+    lane.answer(manager, query).await?;
     Ok(Json(SettledException { number }))
 }
 
@@ -677,13 +654,8 @@ async fn retire(
     Json(request): Json<ManagerConfirmation>,
 ) -> JsonResult<RetiredLane> {
     let manager = verify_manager(&lane, &request.manager, request.pin).await?;
-    if let Err(error) = lane.answer(manager, api::Query::Retire { lane: id }).await {
-        let problem = LaneProblem::from(error);
-        if i18n::has_details(problem.message()) {
-            return Err(problem.into());
-        }
-        return Err(conflict(problem));
-    }
+    lane.answer(manager, api::Query::Retire { lane: id })
+        .await?;
 
     let changes = lane.store.change_sets_of(id)?;
     Ok(Json(RetiredLane { lane: id, changes }))
@@ -705,8 +677,7 @@ async fn continue_without_lanes(
         let manager = request.manager.as_str().into();
         lane.decisions.continue_as(&manager, &request.pin).await
     });
-    let continued = continued.await.map_err(unavailable)?;
-    let without = continued.map_err(conflict)?;
+    let without = continued.await.map_err(LaneProblem::internal)??;
     Ok(Json(AbsentLanes { without }))
 }
 
@@ -781,7 +752,7 @@ async fn import(
 ) -> Result<ImportLines, ApiError> {
     let map = serde_json::from_str(query.map.as_deref().unwrap_or("{}")).map_err(|error| {
         let message = format!("The map is not a JSON object of columns and fields: {error}.");
-        ApiError::new(StatusCode::BAD_REQUEST, message)
+        LaneProblem::invalid(message)
     })?;
     let source = ImportSource {
         map,
@@ -812,7 +783,7 @@ async fn import(
         None
     });
     if may_ask && let Ok(Some(question)) = task.await {
-        return Err(ApiError::new(StatusCode::CONFLICT, question));
+        return Err(LaneProblem::conflict(question).into());
     }
     Ok(ImportLines(ReceiverStream::new(receiver)))
 }

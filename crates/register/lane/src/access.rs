@@ -14,7 +14,6 @@ use ledger::{AuditAction, CredentialHolder, StoreView};
 use model::{Cashier, Pin, Refusal};
 use replica::{MANAGER_TIMEOUT, ProposeFailure};
 
-use crate::problems::unavailable;
 use crate::register::idle_lock::IdleLock;
 use crate::register::inputs::Input;
 use crate::store::Store;
@@ -105,7 +104,7 @@ impl AccessControl {
             self.store.register.flush_signal.flush(seq);
             clock.sleep(CATCH_UP_POLL_INTERVAL).await;
         }
-        Err(unavailable(ProposeFailure::NoQuorum))
+        Err(self.store.try_later(ProposeFailure::NoQuorum))
     }
 
     /// Journals that the signed-in employee viewed `customers`. Fails if nobody is signed in. Call this

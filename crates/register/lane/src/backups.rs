@@ -21,7 +21,6 @@ use ledger::StoreEnrollment;
 use providers::{SharedDisk, run_on_worker};
 use replica::{RestoreDeps, RestoreError};
 
-use crate::problems::unavailable;
 use crate::shared::Core;
 use crate::store::Store;
 
@@ -113,7 +112,7 @@ fn status(core: &Core, service: &Arc<BackupService>) -> Result<BackupStatus, Lan
         .view(|store| records.status(store, &core.identity, now_ms));
     Ok(BackupStatus {
         percent_done,
-        ..status.map_err(unavailable)?
+        ..status.map_err(LaneProblem::internal)?
     })
 }
 
@@ -173,7 +172,8 @@ impl Backups {
         let core = &self.store.core;
         let service = &self.service;
         let key = service.records().key().cloned();
-        let key = key.ok_or_else(|| self.store.localized_problem(i18n::backup::NO_KEY))?;
+        let key =
+            key.ok_or_else(|| LaneProblem::conflict(self.store.localize(i18n::backup::NO_KEY)))?;
 
         self.store
             .journal_change(author, "recovery key", "shown")
@@ -182,7 +182,7 @@ impl Backups {
             records.note_shown(&key, author.into())
         })
         .await
-        .map_err(unavailable)?;
+        .map_err(LaneProblem::internal)?;
         Ok(RecoveryKeyText(key.reveal()))
     }
 
@@ -196,7 +196,7 @@ impl Backups {
         let core = &self.store.core;
         let service = &self.service;
         let failed = |error| {
-            LaneProblem::unavailable(records::Trouble::from(error).localize(self.store.locale()))
+            LaneProblem::conflict(records::Trouble::from(error).localize(self.store.locale()))
         };
         let audit = |what, action| self.store.journal_change(author, what, action);
         match &request {

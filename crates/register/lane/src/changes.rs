@@ -25,7 +25,6 @@ use providers::run_on_worker;
 use crate::access::AccessControl;
 use crate::backups::Backups;
 use crate::head_office::card_results;
-use crate::problems::unavailable;
 use crate::receipts::Receipts;
 use crate::register::PinHash;
 use crate::store::edits::EditError;
@@ -84,12 +83,12 @@ impl Changes {
     }
 
     /// Like [`Self::administer`], but lets `amend` complete or stop the edit before it is journaled.
-    pub(crate) async fn administer_with<E: From<LaneProblem>>(
+    pub(crate) async fn administer_with(
         &self,
         actor: &Actor,
         request: AdminRequest,
-        amend: impl FnOnce(&mut Edit) -> Result<(), E>,
-    ) -> Result<AdminReply, E> {
+        amend: impl FnOnce(&mut Edit) -> Result<(), LaneProblem>,
+    ) -> Result<AdminReply, LaneProblem> {
         let unusable = |reason| AdminReply::Refusal(AdminRefusal::Unusable(reason));
 
         // Two requests must not be given the same unused id.
@@ -104,7 +103,7 @@ impl Changes {
         let author = actor.clone();
         let work = async move { changes.decide_change(&author, request) };
         let decision = run_on_worker(&self.store.core.disk, "edit", work).await;
-        let change = match decision.map_err(unavailable)?? {
+        let change = match decision.map_err(LaneProblem::internal)?? {
             Decision::Change(change) => change,
             Decision::Question(questions) => return Ok(AdminReply::Question(questions)),
             Decision::Refusal(refusal) => return Ok(AdminReply::Refusal(refusal)),
@@ -112,8 +111,7 @@ impl Changes {
 
         let (settings, version) = self
             .store
-            .view_tentative(|store| Ok((store.settings(), store.version())))
-            .map_err(unavailable)?;
+            .view_tentative(|store| Ok((store.settings(), store.version())))?;
         if let Some(starts) = &change.starts {
             match validation::parse_start_time(starts, &settings.time_zone, 0) {
                 Ok(ms) if ms > self.store.core.clock.wall_ms() => edit.starts_ms = Some(ms),
@@ -147,7 +145,7 @@ impl Changes {
             saved.version = match self.store.edit(edit).await {
                 Ok(version) => version,
                 Err(EditError::Refused(reason)) => return Ok(unusable(reason)),
-                Err(error) => return Err(unavailable(error).into()),
+                Err(error) => return Err(error.into()),
             };
         }
         Ok(AdminReply::Saved(saved))

@@ -14,7 +14,6 @@ use sale::BalanceElsewhere;
 
 use crate::guesses;
 use crate::guesses::GuessLimit;
-use crate::problems::QueryError;
 use crate::register::attached::AttachedDevices;
 use crate::register::idle_lock::IdleLock;
 use crate::register::inputs::Input;
@@ -100,7 +99,7 @@ impl Checkout {
 
     /// Looks up the balance of a gift card in all stores. Unknown numbers count toward the rate limit on guessing
     /// card numbers.
-    pub async fn gift_card_balance(&self, entered: &str) -> Result<money::Money, QueryError> {
+    pub async fn gift_card_balance(&self, entered: &str) -> Result<money::Money, LaneProblem> {
         let number = &model::BearerCode::from(entered);
         let guesses = &self.guesses;
         let now = self.store.core.clock.monotonic_time();
@@ -134,7 +133,7 @@ impl Checkout {
         let number = number.into();
         let unknown = Refusal::UnknownGiftCard { number };
         self.store.confirm_missing(&unknown)?;
-        Err(QueryError::NotFound(self.store.refusal_problem(unknown)))
+        self.store.refuse(unknown)
     }
 
     /// Returns a page of the suspended sales, quotes and orders, ordered by ticket.

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use api::{LaneProblem, QueryReply};
-use catalog::{EmployeeId, Role};
+use catalog::{EmployeeId, Reference, Role};
 use i18n::enroll;
 use ledger::{
     AuditAction, ChangeSource, Decision, Departure, DepartureReason, Edit, Fact, LaneId, Outcome,
@@ -14,15 +14,16 @@ use ledger::{
 };
 use model::{Pin, Refusal};
 use replica::{
-    EnrollAttempt, HqConnector, InvitationCode, LaneError, MANAGER_TIMEOUT, ProposeFailure,
+    EnrollAttempt, EnrollError, HqConnector, InvitationCode, LaneError, MANAGER_TIMEOUT,
+    ProposeFailure,
 };
+use sync::HqLinkError;
 use tokio::sync::watch;
 use wire::HqStoreProfile;
 
 use crate::access::{AccessControl, NO_MANAGER_AUTHOR, any_manager};
 use crate::head_office::enrollment::{has_remote_lanes, lane_keys};
 use crate::head_office::upload::lane_records;
-use crate::problems::{QueryResult, unavailable};
 use crate::store::audit_trail::audited_change;
 use crate::store::{Store, audit_trail};
 
@@ -63,9 +64,7 @@ impl Decisions {
     ) -> Result<Vec<u32>, LaneProblem> {
         let core = &self.store.core;
         if let Some(fault) = &*core.fault.borrow() {
-            return Err(LaneProblem::unavailable(
-                fault.localize(self.store.locale()),
-            ));
+            return Err(LaneProblem::conflict(fault.localize(self.store.locale())));
         }
         let numbers = core.replica.watch_custody().borrow().waiting_for.clone();
         if numbers.is_empty()
@@ -73,15 +72,19 @@ impl Decisions {
                 .replica
                 .force_epoch(manager)
                 .await
-                .map_err(unavailable)?
+                .map_err(|error| self.store.try_later(error))?
         {
-            return Err(self.store.localized_problem(i18n::membership::NOT_WAITING));
+            return Err(LaneProblem::conflict(
+                self.store.localize(i18n::membership::NOT_WAITING),
+            ));
         }
         let mut view = self.store.view();
         let works = view.wait_for(|view| view.status.mode == api::Mode::Connected);
         match core.timeout(MANAGER_TIMEOUT, works).await {
             Some(Ok(_)) => Ok(numbers),
-            _ => Err(self.store.localized_problem(i18n::membership::CATCHING_UP)),
+            _ => Err(LaneProblem::unavailable(
+                self.store.localize(i18n::membership::CATCHING_UP),
+            )),
         }
     }
 
@@ -149,14 +152,18 @@ impl Decisions {
             audit_trail::audited_change(format!("exception {number}"), None, Some(&decision));
         let register = &self.store.register;
         let journaled = register.append_audit(&manager, AuditAction::Changed(vec![change]));
-        let seq = journaled.await.map_err(unavailable)?;
+        let seq = journaled
+            .await
+            .map_err(|error| self.store.try_later(error))?;
 
         let settlement = Settlement {
             by: manager.clone(),
             at,
             decision,
         };
-        let reason = match self.commit_settlement(number, settlement).await {
+        let settled = self.commit_settlement(number, settlement).await;
+        let is_refused = settled.is_ok();
+        let reason = match settled {
             Ok(Outcome::Refused { reason }) => reason,
             Ok(_) => return Ok(()),
             Err(DecisionError::NotCommitting(_)) if accept_published => format!(
@@ -173,7 +180,11 @@ impl Decisions {
         if let Err(error) = register.append_audit(&manager, action).await {
             tracing::warn!(error, "failed to journal that a decision was not confirmed");
         }
-        Err(unavailable(reason))
+        if is_refused {
+            Err(self.store.not_accepted(reason))
+        } else {
+            Err(self.store.try_later(reason))
+        }
     }
 
     /// Applies the head office records that were held back for a manager's decision on an exception.
@@ -188,7 +199,7 @@ impl Decisions {
             return Ok(());
         }
         if records.is_empty() {
-            return Err(unavailable(format!(
+            return Err(self.store.not_accepted(format!(
                 "Exception {number} has no head office changes to accept, or the records \
                  have changed since. Nothing was settled."
             )));
@@ -198,7 +209,10 @@ impl Decisions {
             ..Edit::new(manager, records)
         };
         let accepted = self.store.edit(edit).await.map(drop);
-        accepted.map_err(|error| unavailable(format!("{error} Nothing was settled.")))
+        accepted.map_err(|error| {
+            self.store
+                .not_accepted(format!("{error} Nothing was settled."))
+        })
     }
 
     async fn commit_settlement(
@@ -330,7 +344,7 @@ impl Decisions {
         let core = &self.store.core;
         // Do not spend the code if its result cannot be committed.
         if !core.replica.watch_custody().borrow().waiting_for.is_empty() {
-            return Err(unavailable(ProposeFailure::NoQuorum));
+            return Err(self.store.try_later(ProposeFailure::NoQuorum));
         }
         let current = core
             .replica
@@ -349,8 +363,13 @@ impl Decisions {
             has_remote_lanes: has_remote_lanes(&core.replica.contacts()),
         };
         let address = self.hq_connector.enroll(attempt).await;
-        let address = address
-            .map_err(|error| LaneProblem::unavailable(error.localize(self.store.locale())))?;
+        let address = address.map_err(|error| {
+            let message = error.localize(self.store.locale());
+            match error {
+                EnrollError::Link(HqLinkError::Unreachable(_)) => LaneProblem::unavailable(message),
+                _ => LaneProblem::invalid(message),
+            }
+        })?;
         let enrollment = StoreEnrollment::after(current.as_ref(), address);
         let url = enrollment.url().to_owned();
         // Journal the change before proposing it, so that a crash cannot hide who made it.
@@ -358,9 +377,11 @@ impl Decisions {
             .journal_change(author, "head office", &url)
             .await?;
         match self.store.propose(&Proposal::Enroll(enrollment)).await {
-            Ok(Outcome::Refused { reason }) => Err(unavailable(reason)),
+            Ok(Outcome::Refused { reason }) => Err(self.store.not_accepted(reason)),
             Ok(_) => Ok(url),
-            Err(_) => Err(self.store.localized_problem(enroll::NOT_COMMITTED)),
+            Err(_) => Err(LaneProblem::unavailable(
+                self.store.localize(enroll::NOT_COMMITTED),
+            )),
         }
     }
 
@@ -369,7 +390,7 @@ impl Decisions {
         author: &str,
         id: &str,
         decision: Option<String>,
-    ) -> QueryResult {
+    ) -> Result<QueryReply, LaneProblem> {
         if decision.as_deref().is_some_and(catalog::contains_card_data) {
             return self.store.refuse(Refusal::CardData);
         }

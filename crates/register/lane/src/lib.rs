@@ -15,7 +15,6 @@ mod head_office;
 mod items;
 mod monitoring;
 mod peer_requests;
-mod problems;
 mod receipts;
 mod register;
 mod replies;
@@ -66,7 +65,6 @@ pub use peripherals::{
     PrintProgress, PrintRequestError, ReceiptPrinter, RedirectError, RedirectedJobs, StoreDay,
     receipt_document,
 };
-pub use problems::{ApprovalStop, QueryError, QueryResult};
 pub use register::needs::Scale;
 pub use register::queries::LaneQueries;
 pub use register::{LaneEvent, PinCheck, PinHash};

@@ -5,7 +5,7 @@ mod search;
 use std::sync::Arc;
 
 use api::{LaneProblem, QueryReply, ReceiptLookup};
-use catalog::{Role, Settings, is_email};
+use catalog::{Reference, Role, Settings, is_email};
 use devices::{
     Document, DocumentFormat, DocumentTitle, PrintKind, ReceiptAttachment, receipt_style,
 };
@@ -17,7 +17,6 @@ use peripherals::{
 use sale::LiveQueries as _;
 
 use crate::access::AccessControl;
-use crate::problems::QueryResult;
 use crate::store::Store;
 
 /// The job number of a test page. The print queue counts from 1.
@@ -35,8 +34,18 @@ impl Receipts {
     pub async fn redirect_print_jobs(
         &self,
         to: Option<u32>,
-    ) -> Result<RedirectedJobs, RedirectError> {
-        self.peripherals.redirector.redirect_jobs(to).await
+    ) -> Result<RedirectedJobs, LaneProblem> {
+        let sent = self.peripherals.redirector.redirect_jobs(to).await;
+        sent.map_err(|error| {
+            let message = error.localize(self.store.locale());
+            match error {
+                RedirectError::NoLane => LaneProblem::not_found(message),
+                RedirectError::NoJobs | RedirectError::InProgress | RedirectError::Refused(_) => {
+                    LaneProblem::conflict(message)
+                }
+                RedirectError::Unreadable(_) => LaneProblem::unavailable(message),
+            }
+        })
     }
 
     /// Queues a receipt for printing and returns the job number. The receipt may come from any lane.
@@ -179,7 +188,11 @@ impl Receipts {
             .map_err(|error| self.store.problem_from_print_error(&error))?;
         let queue = match &self.peripherals.mail {
             Some(queue) if !settings.mail.server.is_empty() => queue,
-            _ => return Err(self.store.localized_problem(i18n::mail::NO_SERVER)),
+            _ => {
+                return Err(LaneProblem::conflict(
+                    self.store.localize(i18n::mail::NO_SERVER),
+                ));
+            }
         };
         let to = match (to.trim(), &sold.receipt.customer) {
             ("", Some(customer)) => {
@@ -193,10 +206,12 @@ impl Receipts {
             (to, _) => to.to_owned(),
         };
         if !is_email(&to) {
-            return Err(self.store.localized_problem(i18n::mail::NO_ADDRESS));
+            return Err(LaneProblem::invalid(
+                self.store.localize(i18n::mail::NO_ADDRESS),
+            ));
         }
         if queue.is_full() {
-            return Err(self.store.localized_problem(i18n::mail::FULL));
+            return Err(LaneProblem::conflict(self.store.localize(i18n::mail::FULL)));
         }
         let subject = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
         let customer = sold.receipt.customer.clone();
@@ -234,7 +249,10 @@ impl Receipts {
         &self.peripherals.print
     }
 
-    pub(crate) fn printing_reply(&self, queued: Result<u64, PrintRequestError>) -> QueryResult {
+    pub(crate) fn printing_reply(
+        &self,
+        queued: Result<u64, PrintRequestError>,
+    ) -> Result<QueryReply, LaneProblem> {
         queued.map_err(|error| self.store.problem_from_print_error(&error))?;
         Ok(QueryReply::Printing)
     }
@@ -299,11 +317,11 @@ impl Receipts {
         let fault = status
             .filter(|status| is_interrupted && status.name.as_deref() == Some(printer.name()));
         if let Some(fault) = fault.and_then(|status| status.error) {
-            return Err(LaneProblem::unavailable(fault));
+            return Err(LaneProblem::conflict(fault));
         }
         let printed = printer.print(number, page).await;
         printed
             .map(drop)
-            .map_err(|failure| LaneProblem::unavailable(failure.why))
+            .map_err(|failure| LaneProblem::conflict(failure.why))
     }
 }

@@ -12,7 +12,6 @@ use replica::INVITATION_MINUTES;
 
 use crate::Lane;
 use crate::access::forms::{BrowserForm, OfficeCaller, forbidden};
-use crate::problems::{QueryError, QueryResult, unavailable};
 
 /// The sender of a query.
 pub enum QueryCaller {
@@ -27,11 +26,15 @@ pub enum QueryCaller {
 impl Lane {
     /// Answers a query from whoever is at this register.
     pub fn handle_query(&self, query: Query) -> BoxFuture<'_, Result<QueryReply, LaneProblem>> {
-        Box::pin(async move { Ok(self.answer(QueryCaller::Register, query).await?) })
+        self.answer(QueryCaller::Register, query)
     }
 
     /// Answers a query if the caller has its [`Query::permit`].
-    pub fn answer(&self, caller: QueryCaller, query: Query) -> BoxFuture<'_, QueryResult> {
+    pub fn answer(
+        &self,
+        caller: QueryCaller,
+        query: Query,
+    ) -> BoxFuture<'_, Result<QueryReply, LaneProblem>> {
         Box::pin(async move {
             // The local API may start a backup, but the register's screen shows backups only to a manager.
             let permit = match (&caller, &query) {
@@ -73,7 +76,11 @@ impl Lane {
     }
 
     /// Carries out a query whose permit has been checked.
-    pub(crate) async fn dispatch(&self, actor: &Actor, query: Query) -> QueryResult {
+    pub(crate) async fn dispatch(
+        &self,
+        actor: &Actor,
+        query: Query,
+    ) -> Result<QueryReply, LaneProblem> {
         let author = actor.name.as_str();
 
         Ok(match query {
@@ -143,10 +150,7 @@ impl Lane {
                     .await?,
             ),
             Query::RedirectPrintJobs => {
-                let sent = self.receipts.redirect_print_jobs(None).await;
-                let sent = sent.map_err(|error| {
-                    LaneProblem::unavailable(error.localize(self.store.locale()))
-                })?;
+                let sent = self.receipts.redirect_print_jobs(None).await?;
                 QueryReply::Redirected(sent.localize(self.store.locale().language))
             }
             Query::AskApproval { command, reason } => QueryReply::ApprovalRequested(Box::new(
@@ -178,7 +182,7 @@ impl Lane {
             }
             Query::Admin(request) => match self.changes.administer(actor, *request).await? {
                 AdminReply::Refusal(refusal @ AdminRefusal::Forbidden(_)) => {
-                    return Err(self.store.admin_problem(refusal).into());
+                    return Err(self.store.admin_problem(refusal));
                 }
                 reply => QueryReply::Admin(reply),
             },
@@ -201,7 +205,7 @@ impl Lane {
                     .decisions
                     .invite(Some(author))
                     .await
-                    .map_err(unavailable)?
+                    .map_err(|error| self.store.try_later(error))?
                     .to_text();
                 self.store
                     .journal_change(author, "invitation", "opened")
@@ -219,10 +223,10 @@ impl Lane {
                     .decisions
                     .retire_lane(lane, author)
                     .await
-                    .map_err(unavailable)?
+                    .map_err(|error| self.store.try_later(error))?
                 {
                     Outcome::Refused { reason } => {
-                        return Err(LaneProblem::unavailable(reason).into());
+                        return Err(LaneProblem::conflict(reason));
                     }
                     _ => QueryReply::Acknowledged,
                 }
@@ -295,18 +299,22 @@ impl Lane {
                     .changes
                     .import_card_results(author, results, false)
                     .await;
-                QueryReply::CardResults(imported.map_err(QueryError::technical)?)
+                QueryReply::CardResults(imported?)
             }
             Query::RemoveSampleData => self.changes.remove_sample_data(author.into()).await?,
             // Setup, devices and files belong to the machine, so its window connection answers those.
             // The others belong to a form of the back office.
-            _ => return Err(QueryError::technical("This request cannot be made here.")),
+            _ => return Err(LaneProblem::invalid("This request cannot be made here.")),
         })
     }
 
     /// Adds what only a browser needs to a query: approval at a register, and protection against a form that is
     /// sent twice. A browser cannot make the queries that belong to the register's own screen.
-    pub(crate) async fn answer_browser(&self, caller: OfficeCaller, query: Query) -> QueryResult {
+    pub(crate) async fn answer_browser(
+        &self,
+        caller: OfficeCaller,
+        query: Query,
+    ) -> Result<QueryReply, LaneProblem> {
         let needs_approval = match query {
             Query::Admin(_) | Query::Undo { .. } | Query::Badge { .. } => {
                 return self.changes.change_once(&caller, query).await;

@@ -5,7 +5,7 @@ mod end_of_day;
 use std::sync::Arc;
 
 use api::LaneProblem;
-use catalog::{Permission, Settings};
+use catalog::{Permission, Reference, Settings};
 use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
 use ledger::JournalMark;
 use model::{BusinessDay, DrawerEvent, Event, LocalTime, Tally};
@@ -15,7 +15,6 @@ use sale::LiveQueries as _;
 
 use crate::access::AccessControl;
 use crate::checkout::Checkout;
-use crate::problems::QueryError;
 use crate::store::Store;
 
 /// A search for a report reads at most `ENTRIES_MAX` journal entries, `PAGE_ENTRIES` at a time.
@@ -91,12 +90,10 @@ impl Reports {
     }
 
     /// Returns one of this lane's Z reports to an employee who may read it.
-    pub fn z_report(&self, number: u64) -> Result<ZReport, QueryError> {
+    pub fn z_report(&self, number: u64) -> Result<ZReport, LaneProblem> {
         self.access.require_permission(Permission::ReportZ)?;
         let found = self.find_z_report(number)?;
-        found.ok_or_else(|| {
-            QueryError::NotFound(self.store.localized_problem(i18n::missing::REPORT_Z))
-        })
+        found.ok_or_else(|| LaneProblem::not_found(self.store.localize(i18n::missing::REPORT_Z)))
     }
 
     /// Lays out a Z report. Every document after the first is marked as a reprint.

@@ -17,7 +17,6 @@ use wire::HqStockRequest;
 
 use crate::access::AccessControl;
 use crate::head_office::stock::{refresh_stores, request};
-use crate::problems::unavailable;
 use crate::store::Store;
 
 /// The maximum number of rows in a list.
@@ -169,7 +168,7 @@ impl Stock {
     ) -> Result<T, LaneProblem> {
         self.store
             .query(|queries| read(&queries.store))
-            .map_err(unavailable)
+            .map_err(LaneProblem::internal)
     }
 
     async fn low_stock(&self) -> Result<Vec<ListedStock>, LaneProblem> {

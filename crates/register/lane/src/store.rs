@@ -26,7 +26,6 @@ use replica::{Identity, LaneError, MANAGER_TIMEOUT, ProposeFailure};
 use storage::Journal;
 use tokio::sync::{broadcast, watch};
 
-use crate::problems::unavailable;
 use crate::register::handle::RegisterHandle;
 use crate::register::needs::TENDER_WAIT_MAX;
 use crate::register::queries::LaneQueries;
@@ -253,13 +252,14 @@ impl Store {
             credentials: vec![(holder, credential)],
             ..Edit::new(manager.0, Vec::new())
         };
-        self.edit(edit).await.map(drop).map_err(unavailable)
+        self.edit(edit).await?;
+        Ok(())
     }
 
     /// Appends an entry to the audit trail.
     pub(crate) async fn audit(&self, by: &str, action: AuditAction) -> Result<(), LaneProblem> {
         let written = self.register.append_audit(by, action).await;
-        written.map(drop).map_err(unavailable)
+        written.map(drop).map_err(|error| self.try_later(error))
     }
 
     pub(crate) async fn journal_change(

@@ -11,15 +11,17 @@ use api::{
     BackOfficeRequest, CommandResult, LaneProblem, NewStore, Query, QueryReply, RequestId,
     SetupFault, Update, WindowRequest,
 };
+use catalog::Locale;
 use lane::Lane;
 use model::{CardEvent, Event, SaleEvent, TrainingEvent};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::mpsc::{self, OwnedPermit, Receiver, Sender};
-use tokio::sync::{Mutex, Notify, SetOnce, watch};
+use tokio::sync::mpsc::{OwnedPermit, Receiver, Sender};
+use tokio::sync::{Mutex, Notify, SetOnce, mpsc, watch};
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::{LaneArgs, first_run, start_fault};
-use crate::commands::window::link::{self, LinkReader, LinkWriter};
+use crate::commands::window::link;
+use crate::commands::window::link::{LinkReader, LinkWriter};
 use crate::production::RunningLane;
 
 /// The pause after a failure to accept a connection.
@@ -307,15 +309,16 @@ impl Host {
         }
     }
 
-    /// Logs a problem that has only a technical description, and replaces it with advice for the cashier.
+    /// Logs a technical failure, and replaces its description with advice for the cashier.
     fn explain(&self, mut problem: LaneProblem) -> LaneProblem {
-        if let LaneProblem::Unavailable { message } = &mut problem
-            && let Some(error) = i18n::only_details(message)
-        {
-            tracing::warn!(error, "a request from the window failed");
-            let locale = self.lane().map(|lane| lane.store.view().borrow().locale());
+        if let LaneProblem::Internal { message } = &mut problem {
+            tracing::warn!(error = message, "a request from the window failed");
+            // Before there is a store, there is no language either.
+            let locale = self
+                .lane()
+                .map_or(Locale::default(), |lane| lane.store.locale());
             i18n::register::REQUEST_FAILED
-                .localize(locale.unwrap_or_default())
+                .localize(locale)
                 .clone_into(message);
         }
         problem
@@ -323,11 +326,7 @@ impl Host {
 
     fn lane(&self) -> Result<Lane, LaneProblem> {
         let lane = self.lane.borrow().clone();
-        lane.ok_or_else(|| {
-            LaneProblem::unavailable(i18n::details(
-                "this register does not belong to a store yet",
-            ))
-        })
+        lane.ok_or_else(|| LaneProblem::internal("this register does not belong to a store yet"))
     }
 
     /// A manager may always join again, because a lane from before a restore does not know that it has left.

@@ -1,6 +1,7 @@
 //! The landing page, pairing, the list of paired devices, and "Trust this store".
 
-use lane::{AccessCall, AccessReply, ApprovalStop, OFFICE_SESSION_MS};
+use api::ApprovalStop;
+use lane::{AccessCall, AccessReply, OFFICE_SESSION_MS};
 use maud::{Markup, html};
 use office::table::{DataCell, DataTable};
 use office::widgets::Tint;

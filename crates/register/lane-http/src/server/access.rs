@@ -195,7 +195,7 @@ async fn token(
     if name.len() > NAME_BYTES_MAX || (request.scopes.is_empty() && !request.revoke) {
         let message =
             format!("Give the token a name of at most {NAME_BYTES_MAX} characters, and a scope.");
-        return Err(ApiError::new(StatusCode::CONFLICT, message));
+        return Err(LaneProblem::invalid(message).into());
     }
     let scopes = if request.revoke {
         BTreeSet::new()

@@ -14,7 +14,7 @@ const ABOUT: &str = "The local API of one lane, served on loopback. It accepts t
 
 const ABOUT_PROBLEMS: &str = "The request failed and nothing was changed. 400, 415 or 422: the request is malformed. \
  404: not found. 409: the rules do not allow it \
- in the current state. 503: the lane is temporarily unable to do it.";
+ in the current state. 500: the lane failed. 503: the lane is temporarily unable to do it.";
 
 impl<T: JsonSchema> DescribeRequest for Json<T> {
     fn describe(operation: &mut Operation<'_>) {

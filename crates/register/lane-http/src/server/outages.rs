@@ -1,11 +1,11 @@
 //! The local API's outage history and flight recordings.
 
-use api::OutageHistory;
+use api::{LaneProblem, OutageHistory};
 use axum::extract::Query;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{Json, JsonResult, Route, Shared, unavailable};
+use super::{Json, JsonResult, Route, Shared};
 
 const DEFAULT_DAYS: u32 = 7;
 
@@ -37,10 +37,10 @@ async fn outages(lane: Shared, Query(query): Query<OutageQuery>) -> JsonResult<O
     let read =
         tokio::task::spawn_blocking(move || runtime.block_on(lane.monitoring.outage_history(days)));
 
-    let history = read.await.map_err(unavailable)?;
+    let history = read.await.map_err(LaneProblem::internal)?;
     history
         .map(Json)
-        .ok_or_else(|| unavailable("the flight recorder does not respond"))
+        .ok_or_else(|| LaneProblem::unavailable("the flight recorder does not respond").into())
 }
 
 async fn recordings(
@@ -52,5 +52,5 @@ async fn recordings(
     let read = tokio::task::spawn_blocking(move || {
         runtime.block_on(lane.monitoring.flight_bundle(period_ms))
     });
-    Ok(Json(read.await.map_err(unavailable)?))
+    Ok(Json(read.await.map_err(LaneProblem::internal)?))
 }

@@ -2,13 +2,14 @@
 
 use api::QueryReply;
 use axum::extract::Path;
+use axum::http::StatusCode;
 use lane::QueryCaller::Register;
 use model::{PriceCheck, PromotionVerdict};
 use money::Money;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Json, JsonResult, Route, Shared};
+use super::{ApiError, Json, JsonResult, Route, Shared};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -56,8 +57,15 @@ struct ExplainedVerdict {
 }
 
 async fn gift_card(lane: Shared, Path(number): Path<String>) -> JsonResult<GiftCard> {
-    let balance = lane.checkout.gift_card_balance(&number).await?;
-    Ok(Json(GiftCard { number, balance }))
+    match lane.checkout.gift_card_balance(&number).await {
+        Err(problem) if problem.is_unknown_gift_card() => {
+            Err(ApiError(StatusCode::NOT_FOUND, problem))
+        }
+        balance => Ok(Json(GiftCard {
+            number,
+            balance: balance?,
+        })),
+    }
 }
 
 /// A gift card and its balance.

@@ -2,11 +2,10 @@
 
 use api::{PrinterStatus, QueryReply};
 use axum::extract::Path;
-use axum::http::StatusCode;
 use devices::DocumentTitle;
 use devices::ReceiptAttachment::{CardSlip, GiftReceipt, StoreCredit};
 use i18n::missing;
-use lane::{Lane, PrintRequestError, RedirectError, RedirectedJobs};
+use lane::{Lane, PrintRequestError, RedirectedJobs};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -143,22 +142,8 @@ async fn print(lane: Shared, Json(request): Json<Printable>) -> JsonResult<JobNu
         }
     };
 
-    let number = queued.map_err(|error| print_error(&lane, &error))?;
+    let number = queued.map_err(|error| lane.store.problem_from_print_error(&error))?;
     Ok(Json(JobNumber { number }))
-}
-
-pub(super) fn print_error(lane: &Lane, error: &PrintRequestError) -> ApiError {
-    let status = match error {
-        PrintRequestError::UnknownReceipt
-        | PrintRequestError::OtherStore(_)
-        | PrintRequestError::NoSuchDocument => StatusCode::NOT_FOUND,
-        PrintRequestError::NoPrinter | PrintRequestError::QueueFull => StatusCode::CONFLICT,
-        PrintRequestError::NoHeadOffice(_)
-        | PrintRequestError::CannotCheck(_)
-        | PrintRequestError::Closing
-        | PrintRequestError::Unreadable(_) => StatusCode::SERVICE_UNAVAILABLE,
-    };
-    ApiError::new(status, error.localize(lane.store.locale()))
 }
 
 /// A request to redirect the queued print jobs to another lane.
@@ -170,24 +155,17 @@ struct RedirectRequest {
 }
 
 async fn redirect(lane: Shared, Json(to): Json<RedirectRequest>) -> JsonResult<RedirectedJobs> {
-    let sent = lane.receipts.redirect_print_jobs(to.lane).await;
-    sent.map(Json).map_err(|error| {
-        let status = match error {
-            RedirectError::NoLane => StatusCode::NOT_FOUND,
-            RedirectError::NoJobs | RedirectError::InProgress | RedirectError::Refused(_) => {
-                StatusCode::CONFLICT
-            }
-            RedirectError::Unreadable(_) => StatusCode::SERVICE_UNAVAILABLE,
-        };
-        ApiError::new(status, error.localize(lane.store.locale()))
-    })
+    Ok(Json(lane.receipts.redirect_print_jobs(to.lane).await?))
 }
 
 async fn cancel(lane: Shared, Path(number): Path<u64>) -> JsonResult<JobNumber> {
     match lane.receipts.print_queue().cancel_job(number).await {
         Some(true) => Ok(Json(JobNumber { number })),
         Some(false) => Err(not_found(&lane, missing::PRINT_JOB)),
-        None => Err(print_error(&lane, &PrintRequestError::Closing)),
+        None => Err(lane
+            .store
+            .problem_from_print_error(&PrintRequestError::Closing)
+            .into()),
     }
 }
 
@@ -209,11 +187,7 @@ struct Recipient {
 
 async fn email(lane: Shared, Json(request): Json<EmailRequest>) -> JsonResult<Recipient> {
     let EmailRequest { receipt, to } = request;
-    match lane.handle_query(api::Query::Email { receipt, to }).await {
-        Ok(QueryReply::Emailing(to)) => Ok(Json(Recipient { to })),
-        Ok(_) => Err(super::unavailable("the email was not queued")),
-        Err(problem) => Err(super::conflict(problem)),
-    }
+    ask!(lane, lane::QueryCaller::Register, api::Query::Email { receipt, to }, QueryReply::Emailing(to) => Ok(Json(Recipient { to })))
 }
 
 /// Checks that a supervisor is signed in. This is required because a reprinted store credit voucher can be

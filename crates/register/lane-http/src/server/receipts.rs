@@ -41,16 +41,17 @@ async fn receipt(
             printer::check_store_credit_reprint(&lane)?;
         }
         let laid_out = lane.receipts.masked_attachment_document(attachment, &id);
-        let (title, document) = laid_out.map_err(|error| printer::print_error(&lane, &error))?;
+        let (title, document) =
+            laid_out.map_err(|error| lane.store.problem_from_print_error(&error))?;
         return match format {
             Some("json") => Err(not_found(&lane, missing::JSON_FORM)),
             format => render_document(&lane, format.unwrap_or("text"), &title, || document),
         };
     }
-    let failed = |error| printer::print_error(&lane, &error);
+    let failed = |error| lane.store.problem_from_print_error(&error);
     let Some(format) = format.filter(|format| *format != "json") else {
         let found = lane.receipts.look_up_receipt(&id).await;
-        return found.map(Rendered::Json).map_err(failed);
+        return Ok(Rendered::Json(found.map_err(failed)?));
     };
     let (sold, settings) = lane.receipts.find_receipt(&id).await.map_err(failed)?;
     let title = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());

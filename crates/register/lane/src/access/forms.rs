@@ -4,14 +4,13 @@
 
 use admin::Actor;
 use api::LaneProblem;
-use catalog::{Employee, Locale, Role};
+use catalog::{Employee, Locale, Reference, Role};
 use ledger::{AuditAction, Fact};
 use model::Refusal;
 use serde::{Deserialize, Serialize};
 
 use super::AccessControl;
 use super::sessions::OfficeUser;
-use crate::problems::QueryError;
 use crate::store::edits::wait_until_applied;
 
 /// The session and the form that a browser's query comes from.
@@ -38,8 +37,8 @@ pub(crate) struct OfficeCaller {
 }
 
 /// Refuses a browser, which words the refusal in its own language.
-pub(crate) fn forbidden(needs: Role) -> QueryError {
-    LaneProblem::from_refusal(Refusal::NotAllowed { needs }, Locale::default()).into()
+pub(crate) fn forbidden(needs: Role) -> LaneProblem {
+    LaneProblem::from_refusal(Refusal::NotAllowed { needs }, Locale::default())
 }
 
 impl OfficeCaller {
@@ -94,8 +93,8 @@ impl AccessControl {
     pub(crate) async fn once<T>(
         &self,
         caller: &OfficeCaller,
-        action: impl Future<Output = Result<T, QueryError>>,
-    ) -> Result<Option<T>, QueryError> {
+        action: impl Future<Output = Result<T, LaneProblem>>,
+    ) -> Result<Option<T>, LaneProblem> {
         let _turn = self.form_turn.lock().await;
         let is_submitted = || {
             self.store
@@ -107,7 +106,7 @@ impl AccessControl {
         let result = action.await?;
         if !is_submitted()? {
             let written = self.store.register.append_facts(vec![caller.form_fact()]);
-            written.await.map_err(QueryError::technical)?;
+            written.await.map_err(|error| self.store.try_later(error))?;
         }
         let seq = self.store.core.own_head().next_seq - 1;
         self.store.register.flush_signal.flush(seq);

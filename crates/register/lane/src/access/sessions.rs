@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use admin::Permit;
-use api::{BackOfficeStatus, BrowserRequest, LaneProblem};
+use api::{ApprovalStop, BackOfficeStatus, BrowserRequest, LaneProblem};
 use catalog::{EmployeeId, Record, Reference, Role};
 use ledger::{BrowserSession, Credential, CredentialHolder, StoreView, TableError};
 use model::{Pin, Refusal};
@@ -23,7 +23,6 @@ use serde::{Deserialize, Serialize};
 use super::forms::OfficeCaller;
 use super::{AccessControl, NO_MANAGER_AUTHOR, any_manager};
 use crate::guesses::GuessLimit;
-use crate::problems::{ApprovalStop, QueryError, unavailable};
 use crate::shared::Core;
 use crate::store::audit_trail;
 use codes::{Answer, Codes, Progress};
@@ -420,11 +419,13 @@ impl AccessControl {
         caller: &OfficeCaller,
         summary: &str,
         content: &impl Serialize,
-    ) -> Result<Option<Pin>, QueryError> {
+    ) -> Result<Option<Pin>, LaneProblem> {
         if self.kiosk_with(&caller.token).is_some() {
             self.store.check_permit(&caller.actor, Permit::Manage)?;
             if caller.asks_pin {
-                return Err(QueryError::Unapproved(ApprovalStop::NeedsWindow));
+                return Err(LaneProblem::Unapproved {
+                    stop: ApprovalStop::NeedsWindow,
+                });
             }
             return Ok(None);
         }
@@ -435,10 +436,10 @@ impl AccessControl {
             needs_pin: caller.asks_pin,
         };
         let key = (&caller.token, &caller.form, caller.asks_pin, content);
-        let key = serde_json::to_vec(&key).map_err(unavailable)?;
+        let key = serde_json::to_vec(&key).map_err(LaneProblem::internal)?;
         let (_, pin) = self
             .poll_code(&key, request)
-            .map_err(QueryError::Unapproved)?;
+            .map_err(|stop| LaneProblem::Unapproved { stop })?;
         Ok(if caller.asks_pin { pin } else { None })
     }
 
@@ -448,7 +449,7 @@ impl AccessControl {
         &self,
         caller: &OfficeCaller,
         records: &[Record],
-    ) -> Result<(), QueryError> {
+    ) -> Result<(), LaneProblem> {
         let lines = self
             .store
             .view_tentative(|store| sensitive_changes(records, store))?;

@@ -3,13 +3,11 @@
 
 use admin::{AdminCommand, AdminRequest};
 use api::{AdminReply, ChangeProgress, LaneProblem, Query, QueryReply};
-use catalog::Role;
+use catalog::{Reference, Role};
 use ledger::{Credential, CredentialHolder, Edit, FormOrigin, Revision};
 
 use super::Changes;
 use crate::access::forms::{OfficeCaller, forbidden};
-use crate::problems::{QueryError, QueryResult};
-use crate::store::edits::EditError;
 use crate::store::validation;
 
 /// Formats the id of a change set for [`Query::Undo`].
@@ -30,7 +28,11 @@ fn parse_id(text: &str) -> Option<Revision> {
 impl Changes {
     /// Makes a change in the caller's name, at most once for each form. The reply is
     /// [`QueryReply::Acknowledged`] if there is nothing left to undo.
-    pub(crate) async fn change_once(&self, caller: &OfficeCaller, query: Query) -> QueryResult {
+    pub(crate) async fn change_once(
+        &self,
+        caller: &OfficeCaller,
+        query: Query,
+    ) -> Result<QueryReply, LaneProblem> {
         let _turn = self.access.form_turn.lock().await;
         self.store.core.tentative.refresh_changes()?;
         if let Some(progress) = self.change_progress(&caller.form)? {
@@ -83,7 +85,7 @@ impl Changes {
         caller: &OfficeCaller,
         mut request: AdminRequest,
         form: FormOrigin,
-    ) -> QueryResult {
+    ) -> Result<QueryReply, LaneProblem> {
         let mut is_approved = false;
         if let AdminCommand::SaveEmployee(edit) = &mut request.command {
             self.store
@@ -106,7 +108,12 @@ impl Changes {
         Ok(QueryReply::Admin(reply))
     }
 
-    async fn undo(&self, caller: &OfficeCaller, change: &str, mut form: FormOrigin) -> QueryResult {
+    async fn undo(
+        &self,
+        caller: &OfficeCaller,
+        change: &str,
+        mut form: FormOrigin,
+    ) -> Result<QueryReply, LaneProblem> {
         let Some(id) = parse_id(change) else {
             return Ok(QueryReply::Acknowledged);
         };
@@ -131,7 +138,7 @@ impl Changes {
             .iter()
             .find_map(|it| validation::record_error(it, currency))
         {
-            return Err(LaneProblem::unavailable(reason).into());
+            return Err(LaneProblem::conflict(reason));
         }
 
         self.access
@@ -140,17 +147,18 @@ impl Changes {
             .await
     }
 
-    async fn edit_for_form(&self, mut edit: Edit, form: FormOrigin) -> QueryResult {
+    async fn edit_for_form(
+        &self,
+        mut edit: Edit,
+        form: FormOrigin,
+    ) -> Result<QueryReply, LaneProblem> {
         edit.form = Some(form);
-        match self.store.edit(edit).await {
-            Ok(_) => Ok(QueryReply::Acknowledged),
-            Err(EditError::Refused(reason)) => Err(LaneProblem::unavailable(reason).into()),
-            Err(error) => Err(QueryError::technical(error)),
-        }
+        self.store.edit(edit).await?;
+        Ok(QueryReply::Acknowledged)
     }
 
     /// Returns the state of the change that a form made, or `None` if it has not made one.
-    fn change_progress(&self, form: &str) -> Result<Option<ChangeProgress>, QueryError> {
+    fn change_progress(&self, form: &str) -> Result<Option<ChangeProgress>, LaneProblem> {
         let committed = self
             .store
             .view_committed(|store| store.change_set_of_form(form))?;

@@ -8,13 +8,12 @@ mod generate;
 
 use std::collections::BTreeSet;
 
-use api::QueryReply;
+use api::{LaneProblem, QueryReply};
 use catalog::{CustomerId, Department, Item, Language, Record, Reference};
 use ledger::{Edit, StoreView, TableError};
 use model::{CustomerEvent, Event};
 
 use super::Changes;
-use crate::problems::{QueryResult, unavailable};
 use crate::register::handle::event_fact;
 use crate::store::PAGE_SIZE;
 use crate::store::sample_marker::{MARKER, is_sample};
@@ -77,7 +76,10 @@ fn is_sample_offer(offer: &catalog::PromotionRecord) -> bool {
 impl Changes {
     /// Removes all sample data that the store has not made its own, in a manager's name.
     /// If it is interrupted, it can be repeated.
-    pub(crate) async fn remove_sample_data(&self, manager: catalog::EmployeeId) -> QueryResult {
+    pub(crate) async fn remove_sample_data(
+        &self,
+        manager: catalog::EmployeeId,
+    ) -> Result<QueryReply, LaneProblem> {
         let (records, customers) = self.store.view_tentative(|store| {
             let found = (removal_records(store)?, sample_customers(store));
             store.check_read_errors().map(|()| found)
@@ -94,10 +96,9 @@ impl Changes {
         let erasures = Vec::from_iter(erasures.map(event_fact));
         if !erasures.is_empty() {
             let written = self.store.register.change_customers(erasures).await;
-            written.map_err(unavailable)?;
+            written.map_err(|error| self.store.try_later(error))?;
         }
-        let edited = self.store.edit(Edit::new(manager.0, records)).await;
-        edited.map_err(unavailable)?;
+        self.store.edit(Edit::new(manager.0, records)).await?;
         Ok(QueryReply::SampleDataRemoved)
     }
 }

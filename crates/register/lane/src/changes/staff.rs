@@ -11,12 +11,11 @@ use ledger::{Credential, CredentialHolder, Edit};
 use model::{Pin, Refusal};
 
 use super::Changes;
-use crate::problems::{QueryError, QueryResult, unavailable};
 use crate::register::inputs::Input;
 
 impl Changes {
     /// Lists the employees by name. Only a manager sees those who have left.
-    pub(crate) fn list_employees(&self) -> QueryResult {
+    pub(crate) fn list_employees(&self) -> Result<QueryReply, LaneProblem> {
         let is_manager = self.access.require_permit(admin::Permit::Staff).is_ok();
         let mut all = self.store.employees()?;
         all.retain(|one| is_manager || !one.left);
@@ -37,7 +36,7 @@ impl Changes {
         key: &RecoveryKeyText,
         employee: EmployeeId,
         pin: &Pin,
-    ) -> QueryResult {
+    ) -> Result<QueryReply, LaneProblem> {
         let pin_hash = self.hash_new_pin(pin)?;
         let records = self.backups.service.records();
 
@@ -53,11 +52,11 @@ impl Changes {
             ..self.store.find_employee(&employee)?
         };
         let edit = Edit::new(employee.0, vec![Record::Employee(changed)]);
-        self.store.edit(edit).await.map_err(unavailable)?;
+        self.store.edit(edit).await?;
         Ok(QueryReply::Acknowledged)
     }
 
-    pub(crate) async fn print_recovery_key(&self, author: &str) -> QueryResult {
+    pub(crate) async fn print_recovery_key(&self, author: &str) -> Result<QueryReply, LaneProblem> {
         let key = self.backups.reveal_recovery_key(author).await?;
         let view = self.store.current_view();
         let document = devices::recovery_key_document(&key.0, &view.store_name, view.language);
@@ -99,7 +98,7 @@ impl Changes {
         holder: CredentialHolder,
         secret: Pin,
         scopes: BTreeSet<TokenScope>,
-    ) -> QueryResult {
+    ) -> Result<QueryReply, LaneProblem> {
         if catalog::value_contains_card_data(&holder) {
             return self.store.refuse(Refusal::CardData);
         }
@@ -117,11 +116,11 @@ impl Changes {
         &self,
         author: &str,
         holder: CredentialHolder,
-    ) -> QueryResult {
+    ) -> Result<QueryReply, LaneProblem> {
         if !self.store.credentials()?.contains_key(&holder) {
-            return Err(QueryError::NotFound(unavailable(
-                "There is no such badge or token. Check the number or name.",
-            )));
+            return Err(LaneProblem::not_found(
+                self.store.localize(i18n::missing::CREDENTIAL),
+            ));
         }
 
         self.store

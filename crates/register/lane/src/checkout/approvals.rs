@@ -421,7 +421,7 @@ impl Checkout {
             Ok(LaneResponse::Approved { refused: None }) => Ok(()),
             Ok(LaneResponse::Approved {
                 refused: Some(message),
-            }) => Err(LaneProblem::Unavailable { message }),
+            }) => Err(LaneProblem::Conflict { message }),
             other => {
                 tracing::debug!(?other, "the requesting lane did not confirm the approval");
                 let language = self.store.view.borrow().language;

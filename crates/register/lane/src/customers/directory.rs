@@ -1,7 +1,7 @@
 //! The back office's access to customers. Every view is journaled, as it is at a register, and changes are
 //! journaled as the same events that a register writes.
 
-use api::{CustomerCall, QueryReply};
+use api::{CustomerCall, LaneProblem, QueryReply};
 use catalog::CustomerId;
 use ledger::AuditAction;
 use model::{CustomerCommand, Refusal};
@@ -9,7 +9,6 @@ use sale::OfficeClerk;
 
 use super::Customers;
 use crate::access::forms::OfficeCaller;
-use crate::problems::{QueryError, QueryResult};
 use crate::register::handle::event_fact;
 
 /// The reason that is journaled for a merge or an erasure. Free text could hold personal details.
@@ -21,7 +20,7 @@ pub(crate) async fn handle(
     desk: &Customers,
     caller: &OfficeCaller,
     call: CustomerCall,
-) -> QueryResult {
+) -> Result<QueryReply, LaneProblem> {
     let reason = REASON.to_owned();
     let command = match call {
         CustomerCall::View(customers) => return audit(desk, caller, &customers).await,
@@ -71,7 +70,7 @@ async fn change(
     desk: &Customers,
     caller: &OfficeCaller,
     command: &CustomerCommand,
-) -> Result<(), QueryError> {
+) -> Result<(), LaneProblem> {
     let decided = desk.store.with_context(|_, context| {
         OfficeClerk::new(&caller.employee, context).change_customer(command)
     })?;
@@ -91,10 +90,16 @@ async fn change(
     let mut facts = Vec::from_iter(events.into_iter().map(event_fact));
     facts.push(caller.form_fact());
     let written = desk.store.register.change_customers(facts).await;
-    written.map(drop).map_err(QueryError::technical)
+    written
+        .map(drop)
+        .map_err(|error| desk.store.try_later(error))
 }
 
-async fn audit(desk: &Customers, caller: &OfficeCaller, customers: &[CustomerId]) -> QueryResult {
+async fn audit(
+    desk: &Customers,
+    caller: &OfficeCaller,
+    customers: &[CustomerId],
+) -> Result<QueryReply, LaneProblem> {
     for part in customers.chunks(VIEWS_PER_ENTRY) {
         let action = AuditAction::ViewedCustomers(part.to_vec());
         desk.store.audit(&caller.actor.name, action).await?;

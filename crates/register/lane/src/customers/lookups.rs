@@ -10,7 +10,6 @@ use money::Money;
 use replica::{LaneError, TentativeReader};
 
 use super::Customers;
-use crate::problems::{QueryError, QueryResult, unavailable};
 use crate::store::PAGE_SIZE;
 
 /// The maximum number of customers that one search returns.
@@ -26,7 +25,7 @@ impl Customers {
         customer: &CustomerId,
         after: Option<&str>,
         limit: Option<usize>,
-    ) -> Result<Vec<PurchaseSummary>, QueryError> {
+    ) -> Result<Vec<PurchaseSummary>, LaneProblem> {
         self.access
             .audit_customer_access(vec![customer.clone()])
             .await?;
@@ -48,17 +47,17 @@ impl Customers {
     pub async fn purchases_elsewhere(
         &self,
         number: &CustomerId,
-    ) -> Result<Vec<PurchaseSummary>, QueryError> {
+    ) -> Result<Vec<PurchaseSummary>, LaneProblem> {
         let customer = self.customer_profile(number).await?.found.customer;
         let fetched = self.store.core.purchases_elsewhere(&customer).await;
-        Ok(fetched.map_err(unavailable)?)
+        fetched.map_err(|error| self.store.try_later(error))
     }
 
     /// Looks up a customer on behalf of the signed-in employee.
     pub async fn customer_profile(
         &self,
         number: &CustomerId,
-    ) -> Result<CustomerProfile, QueryError> {
+    ) -> Result<CustomerProfile, LaneProblem> {
         self.access
             .audit_customer_access(vec![number.clone()])
             .await?;
@@ -95,19 +94,19 @@ impl Customers {
         })
     }
 
-    fn missing_customer(&self, number: &CustomerId) -> QueryError {
+    fn missing_customer(&self, number: &CustomerId) -> LaneProblem {
         let customer = number.to_string();
         match self
             .store
             .confirm_missing(&Refusal::UnknownCustomer { customer })
         {
-            Ok(()) => QueryError::NotFound(self.store.localized_problem(missing::CUSTOMER)),
-            Err(problem) => QueryError::Failed(problem),
+            Ok(()) => LaneProblem::not_found(self.store.localize(missing::CUSTOMER)),
+            Err(problem) => problem,
         }
     }
 
     /// Searches for customers, unless this lane has none because it has not received them yet.
-    pub(crate) async fn customers_reply(&self, words: &str) -> QueryResult {
+    pub(crate) async fn customers_reply(&self, words: &str) -> Result<QueryReply, LaneProblem> {
         let core = &self.store.core;
         let is_synced = || {
             self.store
@@ -133,7 +132,7 @@ impl Customers {
                 });
                 found.collect()
             })
-            .map_err(unavailable)
+            .map_err(LaneProblem::internal)
     }
 
     /// Looks up a customer by number, along with a summary of their purchases.

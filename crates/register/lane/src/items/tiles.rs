@@ -5,13 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use api::{DepartmentTiles, ItemMatch, QueryReply, StoreGoods, TileCatalog};
+use api::{DepartmentTiles, ItemMatch, LaneProblem, QueryReply, StoreGoods, TileCatalog};
 use catalog::{DepartmentId, Item, ItemId, Reference, TaxId};
 use ledger::StoreView;
 use replica::LaneError;
 
 use super::{Items, to_item_match};
-use crate::problems::QueryResult;
 use crate::store::PAGE_SIZE;
 
 /// The maximum number of catalog pages to read for default tiles, taxes and age limits.
@@ -46,7 +45,7 @@ fn to_tiles(ids: &[ItemId], store: &StoreView<'_>) -> Vec<ItemMatch> {
 }
 
 impl Items {
-    pub(crate) async fn tiles(&self) -> QueryResult {
+    pub(crate) async fn tiles(&self) -> Result<QueryReply, LaneProblem> {
         let mut goods = StoreGoods::default();
         let mut surveys = self.survey_departments(&mut goods).await?;
         let catalog = self.store.view_tentative(|store| {

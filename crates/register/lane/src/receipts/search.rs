@@ -3,13 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use api::{ListedReceipt, QueryReply, ReceiptList, ReceiptSearch};
+use api::{LaneProblem, ListedReceipt, QueryReply, ReceiptList, ReceiptSearch};
 use catalog::{CustomerId, Locale, Reference};
 use ledger::{StoreView, TableError};
 use model::{Receipt, SearchWord};
 
 use super::Receipts;
-use crate::problems::QueryResult;
 
 /// The maximum number of receipts in one reply.
 const MATCHES_MAX: usize = 30;
@@ -18,7 +17,10 @@ const MATCHES_MAX: usize = 30;
 const EXAMINED_MAX: usize = 200;
 
 impl Receipts {
-    pub(crate) async fn search_receipts(&self, search: &ReceiptSearch) -> QueryResult {
+    pub(crate) async fn search_receipts(
+        &self,
+        search: &ReceiptSearch,
+    ) -> Result<QueryReply, LaneProblem> {
         let locale = self.store.locale();
         let replica = &self.store.core.replica;
         let after = match &search.after {

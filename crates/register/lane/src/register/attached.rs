@@ -29,7 +29,7 @@ impl AttachedDevices {
         let mut tenders = register.cart.iter().flat_map(|cart| &cart.tenders);
         let has_card = tenders.any(|tender| tender.card().is_some());
         if register.cards.in_flight.is_some() || has_card {
-            return Err(LaneProblem::unavailable(
+            return Err(LaneProblem::conflict(
                 device::TERMINAL_IN_USE.localize(language),
             ));
         }

@@ -34,7 +34,7 @@ pub(super) struct Display {
 }
 
 pub fn unreadable_problem(error: impl std::fmt::Display) -> LaneProblem {
-    crate::problems::unavailable(format!("The store's data cannot be read: {error}"))
+    LaneProblem::internal(format!("The store's data cannot be read: {error}"))
 }
 
 /// Marks the counts that need a recount because this lane's time may be wrong.

@@ -11,7 +11,6 @@ use peripherals::LaneDayData;
 use sale::{LiveQueries, StoreQueries};
 
 use super::Reports;
-use crate::problems::QueryResult;
 
 /// The maximum number of suspended sales listed at the end of day.
 const SUSPENDED_MAX: usize = 100;
@@ -102,7 +101,10 @@ impl Reports {
     }
 
     /// Queues a report for printing.
-    pub(crate) async fn print_report(&self, report: PrintableReport) -> QueryResult {
+    pub(crate) async fn print_report(
+        &self,
+        report: PrintableReport,
+    ) -> Result<QueryReply, LaneProblem> {
         let locale = self.store.locale();
         let (title, document) = match report {
             PrintableReport::X => {
@@ -110,8 +112,7 @@ impl Reports {
                 (report.title(), report.lay_out_for_print())
             }
             PrintableReport::Z(number) => {
-                let document =
-                    self.z_report_document(&self.z_report(number).map_err(LaneProblem::from)?);
+                let document = self.z_report_document(&self.z_report(number)?);
                 (DocumentTitle::ReportZ(number).localize(locale), document)
             }
             PrintableReport::Store(day) => {

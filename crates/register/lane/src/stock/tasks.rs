@@ -4,8 +4,8 @@
 mod worksheets;
 
 use admin::Permit;
-use api::{QueryReply, StockTaskReply};
-use catalog::{Permission, Role};
+use api::{LaneProblem, QueryReply, StockTaskReply};
+use catalog::{Permission, Reference, Role};
 use ledger::{AuditAction, EntryBody, Fact, LaneId, Seq};
 use model::{
     EnteredStockLine, Event, LocalTime, Refusal, StockEvent, StockOperation, StockTask,
@@ -15,7 +15,6 @@ use sale::{Context, OfficeClerk};
 
 use super::Stock;
 use crate::access::forms::{OfficeCaller, forbidden};
-use crate::problems::{QueryError, QueryResult};
 use crate::register::handle::event_fact;
 use crate::store::Store;
 
@@ -29,13 +28,13 @@ struct StockDesk<'a> {
     now: LocalTime,
 }
 
-type TaskResult = Result<StockTaskReply, QueryError>;
+type TaskResult = Result<StockTaskReply, LaneProblem>;
 
 pub(crate) async fn handle(
     stock: &Stock,
     mut caller: OfficeCaller,
     task: StockTask,
-) -> QueryResult {
+) -> Result<QueryReply, LaneProblem> {
     let mut repeated = StockTaskReply::Done(None);
     match &task {
         // Movements are undone once, whoever asks.
@@ -99,7 +98,7 @@ impl StockDesk<'_> {
         }
     }
 
-    fn require(&self, permission: Permission) -> Result<(), QueryError> {
+    fn require(&self, permission: Permission) -> Result<(), LaneProblem> {
         let needs = self.store.settings()?.required_role(permission);
         if self.caller.employee.role < needs {
             return Err(forbidden(needs));
@@ -107,7 +106,7 @@ impl StockDesk<'_> {
         Ok(())
     }
 
-    fn refuse_card_data(&self, text: &str) -> Result<(), QueryError> {
+    fn refuse_card_data(&self, text: &str) -> Result<(), LaneProblem> {
         if catalog::contains_card_data(text) {
             return self.store.refuse(Refusal::CardData);
         }
@@ -117,7 +116,7 @@ impl StockDesk<'_> {
     fn decide(
         &self,
         decide: impl FnOnce(&OfficeClerk<'_>) -> Result<Vec<Event>, Refusal>,
-    ) -> Result<Vec<Event>, QueryError> {
+    ) -> Result<Vec<Event>, LaneProblem> {
         Ok(self.store.try_with_context(|context| {
             // All events of a task have the same time, by which an undo recognizes them.
             let context = Context {
@@ -132,7 +131,7 @@ impl StockDesk<'_> {
         &self,
         operation: &StockOperation,
         line: &StockTaskLine,
-    ) -> Result<Vec<Event>, QueryError> {
+    ) -> Result<Vec<Event>, LaneProblem> {
         self.require(operation.permission())?;
         if let StockOperation::Adjust { reason: text }
         | StockOperation::Receive {
@@ -145,13 +144,13 @@ impl StockDesk<'_> {
         self.decide(|clerk| clerk.move_stock(operation, &entered(line), cost.as_deref()))
     }
 
-    async fn append(&self, facts: Vec<Fact>) -> Result<Seq, QueryError> {
+    async fn append(&self, facts: Vec<Fact>) -> Result<Seq, LaneProblem> {
         let written = self.store.register.append_facts(facts);
-        written.await.map_err(QueryError::technical)
+        written.await.map_err(|error| self.store.try_later(error))
     }
 
     /// Journals the form's marker and the facts atomically. Returns the task that undoes their movements.
-    async fn write(&self, mut facts: Vec<Fact>) -> Result<StockTask, QueryError> {
+    async fn write(&self, mut facts: Vec<Fact>) -> Result<StockTask, LaneProblem> {
         let count = facts.len() as Seq;
         facts.insert(0, self.caller.form_fact());
         let lane = self.store.identity().lane;
@@ -170,7 +169,7 @@ impl StockDesk<'_> {
         lane: LaneId,
         first: Seq,
         last: Seq,
-    ) -> Result<Vec<(Seq, u64, StockEvent)>, QueryError> {
+    ) -> Result<Vec<(Seq, u64, StockEvent)>, LaneProblem> {
         let mut events = Vec::<(Seq, u64, StockEvent)>::new();
         let mut next = first;
         while next <= last {
@@ -178,14 +177,14 @@ impl StockDesk<'_> {
                 .store
                 .journal()
                 .read(lane, next, BATCH_ROWS, BATCH_BYTES);
-            let page = page.map_err(QueryError::technical)?;
+            let page = page.map_err(LaneProblem::internal)?;
             let Some(end) = page.last() else {
                 return Ok(Vec::new());
             };
             next = end.seq + 1;
             for entry in page.iter().filter(|entry| entry.seq <= last) {
                 let EntryBody { seq, hlc, fact, .. } =
-                    entry.body().map_err(QueryError::technical)?;
+                    entry.body().map_err(LaneProblem::internal)?;
                 match fact {
                     Fact::Audit {
                         by,
@@ -221,7 +220,7 @@ impl StockDesk<'_> {
         &self,
         mut written_ms: u64,
         mut event: StockEvent,
-    ) -> Result<Option<StockEvent>, QueryError> {
+    ) -> Result<Option<StockEvent>, LaneProblem> {
         let (item, lot) = match &mut event {
             StockEvent::StockMoved {
                 item,
@@ -266,9 +265,9 @@ impl StockDesk<'_> {
         let mut undone = Vec::new();
         if events.is_empty() {
             // An error leaves the undo available for when the entries have arrived.
-            return Err(QueryError::technical(
-                "this lane does not hold the movements",
-            ));
+            return Err(self
+                .store
+                .try_later("this lane does not hold the movements"));
         }
         let count = events.len();
         for (seq, written_ms, event) in events {

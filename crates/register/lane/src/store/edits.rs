@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use api::LaneProblem;
 use catalog::{BookVersion, Reference};
 use ledger::{AuditAction, ChangeSet, ChangeSource, Edit, Fact, Seq, StoreView};
 use providers::run_on_worker;
@@ -228,4 +229,13 @@ async fn report_due(register: &RegisterHandle, due: Fact) -> bool {
     let work = async move { tentative.refresh_changes() };
     let refreshed = run_on_worker(&core.disk, "edit", work);
     matches!(refreshed.await, Ok(Ok(())))
+}
+
+impl From<EditError> for LaneProblem {
+    fn from(error: EditError) -> LaneProblem {
+        match error {
+            EditError::Refused(reason) => LaneProblem::invalid(reason),
+            EditError::Failed(_) => LaneProblem::internal(error),
+        }
+    }
 }

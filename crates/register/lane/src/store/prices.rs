@@ -9,7 +9,6 @@ use replica::{LaneError, StoreTime};
 use sale::{Context, Reservations, explain_promotions, price_check};
 
 use super::Store;
-use crate::problems::unavailable;
 use crate::register::books::BookCache;
 
 /// The caches used by price checks. The register has separate caches, so price checks never block it.
@@ -74,7 +73,7 @@ impl Store {
             store.check_read_errors()?;
             Ok(explain_promotions(cart, &book, now, settings.currency))
         })
-        .map_err(unavailable)
+        .map_err(LaneProblem::internal)
     }
 
     /// Returns the total of a sale that is suspended or open at another lane, or `None` if it is invalid.

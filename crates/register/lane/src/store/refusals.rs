@@ -1,5 +1,7 @@
 //! Words refusals in the store's language.
 
+use std::fmt::Display;
+
 use admin::{Actor, AdminRefusal, Permit};
 use api::LaneProblem;
 use model::Refusal;
@@ -16,16 +18,37 @@ impl Store {
         LaneProblem::from_refusal(refusal, self.locale())
     }
 
-    pub(crate) fn refuse<T, E: From<LaneProblem>>(&self, refusal: Refusal) -> Result<T, E> {
-        Err(self.refusal_problem(refusal).into())
+    pub(crate) fn refuse<T>(&self, refusal: Refusal) -> Result<T, LaneProblem> {
+        Err(self.refusal_problem(refusal))
     }
 
-    pub(crate) fn localized_problem(&self, text: i18n::Text) -> LaneProblem {
-        LaneProblem::unavailable(text.localize(self.locale()))
+    pub fn localize(&self, text: i18n::Text) -> &'static str {
+        text.localize(self.locale())
     }
 
-    pub(crate) fn problem_from_print_error(&self, error: &PrintRequestError) -> LaneProblem {
-        LaneProblem::unavailable(error.localize(self.locale()))
+    /// Reports a failure that may pass. People get general advice, and API clients also get `reason`.
+    pub(crate) fn try_later(&self, reason: impl Display) -> LaneProblem {
+        let advice = self.localize(i18n::register::REQUEST_FAILED);
+        LaneProblem::unavailable(format!("{advice} {}", i18n::details(reason)))
+    }
+
+    /// Reports that the store refused a decision. API clients also get `reason`.
+    pub(crate) fn not_accepted(&self, reason: impl Display) -> LaneProblem {
+        let message = self.localize(i18n::register::NOT_ACCEPTED);
+        LaneProblem::conflict(format!("{message} {}", i18n::details(reason)))
+    }
+
+    pub fn problem_from_print_error(&self, error: &PrintRequestError) -> LaneProblem {
+        use PrintRequestError::*;
+
+        let message = error.localize(self.locale());
+        match error {
+            UnknownReceipt | OtherStore(_) | NoSuchDocument => LaneProblem::not_found(message),
+            NoPrinter | QueueFull => LaneProblem::conflict(message),
+            NoHeadOffice(_) | CannotCheck(_) | Closing | Unreadable(_) => {
+                LaneProblem::unavailable(message)
+            }
+        }
     }
 
     pub(crate) fn check_permit(&self, actor: &Actor, permit: Permit) -> Result<(), LaneProblem> {
@@ -43,7 +66,7 @@ impl Store {
                 let needs = role.unwrap_or(catalog::Role::Manager);
                 self.refusal_problem(Refusal::NotAllowed { needs })
             }
-            other => LaneProblem::unavailable(other.localize(self.locale())),
+            other => LaneProblem::invalid(other.localize(self.locale())),
         }
     }
 

@@ -38,6 +38,6 @@ pub enum LaneError {
 
 impl From<LaneError> for api::LaneProblem {
     fn from(error: LaneError) -> Self {
-        Self::unavailable(i18n::details(error.to_string()))
+        Self::internal(error)
     }
 }

@@ -70,7 +70,7 @@ impl RetryingClient {
                         hint,
                     });
                 }
-                Ok(Ok(Err(LaneProblem::Stopped { .. } | LaneProblem::Unavailable { .. }))) => {}
+                Ok(Ok(Err(_))) => {}
                 Ok(Err(error)) => self.handle_error(error)?,
                 Err(_) => self.client = None,
             }

@@ -14,7 +14,6 @@ use serde::{Deserialize, Serialize};
 use super::peers;
 use super::peers::{PeerCall, PeerReply};
 use crate::access::AccessControl;
-use crate::problems::unavailable;
 use crate::shared::Core;
 
 /// How long turning phone access on waits for an address to report.
@@ -129,7 +128,7 @@ impl AccessControl {
     fn store_certificates(&self, text: &str) -> Result<(), LaneProblem> {
         let disk = &self.store.core.disk;
         storage::write_checked(disk.as_ref(), CERTIFICATES_FILE, text.as_bytes())
-            .map_err(unavailable)
+            .map_err(LaneProblem::internal)
     }
 
     pub(super) async fn replace_certificates(&self, text: &str) -> Result<(), LaneProblem> {

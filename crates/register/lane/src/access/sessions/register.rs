@@ -10,12 +10,12 @@ use super::codes::Answer;
 use super::peers::{PeerCall, PeerReply};
 use super::{Kiosk, OfficeUser, peers};
 use crate::access::AccessControl;
-use crate::problems::unavailable;
 
 /// How long a link waits for the back office process to start.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
 /// The device name of a session that a link signs in to.
 const LINK_DEVICE: &str = "lanemesh office link";
+const NOT_RUNNING: &str = "the back office is not running at this lane";
 
 impl AccessControl {
     fn present_user(&self, author: &str) -> Result<OfficeUser, LaneProblem> {
@@ -45,9 +45,9 @@ impl AccessControl {
             BackOfficeRequest::Decline { code } => {
                 self.enter_code(actor, &code, Some(Answer::Declined)).await
             }
-            BackOfficeRequest::OpenHere => {
-                Err(unavailable("Only a register's own window can ask that."))
-            }
+            BackOfficeRequest::OpenHere => Err(LaneProblem::invalid(
+                "Only a register's own window can ask that.",
+            )),
         }
     }
 
@@ -103,7 +103,7 @@ impl AccessControl {
             }
         };
         let url = self.store.core.timeout(STARTUP_TIMEOUT, started).await;
-        let url = url.ok_or_else(not_running)?;
+        let url = url.ok_or_else(|| self.store.try_later(NOT_RUNNING))?;
         let token = self.open_session(user.id, LINK_DEVICE.to_owned()).await?;
         Ok(format!("{url}/sign-in?link={token}"))
     }
@@ -116,7 +116,10 @@ impl AccessControl {
             .find_employee(&self.require_permit(Permit::Manage)?.name.as_str().into())?;
         let link = self.new_secret();
         let mut state = self.access_state();
-        let url = state.local_url.clone().ok_or_else(not_running)?;
+        let url = state
+            .local_url
+            .clone()
+            .ok_or_else(|| self.store.try_later(NOT_RUNNING))?;
         state.kiosk = Some(Kiosk {
             employee,
             secret: blake3::hash(link.as_bytes()),
@@ -134,8 +137,4 @@ impl AccessControl {
     pub fn close_office_kiosk(&self) {
         self.access_state().kiosk = None;
     }
-}
-
-fn not_running() -> LaneProblem {
-    unavailable("The back office is not running at this lane.")
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use admin::Permit;
-use api::StockTaskReply;
+use api::{LaneProblem, StockTaskReply};
 use catalog::Reference;
 use ledger::{Fact, LaneId, Seq, Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
 use model::{
@@ -12,7 +12,6 @@ use model::{
 };
 
 use super::{BATCH_BYTES, BATCH_ROWS, StockDesk, TaskResult, entered};
-use crate::problems::QueryError;
 use crate::register::handle::event_fact;
 
 /// The maximum number of lots of one item that a count sets to zero.
@@ -40,7 +39,7 @@ fn task_line(line: WorksheetLine) -> StockTaskLine {
 
 impl StockDesk<'_> {
     /// Returns a worksheet if it is in this state. Fails if the caller may not work on it.
-    fn sheet(&self, id: &str, state: WorksheetState) -> Result<Option<Worksheet>, QueryError> {
+    fn sheet(&self, id: &str, state: WorksheetState) -> Result<Option<Worksheet>, LaneProblem> {
         let sheet = self.store.view_tentative(|store| store.worksheet(id))?;
         if let Some(sheet) = &sheet {
             self.require(sheet.kind.permission())?;
@@ -69,7 +68,7 @@ impl StockDesk<'_> {
         &self,
         action: &StockTransferAction,
         lines: &[StockTaskLine],
-    ) -> Result<Vec<Event>, QueryError> {
+    ) -> Result<Vec<Event>, LaneProblem> {
         // Tasks run one at a time and each extends the journal, so no two transfers get the same number.
         let serial = self.store.core.own_head().next_seq;
         let lines = Vec::from_iter(lines.iter().map(entered));
@@ -253,14 +252,14 @@ impl StockDesk<'_> {
     }
 
     /// If an entry posted a delivery, returns the fact that reopens its worksheet for corrections.
-    pub(super) fn reopen(&self, lane: LaneId, seq: Seq) -> Result<Option<Fact>, QueryError> {
+    pub(super) fn reopen(&self, lane: LaneId, seq: Seq) -> Result<Option<Fact>, LaneProblem> {
         let page = self.store.journal().read(lane, seq, 1, BATCH_BYTES);
-        let page = page.map_err(QueryError::technical)?;
+        let page = page.map_err(LaneProblem::internal)?;
         let Some(entry) = page.first() else {
             return Ok(None);
         };
 
-        let body = entry.body().map_err(QueryError::technical)?;
+        let body = entry.body().map_err(LaneProblem::internal)?;
         if let Fact::Worksheet(row) = body.fact
             && let WorksheetRow::Sheet(sheet) = *row
             && sheet.kind == WorksheetKind::Delivery
@@ -279,7 +278,7 @@ impl StockDesk<'_> {
         &self,
         sheet: &Worksheet,
         counted: &[WorksheetLine],
-    ) -> Result<Vec<WorksheetLine>, QueryError> {
+    ) -> Result<Vec<WorksheetLine>, LaneProblem> {
         let counted =
             BTreeSet::from_iter(counted.iter().map(|line| (&line.item, line.lot.as_deref())));
         let mut lines = Vec::new();
