@@ -1,7 +1,7 @@
 //! The permission model of lanes and head office.
 //!
 //! Every read and every change needs a [`Permit`]. Roles and scopes are only named sets of permits, and this
-//! module is the only place that maps them. The permissions for selling are checked by the `sale` crate.
+//! module is the only place that maps them. The `sale` crate checks the permissions of commands.
 
 use std::collections::BTreeSet;
 use std::str::FromStr;
@@ -9,23 +9,13 @@ use std::str::FromStr;
 use catalog::{Employee, Permission, Protection, Role, Settings, TokenScope};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use strum::VariantArray;
+use strum::{EnumIter, IntoEnumIterator};
 
 use crate::AdminRefusal;
 
 /// Something that a person or a program may see or do.
 #[derive(
-    Clone,
-    Copy,
-    Debug,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Serialize,
-    Deserialize,
-    JsonSchema,
-    VariantArray,
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema, EnumIter,
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum Permit {
@@ -71,10 +61,15 @@ pub enum Permit {
     Metrics,
     /// Manage head office's users, tokens and alerts.
     Admin,
+    /// Do something at a register, for which the store's settings name the lowest role.
+    #[strum(disabled)]
+    Selling(Permission),
 }
 
 impl Permit {
-    pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
+    pub fn all() -> impl Iterator<Item = Permit> {
+        Permit::iter().chain(Permission::iter().map(Permit::Selling))
+    }
 
     /// Returns the permit for changing a top-level setting.
     pub fn for_setting(name: &str) -> Permit {
@@ -91,6 +86,7 @@ impl Permit {
         Some(match self {
             Permit::Public | Permit::View | Permit::Stock => Role::Cashier,
             Permit::Reports | Permit::Customers => Role::Supervisor,
+            Permit::Selling(permission) => settings.required_role(permission),
             Permit::AddItems => settings.required_role(Permission::AddItem),
             Permit::Catalog => settings.required_role(Permission::EditItem),
             Permit::EditCustomers => settings.required_role(Permission::EditCustomer),
@@ -151,11 +147,12 @@ impl Permit {
             Permit::Invite | Permit::Manage => &[&[Stores]],
             Permit::Metrics => &[&[Metrics]],
             Permit::Admin => &[&[Admin]],
+            Permit::Selling(_) => &[],
         }
     }
 
     fn matching(is_granted: impl Fn(&Permit) -> bool) -> BTreeSet<Permit> {
-        Permit::ALL.into_iter().filter(is_granted).collect()
+        Permit::all().filter(is_granted).collect()
     }
 }
 
@@ -264,7 +261,7 @@ impl Actor {
     pub fn unrestricted(name: impl Into<String>) -> Actor {
         Actor {
             name: name.into(),
-            permits: Permit::ALL.into(),
+            permits: Permit::all().collect(),
             region: None,
         }
     }

@@ -178,7 +178,7 @@ fn each_command_needs_exactly_its_permits_and_has_its_outcome() {
     let mut failures = Vec::new();
     for row in COMMANDS.trim().lines() {
         let cells = Vec::from_iter(row.split(" | "));
-        let needed = Permit::ALL.into_iter().filter(|permit| {
+        let needed = Permit::all().filter(|permit| {
             let mut actor = Actor::unrestricted("test");
             actor.permits.remove(permit);
             decide(&actor, cells[0]) == Decision::Refusal(AdminRefusal::Forbidden(*permit))

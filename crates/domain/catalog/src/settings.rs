@@ -730,6 +730,7 @@ impl Settings {
     Deserialize,
     JsonSchema,
     strum::Display,
+    strum::EnumIter,
 )]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]

@@ -536,7 +536,10 @@ struct TotalRow {
 /// Returns the totals per lane and day. Totals by tender reveal how much cash should be in a drawer, so
 /// including them requires permission to read reports.
 async fn totals(lane: Shared) -> JsonResult<Vec<TotalRow>> {
-    let may_see_tenders = lane.access.require_permission(Permission::ReportX).is_ok();
+    let may_see_tenders = lane
+        .access
+        .require_permit(Permit::Selling(Permission::ReportX))
+        .is_ok();
     let (totals, lanes) = lane
         .store
         .view_committed(|store| Ok((store.daily_totals()?, store.lanes()?)))?;

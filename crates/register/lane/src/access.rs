@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use admin::{Actor, Permit};
 use api::LaneProblem;
-use catalog::{CustomerId, Employee, EmployeeId, Permission, Reference, Role, Settings};
+use catalog::{CustomerId, Employee, EmployeeId, Permission, Reference, Role};
 use ledger::{AuditAction, CredentialHolder, StoreView};
-use model::{Cashier, Pin, Refusal};
+use model::{Pin, Refusal};
 use replica::{MANAGER_TIMEOUT, ProposeFailure};
 
 use crate::register::idle_lock::IdleLock;
@@ -113,7 +113,7 @@ impl AccessControl {
         &self,
         mut customers: Vec<CustomerId>,
     ) -> Result<(), LaneProblem> {
-        let by = self.require_role(Role::Cashier)?.employee;
+        let by = self.require_permit(Permit::View)?.name;
         // Do not journal unknown customer numbers, because they may come from a swiped payment card.
         customers.retain(|number| {
             matches!(
@@ -126,7 +126,7 @@ impl AccessControl {
             return Ok(());
         }
         let action = AuditAction::ViewedCustomers(customers);
-        self.store.audit(&by.0, action).await
+        self.store.audit(&by, action).await
     }
 
     /// Authenticates an employee and checks that they have at least the given role. A wrong PIN is recorded
@@ -152,70 +152,55 @@ impl AccessControl {
         found.ok_or_else(|| LaneProblem::from_refusal(Refusal::WrongPin, language))
     }
 
-    /// Returns the employee at this register if they have a permit, and their PIN has not been replaced since they
-    /// entered it.
+    /// Returns the employee at this register if they have a permit. [`Permit::Public`] never fails: if nobody can be
+    /// identified, for any reason, the result is an actor without permits.
     pub fn require_permit(&self, permit: Permit) -> Result<Actor, LaneProblem> {
-        let present = self.require_role(Role::Cashier)?;
-        let current = self
-            .store
-            .view_tentative(|store| Ok(store.employee(&present.employee)))?;
-        let entered = self
-            .idle_lock
-            .entered_pins
-            .lock()
-            .get(&present.employee)
-            .cloned();
-        if current
-            .zip(entered)
-            .is_some_and(|(now, entered)| now.pin_hash != entered)
-        {
-            return self.store.refuse(Refusal::NotSignedIn);
-        }
-
-        let actor = Actor {
-            name: present.employee.0,
-            permits: Permit::of_role(present.role, &*self.store.settings()?),
-            region: None,
+        let actor = match self.present_employee() {
+            Err(_) if permit == Permit::Public => Actor::default(),
+            present => present?,
         };
+
         self.store.check_permit(&actor, permit)?;
         Ok(actor)
     }
 
-    /// Returns the employee at this register if they have at least the given role. During manager access
-    /// that is the manager, and otherwise the signed-in cashier. Fails if the register is locked.
-    pub fn require_role(&self, role: Role) -> Result<Cashier, LaneProblem> {
+    /// Returns the manager during manager access, and otherwise the signed-in cashier. Fails if the register is
+    /// locked, or if that person's PIN has been replaced since they entered it.
+    fn present_employee(&self) -> Result<Actor, LaneProblem> {
         let state = self.store.register.state.borrow().clone();
         let register = &state.register;
         if register.locked {
             return self.store.refuse(Refusal::Locked);
         }
+
         let present = register.cashier.iter().chain(register.manager.as_deref());
-        let highest = self.store.view_tentative(|store| {
+        let actor = self.store.view_tentative(|store| {
             // An employee may have been deactivated or demoted since entering their PIN.
             let current = present.filter(|person| {
                 let known = store.employee(&person.employee);
                 known.is_none_or(|known| !known.left && known.role >= person.role)
             });
-            Ok(current.max_by_key(|person| person.role).cloned())
-        })?;
-        match highest {
-            None => self.store.refuse(Refusal::NotSignedIn),
-            Some(person) if person.role < role => {
-                self.store.refuse(Refusal::NotAllowed { needs: role })
-            }
-            Some(person) => Ok(person),
-        }
-    }
+            let Some(person) = current.max_by_key(|person| person.role) else {
+                return Ok(None);
+            };
 
-    /// Checks that the signed-in cashier has `permission`, and returns the settings used for the check.
-    pub fn require_permission(&self, permission: Permission) -> Result<Arc<Settings>, LaneProblem> {
-        let settings = self.store.settings()?;
-        self.require_role(settings.required_role(permission))?;
-        Ok(settings)
+            let known = store.employee(&person.employee);
+            if known.is_some_and(|known| self.idle_lock.has_new_pin(&known)) {
+                return Ok(None);
+            }
+
+            Ok(Some(Actor {
+                name: person.employee.0.clone(),
+                permits: Permit::of_role(person.role, &store.settings()),
+                region: None,
+            }))
+        })?;
+        actor.ok_or_else(|| self.store.refusal_problem(Refusal::NotSignedIn))
     }
 
     /// Returns whether the employee at this register may see what items cost the store.
     pub fn may_see_costs(&self) -> bool {
-        self.require_permission(Permission::ReceiveStock).is_ok()
+        self.require_permit(Permit::Selling(Permission::ReceiveStock))
+            .is_ok()
     }
 }

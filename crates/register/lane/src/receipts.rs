@@ -4,8 +4,9 @@ mod search;
 
 use std::sync::Arc;
 
+use admin::Permit;
 use api::{LaneProblem, QueryReply, ReceiptLookup};
-use catalog::{Reference, Role, Settings, is_email};
+use catalog::{Reference, Settings, is_email};
 use devices::{
     Document, DocumentFormat, DocumentTitle, PrintKind, ReceiptAttachment, receipt_style,
 };
@@ -91,7 +92,7 @@ impl Receipts {
     /// Prepares a receipt for a copy that is printed or emailed. Only this lane's latest receipt still comes
     /// with its coupons, and no copy has a working barcode unless an employee is signed in.
     pub(crate) fn for_customer(&self, mut receipt: Receipt) -> Receipt {
-        if self.access.require_role(Role::Cashier).is_err() {
+        if self.access.require_permit(Permit::View).is_err() {
             return receipt.masked();
         }
         let last = self.store.working_register().last_receipt;

@@ -4,6 +4,7 @@ mod end_of_day;
 
 use std::sync::Arc;
 
+use admin::Permit;
 use api::LaneProblem;
 use catalog::{Permission, Reference, Settings};
 use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
@@ -79,7 +80,8 @@ impl Reports {
     /// Returns the X report. This requires permission, because the report reveals how much cash should be in
     /// the drawer.
     pub fn x_report(&self) -> Result<XReport<'_>, LaneProblem> {
-        self.access.require_permission(Permission::ReportX)?;
+        self.access
+            .require_permit(Permit::Selling(Permission::ReportX))?;
         let register = self.store.working_register();
         Ok(XReport {
             reports: self,
@@ -91,7 +93,8 @@ impl Reports {
 
     /// Returns one of this lane's Z reports to an employee who may read it.
     pub fn z_report(&self, number: u64) -> Result<ZReport, LaneProblem> {
-        self.access.require_permission(Permission::ReportZ)?;
+        self.access
+            .require_permit(Permit::Selling(Permission::ReportZ))?;
         let found = self.find_z_report(number)?;
         found.ok_or_else(|| LaneProblem::not_found(self.store.localize(i18n::missing::REPORT_Z)))
     }
@@ -156,7 +159,9 @@ impl Reports {
     /// Returns the store's report for `day`, which defaults to this lane's current business day. An open day
     /// needs the permission for X reports, and a closed day also the one for Z reports.
     pub fn store_day(&self, day: Option<BusinessDay>) -> Result<StoreDay, LaneProblem> {
-        let settings = self.access.require_permission(Permission::ReportX)?;
+        self.access
+            .require_permit(Permit::Selling(Permission::ReportX))?;
+        let settings = self.store.settings()?;
         let day = day.unwrap_or_else(|| self.current_business_day(&settings));
         let found = self.store.query(|queries| {
             let statuses = queries.lane_day_statuses(&day);
@@ -168,7 +173,8 @@ impl Reports {
             )
         })?;
         if found.closed.is_some() {
-            self.access.require_permission(Permission::ReportZ)?;
+            self.access
+                .require_permit(Permit::Selling(Permission::ReportZ))?;
         }
         Ok(found)
     }

@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin::Permit;
 use api::{LaneProblem, ListedStock, StockList, StockListKind};
 use catalog::{ItemId, Permission, Reference};
 use devices::Document;
@@ -198,10 +199,9 @@ impl Stock {
     /// Lays out the delivery note of a transfer that has been shipped, and returns it with its title.
     pub fn delivery_note(&self, number: &str) -> Result<(String, Document), LaneProblem> {
         // The QR codes contain costs.
-        let locale = self
-            .access
-            .require_permission(Permission::TransferStock)?
-            .locale();
+        self.access
+            .require_permit(Permit::Selling(Permission::TransferStock))?;
+        let locale = self.store.settings()?.locale();
         let note = self.read_stock(|store| {
             let describe = |id: &ItemId| {
                 store

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use admin::Permit;
 use api::{QueryReply, StockList, StockListKind};
 use axum::extract::{Path, Query};
 use catalog::{ItemId, Permission, Reference};
@@ -153,7 +154,8 @@ struct StockDayReport {
 }
 
 async fn stock_day(lane: Shared, Path(day): Path<BusinessDay>) -> JsonResult<StockDayReport> {
-    lane.access.require_permission(Permission::ReceiveStock)?;
+    lane.access
+        .require_permit(Permit::Selling(Permission::ReceiveStock))?;
     let report = lane.store.query(|queries| {
         Ok(StockDayReport {
             changes: queries.store.stock_day(&day)?,

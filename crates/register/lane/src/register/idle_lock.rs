@@ -23,7 +23,7 @@ pub struct IdleLock {
     register: RegisterHandle,
     idle: Mutex<IdleTime>,
     /// The hash of the PIN that each employee had when they last signed in, or else when this process started.
-    pub entered_pins: Mutex<BTreeMap<EmployeeId, String>>,
+    entered_pins: Mutex<BTreeMap<EmployeeId, String>>,
     /// Shared with each request that is about to update `entered_pins`.
     pin_entries: Arc<()>,
 }
@@ -109,12 +109,15 @@ impl IdleLock {
         let Ok(Some(current)) = tentative.view(|store| Ok(store.employee(id))) else {
             return false;
         };
-        Arc::strong_count(&self.pin_entries) == 1
-            && self
-                .entered_pins
-                .lock()
-                .get(id)
-                .is_some_and(|it| *it != current.pin_hash)
+        Arc::strong_count(&self.pin_entries) == 1 && self.has_new_pin(&current)
+    }
+
+    /// Whether an employee's PIN differs from the one that they last entered here.
+    pub fn has_new_pin(&self, employee: &Employee) -> bool {
+        let entered = self.entered_pins.lock();
+        entered
+            .get(&employee.id)
+            .is_some_and(|hash| *hash != employee.pin_hash)
     }
 
     async fn lock_if_idle(&self, reason: LockReason) {

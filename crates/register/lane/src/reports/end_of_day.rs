@@ -3,8 +3,9 @@
 //! Reports read totals that the ledger keeps up to date, never receipts, so their cost does not grow with the
 //! number of sales.
 
+use admin::Permit;
 use api::{EndOfDayStatus, LaneProblem, LaneSales, PrintableReport, QueryReply, StoreSales};
-use catalog::Permission;
+use catalog::{Permission, Reference};
 use devices::DocumentTitle;
 use model::{BusinessDay, LaneDayStatus, Sum, Tally};
 use peripherals::LaneDayData;
@@ -43,7 +44,8 @@ fn lane_sales(lane: &LaneDayData, day: BusinessDay) -> Option<LaneSales> {
 impl Reports {
     /// Returns the whole store's sales on `day`, which defaults to this lane's current business day.
     pub fn store_sales(&self, day: Option<BusinessDay>) -> Result<StoreSales, LaneProblem> {
-        self.access.require_permission(Permission::ReportX)?;
+        self.access
+            .require_permit(Permit::Selling(Permission::ReportX))?;
         let report = self.store_day(day)?;
         let day = report.day;
         Ok(StoreSales {
@@ -56,7 +58,9 @@ impl Reports {
 
     /// Returns how far this lane has come with its end of day.
     pub fn end_of_day(&self) -> Result<EndOfDayStatus, LaneProblem> {
-        let settings = self.access.require_permission(Permission::ReportZ)?;
+        self.access
+            .require_permit(Permit::Selling(Permission::ReportZ))?;
+        let settings = self.store.settings()?;
         let register = self.store.working_register();
         if register.is_training {
             return self.store.refuse(model::Refusal::InTraining);

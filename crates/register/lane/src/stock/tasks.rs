@@ -99,11 +99,8 @@ impl StockDesk<'_> {
     }
 
     fn require(&self, permission: Permission) -> Result<(), LaneProblem> {
-        let needs = self.store.settings()?.required_role(permission);
-        if self.caller.employee.role < needs {
-            return Err(forbidden(needs));
-        }
-        Ok(())
+        self.store
+            .check_permit(&self.caller.actor, Permit::Selling(permission))
     }
 
     fn refuse_card_data(&self, text: &str) -> Result<(), LaneProblem> {
