@@ -252,7 +252,12 @@ impl Chain {
                     is_confirmed,
                     ..AdminRequest::new(command)
                 };
-                return match ask(&lane.dir, Query::Admin(Box::new(request))) {
+                return match ask(
+                    &lane.dir,
+                    Query::Admin {
+                        request: Box::new(request),
+                    },
+                ) {
                     QueryReply::Admin(AdminReply::Saved(_)) => Ok(()),
                     QueryReply::Admin(AdminReply::Question(all)) => {
                         Err(all.iter().map(|it| it.0.to_string()).collect())

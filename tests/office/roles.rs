@@ -12,7 +12,7 @@ use crate::processes::segments::{ask, try_ask};
 /// The first role that may use each operation, with the default permissions. `None` needs no sign-in.
 struct Grant {
     role: Option<Role>,
-    /// One name per line, with the arguments as JSON.
+    /// One request per line: the front ends that may send it (window, API, browser), its name, and its arguments.
     queries: &'static str,
     /// Routes and pages. A path without a method stands for its remaining methods.
     paths: &'static str,
@@ -21,26 +21,28 @@ struct Grant {
 const GRANTS: [Grant; 4] = [
     Grant {
         role: None,
-        queries: r#"items {"text":"x"}
-            products {"text":"x"}
-            variants {"product":"x","chosen":[]}
-            catalog-items {"text":"x"}
-            item {"code":"x"}
-            tiles
-            price {"code":"x"}
-            explain-price
-            receipt {"receipt":"x"}
-            print {"receipt":"x","variant":"receipt"}
-            redirect-print-jobs
-            suspended-sales
-            open-sales
-            gift-card {"number":"x"}
-            stock-list {"list":"low"}
-            withdraw-approval {"id":"x"}
-            activity
-            employees
-            machine-time-zone
-            restore-status"#,
+        queries: r#"WA items {"text":"x"}
+            W products {"text":"x"}
+            W variants {"choice":{"product":"x","chosen":[]}}
+            W catalog-items {"text":"x"}
+            W item {"code":"x"}
+            W tiles
+            WA price {"code":"x"}
+            WA explain-price
+            WA receipt {"receipt":"x"}
+            WA print {"receipt":"x","variant":"receipt"}
+            W redirect-print-jobs
+            W suspended-sales
+            WA open-sales
+            WAB gift-card {"number":"x"}
+            WA stock-list {"list":"low"}
+            WA withdraw-approval {"id":"x"}
+            W activity
+            W employees
+            AB backup-status
+            A start-backup
+            W machine-time-zone
+            W restore-status"#,
         paths: "/connect /connect/test /sign-in
             /v1/view /v1/status /v1/events /v1/commands /v1/committed /v1/totals /v1/exceptions /v1/backups
             /v1/items /v1/items/{code} /v1/prices/{code} /v1/why /v1/gift-cards/{number} /v1/receipts/{id}
@@ -51,14 +53,14 @@ const GRANTS: [Grant; 4] = [
     },
     Grant {
         role: Some(Role::Cashier),
-        queries: r#"customers {"text":"x"}
-            customer {"customer":"x"}
-            purchases {"customer":"x"}
-            receipts {"text":"x"}
-            email {"receipt":"x","to":""}
-            back-office {"request":{"type":"status"}}
-            stock {"Post":{"sheet":"x","zeroes_uncounted":false}}
-            customer-desk {"Save":{"customer":"x","is_new":false,"fields":{}}}"#,
+        queries: r#"WA customers {"text":"x"}
+            WA customer {"customer":"x"}
+            W purchases {"customer":"x"}
+            W receipts {"search":{"text":"x"}}
+            WA email {"receipt":"x","to":""}
+            WA back-office {"request":{"type":"status"}}
+            B stock {"task":{"Post":{"sheet":"x","zeroes_uncounted":false}}}
+            B save-customer {"customer":"x","is_new":false,"fields":{}}"#,
         paths: "/ /help /more /sign-out /kiosk/activity /devices /devices/revoke /devices/authority.crt /scan
             /items /items/export /items/image /items/photo /items/suggest /items/view
             /stock /stock/count /stock/receive /stock/transfers /stock/delivery-note /stock/sheet
@@ -67,42 +69,49 @@ const GRANTS: [Grant; 4] = [
     },
     Grant {
         role: Some(Role::Supervisor),
-        queries: r#"unknown-codes
-            store-sales {}
-            print-report {"report":"x"}
-            copy-receipt {"receipt":"x"}
-            admin {"command":{"save-item":{"fields":{}}}}
-            customer-desk {"View":[]}
-            customer-desk {"Profile":"x"}
-            customer-desk {"Merge":{"from":"x","into":"y"}}"#,
+        queries: r#"W unknown-codes
+            W store-sales {}
+            WA print-report {"report":"x"}
+            WB copy-receipt {"receipt":"x"}
+            WA admin {"request":{"command":{"save-item":{"fields":{}}}}}
+            B submit-change {"request":{"command":{"save-item":{"fields":{}}}}}
+            B view-customers {"customers":[]}
+            B customer-file {"customer":"x"}
+            B merge-customers {"from":"x","into":"y"}"#,
         paths: "/attention /lanes /lanes/view /lanes/timeline /promotions /reports /stock/movements /items/new
             /customers /customers/view /customers/statement /customers/gift-card /customers/merge
             /receipts /receipts/view /v1/reports/x /v1/reports/day /v1/stock-days/{day}",
     },
     Grant {
         role: Some(Role::Manager),
-        queries: r#"end-of-day
-            access-changes {"read":[]}
-            admin {"command":{"save-employee":{"name":"","role":"cashier","is_active":true}}}
-            backup {"request":{"type":"status"}}
-            backup {"request":{"type":"show-key"}}
-            back-office {"request":{"type":"set-phone-access","is_on":false}}
-            devices {"request":"show"}
-            print-recovery-key
-            invite
-            enroll {"code":"hq1-"}
-            remove-sample-data
-            undo {"change":"x"}
-            settle {"number":99,"decision":"","accept_published":false}
-            review {"id":"x"}
-            card-results []
-            retire {"lane":"LANE"}
-            badge {"employee":"x","revoke":true}
-            token {"name":"x","scopes":[]}
-            tokens
-            office-link
-            customer-desk "Export"
-            customer-desk {"Erase":{"customer":"x"}}"#,
+        queries: r#"W end-of-day
+            WA print-report {"report":{"z":1}}
+            W access-changes {"read":[]}
+            WA admin {"request":{"command":{"save-employee":{"name":"","role":"cashier","is_active":true}}}}
+            B submit-change {"request":{"command":{"save-employee":{"name":"","role":"cashier","is_active":true}}}}
+            WA backup {"request":{"type":"status"}}
+            WA backup {"request":{"type":"show-key"}}
+            WA back-office {"request":{"type":"set-phone-access","is_on":false}}
+            W devices {"request":"show"}
+            W print-recovery-key
+            WAB invite
+            WA enroll {"code":"hq1-"}
+            WB remove-sample-data
+            B undo {"change":"x"}
+            WAB settle {"number":99,"decision":"","accept_published":false}
+            WB review {"id":"x"}
+            WB card-results {"results":[]}
+            WAB retire {"lane":"LANE"}
+            WA issue-badge {"employee":"x"}
+            WA revoke-badge {"employee":"x"}
+            B print-badge {"employee":"x","revoke":true}
+            WA issue-token {"name":"x","scopes":["catalog"]}
+            WA revoke-token {"name":"x"}
+            WA tokens
+            WA office-link
+            W kiosk-link
+            B export-customers
+            B erase-customer {"customer":"x"}"#,
         paths: "POST:/attention /undo /changes POST:/lanes/view /lanes/add /customers/erase /customers/export
             /accounting /accounting/account /accounting/accounts /accounting/day /accounting/export
             /accounting/cards /accounting/liabilities /stock/value /stock/review
@@ -119,8 +128,8 @@ const GRANTS: [Grant; 4] = [
 ];
 
 /// The queries that no role decides: they carry their own command, PIN or code, or come before there is a store.
-const WITHOUT_ROLE: &str =
-    "ask-approval approve decline recover-pin continue-without-lanes set-up restore join machine";
+const WITHOUT_ROLE: &str = "ask-approval approve decline recover-pin continue-without-lanes \
+    set-up restore join wifi rejoin set-data-aside";
 /// The routes that a token with the scope `catalog` opens by itself.
 const CATALOG_ROUTES: [&str; 4] = ["/v1/author", "/v1/import", "/v1/items", "/v1/items/{code}"];
 
@@ -131,6 +140,34 @@ fn grant_for(method: &str, path: &str) -> Option<Grant> {
             .find(|grant| grant.paths.split_whitespace().any(|it| it == name))
     };
     find(&format!("{method}:{path}")).or_else(|| find(path))
+}
+
+struct RequestRow {
+    role: Option<Role>,
+    front_ends: &'static str,
+    query: Query,
+}
+
+fn request_rows(lane: &Lane) -> Vec<RequestRow> {
+    // The only lane of a store cannot be retired.
+    let own = identity(&lane.dir).lane.to_string();
+
+    let mut rows = Vec::new();
+    for grant in GRANTS {
+        for line in grant.queries.lines() {
+            let (front_ends, request) = line.trim().split_once(' ').unwrap();
+            let json = match request.split_once(' ') {
+                Some((name, arguments)) => format!("{{\"{name}\":{arguments}}}"),
+                None => format!("\"{request}\""),
+            };
+            rows.push(RequestRow {
+                role: grant.role,
+                front_ends,
+                query: serde_json::from_str(&json.replace("LANE", &own)).expect(line),
+            });
+        }
+    }
+    rows
 }
 
 fn is_denial(json: &str) -> bool {
@@ -152,30 +189,18 @@ impl Visit<'_> {
         }
     }
 
+    /// Sends every request over the window's connection.
     fn try_queries(&mut self) {
-        // The only lane of a store cannot be retired.
-        let own = identity(&self.lane.dir).lane.to_string();
         let mut tried = BTreeSet::from_iter(WITHOUT_ROLE.split(' '));
-        for grant in GRANTS {
-            for row in grant.queries.lines().map(str::trim) {
-                let json = match row.split_once(' ') {
-                    Some((name, arguments)) => format!("{{\"{name}\":{arguments}}}"),
-                    None => format!("\"{row}\""),
-                };
-                let Ok(query) =
-                    serde_json::from_slice::<Query>(json.replace("LANE", &own).as_bytes())
-                else {
-                    self.check(false, format!("{row} is malformed"));
-                    continue;
-                };
-                tried.insert(query.name());
+        for row in request_rows(self.lane) {
+            tried.insert(row.query.name());
+            let is_allowed = row.front_ends.contains('W') && self.role >= row.role;
 
-                let problem = serde_json::to_string(&try_ask(&self.lane.dir, query).err()).unwrap();
-                self.check(
-                    is_denial(&problem) == (self.role < grant.role),
-                    format!("{row}: {problem}"),
-                );
-            }
+            let problem = json!(try_ask(&self.lane.dir, row.query.clone()).err()).to_string();
+            self.check(
+                is_denial(&problem) != is_allowed,
+                format!("{:?}: {problem}", row.query),
+            );
         }
 
         for name in Query::NAMES {

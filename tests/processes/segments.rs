@@ -205,11 +205,13 @@ pub fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {
     let after = after.map(str::to_owned);
     match ask(
         &lane.dir,
-        Query::Receipts(api::ReceiptSearch {
-            text,
-            day: None,
-            after,
-        }),
+        Query::Receipts {
+            search: api::ReceiptSearch {
+                text,
+                day: None,
+                after,
+            },
+        },
     ) {
         QueryReply::Receipts(list) => list.receipts.into_iter().map(|one| one.receipt).collect(),
         other => panic!("{other:?}"),

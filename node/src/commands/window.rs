@@ -21,6 +21,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use api::link::SILENCE_MAX;
+use api::request::Routed;
 use api::{
     BackOfficeRequest, CommandRequest, LanePort, LaneProblem, LaneView, Query, QueryReply,
     RequestId, StartFault, Update, WindowRequest,
@@ -41,6 +42,7 @@ use super::lane::start_fault;
 use crate::production::{PANIC_EXIT_CODE, SystemRandom, log_to_files};
 use crate::releases::launcher::report_frames;
 use crate::report::Report;
+use machine::Machine;
 
 /// The environment variable that names a file in which the window lists its texts and touch targets.
 const CONTENTS_FILE_VAR: &str = "LANEMESH_SCREEN_FILE";
@@ -245,15 +247,14 @@ impl LanePort for RemoteLane {
         let dir = self.dir.clone();
         let locale = *self.locale.lock();
         match query {
-            Query::Machine(request) => self.answer(request_id, async move {
-                Ok(machine::handle(&dir, request).await)
-            }),
+            _ if let Routed::Machine(call) = query.clone().route() => self
+                .answer(request_id, async move {
+                    call.serve(&Machine { dir }, &()).await
+                }),
             Query::BackOffice {
                 request: BackOfficeRequest::OpenHere,
             } => self.answer(request_id, async move {
-                kiosk::open(&dir, query)
-                    .await
-                    .map_err(|_| no_response(locale))?
+                kiosk::open(&dir).await.map_err(|_| no_response(locale))?
             }),
             query => {
                 let request = WindowRequest::Query(request_id, query);

@@ -83,14 +83,14 @@ impl DeviceManager {
     pub async fn handle(
         &self,
         lane: &Lane,
+        author: &str,
         request: DeviceRequest,
     ) -> Result<DeviceReply, LaneProblem> {
-        let author = lane.access.require_permit(admin::Permit::Manage)?.name;
         let language = lane.store.view().borrow().language;
         let reply = async {
             match request {
                 DeviceRequest::Show => {}
-                DeviceRequest::Save(change) => self.save(lane, &author, *change).await?,
+                DeviceRequest::Save(change) => self.save(lane, author, *change).await?,
                 DeviceRequest::Test(kind) => {
                     return Ok(DeviceReply::Tested(self.test(lane, kind, language).await?));
                 }

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
-use api::LaneProblem;
+use api::{LaneProblem, request};
+use lane::Origin;
 use model::{
     Command, CustomerCommand, PaymentMethod, Refusal, TenderCommand, account_balance_key,
     gift_card_key, points_key,
@@ -79,8 +80,16 @@ impl TwoStores {
 
     async fn expect_card_lookup(&self, store: usize, minor: i64) -> Result<()> {
         let process = self.register(store)?;
-        let look_up =
-            async |lane: lane::Lane| lane.checkout.gift_card_balance(GIFT_CARD).await.ok();
+        let look_up = async |lane: lane::Lane| {
+            lane.ask(
+                Origin::Window,
+                request::GiftCard {
+                    number: GIFT_CARD.to_owned(),
+                },
+            )
+            .await
+            .ok()
+        };
         let found = process.run_in_process(look_up).await.flatten();
 
         let what = format!("a lookup in store {store} should show {minor} cents");
@@ -110,8 +119,16 @@ impl TwoStores {
         ];
         self.run(SECOND, &sale).await?;
 
-        let look_up =
-            async |lane: lane::Lane| lane.customers.customer_profile(&CUSTOMER.into()).await.ok();
+        let look_up = async |lane: lane::Lane| {
+            lane.ask(
+                Origin::Window,
+                request::Customer {
+                    customer: CUSTOMER.into(),
+                },
+            )
+            .await
+            .ok()
+        };
         let profile = self.register(SECOND)?.run_in_process(look_up).await;
         let points = profile.flatten().map(|profile| profile.points);
         self.expect(points == Some(POINTS), points, "all points should be shown");

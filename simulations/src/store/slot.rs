@@ -215,7 +215,7 @@ impl SimProcess {
     }
 
     pub async fn create_invitation(&self) -> Result<InvitationCode, ProposeFailure> {
-        self.run_in_process(async move |lane: Lane| lane.decisions.invite(None).await)
+        self.run_in_process(async move |lane: Lane| lane.decisions.open_invitation(None).await)
             .await
             .unwrap_or(Err(ProposeFailure::NoQuorum))
     }

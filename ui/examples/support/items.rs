@@ -47,19 +47,19 @@ impl FakeLaneState {
 
     pub(super) fn run_item_query(&mut self, query: Query) -> Result<QueryReply, Refusal> {
         Ok(match query {
-            Query::Items { text } => self.search(&text, false),
+            Query::Items { text } => QueryReply::Items(self.search(&text, false)),
             Query::Products { text } => {
                 let found = self.find(&text, false);
                 let found = api::group_variants(&found, &text, &|item| self.to_match(item));
-                QueryReply::Items(found)
+                QueryReply::Products(found)
             }
-            Query::Variants(choice) => {
+            Query::Variants { choice } => {
                 let mut items = self.store.items.clone();
                 items.retain(|item| item.product() == Some(&choice.product));
                 let found = choice.next_entries(&items, &|_| Some(2000), &|it| self.to_match(it));
-                QueryReply::Items(found)
+                QueryReply::Variants(found)
             }
-            Query::CatalogItems { text } => self.search(&text, true),
+            Query::CatalogItems { text } => QueryReply::CatalogItems(self.search(&text, true)),
             Query::Item { code } => self.item_details(&code)?,
             Query::UnknownCodes => {
                 let sold = self

@@ -487,7 +487,7 @@ impl FakeLaneState {
         self.trouble = None;
         self.waiting_for.clear();
         self.warnings.clear();
-        Ok(QueryReply::Continued)
+        Ok(QueryReply::ContinueWithoutLanes(Vec::new()))
     }
 
     /// Executes, refuses or defers a command.
@@ -542,7 +542,7 @@ impl FakeLaneState {
         let refused = |refusal| LaneProblem::from_refusal(refusal, language);
 
         Ok(match query {
-            Query::Admin(request) => QueryReply::Admin(self.administer(*request)),
+            Query::Admin { request } => QueryReply::Admin(self.administer(*request)),
             Query::Customers { text } => {
                 let eva = "eva lind 900017 5550123".contains(&text.to_lowercase());
                 let mut found = eva_lind();
@@ -569,9 +569,9 @@ impl FakeLaneState {
                 let sold = SoldReceipt::new(found.clone());
                 QueryReply::Receipt(Box::new(ReceiptLookup::from(&sold)))
             }
-            Query::Receipts(search) => self.search_receipts(&search),
+            Query::Receipts { search } => self.search_receipts(&search),
             Query::SuspendedSales => QueryReply::SuspendedSales(self.suspended_sales.clone()),
-            Query::OpenSales => QueryReply::SuspendedSales(
+            Query::OpenSales => QueryReply::OpenSales(
                 self.suspended_sales
                     .iter()
                     .map(as_open_on_dead_lane)
@@ -580,7 +580,7 @@ impl FakeLaneState {
             ),
             Query::GiftCard { number } if number == GIFT_CARD => {
                 let balance = usd("25.00");
-                QueryReply::GiftCard { number, balance }
+                QueryReply::GiftCard(balance)
             }
             Query::GiftCard { number } => {
                 return Err(refused(Refusal::UnknownGiftCard {
@@ -602,25 +602,22 @@ impl FakeLaneState {
             },
             Query::StoreSales { .. } => QueryReply::StoreSales(self.store_sales().into()),
             Query::EndOfDay => QueryReply::EndOfDay(self.end_of_day().into()),
-            Query::PrintReport { .. } | Query::Print { .. } | Query::PrintRecoveryKey => {
-                QueryReply::Printing
-            }
+            Query::PrintReport { .. } => QueryReply::PrintReport(1),
+            Query::Print { .. } => QueryReply::Print(1),
+            Query::PrintRecoveryKey => QueryReply::PrintRecoveryKey(()),
             Query::AccessChanges { .. } => QueryReply::AccessChanges(Vec::new()),
 
-            Query::Email { to, .. } => QueryReply::Emailing(to),
+            Query::Email { to, .. } => QueryReply::Email(to),
             Query::RedirectPrintJobs => {
-                QueryReply::Redirected("All documents will print at Lane 2.".to_owned())
+                QueryReply::RedirectPrintJobs("All documents will print at Lane 2.".to_owned())
             }
             Query::Devices { request } => {
                 QueryReply::Devices(devices::handle(&mut self.devices, request, language)?)
             }
             Query::BackOffice { request } => back_office::reply(request),
             Query::Backup { request } => backup::reply(request),
-            Query::Enroll { .. } => QueryReply::Enrolled(String::new()),
-            Query::Invite => QueryReply::Invited {
-                code: setup::JOIN_CODE.to_owned(),
-                valid_minutes: 10,
-            },
+            Query::Enroll { .. } => QueryReply::Enroll(String::new()),
+            Query::Invite => QueryReply::Invite((setup::JOIN_CODE.to_owned(), 10)),
             Query::ContinueWithoutLanes { employee, pin } => {
                 self.continue_as(&employee, &pin.0).map_err(refused)?
             }
@@ -664,9 +661,9 @@ impl FakeLaneState {
         }
     }
 
-    fn search(&self, text: &str, with_archived: bool) -> QueryReply {
+    fn search(&self, text: &str, with_archived: bool) -> Vec<api::ItemMatch> {
         let found = self.find(text, with_archived);
-        QueryReply::Items(found.iter().map(|item| self.to_match(item)).collect())
+        found.iter().map(|item| self.to_match(item)).collect()
     }
 
     fn find(&self, text: &str, with_archived: bool) -> Vec<Item> {

@@ -1,6 +1,6 @@
 //! The fake lane's replies for setup.
 
-use api::{MachineRequest, Query, QueryReply, SetupFault, WifiFault, WifiNetwork, WifiSecurity};
+use api::{Query, QueryReply, SetupFault, WifiFault, WifiNetwork, WifiSecurity};
 
 use super::FakeLaneState;
 
@@ -15,10 +15,10 @@ impl FakeLaneState {
             Query::MachineTimeZone => {
                 QueryReply::MachineTimeZone(Some("America/Chicago".to_owned()))
             }
-            Query::SetUp(new) if new.name == UNSAVABLE_NAME => {
-                QueryReply::SetupFailed(SetupFault::NotSaved)
+            Query::SetUp { store: new } if new.name == UNSAVABLE_NAME => {
+                QueryReply::SetUp(Err(SetupFault::NotSaved))
             }
-            Query::SetUp(new) => {
+            Query::SetUp { store: new } => {
                 self.is_new = false;
                 self.set_language(new.language);
                 let owner = self
@@ -28,28 +28,30 @@ impl FakeLaneState {
                     .find(|one| one.id.0 == "401");
                 owner.expect("the fake store has a manager").pin_hash = new.pin.0.clone();
                 self.new_store = Some(*new);
-                QueryReply::SetUp {
+                QueryReply::SetUp(Ok(Some(api::NewOwner {
                     employee: "401".into(),
                     recovery_key: Some(super::backup::key()),
-                }
+                })))
             }
             Query::Join { code, .. } if code == JOIN_CODE => {
                 self.is_new = false;
-                QueryReply::Joined
+                QueryReply::Join(Ok(()))
             }
-            Query::Join { .. } => QueryReply::SetupFailed(SetupFault::JoinCode),
-            Query::Restore(_) => QueryReply::Restored(Err(api::RestoreFault::NotFound)),
-            Query::RestoreStatus => QueryReply::RestoreStatus {
+            Query::Join { .. } => QueryReply::Join(Err(SetupFault::JoinCode)),
+            Query::Restore { .. } => QueryReply::Restore(Err(api::RestoreFault::NotFound)),
+            Query::RestoreStatus => QueryReply::RestoreStatus(api::RestoreProgress {
                 drives: vec!["/media/KINGSTON".to_owned()],
                 percent_done: 0,
-            },
-            Query::Machine(MachineRequest::ConnectWifi(_, password)) if password.0 != "secret" => {
-                QueryReply::Wifi(Err(WifiFault::Password))
-            }
-            Query::Machine(request) => QueryReply::Wifi(Ok(vec![WifiNetwork {
+            }),
+            Query::Wifi {
+                connect: Some((_, password)),
+            } if password.0 != "secret" => QueryReply::Wifi(Err(WifiFault::Password)),
+            Query::Rejoin { .. } => QueryReply::Rejoin(Ok(())),
+            Query::SetDataAside => QueryReply::SetDataAside(Ok(())),
+            Query::Wifi { connect } => QueryReply::Wifi(Ok(vec![WifiNetwork {
                 name: "Shop".to_owned(),
                 security: WifiSecurity::Wpa,
-                is_connected: request != MachineRequest::ListWifi,
+                is_connected: connect.is_some(),
             }])),
             other => panic!("the window never sends {}", other.name()),
         }

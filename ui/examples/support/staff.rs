@@ -158,10 +158,14 @@ impl FakeLaneState {
         }
         self.peer_approval_requests
             .retain(|request| request.id != id);
+        let output = api::CommandOutput {
+            seq: 0,
+            events: Vec::new(),
+        };
         Ok(if approves {
-            QueryReply::Approved
+            QueryReply::Approve(output)
         } else {
-            QueryReply::Declined
+            QueryReply::Decline(output)
         })
     }
 
@@ -179,7 +183,7 @@ impl FakeLaneState {
                 )?;
                 let asked = Box::new(open.request.clone());
                 self.staff().request = Some(open);
-                QueryReply::ApprovalRequested(asked)
+                QueryReply::AskApproval(asked)
             }
             Query::Approve { id, employee, pin } => {
                 self.answer_request(&id, &employee, &pin, true)?
@@ -196,9 +200,9 @@ impl FakeLaneState {
                 {
                     self.staff().close_request(ApprovalOutcome::Withdrawn);
                 }
-                QueryReply::Acknowledged
+                QueryReply::WithdrawApproval(())
             }
-            Query::Activity => QueryReply::Acknowledged,
+            Query::Activity => QueryReply::Activity(()),
             Query::Employees => {
                 let all = self.staff().employees.iter().cloned();
                 QueryReply::Employees(all.map(EmployeeSummary::from).collect())
@@ -209,7 +213,7 @@ impl FakeLaneState {
                 let all = self.staff().employees.iter_mut();
                 all.filter(|one| one.id == employee)
                     .for_each(|one| one.pin_hash.clone_from(&pin.0));
-                QueryReply::Acknowledged
+                QueryReply::RecoverPin(())
             }
             other => self.setup_reply(other),
         })

@@ -93,13 +93,7 @@ impl Sheet for AddRegisterSheet {
         match event {
             SheetEvent::Opened | SheetEvent::Pressed(NEW_CODE) => self.request_code(cx),
             SheetEvent::Pressed(DONE) => cx.close(),
-            SheetEvent::Reply(
-                _,
-                QueryReply::Invited {
-                    code,
-                    valid_minutes,
-                },
-            ) => {
+            SheetEvent::Reply(_, QueryReply::Invite((code, valid_minutes))) => {
                 cx.set_timer(u64::from(valid_minutes) * 60_000);
                 self.stage = Stage::Inviting {
                     code,

@@ -132,7 +132,12 @@ impl EmployeeSheet {
             pin,
         };
         let request = AdminRequest::new(AdminCommand::SaveEmployee(edit));
-        cx.request("save", Query::Admin(Box::new(request)));
+        cx.request(
+            "save",
+            Query::Admin {
+                request: Box::new(request),
+            },
+        );
     }
 }
 

@@ -61,7 +61,7 @@ impl Sheet for EnrollmentSheet {
                 let code = cx.text(CODE).to_owned();
                 cx.request(CONNECT, Query::Enroll { code });
             }
-            SheetEvent::Reply(_, QueryReply::Enrolled(_)) => {
+            SheetEvent::Reply(_, QueryReply::Enroll(_)) => {
                 self.is_enrolled = true;
                 cx.set_unsaved(false);
                 cx.clear_banner();

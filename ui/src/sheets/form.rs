@@ -178,7 +178,12 @@ impl Sheet for FormSheet {
                     cx.focus(&pin.id);
                 }
             }
-            SheetEvent::Reply(_, QueryReply::SetupFailed(fault)) => {
+            SheetEvent::Reply(
+                _,
+                QueryReply::Join(Err(fault))
+                | QueryReply::Rejoin(Err(fault))
+                | QueryReply::SetDataAside(Err(fault)),
+            ) => {
                 super::store_fields::show_fault(cx, fault);
             }
             SheetEvent::Done(..) | SheetEvent::Reply(..) => {

@@ -153,7 +153,12 @@ impl ItemEditor {
             is_confirmed,
             ..AdminRequest::new(command)
         };
-        cx.request(SAVE, Query::Admin(Box::new(request)));
+        cx.request(
+            SAVE,
+            Query::Admin {
+                request: Box::new(request),
+            },
+        );
     }
 
     fn changed_fields(&self, price: UnitPrice, values: &FieldValues) -> ItemFields {

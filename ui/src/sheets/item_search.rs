@@ -104,7 +104,10 @@ impl ItemFinder {
                 self.picks_first = self.is_waiting;
                 (!self.is_waiting).then(|| self.first_or(text))
             }
-            SheetEvent::Reply(SEARCH, QueryReply::Items(found)) => {
+            SheetEvent::Reply(
+                SEARCH,
+                QueryReply::Items(found) | QueryReply::CatalogItems(found),
+            ) => {
                 self.found = found.clone();
                 self.is_waiting = false;
                 self.picks_first.then(|| self.first_or(text))

@@ -55,7 +55,12 @@ impl ReceiptsSheet {
 
     fn request_step(&mut self, cx: &mut SheetContext<'_>) {
         self.steps += 1;
-        cx.query(SEARCH, Query::Receipts(self.search.clone()));
+        cx.query(
+            SEARCH,
+            Query::Receipts {
+                search: self.search.clone(),
+            },
+        );
     }
 
     fn add_results(&mut self, found: ReceiptList, cx: &mut SheetContext<'_>) {
@@ -245,7 +250,7 @@ impl Sheet for ReceiptsSheet {
             SheetEvent::Pressed(button) => self.act(button, cx),
             SheetEvent::Reply(_, QueryReply::Receipts(found)) => self.add_results(found, cx),
             SheetEvent::Reply(_, QueryReply::Receipt(found)) => self.selected = Some(found),
-            SheetEvent::Reply(_, QueryReply::Printing) => cx.inform("notice-printing"),
+            SheetEvent::Reply(_, QueryReply::Print(_)) => cx.inform("notice-printing"),
             SheetEvent::Failed(SEARCH, _) => self.steps = 0,
             SheetEvent::Failed(PREVIEW, _) => self.selected = None,
             _ => {}

@@ -92,7 +92,7 @@ pub(super) fn rejoin_form(model: &Model) -> FormSheet {
         let code = values.string(CODE);
         let language = model.language();
         Submission::Query(match model.start_fault {
-            Some(_) => Query::Machine(api::MachineRequest::Rejoin { code, language }),
+            Some(_) => Query::Rejoin { code, language },
             // The register keeps its name.
             None => Query::Join {
                 code,
@@ -152,7 +152,7 @@ impl Sheet for RegistersSheet {
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
         match event {
             SheetEvent::Opened | SheetEvent::Timer => cx.query("sales", Query::OpenSales),
-            SheetEvent::Reply(_, QueryReply::SuspendedSales(sales)) => {
+            SheetEvent::Reply(_, QueryReply::OpenSales(sales)) => {
                 self.open_sales = sales;
                 cx.set_timer(REFRESH_MS);
             }

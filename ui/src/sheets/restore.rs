@@ -100,7 +100,12 @@ impl RestoreSheet {
         };
         self.percent_done = Some(0);
         cx.clear_banner();
-        cx.request(RESTORE, Query::Restore(Box::new(request)));
+        cx.request(
+            RESTORE,
+            Query::Restore {
+                request: Box::new(request),
+            },
+        );
     }
 
     fn show_fault(&mut self, fault: RestoreFault, cx: &mut SheetContext<'_>) {
@@ -192,21 +197,19 @@ impl Sheet for RestoreSheet {
                 cx.model.setup_locale = None;
                 cx.close_all();
             }
-            SheetEvent::Reply(
-                _,
-                QueryReply::RestoreStatus {
+            SheetEvent::Reply(_, QueryReply::RestoreStatus(progress)) => {
+                let api::RestoreProgress {
                     drives,
                     percent_done,
-                },
-            ) => {
+                } = progress;
                 if !drives.iter().any(|drive| drive == cx.text(DRIVE)) {
                     cx.set(DRIVE, drives.first().cloned().unwrap_or_default());
                 }
                 self.drives = drives;
                 self.percent_done = self.percent_done.and(Some(percent_done));
             }
-            SheetEvent::Reply(_, QueryReply::Restored(Ok(summary))) => self.summary = Some(summary),
-            SheetEvent::Reply(_, QueryReply::Restored(Err(fault))) => self.show_fault(fault, cx),
+            SheetEvent::Reply(_, QueryReply::Restore(Ok(summary))) => self.summary = Some(summary),
+            SheetEvent::Reply(_, QueryReply::Restore(Err(fault))) => self.show_fault(fault, cx),
             SheetEvent::Failed(RESTORE, _) => self.percent_done = None,
             _ => {}
         }

@@ -164,7 +164,12 @@ impl SetupSheet {
             Step::Owner => self.advance(cx, Step::Items),
             Step::Items => {
                 if let Some(new) = self.new_store(cx) {
-                    self.request(cx, Query::SetUp(Box::new(new)));
+                    self.request(
+                        cx,
+                        Query::SetUp {
+                            store: Box::new(new),
+                        },
+                    );
                 }
             }
             Step::Devices => self.step = Step::RecoveryKey,
@@ -232,15 +237,13 @@ impl SetupSheet {
                     self.apply_country(cx);
                 }
             }
-            QueryReply::SetUp {
-                employee,
-                recovery_key,
-            } => {
-                self.recovery_key = recovery_key;
+            QueryReply::SetUp(Ok(Some(owner))) => {
+                self.recovery_key = owner.recovery_key;
                 self.step = Step::Devices;
                 self.is_waiting = false;
                 cx.model.setup_locale = None;
 
+                let employee = owner.employee;
                 let pin = Pin(cx.text(PIN).to_owned());
                 cx.set(PIN, "");
                 cx.set(PIN_AGAIN, "");
@@ -249,11 +252,11 @@ impl SetupSheet {
                     Command::Session(SessionCommand::SignIn { employee, pin }),
                 );
             }
-            QueryReply::Joined => {
+            QueryReply::SetUp(Ok(None)) | QueryReply::Join(Ok(())) => {
                 cx.model.setup_locale = None;
                 cx.close();
             }
-            QueryReply::SetupFailed(fault) => {
+            QueryReply::SetUp(Err(fault)) | QueryReply::Join(Err(fault)) => {
                 self.is_waiting = false;
                 self.step = step_of(fault).unwrap_or(self.step);
                 fields::show_fault(cx, fault);

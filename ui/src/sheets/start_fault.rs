@@ -1,6 +1,6 @@
 //! Explains why the lane cannot start, and offers the remedies. Nobody can sign in, so none of them needs a PIN.
 
-use api::{MachineRequest, Query, StartFault};
+use api::{Query, StartFault};
 use lucide_icons::Icon;
 
 use super::form::{FormSheet, Submission};
@@ -69,7 +69,7 @@ impl Sheet for StartFaultSheet {
 fn start_over_form(model: &Model) -> FormSheet {
     let build = |_: &Model, values: &FieldValues| {
         if values.is_on(CONFIRMED) {
-            return Submission::Query(Query::Machine(MachineRequest::SetDataAside));
+            return Submission::Query(Query::SetDataAside);
         }
 
         Submission::Invalid(CONFIRMED, "start-over-unconfirmed")

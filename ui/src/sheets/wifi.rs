@@ -1,6 +1,6 @@
 //! Chooses the register's Wi-Fi network.
 
-use api::{DeviceSecret, MachineRequest, Query, QueryReply, WifiFault, WifiNetwork, WifiSecurity};
+use api::{DeviceSecret, Query, QueryReply, WifiFault, WifiNetwork, WifiSecurity};
 
 use crate::sheet::{
     FieldValues, Page, PageTable, Sheet, SheetContext, SheetEvent, TableCell, TableRow, Tone,
@@ -63,7 +63,7 @@ impl Sheet for WifiSheet {
         match event {
             SheetEvent::Opened | SheetEvent::Pressed(SEARCH) => {
                 self.chosen = None;
-                cx.request(SEARCH, Query::Machine(MachineRequest::ListWifi));
+                cx.request(SEARCH, Query::Wifi { connect: None });
             }
             SheetEvent::Picked(id) => {
                 self.chosen = self
@@ -77,10 +77,8 @@ impl Sheet for WifiSheet {
             }
             SheetEvent::Pressed(CONNECT) if let Some(network) = self.chosen.clone() => {
                 let password = DeviceSecret(cx.values().raw(PASSWORD).to_owned());
-                cx.request(
-                    CONNECT,
-                    Query::Machine(MachineRequest::ConnectWifi(network, password)),
-                );
+                let connect = Some((network, password));
+                cx.request(CONNECT, Query::Wifi { connect });
             }
             SheetEvent::Reply(_, QueryReply::Wifi(Ok(networks))) => {
                 self.networks = Some(networks);

@@ -280,12 +280,12 @@ pub(super) fn handle_reply(
         pending.filter(|pending| pending.ticket == Some(ticket)),
         reply,
     ) {
-        (Some(pending), Ok(QueryReply::ApprovalRequested(request))) => {
+        (Some(pending), Ok(QueryReply::AskApproval(request))) => {
             pending.ticket = None;
             pending.request = Some(request.as_ref().clone());
         }
         // The cashier withdrew the request before its id was known.
-        (None, Ok(QueryReply::ApprovalRequested(request))) => {
+        (None, Ok(QueryReply::AskApproval(request))) => {
             let id = request.id.clone();
             model.send_query(Query::WithdrawApproval { id });
         }
@@ -322,7 +322,7 @@ fn handle_failed_request(model: &mut Model, ticket: RequestId, problem: &LanePro
 
 fn handle_answer_reply(model: &mut Model, reply: &Result<QueryReply, LaneProblem>) {
     let id = match reply {
-        Ok(QueryReply::Declined) => "approval-you-declined",
+        Ok(QueryReply::Decline(_)) => "approval-you-declined",
         Ok(_) => "approval-you-approved",
         Err(problem) => return model.show_problem(problem),
     };

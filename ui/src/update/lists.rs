@@ -158,7 +158,7 @@ pub(super) fn open_variants(
         purpose,
         quantity,
     };
-    open_list(model, kind, Query::Variants(choice));
+    open_list(model, kind, Query::Variants { choice });
 }
 
 /// Lists the suspended sales of all lanes. If there is only one, it is resumed immediately.

@@ -105,7 +105,7 @@ pub(super) fn finish_lookup(model: &mut Model, reply: Result<QueryReply, LanePro
 
     let selected = model.name_match.take().map_or(0, |(_, index)| index);
     match reply {
-        Ok(QueryReply::Items(ref found)) if let Some(item) = found.get(selected) => {
+        Ok(QueryReply::Products(ref found)) if let Some(item) = found.get(selected) => {
             let quantity = model.name_quantity.take();
             match item.variants.clone() {
                 Some(choice) => {
@@ -117,9 +117,7 @@ pub(super) fn finish_lookup(model: &mut Model, reply: Result<QueryReply, LanePro
                 }
             }
         }
-        Ok(QueryReply::GiftCard { balance, .. })
-            if model.lines().is_empty() || balance.is_zero() =>
-        {
+        Ok(QueryReply::GiftCard(balance)) if model.lines().is_empty() || balance.is_zero() => {
             let card = BearerCode::from(scan.code).to_string();
             model.show_info(
                 &t!(
@@ -131,7 +129,7 @@ pub(super) fn finish_lookup(model: &mut Model, reply: Result<QueryReply, LanePro
                 "",
             );
         }
-        Ok(QueryReply::GiftCard { .. }) => {
+        Ok(QueryReply::GiftCard(_)) => {
             tender_form::open(model, PaymentMethod::GiftCard { number: scan.code }, None);
             model.play_sound(Sound::Prompt);
         }

@@ -44,10 +44,14 @@ pub(super) fn apply_reply(
                 model.show_problem(&problem);
             }
         }
-        Ok(QueryReply::Items(found)) => fill_list(model, ticket, found, item_row),
+        Ok(QueryReply::Products(found) | QueryReply::Variants(found)) => {
+            fill_list(model, ticket, found, item_row)
+        }
         Ok(QueryReply::Tiles(tiles)) => model.tiles = tiles,
         Ok(QueryReply::Customers(found)) => fill_list(model, ticket, found, customer_row),
-        Ok(QueryReply::SuspendedSales(found)) if found.is_empty() => {
+        Ok(QueryReply::SuspendedSales(found) | QueryReply::OpenSales(found))
+            if found.is_empty() =>
+        {
             let id = match model.list() {
                 Some(list) if list.kind == ListKind::OpenSales => "notice-no-open-sales",
                 _ => "notice-no-held-sales",
@@ -55,7 +59,7 @@ pub(super) fn apply_reply(
             close_list(model, ticket);
             model.inform(id);
         }
-        Ok(QueryReply::SuspendedSales(found)) => {
+        Ok(QueryReply::SuspendedSales(found) | QueryReply::OpenSales(found)) => {
             fill_list(model, ticket, found, suspended_sale_row)
         }
         Ok(QueryReply::Purchases(found)) => fill_list(model, ticket, found, purchase_row),
@@ -69,10 +73,12 @@ pub(super) fn apply_reply(
         Ok(QueryReply::Customer(known)) => model.customer = Some(known),
         Ok(QueryReply::Receipt(found)) if is_awaited => super::returns::open(model, *found),
         Ok(QueryReply::Price(check)) if is_awaited => show_price_check(model, &check),
-        Ok(QueryReply::Printing) => {
+        Ok(QueryReply::Print(_) | QueryReply::PrintReport(_)) => {
             model.show_info(model.localize("notice-printing"), "notice-printing-hint")
         }
-        Ok(QueryReply::Redirected(where_to)) => model.notify(NoticeKind::Info, &where_to, ""),
+        Ok(QueryReply::RedirectPrintJobs(where_to)) => {
+            model.notify(NoticeKind::Info, &where_to, "")
+        }
         Ok(_) => {}
     }
 }

@@ -48,7 +48,7 @@ pub(super) fn apply_reply(model: &mut Model, reply: Result<QueryReply, LaneProbl
     let before = offered(model);
     let state = &mut model.takeover;
     state.ticket = None;
-    let Ok(QueryReply::SuspendedSales(sales)) = reply else {
+    let Ok(QueryReply::OpenSales(sales)) = reply else {
         state.queried_for = None;
         return;
     };

@@ -108,7 +108,7 @@ impl Sheet for TenderSheet {
             }
             SheetEvent::Changed(NUMBER) => self.balance = None,
             SheetEvent::Entered(NUMBER) => self.request_balance(cx),
-            SheetEvent::Reply(_, QueryReply::GiftCard { balance, .. }) => {
+            SheetEvent::Reply(_, QueryReply::GiftCard(balance)) => {
                 self.balance = Some(balance);
             }
             SheetEvent::Pressed(_) => {

@@ -1,6 +1,6 @@
 //! The store's open exceptions, and a manager's decisions.
 
-use api::Query;
+use api::request;
 use ledger::{ExceptionKind, ExceptionRecord};
 use office::pages::attention::{AttentionHost, AttentionItem, resolutions};
 use office::{Cx, Icon, OfficeError, OfficeResult, SavedChange, t};
@@ -42,11 +42,11 @@ impl LaneOffice {
         id: &str,
         decision: Option<&str>,
     ) -> OfficeResult<SavedChange> {
-        let call = Query::Review {
+        let call = request::Review {
             id: id.to_owned(),
             decision: decision.map(str::to_owned),
         };
-        self.call(cx, call)?;
+        self.submit_form(cx, call)?;
         Ok(SavedChange {
             id: Some(format!("review:{id}")),
             status: String::new(),
@@ -89,12 +89,12 @@ impl AttentionHost for LaneOffice {
         let open = self.attention(cx)?.into_iter().find(|it| it.id == id);
         let open = open.ok_or_else(|| cx.invalid("attention-settled"))?;
         let chosen = open.decisions.into_iter().find(|it| it.0 == decision);
-        let call = Query::Settle {
+        let call = request::Settle {
             number,
             decision: chosen.ok_or(OfficeError::NotFound)?.1,
             accept_published: decision == "theirs",
         };
-        self.call(cx, call)?;
+        self.submit_form(cx, call)?;
         Ok(SavedChange::default())
     }
 }

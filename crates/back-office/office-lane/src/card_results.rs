@@ -1,12 +1,12 @@
 //! Imports the acquirer's report, for the results of offline card payments.
 
-use api::{Query, QueryReply};
+use api::request;
 use maud::html;
-use office::form::{self, field};
+use office::form::field;
 use office::widgets::Tint;
-use office::{Cx, OfficeResult, PageResult, PageRoute, Permit, t};
+use office::{Cx, OfficeResult, PageResult, PageRoute, Permit, form, t};
 
-use crate::{lane_office, unexpected_reply};
+use crate::lane_office;
 
 const PATH: &str = "/accounting/cards";
 const RESULTS_PER_QUERY: usize = 1000;
@@ -27,11 +27,8 @@ fn import(cx: &Cx) -> OfficeResult<Option<u64>> {
 
     let mut count = 0;
     for part in results.chunks(RESULTS_PER_QUERY) {
-        let query = Query::CardResults(part.to_vec());
-        match lane_office(cx).call(cx, query)? {
-            QueryReply::CardResults(new) => count += new,
-            _ => return Err(unexpected_reply()),
-        }
+        let results = part.to_vec();
+        count += lane_office(cx).ask(cx, request::CardResults { results })?;
     }
     Ok(Some(count))
 }

@@ -1,6 +1,6 @@
 //! Saves and undoes changes to reference data, and lists the recent ones.
 
-use api::{AdminReply, QueryReply};
+use api::{ChangeReply, Request};
 use catalog::Record;
 use itertools::{Itertools, chain};
 use ledger::ReplacedRecord;
@@ -28,16 +28,21 @@ pub(crate) fn author_name(records: &SiteRecords, author: &str) -> String {
 }
 
 impl LaneOffice {
-    /// Says how far a change has spread, or why it was not made.
-    pub(crate) fn saved(&self, cx: &Cx, reply: QueryReply) -> OfficeResult<SavedChange> {
-        let progress = match reply {
-            QueryReply::Changed(progress) => progress,
-            QueryReply::Admin(AdminReply::Question(all)) => return Err(OfficeError::Question(all)),
-            QueryReply::Admin(AdminReply::Refusal(why)) => return Err(OfficeError::Refused(why)),
-            QueryReply::Acknowledged => {
+    /// Makes a change, and says how far it has spread. See [`LaneOffice::ask_approved`].
+    pub(crate) fn change(
+        &self,
+        cx: &Cx,
+        request: impl Request<Reply = ChangeReply>,
+        summary: String,
+        asks_pin: bool,
+    ) -> OfficeResult<SavedChange> {
+        let progress = match self.ask_approved(cx, request, summary, asks_pin)? {
+            Some(ChangeReply::Changed(progress)) => progress,
+            Some(ChangeReply::Question(all)) => return Err(OfficeError::Question(all)),
+            Some(ChangeReply::Refusal(why)) => return Err(OfficeError::Refused(why)),
+            Some(ChangeReply::NothingToUndo) | None => {
                 return Err(cx.invalid("changes-nothing-left"));
             }
-            _ => return Err(crate::unexpected_reply()),
         };
 
         let lanes = self.view().map(|view| {

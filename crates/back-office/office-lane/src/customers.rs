@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::{CustomerCall, Query, QueryReply};
+use api::request;
 use catalog::{Customer, CustomerField, CustomerId};
 use ledger::CustomerRecord;
 use model::BearerCode;
@@ -22,13 +22,12 @@ impl CustomerHost for LaneOffice {
     }
 
     fn audit_customers(&self, cx: &Cx, customers: Vec<CustomerId>) -> OfficeResult<()> {
-        self.call(cx, Query::CustomerDesk(CustomerCall::View(customers)))
-            .map(drop)
+        self.ask(cx, request::ViewCustomers { customers })
     }
 
     fn customer_file(&self, cx: &Cx, id: &CustomerId) -> OfficeResult<Option<CustomerFile>> {
-        let query = Query::CustomerDesk(CustomerCall::Profile(id.clone()));
-        let QueryReply::CustomerFile(profile, numbers) = self.call(cx, query)? else {
+        let customer = id.clone();
+        let Some((profile, numbers)) = self.ask(cx, request::CustomerFile { customer })? else {
             return Ok(None);
         };
         let mut customer = Customer::new(profile.found.customer);
@@ -39,7 +38,7 @@ impl CustomerHost for LaneOffice {
         }
         Ok(Some(CustomerFile {
             customer,
-            numbers: numbers.into_iter().map(CustomerId).collect(),
+            numbers,
             receipts: profile.receipts,
             spent: profile.spent,
             points: profile.points,
@@ -54,38 +53,38 @@ impl CustomerHost for LaneOffice {
         is_new: bool,
         fields: BTreeMap<CustomerField, String>,
     ) -> OfficeResult<()> {
-        let call = CustomerCall::Save {
+        let call = request::SaveCustomer {
             customer: id.clone(),
             is_new,
             fields,
         };
-        self.call(cx, Query::CustomerDesk(call)).map(drop)
+        self.submit_form(cx, call)
     }
 
     fn merge_customers(&self, cx: &Cx, from: &CustomerId, into: &CustomerId) -> OfficeResult<()> {
-        let call = CustomerCall::Merge {
+        let call = request::MergeCustomers {
             from: from.clone(),
             into: into.clone(),
         };
-        self.call(cx, Query::CustomerDesk(call)).map(drop)
+        self.submit_form(cx, call)
     }
 
     fn erase_customer(&self, cx: &Cx, id: &CustomerId, summary: String) -> OfficeResult<()> {
         let customer = id.clone();
-        let query = Query::CustomerDesk(CustomerCall::Erase { customer });
-        self.call_approved(cx, query, summary, false).map(drop)
+        let query = request::EraseCustomer { customer };
+        self.ask_approved(cx, query, summary, false).map(drop)
     }
 
     fn authorize_customer_export(&self, cx: &Cx, summary: String) -> OfficeResult<()> {
-        let query = Query::CustomerDesk(CustomerCall::Export);
-        self.call_approved(cx, query, summary, false).map(drop)
+        let query = request::ExportCustomers {};
+        self.ask_approved(cx, query, summary, false).map(drop)
     }
 
     fn gift_card_balance(&self, cx: &Cx, number: &BearerCode) -> OfficeResult<Option<Money>> {
         let number = number.expose().to_owned();
-        match self.call(cx, Query::GiftCard { number }) {
-            Ok(QueryReply::GiftCard { balance, .. }) => Ok(Some(balance)),
-            Ok(_) | Err(OfficeError::NotFound) => Ok(None),
+        match self.ask(cx, request::GiftCard { number }) {
+            Ok(balance) => Ok(Some(balance)),
+            Err(OfficeError::NotFound) => Ok(None),
             Err(error) => Err(error),
         }
     }

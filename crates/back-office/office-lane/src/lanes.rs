@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::{LaneView, Query, QueryReply};
+use api::{LaneView, Request, request};
 use maud::{Markup, Render, html};
 use model::{BusinessDay, LaneContactState};
 use office::pages::lanes::{LaneOverview, LanesHost};
@@ -51,11 +51,7 @@ fn availability(lane: &api::PeerStatus) -> LaneContactState {
 
 impl LanesHost for LaneOffice {
     fn backups(&self, cx: &Cx) -> OfficeResult<Option<api::BackupStatus>> {
-        let request = api::BackupRequest::Status;
-        match self.call(cx, Query::Backup { request })? {
-            QueryReply::Backup(api::BackupReply::Status(status)) => Ok(Some(status)),
-            _ => Err(crate::unexpected_reply()),
-        }
+        self.ask(cx, request::BackupStatus {}).map(Some)
     }
 
     fn lanes(&self, cx: &Cx) -> OfficeResult<Vec<LaneOverview>> {
@@ -215,12 +211,16 @@ fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<impl Render> {
 }
 
 /// Makes a change to the store's membership, which needs a quorum.
-fn change_members(cx: &Cx, query: Query, summary: String) -> OfficeResult<QueryReply> {
+fn change_members<R: Request>(
+    cx: &Cx,
+    query: R,
+    summary: String,
+) -> OfficeResult<Option<R::Reply>> {
     let office = lane_office(cx);
     if office.view()?.status.mode != api::Mode::Connected {
         return Err(cx.invalid("lanes-needs-quorum"));
     }
-    office.call_approved(cx, query, summary, false)
+    office.ask_approved(cx, query, summary, false)
 }
 
 fn retire(cx: &Cx) -> PageResult {
@@ -229,7 +229,7 @@ fn retire(cx: &Cx) -> PageResult {
         return Err(cx.invalid("lanes-retire-self"));
     }
     let summary = t!(cx, "lanes-retire", number = record.number);
-    let query = Query::Retire { lane: record.lane };
+    let query = request::Retire { lane: record.lane };
     if record.is_member()
         && cx
             .attempt("", change_members(cx, query, summary))?
@@ -264,15 +264,15 @@ fn add_page(cx: &Cx) -> PageResult {
 }
 
 fn add(cx: &Cx) -> PageResult {
-    let invited = change_members(cx, Query::Invite, t!(cx, "lanes-add"));
+    let invited = change_members(cx, request::Invite {}, t!(cx, "lanes-add"));
     let Some(reply) = cx.attempt("", invited)? else {
         return add_page(cx);
     };
-    if let QueryReply::Invited { code, .. } = reply {
+    if let Some((code, valid_minutes)) = reply {
         *lane_office(cx).join_code.lock() = Some(IssuedCode {
             token: cx.viewer.token.clone(),
             code,
-            expires_ms: cx.site.now.unix_ms + u64::from(lane::INVITATION_MINUTES) * 60_000,
+            expires_ms: cx.site.now.unix_ms + u64::from(valid_minutes) * 60_000,
         });
     }
     cx.redirect("/lanes/add?issued=1")

@@ -23,7 +23,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use api::link::LinkKey;
-use api::{LaneProblem, LaneView, Query, QueryReply};
+use api::{LaneProblem, LaneView, Request, request};
 use catalog::Reference;
 use lane::BrowserForm;
 use ledger::{Entry, LaneId, Seq, StoreId, StoreView, TableError};
@@ -87,10 +87,6 @@ fn lane_office(cx: &Cx) -> &LaneOffice {
     cx.host_as()
 }
 
-fn unexpected_reply() -> OfficeError {
-    OfficeError::unavailable("the lane answered a different query")
-}
-
 fn from_problem(cx: &Cx, problem: LaneProblem) -> OfficeError {
     match problem {
         _ if problem.is_unknown_gift_card() => OfficeError::NotFound,
@@ -108,7 +104,9 @@ fn from_problem(cx: &Cx, problem: LaneProblem) -> OfficeError {
         | LaneProblem::Unavailable { message } => {
             OfficeError::Invalid(i18n::without_details(&message))
         }
-        LaneProblem::Internal { message } => OfficeError::Unavailable(message),
+        LaneProblem::Internal { .. } | LaneProblem::Repeated => {
+            OfficeError::unavailable(problem.message())
+        }
         LaneProblem::Unapproved { stop } => access::explain(cx, stop),
     }
 }
@@ -160,29 +158,44 @@ impl LaneOffice {
         Ok(self.link.ask_json(&Message::View, None)?)
     }
 
-    /// Sends a query to the lane in the viewer's name.
-    fn call(&self, cx: &Cx, query: Query) -> OfficeResult<QueryReply> {
-        self.call_approved(cx, query, String::new(), false)
+    /// Sends a request to the lane in the viewer's name.
+    fn ask<R: Request>(&self, cx: &Cx, request: R) -> OfficeResult<R::Reply> {
+        let reply = self.ask_approved(cx, request, String::new(), false)?;
+        reply.ok_or_else(|| {
+            OfficeError::unavailable("a request that is not a form was taken for one")
+        })
     }
 
-    /// Sends a query that a manager approves at a register, after reading `summary`.
-    fn call_approved(
+    /// Sends a form that has no result. Sending it again changes nothing, and also succeeds.
+    fn submit_form(&self, cx: &Cx, request: impl Request<Reply = ()>) -> OfficeResult<()> {
+        self.ask_approved(cx, request, String::new(), false)
+            .map(drop)
+    }
+
+    /// Sends a request that a manager approves at a register, after reading `summary`. Returns `None` if the form
+    /// has already been carried out.
+    fn ask_approved<R: Request>(
         &self,
         cx: &Cx,
-        query: Query,
+        request: R,
         summary: String,
         asks_pin: bool,
-    ) -> OfficeResult<QueryReply> {
+    ) -> OfficeResult<Option<R::Reply>> {
         let form = BrowserForm {
             token: cx.viewer.token.clone(),
             id: cx.form_id(),
             summary,
             asks_pin,
         };
-        let reply: Result<QueryReply, LaneProblem> =
-            self.link.ask_json(&Message::Query(form), Some(&query))?;
 
-        reply.map_err(|problem| from_problem(cx, problem))
+        match self
+            .link
+            .ask_json(&Message::Query(form), Some(&request.into()))?
+        {
+            Ok(reply) => Ok(R::take_reply(reply)),
+            Err(LaneProblem::Repeated) => Ok(None),
+            Err(problem) => Err(from_problem(cx, problem)),
+        }
     }
 }
 
@@ -250,14 +263,15 @@ impl OfficeHost for LaneOffice {
     }
 
     fn submit(&self, cx: &Cx, request: admin::AdminRequest) -> OfficeResult<SavedChange> {
-        self.saved(cx, self.call(cx, Query::Admin(Box::new(request)))?)
+        let request = Box::new(request);
+        self.change(cx, request::SubmitChange { request }, String::new(), false)
     }
 
     fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange> {
         match change.split_once(':') {
             None => {
                 let change = change.to_owned();
-                self.saved(cx, self.call(cx, Query::Undo { change })?)
+                self.change(cx, request::Undo { change }, String::new(), false)
             }
             Some(("review", id)) => self.review(cx, id, None),
             Some(_) => Err(OfficeError::NotFound),

@@ -14,7 +14,7 @@ use api::Query;
 use api::link::{HEADER_BYTES, LinkKey, frame, payload_length};
 use lane::AccessCall;
 use lane::BrowserForm;
-use lane::{Lane, QueryCaller};
+use lane::{Lane, Origin};
 use ledger::{LaneId, Row, Seq, Table, TableError, Tables};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
@@ -197,7 +197,7 @@ fn respond(lane: &Lane, mut office: Connection, runtime: &Handle) -> io::Result<
             }
             Message::Query(form) => {
                 let query = serde_json::from_slice(&office.read()?)?;
-                let reply = runtime.block_on(lane.answer(QueryCaller::Browser(form), query));
+                let reply = runtime.block_on(lane.answer(Origin::Browser(form), query));
                 office.write(&serde_json::to_vec(&reply)?)
             }
         }?;

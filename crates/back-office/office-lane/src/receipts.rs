@@ -1,6 +1,6 @@
 //! Reads receipts from the lane's journals, and has the lane print or email them.
 
-use api::Query;
+use api::request;
 use ledger::{Entry, Seq};
 use model::{LaneId, StoreId};
 use office::pages::receipts::ReceiptHost;
@@ -20,11 +20,11 @@ impl ReceiptHost for LaneOffice {
     }
 
     fn send_receipt(&self, cx: &Cx, receipt: &str, email: Option<&str>) -> OfficeResult<String> {
-        let call = Query::CopyReceipt {
+        let call = request::CopyReceipt {
             receipt: receipt.to_owned(),
             email: email.map(str::to_owned),
         };
-        self.call(cx, call)?;
+        self.submit_form(cx, call)?;
         Ok(match email {
             Some(_) => t!(cx, "receipts-emailing"),
             None => t!(cx, "receipts-printing", number = self.view()?.lane_number),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use api::request;
 use catalog::{BookVersion, Item, ItemId, Record, Reference};
 use ledger::{Entry, Fact, Revision, StoreView, TableError};
 use office::pages::items::ItemHost;
@@ -216,6 +217,6 @@ impl ItemHost for LaneOffice {
     }
 
     fn remove_sample_data(&self, cx: &Cx) -> OfficeResult<()> {
-        self.call(cx, api::Query::RemoveSampleData).map(drop)
+        self.submit_form(cx, request::RemoveSampleData {})
     }
 }

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use admin::{AdminCommand, AdminRequest};
-use api::{EmployeeEdit, Query};
+use api::{EmployeeEdit, request};
 use catalog::EmployeeId;
 use ledger::CredentialHolder;
-use office::pages::staff::{self, StaffHost};
+use office::pages::staff;
+use office::pages::staff::StaffHost;
 use office::{Cx, OfficeResult, PageResult, PageRoute, Permit, SavedChange, t};
 
 use crate::{LaneOffice, lane_office};
@@ -26,11 +27,11 @@ fn change_badge(cx: &Cx) -> PageResult {
         ("staff-ask-badge", "staff-badge-printed")
     };
     let summary = t!(cx, summary, name = employee.name);
-    let query = Query::Badge {
+    let badge = request::PrintBadge {
         employee: employee.id,
         revoke,
     };
-    let saved = office.saved(cx, office.call_approved(cx, query, summary, false)?)?;
+    let saved = office.change(cx, badge, summary, false)?;
     cx.saved(
         &next,
         t!(cx, message, register = office.view()?.lane_name),
@@ -57,7 +58,7 @@ impl StaffHost for LaneOffice {
     ) -> OfficeResult<SavedChange> {
         let mut request = AdminRequest::new(AdminCommand::SaveEmployee(edit));
         request.is_confirmed = cx.is_confirmed();
-        let query = Query::Admin(Box::new(request));
-        self.saved(cx, self.call_approved(cx, query, summary, sets_pin)?)
+        let request = Box::new(request);
+        self.change(cx, request::SubmitChange { request }, summary, sets_pin)
     }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use api::{Query, QueryReply, StockList, StockTaskReply};
+use api::{StockList, StockTaskReply, request};
 use catalog::ItemId;
 use ledger::{Fact, Holder, LaneId, Seq, StockLevel, StoreView};
 use model::{
@@ -233,10 +233,8 @@ impl StockHost for LaneOffice {
     }
 
     fn perform(&self, cx: &Cx, task: StockTask) -> OfficeResult<PerformedTask> {
-        let QueryReply::Stock(reply) = self.call(cx, Query::Stock(Box::new(task)))? else {
-            return Err(crate::unexpected_reply());
-        };
-        match *reply {
+        let task = Box::new(task);
+        match *self.ask(cx, request::Stock { task })? {
             StockTaskReply::Done(undo) => Ok(PerformedTask { undo, sheet: None }),
             StockTaskReply::Started(id) => Ok(PerformedTask {
                 undo: None,

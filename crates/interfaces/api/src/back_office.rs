@@ -1,8 +1,6 @@
 //! The back office's requests, and the register's part in them: pairing browsers and approving their changes.
 
-use std::collections::BTreeMap;
-
-use catalog::{CustomerField, CustomerId};
+use admin::Permit;
 use model::{Pin, StockTask};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -30,6 +28,17 @@ pub enum BackOfficeRequest {
     },
     /// Opens a signed-in browser on this register's screen. Only the window can ask this.
     OpenHere,
+}
+
+impl BackOfficeRequest {
+    pub(crate) fn permit(&self) -> Permit {
+        match self {
+            Self::SetPhoneAccess { .. } | Self::OpenHere => Permit::Manage,
+            Self::Status | Self::LookUp { .. } | Self::Confirm { .. } | Self::Decline { .. } => {
+                Permit::View
+            }
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -74,27 +83,14 @@ pub enum BrowserRequest {
     },
 }
 
-/// Work on customers that happens outside of a sale.
+/// The outcome of a browser's change to reference data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum CustomerCall {
-    /// Journals that these customers are about to be shown.
-    View(Vec<CustomerId>),
-    /// Returns a customer, with the numbers that were merged into it.
-    Profile(CustomerId),
-    /// Gets approval at a register for an export.
-    Export,
-    Save {
-        customer: CustomerId,
-        is_new: bool,
-        fields: BTreeMap<CustomerField, String>,
-    },
-    Merge {
-        from: CustomerId,
-        into: CustomerId,
-    },
-    Erase {
-        customer: CustomerId,
-    },
+pub enum ChangeReply {
+    Changed(ChangeProgress),
+    Question(Vec<admin::Question>),
+    Refusal(admin::AdminRefusal),
+    /// The change has already been undone or overwritten.
+    NothingToUndo,
 }
 
 /// The state of a change that is durable on this lane.

@@ -61,6 +61,9 @@ pub enum LaneProblem {
     /// Nobody has approved a browser's request at a register.
     #[schemars(skip)]
     Unapproved { stop: ApprovalStop },
+    /// A browser sent a form that has already been carried out.
+    #[schemars(skip)]
+    Repeated,
 }
 
 impl LaneProblem {
@@ -119,6 +122,7 @@ impl LaneProblem {
             | LaneProblem::Unavailable { message }
             | LaneProblem::Internal { message } => message,
             LaneProblem::Unapproved { .. } => "nobody has approved the request",
+            LaneProblem::Repeated => "the form has already been carried out",
         }
     }
 }

@@ -16,6 +16,7 @@ mod outages;
 mod query;
 mod receipts;
 mod reports;
+pub mod request;
 mod restore;
 mod setup;
 mod staff;
@@ -29,7 +30,7 @@ pub use address::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 pub use admin::EmployeeEdit;
 pub use back_office::{
     ApprovalStop, BackOfficeReply, BackOfficeRequest, BackOfficeStatus, BrowserRequest,
-    ChangeProgress, CustomerCall, StockTaskReply,
+    ChangeProgress, ChangeReply, StockTaskReply,
 };
 pub use backups::{
     BackupDestination, BackupReply, BackupRequest, BackupStatus, DestinationStatus, RecoveryKeyText,
@@ -45,17 +46,18 @@ pub use lane::{
     CommandOutput, CommandRequest, CommandResult, DemoStep, LanePort, LaneProblem, RequestId,
     Update, WindowRequest,
 };
-pub use machine::{MachineRequest, StartFault, WifiFault, WifiNetwork, WifiSecurity};
+pub use machine::{StartFault, WifiFault, WifiNetwork, WifiSecurity};
 pub use outages::{OutageHistory, OutageRecord};
 pub use query::{
-    CustomerMatch, CustomerProfile, FirstRun, ItemMatch, OpenSaleLocation, PurchaseSummary, Query,
-    QueryReply, ReceiptLookup, ReceiptVariant, ReturnableLine, SuspendedSaleSummary, TenderBalance,
+    CustomerMatch, CustomerProfile, FirstRun, ItemMatch, OpenSaleLocation, PurchaseSummary,
+    ReceiptLookup, ReceiptVariant, ReturnableLine, SuspendedSaleSummary, TenderBalance,
     format_unit_price,
 };
 pub use receipts::{ListedReceipt, ReceiptList, ReceiptSearch};
 pub use reports::{EndOfDayStatus, LaneSales, PrintableReport, StoreSales};
-pub use restore::{RestoreFault, RestoreRequest, RestoreSummary, RestoredJournal};
-pub use setup::{NewStore, SAMPLE_ATTRIBUTE, SetupFault, is_name};
+pub use request::{Access, Query, QueryReply, Request, Sender};
+pub use restore::{RestoreFault, RestoreProgress, RestoreRequest, RestoreSummary, RestoredJournal};
+pub use setup::{NewOwner, NewStore, SAMPLE_ATTRIBUTE, SetupFault, is_name};
 pub use staff::{AccessNotice, EmployeeSummary, IssuedToken};
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus, lane_badge};
 pub use stock::{ListedStock, StockList, StockListKind};

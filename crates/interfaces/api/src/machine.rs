@@ -1,8 +1,6 @@
-//! Requests that the window's own process answers, so that they work while the lane cannot start.
+//! The state of the computer that a register runs on.
 
 use serde::{Deserialize, Serialize};
-
-use crate::DeviceSecret;
 
 /// The reason why a lane cannot start. Each has its own remedy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,20 +15,6 @@ pub enum StartFault {
     Options,
     /// The lane gave no reason: it hangs, keeps crashing or was never started.
     NotResponding,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum MachineRequest {
-    ListWifi,
-    ConnectWifi(WifiNetwork, DeviceSecret),
-    /// Replaces a lane that cannot start with a new lane of its store, and keeps its sales.
-    Rejoin {
-        code: String,
-        language: catalog::Language,
-    },
-    /// Renames the directory of a lane that cannot start, so that setup begins again.
-    SetDataAside,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

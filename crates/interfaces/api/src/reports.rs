@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use admin::Permit;
+use catalog::Permission;
 use model::{BusinessDay, DrawerCountTotals, DrawerKey, LaneDayStatus, Sum, Tally};
 use serde::{Deserialize, Serialize};
 
@@ -52,4 +54,14 @@ pub struct EndOfDayStatus {
     pub unreplicated_receipts: u64,
     /// The number and figures of the Z report, once the lane has closed the day.
     pub z_report: Option<(u64, Tally)>,
+}
+
+impl PrintableReport {
+    /// Returns the permit for reading the report. A closed day of the store also needs the one for Z reports.
+    pub fn permit(&self) -> Permit {
+        Permit::Selling(match self {
+            Self::X | Self::Store(_) => Permission::ReportX,
+            Self::Z(_) => Permission::ReportZ,
+        })
+    }
 }

@@ -62,3 +62,10 @@ pub enum RestoreFault {
     /// The data could not be written. The log has the cause.
     NotSaved,
 }
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestoreProgress {
+    /// The connected drives that hold backups.
+    pub drives: Vec<String>,
+    pub percent_done: u8,
+}

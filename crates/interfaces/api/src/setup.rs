@@ -93,3 +93,11 @@ fn is_text(text: &str) -> bool {
 pub fn is_name(text: &str) -> bool {
     !text.trim().is_empty() && is_text(text)
 }
+
+/// The manager who has just set up a store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewOwner {
+    pub employee: catalog::EmployeeId,
+    /// `None` if this lane has not received the key from its peers yet.
+    pub recovery_key: Option<crate::RecoveryKeyText>,
+}

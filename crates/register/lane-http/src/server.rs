@@ -6,18 +6,6 @@
 //! `GET /v1/openapi.json` returns an OpenAPI description generated from the
 //! routes and their handlers' types.
 
-/// Sends a query to the lane, and takes a value out of the reply that belongs to it.
-macro_rules! ask {
-    ($lane:expr, $caller:expr, $query:expr, $reply:pat => $value:expr) => {
-        match $lane.answer($caller, $query).await? {
-            $reply => $value,
-            _ => {
-                return Err(api::LaneProblem::internal("the lane answered a different query").into())
-            }
-        }
-    };
-}
-
 mod access;
 mod approvals;
 mod backups;
@@ -30,6 +18,7 @@ mod prices;
 mod printer;
 mod receipts;
 mod render;
+mod routing;
 mod stock;
 mod store_day;
 mod tickets;
@@ -42,27 +31,24 @@ use std::time::Duration;
 use admin::Permit;
 use api::{
     CommandOutput, CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneStatus, LaneView,
-    QueryReply,
+    request,
 };
 use axum::body::{Body, Bytes};
 use axum::extract::rejection::JsonRejection;
-use axum::extract::{DefaultBodyLimit, FromRequest, Path, Query, Request, State};
-use axum::handler::Handler;
+use axum::extract::{FromRequest, Path, Query, Request, State};
 use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
-use axum::routing::MethodRouter;
-use axum::{Router, middleware, routing};
+use axum::{Router, middleware};
 use catalog::{ImportKind, Item, Permission};
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use i18n::{Text, missing};
-use lane::QueryCaller::{Register, Verified};
-use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, QueryCaller};
+use lane::{Lane, LaneEvent, Origin};
 use ledger::{DayFigures, ExceptionKind, LaneId, Seq};
 use model::{BusinessDay, MaskCodes, Pin};
-use openapi::{DescribeHandler, DescribeResponse, Operation};
+use openapi::{DescribeResponse, Operation};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -74,6 +60,7 @@ use crate::client::{ImportLine, Invitation};
 use crate::import;
 use crate::import::{ImportError, ImportReport, ImportSource};
 use access::Author;
+use routing::{Requests, Route};
 
 /// The maximum size of a command's request body.
 const COMMAND_BYTES_MAX: usize = 64 * 1024;
@@ -88,13 +75,8 @@ const PROGRESS_MAX: usize = 64;
 const DESCRIPTION_PATH: &str = "/v1/openapi.json";
 static DESCRIPTION: LazyLock<Value> = LazyLock::new(|| description::describe(&routes()));
 
-/// Verifies the number and PIN that a manager has sent in a request's body.
-async fn verify_manager(lane: &Lane, number: &str, pin: Pin) -> Result<QueryCaller, LaneProblem> {
-    let credentials = Authorization::Manager(number.into(), pin);
-    lane.access.authorize(&credentials).await.map(Verified)
-}
-
 type Shared = State<Lane>;
+type Sender = State<Requests>;
 type JsonResult<T> = Result<Json<T>, ApiError>;
 
 /// A JSON body. Unlike axum's, it is written with the codec that [`api::JsonMessage`] has already compiled.
@@ -135,7 +117,8 @@ impl<E: Into<LaneProblem>> From<E> for ApiError {
             LaneProblem::NotFound { .. } => StatusCode::NOT_FOUND,
             LaneProblem::Refused { .. }
             | LaneProblem::Conflict { .. }
-            | LaneProblem::Unapproved { .. } => StatusCode::CONFLICT,
+            | LaneProblem::Unapproved { .. }
+            | LaneProblem::Repeated => StatusCode::CONFLICT,
             LaneProblem::Stopped { .. } | LaneProblem::Unavailable { .. } => {
                 StatusCode::SERVICE_UNAVAILABLE
             }
@@ -152,47 +135,6 @@ fn not_found(lane: &Lane, missing: Text) -> ApiError {
 /// Binds the API to loopback. Port 0 picks any free port.
 pub async fn bind(port: u16) -> std::io::Result<TcpListener> {
     TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await
-}
-
-/// An API endpoint.
-struct Route {
-    /// The HTTP method in lowercase, as OpenAPI spells it.
-    method: &'static str,
-    path: &'static str,
-    /// The summary for the OpenAPI description.
-    summary: &'static str,
-    handler: MethodRouter<Lane>,
-    body_bytes_max: usize,
-    describe: fn(&mut Operation<'_>),
-}
-
-impl Route {
-    fn get<H, T, P>(path: &'static str, summary: &'static str, handler: H) -> Route
-    where
-        H: Handler<T, Lane> + DescribeHandler<P>,
-        T: 'static,
-    {
-        Route {
-            method: "get",
-            path,
-            summary,
-            handler: routing::get(handler),
-            body_bytes_max: COMMAND_BYTES_MAX,
-            describe: H::describe,
-        }
-    }
-
-    fn post<H, T, P>(path: &'static str, summary: &'static str, handler: H) -> Route
-    where
-        H: Handler<T, Lane> + DescribeHandler<P>,
-        T: 'static,
-    {
-        Route {
-            method: "post",
-            handler: routing::post(handler.clone()),
-            ..Route::get::<H, T, P>(path, summary, handler)
-        }
-    }
 }
 
 /// Returns all routes that require the token.
@@ -217,33 +159,38 @@ fn routes() -> Vec<Route> {
 
 fn register_routes() -> Vec<Route> {
     vec![
-        Route::get(
+        Route::get_direct(
             "/v1/view",
+            Permit::Public,
             "Returns everything the window displays, including the effects of all commands \
              that have already received a response.",
             view,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/status",
+            Permit::Public,
             "Returns the status of the lane, its peers and head office.",
             status,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/events",
+            Permit::Public,
             "Streams changes as server-sent events: `event` carries a LaneEvent for each \
              event that becomes durable, `view` carries a LaneView whenever the view \
              changes, and `missed` means that the reader was too slow and must fetch \
              /v1/view again.",
             events,
         ),
-        Route::post(
+        Route::post_direct(
             "/v1/commands",
+            Permit::Public,
             "Executes a command. If the response is lost, resend the command with the same \
              id: it is executed only once and returns the same response.",
             command,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/committed",
+            Permit::Public,
             "Waits until the store has applied the lane's journal up to the given entry, or \
              for ten seconds at most.",
             committed,
@@ -258,19 +205,22 @@ fn store_routes() -> Vec<Route> {
             "Searches for items by description and returns up to 30.",
             search,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/items/{code}",
+            Permit::Public,
             "Looks up an item by GTIN, PLU, store code or item number.",
             item,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/totals",
+            Permit::Public,
             "Returns the committed totals for each lane and business day. Totals by tender \
              are included only if the signed-in employee may read an X report.",
             totals,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/exceptions",
+            Permit::Public,
             "Returns the exceptions that no rule could settle and that need manual review, \
              oldest first.",
             exceptions,
@@ -280,13 +230,15 @@ fn store_routes() -> Vec<Route> {
             "Records a manager's decision on an exception. Only the first decision counts.",
             settle,
         ),
-        Route::post(
+        Route::post_direct(
             "/v1/invitations",
+            Permit::Public,
             "Invites one lane to join the store.",
             invite,
         ),
-        Route::post(
+        Route::post_direct(
             "/v1/lanes/{lane}/retire",
+            Permit::Public,
             "Permanently removes a lane from the store. A manager must confirm this.",
             retire,
         ),
@@ -296,16 +248,15 @@ fn store_routes() -> Vec<Route> {
              status). A manager must confirm this.",
             continue_without_lanes,
         ),
-        Route {
-            body_bytes_max: IMPORT_BYTES_MAX,
-            ..Route::post(
-                "/v1/import",
-                "Imports reference data of up to 256 MiB: a CSV, gzip or .xlsx file, or a \
+        Route::post_direct(
+            "/v1/import",
+            Permit::Public,
+            "Imports reference data of up to 256 MiB: a CSV, gzip or .xlsx file, or a \
                  TOML file of promotions or settings. The response is newline-delimited \
                  JSON, with progress updates followed by the report.",
-                import,
-            )
-        },
+            import,
+        )
+        .with_body_limit(IMPORT_BYTES_MAX),
     ]
 }
 
@@ -315,11 +266,10 @@ pub fn serve(
     lane: Lane,
     token: String,
 ) -> BoxFuture<'static, std::io::Result<()>> {
-    let mut router = Router::new().route("/metrics", routing::get(crate::metrics::scrape));
+    let mut router = Router::new().route("/metrics", axum::routing::get(crate::metrics::scrape));
     for route in routes() {
         tracing::debug!(route.method, route.path, "registered a local API route");
-        let limit = DefaultBodyLimit::max(route.body_bytes_max);
-        router = router.route(route.path, route.handler.layer(limit));
+        router = route.add_to(router, &lane);
     }
 
     let token_hash = blake3::hash(token.as_bytes());
@@ -328,7 +278,7 @@ pub fn serve(
             (lane.clone(), token_hash),
             authorize,
         ))
-        .route(DESCRIPTION_PATH, routing::get(openapi))
+        .route(DESCRIPTION_PATH, axum::routing::get(openapi))
         .layer(middleware::map_response(convert_rejection))
         .with_state(lane);
     let listener = axum::serve::ListenerExt::tap_io(listener, |stream| {
@@ -503,9 +453,8 @@ struct ItemQuery {
     search: String,
 }
 
-async fn search(lane: Shared, Query(query): Query<ItemQuery>) -> JsonResult<Vec<ItemMatch>> {
-    let query = api::Query::Items { text: query.search };
-    ask!(lane, Register, query, QueryReply::Items(found) => Ok(Json(found)))
+async fn search(lane: Sender, Query(query): Query<ItemQuery>) -> JsonResult<Vec<ItemMatch>> {
+    Ok(Json(lane.ask(request::Items { text: query.search }).await?))
 }
 
 async fn item(lane: Shared, Path(code): Path<String>) -> JsonResult<Item> {
@@ -620,17 +569,17 @@ struct SettledException {
 }
 
 async fn settle(
-    lane: Shared,
+    lane: Sender,
     Path(number): Path<u64>,
     Json(request): Json<SettleRequest>,
 ) -> JsonResult<SettledException> {
-    let manager = verify_manager(&lane, &request.manager, request.pin).await?;
-    let query = api::Query::Settle {
+    let manager = lane.manager(&request.manager, request.pin).await?;
+    let decision = request::Settle {
         number,
         decision: request.decision,
         accept_published: request.accept_published,
     };
-    lane.answer(manager, query).await?;
+    lane.ask_as(manager, decision).await?;
     Ok(Json(SettledException { number }))
 }
 
@@ -653,12 +602,12 @@ struct RetiredLane {
 
 async fn retire(
     lane: Shared,
+    sender: Sender,
     Path(id): Path<LaneId>,
     Json(request): Json<ManagerConfirmation>,
 ) -> JsonResult<RetiredLane> {
-    let manager = verify_manager(&lane, &request.manager, request.pin).await?;
-    lane.answer(manager, api::Query::Retire { lane: id })
-        .await?;
+    let manager = sender.manager(&request.manager, request.pin).await?;
+    sender.ask_as(manager, request::Retire { lane: id }).await?;
 
     let changes = lane.store.change_sets_of(id)?;
     Ok(Json(RetiredLane { lane: id, changes }))
@@ -672,21 +621,24 @@ struct AbsentLanes {
 }
 
 async fn continue_without_lanes(
-    lane: Shared,
+    lane: Sender,
     Json(request): Json<ManagerConfirmation>,
 ) -> JsonResult<AbsentLanes> {
+    let request = request::ContinueWithoutLanes {
+        employee: request.manager.as_str().into(),
+        pin: request.pin,
+    };
+
     // Use a separate task, so that a client that disconnects does not interrupt the start of the epoch.
-    let continued = tokio::spawn(async move {
-        let manager = request.manager.as_str().into();
-        lane.decisions.continue_as(&manager, &request.pin).await
-    });
+    let continued = tokio::spawn(async move { lane.ask(request).await });
     let without = continued.await.map_err(LaneProblem::internal)??;
     Ok(Json(AbsentLanes { without }))
 }
 
 async fn invite(lane: Shared, Author(author): Author) -> JsonResult<Invitation> {
-    let code =
-        ask!(lane, Verified(author), api::Query::Invite, QueryReply::Invited { code, .. } => code);
+    let (code, valid_minutes) = lane
+        .ask(Origin::Verified(author), request::Invite {})
+        .await?;
     let network = &lane.providers().network;
     let addresses = network
         .local_addresses()
@@ -695,7 +647,7 @@ async fn invite(lane: Shared, Author(author): Author) -> JsonResult<Invitation> 
         .collect();
     Ok(Json(Invitation {
         code,
-        valid_minutes: INVITATION_MINUTES,
+        valid_minutes,
         addresses,
     }))
 }

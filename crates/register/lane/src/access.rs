@@ -8,15 +8,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use admin::{Actor, Permit};
-use api::LaneProblem;
-use catalog::{CustomerId, Employee, EmployeeId, Permission, Reference, Role};
-use ledger::{AuditAction, CredentialHolder, StoreView};
+use api::{Access, LaneProblem, Sender};
+use catalog::{Employee, EmployeeId, Reference, Role};
+use ledger::{CredentialHolder, StoreView};
 use model::{Pin, Refusal};
 use replica::{MANAGER_TIMEOUT, ProposeFailure};
 
 use crate::register::idle_lock::IdleLock;
 use crate::register::inputs::Input;
 use crate::store::Store;
+use forms::{BrowserForm, OfficeCaller, forbidden};
 use sessions::OfficeAccess;
 
 /// The author that is recorded for changes made while the store has no manager.
@@ -35,6 +36,50 @@ pub enum Authorization {
     Token(String),
 }
 
+/// The front end that a request comes from, with its credentials.
+pub enum Origin {
+    /// The window, on behalf of whoever is signed in at this register.
+    Window,
+    /// The HTTP API, on behalf of that same employee.
+    Api,
+    /// The HTTP API, on behalf of a manager or a program whose credentials have been verified.
+    Verified(Actor),
+    /// The back office. Its requests may compute for a long time, so they need a thread of their own.
+    Browser(BrowserForm),
+}
+
+/// The sender of a request, once their permit has been checked.
+pub enum Caller {
+    /// Whoever is signed in at this register. For a public request, that may be nobody.
+    Register(Actor),
+    Verified(Actor),
+    Browser(OfficeCaller),
+}
+
+impl Caller {
+    pub fn actor(&self) -> &Actor {
+        match self {
+            Caller::Register(actor) | Caller::Verified(actor) => actor,
+            Caller::Browser(browser) => &browser.actor,
+        }
+    }
+
+    /// Returns the name under which the caller's actions are journaled.
+    pub fn name(&self) -> &str {
+        &self.actor().name
+    }
+
+    /// Returns the session and the form of a request that only a browser can send.
+    pub(crate) fn browser(&self) -> Answer<&OfficeCaller> {
+        match self {
+            Caller::Browser(browser) => Ok(browser),
+            Caller::Register(_) | Caller::Verified(_) => Err(forbidden(Role::Manager)),
+        }
+    }
+}
+
+pub type Answer<T> = Result<T, LaneProblem>;
+
 pub(crate) fn any_manager(store: &StoreView<'_>) -> Result<bool, ledger::TableError> {
     Ok(store
         .employees()?
@@ -52,6 +97,26 @@ pub struct AccessControl {
 }
 
 impl AccessControl {
+    /// Identifies the sender of a request, and checks that they may make it.
+    pub fn admit(&self, origin: Origin, access: Access) -> Answer<Caller> {
+        let senders: &[Sender] = match origin {
+            Origin::Window => &[Sender::Window],
+            Origin::Api | Origin::Verified(_) => &[Sender::Api],
+            Origin::Browser(_) => &[Sender::Page, Sender::Form, Sender::ApprovedForm],
+        };
+        if !senders.iter().any(|sender| access.allows(*sender)) {
+            return Err(forbidden(Role::Manager));
+        }
+
+        let caller = match origin {
+            Origin::Window | Origin::Api => Caller::Register(self.require_permit(access.permit)?),
+            Origin::Verified(actor) => Caller::Verified(actor),
+            Origin::Browser(form) => Caller::Browser(self.office_caller(form)?),
+        };
+        self.store.check_permit(caller.actor(), access.permit)?;
+        Ok(caller)
+    }
+
     /// Verifies a caller's credentials.
     pub async fn authorize(&self, authorization: &Authorization) -> Result<Actor, LaneProblem> {
         if !self.has_managers().await? {
@@ -105,28 +170,6 @@ impl AccessControl {
             clock.sleep(CATCH_UP_POLL_INTERVAL).await;
         }
         Err(self.store.try_later(ProposeFailure::NoQuorum))
-    }
-
-    /// Journals that the signed-in employee viewed `customers`. Fails if nobody is signed in. Call this
-    /// before displaying customer data.
-    pub(crate) async fn audit_customer_access(
-        &self,
-        mut customers: Vec<CustomerId>,
-    ) -> Result<(), LaneProblem> {
-        let by = self.require_permit(Permit::View)?.name;
-        // Do not journal unknown customer numbers, because they may come from a swiped payment card.
-        customers.retain(|number| {
-            matches!(
-                self.store
-                    .query(|queries| queries.store.resolve_customer(number)),
-                Ok(Some(_))
-            )
-        });
-        if customers.is_empty() {
-            return Ok(());
-        }
-        let action = AuditAction::ViewedCustomers(customers);
-        self.store.audit(&by, action).await
     }
 
     /// Authenticates an employee and checks that they have at least the given role. A wrong PIN is recorded
@@ -196,11 +239,5 @@ impl AccessControl {
             }))
         })?;
         actor.ok_or_else(|| self.store.refusal_problem(Refusal::NotSignedIn))
-    }
-
-    /// Returns whether the employee at this register may see what items cost the store.
-    pub fn may_see_costs(&self) -> bool {
-        self.require_permit(Permit::Selling(Permission::ReceiveStock))
-            .is_ok()
     }
 }

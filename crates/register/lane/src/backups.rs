@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 use api::{
     BackupDestination, BackupReply, BackupRequest, BackupStatus, LaneProblem, RecoveryKeyText,
+    request,
 };
 use backup::{BackupError, BlobStore, MemoryBlobs, RecoveryKey};
 use futures::future::BoxFuture;
@@ -21,6 +22,7 @@ use ledger::StoreEnrollment;
 use providers::{SharedDisk, run_on_worker};
 use replica::{RestoreDeps, RestoreError};
 
+use crate::access::{Answer, Caller};
 use crate::shared::Core;
 use crate::store::Store;
 
@@ -145,54 +147,21 @@ pub struct Backups {
     pub(crate) service: Arc<BackupService>,
 }
 
-impl Backups {
-    pub fn backup_status(&self) -> Result<BackupStatus, LaneProblem> {
-        let core = &self.store.core;
-        let service = &self.service;
-        let drives = service
-            .media
-            .iter()
-            .flat_map(|media| media.drives())
-            .collect();
-        Ok(BackupStatus {
-            drives,
-            ..status(core, service)?
-        })
-    }
+impl request::backups::Handler for Backups {
+    type Caller = Caller;
+    type Error = LaneProblem;
 
-    /// Backs up to each of this lane's destinations, and waits for the result.
-    pub async fn back_up(&self) -> Result<BackupStatus, LaneProblem> {
-        self.service.request();
-        self.service.idle().await;
+    async fn status(&self, _: &Caller) -> Answer<BackupStatus> {
         self.backup_status()
     }
 
-    /// Returns the recovery key for an authorized manager, and records that they know it.
-    pub async fn reveal_recovery_key(&self, author: &str) -> Result<RecoveryKeyText, LaneProblem> {
-        let core = &self.store.core;
-        let service = &self.service;
-        let key = service.records().key().cloned();
-        let key =
-            key.ok_or_else(|| LaneProblem::conflict(self.store.localize(i18n::backup::NO_KEY)))?;
-
-        self.store
-            .journal_change(author, "recovery key", "shown")
-            .await?;
-        update(core, service, |records| {
-            records.note_shown(&key, author.into())
-        })
-        .await
-        .map_err(LaneProblem::internal)?;
-        Ok(RecoveryKeyText(key.reveal()))
+    async fn start(&self, _: &Caller) -> Answer<BackupStatus> {
+        self.service.request();
+        self.backup_status()
     }
 
-    /// Handles an authorized manager's request. No program's token is sufficient, because a backup and its key
-    /// disclose the whole store.
-    pub(crate) async fn backup_request(
-        &self,
-        author: &str,
-        request: BackupRequest,
-    ) -> Result<BackupReply, LaneProblem> {
+    async fn manage(&self, caller: &Caller, request: BackupRequest) -> Answer<BackupReply> {
+        let author = caller.name();
         let core = &self.store.core;
         let service = &self.service;
         let failed = |error| {
@@ -232,6 +201,48 @@ impl Backups {
             return self.reveal_recovery_key(author).await.map(BackupReply::Key);
         }
         self.backup_status().map(BackupReply::Status)
+    }
+}
+
+impl Backups {
+    pub fn backup_status(&self) -> Result<BackupStatus, LaneProblem> {
+        let core = &self.store.core;
+        let service = &self.service;
+        let drives = service
+            .media
+            .iter()
+            .flat_map(|media| media.drives())
+            .collect();
+        Ok(BackupStatus {
+            drives,
+            ..status(core, service)?
+        })
+    }
+
+    /// Backs up to each of this lane's destinations, and waits for the result.
+    pub async fn back_up(&self) -> Result<BackupStatus, LaneProblem> {
+        self.service.request();
+        self.service.idle().await;
+        self.backup_status()
+    }
+
+    /// Returns the recovery key for an authorized manager, and records that they know it.
+    pub async fn reveal_recovery_key(&self, author: &str) -> Result<RecoveryKeyText, LaneProblem> {
+        let core = &self.store.core;
+        let service = &self.service;
+        let key = service.records().key().cloned();
+        let key =
+            key.ok_or_else(|| LaneProblem::conflict(self.store.localize(i18n::backup::NO_KEY)))?;
+
+        self.store
+            .journal_change(author, "recovery key", "shown")
+            .await?;
+        update(core, service, |records| {
+            records.note_shown(&key, author.into())
+        })
+        .await
+        .map_err(LaneProblem::internal)?;
+        Ok(RecoveryKeyText(key.reveal()))
     }
 
     async fn prepare_destination(

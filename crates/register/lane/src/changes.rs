@@ -13,16 +13,16 @@ use admin::{
     Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, ChangedRecord, Decision,
     DecisionSite, EmployeeEdit,
 };
-use api::{AdminReply, LaneProblem, SavedRecords};
+use api::{AdminReply, ChangeReply, LaneProblem, SavedRecords, request};
 use catalog::{
     Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, Reference,
     Settings, TaxCategory, TaxId,
 };
 use ledger::{Edit, StoreView};
-use model::{CardResult, LocalTime};
+use model::{CardResult, LocalTime, Refusal};
 use providers::run_on_worker;
 
-use crate::access::AccessControl;
+use crate::access::{AccessControl, Answer, Caller};
 use crate::backups::Backups;
 use crate::head_office::card_results;
 use crate::receipts::Receipts;
@@ -43,6 +43,67 @@ pub struct Changes {
     pub(crate) pin_hasher: PinHash,
     /// Held while a change is decided and journaled, so that two new items never get the same number or code.
     pub(crate) editing: Arc<tokio::sync::Mutex<()>>,
+}
+
+impl request::changes::Handler for Changes {
+    type Caller = Caller;
+    type Error = LaneProblem;
+
+    async fn change(&self, caller: &Caller, request: Box<AdminRequest>) -> Answer<AdminReply> {
+        let is_at_register = matches!(caller, Caller::Register(_));
+        let is_item = matches!(request.command, AdminCommand::SaveItem { .. });
+        if is_at_register && is_item && self.store.working_register().is_training {
+            return self.store.refuse(Refusal::InTraining);
+        }
+
+        // Whoever changes their own PIN at the register stays signed in.
+        let idle_lock = &self.access.idle_lock;
+        let _entry = is_at_register.then(|| idle_lock.begin_pin_entry());
+        let reply = self.administer(caller.actor(), *request).await;
+        if is_at_register {
+            idle_lock.remember_pin(&caller.name().into());
+        }
+
+        match reply? {
+            AdminReply::Refusal(refusal @ AdminRefusal::Forbidden(_)) => {
+                Err(self.store.admin_problem(refusal))
+            }
+            reply => Ok(reply),
+        }
+    }
+
+    async fn submit(&self, caller: &Caller, request: Box<AdminRequest>) -> Answer<ChangeReply> {
+        let browser = caller.browser()?;
+        self.change_once(browser, self.administer_form(browser, *request))
+            .await
+    }
+
+    async fn undo(&self, caller: &Caller, change: String) -> Answer<ChangeReply> {
+        let browser = caller.browser()?;
+        self.change_once(browser, self.revert(browser, &change))
+            .await
+    }
+
+    async fn print_badge(
+        &self,
+        caller: &Caller,
+        employee: EmployeeId,
+        revoke: bool,
+    ) -> Answer<ChangeReply> {
+        let browser = caller.browser()?;
+        self.change_once(browser, self.replace_badge(browser, &employee, revoke))
+            .await
+    }
+
+    async fn remove_sample_data(&self, caller: &Caller) -> Answer<()> {
+        self.remove_samples(caller.name().into()).await
+    }
+
+    async fn record_card_results(&self, caller: &Caller, results: Vec<CardResult>) -> Answer<u64> {
+        Ok(self
+            .import_card_results(caller.name(), results, false)
+            .await?)
+    }
 }
 
 impl Changes {

@@ -5,13 +5,16 @@ pub mod approvals;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::{CommandRequest, CommandResult, LaneProblem, OpenSaleLocation, SuspendedSaleSummary};
+use api::{
+    CommandRequest, CommandResult, LaneProblem, OpenSaleLocation, SuspendedSaleSummary, request,
+};
 use ledger::{AuditAction, AuditedChange};
 use model::{Command, Event, ItemCommand, Refusal, SessionEvent};
 use peripherals::{CardTerminal, ReceiptPrinter};
 use replica::{LaneError, MANAGER_TIMEOUT};
 use sale::BalanceElsewhere;
 
+use crate::access::{Answer, Caller};
 use crate::guesses;
 use crate::guesses::GuessLimit;
 use crate::register::attached::AttachedDevices;
@@ -29,6 +32,68 @@ pub struct Checkout {
     pub(crate) approvals: Arc<Approvals>,
     pub(crate) idle_lock: Arc<IdleLock>,
     pub(crate) guesses: GuessLimit,
+}
+
+impl request::checkout::Handler for Checkout {
+    type Caller = Caller;
+    type Error = LaneProblem;
+
+    async fn resumable_sales(&self, _: &Caller) -> Answer<Vec<SuspendedSaleSummary>> {
+        let mut sales = self.sales_elsewhere()?;
+        sales.retain(|sale| sale.open_at.as_ref().is_some_and(|at| !at.is_reachable));
+        sales.extend(self.suspended_sales(None, ROWS_MAX)?);
+        Ok(sales)
+    }
+
+    async fn open_sales(&self, _: &Caller) -> Answer<Vec<SuspendedSaleSummary>> {
+        Ok(self.sales_elsewhere()?)
+    }
+
+    async fn gift_card(&self, _: &Caller, number: String) -> Answer<money::Money> {
+        let number = &model::BearerCode::from(number.as_str());
+        let guesses = &self.guesses;
+        let now = self.store.core.clock.monotonic_time();
+        guesses
+            .check_allowed(now)
+            .map_err(|refusal| self.store.refusal_problem(refusal))?;
+
+        let card = model::LimitedResource::GiftCard(number.clone());
+        self.store.look_up_in_chain(&card).await;
+        let (here, elsewhere) = self.store.query(|queries| {
+            let here = queries.store.credit_minor(&model::gift_card_key(number))?;
+            Ok((here, sale::LiveQueries::balance_elsewhere(queries, &card)))
+        })?;
+
+        let is_known = here.is_some() || matches!(elsewhere, BalanceElsewhere::Units(_));
+        if !is_known {
+            guesses.record_miss(now);
+        }
+
+        let minor = here.unwrap_or(0).saturating_add(elsewhere.units());
+        if minor <= 0 && elsewhere == BalanceElsewhere::Unanswered {
+            let what = card.display_name().localize(self.store.locale());
+            let refusal = Refusal::BalanceAtOtherStore { what };
+            return self.store.refuse(refusal);
+        }
+        if is_known {
+            let currency = self.store.view.borrow().currency;
+            return Ok(money::Money::from_minor(minor, currency));
+        }
+
+        let number = number.into();
+        let unknown = Refusal::UnknownGiftCard { number };
+        self.store.confirm_missing(&unknown)?;
+        self.store.refuse(unknown)
+    }
+
+    async fn explain_price(&self, _: &Caller) -> Answer<Vec<model::PromotionVerdict>> {
+        self.store.explain_promotions()
+    }
+
+    async fn record_activity(&self, _: &Caller) -> Answer<()> {
+        self.idle_lock.record_activity();
+        Ok(())
+    }
 }
 
 impl Checkout {
@@ -97,45 +162,6 @@ impl Checkout {
         answer
     }
 
-    /// Looks up the balance of a gift card in all stores. Unknown numbers count toward the rate limit on guessing
-    /// card numbers.
-    pub async fn gift_card_balance(&self, entered: &str) -> Result<money::Money, LaneProblem> {
-        let number = &model::BearerCode::from(entered);
-        let guesses = &self.guesses;
-        let now = self.store.core.clock.monotonic_time();
-        guesses
-            .check_allowed(now)
-            .map_err(|refusal| self.store.refusal_problem(refusal))?;
-
-        let card = model::LimitedResource::GiftCard(number.clone());
-        self.store.look_up_in_chain(&card).await;
-        let (here, elsewhere) = self.store.query(|queries| {
-            let here = queries.store.credit_minor(&model::gift_card_key(number))?;
-            Ok((here, sale::LiveQueries::balance_elsewhere(queries, &card)))
-        })?;
-
-        let is_known = here.is_some() || matches!(elsewhere, BalanceElsewhere::Units(_));
-        if !is_known {
-            guesses.record_miss(now);
-        }
-
-        let minor = here.unwrap_or(0).saturating_add(elsewhere.units());
-        if minor <= 0 && elsewhere == BalanceElsewhere::Unanswered {
-            let what = card.display_name().localize(self.store.locale());
-            let refusal = Refusal::BalanceAtOtherStore { what };
-            return self.store.refuse(refusal);
-        }
-        if is_known {
-            let currency = self.store.view.borrow().currency;
-            return Ok(money::Money::from_minor(minor, currency));
-        }
-
-        let number = number.into();
-        let unknown = Refusal::UnknownGiftCard { number };
-        self.store.confirm_missing(&unknown)?;
-        self.store.refuse(unknown)
-    }
-
     /// Returns a page of the suspended sales, quotes and orders, ordered by ticket.
     pub fn suspended_sales(
         &self,
@@ -164,16 +190,8 @@ impl Checkout {
         }
     }
 
-    /// Returns the sales that are open on unreachable lanes, followed by the suspended sales.
-    pub(crate) fn resumable_sales(&self) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
-        let mut sales = self.open_sales()?;
-        sales.retain(|sale| sale.open_at.as_ref().is_some_and(|at| !at.is_reachable));
-        sales.extend(self.suspended_sales(None, ROWS_MAX)?);
-        Ok(sales)
-    }
-
     /// Returns the sales that are open on other lanes. Sales on unreachable lanes come first.
-    pub fn open_sales(&self) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
+    pub(crate) fn sales_elsewhere(&self) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
         let core = &self.store.core;
         let open = self.store.query(|queries| {
             let mut found = Vec::new();

@@ -2,7 +2,7 @@
 //! (`gossip`), head office (`chain`) and the journals (`review`). No sale waits for any of it.
 
 pub mod chain;
-pub mod directory;
+mod directory;
 pub mod gossip;
 mod lookups;
 mod review;

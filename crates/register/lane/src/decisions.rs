@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use api::{LaneProblem, QueryReply};
-use catalog::{EmployeeId, Reference, Role};
+use api::{LaneProblem, request};
+use catalog::{EmployeeId, Role};
 use i18n::enroll;
 use ledger::{
     AuditAction, ChangeSource, Decision, Departure, DepartureReason, Edit, Fact, LaneId, Outcome,
@@ -14,14 +14,14 @@ use ledger::{
 };
 use model::{Pin, Refusal};
 use replica::{
-    EnrollAttempt, EnrollError, HqConnector, InvitationCode, LaneError, MANAGER_TIMEOUT,
-    ProposeFailure,
+    EnrollAttempt, EnrollError, HqConnector, INVITATION_MINUTES, InvitationCode, LaneError,
+    MANAGER_TIMEOUT, ProposeFailure,
 };
 use sync::HqLinkError;
 use tokio::sync::watch;
 use wire::HqStoreProfile;
 
-use crate::access::{AccessControl, NO_MANAGER_AUTHOR, any_manager};
+use crate::access::{AccessControl, Answer, Caller, NO_MANAGER_AUTHOR, any_manager};
 use crate::head_office::enrollment::{has_remote_lanes, lane_keys};
 use crate::head_office::upload::lane_records;
 use crate::store::audit_trail::audited_change;
@@ -50,6 +50,132 @@ pub struct Decisions {
     pub(crate) store: Arc<Store>,
     pub(crate) access: Arc<AccessControl>,
     pub(crate) hq_connector: Arc<dyn HqConnector>,
+}
+
+impl request::decisions::Handler for Decisions {
+    type Caller = Caller;
+    type Error = LaneProblem;
+
+    async fn invite(&self, caller: &Caller) -> Answer<(String, u32)> {
+        let opened = self.open_invitation(Some(caller.name())).await;
+        let code = opened.map_err(|error| self.store.try_later(error))?;
+
+        self.store
+            .journal_change(caller.name(), "invitation", "opened")
+            .await?;
+        Ok((code.to_text(), INVITATION_MINUTES))
+    }
+
+    async fn retire(&self, caller: &Caller, lane: LaneId) -> Answer<()> {
+        let outcome = self.retire_lane(lane, caller.name()).await;
+        match outcome.map_err(|error| self.store.try_later(error))? {
+            Outcome::Refused { reason } => Err(LaneProblem::conflict(reason)),
+            _ => Ok(()),
+        }
+    }
+
+    /// The credentials are ignored if the store has no manager.
+    async fn continue_without(
+        &self,
+        _: &Caller,
+        manager: EmployeeId,
+        pin: Pin,
+    ) -> Answer<Vec<u32>> {
+        // Without a quorum, this lane cannot catch up as `authorize` requires. If it has applied one of its
+        // own entries, it at least knows every manager that the store had when it joined.
+        let needs_manager = self.store.view_committed(|store| {
+            let own = store.lane(self.store.identity().lane)?;
+            let has_caught_up = own.is_some_and(|own| own.head.next_seq > 1);
+            Ok(!has_caught_up || any_manager(store)?)
+        })?;
+        let author = if !needs_manager {
+            NO_MANAGER_AUTHOR.to_owned()
+        } else if pin.0.is_empty() {
+            let needs = Role::Manager;
+            return self.store.refuse(Refusal::NotAllowed { needs });
+        } else {
+            self.access
+                .authenticate(&manager, &pin, Role::Manager)
+                .await?
+                .id
+                .0
+        };
+        self.continue_without_absent_lanes(&author).await
+    }
+
+    /// `code` may also be the new URL of the store's head office. All lanes start syncing within a second. No
+    /// program's token is sufficient, because head office can publish managers.
+    async fn enroll(&self, caller: &Caller, code: String) -> Answer<String> {
+        let core = &self.store.core;
+        // Do not spend the code if its result cannot be committed.
+        if !core.replica.watch_custody().borrow().waiting_for.is_empty() {
+            return Err(self.store.try_later(ProposeFailure::NoQuorum));
+        }
+        let current = core
+            .replica
+            .refresh_head_office()
+            .map(|target| target.enrollment);
+        let settings = self.store.settings()?;
+        let attempt = EnrollAttempt {
+            code: code.trim(),
+            current: current.as_ref().map(|current| current.address.as_str()),
+            profile: HqStoreProfile {
+                store: core.identity.store,
+                currency: settings.currency.to_string(),
+                time_zone: settings.time_zone.clone(),
+                lanes: lane_keys(core.replica.lanes()?),
+            },
+            has_remote_lanes: has_remote_lanes(&core.replica.contacts()),
+        };
+        let address = self.hq_connector.enroll(attempt).await;
+        let address = address.map_err(|error| {
+            let message = error.localize(self.store.locale());
+            match error {
+                EnrollError::Link(HqLinkError::Unreachable(_)) => LaneProblem::unavailable(message),
+                _ => LaneProblem::invalid(message),
+            }
+        })?;
+        let enrollment = StoreEnrollment::after(current.as_ref(), address);
+        let url = enrollment.url().to_owned();
+        // Journal the change before proposing it, so that a crash cannot hide who made it.
+        self.store
+            .journal_change(caller.name(), "head office", &url)
+            .await?;
+        match self.store.propose(&Proposal::Enroll(enrollment)).await {
+            Ok(Outcome::Refused { reason }) => Err(self.store.not_accepted(reason)),
+            Ok(_) => Ok(url),
+            Err(_) => Err(LaneProblem::unavailable(
+                self.store.localize(enroll::NOT_COMMITTED),
+            )),
+        }
+    }
+
+    async fn settle(
+        &self,
+        caller: &Caller,
+        number: u64,
+        decision: String,
+        accept_published: bool,
+    ) -> Answer<()> {
+        self.settle_exception(
+            caller.name().to_owned(),
+            number,
+            &decision,
+            accept_published,
+        )
+        .await
+    }
+
+    async fn review(&self, caller: &Caller, id: String, decision: Option<String>) -> Answer<()> {
+        if decision.as_deref().is_some_and(catalog::contains_card_data) {
+            return self.store.refuse(Refusal::CardData);
+        }
+
+        let change = audited_change(format!("review {id}"), None, decision.as_deref());
+        self.store
+            .audit(caller.name(), AuditAction::Changed(vec![change]))
+            .await
+    }
 }
 
 impl Decisions {
@@ -301,105 +427,13 @@ impl Decisions {
         found.unwrap_or(Ok(None))
     }
 
-    /// Authenticates a manager and calls [`Self::continue_without_absent_lanes`]. The credentials are ignored
-    /// if the store has no manager.
-    pub async fn continue_as(
-        &self,
-        manager: &EmployeeId,
-        pin: &Pin,
-    ) -> Result<Vec<u32>, LaneProblem> {
-        // Without a quorum, this lane cannot catch up as `authorize` requires. If it has applied one of its
-        // own entries, it at least knows every manager that the store had when it joined.
-        let needs_manager = self.store.view_committed(|store| {
-            let own = store.lane(self.store.identity().lane)?;
-            let has_caught_up = own.is_some_and(|own| own.head.next_seq > 1);
-            Ok(!has_caught_up || any_manager(store)?)
-        })?;
-        let author = if !needs_manager {
-            NO_MANAGER_AUTHOR.to_owned()
-        } else if pin.0.is_empty() {
-            let needs = Role::Manager;
-            return self.store.refuse(Refusal::NotAllowed { needs });
-        } else {
-            self.access
-                .authenticate(manager, pin, Role::Manager)
-                .await?
-                .id
-                .0
-        };
-        self.continue_without_absent_lanes(&author).await
-    }
-
     /// Opens an invitation that lets one new lane join the store.
-    pub async fn invite(&self, issuer: Option<&str>) -> Result<InvitationCode, ProposeFailure> {
+    pub async fn open_invitation(
+        &self,
+        issuer: Option<&str>,
+    ) -> Result<InvitationCode, ProposeFailure> {
         let random = self.store.core.random.as_ref();
         self.store.core.replica.invite(random, issuer).await
-    }
-
-    /// Enrolls the store on behalf of an authorized manager, and returns head office's URL. `code` is an
-    /// enrollment code, or the new URL of the store's head office. All lanes start syncing within a second.
-    ///
-    /// No program's token is sufficient, because head office can publish managers.
-    pub async fn enroll_as(&self, author: &str, code: &str) -> Result<String, LaneProblem> {
-        let core = &self.store.core;
-        // Do not spend the code if its result cannot be committed.
-        if !core.replica.watch_custody().borrow().waiting_for.is_empty() {
-            return Err(self.store.try_later(ProposeFailure::NoQuorum));
-        }
-        let current = core
-            .replica
-            .refresh_head_office()
-            .map(|target| target.enrollment);
-        let settings = self.store.settings()?;
-        let attempt = EnrollAttempt {
-            code: code.trim(),
-            current: current.as_ref().map(|current| current.address.as_str()),
-            profile: HqStoreProfile {
-                store: core.identity.store,
-                currency: settings.currency.to_string(),
-                time_zone: settings.time_zone.clone(),
-                lanes: lane_keys(core.replica.lanes()?),
-            },
-            has_remote_lanes: has_remote_lanes(&core.replica.contacts()),
-        };
-        let address = self.hq_connector.enroll(attempt).await;
-        let address = address.map_err(|error| {
-            let message = error.localize(self.store.locale());
-            match error {
-                EnrollError::Link(HqLinkError::Unreachable(_)) => LaneProblem::unavailable(message),
-                _ => LaneProblem::invalid(message),
-            }
-        })?;
-        let enrollment = StoreEnrollment::after(current.as_ref(), address);
-        let url = enrollment.url().to_owned();
-        // Journal the change before proposing it, so that a crash cannot hide who made it.
-        self.store
-            .journal_change(author, "head office", &url)
-            .await?;
-        match self.store.propose(&Proposal::Enroll(enrollment)).await {
-            Ok(Outcome::Refused { reason }) => Err(self.store.not_accepted(reason)),
-            Ok(_) => Ok(url),
-            Err(_) => Err(LaneProblem::unavailable(
-                self.store.localize(enroll::NOT_COMMITTED),
-            )),
-        }
-    }
-
-    pub(crate) async fn journal_review(
-        &self,
-        author: &str,
-        id: &str,
-        decision: Option<String>,
-    ) -> Result<QueryReply, LaneProblem> {
-        if decision.as_deref().is_some_and(catalog::contains_card_data) {
-            return self.store.refuse(Refusal::CardData);
-        }
-
-        let change = audited_change(format!("review {id}"), None, decision.as_deref());
-        self.store
-            .audit(author, AuditAction::Changed(vec![change]))
-            .await?;
-        Ok(QueryReply::Acknowledged)
     }
 
     /// Retires the lanes that head office has revoked, which ends the credentials that they issued. Every lane does

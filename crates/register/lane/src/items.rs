@@ -9,12 +9,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use admin::ItemIndex;
-use api::{ItemDetails, ItemMatch, LaneProblem, QueryReply, format_unit_price};
+use api::{ItemDetails, ItemMatch, LaneProblem, format_unit_price, request};
 use catalog::{Item, ItemCode, ItemId, Reference};
 use ledger::StoreView;
 use replica::LaneError;
 use tokio::sync::Mutex;
 
+use crate::access::{Answer, Caller};
 use crate::store::{PAGE_SIZE, Store};
 
 /// The maximum number of items that one search returns.
@@ -31,6 +32,67 @@ pub struct Items {
     pub(crate) cached: Mutex<Option<Arc<ItemIndex>>>,
     /// Held while a new index is being built. Searches use the old index in the meantime.
     pub(crate) building: Mutex<()>,
+}
+
+impl request::items::Handler for Items {
+    type Caller = Caller;
+    type Error = LaneProblem;
+
+    async fn search(&self, _: &Caller, text: String) -> Answer<Vec<ItemMatch>> {
+        Ok(self.find_items(&text, false).await?)
+    }
+
+    async fn search_products(&self, _: &Caller, text: String) -> Answer<Vec<ItemMatch>> {
+        Ok(self.find_products(&text).await?)
+    }
+
+    async fn search_catalog(&self, _: &Caller, text: String) -> Answer<Vec<ItemMatch>> {
+        Ok(self.find_items(&text, true).await?)
+    }
+
+    async fn variants(&self, _: &Caller, choice: api::VariantChoice) -> Answer<Vec<ItemMatch>> {
+        let index = self.item_index().await?;
+        Ok(self.store.view_tentative(|store| {
+            let ids = index.variants_of(&choice.product);
+            let items = Vec::from_iter(ids.iter().filter_map(|id| store.item(id)));
+            let stock = |id: &ItemId| sale::StoreQueries::stock_milli(store, id);
+            let found = choice.next_entries(&items, &stock, &|item| to_item_match(item, store));
+            store.check_read_errors().map(|()| found)
+        })?)
+    }
+
+    async fn details(&self, _: &Caller, code: String) -> Answer<Box<ItemDetails>> {
+        self.store.try_with_context(|ctx| {
+            let (item, quantity, lot) = sale::look_up_item(&code, ctx)?;
+            let lot = if item.selling.by_lot { lot } else { None };
+            let stock_milli = match &lot {
+                Some(lot) => ctx.queries.lot_milli(&item.id, lot),
+                None => ctx.queries.stock_milli(&item.id),
+            };
+            Ok(Box::new(ItemDetails {
+                item,
+                stock_milli,
+                quantity,
+                lot,
+            }))
+        })
+    }
+
+    async fn tiles(&self, _: &Caller) -> Answer<api::TileCatalog> {
+        Ok(self.tile_catalog().await?)
+    }
+
+    async fn unknown_codes(&self, _: &Caller) -> Answer<Vec<model::UnknownBarcode>> {
+        let mut sold = self.store.view_tentative(|store| store.unknown_codes())?;
+        sold.sort_by_key(|record| Reverse(record.at.unix_ms));
+        self.store.try_with_context(|ctx| {
+            let unknown = sold
+                .into_iter()
+                .filter(|record| sale::look_up_item(&record.code, ctx).is_err());
+            let rows = unknown.take(UNKNOWN_CODES_MAX);
+            Ok(rows.collect())
+        })
+    }
 }
 
 impl Items {
@@ -59,20 +121,6 @@ impl Items {
 
             let mut found = api::group_variants(&items, words, &|item| to_item_match(item, store));
             found.truncate(RESULTS_MAX);
-            store.check_read_errors().map(|()| found)
-        })
-    }
-
-    pub(crate) async fn variants(
-        &self,
-        choice: &api::VariantChoice,
-    ) -> Result<Vec<ItemMatch>, LaneError> {
-        let index = self.item_index().await?;
-        self.store.view_tentative(|store| {
-            let ids = index.variants_of(&choice.product);
-            let items = Vec::from_iter(ids.iter().filter_map(|id| store.item(id)));
-            let stock = |id: &ItemId| sale::StoreQueries::stock_milli(store, id);
-            let found = choice.next_entries(&items, &stock, &|item| to_item_match(item, store));
             store.check_read_errors().map(|()| found)
         })
     }
@@ -112,40 +160,6 @@ impl Items {
         let index = Arc::new(index);
         *self.cached.lock().await = Some(index.clone());
         Ok(index)
-    }
-
-    pub(crate) fn item_details(&self, code: &str) -> Result<QueryReply, LaneProblem> {
-        self.store.try_with_context(|ctx| {
-            let (item, quantity, lot) = sale::look_up_item(code, ctx)?;
-            let lot = if item.selling.by_lot { lot } else { None };
-            let stock_milli = match &lot {
-                Some(lot) => ctx.queries.lot_milli(&item.id, lot),
-                None => ctx.queries.stock_milli(&item.id),
-            };
-            Ok(QueryReply::Item(Box::new(ItemDetails {
-                item,
-                stock_milli,
-                quantity,
-                lot,
-            })))
-        })
-    }
-
-    pub(crate) fn unknown_codes(&self) -> Result<QueryReply, LaneProblem> {
-        let mut sold = self.store.view_tentative(|store| store.unknown_codes())?;
-        sold.sort_by_key(|record| Reverse(record.at.unix_ms));
-        self.store.try_with_context(|ctx| {
-            let unknown = sold
-                .into_iter()
-                .filter(|record| sale::look_up_item(&record.code, ctx).is_err());
-            let rows = unknown.take(UNKNOWN_CODES_MAX);
-            Ok(QueryReply::UnknownCodes(rows.collect()))
-        })
-    }
-
-    /// Searches for items by name, department or partial code.
-    pub async fn search_items(&self, words: &str) -> Result<Vec<ItemMatch>, LaneError> {
-        self.find_items(words, false).await
     }
 
     /// Keeps the search index up to date, so that a cashier's first keystroke never waits for indexing. Runs

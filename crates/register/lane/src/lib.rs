@@ -17,8 +17,8 @@ mod monitoring;
 mod peer_requests;
 mod receipts;
 mod register;
-mod replies;
 mod reports;
+mod routing;
 mod shared;
 mod start;
 mod stock;
@@ -44,11 +44,11 @@ use receipts::Receipts;
 use reports::Reports;
 use stock::Stock;
 
-pub use access::Authorization;
 pub use access::forms::BrowserForm;
 pub use access::sessions::{
     AccessCall, AccessReply, OFFICE_SESSION_MS, OfficeUser, PairedDevice, PhoneAccessPlan,
 };
+pub use access::{Answer, Authorization, Caller, Origin};
 pub use admin::ItemIndex;
 pub use backups::{
     BackupMedia, BackupRecords, add_backup_destination, back_up_stopped_lane, create_recovery_key,
@@ -75,7 +75,6 @@ pub use replica::{
     discard_unfinished_restore, doubt_identity, is_identity_doubted, is_repair_pending, join,
     reset_for_rejoin, sign_before_rejoin,
 };
-pub use replies::QueryCaller;
 pub use reports::{XReport, ZReport};
 pub use start::LaneDeps;
 pub use store::edits::EditError;

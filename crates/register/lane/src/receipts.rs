@@ -4,9 +4,9 @@ mod search;
 
 use std::sync::Arc;
 
-use admin::Permit;
-use api::{LaneProblem, QueryReply, ReceiptLookup};
-use catalog::{Reference, Settings, is_email};
+use admin::{Actor, Permit};
+use api::{LaneProblem, ReceiptLookup, ReceiptVariant, request};
+use catalog::{Settings, is_email};
 use devices::{
     Document, DocumentFormat, DocumentTitle, PrintKind, ReceiptAttachment, receipt_style,
 };
@@ -17,7 +17,7 @@ use peripherals::{
 };
 use sale::LiveQueries as _;
 
-use crate::access::AccessControl;
+use crate::access::{Answer, Caller};
 use crate::store::Store;
 
 /// The job number of a test page. The print queue counts from 1.
@@ -25,8 +25,66 @@ const TEST_PAGE_JOB: u64 = 0;
 
 pub struct Receipts {
     pub(crate) store: Arc<Store>,
-    pub(crate) access: Arc<AccessControl>,
     pub(crate) peripherals: Arc<Peripherals>,
+}
+
+impl request::receipts::Handler for Receipts {
+    type Caller = Caller;
+    type Error = LaneProblem;
+
+    async fn look_up(&self, _: &Caller, receipt: String) -> Answer<Box<ReceiptLookup>> {
+        let found = self.receipt_from_any_store(&receipt).await;
+        let (sold, _) = found.map_err(|error| self.store.problem_from_print_error(&error))?;
+        Ok(Box::new(
+            ReceiptLookup::from(&sold).for_presented_code(&receipt),
+        ))
+    }
+
+    async fn search(
+        &self,
+        caller: &Caller,
+        search: api::ReceiptSearch,
+    ) -> Answer<api::ReceiptList> {
+        self.search_receipts(caller.actor(), &search).await
+    }
+
+    async fn print(
+        &self,
+        caller: &Caller,
+        receipt: String,
+        variant: ReceiptVariant,
+    ) -> Answer<u64> {
+        let actor = caller.actor();
+        let queued = match variant {
+            ReceiptVariant::Receipt => self.print_receipt(actor, &receipt).await,
+            ReceiptVariant::GiftReceipt => {
+                self.print_attachment(actor, ReceiptAttachment::GiftReceipt, &receipt)
+                    .await
+            }
+        };
+        queued.map_err(|error| self.store.problem_from_print_error(&error))
+    }
+
+    async fn email(&self, caller: &Caller, receipt: String, to: String) -> Answer<String> {
+        self.queue_email(caller.actor(), &receipt, &to, PrintKind::Original)
+            .await
+    }
+
+    async fn copy(&self, caller: &Caller, receipt: String, email: Option<String>) -> Answer<()> {
+        if let Some(to) = email {
+            self.queue_email(caller.actor(), &receipt, &to, PrintKind::Reprint)
+                .await?;
+        } else {
+            let queued = self.print_masked_copy(&receipt).await;
+            queued.map_err(|error| self.store.problem_from_print_error(&error))?;
+        }
+        Ok(())
+    }
+
+    async fn redirect(&self, _: &Caller) -> Answer<String> {
+        let sent = self.redirect_print_jobs(None).await?;
+        Ok(sent.localize(self.store.locale().language))
+    }
 }
 
 impl Receipts {
@@ -53,7 +111,7 @@ impl Receipts {
     ///
     /// Only the first print of this lane's latest receipt is an original. Every other print is marked as a
     /// reprint. A receipt issued before the lane started is always a reprint.
-    pub async fn print_receipt(&self, id: &str) -> Result<u64, PrintRequestError> {
+    async fn print_receipt(&self, actor: &Actor, id: &str) -> Result<u64, PrintRequestError> {
         let (SoldReceipt { receipt, .. }, settings) = self.find_receipt(id).await?;
         let last = self
             .store
@@ -68,7 +126,7 @@ impl Receipts {
             PrintKind::Original
         };
         let title = DocumentTitle::Receipt(&receipt.id).localize(settings.locale());
-        let receipt = self.for_customer(receipt);
+        let receipt = self.for_customer(actor, receipt);
         let document = receipt_document(&receipt, settings, kind);
         let queued = self.peripherals.print.print(title, document).await;
         if queued.is_err() && !is_reprint {
@@ -81,18 +139,19 @@ impl Receipts {
     /// lane.
     pub async fn print_attachment(
         &self,
+        actor: &Actor,
         kind: ReceiptAttachment,
         id: &str,
     ) -> Result<u64, PrintRequestError> {
         let (title, document) =
-            self.attachment_document(kind, id, |receipt| self.for_customer(receipt))?;
+            self.attachment_document(kind, id, |receipt| self.for_customer(actor, receipt))?;
         self.peripherals.print.print(title, document).await
     }
 
     /// Prepares a receipt for a copy that is printed or emailed. Only this lane's latest receipt still comes
     /// with its coupons, and no copy has a working barcode unless an employee is signed in.
-    pub(crate) fn for_customer(&self, mut receipt: Receipt) -> Receipt {
-        if self.access.require_permit(Permit::View).is_err() {
+    pub(crate) fn for_customer(&self, actor: &Actor, mut receipt: Receipt) -> Receipt {
+        if !actor.may(Permit::View) {
             return receipt.masked();
         }
         let last = self.store.working_register().last_receipt;
@@ -175,6 +234,7 @@ impl Receipts {
     /// once the email is durable. A reprint has no bearer codes.
     pub(crate) async fn queue_email(
         &self,
+        actor: &Actor,
         receipt: &str,
         to: &str,
         kind: PrintKind,
@@ -218,7 +278,7 @@ impl Receipts {
         let customer = sold.receipt.customer.clone();
         let sender_name = settings.store_name.clone();
         let receipt = match kind {
-            PrintKind::Original => self.for_customer(sold.receipt),
+            PrintKind::Original => self.for_customer(actor, sold.receipt),
             PrintKind::Reprint => sold.receipt.masked(),
         };
         let document = receipt_document(&receipt, settings, kind);
@@ -248,20 +308,6 @@ impl Receipts {
     /// Returns the print queue of this lane's printer.
     pub fn print_queue(&self) -> &PrintHandle {
         &self.peripherals.print
-    }
-
-    pub(crate) fn printing_reply(
-        &self,
-        queued: Result<u64, PrintRequestError>,
-    ) -> Result<QueryReply, LaneProblem> {
-        queued.map_err(|error| self.store.problem_from_print_error(&error))?;
-        Ok(QueryReply::Printing)
-    }
-
-    /// Looks up a receipt from any lane or store by its number or barcode.
-    pub async fn look_up_receipt(&self, code: &str) -> Result<ReceiptLookup, PrintRequestError> {
-        let (sold, _) = self.receipt_from_any_store(code).await?;
-        Ok(ReceiptLookup::from(&sold).for_presented_code(code))
     }
 
     /// Looks up a receipt by number or barcode. Receipts from other stores can be found only by barcode. If

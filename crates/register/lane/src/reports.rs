@@ -4,9 +4,9 @@ mod end_of_day;
 
 use std::sync::Arc;
 
-use admin::Permit;
+use admin::{Actor, Permit};
 use api::LaneProblem;
-use catalog::{Permission, Reference, Settings};
+use catalog::{Permission, Settings};
 use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
 use ledger::JournalMark;
 use model::{BusinessDay, DrawerEvent, Event, LocalTime, Tally};
@@ -14,7 +14,6 @@ use peripherals::{Peripherals, StoreDay, report_names, z_report_document};
 use replica::LaneError;
 use sale::LiveQueries as _;
 
-use crate::access::AccessControl;
 use crate::checkout::Checkout;
 use crate::store::Store;
 
@@ -71,30 +70,24 @@ pub struct ZReport {
 
 pub struct Reports {
     pub(crate) store: Arc<Store>,
-    pub(crate) access: Arc<AccessControl>,
     pub(crate) checkout: Arc<Checkout>,
     pub(crate) peripherals: Arc<Peripherals>,
 }
 
 impl Reports {
-    /// Returns the X report. This requires permission, because the report reveals how much cash should be in
-    /// the drawer.
-    pub fn x_report(&self) -> Result<XReport<'_>, LaneProblem> {
-        self.access
-            .require_permit(Permit::Selling(Permission::ReportX))?;
+    /// Returns the X report, which reveals how much cash should be in the drawer.
+    pub fn x_report(&self) -> XReport<'_> {
         let register = self.store.working_register();
-        Ok(XReport {
+        XReport {
             reports: self,
             reports_z: register.reports_z,
             totals: register.period,
             is_training: register.is_training,
-        })
+        }
     }
 
-    /// Returns one of this lane's Z reports to an employee who may read it.
+    /// Returns one of this lane's Z reports.
     pub fn z_report(&self, number: u64) -> Result<ZReport, LaneProblem> {
-        self.access
-            .require_permit(Permit::Selling(Permission::ReportZ))?;
         let found = self.find_z_report(number)?;
         found.ok_or_else(|| LaneProblem::not_found(self.store.localize(i18n::missing::REPORT_Z)))
     }
@@ -156,11 +149,13 @@ impl Reports {
         Ok(None)
     }
 
-    /// Returns the store's report for `day`, which defaults to this lane's current business day. An open day
-    /// needs the permission for X reports, and a closed day also the one for Z reports.
-    pub fn store_day(&self, day: Option<BusinessDay>) -> Result<StoreDay, LaneProblem> {
-        self.access
-            .require_permit(Permit::Selling(Permission::ReportX))?;
+    /// Returns the store's report for `day`, which defaults to this lane's current business day. For a closed day,
+    /// `reader` needs the permission for Z reports.
+    pub fn store_day(
+        &self,
+        reader: &Actor,
+        day: Option<BusinessDay>,
+    ) -> Result<StoreDay, LaneProblem> {
         let settings = self.store.settings()?;
         let day = day.unwrap_or_else(|| self.current_business_day(&settings));
         let found = self.store.query(|queries| {
@@ -173,8 +168,8 @@ impl Reports {
             )
         })?;
         if found.closed.is_some() {
-            self.access
-                .require_permit(Permit::Selling(Permission::ReportZ))?;
+            self.store
+                .check_permit(reader, Permit::Selling(Permission::ReportZ))?;
         }
         Ok(found)
     }

@@ -167,7 +167,6 @@ impl Lane {
         let peripherals = Arc::new(peripherals);
         let receipts = Arc::new(Receipts {
             store: store.clone(),
-            access: access.clone(),
             peripherals: peripherals.clone(),
         });
         let backups = Arc::new(Backups {
@@ -197,7 +196,6 @@ impl Lane {
             }),
             reports: Arc::new(Reports {
                 store: store.clone(),
-                access: access.clone(),
                 checkout: checkout.clone(),
                 peripherals,
             }),

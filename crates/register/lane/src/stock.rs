@@ -1,22 +1,22 @@
 //! Answers the queries about stock: its lists, its levels in other stores, and delivery notes.
 
-pub mod tasks;
+mod tasks;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use admin::Permit;
-use api::{LaneProblem, ListedStock, StockList, StockListKind};
+use admin::{Actor, Permit};
+use api::{LaneProblem, ListedStock, StockList, StockListKind, StockTaskReply, request};
 use catalog::{ItemId, Permission, Reference};
 use devices::Document;
 use ledger::{StoreView, TableError};
-use model::{PriceCheck, Refusal, StockInStore};
+use model::{PriceCheck, Refusal, StockInStore, StockTask};
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use wire::HqStockRequest;
 
-use crate::access::AccessControl;
+use crate::access::{AccessControl, Answer, Caller};
 use crate::head_office::stock::{refresh_stores, request};
 use crate::store::Store;
 
@@ -101,11 +101,13 @@ pub struct Stock {
     pub(crate) lookups: StockLookups,
 }
 
-impl Stock {
-    /// Like [`Store::check_price`], and adds the item's stock in other stores. If head office does not respond
-    /// quickly, its last answer is used.
-    pub async fn check_price_in_chain(&self, code: &str) -> Result<PriceCheck, LaneProblem> {
-        let mut check = self.store.check_price(code)?;
+impl request::stock::Handler for Stock {
+    type Caller = Caller;
+    type Error = LaneProblem;
+
+    /// If head office does not respond quickly, its last answer is used.
+    async fn check_price(&self, _: &Caller, code: String) -> Answer<Box<PriceCheck>> {
+        let mut check = self.store.check_price(&code)?;
         let core = &self.store.core;
         let lookups = &self.lookups;
         if let Some(link) = core.hq.link()
@@ -124,11 +126,10 @@ impl Stock {
             core.timeout(LOOKUP_TIMEOUT, lookup).await;
         }
         check.other_stores = lookups.get(&check.item, core.clock.monotonic_time());
-        Ok(check)
+        Ok(Box::new(check))
     }
 
-    /// Returns the first 500 rows of a list. Transfers have no costs unless the employee may see them.
-    pub async fn stock_list(&self, kind: StockListKind) -> Result<StockList, LaneProblem> {
+    async fn list(&self, caller: &Caller, kind: StockListKind) -> Answer<StockList> {
         let core = &self.store.core;
         let mut list = StockList::default();
         match kind {
@@ -140,7 +141,10 @@ impl Stock {
                 let (stores, mut open) = self.read_stock(|store| {
                     Ok((store.other_stores()?, store.open_stock_transfers(ROWS_MAX)?))
                 })?;
-                if !self.access.may_see_costs() {
+                if !caller
+                    .actor()
+                    .may(Permit::Selling(Permission::ReceiveStock))
+                {
                     let steps = open.iter_mut().filter_map(|one| one.shipped.as_mut());
                     steps
                         .flat_map(|step| &mut step.lines)
@@ -163,6 +167,14 @@ impl Stock {
         Ok(list)
     }
 
+    async fn perform(&self, caller: &Caller, task: Box<StockTask>) -> Answer<Box<StockTaskReply>> {
+        tasks::perform(self, caller.browser()?.clone(), *task)
+            .await
+            .map(Box::new)
+    }
+}
+
+impl Stock {
     fn read_stock<T>(
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
@@ -197,10 +209,15 @@ impl Stock {
     }
 
     /// Lays out the delivery note of a transfer that has been shipped, and returns it with its title.
-    pub fn delivery_note(&self, number: &str) -> Result<(String, Document), LaneProblem> {
+    pub fn delivery_note(
+        &self,
+        reader: &Actor,
+        number: &str,
+    ) -> Result<(String, Document), LaneProblem> {
         // The QR codes contain costs.
-        self.access
-            .require_permit(Permit::Selling(Permission::TransferStock))?;
+        self.store
+            .check_permit(reader, Permit::Selling(Permission::TransferStock))?;
+
         let locale = self.store.settings()?.locale();
         let note = self.read_stock(|store| {
             let describe = |id: &ItemId| {

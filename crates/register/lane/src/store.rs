@@ -12,8 +12,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin::Actor;
 use api::{LaneProblem, LaneView};
-use catalog::{BookVersion, Employee, EmployeeId};
+use catalog::{BookVersion, CustomerId, Employee, EmployeeId};
 use consensus::RaftStatus;
 use futures::future::BoxFuture;
 use ledger::{
@@ -291,5 +292,25 @@ impl Store {
     pub fn reservation_wait_stats(&self) -> (u64, Duration) {
         let counted = &self.register.sources.reservations.round_trips;
         *counted.lock()
+    }
+
+    /// Journals that `viewer` is about to see these customers. Call this before displaying customer data.
+    pub(crate) async fn audit_customer_views(
+        &self,
+        viewer: &Actor,
+        mut customers: Vec<CustomerId>,
+    ) -> Result<(), LaneProblem> {
+        // Do not journal unknown customer numbers, because they may come from a swiped payment card.
+        customers.retain(|number| {
+            matches!(
+                self.query(|queries| queries.store.resolve_customer(number)),
+                Ok(Some(_))
+            )
+        });
+        if customers.is_empty() {
+            return Ok(());
+        }
+        let action = AuditAction::ViewedCustomers(customers);
+        self.audit(&viewer.name, action).await
     }
 }

@@ -3,9 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 
-use api::{
-    FirstRun, NewStore, QueryReply, RestoreFault, RestoreRequest, RestoreSummary, SetupFault,
-};
+use api::{FirstRun, NewOwner, NewStore, RestoreFault, RestoreRequest, RestoreSummary, SetupFault};
 use catalog::Language;
 use jiff::tz::TimeZone;
 use lane::{Identity, InvitationCode, JoinError, LANE_FILE, Lane};
@@ -116,7 +114,7 @@ pub async fn rejoin_lane(
     joined.map(drop).map_err(join_fault)
 }
 
-pub async fn set_up_store(lane: &Lane, new: NewStore) -> Result<QueryReply, SetupFault> {
+pub async fn set_up_store(lane: &Lane, new: NewStore) -> Result<NewOwner, SetupFault> {
     let pin_hash = pins::hash(&new.pin.0, lane.providers().random.as_ref());
     lane.changes.set_up_store(new, pin_hash).await
 }

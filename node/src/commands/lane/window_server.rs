@@ -7,12 +7,13 @@ use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::time::{Duration, SystemTime};
 
 use api::link::{HEARTBEAT_INTERVAL, LinkKey};
+use api::request::Routed;
 use api::{
-    BackOfficeRequest, CommandResult, LaneProblem, NewStore, Query, QueryReply, RequestId,
-    SetupFault, Update, WindowRequest,
+    CommandResult, DeviceReply, DeviceRequest, LaneProblem, NewOwner, NewStore, Query, QueryReply,
+    RequestId, RestoreProgress, SetupFault, Update, WindowRequest, request,
 };
-use catalog::Locale;
-use lane::Lane;
+use catalog::{Language, Locale};
+use lane::{Answer, Caller, Lane, Origin};
 use model::{CardEvent, Event, SaleEvent, TrainingEvent};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::{OwnedPermit, Receiver, Sender};
@@ -182,12 +183,7 @@ impl Host {
             };
 
             match request {
-                WindowRequest::Query(
-                    request_id,
-                    Query::BackOffice {
-                        request: BackOfficeRequest::OpenHere,
-                    },
-                ) => {
+                WindowRequest::Query(request_id, Query::KioskLink) => {
                     // A separate task ends the session even if this one is dropped.
                     let session = self.clone().serve_kiosk(request_id, reader, responder);
                     return Ok(tokio::spawn(session).await?);
@@ -217,11 +213,8 @@ impl Host {
         lane.access.close_office_kiosk();
         let _turn = self.kiosk.lock().await;
 
-        let link = lane
-            .access
-            .open_office_kiosk()
-            .map_err(|problem| self.explain(problem));
-        let reply = link.map(model::Pin).map(QueryReply::Issued);
+        let reply = lane.answer(Origin::Window, Query::KioskLink).await;
+        let reply = reply.map_err(|problem| self.explain(problem));
         responder.send(Update::Reply { request_id, reply });
 
         loop {
@@ -336,74 +329,28 @@ impl Host {
         has_left || lane.access.require_permit(admin::Permit::Manage).is_ok()
     }
 
-    async fn handle_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
-        match query {
-            Query::MachineTimeZone => {
-                Ok(QueryReply::MachineTimeZone(first_run::machine_time_zone()))
+    async fn handle_query(&self, query: Query) -> Answer<QueryReply> {
+        match query.clone().route() {
+            Routed::Setup(call) => call.serve(self, &()).await,
+            Routed::Devices(call) => {
+                let caller = self.lane()?.access.admit(Origin::Window, query.access())?;
+                call.serve(self, &caller).await
             }
-            Query::SetUp(new) => Ok(self
-                .set_up(*new)
-                .await
-                .unwrap_or_else(QueryReply::SetupFailed)),
-            Query::Join { code, language, .. } if self.may_rejoin() => {
-                let lane = self.lane()?;
-                let joined =
-                    first_run::rejoin_lane(&self.args, Some(lane.store.identity()), code, language);
-                if let Err(fault) = joined.await {
-                    return Ok(QueryReply::SetupFailed(fault));
-                }
-                self.rejoined.notify_one();
-                Ok(QueryReply::Joined)
-            }
-            Query::Join {
-                code,
-                lane_name,
-                language,
-            } => {
-                let join = first_run::join_lane(&self.args, code, lane_name, language);
-                let joined = self
-                    .ensure_lane(&mut *self.running.lock().await, join)
-                    .await;
-                Ok(joined.map_or_else(QueryReply::SetupFailed, |_| QueryReply::Joined))
-            }
-            Query::Restore(request) => Ok(QueryReply::Restored(
-                self.restore(*request).await.map(Box::new),
-            )),
-            Query::RestoreStatus => Ok(QueryReply::RestoreStatus {
-                drives: first_run::drives_with_backups(),
-                percent_done: self.restore_percent.load(Ordering::Relaxed),
-            }),
-            Query::Devices { request } => {
-                let lane = self.lane()?;
-                let devices = self
-                    .running
-                    .lock()
-                    .await
-                    .as_ref()
-                    .map(|it| it.devices.clone());
-                let closing =
-                    i18n::register::SHUTTING_DOWN.localize(lane.store.view().borrow().language);
-                let devices = devices.ok_or_else(|| LaneProblem::unavailable(closing))?;
-                devices
-                    .handle(&lane, request)
-                    .await
-                    .map(QueryReply::Devices)
-            }
-            query => self.lane()?.handle_query(query).await,
+            _ => self.lane()?.answer(Origin::Window, query).await,
         }
     }
 
-    async fn set_up(&self, new: NewStore) -> Result<QueryReply, SetupFault> {
+    async fn create_store(&self, new: NewStore) -> Result<Option<NewOwner>, SetupFault> {
         let mut running = self.running.lock().await;
         let create = first_run::create_lane(&self.args, &new);
         let lane = self.ensure_lane(&mut running, create).await?;
         match first_run::required_step(Some(&lane)) {
-            Some(_) => first_run::set_up_store(&lane, new).await,
-            None => Ok(QueryReply::Joined),
+            Some(_) => first_run::set_up_store(&lane, new).await.map(Some),
+            None => Ok(None),
         }
     }
 
-    async fn restore(
+    async fn restore_store(
         &self,
         request: api::RestoreRequest,
     ) -> Result<api::RestoreSummary, api::RestoreFault> {
@@ -438,6 +385,75 @@ impl Host {
         let lane = running.insert(started?).lane.clone();
         self.lane.send_replace(Some(lane.clone()));
         Ok(lane)
+    }
+}
+
+impl request::setup::Handler for Host {
+    type Caller = ();
+    type Error = LaneProblem;
+
+    async fn set_up(
+        &self,
+        (): &(),
+        store: Box<NewStore>,
+    ) -> Answer<Result<Option<NewOwner>, SetupFault>> {
+        Ok(self.create_store(*store).await)
+    }
+
+    async fn time_zone(&self, (): &()) -> Answer<Option<String>> {
+        Ok(first_run::machine_time_zone())
+    }
+
+    async fn join(
+        &self,
+        (): &(),
+        code: String,
+        lane_name: String,
+        language: Language,
+    ) -> Answer<Result<(), SetupFault>> {
+        if self.may_rejoin() {
+            let lane = self.lane()?;
+            let joined =
+                first_run::rejoin_lane(&self.args, Some(lane.store.identity()), code, language);
+            return Ok(joined.await.map(|_| self.rejoined.notify_one()));
+        }
+
+        let join = first_run::join_lane(&self.args, code, lane_name, language);
+        let mut running = self.running.lock().await;
+        Ok(self.ensure_lane(&mut running, join).await.map(drop))
+    }
+
+    async fn restore(
+        &self,
+        (): &(),
+        request: Box<api::RestoreRequest>,
+    ) -> Answer<Result<Box<api::RestoreSummary>, api::RestoreFault>> {
+        Ok(self.restore_store(*request).await.map(Box::new))
+    }
+
+    async fn restore_status(&self, (): &()) -> Answer<RestoreProgress> {
+        Ok(RestoreProgress {
+            drives: first_run::drives_with_backups(),
+            percent_done: self.restore_percent.load(Ordering::Relaxed),
+        })
+    }
+}
+
+impl request::devices::Handler for Host {
+    type Caller = Caller;
+    type Error = LaneProblem;
+
+    async fn devices(&self, caller: &Caller, request: DeviceRequest) -> Answer<DeviceReply> {
+        let lane = self.lane()?;
+        let running = self.running.lock().await;
+        let Some(devices) = running.as_ref().map(|it| it.devices.clone()) else {
+            return Err(LaneProblem::unavailable(
+                lane.store.localize(i18n::register::SHUTTING_DOWN),
+            ));
+        };
+        drop(running);
+
+        devices.handle(&lane, caller.name(), request).await
     }
 }
 

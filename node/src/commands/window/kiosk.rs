@@ -95,13 +95,15 @@ impl Drop for Browser {
 }
 
 /// Opens the back office for the manager at the register, in place of any browser that is already open.
-pub(super) async fn open(dir: &Path, query: Query) -> io::Result<Result<QueryReply, LaneProblem>> {
+pub(super) async fn open(dir: &Path) -> io::Result<Result<QueryReply, LaneProblem>> {
     let (mut reader, mut writer) = super::link::connect(dir).await?;
-    writer.send(&WindowRequest::Query(0, query)).await?;
+    writer
+        .send(&WindowRequest::Query(0, Query::KioskLink))
+        .await?;
     let link = loop {
         if let Update::Reply { reply, .. } = reader.receive_update().await? {
             match reply {
-                Ok(QueryReply::Issued(link)) => break link.0,
+                Ok(QueryReply::KioskLink(link)) => break link.0,
                 refusal => return Ok(refusal),
             }
         }

@@ -1,13 +1,13 @@
-//! Answers the window's [`MachineRequest`]s. A recovery holds the directory's lock, so it never changes the data
+//! Answers the window's requests about the machine. A recovery holds the directory's lock, so it never changes the data
 //! of a running lane.
 
 use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use api::{MachineRequest, QueryReply, SetupFault};
+use api::{DeviceSecret, LaneProblem, SetupFault, WifiFault, WifiNetwork, request};
 use catalog::Language;
-use lane::Identity;
+use lane::{Answer, Identity};
 use providers::SharedDisk;
 
 use super::wifi;
@@ -20,23 +20,45 @@ use crate::releases::launcher::is_launched;
 const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
 const LOCK_INTERVAL: Duration = Duration::from_millis(50);
 
-pub async fn handle(dir: &Path, request: MachineRequest) -> QueryReply {
-    // If the launcher cannot be told, a recovery still works unless the lane hangs.
-    let is_recovery = matches!(
-        request,
-        MachineRequest::Rejoin { .. } | MachineRequest::SetDataAside
-    );
-    let _recovery = (is_recovery && is_launched()).then(|| Releases::of_lane(dir).begin_recovery());
+pub struct Machine {
+    pub dir: PathBuf,
+}
 
-    let recovered = match request {
-        MachineRequest::ListWifi => return QueryReply::Wifi(wifi::list().await),
-        MachineRequest::ConnectWifi(network, password) => {
-            return QueryReply::Wifi(wifi::connect(&network, &password).await);
-        }
-        MachineRequest::Rejoin { code, language } => rejoin(dir, code, language).await,
-        MachineRequest::SetDataAside => set_aside(dir).await,
-    };
-    recovered.map_or_else(QueryReply::SetupFailed, |()| QueryReply::Acknowledged)
+impl request::machine::Handler for Machine {
+    type Caller = ();
+    type Error = LaneProblem;
+
+    async fn wifi(
+        &self,
+        (): &(),
+        connect: Option<(WifiNetwork, DeviceSecret)>,
+    ) -> Answer<Result<Vec<WifiNetwork>, WifiFault>> {
+        Ok(match connect {
+            Some((network, password)) => wifi::connect(&network, &password).await,
+            None => wifi::list().await,
+        })
+    }
+
+    async fn rejoin(
+        &self,
+        (): &(),
+        code: String,
+        language: Language,
+    ) -> Answer<Result<(), SetupFault>> {
+        Ok(self.recover(rejoin(&self.dir, code, language)).await)
+    }
+
+    async fn set_data_aside(&self, (): &()) -> Answer<Result<(), SetupFault>> {
+        Ok(self.recover(set_aside(&self.dir)).await)
+    }
+}
+
+impl Machine {
+    async fn recover<T>(&self, recovery: impl Future<Output = T>) -> T {
+        // If the launcher cannot be told, a recovery still works unless the lane hangs.
+        let _paused = is_launched().then(|| Releases::of_lane(&self.dir).begin_recovery());
+        recovery.await
+    }
 }
 
 /// Waits for the lock. Returns `None` if the directory is unusable, in which case no lane runs in it either.

@@ -104,12 +104,12 @@ impl SimCashier {
         self.provoke(ExceptionKind::PinRecovered);
         // This fails at a lane that has not received the key yet.
         let recover = async |lane: Lane| {
-            let query = api::Query::RecoverPin {
+            let query = api::request::RecoverPin {
                 key: lane.backups.reveal_recovery_key(MANAGER_ID).await?,
                 employee: MANAGER_ID.into(),
                 pin: Pin(PIN.to_owned()),
             };
-            lane.handle_query(query).await.map(drop)
+            lane.ask(lane::Origin::Window, query).await
         };
         let result = process.run_in_process(recover).await;
         let result = result.map(|result| result.map_err(|problem| problem.message().to_owned()));

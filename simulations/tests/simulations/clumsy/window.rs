@@ -71,7 +71,7 @@ async fn answer(lane: &Lane, (request_id, request): (RequestId, Request)) -> Upd
     let (command, deadline) = match request {
         Request::Command(command, deadline) => (*command, deadline),
         Request::Query(query) => {
-            let reply = lane.handle_query(query).await;
+            let reply = lane.answer(lane::Origin::Window, query).await;
             return Update::Reply { request_id, reply };
         }
     };

@@ -162,7 +162,7 @@ fn a_response_with_an_unknown_ticket_is_ignored() {
     }));
     checkout.dispatch(Message::Lane(Update::Reply {
         request_id: 999,
-        reply: Ok(QueryReply::Items(Vec::new())),
+        reply: Ok(QueryReply::Products(Vec::new())),
     }));
     assert_eq!(checkout.describe(), before);
 }

@@ -3,20 +3,20 @@
 use std::collections::BTreeSet;
 
 use admin::Actor;
-use api::{BackOfficeReply, BackOfficeRequest, LaneProblem, QueryReply};
-use axum::extract::{FromRequestParts, Path};
+use api::{BackOfficeReply, BackOfficeRequest, LaneProblem, request};
+use axum::extract::{FromRef, FromRequestParts, Path};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use catalog::{EmployeeId, TokenScope};
-use lane::QueryCaller::Verified;
-use lane::{Authorization, Lane};
+use lane::Authorization;
 use model::Pin;
 use openapi::{DescribeRequest, Operation};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{ApiError, Json, JsonResult, Route, Shared, verify_manager};
+use super::routing::Requests;
+use super::{ApiError, Json, JsonResult, Route, Sender};
 use crate::client::{MANAGER_HEADER, PIN_HEADER, TOKEN_HEADER};
 
 const NAME_BYTES_MAX: usize = 40;
@@ -68,10 +68,13 @@ pub(super) fn routes() -> Vec<Route> {
 /// The manager or program that sent a request, as authenticated by the request's headers.
 pub(super) struct Author(pub Actor);
 
-impl FromRequestParts<Lane> for Author {
+impl<S: Sync> FromRequestParts<S> for Author
+where
+    Requests: FromRef<S>,
+{
     type Rejection = ApiError;
 
-    async fn from_request_parts(parts: &mut Parts, lane: &Lane) -> Result<Author, ApiError> {
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Author, ApiError> {
         if let Some(program) = parts.extensions.remove::<Actor>() {
             return Ok(Author(program));
         }
@@ -87,7 +90,7 @@ impl FromRequestParts<Lane> for Author {
             }
             _ => Authorization::None,
         };
-        match lane.access.authorize(&credentials).await {
+        match Requests::from_ref(state).authorize(&credentials).await {
             Ok(author) => Ok(Author(author)),
             Err(problem @ LaneProblem::Refused { .. }) => {
                 Err(ApiError(StatusCode::FORBIDDEN, problem))
@@ -131,29 +134,32 @@ struct EnrollStoreRequest {
 
 /// Returns head office's URL.
 async fn enroll(
-    lane: Shared,
+    lane: Sender,
     Author(author): Author,
     Json(request): Json<EnrollStoreRequest>,
 ) -> JsonResult<String> {
-    let query = api::Query::Enroll { code: request.code };
-    ask!(lane, Verified(author), query, QueryReply::Enrolled(url) => Ok(Json(url)))
+    Ok(Json(
+        lane.ask_as(author, request::Enroll { code: request.code })
+            .await?,
+    ))
 }
 
 async fn office_access(
-    lane: Shared,
+    lane: Sender,
     Author(author): Author,
     Json(request): Json<BackOfficeRequest>,
 ) -> JsonResult<BackOfficeReply> {
-    let query = api::Query::BackOffice { request };
-    ask!(lane, Verified(author), query, QueryReply::BackOffice(reply) => Ok(Json(reply)))
+    Ok(Json(
+        lane.ask_as(author, request::BackOffice { request }).await?,
+    ))
 }
 
-async fn office_link(lane: Shared, Author(author): Author) -> JsonResult<String> {
-    ask!(lane, Verified(author), api::Query::OfficeLink, QueryReply::Issued(link) => Ok(Json(link.0)))
+async fn office_link(lane: Sender, Author(author): Author) -> JsonResult<String> {
+    Ok(Json(lane.ask_as(author, request::OfficeLink {}).await?.0))
 }
 
-async fn tokens(lane: Shared, Author(author): Author) -> JsonResult<Vec<api::IssuedToken>> {
-    ask!(lane, Verified(author), api::Query::Tokens, QueryReply::Tokens(all) => Ok(Json(all)))
+async fn tokens(lane: Sender, Author(author): Author) -> JsonResult<Vec<api::IssuedToken>> {
+    Ok(Json(lane.ask_as(author, request::Tokens {}).await?))
 }
 
 /// A manager's request to issue or revoke a badge or a token.
@@ -176,19 +182,27 @@ struct IssuedCredential {
 }
 
 async fn badge(
-    lane: Shared,
+    lane: Sender,
     Path(employee): Path<EmployeeId>,
     Json(request): Json<CredentialRequest>,
 ) -> JsonResult<IssuedCredential> {
-    let query = api::Query::Badge {
-        employee,
-        revoke: request.revoke,
+    let manager = lane.manager(&request.manager.0, request.pin).await?;
+    let secret = if request.revoke {
+        lane.ask_as(manager, request::RevokeBadge { employee })
+            .await?;
+        None
+    } else {
+        Some(
+            lane.ask_as(manager, request::IssueBadge { employee })
+                .await?
+                .0,
+        )
     };
-    update_credential(&lane, query, request).await
+    Ok(Json(IssuedCredential { secret }))
 }
 
 async fn token(
-    lane: Shared,
+    lane: Sender,
     Path(name): Path<String>,
     Json(request): Json<CredentialRequest>,
 ) -> JsonResult<IssuedCredential> {
@@ -197,23 +211,18 @@ async fn token(
             format!("Give the token a name of at most {NAME_BYTES_MAX} characters, and a scope.");
         return Err(LaneProblem::invalid(message).into());
     }
-    let scopes = if request.revoke {
-        BTreeSet::new()
-    } else {
-        request.scopes.clone()
-    };
-    update_credential(&lane, api::Query::Token { name, scopes }, request).await
-}
 
-async fn update_credential(
-    lane: &Lane,
-    query: api::Query,
-    request: CredentialRequest,
-) -> JsonResult<IssuedCredential> {
-    let manager = verify_manager(lane, &request.manager.0, request.pin).await?;
-    let secret = match lane.answer(manager, query).await? {
-        QueryReply::Issued(secret) => Some(secret.0),
-        _ => None,
+    let manager = lane.manager(&request.manager.0, request.pin).await?;
+    let secret = if request.revoke {
+        lane.ask_as(manager, request::RevokeToken { name }).await?;
+        None
+    } else {
+        let scopes = request.scopes;
+        Some(
+            lane.ask_as(manager, request::IssueToken { name, scopes })
+                .await?
+                .0,
+        )
     };
     Ok(Json(IssuedCredential { secret }))
 }

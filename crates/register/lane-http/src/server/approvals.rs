@@ -1,6 +1,7 @@
 //! The local API's endpoints for approval requests.
 
-use api::CommandOutput;
+use admin::Permit;
+use api::{CommandOutput, request};
 use axum::extract::Path;
 use axum::response::NoContent;
 use catalog::EmployeeId;
@@ -8,12 +9,13 @@ use model::{ApprovalRequest, Command, Pin};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Json, JsonResult, Route, Shared, to_response};
+use super::{ApiError, Json, JsonResult, Route, Sender, Shared, to_response};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::get(
+        Route::get_direct(
             "/v1/approvals",
+            Permit::Public,
             "Returns the open approval requests of this lane and of reachable lanes, this \
              lane's first.",
             approvals,
@@ -69,30 +71,35 @@ async fn approvals(lane: Shared) -> Json<Vec<ApprovalRequest>> {
 }
 
 async fn request_approval(
-    lane: Shared,
+    lane: Sender,
     Json(body): Json<RequestApprovalBody>,
 ) -> JsonResult<ApprovalRequest> {
-    let asked = lane.checkout.request_approval(&body.command, &body.reason);
-    Ok(Json(asked?))
+    let asked = request::AskApproval {
+        command: Box::new(body.command),
+        reason: body.reason,
+    };
+    Ok(Json(*lane.ask(asked).await?))
 }
 
 async fn approve(
-    lane: Shared,
+    lane: Sender,
     Path(id): Path<String>,
     Json(body): Json<ApproveBody>,
 ) -> JsonResult<CommandOutput> {
-    to_response(lane.checkout.approve(&id, body.employee, body.pin).await)
+    let ApproveBody { employee, pin } = body;
+    to_response(lane.ask(request::Approve { id, employee, pin }).await)
 }
 
 async fn decline(
-    lane: Shared,
+    lane: Sender,
     Path(id): Path<String>,
     Json(body): Json<ApproveBody>,
 ) -> JsonResult<CommandOutput> {
-    to_response(lane.checkout.decline(&id, body.employee, body.pin).await)
+    let ApproveBody { employee, pin } = body;
+    to_response(lane.ask(request::Decline { id, employee, pin }).await)
 }
 
-async fn withdraw(lane: Shared, Path(id): Path<String>) -> Result<NoContent, ApiError> {
-    lane.checkout.withdraw_approval(&id).await?;
+async fn withdraw(lane: Sender, Path(id): Path<String>) -> Result<NoContent, ApiError> {
+    lane.ask(request::WithdrawApproval { id }).await?;
     Ok(NoContent)
 }

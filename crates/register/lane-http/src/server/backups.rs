@@ -1,10 +1,9 @@
 //! The local API's backups.
 
-use api::{BackupReply, BackupRequest, BackupStatus, QueryReply};
-use lane::QueryCaller::Verified;
+use api::{BackupReply, BackupRequest, BackupStatus, request};
 
 use super::access::Author;
-use super::{Json, JsonResult, Route, Shared};
+use super::{Json, JsonResult, Route, Sender};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -27,25 +26,20 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-async fn status(lane: Shared) -> JsonResult<BackupStatus> {
-    Ok(Json(lane.backups.backup_status()?))
+async fn status(lane: Sender) -> JsonResult<BackupStatus> {
+    Ok(Json(lane.ask(request::BackupStatus {}).await?))
 }
 
-async fn start(lane: Shared) -> JsonResult<BackupStatus> {
-    let request = BackupRequest::Start;
-    lane.answer(
-        Verified(admin::Actor::default()),
-        api::Query::Backup { request },
-    )
-    .await?;
-    status(lane).await
+async fn start(lane: Sender) -> JsonResult<BackupStatus> {
+    Ok(Json(lane.ask(request::StartBackup {}).await?))
 }
 
 async fn change(
-    lane: Shared,
+    lane: Sender,
     Author(author): Author,
     Json(request): Json<BackupRequest>,
 ) -> JsonResult<BackupReply> {
-    let query = api::Query::Backup { request };
-    ask!(lane, Verified(author), query, QueryReply::Backup(reply) => Ok(Json(reply)))
+    Ok(Json(
+        lane.ask_as(author, request::Backup { request }).await?,
+    ))
 }

@@ -1,12 +1,13 @@
 //! The local API's customer endpoints. They require a signed-in employee, and each access is journaled.
 
-use api::{CustomerMatch, CustomerProfile, PurchaseSummary};
+use admin::Permit;
+use api::{CustomerMatch, CustomerProfile, PurchaseSummary, request};
 use axum::extract::{Path, Query};
 use catalog::CustomerId;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{Json, JsonResult, Route, Shared};
+use super::{Json, JsonResult, Route, Sender, Shared};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -20,8 +21,9 @@ pub(super) fn routes() -> Vec<Route> {
             "Looks up a customer by loyalty card number. Merged customers are returned as one.",
             customer,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/customers/{number}/receipts",
+            Permit::View,
             "Returns a page of a customer's purchases, newest receipt first. The last page \
              has fewer receipts than `limit`.",
             receipts,
@@ -37,14 +39,18 @@ struct CustomerQuery {
 }
 
 async fn search(
-    lane: Shared,
+    lane: Sender,
     Query(query): Query<CustomerQuery>,
 ) -> JsonResult<Vec<CustomerMatch>> {
-    Ok(Json(lane.customers.find_customers(&query.search).await?))
+    Ok(Json(
+        lane.ask(request::Customers { text: query.search }).await?,
+    ))
 }
 
-async fn customer(lane: Shared, Path(number): Path<CustomerId>) -> JsonResult<CustomerProfile> {
-    Ok(Json(lane.customers.customer_profile(&number).await?))
+async fn customer(lane: Sender, Path(number): Path<CustomerId>) -> JsonResult<CustomerProfile> {
+    Ok(Json(
+        *lane.ask(request::Customer { customer: number }).await?,
+    ))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -63,11 +69,14 @@ async fn receipts(
     Path(number): Path<CustomerId>,
     Query(query): Query<ReceiptsQuery>,
 ) -> JsonResult<Vec<PurchaseSummary>> {
+    let viewer = lane.access.require_permit(Permit::View)?;
     if query.other_stores {
-        return Ok(Json(lane.customers.purchases_elsewhere(&number).await?));
+        return Ok(Json(
+            lane.customers.purchases_elsewhere(&viewer, &number).await?,
+        ));
     }
-    let page = lane
-        .customers
-        .customer_purchases(&number, query.after.as_deref(), query.limit);
+    let page =
+        lane.customers
+            .customer_purchases(&viewer, &number, query.after.as_deref(), query.limit);
     Ok(Json(page.await?))
 }

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use admin::Permit;
 use axum::extract::{Path, Query};
-use catalog::EmployeeId;
+use catalog::{EmployeeId, Permission};
 use devices::DocumentTitle;
 use model::{LocalTime, Tally};
 use schemars::JsonSchema;
@@ -14,20 +15,23 @@ use super::{ApiError, Route, Shared, store_day};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::get(
+        Route::get_direct(
             "/v1/reports/x",
+            Permit::Selling(Permission::ReportX),
             "Returns the totals since this lane's last Z report. Rendering the same totals \
              as a document a second time marks it as a reprint.",
             report_x,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/reports/z/{number}",
+            Permit::Selling(Permission::ReportZ),
             "Returns one of this lane's Z reports by number, starting at 1. The first \
              rendered document is the original, and later ones are reprints.",
             report_z,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/reports/day",
+            Permit::Selling(Permission::ReportX),
             "Returns the whole store's report for a business day, as far as this lane \
              knows: an X report while the day is open, and a Z report once it is closed.",
             store_day::report_day,
@@ -62,7 +66,7 @@ async fn report_x(
     lane: Shared,
     Query(query): Query<FormatQuery>,
 ) -> Result<Rendered<ReportX>, ApiError> {
-    let x = lane.reports.x_report()?;
+    let x = lane.reports.x_report();
     let json = || {
         let report = x.totals.clone();
         if x.is_training {

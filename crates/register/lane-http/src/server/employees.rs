@@ -1,26 +1,29 @@
 //! The local API's employee endpoints.
 
-use admin::{Actor, AdminCommand, AdminRequest, EmployeeEdit};
-use api::{AdminReply, Query, QueryReply};
-use axum::extract::Path;
+use admin::{Actor, AdminCommand, AdminRequest, EmployeeEdit, Permit};
+use api::{AdminReply, request};
+use axum::extract::{FromRef, Path};
 use axum::response::NoContent;
 use catalog::{Employee, EmployeeId, Role};
-use lane::{Lane, QueryCaller};
+use lane::{Lane, Origin};
 use model::Pin;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Json, ManagerConfirmation, Route, Shared, verify_manager};
+use super::routing::Requests;
+use super::{ApiError, Json, ManagerConfirmation, Route, Shared};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::post(
+        Route::post_direct(
             "/v1/employees/{number}/pin",
+            Permit::Public,
             "Changes an employee's PIN, with either their current PIN or a manager's.",
             change_pin,
         ),
-        Route::post(
+        Route::post_direct(
             "/v1/employees/{number}/leave",
+            Permit::Public,
             "Records that an employee has left. They lose all permissions but stay on \
              record, and importing them again reactivates them. This requires a manager's \
              confirmation.",
@@ -53,11 +56,13 @@ async fn change_pin(
             .access
             .authenticate(&number, &body.pin, Role::Cashier)
             .await?;
-        let caller = QueryCaller::Verified(Actor::unrestricted(&own.id.0));
+        let caller = Actor::unrestricted(&own.id.0);
         return save(&lane, caller, own, Some(body.new_pin)).await;
     };
 
-    let caller = verify_manager(&lane, &manager.0, body.pin).await?;
+    let caller = Requests::from_ref(&lane.0)
+        .manager(&manager.0, body.pin)
+        .await?;
     save(
         &lane,
         caller,
@@ -72,7 +77,9 @@ async fn leave(
     Path(number): Path<EmployeeId>,
     Json(body): Json<ManagerConfirmation>,
 ) -> Result<NoContent, ApiError> {
-    let manager = verify_manager(&lane, &body.manager, body.pin).await?;
+    let manager = Requests::from_ref(&lane.0)
+        .manager(&body.manager, body.pin)
+        .await?;
     let mut employee = lane.store.find_employee(&number)?;
     employee.left = true;
     save(&lane, manager, employee, None).await
@@ -80,7 +87,7 @@ async fn leave(
 
 async fn save(
     lane: &Lane,
-    caller: QueryCaller,
+    caller: Actor,
     employee: Employee,
     pin: Option<Pin>,
 ) -> Result<NoContent, ApiError> {
@@ -91,11 +98,12 @@ async fn save(
         is_active: !employee.left,
         pin,
     };
-    let request = AdminRequest::new(AdminCommand::SaveEmployee(edit)).confirmed();
-    match lane.answer(caller, Query::Admin(Box::new(request))).await? {
-        QueryReply::Admin(AdminReply::Refusal(refusal)) => {
-            Err(lane.store.admin_problem(refusal).into())
-        }
+    let request = Box::new(AdminRequest::new(AdminCommand::SaveEmployee(edit)).confirmed());
+    match lane
+        .ask(Origin::Verified(caller), request::Admin { request })
+        .await?
+    {
+        AdminReply::Refusal(refusal) => Err(lane.store.admin_problem(refusal).into()),
         _ => Ok(NoContent),
     }
 }

@@ -1,5 +1,6 @@
 //! The local API's outage history and flight recordings.
 
+use admin::Permit;
 use api::{LaneProblem, OutageHistory};
 use axum::extract::Query;
 use schemars::JsonSchema;
@@ -11,14 +12,16 @@ const DEFAULT_DAYS: u32 = 7;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::get(
+        Route::get_direct(
             "/v1/outages",
+            Permit::Public,
             "Returns the recent changes to this lane's mode, leader, voters and links, oldest \
          first, with the duration of each outage.",
             outages,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/recordings",
+            Permit::Public,
             "Returns the flight recordings of this lane and of the peers that it reaches.",
             recordings,
         ),

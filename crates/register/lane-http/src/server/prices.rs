@@ -1,15 +1,14 @@
 //! The local API's endpoints for prices and gift card balances.
 
-use api::QueryReply;
+use api::request;
 use axum::extract::Path;
 use axum::http::StatusCode;
-use lane::QueryCaller::Register;
 use model::{PriceCheck, PromotionVerdict};
 use money::Money;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{ApiError, Json, JsonResult, Route, Shared};
+use super::{ApiError, Json, JsonResult, Route, Sender};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -34,13 +33,12 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-async fn price(lane: Shared, Path(code): Path<String>) -> JsonResult<PriceCheck> {
-    ask!(lane, Register, api::Query::Price { code }, QueryReply::Price(it) => Ok(Json(*it)))
+async fn price(lane: Sender, Path(code): Path<String>) -> JsonResult<PriceCheck> {
+    Ok(Json(*lane.ask(request::Price { code }).await?))
 }
 
-async fn why(lane: Shared) -> JsonResult<Vec<ExplainedVerdict>> {
-    let verdicts =
-        ask!(lane, Register, api::Query::ExplainPrice, QueryReply::ExplainPrice(all) => all);
+async fn why(lane: Sender) -> JsonResult<Vec<ExplainedVerdict>> {
+    let verdicts = lane.ask(request::ExplainPrice {}).await?;
     let explained = verdicts.into_iter().map(|verdict| ExplainedVerdict {
         explanation: verdict.why.to_string(),
         verdict,
@@ -56,8 +54,13 @@ struct ExplainedVerdict {
     explanation: String,
 }
 
-async fn gift_card(lane: Shared, Path(number): Path<String>) -> JsonResult<GiftCard> {
-    match lane.checkout.gift_card_balance(&number).await {
+async fn gift_card(lane: Sender, Path(number): Path<String>) -> JsonResult<GiftCard> {
+    match lane
+        .ask(request::GiftCard {
+            number: number.clone(),
+        })
+        .await
+    {
         Err(problem) if problem.is_unknown_gift_card() => {
             Err(ApiError(StatusCode::NOT_FOUND, problem))
         }

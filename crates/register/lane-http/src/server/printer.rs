@@ -1,38 +1,42 @@
 //! The local API's endpoints for printing and for emailing receipts.
 
-use api::{PrinterStatus, QueryReply};
+use admin::Permit;
+use api::{PrintableReport, PrinterStatus, ReceiptVariant, request};
 use axum::extract::Path;
-use devices::DocumentTitle;
-use devices::ReceiptAttachment::{CardSlip, GiftReceipt, StoreCredit};
+use devices::ReceiptAttachment::{CardSlip, StoreCredit};
 use i18n::missing;
-use lane::{Lane, PrintRequestError, RedirectedJobs};
+use lane::{Lane, Origin, PrintRequestError, RedirectedJobs};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{ApiError, Json, JsonResult, Route, Shared, not_found, tickets};
+use super::{ApiError, Json, JsonResult, Route, Sender, Shared, not_found, tickets};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::get(
+        Route::get_direct(
             "/v1/printer",
+            Permit::Public,
             "Returns the status of the lane's receipt printer and its queued jobs, oldest \
              first.",
             printer,
         ),
-        Route::post(
+        Route::post_direct(
             "/v1/printer/jobs",
+            Permit::Public,
             "Queues a document for printing. The job stays queued until it is printed, even \
              across a restart. Documents that a sale prints automatically need no request.",
             print,
         ),
-        Route::post(
+        Route::post_direct(
             "/v1/printer/jobs/{number}/cancel",
+            Permit::Public,
             "Cancels a queued print job. A job that has already started printing is not \
              stopped.",
             cancel,
         ),
-        Route::post(
+        Route::post_direct(
             "/v1/printer/jobs/redirect",
+            Permit::Public,
             "Redirects all queued print jobs to another lane. If it is unknown whether a \
              job arrived there, it is printed here and marked as a reprint.",
             redirect,
@@ -110,39 +114,39 @@ async fn printer(lane: Shared) -> Json<PrinterView> {
 
 /// Queues a document for printing and responds with the job number, without waiting for the printer.
 async fn print(lane: Shared, Json(request): Json<Printable>) -> JsonResult<JobNumber> {
+    let receipt = |receipt, variant| lane.ask(Origin::Api, request::Print { receipt, variant });
+    let report = |report| lane.ask(Origin::Api, request::PrintReport { report });
+    let actor = lane.access.require_permit(Permit::Public)?;
     let queue = lane.receipts.print_queue();
-    let queued = match request {
-        Printable::Receipt(id) => lane.receipts.print_receipt(&id).await,
-        Printable::GiftReceipt(id) => lane.receipts.print_attachment(GiftReceipt, &id).await,
-        Printable::CardSlip(id) => lane.receipts.print_attachment(CardSlip, &id).await,
+    let failed = |error| lane.store.problem_from_print_error(&error);
+
+    let number = match request {
+        Printable::Receipt(id) => receipt(id, ReceiptVariant::Receipt).await,
+        Printable::GiftReceipt(id) => receipt(id, ReceiptVariant::GiftReceipt).await,
+        Printable::ReportX => report(PrintableReport::X).await,
+        Printable::ReportZ(number) => report(PrintableReport::Z(number)).await,
+        Printable::CardSlip(id) => lane
+            .receipts
+            .print_attachment(&actor, CardSlip, &id)
+            .await
+            .map_err(failed),
         Printable::StoreCredit(id) => {
             check_store_credit_reprint(&lane)?;
-            lane.receipts.print_attachment(StoreCredit, &id).await
+            lane.receipts
+                .print_attachment(&actor, StoreCredit, &id)
+                .await
+                .map_err(failed)
         }
         Printable::DeliveryNote(number) => {
-            let (title, note) = lane.stock.delivery_note(&number)?;
-            queue.print(title, note).await
+            let reader = lane.access.require_permit(Permit::View)?;
+            let (title, note) = lane.stock.delivery_note(&reader, &number)?;
+            queue.print(title, note).await.map_err(failed)
         }
         Printable::Ticket(ticket) => {
             let (title, ticket) = tickets::ticket_document(&lane, &ticket)?;
-            queue.print(title, ticket).await
+            queue.print(title, ticket).await.map_err(failed)
         }
-        Printable::ReportX => {
-            let report = lane.reports.x_report()?;
-            queue
-                .print(report.title(), report.lay_out_for_print())
-                .await
-        }
-        Printable::ReportZ(number) => {
-            let title = DocumentTitle::ReportZ(number).localize(lane.store.locale());
-            let document = lane
-                .reports
-                .z_report_document(&lane.reports.z_report(number)?);
-            queue.print(title, document).await
-        }
-    };
-
-    let number = queued.map_err(|error| lane.store.problem_from_print_error(&error))?;
+    }?;
     Ok(Json(JobNumber { number }))
 }
 
@@ -185,9 +189,10 @@ struct Recipient {
     to: String,
 }
 
-async fn email(lane: Shared, Json(request): Json<EmailRequest>) -> JsonResult<Recipient> {
+async fn email(lane: Sender, Json(request): Json<EmailRequest>) -> JsonResult<Recipient> {
     let EmailRequest { receipt, to } = request;
-    ask!(lane, lane::QueryCaller::Register, api::Query::Email { receipt, to }, QueryReply::Emailing(to) => Ok(Json(Recipient { to })))
+    let to = lane.ask(request::Email { receipt, to }).await?;
+    Ok(Json(Recipient { to }))
 }
 
 /// Checks that a supervisor is signed in. This is required because a reprinted store credit voucher can be

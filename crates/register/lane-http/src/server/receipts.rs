@@ -1,10 +1,11 @@
 //! The local API's receipt endpoint. It also serves a receipt's attachments and the returns made against it.
 
-use api::ReceiptLookup;
+use admin::Permit;
+use api::{ReceiptLookup, request};
 use axum::extract::{Path, Query};
 use devices::{DocumentTitle, PrintKind, ReceiptAttachment};
 use i18n::missing;
-use lane::receipt_document;
+use lane::{Origin, receipt_document};
 use model::MaskCodes;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -13,8 +14,9 @@ use super::render::{FormatQuery, Rendered, render_document};
 use super::{ApiError, Route, Shared, not_found, printer};
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![Route::get(
+    vec![Route::get_direct(
         "/v1/receipts/{id}",
+        Permit::Public,
         "Returns a receipt from any lane by its number, such as 1-000042, or by its \
          barcode. Bearer codes are masked. A rendered receipt is marked as a reprint. A receipt from another store \
          with the same head office is available by barcode, as JSON only.",
@@ -50,8 +52,8 @@ async fn receipt(
     }
     let failed = |error| lane.store.problem_from_print_error(&error);
     let Some(format) = format.filter(|format| *format != "json") else {
-        let found = lane.receipts.look_up_receipt(&id).await;
-        return Ok(Rendered::Json(found.map_err(failed)?));
+        let found = lane.ask(Origin::Api, request::Receipt { receipt: id });
+        return Ok(Rendered::Json(*found.await?));
     };
     let (sold, settings) = lane.receipts.find_receipt(&id).await.map_err(failed)?;
     let title = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());

@@ -3,31 +3,33 @@
 use std::collections::BTreeMap;
 
 use admin::Permit;
-use api::{QueryReply, StockList, StockListKind};
+use api::{StockList, StockListKind, request};
 use axum::extract::{Path, Query};
 use catalog::{ItemId, Permission, Reference};
-use lane::QueryCaller::Register;
 use ledger::{StockLevel, StoreView};
 use model::{BusinessDay, StockDayTotals};
 use money::{Unit, UnitCost};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Json, JsonResult, Route, Shared, find_item};
+use super::{Json, JsonResult, Route, Sender, Shared, find_item};
 
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 1000;
+const SEE_COSTS: Permit = Permit::Selling(Permission::ReceiveStock);
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::get(
+        Route::get_direct(
             "/v1/stock",
+            Permit::Public,
             "Returns a page of stock levels for all items whose stock has ever changed, \
              ordered by item number. The last page has fewer rows than `limit`.",
             stock,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/stock/{code}",
+            Permit::Public,
             "Returns an item's stock level and latest count by GTIN, PLU, store code or item number.",
             stock_of,
         ),
@@ -37,8 +39,9 @@ pub(super) fn routes() -> Vec<Route> {
              transfers, `recounts` the items to count again, and `low` the items that are running low.",
             stock_list,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/stock-days/{day}",
+            SEE_COSTS,
             "Returns a business day's cost of sales, shrinkage and other changes in the value of \
              stock. Needs an employee who may receive stock.",
             stock_day,
@@ -104,7 +107,7 @@ impl StockRow {
 
 async fn stock_of(lane: Shared, Path(code): Path<String>) -> JsonResult<StockRow> {
     let item = find_item(&lane, &code)?.id;
-    let with_cost = lane.access.may_see_costs();
+    let with_cost = lane.access.require_permit(SEE_COSTS).is_ok();
     let row = lane.store.query(|queries| {
         let store = &queries.store;
         Ok(StockRow {
@@ -131,7 +134,7 @@ struct StockQuery {
 
 async fn stock(lane: Shared, Query(query): Query<StockQuery>) -> JsonResult<Vec<StockRow>> {
     let limit = query.limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
-    let with_cost = lane.access.may_see_costs();
+    let with_cost = lane.access.require_permit(SEE_COSTS).is_ok();
     let rows = lane.store.query(|queries| {
         let store = &queries.store;
         let page = store.stock_after(query.after.as_ref(), limit)?.into_iter();
@@ -141,8 +144,8 @@ async fn stock(lane: Shared, Query(query): Query<StockQuery>) -> JsonResult<Vec<
     Ok(Json(rows))
 }
 
-async fn stock_list(lane: Shared, Path(list): Path<StockListKind>) -> JsonResult<StockList> {
-    ask!(lane, Register, api::Query::StockList { list }, QueryReply::StockList(it) => Ok(Json(it)))
+async fn stock_list(lane: Sender, Path(list): Path<StockListKind>) -> JsonResult<StockList> {
+    Ok(Json(lane.ask(request::StockList { list }).await?))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -154,8 +157,6 @@ struct StockDayReport {
 }
 
 async fn stock_day(lane: Shared, Path(day): Path<BusinessDay>) -> JsonResult<StockDayReport> {
-    lane.access
-        .require_permit(Permit::Selling(Permission::ReceiveStock))?;
     let report = lane.store.query(|queries| {
         Ok(StockDayReport {
             changes: queries.store.stock_day(&day)?,

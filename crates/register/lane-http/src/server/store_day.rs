@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use admin::Permit;
 use axum::extract::Query;
 use catalog::EmployeeId;
 use i18n::missing;
@@ -90,7 +91,8 @@ pub(super) async fn report_day(
 ) -> Result<Rendered<DayReport>, ApiError> {
     let day = query.day.map(|day| day.parse()).transpose();
     let day = day.map_err(|_| not_found(&lane, missing::DAY))?;
-    let found = lane.reports.store_day(day)?;
+    let reader = lane.access.require_permit(Permit::Public)?;
+    let found = lane.reports.store_day(&reader, day)?;
     let locale = lane.store.locale();
     render(
         &lane,

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use api::SuspendedSaleSummary;
+use admin::Permit;
+use api::{SuspendedSaleSummary, request};
 use axum::extract::{Path, Query};
 use catalog::ResourceKind;
 use devices::{Document, DocumentTitle};
@@ -15,21 +16,23 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::render::{FormatQuery, Rendered, render};
-use super::{ApiError, Json, JsonResult, Route, Shared, not_found};
+use super::{ApiError, Json, JsonResult, Route, Sender, Shared, not_found};
 
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 1000;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::get(
+        Route::get_direct(
             "/v1/tickets",
+            Permit::Public,
             "Returns a page of the suspended sales, quotes and orders that have not been \
              resumed, ordered by ticket. The last page has fewer rows than `limit`.",
             tickets,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/tickets/{ticket}",
+            Permit::Public,
             "Returns a suspended sale, quote or order that has not been resumed.",
             ticket,
         ),
@@ -39,8 +42,9 @@ pub(super) fn routes() -> Vec<Route> {
              `take-over` command.",
             open_sales,
         ),
-        Route::get(
+        Route::get_direct(
             "/v1/reservations",
+            Permit::Public,
             "Returns, for each kind of limited resource, how much the store granted to its \
              lanes and how that was used.",
             reservations,
@@ -112,8 +116,8 @@ fn render_ticket(lane: &Lane, number: &str, open: &Cart) -> Document {
     devices::suspend_ticket_document(number, open, &view.store_name, view.now, view.locale())
 }
 
-async fn open_sales(lane: Shared) -> JsonResult<Vec<SuspendedSaleSummary>> {
-    Ok(Json(lane.checkout.open_sales()?))
+async fn open_sales(lane: Sender) -> JsonResult<Vec<SuspendedSaleSummary>> {
+    Ok(Json(lane.ask(request::OpenSales {}).await?))
 }
 
 /// A report on the store's limited resources.

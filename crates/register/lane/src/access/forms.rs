@@ -4,8 +4,8 @@
 
 use admin::Actor;
 use api::LaneProblem;
-use catalog::{Employee, Locale, Reference, Role};
-use ledger::{AuditAction, Fact};
+use catalog::{Employee, Locale, Role};
+use ledger::{AuditAction, Fact, FormOrigin};
 use model::Refusal;
 use serde::{Deserialize, Serialize};
 
@@ -26,7 +26,8 @@ pub struct BrowserForm {
 }
 
 /// The verified sender of a browser's query.
-pub(crate) struct OfficeCaller {
+#[derive(Clone)]
+pub struct OfficeCaller {
     pub actor: Actor,
     pub employee: Employee,
     pub token: String,
@@ -42,6 +43,14 @@ pub(crate) fn forbidden(needs: Role) -> LaneProblem {
 }
 
 impl OfficeCaller {
+    /// Returns the mark with which a change set shows that the form was submitted.
+    pub fn form_origin(&self) -> FormOrigin {
+        FormOrigin {
+            id: self.form.clone(),
+            ..FormOrigin::default()
+        }
+    }
+
     /// Returns the fact that marks the form as submitted. See [`AccessControl::once`].
     pub fn form_fact(&self) -> Fact {
         Fact::Audit {

@@ -25,7 +25,7 @@ use super::{AccessControl, NO_MANAGER_AUTHOR, any_manager};
 use crate::guesses::GuessLimit;
 use crate::shared::Core;
 use crate::store::audit_trail;
-use codes::{Answer, Codes, Progress};
+use codes::{CodeAnswer, Codes, Progress};
 
 pub use network::PhoneAccessPlan;
 pub(crate) use peers::answer_peer;
@@ -403,8 +403,8 @@ impl AccessControl {
         let key = blake3::hash(secret);
         let random = self.store.core.random.next_u64();
         match self.access_state().codes.poll(key, request, now, random) {
-            Progress::Answered(Answer::Confirmed { by, pin }) => Ok((by, pin)),
-            Progress::Answered(Answer::Declined) => Err(ApprovalStop::Declined),
+            Progress::Answered(CodeAnswer::Confirmed { by, pin }) => Ok((by, pin)),
+            Progress::Answered(CodeAnswer::Declined) => Err(ApprovalStop::Declined),
             Progress::Waiting(code) => Err(ApprovalStop::Waiting { code, summary }),
             Progress::Expired => Err(ApprovalStop::Expired),
             Progress::TooMany => Err(ApprovalStop::TooMany),

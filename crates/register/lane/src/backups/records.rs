@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::{BackupDestination, BackupStatus, DestinationStatus};
 use backup::{BackupError, RecoveryKey, WrittenBackup};
-use catalog::{Employee, EmployeeId, Item, Locale, Reference};
+use catalog::{Employee, EmployeeId, Locale, Reference};
 use ledger::{LaneId, StoreView, TableError};
 use providers::{Random, SharedDisk};
 use recording::DAY_MS;

@@ -1,13 +1,13 @@
 //! Shows managers the new managers, tokens and lanes of the store.
 
-use api::{AccessNotice, LaneProblem, QueryReply};
+use api::AccessNotice;
 use catalog::{Locale, Reference as _, Role};
 use i18n::register;
-use itertools::Itertools;
 use ledger::{AccessChange, AccessGrant, AuditAction, LaneId};
 use model::Register;
 
 use super::Changes;
+use crate::access::Answer;
 
 /// Counts the changes that the manager at this register has not read.
 pub(crate) fn count_unread(changes: &[AccessChange], register: &Register, here: LaneId) -> u64 {
@@ -40,7 +40,7 @@ impl Changes {
         &self,
         manager: catalog::EmployeeId,
         mut read: Vec<u64>,
-    ) -> Result<QueryReply, LaneProblem> {
+    ) -> Answer<Vec<AccessNotice>> {
         let mut notices: Vec<AccessNotice> = self.store.view_tentative(|store| {
             let settings = store.settings();
             let locale = settings.locale();
@@ -74,6 +74,6 @@ impl Changes {
             let action = AuditAction::ReviewedAccess(read);
             self.store.audit(&manager.0, action).await?;
         }
-        Ok(QueryReply::AccessChanges(notices))
+        Ok(notices)
     }
 }

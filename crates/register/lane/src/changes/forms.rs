@@ -2,15 +2,16 @@
 //! neither ever reaches a browser.
 
 use admin::{AdminCommand, AdminRequest};
-use api::{AdminReply, ChangeProgress, LaneProblem, Query, QueryReply};
-use catalog::{Reference, Role};
-use ledger::{Credential, CredentialHolder, Edit, FormOrigin, Revision};
+use api::{AdminReply, ChangeProgress, ChangeReply, LaneProblem};
+use catalog::EmployeeId;
+use ledger::{Credential, CredentialHolder, Edit, Revision};
 
 use super::Changes;
-use crate::access::forms::{OfficeCaller, forbidden};
+use crate::access::Answer;
+use crate::access::forms::OfficeCaller;
 use crate::store::validation;
 
-/// Formats the id of a change set for [`Query::Undo`].
+/// Formats the id of a change set for [`api::Query::Undo`].
 pub fn format_change_id(id: Revision) -> String {
     format!("{}-{}-{}", id.ms, id.step, id.lane)
 }
@@ -26,66 +27,66 @@ fn parse_id(text: &str) -> Option<Revision> {
 }
 
 impl Changes {
-    /// Makes a change in the caller's name, at most once for each form. The reply is
-    /// [`QueryReply::Acknowledged`] if there is nothing left to undo.
-    pub(crate) async fn change_once(
+    /// Runs `change` at most once for each form. It returns the reply of `admin`, if that decided on it.
+    pub(super) async fn change_once(
         &self,
         caller: &OfficeCaller,
-        query: Query,
-    ) -> Result<QueryReply, LaneProblem> {
+        change: impl Future<Output = Answer<Option<AdminReply>>>,
+    ) -> Answer<ChangeReply> {
         let _turn = self.access.form_turn.lock().await;
         self.store.core.tentative.refresh_changes()?;
         if let Some(progress) = self.change_progress(&caller.form)? {
-            return Ok(QueryReply::Changed(progress));
+            return Ok(ChangeReply::Changed(progress));
         }
 
-        let form = FormOrigin {
-            id: caller.form.clone(),
-            ..FormOrigin::default()
-        };
-        let reply = match query {
-            Query::Admin(request) => self.administer_form(caller, *request, form).await?,
-            Query::Undo { change } => self.undo(caller, &change, form).await?,
-            Query::Badge { employee, revoke } => {
-                self.access.require_office_approval(
-                    caller,
-                    &caller.summary,
-                    &(&employee, revoke),
-                )?;
-
-                // Print a badge before it becomes valid, so that the old one keeps working if the printer fails.
-                let mut credential = None;
-                if !revoke {
-                    let (name, badge) = self.new_badge(&employee)?;
-                    self.receipts
-                        .print_secret(devices::badge_document(&name, &badge.0))
-                        .await?;
-                    credential = Some(Credential::new(&badge.0, [].into()));
-                }
-
-                let holder = CredentialHolder::Employee(self.store.find_employee(&employee)?.id);
-                let mut edit = Edit::new(&caller.actor.name, Vec::new());
-                edit.credentials = vec![(holder, credential)];
-                self.edit_for_form(edit, form).await?
-            }
-            _ => return Err(forbidden(Role::Manager)),
+        let skipped = match change.await? {
+            Some(AdminReply::Question(questions)) => return Ok(ChangeReply::Question(questions)),
+            Some(AdminReply::Refusal(refusal)) => return Ok(ChangeReply::Refusal(refusal)),
+            Some(AdminReply::Saved(saved)) => saved.skipped,
+            None => Vec::new(),
         };
 
-        let Some(mut progress) = self.change_progress(&caller.form)? else {
-            return Ok(reply);
-        };
-        if let QueryReply::Admin(AdminReply::Saved(saved)) = reply {
-            progress.skipped = saved.skipped;
-        }
-        Ok(QueryReply::Changed(progress))
+        Ok(match self.change_progress(&caller.form)? {
+            Some(progress) => ChangeReply::Changed(ChangeProgress {
+                skipped,
+                ..progress
+            }),
+            None => ChangeReply::NothingToUndo,
+        })
     }
 
-    async fn administer_form(
+    pub(super) async fn replace_badge(
+        &self,
+        caller: &OfficeCaller,
+        employee: &EmployeeId,
+        revoke: bool,
+    ) -> Answer<Option<AdminReply>> {
+        self.access
+            .require_office_approval(caller, &caller.summary, &(employee, revoke))?;
+
+        // Print a badge before it becomes valid, so that the old one keeps working if the printer fails.
+        let mut credential = None;
+        if !revoke {
+            let (name, badge) = self.new_badge(employee)?;
+            self.receipts
+                .print_secret(devices::badge_document(&name, &badge.0))
+                .await?;
+            credential = Some(Credential::new(&badge.0, [].into()));
+        }
+
+        let holder = CredentialHolder::Employee(self.store.find_employee(employee)?.id);
+        let mut edit = Edit::new(&caller.actor.name, Vec::new());
+        edit.credentials = vec![(holder, credential)];
+        edit.form = Some(caller.form_origin());
+        self.store.edit(edit).await?;
+        Ok(None)
+    }
+
+    pub(super) async fn administer_form(
         &self,
         caller: &OfficeCaller,
         mut request: AdminRequest,
-        form: FormOrigin,
-    ) -> Result<QueryReply, LaneProblem> {
+    ) -> Answer<Option<AdminReply>> {
         let mut is_approved = false;
         if let AdminCommand::SaveEmployee(edit) = &mut request.command {
             self.store
@@ -97,7 +98,7 @@ impl Changes {
         }
 
         let amend = |edit: &mut Edit| {
-            edit.form = Some(form);
+            edit.form = Some(caller.form_origin());
             if is_approved {
                 return Ok(());
             }
@@ -105,17 +106,16 @@ impl Changes {
                 .require_approval_if_sensitive(caller, &edit.records)
         };
         let reply = self.administer_with(&caller.actor, request, amend).await?;
-        Ok(QueryReply::Admin(reply))
+        Ok(Some(reply))
     }
 
-    async fn undo(
+    pub(super) async fn revert(
         &self,
         caller: &OfficeCaller,
         change: &str,
-        mut form: FormOrigin,
-    ) -> Result<QueryReply, LaneProblem> {
+    ) -> Answer<Option<AdminReply>> {
         let Some(id) = parse_id(change) else {
-            return Ok(QueryReply::Acknowledged);
+            return Ok(None);
         };
         let scheduled = self
             .store
@@ -125,10 +125,11 @@ impl Changes {
             .view_tentative(|store| store.inverse_records(id))?;
 
         // Only head office can withdraw what it has scheduled.
+        let mut form = caller.form_origin();
         if scheduled.is_some_and(|set| set.source == ledger::ChangeSource::Store) {
             form.cancels = Some(id);
         } else if records.is_empty() {
-            return Ok(QueryReply::Acknowledged);
+            return Ok(None);
         } else {
             form.undoes = Some(id);
         }
@@ -143,18 +144,11 @@ impl Changes {
 
         self.access
             .require_approval_if_sensitive(caller, &records)?;
-        self.edit_for_form(Edit::new(&caller.actor.name, records), form)
-            .await
-    }
 
-    async fn edit_for_form(
-        &self,
-        mut edit: Edit,
-        form: FormOrigin,
-    ) -> Result<QueryReply, LaneProblem> {
+        let mut edit = Edit::new(&caller.actor.name, records);
         edit.form = Some(form);
         self.store.edit(edit).await?;
-        Ok(QueryReply::Acknowledged)
+        Ok(None)
     }
 
     /// Returns the state of the change that a form made, or `None` if it has not made one.

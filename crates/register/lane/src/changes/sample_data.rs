@@ -8,12 +8,12 @@ mod generate;
 
 use std::collections::BTreeSet;
 
-use api::{LaneProblem, QueryReply};
 use catalog::{CustomerId, Department, Item, Language, Record, Reference};
 use ledger::{Edit, StoreView, TableError};
 use model::{CustomerEvent, Event};
 
 use super::Changes;
+use crate::access::Answer;
 use crate::register::handle::event_fact;
 use crate::store::PAGE_SIZE;
 use crate::store::sample_marker::{MARKER, is_sample};
@@ -76,10 +76,7 @@ fn is_sample_offer(offer: &catalog::PromotionRecord) -> bool {
 impl Changes {
     /// Removes all sample data that the store has not made its own, in a manager's name.
     /// If it is interrupted, it can be repeated.
-    pub(crate) async fn remove_sample_data(
-        &self,
-        manager: catalog::EmployeeId,
-    ) -> Result<QueryReply, LaneProblem> {
+    pub(crate) async fn remove_samples(&self, manager: catalog::EmployeeId) -> Answer<()> {
         let (records, customers) = self.store.view_tentative(|store| {
             let found = (removal_records(store)?, sample_customers(store));
             store.check_read_errors().map(|()| found)
@@ -99,7 +96,7 @@ impl Changes {
             written.map_err(|error| self.store.try_later(error))?;
         }
         self.store.edit(Edit::new(manager.0, records)).await?;
-        Ok(QueryReply::SampleDataRemoved)
+        Ok(())
     }
 }
 

@@ -1,6 +1,6 @@
 //! Sets up a new store.
 
-use api::{NewStore, QueryReply, SetupFault};
+use api::{NewOwner, NewStore, SetupFault};
 use catalog::{Employee, Locale, Record, Role, Settings, TaxCategory, TaxId, TenderKind};
 use ledger::Edit;
 use money::Rate;
@@ -43,7 +43,7 @@ impl Changes {
         &self,
         new: NewStore,
         pin_hash: String,
-    ) -> Result<QueryReply, SetupFault> {
+    ) -> Result<NewOwner, SetupFault> {
         let country = validate_new_store(&new)?;
         // An empty employee list does not prove that the store is new: a lane that lost its state has no
         // employees until it catches up. Authorizing without credentials succeeds only if there really are none.
@@ -72,7 +72,7 @@ impl Changes {
             EditError::Failed(_) => not_saved(error),
         })?;
         // The store exists now, so setup has succeeded even without the key. A manager can see it later.
-        Ok(QueryReply::SetUp {
+        Ok(NewOwner {
             employee: OWNER_ID.into(),
             recovery_key: self.backups.reveal_recovery_key(OWNER_ID).await.ok(),
         })

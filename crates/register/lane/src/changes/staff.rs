@@ -5,39 +5,36 @@
 
 use std::collections::BTreeSet;
 
-use api::{EmployeeSummary, IssuedToken, LaneProblem, QueryReply, RecoveryKeyText};
+use api::{EmployeeSummary, IssuedToken, LaneProblem, RecoveryKeyText, request};
 use catalog::{Employee, EmployeeId, Record, TokenScope};
 use ledger::{Credential, CredentialHolder, Edit};
 use model::{Pin, Refusal};
 
 use super::Changes;
+use crate::access::{Answer, Caller};
 use crate::register::inputs::Input;
 
-impl Changes {
-    /// Lists the employees by name. Only a manager sees those who have left.
-    pub(crate) fn list_employees(&self) -> Result<QueryReply, LaneProblem> {
-        let is_manager = self.access.require_permit(admin::Permit::Staff).is_ok();
+impl request::staff::Handler for Changes {
+    type Caller = Caller;
+    type Error = LaneProblem;
+
+    async fn employees(&self, caller: &Caller) -> Answer<Vec<EmployeeSummary>> {
+        let is_manager = caller.actor().may(admin::Permit::Staff);
         let mut all = self.store.employees()?;
         all.retain(|one| is_manager || !one.left);
         all.sort_by_key(|one| (one.left, one.name.to_lowercase()));
         let all = all.into_iter().map(EmployeeSummary::from);
-        Ok(QueryReply::Employees(all.collect()))
+        Ok(all.collect())
     }
 
-    pub(crate) fn hash_new_pin(&self, pin: &Pin) -> Result<String, LaneProblem> {
-        pin.check_new()
-            .map_err(|why| self.store.refusal_problem(why))?;
-        Ok((self.pin_hasher)(pin, self.store.core.random.as_ref()))
-    }
-
-    /// Sets a manager's PIN with the recovery key.
-    pub(crate) async fn recover_pin(
+    async fn recover_pin(
         &self,
-        key: &RecoveryKeyText,
+        _: &Caller,
+        key: RecoveryKeyText,
         employee: EmployeeId,
-        pin: &Pin,
-    ) -> Result<QueryReply, LaneProblem> {
-        let pin_hash = self.hash_new_pin(pin)?;
+        pin: Pin,
+    ) -> Answer<()> {
+        let pin_hash = self.hash_new_pin(&pin)?;
         let records = self.backups.service.records();
 
         // Journal the use of the key first, so that a crash cannot hide it.
@@ -53,18 +50,54 @@ impl Changes {
         };
         let edit = Edit::new(employee.0, vec![Record::Employee(changed)]);
         self.store.edit(edit).await?;
-        Ok(QueryReply::Acknowledged)
+        Ok(())
     }
 
-    pub(crate) async fn print_recovery_key(&self, author: &str) -> Result<QueryReply, LaneProblem> {
-        let key = self.backups.reveal_recovery_key(author).await?;
+    async fn print_recovery_key(&self, caller: &Caller) -> Answer<()> {
+        let key = self.backups.reveal_recovery_key(caller.name()).await?;
         let view = self.store.current_view();
         let document = devices::recovery_key_document(&key.0, &view.store_name, view.language);
-        self.receipts.print_secret(document).await?;
-        Ok(QueryReply::Printing)
+        self.receipts.print_secret(document).await
     }
 
-    pub(crate) fn tokens(&self) -> Result<Vec<IssuedToken>, LaneProblem> {
+    async fn access_changes(
+        &self,
+        caller: &Caller,
+        read: Vec<u64>,
+    ) -> Answer<Vec<api::AccessNotice>> {
+        self.review_access_changes(caller.name().into(), read).await
+    }
+
+    async fn issue_badge(&self, caller: &Caller, employee: EmployeeId) -> Answer<Pin> {
+        let (_, badge) = self.new_badge(&employee)?;
+        let holder = CredentialHolder::Employee(employee);
+        self.issue_credential(caller.name(), holder, badge, [].into())
+            .await
+    }
+
+    async fn revoke_badge(&self, caller: &Caller, employee: EmployeeId) -> Answer<()> {
+        self.revoke_credential(caller.name(), CredentialHolder::Employee(employee))
+            .await
+    }
+
+    async fn issue_token(
+        &self,
+        caller: &Caller,
+        name: String,
+        scopes: BTreeSet<TokenScope>,
+    ) -> Answer<Pin> {
+        let holder = CredentialHolder::Program(name);
+        let token = Pin(self.access.new_secret());
+        self.issue_credential(caller.name(), holder, token, scopes)
+            .await
+    }
+
+    async fn revoke_token(&self, caller: &Caller, name: String) -> Answer<()> {
+        self.revoke_credential(caller.name(), CredentialHolder::Program(name))
+            .await
+    }
+
+    async fn tokens(&self, _: &Caller) -> Answer<Vec<IssuedToken>> {
         let mut tokens = Vec::new();
         for (holder, credential) in self.store.credentials()? {
             if let CredentialHolder::Program(name) = holder {
@@ -76,6 +109,14 @@ impl Changes {
             }
         }
         Ok(tokens)
+    }
+}
+
+impl Changes {
+    pub(crate) fn hash_new_pin(&self, pin: &Pin) -> Result<String, LaneProblem> {
+        pin.check_new()
+            .map_err(|why| self.store.refusal_problem(why))?;
+        Ok((self.pin_hasher)(pin, self.store.core.random.as_ref()))
     }
 
     /// Returns the name of a current employee, and a badge for them that is not valid yet.
@@ -98,7 +139,7 @@ impl Changes {
         holder: CredentialHolder,
         secret: Pin,
         scopes: BTreeSet<TokenScope>,
-    ) -> Result<QueryReply, LaneProblem> {
+    ) -> Answer<Pin> {
         if catalog::value_contains_card_data(&holder) {
             return self.store.refuse(Refusal::CardData);
         }
@@ -109,23 +150,20 @@ impl Changes {
         self.store
             .set_credential(issuer, holder, Some(credential))
             .await?;
-        Ok(QueryReply::Issued(secret))
+        Ok(secret)
     }
 
     pub(crate) async fn revoke_credential(
         &self,
         author: &str,
         holder: CredentialHolder,
-    ) -> Result<QueryReply, LaneProblem> {
+    ) -> Answer<()> {
         if !self.store.credentials()?.contains_key(&holder) {
             return Err(LaneProblem::not_found(
                 self.store.localize(i18n::missing::CREDENTIAL),
             ));
         }
 
-        self.store
-            .set_credential(author.into(), holder, None)
-            .await?;
-        Ok(QueryReply::Acknowledged)
+        self.store.set_credential(author.into(), holder, None).await
     }
 }

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::{CommandRequest, CommandResult, LaneProblem};
+use api::{CommandOutput, CommandRequest, CommandResult, LaneProblem, request};
 use catalog::{EmployeeId, Language};
 use futures::future::join_all;
 use i18n::approval;
@@ -30,6 +30,7 @@ use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
 
 use super::Checkout;
+use crate::access::{Answer, Caller};
 use crate::guesses;
 use crate::register::handle::RegisterHandle;
 use crate::register::inputs::{ApprovedBy, Input};
@@ -278,28 +279,25 @@ impl Approvals {
     }
 }
 
-impl Checkout {
-    /// Returns the open approval requests from this lane and its reachable peers.
-    pub fn approval_requests(&self) -> Vec<ApprovalRequest> {
-        self.approvals.open_requests.borrow().open.clone()
-    }
+impl request::approvals::Handler for Checkout {
+    type Caller = Caller;
+    type Error = LaneProblem;
 
-    /// Asks for an authorized employee to approve a command, at this lane or at any reachable lane. This
-    /// replaces any earlier request.
-    pub fn request_approval(
+    async fn ask(
         &self,
-        command: &Command,
-        reason: &str,
-    ) -> Result<ApprovalRequest, LaneProblem> {
+        _: &Caller,
+        command: Box<Command>,
+        reason: String,
+    ) -> Answer<Box<ApprovalRequest>> {
         let mut id = [0; 8];
         self.store.core.random.fill(&mut id);
         let id = format!("{:016x}", u64::from_be_bytes(id));
         // The dry run reveals whether a code in the command is right, so it counts as a guess.
-        let limit = guesses::has_guessable_code(command).then_some(&self.guesses);
+        let limit = guesses::has_guessable_code(&command).then_some(&self.guesses);
         let now = self.store.core.clock.monotonic_time();
         let open = self.store.with_context(|register, context| {
             limit.map_or(Ok(()), |limit| limit.check_allowed(now))?;
-            OpenApprovalRequest::new(register, id, command, reason, context)
+            OpenApprovalRequest::new(register, id, &command, &reason, context)
         });
         let open = open?.map_err(|refusal| {
             if guesses::is_miss(&refusal, command.awaits_store())
@@ -316,16 +314,20 @@ impl Checkout {
             until: self.store.core.clock.monotonic_time() + REQUEST_TTL,
         }));
         approvals.publish();
-        Ok(request)
+        Ok(Box::new(request))
     }
 
-    /// Approves the request with the given id. The request may come from any lane. Returns once the
-    /// requesting lane has executed the command.
-    pub async fn approve(&self, id: &str, employee: EmployeeId, pin: Pin) -> CommandResult {
+    async fn approve(
+        &self,
+        _: &Caller,
+        id: String,
+        employee: EmployeeId,
+        pin: Pin,
+    ) -> Answer<CommandOutput> {
         let approvals = &self.approvals;
-        let Some((asked, peer)) = approvals.find_remote(id) else {
+        let Some((asked, peer)) = approvals.find_remote(&id) else {
             let by = ApprovedBy::Local { employee, pin };
-            let answer = approvals.approve_own(id, by).await;
+            let answer = approvals.approve_own(&id, by).await;
             return answer.unwrap_or_else(|| Err(self.approval_gone()));
         };
         let input = Input::ApproveRemotely {
@@ -339,6 +341,58 @@ impl Checkout {
         let request = LaneRequest::Approve { id: asked.id, by };
         self.send_answer(&peer, asked.lane_name, request).await?;
         Ok(done)
+    }
+
+    async fn decline(
+        &self,
+        _: &Caller,
+        id: String,
+        employee: EmployeeId,
+        pin: Pin,
+    ) -> Answer<CommandOutput> {
+        let approvals = &self.approvals;
+        let asked = self
+            .approval_requests()
+            .into_iter()
+            .find(|asked| asked.id == id);
+        let asked = Box::new(asked.ok_or_else(|| self.approval_gone())?);
+        let input = Input::Decline {
+            asked,
+            employee,
+            pin,
+        };
+        let done = self.store.register.submit(input).await?;
+        let by = done.events.iter().find_map(answered_by);
+        let by = by.ok_or_else(|| self.approval_gone())?;
+        if let Some((asked, peer)) = approvals.find_remote(&id) {
+            let request = LaneRequest::Decline { id: asked.id, by };
+            self.send_answer(&peer, asked.lane_name, request).await?;
+        } else if !approvals
+            .close_in_turn(&id, ApprovalOutcome::Declined { by: by.name })
+            .await
+        {
+            return Err(self.approval_gone());
+        }
+        Ok(done)
+    }
+
+    async fn withdraw(&self, _: &Caller, id: String) -> Answer<()> {
+        let was_open = self
+            .approvals
+            .close_in_turn(&id, ApprovalOutcome::Withdrawn)
+            .await;
+        if was_open {
+            Ok(())
+        } else {
+            Err(self.approval_gone())
+        }
+    }
+}
+
+impl Checkout {
+    /// Returns the open approval requests from this lane and its reachable peers.
+    pub fn approval_requests(&self) -> Vec<ApprovalRequest> {
+        self.approvals.open_requests.borrow().open.clone()
     }
 
     /// Executes a command. If it answers this lane's approval request, it takes turns with the answers from
@@ -365,47 +419,6 @@ impl Checkout {
         let state = self.store.register.state.borrow().clone();
         approvals.expire_requests(&state);
         result
-    }
-
-    /// Declines the request with the given id. The request may come from any lane.
-    pub async fn decline(&self, id: &str, employee: EmployeeId, pin: Pin) -> CommandResult {
-        let approvals = &self.approvals;
-        let asked = self
-            .approval_requests()
-            .into_iter()
-            .find(|asked| asked.id == id);
-        let asked = Box::new(asked.ok_or_else(|| self.approval_gone())?);
-        let input = Input::Decline {
-            asked,
-            employee,
-            pin,
-        };
-        let done = self.store.register.submit(input).await?;
-        let by = done.events.iter().find_map(answered_by);
-        let by = by.ok_or_else(|| self.approval_gone())?;
-        if let Some((asked, peer)) = approvals.find_remote(id) {
-            let request = LaneRequest::Decline { id: asked.id, by };
-            self.send_answer(&peer, asked.lane_name, request).await?;
-        } else if !approvals
-            .close_in_turn(id, ApprovalOutcome::Declined { by: by.name })
-            .await
-        {
-            return Err(self.approval_gone());
-        }
-        Ok(done)
-    }
-
-    /// Withdraws this lane's request with the given id. An approval that arrives later executes nothing.
-    pub async fn withdraw_approval(&self, id: &str) -> Result<(), LaneProblem> {
-        let was_open = self
-            .approvals
-            .close_in_turn(id, ApprovalOutcome::Withdrawn)
-            .await;
-        if was_open {
-            Ok(())
-        } else {
-            Err(self.approval_gone())
-        }
     }
 
     /// Sends an approver's answer to the requesting lane, and waits for that lane to act on it.

@@ -1,68 +1,56 @@
-//! The back office's access to customers. Every view is journaled, as it is at a register, and changes are
-//! journaled as the same events that a register writes.
+//! The back office's changes to customers, which are journaled as the same events that a register writes.
 
-use api::{CustomerCall, LaneProblem, QueryReply};
-use catalog::CustomerId;
-use ledger::AuditAction;
+use std::collections::BTreeMap;
+
+use api::{LaneProblem, request};
+use catalog::{CustomerField, CustomerId};
 use model::{CustomerCommand, Refusal};
 use sale::OfficeClerk;
 
 use super::Customers;
 use crate::access::forms::OfficeCaller;
+use crate::access::{Answer, Caller};
 use crate::register::handle::event_fact;
 
 /// The reason that is journaled for a merge or an erasure. Free text could hold personal details.
 const REASON: &str = "back office";
-/// The number of viewed customers in one journal entry.
-const VIEWS_PER_ENTRY: usize = 100;
 
-pub(crate) async fn handle(
-    desk: &Customers,
-    caller: &OfficeCaller,
-    call: CustomerCall,
-) -> Result<QueryReply, LaneProblem> {
-    let reason = REASON.to_owned();
-    let command = match call {
-        CustomerCall::View(customers) => return audit(desk, caller, &customers).await,
-        CustomerCall::Profile(number) => {
-            let Some(profile) = desk.chain_profile(&number).await? else {
-                return Ok(QueryReply::Acknowledged);
-            };
-            let id = &profile.found.customer;
-            audit(desk, caller, std::slice::from_ref(id)).await?;
-            let numbers = numbers_of(desk, id)?;
-            return Ok(QueryReply::CustomerFile(Box::new(profile), numbers));
-        }
-        CustomerCall::Export => {
-            desk.access
-                .require_office_approval(caller, &caller.summary, &caller.summary)?;
-            return Ok(QueryReply::Acknowledged);
-        }
-        CustomerCall::Save {
-            customer,
-            is_new: true,
-            fields,
-        } => CustomerCommand::CreateCustomer {
-            customer: Some(customer),
-            fields,
-        },
-        CustomerCall::Save {
-            customer, fields, ..
-        } => CustomerCommand::EditCustomer { customer, fields },
-        CustomerCall::Merge { from, into } => {
-            CustomerCommand::MergeCustomers { from, into, reason }
-        }
-        CustomerCall::Erase { customer } => {
-            let account = model::LimitedResource::Account(customer.clone());
-            desk.store.look_up_in_chain(&account).await;
-            CustomerCommand::EraseCustomer { customer, reason }
-        }
-    };
+impl request::directory::Handler for Customers {
+    type Caller = Caller;
+    type Error = LaneProblem;
 
-    desk.access
-        .once(caller, change(desk, caller, &command))
-        .await?;
-    Ok(QueryReply::Acknowledged)
+    async fn save(
+        &self,
+        caller: &Caller,
+        customer: CustomerId,
+        is_new: bool,
+        fields: BTreeMap<CustomerField, String>,
+    ) -> Answer<()> {
+        let command = if is_new {
+            CustomerCommand::CreateCustomer {
+                customer: Some(customer),
+                fields,
+            }
+        } else {
+            CustomerCommand::EditCustomer { customer, fields }
+        };
+        change(self, caller.browser()?, &command).await
+    }
+
+    async fn merge(&self, caller: &Caller, from: CustomerId, into: CustomerId) -> Answer<()> {
+        let reason = REASON.to_owned();
+        let command = CustomerCommand::MergeCustomers { from, into, reason };
+        change(self, caller.browser()?, &command).await
+    }
+
+    async fn erase(&self, caller: &Caller, customer: CustomerId) -> Answer<()> {
+        let account = model::LimitedResource::Account(customer.clone());
+        self.store.look_up_in_chain(&account).await;
+
+        let reason = REASON.to_owned();
+        let command = CustomerCommand::EraseCustomer { customer, reason };
+        change(self, caller.browser()?, &command).await
+    }
 }
 
 /// Writes a change's details to the directory, and its event to the journal.
@@ -93,29 +81,4 @@ async fn change(
     written
         .map(drop)
         .map_err(|error| desk.store.try_later(error))
-}
-
-async fn audit(
-    desk: &Customers,
-    caller: &OfficeCaller,
-    customers: &[CustomerId],
-) -> Result<QueryReply, LaneProblem> {
-    for part in customers.chunks(VIEWS_PER_ENTRY) {
-        let action = AuditAction::ViewedCustomers(part.to_vec());
-        desk.store.audit(&caller.actor.name, action).await?;
-    }
-    Ok(QueryReply::Acknowledged)
-}
-
-/// Returns a customer's number, followed by the numbers that were merged into it.
-fn numbers_of(desk: &Customers, id: &CustomerId) -> Result<Vec<String>, crate::LaneError> {
-    let mut numbers = vec![id.0.clone()];
-    let mut done = 0;
-    while let Some(number) = numbers.get(done) {
-        let mut aliases = desk.store.core.customers.db.aliases_of(number)?;
-        aliases.retain(|alias| !numbers.contains(alias));
-        numbers.extend(aliases);
-        done += 1;
-    }
-    Ok(numbers)
 }

@@ -2,32 +2,125 @@
 
 use std::collections::BTreeMap;
 
-use api::{CustomerMatch, CustomerProfile, LaneProblem, PurchaseSummary, QueryReply};
+use admin::Actor;
+use api::{CustomerMatch, CustomerProfile, LaneProblem, PurchaseSummary, request};
 use catalog::{Customer, CustomerId};
 use i18n::missing;
+use ledger::AuditAction;
 use model::{Refusal, account_balance_key, points_key};
 use money::Money;
 use replica::{LaneError, TentativeReader};
 
 use super::Customers;
+use crate::access::{Answer, Caller};
 use crate::store::PAGE_SIZE;
 
 /// The maximum number of customers that one search returns.
 const RESULTS_MAX: usize = 30;
 /// The maximum number of purchases in one response.
 const ROWS_MAX: usize = 100;
+/// The number of viewed customers in one journal entry.
+const VIEWS_PER_ENTRY: usize = 100;
+
+impl request::customers::Handler for Customers {
+    type Caller = Caller;
+    type Error = LaneProblem;
+
+    async fn search(&self, caller: &Caller, text: String) -> Answer<Vec<CustomerMatch>> {
+        // An empty directory may only mean that this lane has not received the customers yet.
+        let core = &self.store.core;
+        let is_synced = || {
+            self.store
+                .query(|queries| Ok(core.has_synced_customers(&queries.store)))
+        };
+        if core.customers.db.summary() == 0 && !is_synced()? {
+            return self.store.refuse(Refusal::CustomersNotSynced);
+        }
+
+        let found = find_customers(&self.store.core.tentative, &text).await?;
+        self.store
+            .audit_customer_views(
+                caller.actor(),
+                found.iter().map(|one| one.id.clone()).collect(),
+            )
+            .await?;
+        self.store
+            .with_context(|register, context| {
+                let found = found.into_iter().map(|one| CustomerMatch {
+                    savings: sale::savings_for_customer(register, &one.id, context),
+                    ..one.into()
+                });
+                found.collect()
+            })
+            .map_err(LaneProblem::internal)
+    }
+
+    async fn profile(&self, caller: &Caller, customer: CustomerId) -> Answer<Box<CustomerProfile>> {
+        self.customer_profile(caller.actor(), &customer)
+            .await
+            .map(Box::new)
+    }
+
+    async fn purchases(
+        &self,
+        caller: &Caller,
+        customer: CustomerId,
+    ) -> Answer<Vec<PurchaseSummary>> {
+        let mut all = self
+            .customer_purchases(caller.actor(), &customer, None, None)
+            .await?;
+        // While head office is unreachable, the list has only this store's purchases.
+        if let Ok(elsewhere) = self.purchases_elsewhere(caller.actor(), &customer).await {
+            all.extend(elsewhere);
+        }
+
+        all.sort_by_key(|purchase| std::cmp::Reverse(purchase.at.unix_ms));
+        Ok(all)
+    }
+
+    async fn file(
+        &self,
+        caller: &Caller,
+        customer: CustomerId,
+    ) -> Answer<Option<(Box<CustomerProfile>, Vec<CustomerId>)>> {
+        let Some(profile) = self.chain_profile(&customer).await? else {
+            return Ok(None);
+        };
+
+        let id = &profile.found.customer;
+        self.record_views(caller, vec![id.clone()]).await?;
+        let numbers = numbers_of(self, id)?.into_iter().map(CustomerId).collect();
+        Ok(Some((Box::new(profile), numbers)))
+    }
+
+    async fn record_views(&self, caller: &Caller, customers: Vec<CustomerId>) -> Answer<()> {
+        for part in customers.chunks(VIEWS_PER_ENTRY) {
+            let action = AuditAction::ViewedCustomers(part.to_vec());
+            self.store.audit(caller.name(), action).await?;
+        }
+        Ok(())
+    }
+
+    async fn approve_export(&self, caller: &Caller) -> Answer<()> {
+        let browser = caller.browser()?;
+        self.access
+            .require_office_approval(browser, &browser.summary, &browser.summary)?;
+        Ok(())
+    }
+}
 
 impl Customers {
-    /// Returns a page of a customer's purchases, newest first, on behalf of the signed-in employee. The default
+    /// Returns a page of a customer's purchases, newest first. The default
     /// and maximum `limit` is 100.
     pub async fn customer_purchases(
         &self,
+        viewer: &Actor,
         customer: &CustomerId,
         after: Option<&str>,
         limit: Option<usize>,
     ) -> Result<Vec<PurchaseSummary>, LaneProblem> {
-        self.access
-            .audit_customer_access(vec![customer.clone()])
+        self.store
+            .audit_customer_views(viewer, vec![customer.clone()])
             .await?;
         let limit = limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
         let page = self
@@ -42,24 +135,25 @@ impl Customers {
         Ok(purchases)
     }
 
-    /// Fetches a customer's latest purchases in other stores from head office, newest first, on behalf of the
-    /// signed-in employee.
+    /// Fetches a customer's latest purchases in other stores from head office, newest first.
     pub async fn purchases_elsewhere(
         &self,
+        viewer: &Actor,
         number: &CustomerId,
     ) -> Result<Vec<PurchaseSummary>, LaneProblem> {
-        let customer = self.customer_profile(number).await?.found.customer;
+        let customer = self.customer_profile(viewer, number).await?.found.customer;
         let fetched = self.store.core.purchases_elsewhere(&customer).await;
         fetched.map_err(|error| self.store.try_later(error))
     }
 
-    /// Looks up a customer on behalf of the signed-in employee.
-    pub async fn customer_profile(
+    /// Looks up a customer.
+    async fn customer_profile(
         &self,
+        viewer: &Actor,
         number: &CustomerId,
     ) -> Result<CustomerProfile, LaneProblem> {
-        self.access
-            .audit_customer_access(vec![number.clone()])
+        self.store
+            .audit_customer_views(viewer, vec![number.clone()])
             .await?;
         let known = self.chain_profile(number).await?;
         known.ok_or_else(|| self.missing_customer(number))
@@ -103,36 +197,6 @@ impl Customers {
             Ok(()) => LaneProblem::not_found(self.store.localize(missing::CUSTOMER)),
             Err(problem) => problem,
         }
-    }
-
-    /// Searches for customers, unless this lane has none because it has not received them yet.
-    pub(crate) async fn customers_reply(&self, words: &str) -> Result<QueryReply, LaneProblem> {
-        let core = &self.store.core;
-        let is_synced = || {
-            self.store
-                .query(|queries| Ok(core.has_synced_customers(&queries.store)))
-        };
-        if core.customers.db.summary() == 0 && !is_synced()? {
-            return self.store.refuse(Refusal::CustomersNotSynced);
-        }
-        Ok(QueryReply::Customers(self.find_customers(words).await?))
-    }
-
-    /// Searches for customers on behalf of the signed-in employee.
-    pub async fn find_customers(&self, words: &str) -> Result<Vec<CustomerMatch>, LaneProblem> {
-        let found = find_customers(&self.store.core.tentative, words).await?;
-        self.access
-            .audit_customer_access(found.iter().map(|one| one.id.clone()).collect())
-            .await?;
-        self.store
-            .with_context(|register, context| {
-                let found = found.into_iter().map(|one| CustomerMatch {
-                    savings: sale::savings_for_customer(register, &one.id, context),
-                    ..one.into()
-                });
-                found.collect()
-            })
-            .map_err(LaneProblem::internal)
     }
 
     /// Looks up a customer by number, along with a summary of their purchases.
@@ -192,4 +256,17 @@ async fn find_customers(
         tokio::task::yield_now().await;
     }
     Ok(found.into_values().collect())
+}
+
+/// Returns a customer's number, followed by the numbers that were merged into it.
+fn numbers_of(desk: &Customers, id: &CustomerId) -> Result<Vec<String>, crate::LaneError> {
+    let mut numbers = vec![id.0.clone()];
+    let mut done = 0;
+    while let Some(number) = numbers.get(done) {
+        let mut aliases = desk.store.core.customers.db.aliases_of(number)?;
+        aliases.retain(|alias| !numbers.contains(alias));
+        numbers.extend(aliases);
+        done += 1;
+    }
+    Ok(numbers)
 }

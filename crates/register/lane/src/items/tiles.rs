@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use api::{DepartmentTiles, ItemMatch, LaneProblem, QueryReply, StoreGoods, TileCatalog};
+use api::{DepartmentTiles, ItemMatch, StoreGoods, TileCatalog};
 use catalog::{DepartmentId, Item, ItemId, Reference, TaxId};
 use ledger::StoreView;
 use replica::LaneError;
@@ -45,10 +45,10 @@ fn to_tiles(ids: &[ItemId], store: &StoreView<'_>) -> Vec<ItemMatch> {
 }
 
 impl Items {
-    pub(crate) async fn tiles(&self) -> Result<QueryReply, LaneProblem> {
+    pub(super) async fn tile_catalog(&self) -> Result<TileCatalog, LaneError> {
         let mut goods = StoreGoods::default();
         let mut surveys = self.survey_departments(&mut goods).await?;
-        let catalog = self.store.view_tentative(|store| {
+        self.store.view_tentative(|store| {
             let settings = store.settings();
             let departments = store.departments()?.into_iter().map(|department| {
                 let survey = surveys.remove(&department.id).unwrap_or_default();
@@ -73,8 +73,7 @@ impl Items {
                 default_tax: Some(sale::default_tax(store)),
                 goods,
             })
-        });
-        Ok(QueryReply::Tiles(catalog?))
+        })
     }
 
     async fn survey_departments(

@@ -3,12 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use api::{LaneProblem, ListedReceipt, QueryReply, ReceiptList, ReceiptSearch};
+use admin::Actor;
+use api::{ListedReceipt, ReceiptList, ReceiptSearch};
 use catalog::{CustomerId, Locale, Reference};
 use ledger::{StoreView, TableError};
 use model::{Receipt, SearchWord};
 
 use super::Receipts;
+use crate::access::Answer;
 
 /// The maximum number of receipts in one reply.
 const MATCHES_MAX: usize = 30;
@@ -19,8 +21,9 @@ const EXAMINED_MAX: usize = 200;
 impl Receipts {
     pub(crate) async fn search_receipts(
         &self,
+        viewer: &Actor,
         search: &ReceiptSearch,
-    ) -> Result<QueryReply, LaneProblem> {
+    ) -> Answer<ReceiptList> {
         let locale = self.store.locale();
         let replica = &self.store.core.replica;
         let after = match &search.after {
@@ -39,10 +42,10 @@ impl Receipts {
             .store
             .query(|queries| find(&queries.store, search, &receipts, limit, locale))?;
         // Finding receipts by a customer's name reveals what that customer bought.
-        self.access
-            .audit_customer_access(Vec::from_iter(customers))
+        self.store
+            .audit_customer_views(viewer, Vec::from_iter(customers))
             .await?;
-        Ok(QueryReply::Receipts(list))
+        Ok(list)
     }
 }
 

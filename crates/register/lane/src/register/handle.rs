@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, LaneProblem};
-use async_trait::async_trait;
 use ledger::{AuditAction, Fact, Seq};
 use model::{CardResponse, LocalTime};
 use peripherals::{CardPayments, LaneEvent, RegisterLink, RegisterState};

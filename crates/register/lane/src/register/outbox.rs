@@ -6,7 +6,6 @@
 //! Invariant: the register's next successful journal write includes all facts in the outbox. A note is therefore
 //! pending only while the journal ends where it did when the note was saved, and never has to be cleared.
 
-use catalog::Item;
 use ledger::{Fact, Head, StoreView};
 use model::{Event, SessionEvent};
 use replica::LaneError;

@@ -3,15 +3,14 @@
 //! Reports read totals that the ledger keeps up to date, never receipts, so their cost does not grow with the
 //! number of sales.
 
-use admin::Permit;
-use api::{EndOfDayStatus, LaneProblem, LaneSales, PrintableReport, QueryReply, StoreSales};
-use catalog::{Permission, Reference};
+use api::{EndOfDayStatus, LaneProblem, LaneSales, PrintableReport, StoreSales, request};
 use devices::DocumentTitle;
 use model::{BusinessDay, LaneDayStatus, Sum, Tally};
 use peripherals::LaneDayData;
 use sale::{LiveQueries, StoreQueries};
 
 use super::Reports;
+use crate::access::{Answer, Caller};
 
 /// The maximum number of suspended sales listed at the end of day.
 const SUSPENDED_MAX: usize = 100;
@@ -41,25 +40,26 @@ fn lane_sales(lane: &LaneDayData, day: BusinessDay) -> Option<LaneSales> {
     })
 }
 
-impl Reports {
-    /// Returns the whole store's sales on `day`, which defaults to this lane's current business day.
-    pub fn store_sales(&self, day: Option<BusinessDay>) -> Result<StoreSales, LaneProblem> {
-        self.access
-            .require_permit(Permit::Selling(Permission::ReportX))?;
-        let report = self.store_day(day)?;
+impl request::reports::Handler for Reports {
+    type Caller = Caller;
+    type Error = LaneProblem;
+
+    async fn store_sales(
+        &self,
+        caller: &Caller,
+        day: Option<BusinessDay>,
+    ) -> Answer<Box<StoreSales>> {
+        let report = self.store_day(caller.actor(), day)?;
         let day = report.day;
-        Ok(StoreSales {
+        Ok(Box::new(StoreSales {
             day,
             is_closed: report.closed.is_some(),
             totals: report.sum.as_ref().clone(),
             lanes: Vec::from_iter(report.lanes.iter().filter_map(|of| lane_sales(of, day))),
-        })
+        }))
     }
 
-    /// Returns how far this lane has come with its end of day.
-    pub fn end_of_day(&self) -> Result<EndOfDayStatus, LaneProblem> {
-        self.access
-            .require_permit(Permit::Selling(Permission::ReportZ))?;
+    async fn end_of_day(&self, _: &Caller) -> Answer<Box<EndOfDayStatus>> {
         let settings = self.store.settings()?;
         let register = self.store.working_register();
         if register.is_training {
@@ -93,26 +93,22 @@ impl Reports {
             Some(_) => self.find_z_report(register.reports_z)?,
             None => None,
         };
-        let mut unfinished = self.checkout.open_sales()?;
+        let mut unfinished = self.checkout.sales_elsewhere()?;
         unfinished.extend(self.checkout.suspended_sales(None, SUSPENDED_MAX)?);
-        Ok(EndOfDayStatus {
+        Ok(Box::new(EndOfDayStatus {
             day: closed.unwrap_or(day),
             unfinished,
             counts: (was_counted && !has_money).then(|| period.counts.clone()),
             unreplicated_receipts,
             z_report: z_report.map(|z| (z.number, *z.totals)),
-        })
+        }))
     }
 
-    /// Queues a report for printing.
-    pub(crate) async fn print_report(
-        &self,
-        report: PrintableReport,
-    ) -> Result<QueryReply, LaneProblem> {
+    async fn print(&self, caller: &Caller, report: PrintableReport) -> Answer<u64> {
         let locale = self.store.locale();
         let (title, document) = match report {
             PrintableReport::X => {
-                let report = self.x_report()?;
+                let report = self.x_report();
                 (report.title(), report.lay_out_for_print())
             }
             PrintableReport::Z(number) => {
@@ -120,12 +116,11 @@ impl Reports {
                 (DocumentTitle::ReportZ(number).localize(locale), document)
             }
             PrintableReport::Store(day) => {
-                let report = self.store_day(Some(day))?;
+                let report = self.store_day(caller.actor(), Some(day))?;
                 (report.title(locale), self.store_day_document(&report))
             }
         };
         let queued = self.peripherals.print.print(title, document).await;
-        queued.map_err(|error| self.store.problem_from_print_error(&error))?;
-        Ok(QueryReply::Printing)
+        queued.map_err(|error| self.store.problem_from_print_error(&error))
     }
 }

@@ -4,8 +4,8 @@
 mod worksheets;
 
 use admin::Permit;
-use api::{LaneProblem, QueryReply, StockTaskReply};
-use catalog::{Permission, Reference, Role};
+use api::{LaneProblem, StockTaskReply};
+use catalog::{Permission, Role};
 use ledger::{AuditAction, EntryBody, Fact, LaneId, Seq};
 use model::{
     EnteredStockLine, Event, LocalTime, Refusal, StockEvent, StockOperation, StockTask,
@@ -30,11 +30,11 @@ struct StockDesk<'a> {
 
 type TaskResult = Result<StockTaskReply, LaneProblem>;
 
-pub(crate) async fn handle(
+pub(super) async fn perform(
     stock: &Stock,
     mut caller: OfficeCaller,
     task: StockTask,
-) -> Result<QueryReply, LaneProblem> {
+) -> TaskResult {
     let mut repeated = StockTaskReply::Done(None);
     match &task {
         // Movements are undone once, whoever asks.
@@ -53,8 +53,7 @@ pub(crate) async fn handle(
         .run(task)
         .await
     };
-    let reply = stock.access.once(caller, run).await?.unwrap_or(repeated);
-    Ok(QueryReply::Stock(Box::new(reply)))
+    Ok(stock.access.once(caller, run).await?.unwrap_or(repeated))
 }
 
 fn entered(line: &StockTaskLine) -> EnteredStockLine {

@@ -23,7 +23,7 @@ const OPEN_PER_SOURCE_MAX: usize = 4;
 
 /// The answer of the employee who typed a code.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) enum Answer {
+pub(super) enum CodeAnswer {
     Confirmed { by: EmployeeId, pin: Option<Pin> },
     Declined,
 }
@@ -31,7 +31,7 @@ pub(super) enum Answer {
 #[derive(Debug, PartialEq)]
 pub(super) enum Progress {
     Waiting(String),
-    Answered(Answer),
+    Answered(CodeAnswer),
     Expired,
     TooMany,
 }
@@ -42,7 +42,7 @@ struct Pending {
     request: BrowserRequest,
     expires: Duration,
     forgotten: Duration,
-    answer: Option<Answer>,
+    answer: Option<CodeAnswer>,
 }
 
 impl Pending {
@@ -80,7 +80,7 @@ impl Codes {
             let answer = pending.answer.clone();
             match (&pending.request, &answer) {
                 (BrowserRequest::Pairing { .. }, _) => pending.forgotten = now,
-                (_, Some(Answer::Confirmed { .. })) => {}
+                (_, Some(CodeAnswer::Confirmed { .. })) => {}
                 _ => pending.forgotten = pending.forgotten.min(now + REFUSAL_LIFETIME),
             }
             return answer.map_or(Progress::Expired, Progress::Answered);
@@ -113,7 +113,7 @@ impl Codes {
     pub fn enter(
         &mut self,
         code: &str,
-        answer: Option<Answer>,
+        answer: Option<CodeAnswer>,
         now: Duration,
     ) -> Option<BrowserRequest> {
         let mut all = self.0.iter_mut();
@@ -148,14 +148,14 @@ mod tests {
         assert_eq!(pair(codes, 2, 1, START), waiting("000008"));
         assert!(
             codes
-                .enter("000007", Some(Answer::Declined), START)
+                .enter("000007", Some(CodeAnswer::Declined), START)
                 .is_some()
         );
         assert_eq!(codes.enter("000007", None, START), None);
         assert_eq!(pair(codes, 2, 1, START), waiting("000008"));
         assert_eq!(
             pair(codes, 1, 1, START),
-            Progress::Answered(Answer::Declined)
+            Progress::Answered(CodeAnswer::Declined)
         );
         assert_eq!(codes.enter("000008", None, LIFETIME), None);
         assert_eq!(pair(codes, 2, 1, LIFETIME), Progress::Expired);

@@ -9,14 +9,14 @@ use serde::{Deserialize, Serialize};
 use wire::{LaneRequest, LaneResponse};
 
 use super::OfficeAccess;
-use super::codes::Answer;
+use super::codes::CodeAnswer;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) enum PeerCall {
     /// Looks up a code. With an answer, the sender has checked that the employee may give it.
-    Code(String, Option<Answer>),
+    Code(String, Option<CodeAnswer>),
     Certificates,
 }
 

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use admin::{Actor, Permit};
-use api::{BackOfficeReply, BackOfficeRequest, BrowserRequest, LaneProblem};
-use model::Refusal;
+use api::{BackOfficeReply, BackOfficeRequest, BrowserRequest, LaneProblem, request};
+use model::{Pin, Refusal};
 
-use super::codes::Answer;
+use super::codes::CodeAnswer;
 use super::peers::{PeerCall, PeerReply};
 use super::{Kiosk, OfficeUser, peers};
-use crate::access::AccessControl;
+use crate::access::{AccessControl, Answer, Caller};
 
 /// How long a link waits for the back office process to start.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
@@ -17,18 +17,16 @@ const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
 const LINK_DEVICE: &str = "lanemesh office link";
 const NOT_RUNNING: &str = "the back office is not running at this lane";
 
-impl AccessControl {
-    fn present_user(&self, author: &str) -> Result<OfficeUser, LaneProblem> {
-        let user = self.active_user(&author.into())?;
-        user.ok_or_else(|| self.store.refusal_problem(Refusal::NotSignedIn))
-    }
+impl request::sessions::Handler for AccessControl {
+    type Caller = Caller;
+    type Error = LaneProblem;
 
-    /// Handles a request from `actor`, who must have authenticated at this machine.
-    pub(crate) async fn back_office_request(
+    async fn back_office(
         &self,
-        actor: &Actor,
+        caller: &Caller,
         request: BackOfficeRequest,
-    ) -> Result<BackOfficeReply, LaneProblem> {
+    ) -> Answer<BackOfficeReply> {
+        let actor = caller.actor();
         let user = self.present_user(&actor.name)?;
         match request {
             BackOfficeRequest::Status => self.office_status().map(BackOfficeReply::Status),
@@ -39,11 +37,12 @@ impl AccessControl {
             BackOfficeRequest::LookUp { code } => self.enter_code(actor, &code, None).await,
             BackOfficeRequest::Confirm { code, new_pin: pin } => {
                 let by = user.id;
-                self.enter_code(actor, &code, Some(Answer::Confirmed { by, pin }))
+                self.enter_code(actor, &code, Some(CodeAnswer::Confirmed { by, pin }))
                     .await
             }
             BackOfficeRequest::Decline { code } => {
-                self.enter_code(actor, &code, Some(Answer::Declined)).await
+                self.enter_code(actor, &code, Some(CodeAnswer::Declined))
+                    .await
             }
             BackOfficeRequest::OpenHere => Err(LaneProblem::invalid(
                 "Only a register's own window can ask that.",
@@ -51,11 +50,52 @@ impl AccessControl {
         }
     }
 
+    async fn office_link(&self, caller: &Caller) -> Answer<Pin> {
+        let user = self.present_user(caller.name())?;
+
+        let started = async {
+            loop {
+                if let Some(url) = self.access_state().local_url.clone() {
+                    return url;
+                }
+                self.store.core.clock.sleep(super::POLL_INTERVAL).await;
+            }
+        };
+        let url = self.store.core.timeout(STARTUP_TIMEOUT, started).await;
+        let url = url.ok_or_else(|| self.store.try_later(NOT_RUNNING))?;
+        let token = self.open_session(user.id, LINK_DEVICE.to_owned()).await?;
+        Ok(Pin(format!("{url}/sign-in?link={token}")))
+    }
+
+    async fn kiosk_link(&self, caller: &Caller) -> Answer<Pin> {
+        let employee = self.store.find_employee(&caller.name().into())?;
+        let link = self.new_secret();
+        let mut state = self.access_state();
+        let url = state
+            .local_url
+            .clone()
+            .ok_or_else(|| self.store.try_later(NOT_RUNNING))?;
+        state.kiosk = Some(Kiosk {
+            employee,
+            secret: blake3::hash(link.as_bytes()),
+            is_redeemed: false,
+            used_at: self.store.core.clock.monotonic_time(),
+        });
+        Ok(Pin(format!("{url}/sign-in?link={link}")))
+    }
+}
+
+impl AccessControl {
+    fn present_user(&self, author: &str) -> Result<OfficeUser, LaneProblem> {
+        let user = self.active_user(&author.into())?;
+        user.ok_or_else(|| self.store.refusal_problem(Refusal::NotSignedIn))
+    }
+
     async fn enter_code(
         &self,
         actor: &Actor,
         code: &str,
-        answer: Option<Answer>,
+        answer: Option<CodeAnswer>,
     ) -> Result<BackOfficeReply, LaneProblem> {
         let core = &self.store.core;
         let refused = |refusal| self.store.refusal_problem(refusal);
@@ -73,7 +113,7 @@ impl AccessControl {
         let Some(answer) = answer else {
             return Ok(BackOfficeReply::Found { request });
         };
-        if let (Answer::Confirmed { pin, .. }, BrowserRequest::Change { needs_pin, .. }) =
+        if let (CodeAnswer::Confirmed { pin, .. }, BrowserRequest::Change { needs_pin, .. }) =
             (&answer, &request)
         {
             self.store.check_permit(actor, Permit::Manage)?;
@@ -83,50 +123,11 @@ impl AccessControl {
             }
         }
         let reply = match answer {
-            Answer::Confirmed { .. } => BackOfficeReply::Confirmed { request },
-            Answer::Declined => BackOfficeReply::Declined,
+            CodeAnswer::Confirmed { .. } => BackOfficeReply::Confirmed { request },
+            CodeAnswer::Declined => BackOfficeReply::Declined,
         };
         let delivered = peers::ask(&self.office, &peer, PeerCall::Code(code, Some(answer))).await;
         Ok(delivered.map_or(BackOfficeReply::UnknownCode, |_| reply))
-    }
-
-    /// Returns an address that signs a browser on this machine in as `author`, who must be authorized.
-    pub(crate) async fn office_link(&self, author: &str) -> Result<String, LaneProblem> {
-        let user = self.present_user(author)?;
-
-        let started = async {
-            loop {
-                if let Some(url) = self.access_state().local_url.clone() {
-                    return url;
-                }
-                self.store.core.clock.sleep(super::POLL_INTERVAL).await;
-            }
-        };
-        let url = self.store.core.timeout(STARTUP_TIMEOUT, started).await;
-        let url = url.ok_or_else(|| self.store.try_later(NOT_RUNNING))?;
-        let token = self.open_session(user.id, LINK_DEVICE.to_owned()).await?;
-        Ok(format!("{url}/sign-in?link={token}"))
-    }
-
-    /// Starts a session for a browser on this register's screen. Returns an address that works once.
-    pub fn open_office_kiosk(&self) -> Result<String, LaneProblem> {
-        // A browser's file dialogs can reach the lane's keys, so no other role may open one.
-        let employee = self
-            .store
-            .find_employee(&self.require_permit(Permit::Manage)?.name.as_str().into())?;
-        let link = self.new_secret();
-        let mut state = self.access_state();
-        let url = state
-            .local_url
-            .clone()
-            .ok_or_else(|| self.store.try_later(NOT_RUNNING))?;
-        state.kiosk = Some(Kiosk {
-            employee,
-            secret: blake3::hash(link.as_bytes()),
-            is_redeemed: false,
-            used_at: self.store.core.clock.monotonic_time(),
-        });
-        Ok(format!("{url}/sign-in?link={link}"))
     }
 
     /// Returns false once the user has signed out or been idle, or the register has been locked.

@@ -1,0 +1,144 @@
+//! The two kinds of routes. One forwards a request from [`api::request`], which declares its own permit. The other
+//! reaches into the lane, and does not compile without a permit.
+
+use admin::{Actor, Permit};
+use axum::Router;
+use axum::extract::{DefaultBodyLimit, FromRef, Request, State};
+use axum::handler::Handler;
+use axum::middleware::{self, Next};
+use axum::response::Response;
+use axum::routing::{self, MethodRouter};
+use lane::{Answer, Authorization, Lane, Origin};
+use model::Pin;
+use openapi::{DescribeHandler, Operation};
+
+use super::{ApiError, COMMAND_BYTES_MAX};
+
+/// The state of a forwarding route. It gives no access to the lane other than by requests.
+#[derive(Clone)]
+pub(super) struct Requests(Lane);
+
+impl FromRef<Lane> for Requests {
+    fn from_ref(lane: &Lane) -> Requests {
+        Requests(lane.clone())
+    }
+}
+
+impl Requests {
+    /// Sends a request on behalf of whoever is signed in at the register.
+    pub async fn ask<R: api::Request>(&self, request: R) -> Answer<R::Reply> {
+        self.0.ask(Origin::Api, request).await
+    }
+
+    pub async fn ask_as<R: api::Request>(&self, actor: Actor, request: R) -> Answer<R::Reply> {
+        self.0.ask(Origin::Verified(actor), request).await
+    }
+
+    pub async fn authorize(&self, credentials: &Authorization) -> Answer<Actor> {
+        self.0.access.authorize(credentials).await
+    }
+
+    /// Verifies the number and PIN that a manager has sent in a request's body.
+    pub async fn manager(&self, number: &str, pin: Pin) -> Answer<Actor> {
+        self.authorize(&Authorization::Manager(number.into(), pin))
+            .await
+    }
+}
+
+enum Endpoint {
+    Forwarding(MethodRouter<Requests>),
+    /// The employee at the register must have the permit.
+    Direct(Permit, MethodRouter<Lane>),
+}
+
+/// An API endpoint.
+pub(super) struct Route {
+    /// The HTTP method in lowercase, as OpenAPI spells it.
+    pub method: &'static str,
+    pub path: &'static str,
+    /// The summary for the OpenAPI description.
+    pub summary: &'static str,
+    pub describe: fn(&mut Operation<'_>),
+    endpoint: Endpoint,
+    body_bytes_max: usize,
+}
+
+macro_rules! constructors {
+    ($method:ident, $direct:ident) => {
+        pub fn $method<H, T: 'static, P>(
+            path: &'static str,
+            summary: &'static str,
+            handler: H,
+        ) -> Route
+        where
+            H: Handler<T, Requests> + DescribeHandler<P>,
+        {
+            let endpoint = Endpoint::Forwarding(routing::$method(handler));
+            Route::new(stringify!($method), path, summary, H::describe, endpoint)
+        }
+
+        pub fn $direct<H, T: 'static, P>(
+            path: &'static str,
+            permit: Permit,
+            summary: &'static str,
+            handler: H,
+        ) -> Route
+        where
+            H: Handler<T, Lane> + DescribeHandler<P>,
+        {
+            let endpoint = Endpoint::Direct(permit, routing::$method(handler));
+            Route::new(stringify!($method), path, summary, H::describe, endpoint)
+        }
+    };
+}
+
+impl Route {
+    constructors!(get, get_direct);
+    constructors!(post, post_direct);
+
+    fn new(
+        method: &'static str,
+        path: &'static str,
+        summary: &'static str,
+        describe: fn(&mut Operation<'_>),
+        endpoint: Endpoint,
+    ) -> Route {
+        Route {
+            method,
+            path,
+            summary,
+            describe,
+            endpoint,
+            body_bytes_max: COMMAND_BYTES_MAX,
+        }
+    }
+
+    pub fn with_body_limit(self, body_bytes_max: usize) -> Route {
+        Route {
+            body_bytes_max,
+            ..self
+        }
+    }
+
+    pub fn add_to(self, router: Router<Lane>, lane: &Lane) -> Router<Lane> {
+        let handler = match self.endpoint {
+            Endpoint::Forwarding(handler) => handler.with_state(Requests(lane.clone())),
+            Endpoint::Direct(Permit::Public, handler) => handler,
+            Endpoint::Direct(permit, handler) => handler.route_layer(
+                middleware::from_fn_with_state((lane.clone(), permit), admit),
+            ),
+        };
+
+        let limit = DefaultBodyLimit::max(self.body_bytes_max);
+        router.route(self.path, handler.layer(limit))
+    }
+}
+
+async fn admit(
+    State((lane, permit)): State<(Lane, Permit)>,
+    request: Request,
+    next: Next,
+) -> Result<Response, ApiError> {
+    lane.access.require_permit(permit)?;
+    Ok(next.run(request).await)
+}
