@@ -55,9 +55,9 @@ fn records_key(id: Revision, number: usize) -> Vec<u8> {
 }
 
 impl StoreView<'_> {
-    /// Returns whether a form was journaled as [`crate::AuditAction::SubmittedForm`].
+    /// Returns whether a form was journaled, as [`crate::AuditAction::SubmittedForm`] or with its change set.
     pub fn is_form_submitted(&self, form: &str) -> Result<bool> {
-        self.has_row(Table::Form, form)
+        Ok(self.has_row(Table::Form, form)? || self.change_set_of_form(form)?.is_some())
     }
 
     /// Returns the id of the change set that a form produced.

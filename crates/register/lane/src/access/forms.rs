@@ -7,10 +7,12 @@ use api::LaneProblem;
 use catalog::{Employee, Locale, Role};
 use ledger::{AuditAction, Fact, FormOrigin};
 use model::Refusal;
+use replica::LaneError;
 use serde::{Deserialize, Serialize};
+use tokio::sync::MutexGuard;
 
-use super::AccessControl;
 use super::sessions::OfficeUser;
+use super::{AccessControl, Answer};
 use crate::store::edits::wait_until_applied;
 
 /// The session and the form that a browser's query comes from.
@@ -96,27 +98,40 @@ impl AccessControl {
         })
     }
 
-    /// Runs `action`, or returns `None` if a journal that this lane holds shows that the form was already
-    /// submitted. An action that must not be repeated after a crash journals [`OfficeCaller::form_fact`] in
-    /// the same write as its own facts.
+    /// Waits until no other form is being carried out. Returns `None` if a journal that this lane holds shows that
+    /// the caller's form was already submitted.
+    pub(crate) async fn begin_form(
+        &self,
+        caller: &OfficeCaller,
+    ) -> Answer<Option<MutexGuard<'_, ()>>> {
+        let turn = self.form_turn.lock().await;
+        self.store.core.tentative.refresh_changes()?;
+
+        Ok((!self.is_submitted(caller)?).then_some(turn))
+    }
+
+    fn is_submitted(&self, caller: &OfficeCaller) -> Result<bool, LaneError> {
+        self.store
+            .view_tentative(|store| store.is_form_submitted(&caller.form))
+    }
+
+    /// Runs `action` and marks the form as submitted, or returns `None` if it already was. An action that must not be
+    /// repeated after a crash journals [`OfficeCaller::form_fact`] in the same write as its own facts.
     pub(crate) async fn once<T>(
         &self,
         caller: &OfficeCaller,
-        action: impl Future<Output = Result<T, LaneProblem>>,
-    ) -> Result<Option<T>, LaneProblem> {
-        let _turn = self.form_turn.lock().await;
-        let is_submitted = || {
-            self.store
-                .view_tentative(|store| store.is_form_submitted(&caller.form))
-        };
-        if is_submitted()? {
+        action: impl Future<Output = Answer<T>>,
+    ) -> Answer<Option<T>> {
+        let Some(_turn) = self.begin_form(caller).await? else {
             return Ok(None);
-        }
+        };
+
         let result = action.await?;
-        if !is_submitted()? {
+        if !self.is_submitted(caller)? {
             let written = self.store.register.append_facts(vec![caller.form_fact()]);
             written.await.map_err(|error| self.store.try_later(error))?;
         }
+
         let seq = self.store.core.own_head().next_seq - 1;
         self.store.register.flush_signal.flush(seq);
         wait_until_applied(&self.store.core, seq).await;

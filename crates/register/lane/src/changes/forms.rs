@@ -33,13 +33,10 @@ impl Changes {
         caller: &OfficeCaller,
         change: impl Future<Output = Answer<Option<AdminReply>>>,
     ) -> Answer<ChangeReply> {
-        let _turn = self.access.form_turn.lock().await;
-        self.store.core.tentative.refresh_changes()?;
-        if let Some(progress) = self.change_progress(&caller.form)? {
-            return Ok(ChangeReply::Changed(progress));
-        }
+        let turn = self.access.begin_form(caller).await?;
+        let reply = if turn.is_some() { change.await? } else { None };
 
-        let skipped = match change.await? {
+        let skipped = match reply {
             Some(AdminReply::Question(questions)) => return Ok(ChangeReply::Question(questions)),
             Some(AdminReply::Refusal(refusal)) => return Ok(ChangeReply::Refusal(refusal)),
             Some(AdminReply::Saved(saved)) => saved.skipped,
