@@ -178,7 +178,10 @@ impl LanStore {
 
 /// Returns the output of running `lanemesh exceptions` on a lane.
 pub fn open_exceptions(lane: &Lane) -> String {
-    lane.run_cli("exceptions", &[]).trim().to_owned()
+    let arguments = with_manager_auth(&["exceptions", path_str(&lane.dir)]);
+    lane.run_cli("exceptions", &arguments[2..])
+        .trim()
+        .to_owned()
 }
 
 /// Waits until an exception contains `words`, and returns the list of all open exceptions.

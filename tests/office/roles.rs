@@ -44,7 +44,7 @@ const GRANTS: [Grant; 4] = [
             W machine-time-zone
             W restore-status"#,
         paths: "/connect /connect/test /sign-in
-            /v1/view /v1/status /v1/events /v1/commands /v1/committed /v1/totals /v1/exceptions /v1/backups
+            /v1/view /v1/status /v1/events /v1/commands /v1/committed /v1/backups
             /v1/items /v1/items/{code} /v1/prices/{code} /v1/why /v1/gift-cards/{number} /v1/receipts/{id}
             /v1/approvals /v1/approvals/{id} /v1/approvals/{id}/decline /v1/approvals/{id}/withdraw
             /v1/printer /v1/printer/jobs /v1/printer/jobs/redirect /v1/printer/jobs/{number}/cancel
@@ -80,7 +80,8 @@ const GRANTS: [Grant; 4] = [
             B merge-customers {"from":"x","into":"y"}"#,
         paths: "/attention /lanes /lanes/view /lanes/timeline /promotions /reports /stock/movements /items/new
             /customers /customers/view /customers/statement /customers/gift-card /customers/merge
-            /receipts /receipts/view /v1/reports/x /v1/reports/day /v1/stock-days/{day}",
+            /receipts /receipts/view /v1/reports/x /v1/reports/day /v1/stock-days/{day}
+            /v1/totals /v1/exceptions",
     },
     Grant {
         role: Some(Role::Manager),

@@ -57,7 +57,7 @@ async fn wait_for_exception(lane: &Lane, text: &str) {
     .await;
     lane.wait_replicated().await;
 
-    let open = async || success(run_at_lane(lane, "exceptions"));
+    let open = async || success(run_as_manager(lane, "exceptions", &[]));
     wait_for(text, open, |open| open.to_string().contains(text)).await;
 }
 
@@ -156,7 +156,7 @@ async fn the_sales_of_a_copied_disk_count_and_its_overspending_is_reported() {
     store.lanes[0].wait_connected().await;
     store.lanes.push(start_successor(&launcher(), &dir).await);
 
-    let exceptions = async || success(run_at_lane(&store.lanes[0], "exceptions"));
+    let exceptions = async || success(run_as_manager(&store.lanes[0], "exceptions", &[]));
     wait_for("both exceptions", exceptions, |text| {
         text.to_string().contains("a second computer") && text.to_string().contains("overspent")
     })

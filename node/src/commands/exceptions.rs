@@ -2,9 +2,11 @@
 
 use std::path::PathBuf;
 
+use anyhow::bail;
 use clap::Args;
-use lane_http::LaneClient;
+use lane_http::{Authorization, ClientError, LaneClient};
 use ledger::Settlement;
+use reqwest::StatusCode;
 use serde_json::{Value, json};
 
 use super::access::into_user_error;
@@ -35,7 +37,7 @@ pub struct ExceptionsArgs {
 }
 
 pub async fn run(args: &ExceptionsArgs) -> anyhow::Result<Report> {
-    let client = LaneClient::from_dir(&args.dir)?;
+    let mut client = LaneClient::from_dir(&args.dir)?;
     if let Some(number) = args.settle {
         let pin = args.pin.read()?;
         let body = json!({ "manager": args.manager, "pin": pin, "decision": args.decision,
@@ -47,7 +49,22 @@ pub async fn run(args: &ExceptionsArgs) -> anyhow::Result<Report> {
             json!({ "number": number }),
         ));
     }
-    let mut list: Vec<Value> = serde_json::from_value(client.get_json("/v1/exceptions").await?)?;
+
+    if let Some(number) = &args.manager {
+        let manager = Authorization::Manager(number.as_str().into(), args.pin.read()?);
+        client = client.with_authorization(manager);
+    }
+    let list = match client.get_json("/v1/exceptions").await {
+        Err(ClientError::Failed {
+            status: StatusCode::FORBIDDEN,
+            ..
+        }) if args.manager.is_none() => {
+            bail!("sign in at the register as a supervisor, or add --manager NUMBER")
+        }
+        list => list.map_err(into_user_error)?,
+    };
+
+    let mut list: Vec<Value> = serde_json::from_value(list)?;
     list.retain(|one| args.all || one["settled"].is_null());
     let text = super::join_lines(list.iter().map(describe), "No open exceptions.");
     Ok(Report::ok(text, json!({ "exceptions": list })))

@@ -213,16 +213,18 @@ fn store_routes() -> Vec<Route> {
         ),
         Route::get_direct(
             "/v1/totals",
-            Permit::Public,
+            Permit::Reports,
             "Returns the committed totals for each lane and business day. Totals by tender \
-             are included only if the signed-in employee may read an X report.",
+             are included only if the signed-in employee may read an X report. \
+             This needs a supervisor at the register, or a manager's credentials.",
             totals,
         ),
         Route::get_direct(
             "/v1/exceptions",
-            Permit::Public,
+            Permit::Reports,
             "Returns the exceptions that no rule could settle and that need manual review, \
-             oldest first.",
+             oldest first. \
+             This needs a supervisor at the register, or a manager's credentials.",
             exceptions,
         ),
         Route::post(

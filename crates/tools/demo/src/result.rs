@@ -65,7 +65,10 @@ pub async fn fetch_lane_totals(lanes: &[FleetMember]) -> Result<BTreeMap<LaneId,
         total: DayFigures,
     }
     for client in lanes.iter().filter_map(FleetMember::client) {
-        let Ok(totals) = client.totals().await else {
+        let manager = client
+            .clone()
+            .with_authorization(harness::sample::manager_credentials());
+        let Ok(totals) = manager.totals().await else {
             continue;
         };
         let rows: Vec<Row> = serde_json::from_value(totals)?;

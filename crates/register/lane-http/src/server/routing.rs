@@ -2,16 +2,17 @@
 //! reaches into the lane, and does not compile without a permit.
 
 use admin::{Actor, Permit};
-use axum::Router;
-use axum::extract::{DefaultBodyLimit, FromRef, Request, State};
+use axum::extract::{DefaultBodyLimit, FromRef, FromRequestParts, Request, State};
 use axum::handler::Handler;
-use axum::middleware::{self, Next};
+use axum::middleware::Next;
 use axum::response::Response;
-use axum::routing::{self, MethodRouter};
+use axum::routing::MethodRouter;
+use axum::{Router, middleware, routing};
 use lane::{Answer, Authorization, Lane, Origin};
 use model::Pin;
 use openapi::{DescribeHandler, Operation};
 
+use super::access::Author;
 use super::{ApiError, COMMAND_BYTES_MAX};
 
 /// The state of a forwarding route. It gives no access to the lane other than by requests.
@@ -139,6 +140,18 @@ async fn admit(
     request: Request,
     next: Next,
 ) -> Result<Response, ApiError> {
-    lane.access.require_permit(permit)?;
-    Ok(next.run(request).await)
+    let (mut parts, body) = request.into_parts();
+    if let Err(problem) = lane.access.require_permit(permit) {
+        // A manager may read the store's figures from afar. Other permits are about the work at this register.
+        if permit != Permit::Reports {
+            return Err(problem.into());
+        }
+
+        let Author(author) = Author::from_request_parts(&mut parts, &lane).await?;
+        author
+            .require(permit)
+            .map_err(|refusal| lane.store.admin_problem(refusal))?;
+    }
+
+    Ok(next.run(Request::from_parts(parts, body)).await)
 }
