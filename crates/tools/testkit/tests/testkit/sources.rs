@@ -145,17 +145,54 @@ fn replica_modules_import_only_from_lower_layers() {
         "participant",
         "handle",
     ];
-    let dir = "crates/register/replica/src";
+    check_layers("crates/register/replica/src", &["lib.rs"], &layers);
+}
 
-    for file in read(dir, &["lib.rs"]) {
+/// The order rules out import cycles. Only the wiring, which is left out, may name `Lane`.
+#[test]
+fn lane_modules_import_only_from_lower_layers() {
+    let layers = [
+        "flight",
+        "guesses",
+        "shared",
+        "register",
+        "store",
+        "access",
+        "backups",
+        "checkout",
+        "customers",
+        "head_office",
+        "items",
+        "receipts",
+        "reports",
+        "stock",
+        "changes",
+        "decisions",
+        "monitoring",
+        "peer_requests",
+    ];
+    let wiring = ["lib.rs", "routing.rs", "start.rs"];
+    let dir = "crates/register/lane/src";
+
+    check_layers(dir, &wiring, &layers);
+    check(&read(dir, &wiring), |line| {
+        mentions(line, &["impl Lane ", "Deref"])
+    });
+}
+
+/// Checks that each module below `dir` imports only from itself and from the layers that precede it.
+fn check_layers(dir: &str, skipped: &[&str], layers: &[&str]) {
+    for file in read(dir, skipped) {
         let module = file.0[dir.len()..].split(['/', '.']).nth(1);
         let layer = layers.iter().position(|layer| Some(*layer) == module);
         let allowed = &layers[..=layer.expect("every module is a layer")];
+        let is_top_level = !file.0[dir.len() + 1..].contains('/');
 
         // An import from the crate's root is refused too, because it hides the layer.
         check(&[file], |line| {
             let mut paths = line.split("crate::").skip(1);
             line.contains("super::super")
+                || (is_top_level && line.starts_with("use super::") && line != "use super::*;")
                 || paths.any(|path| !allowed.iter().any(|layer| path.starts_with(layer)))
         });
     }
