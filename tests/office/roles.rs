@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use api::{BackOfficeRequest, Query};
+use admin::AdminRefusal;
+use api::{ApprovalStop, BackOfficeRequest, ChangeReply, LaneProblem, Query, QueryReply};
+use lane::{AccessCall, AccessReply, BrowserForm, Origin};
 
-use super::access::{first_cookie, origin, send, status};
+use super::access::{first_cookie, origin, send, session_cookie, status};
 use super::fixture::{lane_link, start_office};
 use crate::common::*;
 use crate::processes::segments::{ask, try_ask};
@@ -376,4 +378,210 @@ fn every_role_reaches_exactly_its_queries_routes_and_pages() {
     block_on(lane.wait_for_view("the register locks", |view| view.register.locked));
     block_on(lane.run_commands(&format!("in {manager} 73919")));
     ask(&lane.dir, Query::Tokens);
+}
+
+/// Pairs a browser with a lane in this process, as whoever is signed in there, and returns its token.
+async fn pair_in_process(lane: &lane::Lane) -> String {
+    let poll = || {
+        lane.access.office_access(AccessCall::Pair {
+            secret: "secret".repeat(4) + &lane.store.current_view().status.journal_seq.to_string(),
+            device: "phone".to_owned(),
+            address: "192.0.2.1".to_owned(),
+        })
+    };
+    let [first, second] = [poll(), poll()];
+
+    let Ok(AccessReply::Stopped(ApprovalStop::Waiting { code, .. })) = first.await else {
+        panic!("the browser shows no code");
+    };
+    let request = BackOfficeRequest::Confirm {
+        code,
+        new_pin: None,
+    };
+    lane.ask(Origin::Window, api::request::BackOffice { request })
+        .await
+        .unwrap();
+
+    let Ok(AccessReply::SignedIn { token, .. }) = second.await else {
+        panic!("the browser was not paired");
+    };
+    token
+}
+
+/// Unlike a real front end, a lane in this process can be sent the requests that the front end has no use for.
+#[tokio::test(flavor = "multi_thread")]
+async fn every_request_is_answered_only_for_its_roles_and_front_ends() {
+    let mut store = Store::start(launcher(), sample::small(), 1, false).await;
+    store.lanes[0].stop();
+    let rows = request_rows(&store.lanes[0]);
+    let running = node::start_lane(&store.lanes[0].dir, &Default::default())
+        .await
+        .unwrap();
+    let lane = &running.lane;
+
+    let listening = AccessCall::Listening {
+        local_url: "http://127.0.0.1:1".to_owned(),
+        phone_url: None,
+    };
+    assert!(lane.access.office_access(listening).await.is_ok());
+    let execute = |command| {
+        lane.checkout
+            .execute(api::CommandRequest { id: None, command })
+    };
+
+    let mut failures = Vec::new();
+    for role in GRANTS.map(|grant| grant.role) {
+        let mut actor = admin::Actor::default();
+        let mut token = String::new();
+        if let Some(role) = role {
+            execute(sample::employee(role).sign_in()).await.unwrap();
+            actor = lane.access.require_permit(admin::Permit::View).unwrap();
+            token = pair_in_process(lane).await;
+        }
+
+        for (number, row) in rows.iter().enumerate() {
+            let form = BrowserForm {
+                token: token.clone(),
+                id: number.to_string(),
+                ..BrowserForm::default()
+            };
+            for (front_end, origin) in [
+                ('W', Origin::Window),
+                ('A', Origin::Api),
+                ('A', Origin::Verified(actor.clone())),
+                ('B', Origin::Browser(form)),
+            ] {
+                // A browser always needs a session.
+                let needs_session = front_end == 'B' && role.is_none();
+                let is_allowed =
+                    row.front_ends.contains(front_end) && role >= row.role && !needs_session;
+
+                let answer = lane.answer(origin, row.query.clone()).await;
+                let is_denied = match &answer {
+                    Ok(QueryReply::SubmitChange(ChangeReply::Refusal(
+                        AdminRefusal::Forbidden(_),
+                    ))) => true,
+                    Ok(_) => false,
+                    Err(problem) => is_denial(&json!(problem).to_string()),
+                };
+                if is_denied == is_allowed || matches!(answer, Err(LaneProblem::Internal { .. })) {
+                    let name = row.query.name();
+                    failures.push(format!(
+                        "{name} from {front_end} as {role:?}: {:?}",
+                        answer.err()
+                    ));
+                }
+            }
+        }
+
+        if role.is_some() {
+            execute(model::Command::Session(model::SessionCommand::SignOut))
+                .await
+                .unwrap();
+        }
+    }
+
+    running.close().await;
+    assert!(failures.is_empty(), "{failures:#?}");
+}
+
+/// Values that no field expects.
+const MALFORMED: [&str; 8] = [
+    "",
+    "-1",
+    "0",
+    "18446744073709551615",
+    "9999-99-99",
+    "9999-12-31",
+    "\0'é",
+    "4111111111111111",
+];
+/// The names of the parameters and fields that routes and pages read.
+const FIELD_NAMES: &str = "id number day days from to first last page after limit search q text item lane kind group \
+    format seq sheet line quantity cost price code name role change decision report into period map starts_at";
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn no_malformed_request_is_a_server_error() {
+    let store = start_office(1, false).await;
+    let lane = &store.lanes[0];
+    lane.sign_in_as(Role::Manager).await;
+    let (manager, pin) = credentials(Role::Manager);
+    let link = lane_link(lane);
+    let origin = origin(&link);
+    let cookie = session_cookie(&link).await;
+    let description = lane.get_json("/v1/openapi.json").await;
+
+    let mut failures = BTreeSet::new();
+    for value in MALFORMED {
+        let escaped = String::from_iter(value.bytes().map(|byte| format!("%{byte:02X}")));
+        let pairs = FIELD_NAMES
+            .split(' ')
+            .map(|name| format!("{name}={escaped}"));
+        let pairs = Vec::from_iter(pairs).join("&");
+        let mut requests = Vec::new();
+
+        for (method, path) in api_operations(&description) {
+            // This route waits ten seconds for an entry that does not exist.
+            if path == "/v1/committed" && value.len() > 10 {
+                continue;
+            }
+
+            let segments = path
+                .split('/')
+                .map(|it| if it.starts_with('{') { &escaped } else { it });
+            let path = Vec::from_iter(segments).join("/");
+            let credentials = json!({ "manager": manager, "pin": pin });
+            let with = |field: &str, text: Value| {
+                let mut body = credentials.clone();
+                body[field] = text;
+                body
+            };
+            let bodies = [
+                json!(value),
+                json!({ "code": value }),
+                json!({ "receipt": value }),
+                json!({ "type": "add", "destination": { "folder": format!("/dev/null/{value}") } }),
+                json!({ "type": "open-here" }),
+                with("decision", json!(value)),
+                with("new_pin", json!(value)),
+                with("scopes", json!(["catalog"])),
+                credentials.clone(),
+            ];
+            for body in bodies
+                .into_iter()
+                .take(if method == "POST" { usize::MAX } else { 1 })
+            {
+                let request =
+                    api_request(lane, method.parse().unwrap(), &format!("{path}?{pairs}"));
+                let request = request
+                    .header("lanemesh-manager", &manager.0)
+                    .header("lanemesh-pin", &pin.0);
+                requests.push((format!("{method} {path} {body}"), request.json(&body)));
+            }
+        }
+
+        for page in office::all_routes(office_lane::routes()) {
+            if page.path == "/sign-out" {
+                continue;
+            }
+
+            let method = if page.is_post { "POST" } else { "GET" };
+            let url = format!("{origin}{}?{pairs}", page.path);
+            let request = http_without_redirects().request(method.parse().unwrap(), url);
+            let request = request
+                .header("cookie", &cookie)
+                .header("origin", origin)
+                .body(pairs.clone());
+            requests.push((format!("{method} {} {value:?}", page.path), request));
+        }
+
+        for (what, request) in requests {
+            let status = status(request).await;
+            if status >= 500 {
+                failures.insert(format!("{status} {what}"));
+            }
+        }
+    }
+    assert!(failures.is_empty(), "{failures:#?}");
 }
