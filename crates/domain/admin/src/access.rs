@@ -156,6 +156,53 @@ impl Permit {
     }
 }
 
+/// The part of a chain that a request concerns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reach {
+    /// An operator who is limited to a region may send the request, and gets only that region's stores.
+    Region,
+    /// The request concerns all stores, so it is closed to an operator who is limited to a region.
+    Chain,
+}
+
+/// The permit and the reach that a request needs.
+///
+/// Data and operations that both a page and head office's API offer have a constant here, and both use it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Access(pub Permit, pub Reach);
+
+impl Access {
+    /// Stock levels and transfers, without their costs.
+    pub const STOCK: Access = Access(Permit::View, Reach::Region);
+    /// Stores and their lanes, sales, problems and publications.
+    pub const STORES: Access = Access(Permit::Reports, Reach::Region);
+    /// Books, liabilities and the value of stock.
+    pub const BOOKS: Access = Access(Permit::Costs, Reach::Region);
+    /// Journal entries, including whole receipts.
+    pub const JOURNALS: Access = Access(Permit::Customers, Reach::Region);
+    /// Customers' details and balances, and gift card balances. They belong to no region.
+    pub const CUSTOMERS: Access = Access(Permit::Customers, Reach::Chain);
+    /// Dividing a warehouse's stock among stores.
+    pub const ALLOCATION: Access = Access(Permit::Stock, Reach::Chain);
+    /// Moving a store to another region.
+    pub const REGIONS: Access = Access(Permit::Manage, Reach::Chain);
+}
+
+impl From<Permit> for Access {
+    /// Some permits cover only things that all stores share.
+    fn from(permit: Permit) -> Access {
+        match permit {
+            Permit::EditCustomers
+            | Permit::CustomerTerms
+            | Permit::MergeCustomers
+            | Permit::EraseCustomers
+            | Permit::Metrics
+            | Permit::Admin => Access(permit, Reach::Chain),
+            _ => Access(permit, Reach::Region),
+        }
+    }
+}
+
 /// A named set of permits at head office.
 #[derive(
     Clone,

@@ -18,7 +18,7 @@ mod settings;
 mod state;
 mod validation;
 
-pub use access::{AccessScope, Actor, Permit};
+pub use access::{Access, AccessScope, Actor, Permit, Reach};
 pub use command::{AdminCommand, AdminRequest, EmployeeEdit, ItemFields, ItemFlag};
 pub use decide::decide;
 pub use decision::{AdminRefusal, Change, ChangedRecord, Decision, Question};

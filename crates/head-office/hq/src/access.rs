@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-use admin::{AccessScope, Actor, Permit};
+use admin::{Access, AccessScope, Actor, Permit, Reach};
 use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -23,7 +23,7 @@ const TOKEN_DAYS_MAX: u32 = 366;
 const NAME_CHARS_MAX: usize = 64;
 
 /// Fails unless the actor has a permit. The message names the scopes that give it.
-pub fn require_permit(actor: &Actor, permit: Permit) -> Result<()> {
+fn require_permit(actor: &Actor, permit: Permit) -> Result<()> {
     if actor.may(permit) {
         return Ok(());
     }
@@ -49,9 +49,16 @@ pub fn require_region(actor: &Actor, region: &str) -> Result<()> {
     }
 }
 
-pub(crate) fn require_for_chain(actor: &Actor, permit: Permit) -> Result<()> {
+/// Fails unless the actor has a permit and its reach. With [`Reach::Region`], the caller must still limit the
+/// request to the actor's region.
+pub fn require_access(actor: &Actor, access: impl Into<Access>) -> Result<()> {
+    let Access(permit, reach) = access.into();
     require_permit(actor, permit)?;
-    require_region(actor, "")
+
+    match reach {
+        Reach::Region => Ok(()),
+        Reach::Chain => require_region(actor, ""),
+    }
 }
 
 /// Fails unless the actor has a permit in all of a scope. A regional actor cannot tell an unknown store from
@@ -180,7 +187,7 @@ impl HeadOffice {
         random: [u8; 32],
         now_ms: u64,
     ) -> Result<IssuedHqToken> {
-        require_for_chain(actor, Permit::Admin)?;
+        require_access(actor, Permit::Admin)?;
 
         check_name(&request.name)?;
         check_region(request.region.as_deref())?;
@@ -255,7 +262,7 @@ impl HeadOffice {
             };
             let holder = token.actor().name;
             if holder != actor.name {
-                require_for_chain(&actor, Permit::Admin)?;
+                require_access(&actor, Permit::Admin)?;
             }
             if token.revoked_ms.is_some() {
                 return Ok(());

@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::access::{
-    Secret, check_name, check_region, end_credentials, issue, optional_region, require_for_chain,
+    Secret, check_name, check_region, end_credentials, issue, optional_region, require_access,
 };
 use crate::sql::{Cbor, params, sql_row};
 use crate::{AccessScope, HeadOffice, HqError, HqToken, IssuedHqToken, Paged, Result, bail};
@@ -134,7 +134,7 @@ impl HeadOffice {
         credentials: OperatorCredentials,
         now_ms: u64,
     ) -> Result<()> {
-        require_for_chain(actor, Permit::Admin)?;
+        require_access(actor, Permit::Admin)?;
 
         check_name(&account.name)?;
         check_region(account.region.as_deref())?;
@@ -175,7 +175,7 @@ impl HeadOffice {
 
     /// Removes an account and ends its sessions, tokens and enrollment codes.
     pub async fn remove_operator(&self, actor: &Actor, name: String, now_ms: u64) -> Result<()> {
-        require_for_chain(actor, Permit::Admin)?;
+        require_access(actor, Permit::Admin)?;
 
         check_name(&name)?;
         let actor = actor.clone();
@@ -211,7 +211,7 @@ impl HeadOffice {
         random: [u8; 32],
         now_ms: u64,
     ) -> Result<IssuedHqToken> {
-        require_for_chain(actor, Permit::Admin)?;
+        require_access(actor, Permit::Admin)?;
 
         let secret = Secret::generate(random);
         let token = HqToken {

@@ -21,7 +21,7 @@ mod withdrawal;
 
 use std::collections::BTreeSet;
 
-use admin::{Actor, AdminCommand, AdminRequest, Permit};
+use admin::{Access, Actor, AdminCommand, AdminRequest, Permit};
 use catalog::{ImportKind, LayerWrite, Record};
 use itertools::Itertools;
 use ledger::StoreId;
@@ -47,7 +47,7 @@ pub(crate) use slots::OwnWrite;
 pub use views::{ListedPublication, RecordsUpdate, RecordsVersion, UpcomingRecord};
 pub use withdrawal::WithdrawalOutcome;
 
-use crate::access::authorize;
+use crate::access::{authorize, require_access};
 use crate::customers::PublishedCustomers;
 use crate::sql::{Tx, params};
 use crate::{HeadOffice, HqError, Paged, Result, bail};
@@ -398,7 +398,7 @@ impl HeadOffice {
         let region = region.to_owned();
         let actor = actor.clone();
         self.write(move |tx| {
-            authorize(tx, &actor, Permit::Manage, &PublishScope::Chain)?;
+            require_access(&actor, Access::REGIONS)?;
             let mut lock = PublicationLock::acquire(tx)?;
             let old = ScopeStore::load(tx, store)?.region;
             if old == region {

@@ -1,6 +1,6 @@
 //! Routes for bookkeeping: each store's books and liabilities, and the settlement between stores.
 
-use admin::Permit;
+use admin::{Access, Permit, Reach};
 use axum::Json;
 use axum::extract::Query;
 use hq::{StoreLiabilities, StoreSettlement};
@@ -14,19 +14,19 @@ use super::{Caller, JsonResult, Routes};
 pub(crate) fn routes(routes: &mut Routes) {
     routes.get(
         "/v1/books",
-        Permit::Costs,
+        Access::BOOKS,
         "Returns the net postings of a store's business days.",
         books,
     );
     routes.get(
         "/v1/liabilities",
-        Permit::Costs,
+        Access::BOOKS,
         "Returns the gift cards, store credit, points and deposits that a store owes.",
         liabilities,
     );
     routes.get(
         "/v1/settlement",
-        Permit::Costs,
+        Access(Permit::Costs, Reach::Chain),
         "Returns the gift card balances and points that each pair of stores has exchanged.",
         settlement,
     );
@@ -72,7 +72,6 @@ struct ChainSettlement {
 }
 
 async fn settlement(caller: Caller) -> JsonResult<ChainSettlement> {
-    caller.require_chain()?;
     let pairs = caller.hq.settlements().await?;
     let is_balanced = pairs.iter().all(|pair| pair.unmatched == 0);
     Ok(Json(ChainSettlement { is_balanced, pairs }))

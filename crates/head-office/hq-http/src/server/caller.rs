@@ -1,6 +1,6 @@
 //! Authenticates operators and programs, and checks their scopes and regions.
 
-use admin::{Actor, Permit};
+use admin::{Access, Actor};
 use axum::extract::{FromRequestParts, Request, State};
 use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
@@ -14,8 +14,8 @@ use crate::ADMIN_TOKEN_FILE;
 
 /// The operator or program that sent a request.
 ///
-/// A handler that takes a `Caller` must check its region, or pass its actor to an operation that does. Any
-/// other handler is available only to callers with access to the whole chain.
+/// The handler of a route with [`admin::Reach::Region`] must limit its response to the caller's region, or pass
+/// the actor to an operation that does.
 #[derive(Clone)]
 pub(crate) struct Caller {
     pub hq: hq::HeadOffice,
@@ -28,10 +28,6 @@ impl Caller {
     /// Returns the region that the caller is limited to, or `None` for the whole chain.
     pub fn region(&self) -> Option<String> {
         self.actor.region.clone()
-    }
-
-    pub fn require_chain(&self) -> Result<(), Problem> {
-        Ok(hq::require_region(&self.actor, "")?)
     }
 
     /// Checks access to a store. A regional caller cannot tell an unknown store from one in another region.
@@ -60,8 +56,7 @@ impl FromRequestParts<AppState> for Caller {
 #[derive(Clone)]
 pub(super) struct Guard {
     pub state: AppState,
-    pub permit: Permit,
-    pub handler_checks_region: bool,
+    pub access: Access,
 }
 
 /// Checks the bearer token before the request's body is read.
@@ -71,10 +66,8 @@ pub(super) async fn authorize(
     next: Next,
 ) -> Result<Response, Problem> {
     let caller = authenticate(&guard.state, request.headers()).await?;
-    hq::require_permit(&caller.actor, guard.permit)?;
-    if !guard.handler_checks_region {
-        caller.require_chain()?;
-    }
+    hq::require_access(&caller.actor, guard.access)?;
+
     request.extensions_mut().insert(caller);
     Ok(next.run(request).await)
 }

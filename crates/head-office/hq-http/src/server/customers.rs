@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use admin::Permit;
+use admin::{Access, Permit};
 use axum::Json;
 use axum::extract::Path;
 use axum::response::NoContent;
@@ -22,7 +22,7 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/customers", post(sync));
     routes.lane("/v1/stores/{store}/customer-purchases", post(purchases));
     let path = "/v1/customers/{number}";
-    routes.get(path, Permit::Customers, "Read a customer's fields.", read);
+    routes.get(path, Access::CUSTOMERS, "Read a customer's fields.", read);
     routes.delete(
         path,
         Permit::EraseCustomers,
@@ -54,7 +54,6 @@ async fn read(
     caller: Caller,
     Path(number): Path<String>,
 ) -> JsonResult<BTreeMap<CustomerField, String>> {
-    caller.require_chain()?;
     let customer = caller.hq.customer(CustomerId(number.clone())).await?;
     caller
         .hq

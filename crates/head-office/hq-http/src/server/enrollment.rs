@@ -1,6 +1,6 @@
 //! Routes for enrolling stores, and for listing and revoking their keys.
 
-use admin::Permit;
+use admin::{Access, Permit};
 use axum::Json;
 use axum::extract::{Path, Query, Request, State};
 use axum::http::header::{CONTENT_LENGTH, TRANSFER_ENCODING};
@@ -73,7 +73,7 @@ pub(crate) fn routes(routes: &mut Routes) {
     );
     routes.get(
         "/v1/keys",
-        Permit::Reports,
+        Access::STORES,
         "Lists the keys of a store's lanes.",
         keys,
     );

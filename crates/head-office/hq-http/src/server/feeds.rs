@@ -1,6 +1,6 @@
 //! The route of the cursor feeds.
 
-use admin::Permit;
+use admin::Access;
 use axum::extract::{Path, Query};
 use axum::response::{IntoResponse, Response};
 use hq::FeedCursor;
@@ -12,7 +12,7 @@ use super::{Caller, Problem, Routes};
 pub(crate) fn routes(routes: &mut Routes) {
     routes.get(
         "/v1/feed/{feed}",
-        Permit::Customers,
+        Access::JOURNALS,
         "Read the receipts, stock, customers or exceptions feed as JSON lines. The Lanemesh-Cursor \
          header is the next value of `after`, and Lanemesh-More says whether more is available now.",
         read_feed,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use admin::{Actor, Permit};
+use admin::{Access, Actor, Permit};
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use axum::response::NoContent;
@@ -24,27 +24,32 @@ use crate::alerts::{send_alert, validate, webhook_secret};
 const OUTBOX_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(crate) fn routes(routes: &mut Routes) {
-    use Permit::{Admin, Reports};
+    use Permit::Admin;
     let destination = "/v1/alert-destinations/{name}";
     routes.get(
         "/v1/store-health",
-        Reports,
+        Access::STORES,
         "List the state of each store and its lanes.",
         stores,
     );
     routes.get(
         "/v1/outages/{store}",
-        Reports,
+        Access::STORES,
         "List a store's past outages, newest first.",
         outages,
     );
     routes.get(
         "/v1/days",
-        Reports,
+        Access::STORES,
         "List the completeness of each store's days.",
         days,
     );
-    routes.get("/v1/alerts", Reports, "List alerts, newest first.", alerts);
+    routes.get(
+        "/v1/alerts",
+        Access::STORES,
+        "List alerts, newest first.",
+        alerts,
+    );
     routes.get(
         "/v1/alert-destinations",
         Admin,

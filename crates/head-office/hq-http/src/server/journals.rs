@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use admin::Permit;
+use admin::Access;
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use axum::routing::{get, post};
@@ -75,25 +75,25 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/journals/{lane}/{from}", get(download));
     routes.get(
         "/v1/stores",
-        Permit::Reports,
+        Access::STORES,
         "Lists the stores, with the head of each lane's journal.",
         stores,
     );
     routes.get(
         "/v1/totals",
-        Permit::Reports,
+        Access::STORES,
         "Lists sales totals by store, business day and lane.",
         totals,
     );
     routes.get(
         "/v1/quarantine",
-        Permit::Reports,
+        Access::STORES,
         "Lists the entries that need review.",
         quarantine,
     );
     routes.get(
         "/v1/lanes/{lane}/entries",
-        Permit::Customers,
+        Access::JOURNALS,
         "Returns a page of a lane's journal, exactly as the store uploaded it.",
         entries,
     );

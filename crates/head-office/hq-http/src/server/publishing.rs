@@ -30,19 +30,20 @@ const UPLOAD_UNPACKED_BYTES_MAX: usize = 128 * 1024 * 1024;
 const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
 
 pub(crate) fn routes(routes: &mut Routes) {
-    use admin::Permit::{Catalog, Edit, EditCustomers, Manage, Promotions, Reports};
+    use admin::Access;
+    use admin::Permit::{Catalog, Edit, EditCustomers, Promotions};
 
     routes.lane("/v1/stores/{store}/publications", get(next_publication));
     routes.lane("/v1/stores/{store}/chunks/{hash}", get(chunk));
     routes.get(
         "/v1/publications",
-        Reports,
+        Access::STORES,
         "List publications, oldest first.",
         list,
     );
     routes.get(
         "/v1/publication-progress",
-        Reports,
+        Access::STORES,
         "List how far each store has applied its publications.",
         progress,
     );
@@ -60,7 +61,7 @@ pub(crate) fn routes(routes: &mut Routes) {
     );
     routes.put(
         "/v1/stores/{store}/region",
-        Manage,
+        Access::REGIONS,
         "Move a store to a region.",
         set_region,
     );
@@ -80,7 +81,7 @@ pub(crate) fn routes(routes: &mut Routes) {
     );
     routes.get(
         "/v1/publications/{number}/stores",
-        Reports,
+        Access::STORES,
         "List whether a publication is in effect at each store.",
         effects,
     );

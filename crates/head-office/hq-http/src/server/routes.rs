@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use admin::Permit;
+use admin::{Access, Reach};
 use axum::extract::DefaultBodyLimit;
 use axum::handler::Handler;
 use axum::middleware::{from_fn_with_state, map_response};
@@ -27,11 +27,11 @@ pub(crate) struct Routes {
 
 macro_rules! scoped_methods {
     ($($method:ident)*) => {$(
-        /// Adds a route that requires a token with `permit`, and describes it from the handler's types.
+        /// Adds a route that requires a token with `access`, and describes it from the handler's types.
         pub(crate) fn $method<H, T, Parts>(
             &mut self,
             path: &'static str,
-            permit: Permit,
+            access: impl Into<Access>,
             summary: &str,
             handler: H,
         ) where
@@ -39,8 +39,11 @@ macro_rules! scoped_methods {
             T: 'static,
         {
             let method = stringify!($method);
+            let access @ Access(permit, reach) = access.into();
             let takes_caller = self.description.add(method, path, Some(permit), summary, H::describe);
-            self.guarded(path, permit, takes_caller, $method(handler));
+            assert!(takes_caller || reach == Reach::Chain, "{path} ignores its caller's region");
+
+            self.guarded(path, access, $method(handler));
         }
     )*};
 }
@@ -100,17 +103,10 @@ impl Routes {
         }));
     }
 
-    fn guarded(
-        &mut self,
-        path: &'static str,
-        permit: Permit,
-        handler_checks_region: bool,
-        route: MethodRouter<AppState>,
-    ) {
+    fn guarded(&mut self, path: &'static str, access: Access, route: MethodRouter<AppState>) {
         let guard = Guard {
             state: self.state.clone(),
-            permit,
-            handler_checks_region,
+            access,
         };
         self.unguarded(
             path,

@@ -1,6 +1,6 @@
 //! Routes for stock levels, transfers and allocation.
 
-use admin::Permit;
+use admin::{Access, Permit, Reach};
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use axum::routing::post;
@@ -19,25 +19,25 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/stock", post(exchange));
     routes.get(
         "/v1/stock/{item}",
-        Permit::Reports,
+        Access(Permit::Reports, Reach::Chain),
         "List an item's stock in each store, with the age of each number.",
         levels,
     );
     routes.get(
         "/v1/stock-days/{store}/{day}",
-        Permit::Costs,
+        Access::BOOKS,
         "Get a store's cost of sales, shrinkage and other changes in the value of its stock on one day.",
         stock_day,
     );
     routes.get(
         "/v1/stock-transfers",
-        Permit::Reports,
+        Access(Permit::Reports, Reach::Chain),
         "List the transfers that are requested or in transit.",
         transfers,
     );
     routes.post(
         "/v1/allocations",
-        Permit::Stock,
+        Access::ALLOCATION,
         "Divide a warehouse's stock among stores by sales rate, and request the transfers.",
         allocate,
     );

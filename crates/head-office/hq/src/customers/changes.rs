@@ -11,7 +11,7 @@ use catalog::{Customer, CustomerField, CustomerId};
 use ledger::{CustomerRecord, LaneId, StoreId, short_digest};
 
 use super::{Directory, Stored, decode, load, wipe_version};
-use crate::access::require_for_chain;
+use crate::access::require_access;
 use crate::health::HOUR_MS;
 use crate::sharing::holdings::owes_other_store;
 use crate::sql::{Cbor, Tx, params};
@@ -206,7 +206,7 @@ impl HeadOffice {
         at_ms: u64,
         now_ms: u64,
     ) -> Result<usize> {
-        require_for_chain(actor, Permit::EditCustomers)?;
+        require_access(actor, Permit::EditCustomers)?;
 
         let actor = actor.name.clone();
         self.write(move |tx| {

@@ -10,7 +10,7 @@ use money::Currency;
 use reports::ReportScope;
 
 use super::{Directory, Stored, decode, load, not_found};
-use crate::access::{require_for_chain, require_permit};
+use crate::access::require_access;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, Result, bail};
 
@@ -137,7 +137,7 @@ impl HeadOffice {
         actor: Actor,
         now_ms: u64,
     ) -> Result<()> {
-        require_for_chain(&actor, Permit::EditCustomers)?;
+        require_access(&actor, Permit::EditCustomers)?;
 
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
@@ -182,7 +182,7 @@ impl HeadOffice {
         actor: Actor,
         now_ms: u64,
     ) -> Result<()> {
-        require_for_chain(&actor, Permit::MergeCustomers)?;
+        require_access(&actor, Permit::MergeCustomers)?;
 
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
@@ -206,7 +206,7 @@ impl HeadOffice {
 
     /// Erases a customer here and, as they connect, in all stores, unless they owe money. It is safe to repeat.
     pub async fn erase_customer(&self, id: CustomerId, actor: &Actor, now_ms: u64) -> Result<()> {
-        require_for_chain(actor, Permit::EraseCustomers)?;
+        require_access(actor, Permit::EraseCustomers)?;
 
         let actor = actor.name.clone();
         self.write(move |tx| {
@@ -247,7 +247,7 @@ impl HeadOffice {
         actor: Actor,
         now_ms: u64,
     ) -> Result<()> {
-        require_permit(&actor, Permit::Customers)?;
+        require_access(&actor, Permit::Customers)?;
 
         self.write(move |tx| tx.audit(&actor.name, action, &detail, now_ms))
             .await

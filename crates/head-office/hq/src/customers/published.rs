@@ -96,7 +96,7 @@ impl PublishedCustomers {
             return Ok(());
         }
 
-        crate::access::require_for_chain(&request.actor, admin::Permit::CustomerTerms)?;
+        crate::access::require_access(&request.actor, admin::Permit::CustomerTerms)?;
         if request.dry_run {
             return self.each_row(tx, None, request, outcome, now_ms);
         }

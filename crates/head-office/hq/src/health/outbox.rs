@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::alerts::{ChainAlert, lock};
 use super::{DAY_MS, MINUTE_MS, printable};
-use crate::access::require_for_chain;
+use crate::access::require_access;
 use crate::sql::{Cbor, Tx, params};
 use crate::{Feed, HeadOffice, Paged, Result, bail, page_limit};
 
@@ -227,7 +227,7 @@ impl HeadOffice {
         secret: String,
         now_ms: u64,
     ) -> Result<()> {
-        require_for_chain(actor, Permit::Admin)?;
+        require_access(actor, Permit::Admin)?;
 
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
         if !(1..=NAME_BYTES_MAX).contains(&name.len()) || !name.bytes().all(is_allowed) {
@@ -275,7 +275,7 @@ impl HeadOffice {
         name: &str,
         now_ms: u64,
     ) -> Result<()> {
-        require_for_chain(actor, Permit::Admin)?;
+        require_access(actor, Permit::Admin)?;
 
         let actor = actor.clone();
         let name = name.to_owned();

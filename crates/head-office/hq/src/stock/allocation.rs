@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::{Actor, Permit};
+use admin::{Access, Actor};
 use catalog::ItemId;
 use ledger::StoreId;
 use model::{ChainStore, StockTransfer, StockTransferLine, StockTransferStage, StockTransferStep};
@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use wire::HqTopic;
 
 use super::create_transfer;
-use crate::access::require_for_chain;
+use crate::access::require_access;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, Result, bail};
 
@@ -230,7 +230,7 @@ impl HeadOffice {
         actor: &Actor,
         now_ms: u64,
     ) -> Result<Vec<StockTransfer>> {
-        require_for_chain(actor, Permit::Stock)?;
+        require_access(actor, Access::ALLOCATION)?;
 
         if !(1..=DAYS_MAX).contains(&request.days) {
             bail!(
