@@ -314,8 +314,8 @@ impl Visit<'_> {
             };
             let is_allowed = self.role >= grant.role;
             self.check(
-                actor.may(page.permit) == is_allowed,
-                format!("{method}:{path} needs {:?}", page.permit),
+                actor.may(page.access.0) == is_allowed,
+                format!("{method}:{path} needs {:?}", page.access),
             );
             if is_allowed {
                 continue;

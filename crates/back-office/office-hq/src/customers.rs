@@ -96,7 +96,6 @@ impl CustomerHost for ChainOffice {
     }
 
     fn authorize_customer_export(&self, cx: &Cx, summary: String) -> OfficeResult<()> {
-        hq::require_region(&actor(cx), "").map_err(crate::office_error)?;
         audit_access(cx, "export-customers", summary)
     }
 

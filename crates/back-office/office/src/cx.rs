@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use admin::{Access, Reach};
 use axum::http::HeaderMap;
 use i18n::Locale;
 use model::BusinessDay;
@@ -83,12 +84,15 @@ impl Cx {
         Ok(value)
     }
 
-    pub fn may(&self, permit: Permit) -> bool {
-        permit == Permit::Public || self.viewer.permits.contains(&permit)
+    pub fn may(&self, access: impl Into<Access>) -> bool {
+        let Access(permit, reach) = access.into();
+        let has_permit = permit == Permit::Public || self.viewer.permits.contains(&permit);
+
+        has_permit && (reach == Reach::Region || self.viewer.region.is_none())
     }
 
-    pub fn require(&self, permit: Permit) -> OfficeResult<()> {
-        if !self.may(permit) {
+    pub fn require(&self, access: impl Into<Access>) -> OfficeResult<()> {
+        if !self.may(access) {
             return Err(OfficeError::Forbidden);
         }
         Ok(())

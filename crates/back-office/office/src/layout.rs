@@ -86,6 +86,7 @@ impl Section {
     fn is_visible(&self, cx: &Cx) -> bool {
         cx.may(self.3)
             && match self.0 {
+                "/customers" => cx.may(admin::Access::CUSTOMERS),
                 "/stores" | "/publishing" | "/admin" => cx.site.is_head_office,
                 "/changes" => !cx.site.is_head_office,
                 _ => true,

@@ -1,7 +1,7 @@
 //! The back office: server-rendered pages that every lane and head office serve.
 //!
 //! A page is a blocking function from a request ([`Cx`]) to a [`PageReply`]. It reaches data only through
-//! [`OfficeHost`]. [`router`] checks the host name, the origin, the session and the route's [`Permit`] before
+//! [`OfficeHost`]. [`router`] checks the host name, the origin, the session and the route's [`Access`] before
 //! it calls a page, and `maud` escapes everything that a page writes.
 
 mod assets;
@@ -18,7 +18,7 @@ pub mod table;
 mod texts;
 pub mod widgets;
 
-pub use admin::Permit;
+pub use admin::{Access, Permit};
 pub use cx::{ClientInfo, Cx, UploadedFile};
 pub use format::local_time;
 pub use host::{OfficeHost, SavedChange, Site, SiteRecords, UpcomingChange, Viewer};

@@ -21,7 +21,7 @@ use tokio::sync::Semaphore;
 
 use crate::cx::{cookie, find, header};
 use crate::{
-    ClientInfo, Cx, OfficeError, OfficeHost, OfficeResult, PageReply, PageResult, Permit,
+    Access, ClientInfo, Cx, OfficeError, OfficeHost, OfficeResult, PageReply, PageResult, Permit,
     UploadedFile, assets, layout, pages, t,
 };
 
@@ -46,40 +46,45 @@ pub const STORE_PORTS: [u16; 4] = [8643, 8644, 8645, 8646];
 
 pub(crate) type Page = fn(&Cx) -> PageResult;
 
-/// A page with its method, its path and the permit that it requires.
+/// A page with its method, its path and the access that it requires.
 #[derive(Clone, Copy)]
 pub struct PageRoute {
     pub is_post: bool,
     pub path: &'static str,
-    pub permit: Permit,
+    pub access: Access,
     page: Page,
     /// The handler of the POST route that [`all_routes`] adds for this path.
     save: Option<Page>,
 }
 
 impl PageRoute {
-    pub fn get(path: &'static str, permit: Permit, page: Page) -> PageRoute {
+    pub fn get(path: &'static str, access: impl Into<Access>, page: Page) -> PageRoute {
         PageRoute {
             is_post: false,
             path,
-            permit,
+            access: access.into(),
             page,
             save: None,
         }
     }
 
-    /// A page whose form posts to the same path, with the same permit.
-    pub fn form(path: &'static str, permit: Permit, page: Page, save: Page) -> PageRoute {
+    /// A page whose form posts to the same path, with the same access.
+    pub fn form(
+        path: &'static str,
+        access: impl Into<Access>,
+        page: Page,
+        save: Page,
+    ) -> PageRoute {
         PageRoute {
             save: Some(save),
-            ..PageRoute::get(path, permit, page)
+            ..PageRoute::get(path, access, page)
         }
     }
 
-    pub fn post(path: &'static str, permit: Permit, page: Page) -> PageRoute {
+    pub fn post(path: &'static str, access: impl Into<Access>, page: Page) -> PageRoute {
         PageRoute {
             is_post: true,
-            ..PageRoute::get(path, permit, page)
+            ..PageRoute::get(path, access, page)
         }
     }
 }
@@ -100,7 +105,7 @@ pub fn all_routes(own: Vec<PageRoute>) -> Vec<PageRoute> {
         all.extend(
             route
                 .save
-                .map(|save| PageRoute::post(route.path, route.permit, save)),
+                .map(|save| PageRoute::post(route.path, route.access, save)),
         );
     }
     all
@@ -183,7 +188,7 @@ impl Server {
             .copied()
             .rfind(|it| it.is_post == cx.is_post && it.path == cx.path);
         // The body is read only for a user who may post it.
-        if cx.is_post && route.is_some_and(|route| cx.may(route.permit)) {
+        if cx.is_post && route.is_some_and(|route| cx.may(route.access)) {
             read_form(&mut cx, body).await?;
         }
 
@@ -359,9 +364,9 @@ async fn read_multipart(cx: &mut Cx, bytes: Bytes, boundary: String) -> multer::
 fn dispatch(cx: &Cx, route: Option<PageRoute>) -> PageResult {
     let route = route.ok_or(OfficeError::NotFound)?;
     // The body of a user who may not use the route was never read.
-    debug_assert!(cx.may(route.permit) || cx.fields.is_empty());
+    debug_assert!(cx.may(route.access) || cx.fields.is_empty());
 
-    if cx.may(route.permit) {
+    if cx.may(route.access) {
         let reply = (route.page)(cx)?;
         cx.export.take().unwrap_or(Ok(reply))
     } else if !cx.may(Permit::View) {

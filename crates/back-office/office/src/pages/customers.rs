@@ -1,6 +1,7 @@
 //! Customers, with their purchases and balances. Every view of a customer's details is audited.
 //!
-//! All stores of a chain share one directory, so the scope limits only receipts and statements.
+//! All stores of a chain share one directory, so the scope limits only receipts and statements, and an operator
+//! who is limited to a region sees no customers.
 
 mod documents;
 mod edit;
@@ -18,7 +19,7 @@ use reports::{ReceiptCriteria, ReceiptHit, ReportFilter, RowRange};
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
 use crate::widgets::{self, Tint};
-use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
+use crate::{Access, Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
 
 pub(super) const RECORDS_PER_READ: usize = 1000;
 const FIELDS: [(CustomerField, &str); CustomerField::ALL.len()] = [
@@ -82,20 +83,29 @@ pub trait CustomerHost {
 }
 
 pub(crate) fn routes() -> Vec<PageRoute> {
-    use Permit::{Customers, Edit, EditCustomers, EraseCustomers, MergeCustomers};
+    use Permit::{Edit, EditCustomers, EraseCustomers, MergeCustomers};
 
     vec![
-        PageRoute::get("/customers", Customers, list),
-        PageRoute::get("/customers/view", Customers, view),
-        PageRoute::get("/customers/statement", Customers, documents::statement),
-        PageRoute::form("/customers/gift-card", Customers, gift_card, gift_card),
+        PageRoute::get("/customers", Access::CUSTOMERS, list),
+        PageRoute::get("/customers/view", Access::CUSTOMERS, view),
+        PageRoute::get(
+            "/customers/statement",
+            Access::CUSTOMERS,
+            documents::statement,
+        ),
+        PageRoute::form(
+            "/customers/gift-card",
+            Access::CUSTOMERS,
+            gift_card,
+            gift_card,
+        ),
         PageRoute::form("/customers/edit", EditCustomers, edit::page, edit::save),
         PageRoute::post("/customers/undo", EditCustomers, edit::undo),
         PageRoute::form("/customers/merge", MergeCustomers, edit::merge, edit::merge),
         PageRoute::form("/customers/erase", EraseCustomers, edit::erase, edit::erase),
         PageRoute::form(
             "/customers/export",
-            Edit,
+            Access(Edit, admin::Reach::Chain),
             documents::export,
             documents::export,
         ),
@@ -103,7 +113,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
 }
 
 fn requested(cx: &Cx, parameter: &str) -> OfficeResult<CustomerFile> {
-    cx.require(Permit::Customers)?;
+    cx.require(Access::CUSTOMERS)?;
     cx.host
         .customer_file(cx, &cx.param(parameter).into())?
         .ok_or(OfficeError::NotFound)
@@ -134,10 +144,7 @@ pub(super) fn search(
     words: &str,
     (offset, limit): (usize, usize),
 ) -> OfficeResult<Vec<Customer>> {
-    // The directory belongs to the whole chain, so a regional user may search it but not page through it.
-    if cx.viewer.region.is_some() && (words.chars().count() < 3 || offset > 0) {
-        return Ok(Vec::new());
-    }
+    cx.require(Access::CUSTOMERS)?;
 
     let mut found = Vec::new();
     let mut after = None;

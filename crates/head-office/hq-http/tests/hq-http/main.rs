@@ -18,6 +18,7 @@ mod outages;
 mod postgres;
 mod publications;
 mod receipts;
+mod roles;
 mod server;
 mod sharing;
 mod signatures;

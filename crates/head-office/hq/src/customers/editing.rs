@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use admin::{Actor, AdminRefusal, Permit};
+use admin::{Access, Actor, AdminRefusal, Permit};
 use catalog::{Customer, CustomerField, CustomerId};
 use ledger::CustomerRecord;
 use model::{Account, PurchaseHistory};
@@ -247,7 +247,7 @@ impl HeadOffice {
         actor: Actor,
         now_ms: u64,
     ) -> Result<()> {
-        require_access(&actor, Permit::Customers)?;
+        require_access(&actor, Access::CUSTOMERS)?;
 
         self.write(move |tx| tx.audit(&actor.name, action, &detail, now_ms))
             .await

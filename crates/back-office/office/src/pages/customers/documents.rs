@@ -12,7 +12,7 @@ use super::{CustomerFile, edit, purchases, receipt_url, requested, search};
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
 use crate::widgets::icon;
-use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, Permit, t};
+use crate::{Access, Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, t};
 
 fn movements(cx: &Cx, file: &CustomerFile) -> OfficeResult<Vec<BalanceMovement>> {
     let accounts = Vec::from_iter(file.numbers.iter().cloned().map(Account::Receivable));
@@ -108,7 +108,7 @@ fn export_one(cx: &Cx) -> PageResult {
 }
 
 pub(super) fn export(cx: &Cx) -> PageResult {
-    cx.require(Permit::Customers)?;
+    cx.require(Access::CUSTOMERS)?;
     if !cx.is_post {
         let back = cx.link("/customers");
         return edit::confirm(cx, "customers-export", "customers-export-warning", &back);

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use super::{FIELDS, requested, search, tier_name, view_url};
 use crate::form::{self, field, hidden};
 use crate::widgets::{Tint, list_row};
-use crate::{Cx, OfficeError, PageResult, Permit, t};
+use crate::{Access, Cx, OfficeError, PageResult, t};
 
 const UNDO_EDITS_MAX: usize = 100;
 const CANDIDATES_MAX: usize = 10;
@@ -57,7 +57,7 @@ fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &'static 
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
-    cx.require(Permit::Customers)?;
+    cx.require(Access::CUSTOMERS)?;
     let (customer, title, back) = if cx.has("id") {
         let customer = requested(cx, "id")?.customer;
         (customer.clone(), customer.name, view_url(cx, &customer.id))
@@ -99,7 +99,7 @@ fn changed_fields(cx: &Cx) -> BTreeMap<CustomerField, String> {
 }
 
 pub(super) fn save(cx: &Cx) -> PageResult {
-    cx.require(Permit::Customers)?;
+    cx.require(Access::CUSTOMERS)?;
 
     let before = cx
         .has("id")

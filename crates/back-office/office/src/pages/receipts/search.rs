@@ -87,7 +87,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 
 /// Adds to each word the numbers of the customers that it names. Returns whether some had to be left out.
 fn add_customers(cx: &Cx, words: &mut [SearchWord]) -> OfficeResult<bool> {
-    if words.iter().all(|word| word.name.is_none()) {
+    if !cx.may(admin::Access::CUSTOMERS) || words.iter().all(|word| word.name.is_none()) {
         return Ok(false);
     }
 

@@ -160,7 +160,7 @@ fn related(cx: &Cx, store: StoreId, receipt: &Receipt) -> Markup {
     html! {
         .card.list {
             (row(shift, Icon::IdCard, &receipt.cashier_name, "receipts-same-day"))
-            @if let Some(customer) = &receipt.customer {
+            @if let (Some(customer), true) = (&receipt.customer, cx.may(admin::Access::CUSTOMERS)) {
                 (row(cx.link_to("/customers/view", &customer.0), Icon::User, &customer.0, "receipts-customer"))
             }
             @for id in originals { (row(view_url(cx, store, &id), Icon::ReceiptText, &id, "receipts-original")) }
