@@ -263,7 +263,10 @@ async fn head_office_shows_the_stores_exceptions_tiers_and_stock() {
     chain.text("POST", allocation).await;
     chain.expect("/stock/transfers", "Depot – Harbor").await;
 
-    let transfers = hq.stock_transfers(false, String::new(), 1).await.unwrap();
+    let transfers = hq
+        .stock_transfers(Actor::unrestricted("test"), false, String::new(), 1)
+        .await
+        .unwrap();
     let item = &transfers.items[0].lines()[0].item;
     chain
         .expect(

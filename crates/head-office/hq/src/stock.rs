@@ -263,32 +263,41 @@ impl HeadOffice {
     pub async fn stock_of_item(
         &self,
         item: String,
+        region: Option<String>,
         (after, limit): (Option<StoreId>, usize),
         now_ms: u64,
     ) -> Result<Paged<StockInStore>> {
         let sql = "SELECT s.store, s.name, l.milli, l.reported_ms, r.confirmed_ms FROM stock_level l
                    JOIN store s ON s.store = l.store JOIN stock_report r ON r.store = l.store
-                   WHERE l.item = $1 AND l.store > $2 AND s.revoked_ms = 0 ORDER BY l.store LIMIT $3";
+                   WHERE l.item = $1 AND l.store > $2 AND s.revoked_ms = 0 AND ($4 = '' OR s.region = $4)
+                   ORDER BY l.store LIMIT $3";
+        let region = region.unwrap_or_default();
         let after = after.map_or(Vec::new(), |store| store.0.to_vec());
         let rows = self.read(move |tx| {
-            tx.query(sql, params![item, after, limit + 1], |row| {
+            tx.query(sql, params![item, after, limit + 1, region], |row| {
                 stock_in_store(row, now_ms)
             })
         });
         Ok(Paged::from_rows(rows.await?, limit, |last| last.store))
     }
 
-    /// Returns a page of the open transfers, or of all transfers, ordered by number.
+    /// Returns a page of the open transfers, or of all transfers, ordered by number. A regional actor gets those
+    /// from or to their own stores.
     pub async fn stock_transfers(
         &self,
+        actor: admin::Actor,
         with_closed: bool,
         after: String,
         limit: usize,
     ) -> Result<Paged<StockTransfer>> {
-        let sql = "SELECT document FROM stock_transfer WHERE is_sender = 1 AND is_open >= $1
-                   AND number > $2 ORDER BY number LIMIT $3";
+        // Numbers are unique only for each store, but the sender's and the receiver's row have the same document.
+        let sql = "SELECT document FROM stock_transfer t WHERE is_sender = 1 AND is_open >= $1 AND number > $2
+                   AND ($4 = '' OR EXISTS (SELECT 1 FROM stock_transfer own JOIN store s ON s.store = own.store
+                        WHERE s.region = $4 AND own.number = t.number AND own.document = t.document))
+                   ORDER BY number LIMIT $3";
+        let region = actor.region.clone().unwrap_or_default();
         let rows = self.read(move |tx| {
-            tx.decode::<StockTransfer>(sql, params![!with_closed, after, limit + 1])
+            tx.decode::<StockTransfer>(sql, params![!with_closed, after, limit + 1, region])
         });
         Ok(Paged::from_rows(rows.await?, limit, |last| {
             last.number.clone()

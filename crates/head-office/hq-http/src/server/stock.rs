@@ -1,8 +1,8 @@
 //! Routes for stock levels, transfers and allocation.
 
-use admin::{Access, Permit, Reach};
+use admin::Access;
 use axum::Json;
-use axum::extract::{Path, Query, State};
+use axum::extract::{Path, Query};
 use axum::routing::post;
 use hq::{AllocationRequest, Paged, page_limit};
 use model::{StockDayTotals, StockInStore, StockTransfer};
@@ -11,15 +11,15 @@ use serde::Deserialize;
 use wire::HqStockResponse;
 
 use super::{
-    AppState, Caller, Cbor, CborResult, JsonResult, PageQuery, Routes, SignedRequest, decode_cbor,
-    now_ms, parse_id,
+    Caller, Cbor, CborResult, JsonResult, PageQuery, Routes, SignedRequest, decode_cbor, now_ms,
+    parse_id,
 };
 
 pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/stock", post(exchange));
     routes.get(
         "/v1/stock/{item}",
-        Access(Permit::Reports, Reach::Chain),
+        Access::STOCK,
         "List an item's stock in each store, with the age of each number.",
         levels,
     );
@@ -31,7 +31,7 @@ pub(crate) fn routes(routes: &mut Routes) {
     );
     routes.get(
         "/v1/stock-transfers",
-        Access(Permit::Reports, Reach::Chain),
+        Access::STOCK,
         "List the transfers that are requested or in transit.",
         transfers,
     );
@@ -54,13 +54,16 @@ async fn exchange(signed: SignedRequest) -> CborResult<HqStockResponse> {
 }
 
 async fn levels(
-    State(state): State<AppState>,
+    caller: Caller,
     Path(item): Path<String>,
     Query(page): Query<PageQuery>,
 ) -> JsonResult<Paged<StockInStore>> {
     let after = page.after.as_deref().map(parse_id).transpose()?;
     let page = (after, page_limit(page.limit));
-    Ok(Json(state.hq.stock_of_item(item, page, now_ms()).await?))
+    let levels = caller
+        .hq
+        .stock_of_item(item, caller.region(), page, now_ms());
+    Ok(Json(levels.await?))
 }
 
 async fn stock_day(
@@ -85,16 +88,14 @@ struct TransfersQuery {
 }
 
 async fn transfers(
-    State(state): State<AppState>,
+    caller: Caller,
     Query(query): Query<TransfersQuery>,
 ) -> JsonResult<Paged<StockTransfer>> {
     let limit = page_limit(query.limit);
-    Ok(Json(
-        state
-            .hq
-            .stock_transfers(query.all, query.after, limit)
-            .await?,
-    ))
+    let page = caller
+        .hq
+        .stock_transfers(caller.actor, query.all, query.after, limit);
+    Ok(Json(page.await?))
 }
 
 async fn allocate(

@@ -236,6 +236,12 @@ async fn pages_and_routes_show_the_same_data_to_the_same_users() {
             "",
             "/v1/outages/STORE /v1/keys?store=STORE /stores/view?id=STORE /lanes?scope=store:STORE",
         ),
+        (Access::STOCK, "STORE", "/v1/stock/milk /items/view?id=milk"),
+        (
+            Access::STOCK,
+            "T-SOUTH",
+            "/v1/stock-transfers /stock/transfers",
+        ),
     ];
 
     let mut chain = Chain::open().await;
