@@ -282,7 +282,7 @@ impl HeadOffice {
     }
 
     /// Returns a page of the open transfers, or of all transfers, ordered by number. A regional actor gets those
-    /// from or to their own stores.
+    /// from or to their own stores. Costs are omitted unless the actor may see them.
     pub async fn stock_transfers(
         &self,
         actor: admin::Actor,
@@ -299,8 +299,14 @@ impl HeadOffice {
         let rows = self.read(move |tx| {
             tx.decode::<StockTransfer>(sql, params![!with_closed, after, limit + 1, region])
         });
-        Ok(Paged::from_rows(rows.await?, limit, |last| {
-            last.number.clone()
-        }))
+        let mut rows = rows.await?;
+
+        if !actor.may(admin::Permit::Costs) {
+            let shipments = rows.iter_mut().flat_map(|it| &mut it.shipped);
+            for line in shipments.flat_map(|it| &mut it.lines) {
+                line.cost = None;
+            }
+        }
+        Ok(Paged::from_rows(rows, limit, |last| last.number.clone()))
     }
 }

@@ -242,6 +242,7 @@ async fn pages_and_routes_show_the_same_data_to_the_same_users() {
             "T-SOUTH",
             "/v1/stock-transfers /stock/transfers",
         ),
+        (Access::BOOKS, ":4321", "/v1/stock-transfers"),
     ];
 
     let mut chain = Chain::open().await;
