@@ -5,15 +5,15 @@ use maud::{Markup, html};
 use model::StockTransfer;
 use office::form::{self, field};
 use office::table::{DataCell, DataTable};
-use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit};
+use office::{Access, Cx, OfficeError, OfficeResult, PageResult, PageRoute};
 
-use crate::scope::{publish_scope, widest};
+use crate::scope::publish_scope;
 use crate::{actor, head_office, now_ms, stores_in_scope, wait};
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     vec![PageRoute::form(
         "/stock/allocate",
-        Permit::Stock,
+        Access::ALLOCATION,
         page,
         page,
     )]
@@ -81,7 +81,7 @@ fn page(cx: &Cx) -> PageResult {
         return cx.done(&cx.link("/stock/transfers"), "allocation-requested");
     }
 
-    let stores = wait(head_office(cx).stores_in(widest(&cx.viewer)))?;
+    let stores = wait(head_office(cx).stores_in(PublishScope::Chain))?;
     let mut choices = vec![(String::new(), "–".to_owned())];
     choices.extend(stores.into_iter().map(|it| (it.store.to_string(), it.name)));
 

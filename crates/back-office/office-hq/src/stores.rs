@@ -13,7 +13,7 @@ use model::{BusinessDay, LaneContactState};
 use office::form::{self, field};
 use office::table::{DataCell, DataTable};
 use office::widgets::{self, Tint, icon_row, tag};
-use office::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
+use office::{Access, Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
 
 use crate::administration::{qr_code, secret_page};
 use crate::attention::{exceptions, is_incomplete};
@@ -31,7 +31,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         PageRoute::get("/stores/view", Reports, view),
         PageRoute::form("/stores/new", Manage, new_form, add),
         PageRoute::post("/stores/code", Manage, renew),
-        PageRoute::post("/stores/region", Manage, set_region),
+        PageRoute::post("/stores/region", Access::REGIONS, set_region),
         PageRoute::form("/stores/revoke", Manage, revoke_form, revoke),
         PageRoute::post("/stores/revert", EditCustomers, problems::revert_customers),
     ]
@@ -219,7 +219,7 @@ fn enrollment_card(cx: &Cx, store: &ScopeStore) -> Markup {
     let url = |path| cx.link_to(path, cx.param("id"));
     let body = html! {
         .pad.stack {
-            @if cx.viewer.region.is_none() {
+            @if cx.may(Access::REGIONS) {
                 (form::post(&url("/stores/region"), html! { (region_field(cx, &store.region)) (form::buttons(cx, "form-save", "")) }))
             }
             .row.wrap {
@@ -344,9 +344,6 @@ fn show_code(cx: &Cx, name: String, region: String, store: Option<StoreId>) -> P
 }
 
 fn set_region(cx: &Cx) -> PageResult {
-    if cx.viewer.region.is_some() {
-        return Err(OfficeError::Forbidden);
-    }
     let store = named_store(cx)?;
     let region = read_region(cx).unwrap_or_default();
     if cx.has_errors() {

@@ -259,7 +259,7 @@ fn section(cx: &Cx, records: &SiteRecords, body: Markup) -> PageResult {
     let header = html! {
         h1 { (t!(cx, "nav-stock")) }
         .row.wrap.button-bar {
-            @if cx.site.is_head_office && cx.may(Permit::Stock) && cx.viewer.region.is_none() {
+            @if cx.site.is_head_office && cx.may(admin::Access::ALLOCATION) {
                 (cx.page_button("/stock/allocate", Icon::Truck, "stock-allocate"))
             }
             @if may(cx, records, Permission::AdjustStock) {

@@ -243,6 +243,7 @@ async fn pages_and_routes_show_the_same_data_to_the_same_users() {
             "/v1/stock-transfers /stock/transfers",
         ),
         (Access::BOOKS, ":4321", "/v1/stock-transfers"),
+        (Access::ALLOCATION, "", "/stock/allocate"),
     ];
 
     let mut chain = Chain::open().await;
