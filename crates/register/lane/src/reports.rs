@@ -93,8 +93,8 @@ impl Reports {
     }
 
     /// Lays out a Z report. Every document after the first is marked as a reprint.
-    pub fn z_report_document(&self, z: &ZReport) -> Document {
-        let settings = self.store.settings().unwrap_or_default();
+    pub fn z_report_document(&self, z: &ZReport) -> Result<Document, LaneProblem> {
+        let settings = self.store.settings()?;
         let reprint = self.peripherals.reprint_log.record_z_report(z.number);
         let lane_name = &self.store.identity().lane_name;
         let names = self.report_names(&z.totals);
@@ -103,7 +103,7 @@ impl Reports {
             z.number, &z.totals, z.at, lane_name, &settings, reprint, names,
         );
         devices::append_journal_head(&mut document, &z.head.lines(), settings.locale());
-        document
+        Ok(document)
     }
 
     /// Looks up the names used in a report. Falls back to ids if the store's data cannot be read.
@@ -175,12 +175,12 @@ impl Reports {
     }
 
     /// Lays out the store's report for printing.
-    pub fn store_day_document(&self, report: &StoreDay) -> Document {
-        let settings = self.store.settings();
+    pub fn store_day_document(&self, report: &StoreDay) -> Result<Document, LaneProblem> {
+        let settings = self.store.settings()?;
         let names = self.report_names(&report.sum);
         let now = self.store.view.borrow().now;
         let reprint_log = &self.peripherals.reprint_log;
-        report.lay_out(&settings.unwrap_or_default(), &names, now, reprint_log)
+        Ok(report.lay_out(&settings, &names, now, reprint_log))
     }
 
     pub(crate) fn current_business_day(&self, settings: &Settings) -> BusinessDay {

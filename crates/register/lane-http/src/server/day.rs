@@ -78,7 +78,8 @@ async fn report_x(
             ReportX::Totals(report)
         }
     };
-    render(&lane, &query, &x.title(), json, || x.lay_out_for_print())
+    let document = || Ok(x.lay_out_for_print());
+    render(&lane, &query, &x.title(), json, document)
 }
 
 async fn report_z(

@@ -47,7 +47,7 @@ async fn receipt(
             laid_out.map_err(|error| lane.store.problem_from_print_error(&error))?;
         return match format {
             Some("json") => Err(not_found(&lane, missing::JSON_FORM)),
-            format => render_document(&lane, format.unwrap_or("text"), &title, || document),
+            format => render_document(&lane, format.unwrap_or("text"), &title, || Ok(document)),
         };
     }
     let failed = |error| lane.store.problem_from_print_error(&error);
@@ -57,7 +57,6 @@ async fn receipt(
     };
     let (sold, settings) = lane.receipts.find_receipt(&id).await.map_err(failed)?;
     let title = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
-    render_document(&lane, format, &title, || {
-        receipt_document(&sold.receipt.masked(), settings, PrintKind::Reprint)
-    })
+    let document = receipt_document(&sold.receipt.masked(), settings, PrintKind::Reprint);
+    render_document(&lane, format, &title, || Ok(document))
 }

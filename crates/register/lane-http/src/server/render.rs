@@ -1,5 +1,6 @@
 //! The formats in which the local API returns documents.
 
+use api::LaneProblem;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use devices::{Document, DocumentFormat};
@@ -61,7 +62,7 @@ pub(super) fn render<T>(
     query: &FormatQuery,
     title: &str,
     value: impl FnOnce() -> T,
-    document: impl FnOnce() -> Document,
+    document: impl FnOnce() -> Result<Document, LaneProblem>,
 ) -> Result<Rendered<T>, ApiError> {
     match query.format.as_deref() {
         None | Some("json") => Ok(Rendered::Json(value())),
@@ -74,11 +75,11 @@ pub(super) fn render_document<T>(
     lane: &Lane,
     format: &str,
     title: &str,
-    document: impl FnOnce() -> Document,
+    document: impl FnOnce() -> Result<Document, LaneProblem>,
 ) -> Result<Rendered<T>, ApiError> {
     let mut formats = DocumentFormat::ALL.into_iter();
     let format = formats.find(|known| known.name() == format);
     let format = format.ok_or_else(|| not_found(lane, missing::FORMAT))?;
-    let bytes = format.render(&document(), title);
+    let bytes = format.render(&document()?, title);
     Ok(Rendered::Document(format, bytes))
 }

@@ -80,7 +80,7 @@ async fn ticket(
         &query,
         &ticket_title(&lane, &number),
         || open.clone(),
-        || render_ticket(&lane, &number, &open),
+        || Ok(render_ticket(&lane, &number, &open)),
     )
 }
 

@@ -112,12 +112,12 @@ impl request::reports::Handler for Reports {
                 (report.title(), report.lay_out_for_print())
             }
             PrintableReport::Z(number) => {
-                let document = self.z_report_document(&self.z_report(number)?);
+                let document = self.z_report_document(&self.z_report(number)?)?;
                 (DocumentTitle::ReportZ(number).localize(locale), document)
             }
             PrintableReport::Store(day) => {
                 let report = self.store_day(caller.actor(), Some(day))?;
-                (report.title(locale), self.store_day_document(&report))
+                (report.title(locale), self.store_day_document(&report)?)
             }
         };
         let queued = self.peripherals.print.print(title, document).await;
