@@ -324,7 +324,7 @@ async fn authorize(
     State((lane, expected)): State<(Lane, blake3::Hash)>,
     mut request: Request,
     next: Next,
-) -> Response {
+) -> Result<Response, ApiError> {
     let credentials = request
         .headers()
         .get(header::AUTHORIZATION)
@@ -332,24 +332,24 @@ async fn authorize(
 
     // Compare hashes instead of the tokens, because `blake3::Hash` compares in constant time.
     if credentials.is_some_and(|credentials| blake3::hash(credentials.as_bytes()) == expected) {
-        return next.run(request).await;
+        return Ok(next.run(request).await);
     }
 
     if let Some(token) = credentials
-        && let Ok(Some(program)) = lane.access.program(token)
+        && let Some(program) = lane.access.program(token)?
     {
         if let Err(refusal) = program.require(token_permit(request.uri().path())) {
-            return ApiError(StatusCode::FORBIDDEN, lane.store.admin_problem(refusal))
-                .into_response();
+            let problem = lane.store.admin_problem(refusal);
+            return Err(ApiError(StatusCode::FORBIDDEN, problem));
         }
         request.extensions_mut().insert(program);
-        return next.run(request).await;
+        return Ok(next.run(request).await);
     }
 
     let message = "Send the token from the file api-token in the lane's data directory as \
          'Authorization: Bearer'.";
     let problem = TokenProblem::Unauthorized { message };
-    (StatusCode::UNAUTHORIZED, Json(problem)).into_response()
+    Ok((StatusCode::UNAUTHORIZED, Json(problem)).into_response())
 }
 
 async fn openapi() -> Json<&'static Value> {
@@ -422,6 +422,7 @@ impl DescribeResponse for EventStream {
 }
 
 fn sse(kind: &str, value: &impl Serialize) -> Event {
+    // The status has been sent, so a value that cannot be encoded becomes an empty event, which clients ignore.
     let event = Event::default().event(kind);
     serde_json::to_string(value)
         .map(|json| event.data(json))
@@ -739,7 +740,7 @@ async fn import(
         let _ = lines.send(json_line(&last)).await;
         None
     });
-    if may_ask && let Ok(Some(question)) = task.await {
+    if may_ask && let Some(question) = task.await.map_err(LaneProblem::internal)? {
         return Err(LaneProblem::conflict(question).into());
     }
     Ok(ImportLines(ReceiverStream::new(receiver)))
