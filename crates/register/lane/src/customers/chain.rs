@@ -205,12 +205,10 @@ impl Core {
     pub(crate) async fn purchases_elsewhere(
         &self,
         id: &CustomerId,
-    ) -> Result<Vec<PurchaseSummary>, HqLinkError> {
+    ) -> Result<Vec<PurchaseSummary>, SyncError> {
         let db = &self.customers.db;
-        let is_local = db
-            .get(&id.0)
-            .is_ok_and(|it| it.is_some_and(|it| it.is_number_taken));
-        if is_local {
+        // At head office, a number that is taken belongs to another customer.
+        if db.get(&id.0)?.is_some_and(|it| it.is_number_taken) {
             return Ok(Vec::new());
         }
         let Some(link) = self.hq.link() else {
@@ -219,7 +217,7 @@ impl Core {
         let mut numbers = vec![id.clone()];
         let mut next = 0;
         while next < numbers.len() && numbers.len() < NUMBERS_MAX {
-            let aliases = db.aliases_of(&numbers[next].0).unwrap_or_default();
+            let aliases = db.aliases_of(&numbers[next].0)?;
             numbers.extend(aliases.into_iter().map(CustomerId));
             next += 1;
         }
