@@ -86,6 +86,7 @@ impl PaymentCursor {
     fn next_page(&mut self, core: &Core) -> Vec<OfflineCardRecord> {
         let after = std::mem::take(&mut self.after);
         let page = (core.tentative).view(|store| store.offline_cards(&after, HQ_CARD_RESULTS_MAX));
+        // An unreadable page ends this pass. The payments stay in the state, so a later pass finds them.
         let page = page.unwrap_or_default();
         if let Some(last) = page.get(HQ_CARD_RESULTS_MAX - 1) {
             self.after = last.payment.card.reference.clone();
@@ -157,7 +158,8 @@ pub async fn review(register: RegisterHandle) {
             due.retain(|it| it.amount.currency() == store.settings().currency);
             Ok(due)
         });
-        let due = due.unwrap_or_default();
+        let due = due.inspect_err(|error| tracing::debug!(%error, "failed to read write-offs"));
+        let Ok(due) = due else { continue };
         if is_settled && due.is_empty() {
             entry.await;
         } else if !due.is_empty()
