@@ -440,6 +440,7 @@ async fn body<T: DeserializeOwned>(response: Response) -> Result<T, ClientError>
 
 async fn error_from_response(response: Response) -> ClientError {
     let status = response.status();
+    // The status reports the failure even if the body is lost.
     let text = response.text().await.unwrap_or_default();
     let message = serde_json::from_str::<Value>(&text)
         .ok()

@@ -296,6 +296,7 @@ impl RegisterTask {
         }
 
         let register = &self.current.register;
+        // By default every lane is attended, so unreadable settings lock the register, which is the safe choice.
         let settings = core.tentative.settings().unwrap_or_default();
         let is_attended = !settings.self_checkout_lanes.contains(&core.identity.number);
         let at = self

@@ -82,10 +82,13 @@ impl Lane {
         parts.providers.clock = opened.time.clone();
         let core = new_core(&parts, &opened);
         let office = OfficeAccess::new(core.clone());
-        // Read the PINs before the peers report any that were replaced while this lane was down.
+        // Read the PINs before the peers report any that were replaced while this lane was down. A lane
+        // whose state is damaged must start so that it can be repaired. Without the PINs it misses a replacement
+        // until that employee next signs in, but it still locks when idle and checks every PIN that is entered.
         let employees = core
             .state
             .view(|store| store.employees())
+            .inspect_err(|error| tracing::warn!(%error, "failed to read the employees' PINs"))
             .unwrap_or_default();
 
         let closing = watch::Sender::new(false);

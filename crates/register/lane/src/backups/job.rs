@@ -205,6 +205,7 @@ impl<S: Source> Job<'_, S> {
             };
             let address = backup::segment_address(id.first_seq, id.end);
             if !writer.reuse_segment(&address) {
+                // An unreadable segment is fetched like a missing one.
                 let mut segment = self.source.segment(id).ok().flatten();
                 if segment.is_none() && failures < FETCH_FAILURES_MAX {
                     segment = self.source.fetch(*id).await;

@@ -44,6 +44,7 @@ pub async fn run(core: Core, register: RegisterHandle) {
             continue;
         }
         let before = position;
+        // If the directory is unreadable, the next round reviews no records and keeps its position.
         let through = std::mem::replace(&mut settled, core.customers.db.last_change().unwrap_or(0));
         let reviewed = async {
             review_records(&core, &register, &mut position.directory, through).await?;

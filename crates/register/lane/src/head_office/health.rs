@@ -42,6 +42,7 @@ pub fn heartbeat(core: &Core) -> Option<HqHeartbeat> {
     let view = core.health.sources.get()?.view.borrow().clone();
     let settings = core.tentative.settings().ok()?;
     let now = core.clock.monotonic_time();
+    // Head office keeps the exceptions that a heartbeat omits, and it must still learn of a failing disk.
     let exceptions = exceptions(core).unwrap_or_default();
     let peers = core.health.peers.lock();
     let lanes = view.status.lanes.iter().map(|lane| {

@@ -22,10 +22,12 @@ const REPORT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Returns the lanes in the committed state, or none if it cannot be read.
 pub fn lane_records(core: &Core) -> Vec<LaneRecord> {
+    // Every caller does nothing for an empty list, and reads again after the next change or report.
     core.state.view(|store| store.lanes()).unwrap_or_default()
 }
 
 pub fn saved_heads(core: &Core) -> HqJournals {
+    // The heads affect only the status, and head office sends them again.
     let bytes = storage::read_checked(core.disk.as_ref(), HEADS_FILE)
         .ok()
         .flatten();
@@ -72,6 +74,7 @@ impl UploadSource for Core {
     }
 
     fn roster(&self) -> HqRoster {
+        // The upload must go on while the state is unreadable. The roster is sent again once it differs.
         let lanes = self.replica.known_lanes().unwrap_or_default();
         let lanes = lanes.into_iter().map(|record| HqLane {
             lane: record.lane,

@@ -92,9 +92,11 @@ impl Monitoring {
             "Time to a durable scan",
             scans.clone(),
         );
+        // There are no vitals only while the lane is starting.
         let present = health::vitals(&self.store.core).unwrap_or_default().faults;
         let faults = FAULTS.map(|(name, fault)| (name, present.contains(&fault).into()));
         registry.register("fault", "1 while a part fails", gauges("part", faults));
+        // An unreadable status omits these metrics, so that the others still reach the monitor.
         if let Ok(backups) = self.backups.backup_status() {
             let last = ConstGauge::new(backups.last.map_or(0, |at| at.unix_ms / 1000));
             registry.register("backup_timestamp_seconds", "Time of the last backup", last);

@@ -213,6 +213,7 @@ impl StatusReader {
             return *is_off;
         }
 
+        // Without evidence of a clean shutdown, a peer counts as unreachable.
         let is_off = has_closed(core, peer, held).unwrap_or(false);
         self.absent.insert(peer, (held, is_off));
         is_off

@@ -86,6 +86,7 @@ impl Monitoring {
                 .iter()
                 .any(|record| record.skipped > 0);
 
+            // The history matters most on a damaged lane, so unreadable settings only cost the local time zone.
             let settings = core.tentative.settings().unwrap_or_default();
             let mut time = StoreTime::default();
             let records = lines.into_iter().skip(excess).map(|line| OutageRecord {
@@ -106,6 +107,7 @@ impl Monitoring {
         Box::pin(async move {
             let core = &self.store.core;
             let members = self.store.view_committed(|store| store.lanes());
+            // If the state is unreadable, the bundle still has this lane's own recording.
             let members = members.into_iter().flatten().filter(|it| it.is_member());
             let mut lanes = Vec::from_iter(members.map(|it| (it.number, PeerId(it.peer))));
             let connected = core.network.connected_peers();

@@ -55,6 +55,7 @@ impl WarningSources {
             return false;
         }
 
+        // An unreadable state has its own warning, and is no reason to blame the network.
         let lanes = core.replica.lanes().unwrap_or_default();
         lanes
             .iter()

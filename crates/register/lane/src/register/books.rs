@@ -92,5 +92,6 @@ fn compile(text: Option<&str>, store: &StoreView<'_>) -> CompiledBook {
         Some(Err(problems)) => tracing::error!(?problems, "the store's promotions cannot be used"),
         None => {}
     }
+    // An empty file has nothing that could fail to compile.
     compile(PromotionFile::default()).unwrap_or_default()
 }

@@ -22,6 +22,7 @@ pub(crate) enum Freshness {
 
 impl LaneQueries<'_> {
     pub(crate) fn freshness(&self) -> Freshness {
+        // A lane that cannot read its state may lack anything.
         self.read_freshness().unwrap_or(Freshness::Partial)
     }
 
@@ -87,6 +88,7 @@ impl LaneQueries<'_> {
         }
 
         let own = self.sources.core.identity.lane;
+        // If the lanes are unreadable, this lane counts as not admitted, so it does not deny that the employee exists.
         let lanes = self.store.lanes().unwrap_or_default();
         let is_admitted = lanes.iter().any(|lane| lane.lane == own);
         let awaits_employees =

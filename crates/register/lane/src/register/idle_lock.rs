@@ -106,6 +106,7 @@ impl IdleLock {
 
     fn is_pin_replaced(&self, id: &EmployeeId) -> bool {
         let tentative = &self.register.sources.core.tentative;
+        // A failed read must not interrupt a sale. The next check reads again.
         let Ok(Some(current)) = tentative.view(|store| Ok(store.employee(id))) else {
             return false;
         };
@@ -130,6 +131,7 @@ impl IdleLock {
         if reason == LockReason::Idle && state.register.cards.in_flight.is_some() {
             return self.record_activity();
         }
+        // Unreadable settings skip this check, because the default limit would lock a self-checkout lane.
         let settings = core.tentative.settings();
         let limit = settings
             .ok()
@@ -151,6 +153,7 @@ impl IdleLock {
     /// Notes that an employee has entered their current PIN.
     pub fn remember_pin(&self, id: &EmployeeId) {
         let tentative = &self.register.sources.core.tentative;
+        // After a failed read the old hash stays, which at worst asks for the PIN once more.
         if let Ok(Some(employee)) = tentative.view(|store| Ok(store.employee(id))) {
             self.entered_pins
                 .lock()

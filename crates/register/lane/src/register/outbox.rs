@@ -34,6 +34,7 @@ impl RegisterOutbox {
             Err(StorageError::Damaged { .. }) => None,
             bytes => bytes?,
         };
+        // A note that cannot be decoded is as lost as a damaged one.
         let note = bytes.and_then(|bytes| cbor4ii::serde::from_slice::<OutboxNote>(&bytes).ok());
         let pending = note.filter(|note| note.head == core.own_head());
         let facts = pending.map_or(Vec::new(), |note| note.facts);

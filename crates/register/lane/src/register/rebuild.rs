@@ -67,6 +67,7 @@ impl RegisterTask {
         let mut last_event_ms = 0;
         task.replay(ids_from, |task, entry, fact| {
             if let Some(Fact::Register { .. }) = fact {
+                // An unreadable time counts as long ago, which locks the register.
                 last_event_ms = entry.timestamp().unwrap_or_default().wall_ms;
             }
             if entry.seq >= fold_from {
@@ -93,6 +94,7 @@ impl RegisterTask {
     /// Applies the next journal entry to the register. `fact` is `None` if the entry is quarantined.
     fn fold_entry(&mut self, entry: &Entry, fact: Option<&Fact>) {
         self.current.head = entry.head();
+        // The default is the earliest timestamp, so it leaves the clock as it is.
         let timestamp = entry.timestamp().unwrap_or_default();
         self.core.hybrid_clock.resume_from(timestamp);
         let register = &mut self.current.register;

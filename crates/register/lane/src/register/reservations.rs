@@ -175,6 +175,7 @@ impl ReservationClient {
             let epoch = core.replica.newest_epoch();
             let start = |reservation| self.wallet().start_request(reservation, self.now_ms());
             let requests = Vec::from_iter(wanted.iter().cloned().map(start));
+            // A claim whose task was canceled counts as unanswered.
             let answer = providers::spawn(self.clone().claim(requests))
                 .await
                 .ok()
@@ -348,6 +349,7 @@ impl ReservationClient {
                 .core
                 .state
                 .read(|tables| StoreView::new(tables).pending_duplicates(self.core.identity.lane));
+            // If the state is unreadable, the duplicates stay pending until the next round.
             for duplicate in found.into_iter().flatten().flat_map(BTreeMap::into_values) {
                 if let Err(problem) = register.submit(Input::Duplicate(duplicate)).await {
                     tracing::debug!(?problem, "a duplicate receipt was not voided yet");

@@ -85,6 +85,7 @@ impl Directory {
 
     /// Returns a task's saved position, or the default if there is none.
     pub fn load_position<T: DeserializeOwned + Default>(&self, name: &str) -> T {
+        // Starting over only repeats work, so an unreadable position counts as none.
         let bytes = self.db.note(name).ok().flatten().unwrap_or_default();
         wire::decode(&bytes).unwrap_or_default()
     }

@@ -190,6 +190,7 @@ pub async fn start_scheduled(register: RegisterHandle) {
         if applied != read_at || changes.has_changed().unwrap_or(false) {
             changes.mark_unchanged();
             let read = core.tentative.view(|store| store.scheduled_change_sets());
+            // After a failed read, the last known schedule stays in effect.
             if let Ok(scheduled) = read {
                 next = scheduled.first().copied();
                 read_at = applied;

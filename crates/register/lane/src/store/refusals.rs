@@ -62,6 +62,7 @@ impl Store {
         match refusal {
             AdminRefusal::Rule { refusal, .. } => self.refusal_problem(*refusal),
             AdminRefusal::Forbidden(permit) => {
+                // The request is refused either way. The settings only choose the role that the message names.
                 let role = permit.role(&self.settings().unwrap_or_default());
                 let needs = role.unwrap_or(catalog::Role::Manager);
                 self.refusal_problem(Refusal::NotAllowed { needs })

@@ -25,6 +25,7 @@ pub fn summarize_promotion_changes(
     const NAMED_MAX: usize = 20;
     let by_id = |text: &str| {
         let file = toml::from_str(text).or_else(|_| serde_json::from_str(text));
+        // Validation reports a malformed file. This only counts its promotions.
         let file: serde_json::Value = file.unwrap_or_default();
         let all = file["promotion"].as_array().into_iter().flatten();
         BTreeMap::from_iter(all.map(|one| {
