@@ -1,5 +1,4 @@
-//! Authorizes callers to change the store or to access customer data, and records both actions in the
-//! journal.
+//! Identifies the caller of a request, and checks their permit.
 
 pub mod forms;
 pub mod sessions;

@@ -142,6 +142,7 @@ pub(crate) fn warning(core: &Core, service: &Arc<BackupService>) -> Option<Strin
     })
 }
 
+/// Answers a manager's requests about backups and the recovery key.
 pub struct Backups {
     pub(crate) store: Arc<Store>,
     pub(crate) service: Arc<BackupService>,
@@ -168,6 +169,7 @@ impl request::backups::Handler for Backups {
             LaneProblem::conflict(records::Trouble::from(error).localize(self.store.locale()))
         };
         let audit = |what, action| self.store.journal_change(author, what, action);
+
         match &request {
             BackupRequest::Status | BackupRequest::ShowKey => {}
             BackupRequest::Start => service.request(),
@@ -197,6 +199,7 @@ impl request::backups::Handler for Backups {
                 service.request();
             }
         }
+
         if matches!(request, BackupRequest::ShowKey | BackupRequest::ReplaceKey) {
             return self.reveal_recovery_key(author).await.map(BackupReply::Key);
         }

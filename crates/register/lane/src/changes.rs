@@ -1,4 +1,5 @@
-//! Carries out the decisions of the `admin` crate. Changes are change sets, so they need no quorum.
+//! Changes reference data by carrying out the decisions of the `admin` crate, and imports card results. Changes are
+//! journaled on this lane, so they need no quorum.
 
 pub mod access_changes;
 pub mod forms;

@@ -1,4 +1,4 @@
-//! The work at this register: commands, approvals, suspended sales and gift card balances.
+//! The work at this register: commands, approvals, suspended sales, gift card balances and attaching devices.
 
 pub mod approvals;
 
@@ -27,6 +27,7 @@ use approvals::Approvals;
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 100;
 
+/// Passes commands to the register, and answers the queries that a cashier needs during a sale.
 pub struct Checkout {
     pub(crate) store: Arc<Store>,
     pub(crate) approvals: Arc<Approvals>,
@@ -135,6 +136,7 @@ impl Checkout {
             let together = view.wait_for(|view| view.status.mode == api::Mode::Connected);
             drop(self.store.core.timeout(MANAGER_TIMEOUT, together).await);
         }
+
         // The request id is journaled, so it must not look like a card number. Such an id is hashed rather
         // than refused, because a random id can look like a card number by accident.
         if let Some(id) = request
@@ -144,14 +146,17 @@ impl Checkout {
         {
             *id = blake3::hash(id.as_bytes()).to_hex()[..8].to_owned();
         }
+
         if !guesses::has_guessable_code(&request.command) {
             return self.execute_in_turn(request).await;
         }
+
         let guesses = &self.guesses;
         let now = self.store.core.clock.monotonic_time();
         guesses
             .check_allowed(now)
             .map_err(|refusal| self.store.refusal_problem(refusal))?;
+
         let is_tender = request.command.awaits_store();
         let answer = self.execute_in_turn(request).await;
         if let Err(LaneProblem::Refused { refusal, .. }) = &answer
@@ -204,6 +209,7 @@ impl Checkout {
             }
             Ok(found)
         })?;
+
         let mut sales = Vec::new();
         for (lane, open) in open {
             let pieces = |line: &model::Line| line.quantity.pieces().map_or(1, i64::unsigned_abs);
@@ -224,6 +230,7 @@ impl Checkout {
                 ..self.summarize_cart(String::new(), &open.cart)
             });
         }
+
         sales.sort_by_key(|sale| sale.open_at.as_ref().map(|at| at.is_reachable));
         Ok(sales)
     }

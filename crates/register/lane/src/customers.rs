@@ -33,7 +33,7 @@ pub struct Customers {
 }
 
 /// A position in the committed list of customers whose purchases changed. See
-/// [`StoreView::history_changes_after`].
+/// [`ledger::StoreView::history_changes_after`].
 #[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct HistoryPosition {
     epoch: Epoch,

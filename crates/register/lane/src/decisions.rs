@@ -1,6 +1,7 @@
-//! Settles exceptions and retires lanes on behalf of a manager.
+//! Carries out a manager's decisions about the store: settles exceptions, invites and retires lanes, and enrolls
+//! with head office.
 //!
-//! A decision is a fact in this lane's journal, so it cannot be withdrawn once it is written. The lane therefore
+//! A settlement is a fact in this lane's journal, so it cannot be withdrawn once it is written. The lane therefore
 //! first makes sure that the store is committing, and checks the decision against the current state.
 
 use std::sync::Arc;
@@ -46,6 +47,7 @@ pub enum DecisionError {
 /// The author of a retirement that follows a revocation.
 const HEAD_OFFICE: &str = "head office";
 
+/// Carries out a manager's decisions about exceptions, lanes and head office.
 pub struct Decisions {
     pub(crate) store: Arc<Store>,
     pub(crate) access: Arc<AccessControl>,
@@ -111,6 +113,7 @@ impl request::decisions::Handler for Decisions {
         if !core.replica.watch_custody().borrow().waiting_for.is_empty() {
             return Err(self.store.try_later(ProposeFailure::NoQuorum));
         }
+
         let current = core
             .replica
             .refresh_head_office()
@@ -127,6 +130,7 @@ impl request::decisions::Handler for Decisions {
             },
             has_remote_lanes: has_remote_lanes(&core.replica.contacts()),
         };
+
         let address = self.hq_connector.enroll(attempt).await;
         let address = address.map_err(|error| {
             let message = error.localize(self.store.locale());
@@ -135,12 +139,14 @@ impl request::decisions::Handler for Decisions {
                 _ => LaneProblem::invalid(message),
             }
         })?;
+
         let enrollment = StoreEnrollment::after(current.as_ref(), address);
         let url = enrollment.url().to_owned();
         // Journal the change before proposing it, so that a crash cannot hide who made it.
         self.store
             .journal_change(caller.name(), "head office", &url)
             .await?;
+
         match self.store.propose(&Proposal::Enroll(enrollment)).await {
             Ok(Outcome::Refused { reason }) => Err(self.store.not_accepted(reason)),
             Ok(_) => Ok(url),

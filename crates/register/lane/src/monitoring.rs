@@ -22,6 +22,7 @@ use crate::store::Store;
 /// How long a page waits for a peer.
 const VITALS_TIMEOUT: Duration = Duration::from_millis(300);
 
+/// Provides the vitals, metrics and outage history of this lane and its peers.
 pub struct Monitoring {
     pub(crate) store: Arc<Store>,
     pub(crate) backups: Arc<Backups>,
@@ -40,6 +41,7 @@ impl Monitoring {
                 .filter(|it| it.reachable && !it.this_lane)
         };
         peers.retain(|peer| reachable().any(|it| it.lane == peer.lane));
+
         let asked = peers.into_iter().map(async |record| {
             let peer = PeerId(record.peer);
             match core
@@ -56,6 +58,7 @@ impl Monitoring {
                 _ => None,
             }
         });
+
         let mut all = futures::future::join_all(asked).await;
         all.push(health::vitals(core).map(|own| (core.identity.number, own)));
         Ok(all.into_iter().flatten().collect())

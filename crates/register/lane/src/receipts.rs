@@ -1,4 +1,4 @@
-//! Finds receipts, and prints or emails them on request.
+//! Finds receipts, prints or emails them on request, and prints other documents such as test pages.
 
 mod search;
 
@@ -23,6 +23,7 @@ use crate::store::Store;
 /// The job number of a test page. The print queue counts from 1.
 const TEST_PAGE_JOB: u64 = 0;
 
+/// Finds, prints and emails receipts.
 pub struct Receipts {
     pub(crate) store: Arc<Store>,
     pub(crate) peripherals: Arc<Peripherals>,

@@ -109,9 +109,11 @@ pub async fn start(
     let core = parts.sources.core.clone();
     let applied = core.state.view(|store| store.lane(core.identity.lane))?;
     let applied_next = applied.map_or(1, |record| record.head.next_seq);
+
     let (receipts_out, receipts) = mpsc::unbounded_channel();
     let (mut task, last_event_ms) = RegisterTask::rebuild(parts, receipts_out).await?;
     let unapplied = task.receipts_from(applied_next).await?;
+
     if failpoints::is("start-stalls") {
         core.clock.sleep(Duration::from_secs(6)).await;
     }
@@ -119,6 +121,7 @@ pub async fn start(
         let jitter = Duration::from_millis(jitter_ms);
         core.clock.sleep(jitter).await;
     }
+
     let started = Fact::LaneStarted {
         name: core.identity.lane_name.clone(),
         release: release.to_owned(),
@@ -128,18 +131,21 @@ pub async fn start(
     };
     let (head_out, head) = watch::channel(None);
     task.unwritten_start = Some((started, head_out));
+
     let (requests, queue) = mpsc::channel(QUEUE_MAX);
     let (fact_writes, fact_queue) = mpsc::channel(1);
     task.publish_state();
     let state = task.state.subscribe();
     task.write_start().await;
     let events = task.events.clone();
+
     // Use a dedicated thread, so that a scan is processed, written to disk and answered without a thread
     // switch.
     let sources = task.parts.sources.clone();
     let flush_signal = task.parts.replicas.flush_signal.clone();
     core.disk
         .spawn_worker("register", Box::pin(task.run(queue, fact_queue)));
+
     Ok(StartedRegister {
         handle: RegisterHandle {
             requests,
@@ -420,6 +426,7 @@ impl RegisterTask {
             work.entries
                 .push(self.seal_fact(Fact::SellingResumed { reason, since_ms }));
         }
+
         let store = self.core.tentative.clone();
         let read = store.read(|tables| {
             let snapshot = self.store_snapshot(tables);
@@ -440,6 +447,7 @@ impl RegisterTask {
                 return;
             }
         };
+
         let GroupCommit { entries, decided } = work;
         if entries.is_empty() {
             // The settings or the devices may have changed.
@@ -447,6 +455,7 @@ impl RegisterTask {
             self.publish(decided);
             return;
         }
+
         if let Err(error) = self.core.journal.append(entries).await {
             self.current = before;
             self.stop(decided, &error);
@@ -454,6 +463,7 @@ impl RegisterTask {
         }
         self.outbox.facts.clear();
         self.stopped = None;
+
         let is_approval = |event: &Event| {
             matches!(
                 event,
@@ -470,6 +480,7 @@ impl RegisterTask {
             // only record of the charge.
             self.parts.replicas.wait_for_replica(self.last_seq()).await;
         }
+
         self.set_display(display);
         self.publish(decided);
     }
@@ -499,6 +510,7 @@ impl RegisterTask {
             });
             return;
         }
+
         match self.decide(snapshot, &request) {
             DecideOutcome::Needs(needs) => {
                 let _ = reply.send(Reply::Needs(Box::new(request), needs));
@@ -649,10 +661,12 @@ impl RegisterTask {
         if !is_deferrable(&fact) {
             self.parts.replicas.flush_signal.mark_due(now.head.next_seq);
         }
+
         let mut hlc = self.core.hybrid_clock.next_timestamp();
         if failpoints::is("timestamp-follows-the-clock") {
             hlc.wall_ms = self.core.time.machine().wall_ms();
         }
+
         let entry = Entry::from_body(&EntryBody {
             v: if failpoints::is("cluster-version-ignored") {
                 CLUSTER_VERSION
@@ -670,6 +684,7 @@ impl RegisterTask {
             hlc,
             fact,
         });
+
         now.head = Head {
             next_seq: now.head.next_seq + 1,
             hash: entry.hash(),

@@ -68,6 +68,7 @@ pub struct ZReport {
     pub head: JournalMark,
 }
 
+/// Reads, lays out and prints the reports of this lane and of the store.
 pub struct Reports {
     pub(crate) store: Arc<Store>,
     pub(crate) checkout: Arc<Checkout>,
@@ -119,12 +120,14 @@ impl Reports {
         let core = &self.store.core;
         let mut before = core.own_head().next_seq;
         let oldest = before.saturating_sub(ENTRIES_MAX).max(1);
+
         while before > oldest {
             let from = before.saturating_sub(PAGE_ENTRIES).max(oldest);
             let count = usize::try_from(before - from).expect("a page at most");
             let page = core
                 .journal
                 .read(core.identity.lane, from, count, usize::MAX)?;
+
             let found = page.iter().rev().find_map(|entry| match entry.event()? {
                 Event::Drawer(DrawerEvent::ReportedZ {
                     number: n,
@@ -144,8 +147,10 @@ impl Reports {
             if found.is_some() {
                 return Ok(found);
             }
+
             before = from;
         }
+
         Ok(None)
     }
 

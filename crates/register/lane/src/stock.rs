@@ -1,4 +1,4 @@
-//! Answers the queries about stock: its lists, its levels in other stores, and delivery notes.
+//! Answers the requests about stock: price checks, lists, levels in other stores, delivery notes and stock tasks.
 
 mod tasks;
 
@@ -95,6 +95,7 @@ fn listed(
     })
 }
 
+/// Checks prices, lists stock and carries out stock tasks.
 pub struct Stock {
     pub(crate) store: Arc<Store>,
     pub(crate) access: Arc<AccessControl>,
@@ -132,12 +133,14 @@ impl request::stock::Handler for Stock {
     async fn list(&self, caller: &Caller, kind: StockListKind) -> Answer<StockList> {
         let core = &self.store.core;
         let mut list = StockList::default();
+
         match kind {
             StockListKind::Transfers => {
                 if let Some(link) = core.hq.link() {
                     let refresh = refresh_stores(&self.store.register, link.as_ref());
                     core.timeout(STORES_TIMEOUT, refresh).await;
                 }
+
                 let (stores, mut open) = self.read_stock(|store| {
                     Ok((store.other_stores()?, store.open_stock_transfers(ROWS_MAX)?))
                 })?;
@@ -150,6 +153,7 @@ impl request::stock::Handler for Stock {
                         .flat_map(|step| &mut step.lines)
                         .for_each(|line| line.cost = None);
                 }
+
                 list.stores = stores;
                 (list.outgoing, list.incoming) =
                     (open.into_iter()).partition(|one| one.from.store == core.identity.store);
@@ -164,6 +168,7 @@ impl request::stock::Handler for Stock {
             }
             StockListKind::Low => list.items = self.low_stock().await?,
         }
+
         Ok(list)
     }
 

@@ -96,7 +96,7 @@ impl Store {
         Ok(self.core.tentative.read(|tables| read(tables))??)
     }
 
-    /// Like [`Lane::read_committed`], for typed queries.
+    /// Like [`Self::read_committed`], for typed queries.
     pub fn view_committed<T>(
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
@@ -104,7 +104,7 @@ impl Store {
         Ok(self.core.state.view(read)?)
     }
 
-    /// Like [`Lane::read_tentative`], for typed queries.
+    /// Like [`Self::read_tentative`], for typed queries.
     pub fn view_tentative<T>(
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,

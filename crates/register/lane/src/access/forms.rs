@@ -1,6 +1,7 @@
-//! Carries out the requests of the back office, which runs in a separate process.
+//! Identifies the employee behind a request from the back office, and applies each of its forms once.
 //!
-//! That process faces the network, so the lane checks the session and the employee's role itself.
+//! The back office runs in a separate process that faces the network, so the lane checks the session and the
+//! employee's role itself.
 
 use admin::Actor;
 use api::LaneProblem;

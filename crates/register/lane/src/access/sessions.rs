@@ -316,6 +316,7 @@ impl AccessControl {
             }
             AccessCall::SignOut { token } => self.end_session(&token, None).await?,
         }
+
         Ok(AccessReply::Done)
     }
 

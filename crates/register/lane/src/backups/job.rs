@@ -84,6 +84,7 @@ impl CapturedState {
                 "this lane does not have the store's data yet",
             ));
         }
+
         let mut rows = BackupChunker::default();
         for &table in Table::ALL.iter().sorted() {
             for row in Rows::new(tables, table) {
@@ -91,6 +92,7 @@ impl CapturedState {
                 rows.push(&key, &BackupRow(table as u8, &key, &value))?;
             }
         }
+
         let mut segments = Vec::new();
         for lane in &lanes {
             let sealed = store
@@ -98,6 +100,7 @@ impl CapturedState {
                 .map_err(BackupError::failed)?;
             segments.extend(sealed.iter().map(SegmentId::from));
         }
+
         let departed = lanes
             .iter()
             .filter(|lane| !lane.is_member())
@@ -172,6 +175,7 @@ impl<S: Source> Job<'_, S> {
             heads: self.source.heads().map_err(BackupError::failed)?,
             hq: self.hq.clone(),
         };
+
         let mut entries = BackupChunker::default();
         for (lane, head) in &header.heads {
             let sealed = state.segments.iter().rfind(|id| id.lane == *lane);
@@ -182,6 +186,7 @@ impl<S: Source> Job<'_, S> {
                 &mut entries,
             )?;
         }
+
         let mut files = BTreeMap::new();
         for file in SECRET_FILES {
             match storage::read_checked(self.disk.as_ref(), file) {
@@ -190,11 +195,13 @@ impl<S: Source> Job<'_, S> {
                 Err(error) => tracing::warn!(%error, "leaving a file out of the backup"),
             }
         }
+
         let sections = [state.rows, entries, self.read_customers()?];
         let mut writer = BackupWriter::begin(vault, header, files, sections)?;
         if self.is_thorough {
             writer.check_all_segments();
         }
+
         let total = state.segments.len() + writer.chunks_left();
         let mut failures = 0;
         for done in 0..total {
@@ -203,6 +210,7 @@ impl<S: Source> Job<'_, S> {
                 writer.write_chunk()?;
                 continue;
             };
+
             let address = backup::segment_address(id.first_seq, id.end);
             if !writer.reuse_segment(&address) {
                 // An unreadable segment is fetched like a missing one.
@@ -214,6 +222,7 @@ impl<S: Source> Job<'_, S> {
                 writer.write_segment(&address, segment.as_ref().map(Segment::bytes))?;
             }
         }
+
         writer.commit()
     }
 
@@ -230,6 +239,7 @@ impl<S: Source> Job<'_, S> {
                 .source
                 .entries(lane, from)
                 .map_err(BackupError::failed)?;
+
             page.retain(|entry| entry.seq < head.next_seq);
             let end = from + page.len() as u64;
             if page.is_empty() || !page.iter().map(|entry| entry.seq).eq(from..end) {
@@ -237,6 +247,7 @@ impl<S: Source> Job<'_, S> {
                     "the journal of lane {lane} has a gap after entry {from}"
                 )));
             }
+
             ledger::sign_entries(
                 self.identity.store,
                 self.identity.lane,
@@ -245,6 +256,7 @@ impl<S: Source> Job<'_, S> {
             );
             page.iter()
                 .try_for_each(|entry| out.push(&entry.bytes, entry))?;
+
             from = end;
         }
         Ok(())

@@ -350,6 +350,7 @@ impl BackupRecords {
         let settings = store.settings();
         let lanes = store.lanes()?;
         let local = |unix_ms| StoreTime::default().local_time(unix_ms, &settings.time_zone);
+
         let members = lanes.iter().filter(|lane| lane.is_member());
         let peers =
             members.filter_map(|lane| Some((&lane.name, false, self.log.peers.get(&lane.lane)?)));
@@ -372,6 +373,7 @@ impl BackupRecords {
                 }
             }));
         }
+
         Ok(BackupStatus {
             last: self.last_ms(now_ms).map(local),
             is_overdue: self.is_overdue(now_ms),

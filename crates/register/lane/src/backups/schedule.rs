@@ -145,6 +145,7 @@ impl Scheduler {
             let service = &self.service;
             let destination = &target.destination;
             let records = service.records();
+
             let at_ms = core.clock.wall_ms();
             let now = core.tentative.view(|store| records.occasion(store, at_ms));
             // If the state is unreadable, the backup fails and reports that.
@@ -152,6 +153,7 @@ impl Scheduler {
                 at_ms,
                 marker: String::new(),
             });
+
             let retry = self
                 .retries
                 .iter()
@@ -160,9 +162,11 @@ impl Scheduler {
             if !is_requested && (is_paused || !target.is_due(&now)) {
                 continue;
             }
+
             let result = self
                 .back_up(&records, destination.clone(), at_ms, is_requested)
                 .await;
+
             // Looking for a drive is cheap, so a backup starts soon after it is plugged in.
             let is_absent = result == Err(Trouble::Absent);
             let delay = match retry {
@@ -170,12 +174,14 @@ impl Scheduler {
                 _ => RETRY_DELAY_MIN,
             };
             let is_complete = result.as_ref().is_ok_and(|it| it.segments_missing == 0);
+
             saved = saved.and(
                 update(core, service, |records| {
                     records.record(destination, &now, result)
                 })
                 .await,
             );
+
             self.retries.retain(|it| it.destination != *destination);
             if !is_complete || saved.is_err() {
                 let until = core.clock.monotonic_time() + delay;
@@ -203,12 +209,14 @@ impl Scheduler {
                 "this lane is no longer part of the store".to_owned(),
             ));
         }
+
         let key = records.key().ok_or(Trouble::NoKey)?.clone();
         let core = self.core.clone();
         let service = self.service.clone();
         let media = self.media.clone();
         // The worker stops at its next blob once this task has been aborted.
         let (_running, stopped) = watch::channel(());
+
         let work = async move {
             media.yield_to_sales();
             let progress = |percent| {
@@ -230,6 +238,7 @@ impl Scheduler {
             };
             job.run(media.as_ref(), &destination, &key).await
         };
+
         Ok(on_worker(&self.core.disk, work).await?)
     }
 }

@@ -60,11 +60,13 @@ pub fn back_up_stopped_lane(
         state: OfflineState::open(dir).map_err(BackupError::failed)?,
         journal: OfflineJournal::open(dir).map_err(BackupError::failed)?,
     };
+
     let store = StoreView::new(files.state.tables());
     let records = BackupRecords::load(disk);
     let occasion = records
         .occasion(&store, now_ms)
         .map_err(BackupError::failed)?;
+
     let job = Job {
         source: &files,
         identity: &identity,
@@ -79,6 +81,7 @@ pub fn back_up_stopped_lane(
             Ok(())
         },
     };
+
     for destination in records.destinations() {
         let key = records.key().ok_or(Trouble::NoKey);
         let result = key.and_then(|key| {
@@ -92,6 +95,7 @@ pub fn back_up_stopped_lane(
             records.record(&destination, &occasion, result)
         })?;
     }
+
     BackupRecords::load(disk)
         .status(&store, &identity, now_ms)
         .map_err(BackupError::failed)

@@ -46,6 +46,7 @@ impl Changes {
             let locale = settings.locale();
             let mut changes = store.access_changes()?;
             changes.retain(|change| change.is_new_to(&manager, self.store.identity().lane));
+
             let notices = changes.iter().rev().map(|change| {
                 let at =
                     replica::StoreTime::default().local_time(change.at_ms, &settings.time_zone);
@@ -66,14 +67,17 @@ impl Changes {
             });
             notices.collect()
         })?;
+
         read.sort_unstable();
         read.dedup();
         read.retain(|id| notices.iter().any(|notice| notice.id == *id));
+
         if !read.is_empty() {
             notices.retain(|notice| !read.contains(&notice.id));
             let action = AuditAction::ReviewedAccess(read);
             self.store.audit(&manager.0, action).await?;
         }
+
         Ok(notices)
     }
 }

@@ -11,7 +11,7 @@ use crate::access::Answer;
 use crate::access::forms::OfficeCaller;
 use crate::store::validation;
 
-/// Formats the id of a change set for [`api::Query::Undo`].
+/// Formats the id of a change set for [`api::request::Undo`].
 pub fn format_change_id(id: Revision) -> String {
     format!("{}-{}-{}", id.ms, id.step, id.lane)
 }

@@ -31,6 +31,7 @@ fn plan(
 ) -> Result<(Vec<OpeningBalance>, OpenedBalances), TableError> {
     let mut new = Vec::new();
     let mut outcome = OpenedBalances::default();
+
     for one in imported {
         let balance = OpeningBalance::from(one);
         let account = balance.account();
@@ -51,6 +52,7 @@ fn plan(
                 continue;
             }
         };
+
         let column = if matches!(account, Account::Points(_)) {
             "points"
         } else {
@@ -63,6 +65,7 @@ fn plan(
             message: problem.to_owned(),
         });
     }
+
     outcome.new = new.len() as u64;
     Ok((new, outcome))
 }
@@ -102,6 +105,7 @@ impl Changes {
         if actor.require(admin::Permit::Manage).is_err() {
             return refused("Only a manager may import balances. No token is sufficient.");
         }
+
         let _turn = self.store.register.edit_turn.lock().await;
         let read = || {
             self.store
@@ -109,6 +113,7 @@ impl Changes {
                 .map_err(failed)
         };
         let (new, outcome) = read()?;
+
         let refusal = self.store.view_tentative(chain_refusal);
         let is_in_chain = self.store.core.replica.refresh_head_office().is_some();
         if let Some(reason) = refusal.map_err(failed)?
@@ -117,9 +122,11 @@ impl Changes {
         {
             return refused(reason);
         }
+
         if dry_run || new.is_empty() {
             return Ok(outcome);
         }
+
         self.become_importer(author).await?;
         // A retired lane's imports may have arrived in the meantime.
         let (new, outcome) = read()?;
@@ -171,6 +178,7 @@ impl Changes {
             (settings.currency, day, ctx.now)
         });
         let (currency, day, at) = context.map_err(failed)?;
+
         let changes = balances.iter().map(|balance| {
             let money = Money::from_minor(balance.amount(), currency).to_string();
             let (of, amount) = match balance {
@@ -184,6 +192,7 @@ impl Changes {
             };
             audited_change(format!("{of} opening balance"), None, Some(&amount))
         });
+
         let mut facts = audit_facts(author, AuditAction::Changed(changes.collect()));
         let event = Event::Drawer(DrawerEvent::BalancesOpened {
             balances: balances.to_vec(),
@@ -193,6 +202,7 @@ impl Changes {
             at,
         });
         facts.push(event_fact(event));
+
         let seq = self
             .store
             .register

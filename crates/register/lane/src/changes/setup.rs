@@ -45,13 +45,16 @@ impl Changes {
         pin_hash: String,
     ) -> Result<NewOwner, SetupFault> {
         let country = validate_new_store(&new)?;
+
         // An empty employee list does not prove that the store is new: a lane that lost its state has no
         // employees until it catches up. Authorizing without credentials succeeds only if there really are none.
         let authorized = self.access.authorize(&Authorization::None).await;
         authorized.map_err(|_| SetupFault::AlreadySetUp)?;
+
         let current = self.store.settings().map_err(not_saved)?;
         let settings = new_settings(&new, country, &current);
         let taxes = new_taxes(&new.tax_rates, new.tax_included, settings.locale());
+
         let mut records = vec![Record::Settings(settings)];
         records.extend(taxes.iter().cloned().map(Record::Tax));
         records.extend(gift_card(country.currency, new.language));
@@ -65,12 +68,14 @@ impl Changes {
             pin_hash,
             left: false,
         }));
+
         let edited = self.store.edit(Edit::new(OWNER_ID, records)).await;
         edited.map_err(|error| match error {
             // The input is valid, so only the rule that a store has one currency can refuse it.
             EditError::Refused(_) => SetupFault::Currency,
             EditError::Failed(_) => not_saved(error),
         })?;
+
         // The store exists now, so setup has succeeded even without the key. A manager can see it later.
         Ok(NewOwner {
             employee: OWNER_ID.into(),

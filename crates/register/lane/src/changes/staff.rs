@@ -1,4 +1,5 @@
-//! Lists employees, and replaces a manager's forgotten PIN with the store's recovery key.
+//! Lists employees, issues and revokes badges and tokens, and replaces a manager's forgotten PIN with the store's
+//! recovery key.
 //!
 //! A recovery is a change set, so it needs no quorum. Employees are never deleted, so their past actions
 //! stay attributed to them.

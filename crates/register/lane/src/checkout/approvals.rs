@@ -292,6 +292,7 @@ impl request::approvals::Handler for Checkout {
         let mut id = [0; 8];
         self.store.core.random.fill(&mut id);
         let id = format!("{:016x}", u64::from_be_bytes(id));
+
         // The dry run reveals whether a code in the command is right, so it counts as a guess.
         let limit = guesses::has_guessable_code(&command).then_some(&self.guesses);
         let now = self.store.core.clock.monotonic_time();
@@ -299,6 +300,7 @@ impl request::approvals::Handler for Checkout {
             limit.map_or(Ok(()), |limit| limit.check_allowed(now))?;
             OpenApprovalRequest::new(register, id, &command, &reason, context)
         });
+
         let open = open?.map_err(|refusal| {
             if guesses::is_miss(&refusal, command.awaits_store())
                 && let Some(limit) = limit
@@ -307,6 +309,7 @@ impl request::approvals::Handler for Checkout {
             }
             self.store.refusal_problem(refusal)
         })?;
+
         let request = open.request.clone();
         let approvals = &self.approvals;
         approvals.own.send_replace(Some(LocalRequest {
@@ -356,6 +359,7 @@ impl request::approvals::Handler for Checkout {
             .into_iter()
             .find(|asked| asked.id == id);
         let asked = Box::new(asked.ok_or_else(|| self.approval_gone())?);
+
         let input = Input::Decline {
             asked,
             employee,
@@ -364,6 +368,7 @@ impl request::approvals::Handler for Checkout {
         let done = self.store.register.submit(input).await?;
         let by = done.events.iter().find_map(answered_by);
         let by = by.ok_or_else(|| self.approval_gone())?;
+
         if let Some((asked, peer)) = approvals.find_remote(&id) {
             let request = LaneRequest::Decline { id: asked.id, by };
             self.send_answer(&peer, asked.lane_name, request).await?;

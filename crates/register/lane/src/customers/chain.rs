@@ -62,10 +62,12 @@ pub async fn run(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWatch) {
         core,
         link,
     };
+
     while topic.connected().await {
         exchange.is_due |= topic.mark_seen();
         applied.mark_unchanged();
         changes.mark_unchanged();
+
         match exchange.step().await {
             Ok(true) => {}
             Ok(false) => {
@@ -146,6 +148,7 @@ impl Exchange {
         let after = self.position.received;
         let resume = self.resume_after.as_ref();
         let records = db.unsent(after.generation, resume, CUSTOMERS_PER_MESSAGE_MAX)?;
+
         self.core.state.read_with_index(|applied_index, tables| {
             let store = StoreView::new(tables);
             let mut reported = self.position.reported.at_index(applied_index);
@@ -156,6 +159,7 @@ impl Exchange {
                 changed.push((position, store.history(&id)?, id));
             }
             let has_more = fit_page(&mut changed);
+
             let mut totals = Vec::new();
             for (position, history, id) in changed {
                 reported.position = position;
@@ -163,6 +167,7 @@ impl Exchange {
                     totals.push((id, history));
                 }
             }
+
             let request = HqCustomerSync {
                 after,
                 records,
@@ -214,6 +219,7 @@ impl Core {
         let Some(link) = self.hq.link() else {
             return Ok(Vec::new());
         };
+
         let mut numbers = vec![id.clone()];
         let mut next = 0;
         while next < numbers.len() && numbers.len() < NUMBERS_MAX {
@@ -221,9 +227,11 @@ impl Core {
             numbers.extend(aliases.into_iter().map(CustomerId));
             next += 1;
         }
+
         let fetched = link.customer_purchases(self.identity.store, numbers);
         let found = self.timeout(PURCHASES_TIMEOUT, fetched).await;
         let mut found = found.unwrap_or(Err(HqLinkError::timed_out(PURCHASES_TIMEOUT)))?;
+
         found.sort_by_key(|purchase| Reverse(purchase.at.unix_ms));
         let summaries = found.into_iter().map(|purchase| PurchaseSummary {
             receipt: purchase.receipt,

@@ -38,6 +38,7 @@ pub async fn run(core: Core) {
     let mut offers = FuturesUnordered::new();
     let ask_at = core.clock.monotonic_time() + EMPTY_OFFER_DELAY;
     let mut poll = providers::next_tick(core.clock.as_ref(), POLL_INTERVAL);
+
     loop {
         let summary = directory.db.summary();
         let now = core.clock.monotonic_time();
@@ -46,6 +47,7 @@ pub async fn run(core: Core) {
         for peer in directory.restarted.send_replace(BTreeSet::new()) {
             offered.remove(&peer);
         }
+
         let mut is_shared = true;
         for peer in peers {
             let must_ask = (directory.was_damaged || now >= ask_at)
@@ -57,6 +59,7 @@ pub async fn run(core: Core) {
             {
                 continue;
             }
+
             is_shared = false;
             if !failed.contains(&peer) && busy.insert(peer.clone()) {
                 let core = &core;
@@ -66,6 +69,7 @@ pub async fn run(core: Core) {
         if is_shared {
             directory.shared.send_replace(Some(summary));
         }
+
         tokio::select! {
             biased;
             Some((result, peer, summary)) = offers.next() => {

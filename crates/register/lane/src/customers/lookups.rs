@@ -235,6 +235,7 @@ async fn find_customers(
     let by_number = tentative.view(|store| store.resolve_customer(&number))?;
     let by_number = by_number.map(|customer| (customer.id.clone(), customer));
     let mut found = BTreeMap::from_iter(by_number);
+
     let mut after = None;
     while found.len() < RESULTS_MAX {
         after = tentative.view(|store| {
@@ -253,8 +254,10 @@ async fn find_customers(
         if after.is_none() {
             break;
         }
+
         tokio::task::yield_now().await;
     }
+
     Ok(found.into_values().collect())
 }
 

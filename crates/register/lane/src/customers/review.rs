@@ -83,6 +83,7 @@ async fn review_records(
                 .map(|(_, record)| findings(core, &store, record, at));
             each.collect::<Result<Vec<_>, LaneError>>()
         })??;
+
         let mut facts = Vec::new();
         for event in found.into_iter().flatten() {
             let is_duplicate = matches!(
@@ -100,6 +101,7 @@ async fn review_records(
         if !facts.is_empty() {
             register.append_and_flush(facts).await?;
         }
+
         *position = page.last().map_or(through, |(change, _)| *change);
         tokio::task::yield_now().await;
     }

@@ -130,6 +130,7 @@ impl FlightRecorder {
         if outage_reason(refusal).is_none() {
             return;
         }
+
         let kind = match refusal {
             Refusal::OtherStoreRiskNeeded { .. }
             | Refusal::OtherStoreUnreachable { .. }
@@ -138,11 +139,13 @@ impl FlightRecorder {
             | Refusal::HeadOfficeUnreachable { .. } => None,
             _ => kind_of(command, cart),
         };
+
         let estimate = match (kind, cart.zip(total)) {
             (Some(ResourceKind::Refund), _) => refund_minor(cart),
             (Some(ResourceKind::Coupon), _) | (_, None) => 1,
             (_, Some((cart, total))) => tender_minor(command, cart, total, queries).unwrap_or(1),
         };
+
         let (outcome, minor) = match refusal {
             Refusal::RiskNeeded { amount, .. } | Refusal::OtherStoreRiskNeeded { amount, .. } => {
                 (FlightOutcome::NeedsManager, amount.minor())
@@ -153,6 +156,7 @@ impl FlightRecorder {
             ),
             _ => (FlightOutcome::Refused, estimate),
         };
+
         self.record_request(FlightRequestKey::new(kind, cart, command), minor, outcome);
     }
 
@@ -176,12 +180,14 @@ impl FlightRecorder {
         let Some((drawn, risk, kind)) = held else {
             return;
         };
+
         let key = FlightRequestKey::new(Some(kind), cart, command);
         let mut risked = risk
             .iter()
             .flat_map(|risk| &risk.taken)
             .filter(|it| it.reservation.resource.kind() == kind)
             .peekable();
+
         if risked.peek().is_some() {
             let is_approved = risk.as_ref().is_some_and(|risk| risk.by.is_some());
             let outcome = if is_approved {

@@ -1,6 +1,5 @@
-//! Enrolls the store with head office, follows changes of head office's address, and reports the store's lanes
-//! so that head office knows whose keys to accept. Head office answers with the lanes that it has revoked, which the
-//! store then retires.
+//! Reports the store's lanes, so that head office knows whose keys to accept. Head office answers with the lanes
+//! that it has revoked, which the store then retires.
 
 use core::net::IpAddr;
 use std::collections::BTreeSet;
@@ -42,11 +41,13 @@ pub(crate) fn lane_keys(lanes: Vec<LaneRecord>) -> HqLaneKeys {
 /// not know the lane that is syncing yet, and because that lane may be the one that was retired.
 pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWatch) {
     let mut keys = lane_keys(lane_records(&core));
+
     loop {
         let report = async {
             if keys.active.is_empty() {
                 return std::future::pending().await;
             }
+
             loop {
                 topic.mark_seen();
                 let sent = link.report_lanes(core.identity.store, keys.clone());
@@ -76,6 +77,7 @@ pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWat
                 core.clock.sleep(pause).await;
             }
         };
+
         // A change cancels the report in flight, so that a slow response never delays a retirement.
         let changed = tokio::select! {
             biased;

@@ -59,9 +59,11 @@ impl HqStatusBuilder {
         let Some((url, upload)) = &mut self.upload else {
             return HqStatus::default();
         };
+
         let upload = upload.borrow_and_update();
         self.uncounted
             .retain(|mark| mark.seq >= upload.uncounted_from);
+
         let mut heads = self.journal.heads();
         for record in lanes {
             let head = heads.entry(record.lane).or_default();
@@ -70,11 +72,13 @@ impl HqStatusBuilder {
         let missing = heads
             .iter()
             .map(|(lane, head)| upload.missing_entries(*lane, head.next_seq));
+
         let name = |lane: LaneId| {
             let record = lanes.iter().find(|record| record.lane == lane);
             record.map_or_else(|| lane.short(), |record| record.name.clone())
         };
         let since = upload.since_ms.map(local_time);
+
         HqStatus {
             configured: true,
             address: Some(url.clone()),

@@ -101,12 +101,14 @@ impl Reporter {
         let has_rows = report.levels.len() + report.days.len() + report.transfers.len() > 0;
         let accepted = self.tokens;
         let is_first = self.tokens[0] == 0;
+
         if has_rows {
             let [.., a, b] = core.identity.lane.0;
             let fresh = (core.clock.wall_ms() << 16) | u64::from(u16::from_be_bytes([a, b]));
             self.tokens[1] = fresh.max(self.tokens[1] + (1 << 16)) & (u64::MAX >> 1);
         }
         report.token = self.tokens[usize::from(has_rows)];
+
         let sent = HqStockRequest::Report(report.clone());
         let response = request(core, self.link.as_ref(), sent).await?;
         self.confirm_at = if report.is_complete {
@@ -114,6 +116,7 @@ impl Reporter {
         } else {
             Duration::ZERO
         };
+
         let transfers = response.transfers.into_iter().take(HQ_STOCK_TRANSFERS_MAX);
         let mut transfers = Vec::from_iter(transfers.filter(|copy| copy.validate().is_ok()));
         // Reporting a transfer again tells head office that its news has arrived.
@@ -125,11 +128,13 @@ impl Reporter {
         });
         let stores = BTreeMap::new();
         journal(&self.register, StockNews { stores, transfers }).await?;
+
         if !is_first && !accepted.contains(&response.previous_token) {
             self.reported = Reported::default();
             self.tokens[0] = 0;
             return None;
         }
+
         self.tokens[0] = report.token;
         let reported = &mut self.reported;
         for level in report.levels {
@@ -156,6 +161,7 @@ impl Reporter {
         let mut pages = 0;
         let mut levels = Vec::new();
         let now_ms = core.clock.wall_ms();
+
         loop {
             after = read(core, |store| {
                 let page = store.stock_after(after.as_ref(), HQ_STOCK_ROWS_MAX / 2)?;
@@ -174,6 +180,7 @@ impl Reporter {
                     .get(HQ_STOCK_ROWS_MAX / 2 - 1)
                     .map(|(item, _)| item.clone()))
             })?;
+
             if levels.len() >= HQ_STOCK_ROWS_MAX / 2 || (after.is_none() && !levels.is_empty()) {
                 self.send(HqStockReport {
                     levels: std::mem::take(&mut levels),
@@ -181,9 +188,11 @@ impl Reporter {
                 })
                 .await?;
             }
+
             if after.is_none() {
                 return Some(pages / 2);
             }
+
             pages += 1;
             // Let the lane's other tasks run between pages.
             core.clock.sleep(Duration::from_millis(10)).await;
@@ -198,6 +207,7 @@ impl Reporter {
             })?;
             let next = page.keys().nth(TRANSFER_PAGE_ROWS - 1).cloned();
             page.retain(|number, times| self.reported.transfers.get(number) != Some(times));
+
             for numbers in Vec::from_iter(page.into_keys()).chunks(HQ_STOCK_TRANSFERS_MAX) {
                 let transfers = read(core, |store| {
                     let found = numbers.iter().map(|number| store.stock_transfer(number));
@@ -209,9 +219,11 @@ impl Reporter {
                 })
                 .await?;
             }
+
             let Some(next) = next else { break };
             after = next;
         }
+
         let mut days = read(core, |store| store.stock_days())?;
         days.retain(|(day, totals)| self.reported.days.get(day) != Some(totals));
         for days in days.chunks(HQ_STOCK_ROWS_MAX) {

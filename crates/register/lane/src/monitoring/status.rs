@@ -140,6 +140,7 @@ pub fn start(
         connected: BTreeSet::new(),
         minute: 0,
     };
+
     let (sender, view) = watch::channel(Arc::new(builder.view()));
     providers::spawn(async move {
         while let Some(has_changed) = builder.select().await
@@ -148,6 +149,7 @@ pub fn start(
             if !has_changed {
                 continue;
             }
+
             let fresh = builder.view();
             sender.send_if_modified(|view| {
                 let changed = **view != fresh;
@@ -158,6 +160,7 @@ pub fn start(
             });
         }
     });
+
     view
 }
 
@@ -208,12 +211,14 @@ impl ViewBuilder {
         let wall_ms = self.core.clock.wall_ms();
         let now = self.time.local_time(wall_ms, &settings.time_zone);
         self.minute = now.unix_ms / MINUTE_MS;
+
         let status = self.status(&register, &applied, now);
         let terminal = self.terminal.borrow_and_update().clone();
         let approvals = self.approvals.borrow_and_update().clone();
         let identity = &self.core.identity;
         let cart = register.register.active_register().cart.as_ref();
         let customer = cart.and_then(|cart| cart.customer.as_ref());
+
         LaneView {
             customer_name: customer.and_then(|(id, _)| self.core.tentative.customer_name(id)),
             store: identity.store,
@@ -285,6 +290,7 @@ impl ViewBuilder {
             let store = StoreView::new(tables);
             let book = StoreView::new(tentative);
             let book_version = book.version().0;
+
             // Reuse the cached settings while the price book version is unchanged. Version 0 is the
             // exception, because its settings come from the store's record, which can change.
             let known = before.filter(|a| book_version > 0 && a.book_version == book_version);
@@ -292,6 +298,7 @@ impl ViewBuilder {
                 Some(known) => known.settings.clone(),
                 None => book.settings(),
             };
+
             Ok::<_, ledger::TableError>(AppliedState {
                 index,
                 lanes: store.lanes()?,
@@ -315,6 +322,7 @@ impl ViewBuilder {
                 settings,
             })
         });
+
         match read {
             Ok(Ok(applied)) => Some(applied),
             failed => {
@@ -464,11 +472,13 @@ impl ViewBuilder {
         } else {
             None
         };
+
         if let Some(reason) = &register.stopped {
             return Mode::Stopped {
                 reason: reason.clone(),
             };
         }
+
         let count = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
         match (alone, is_connected) {
             (true, _) => Mode::Offline {
@@ -525,12 +535,14 @@ fn absence_warning(
     mode: &Mode,
 ) -> Option<String> {
     use i18n::membership;
+
     let language = applied.settings.language;
     let names = |is_listed: &dyn Fn(&PeerStatus) -> bool| {
         let listed = lanes.iter().filter(|lane| is_listed(lane));
         let names: Vec<&str> = listed.map(|lane| lane.name.as_str()).collect();
         (!names.is_empty()).then(|| names.join(", "))
     };
+
     let waiting_for = &custody.waiting_for;
     if *mode == Mode::Connected {
         let is_alone = names(&|lane| lane.reachable && !lane.this_lane).is_none();

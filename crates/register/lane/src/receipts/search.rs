@@ -61,12 +61,15 @@ fn find(
     let mut list = ReceiptList::default();
     let mut customers = BTreeSet::new();
     let mut examined = 0;
+
     for receipt in receipts {
         if list.receipts.len() == MATCHES_MAX {
             break;
         }
+
         examined += 1;
         list.next = Some(receipt.id.to_string());
+
         if !SearchWord::all_match(&words, receipt, None) {
             let customer = receipt.customer.as_ref().and_then(|id| store.customer(id));
             let named = customer.filter(|it| SearchWord::all_match(&words, receipt, Some(it)));
@@ -75,10 +78,12 @@ fn find(
             };
             customers.insert(customer.id);
         }
+
         let record = store.receipt(&receipt.id)?.unwrap_or_default();
         list.receipts
             .push(ListedReceipt::new(receipt, record.voided_by.is_some()));
     }
+
     if examined == receipts.len() && examined < limit {
         list.next = None;
     }

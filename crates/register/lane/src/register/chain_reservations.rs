@@ -211,12 +211,14 @@ impl ChainReservations {
         let mut answer = self
             .call(HqReservationRequest::RequestBalance(balance.clone()))
             .await?;
+
         // Another lane may have received the receipt before this one has applied the transfer.
         let was_elsewhere = answer.is_elsewhere || is_receipt;
         loop {
             if is_receipt || is_single_use(&resource) {
                 self.record(&resource, answer.custody);
             }
+
             // A coupon can be accepted while its transfer is in progress. The store cannot pass it on once a
             // sale has reserved it, and grants no reservation after passing it on.
             if is_single_use(&resource)
@@ -225,17 +227,21 @@ impl ChainReservations {
             {
                 return Some(());
             }
+
             if !answer.is_elsewhere || self.core.clock.monotonic_time() >= until {
                 break;
             }
+
             self.core.clock.sleep(POLL_INTERVAL).await;
             answer = self
                 .call(HqReservationRequest::PollBalance(balance.clone()))
                 .await?;
         }
+
         if was_elsewhere {
             self.reservations.catch_up(RETRY_DELAY).await;
         }
+
         if !is_receipt && !is_single_use(&resource) {
             let custody = if answer.is_elsewhere {
                 HqCustody::InUse
@@ -264,6 +270,7 @@ impl ChainReservations {
         let clock = &self.core.clock;
         // The time of the next attempt, by balance and by whether this store holds it.
         let mut due: BTreeMap<(String, bool), Duration> = BTreeMap::new();
+
         while news.wait_for(Option::is_some).await.is_ok() {
             applied.mark_unchanged();
             let idle = self.read(|store| {
@@ -279,12 +286,14 @@ impl ChainReservations {
                 }
                 Ok(idle)
             });
+
             let now = clock.monotonic_time();
             let next = |key| {
                 let at = due.get(&key).copied().unwrap_or(now + SEND_BACK_DELAY);
                 (key, at)
             };
             due = idle.into_iter().flatten().map(next).collect();
+
             for ((balance, _), at) in due.iter_mut().filter(|(_, at)| **at <= now) {
                 *at = now + SEND_BACK_RETRY;
                 let request = HqReservationRequest::SendBack(balance.clone());
@@ -292,6 +301,7 @@ impl ChainReservations {
                     break;
                 }
             }
+
             clock.sleep(SEND_BACK_DELAY).await;
             if due.is_empty() && applied.changed().await.is_err() {
                 return;
@@ -321,11 +331,13 @@ impl ChainReservations {
         let mut topic = TopicWatch::new(&news, HqTopic::Balances);
         let clock = &self.core.clock;
         let mut done = (Vec::new(), Vec::new());
+
         while topic.connected().await {
             if !self.core.has_quorum() {
                 clock.sleep(RETRY_DELAY).await;
                 continue;
             }
+
             topic.mark_seen();
             let (sent, received) = std::mem::take(&mut done);
             match self
@@ -364,6 +376,7 @@ impl ChainReservations {
                 }
                 None => {}
             }
+
             clock.sleep(RETRY_DELAY).await;
         }
     }

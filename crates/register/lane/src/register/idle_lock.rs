@@ -64,6 +64,7 @@ impl IdleLock {
             since,
             before_start,
         });
+
         let lock = Arc::new(IdleLock {
             register,
             idle,
@@ -76,6 +77,7 @@ impl IdleLock {
             pin_entries: Arc::default(),
         });
         lock.lock_if_idle(LockReason::Shutdown).await;
+
         let watched = lock.clone();
         tasks.spawn(async move {
             loop {

@@ -52,6 +52,7 @@ impl RegisterTask {
             receipts,
             parts,
         };
+
         if let Some(checkpoint) = task.read_checkpoint()? {
             task.checkpointed = checkpoint.head.next_seq - 1;
             task.core.hybrid_clock.resume_from(checkpoint.hlc);
@@ -60,6 +61,7 @@ impl RegisterTask {
                 head: checkpoint.head,
             };
         }
+
         let fold_from = task.current.head.next_seq;
         // Start reading before the checkpoint. The earlier entries are used only to recover their command
         // ids.
@@ -82,6 +84,7 @@ impl RegisterTask {
             }
         })
         .await?;
+
         let store = task.core.tentative.clone();
         let display = store.read(|tables| {
             let snapshot = task.store_snapshot(tables);
@@ -139,10 +142,12 @@ impl RegisterTask {
                 }
                 page => page?,
             };
+
             let Some(last) = page.last() else {
                 return Ok(());
             };
             from = last.seq + 1;
+
             for entry in &page {
                 let fact = match entry.body() {
                     Ok(body) => Some(body.fact),

@@ -268,6 +268,7 @@ impl ReservationClient {
             .chain([lane])
             .flat_map(|lane| self.unapplied_entries(lane).unwrap_or_default())
             .collect();
+
         let claim = Proposal::Claim {
             lane,
             entries,
@@ -277,6 +278,7 @@ impl ReservationClient {
             Ok(Outcome::Granted { index, grants }) => Some((index, grants)),
             _ => None,
         };
+
         for (place, want) in share_requests.iter().enumerate() {
             let grant = granted.as_ref().and_then(|(_, grants)| grants.get(place));
             self.wallet().finish_request(want, grant, self.now_ms());

@@ -168,6 +168,7 @@ impl StockDesk<'_> {
     ) -> Result<Vec<(Seq, u64, StockEvent)>, LaneProblem> {
         let mut events = Vec::<(Seq, u64, StockEvent)>::new();
         let mut next = first;
+
         while next <= last {
             let page = self
                 .store
@@ -178,6 +179,7 @@ impl StockDesk<'_> {
                 return Ok(Vec::new());
             };
             next = end.seq + 1;
+
             for entry in page.iter().filter(|entry| entry.seq <= last) {
                 let EntryBody { seq, hlc, fact, .. } =
                     entry.body().map_err(LaneProblem::internal)?;
@@ -208,6 +210,7 @@ impl StockDesk<'_> {
                 }
             }
         }
+
         Ok(events)
     }
 
@@ -265,6 +268,7 @@ impl StockDesk<'_> {
                 .store
                 .try_later("this lane does not hold the movements"));
         }
+
         let count = events.len();
         for (seq, written_ms, event) in events {
             undone.extend(
@@ -275,6 +279,7 @@ impl StockDesk<'_> {
         if undone.is_empty() {
             return Ok(StockTaskReply::Recounted);
         }
+
         // The browser supplies the range, so a worksheet counts only if it directly follows these movements.
         let is_whole = undone.len() == count && last - first == count as Seq + 1;
         let reopened = if is_whole {
@@ -282,6 +287,7 @@ impl StockDesk<'_> {
         } else {
             None
         };
+
         let events = self.decide(|clerk| Ok(clerk.undo_stock(undone)))?;
         let mut facts = Vec::from_iter(events.into_iter().map(event_fact));
         facts.extend(reopened);

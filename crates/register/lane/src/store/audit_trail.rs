@@ -48,6 +48,7 @@ pub fn change_set_changes(
             .filter_map(|it| it.customer().map(Record::Customer)),
     );
     let mut changes = record_changes(&records, store)?;
+
     for (holder, _, credential) in &set.credentials {
         let what = match holder {
             CredentialHolder::Employee(id) => format!("employee {id} badge"),
@@ -56,6 +57,7 @@ pub fn change_set_changes(
             CredentialHolder::PhoneAccess => "phone access".to_owned(),
             CredentialHolder::OfficeCertificates => "back office certificates".to_owned(),
         };
+
         let all = store.credentials()?;
         let [before, after] = [all.get(holder), credential.as_ref()].map(|one| {
             one.map(|one| match holder {
@@ -79,6 +81,7 @@ pub(crate) fn record_changes(
     let mut diff = Diff::default();
     let mut new_items = Vec::new();
     let mut new_customers = Vec::new();
+
     for record in records {
         match record {
             Record::Item(new) => match store.item(&new.id) {
@@ -127,8 +130,10 @@ pub(crate) fn record_changes(
             }
         }
     }
+
     diff.list_new_records("item", &new_items);
     diff.list_new_records("customer", &new_customers);
+
     store.check_read_errors()?;
     Ok(diff.0)
 }
@@ -194,6 +199,7 @@ impl Diff {
         if old == new {
             return;
         }
+
         let is_customer = what.starts_with("customer ");
         // Adding or removing a record normally counts as a single change. Customers and employees are always
         // compared field by field, because some of their fields must be left out of the audit trail.
@@ -208,6 +214,7 @@ impl Diff {
             }
             return;
         }
+
         let field = what.rsplit(' ').next().unwrap_or_default();
         let is_withheld = field == "pin_hash" || (is_customer && !CUSTOMER_TERMS.contains(&field));
         let [before, after] = [old, new].map(|value| match value {
@@ -216,6 +223,7 @@ impl Diff {
             Value::String(text) => Some(text.clone()),
             other => Some(other.to_string()),
         });
+
         self.0.push(audited_change(
             what.to_owned(),
             before.as_deref(),

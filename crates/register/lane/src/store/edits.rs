@@ -51,6 +51,7 @@ pub async fn submit(register: &RegisterHandle, edit: Edit) -> Result<BookVersion
 async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersion, EditError> {
     let core = &register.sources.core;
     let _turn = register.edit_turn.lock().await;
+
     let admitted = async {
         while applied_next(core).is_none() {
             core.clock.sleep(ADMISSION_POLL_INTERVAL).await;
@@ -59,6 +60,7 @@ async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersi
     core.timeout(MANAGER_TIMEOUT, admitted)
         .await
         .ok_or_else(|| failed("this lane has not received the store's data yet"))?;
+
     if let Some((set, audit, customers)) = prepare(core, edit)
         .map_err(failed)?
         .map_err(EditError::Refused)?
@@ -66,10 +68,12 @@ async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersi
         let has_customers = !customers.is_empty();
         core.customers.add(customers).await.map_err(failed)?;
         let is_large = write(register, set, audit).await.map_err(failed)?;
+
         // Building the tentative state for a large change set is wasted if the store is about to apply it.
         if !is_large {
             core.tentative.refresh_changes().map_err(failed)?;
         }
+
         let seq = core.own_head().next_seq - 1;
         register.flush_signal.flush(seq);
         wait_until_applied(core, seq).await;
@@ -78,6 +82,7 @@ async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersi
         }
         core.tentative.refresh_changes().map_err(failed)?;
     }
+
     let version = core.tentative.view(|store| Ok(store.version()));
     version.map_err(failed)
 }
@@ -89,6 +94,7 @@ type Prepared = Result<Option<(ChangeSet, Vec<Fact>, Vec<ledger::CustomerRecord>
 fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
     core.tentative.refresh_changes()?;
     let now_ms = core.hybrid_clock.next_timestamp().wall_ms;
+
     let prepared = core.tentative.read(|tables| {
         let store = StoreView::new(tables);
         if let ChangeSource::Publication { number, .. } | ChangeSource::Announced { number } =
@@ -102,6 +108,7 @@ fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
         {
             return Ok(Ok(None));
         }
+
         store.name_issuer(&mut edit);
         adopt_edited_items(&mut edit.records, &store);
         let customers = match store.records_for_edit(&edit, core.identity.store, now_ms)? {
@@ -112,6 +119,7 @@ fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
             Ok(set) => set,
             Err(reason) => return Ok(Err(reason)),
         };
+
         let is_scheduled = set.is_scheduled();
         if let Some(import) = &mut set.stock_import {
             // The hybrid clock stays in the future after a fast clock is corrected.
@@ -121,6 +129,7 @@ fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
             import.at =
                 replica::StoreTime::default().local_time(unix_ms, &store.settings().time_zone);
         }
+
         let changes = audit_trail::change_set_changes(&set, &customers, &store)?;
         let audit = audit_facts(&set.author, AuditAction::Changed(changes));
         Ok::<_, ledger::TableError>(Ok(Some((set, audit, customers))))

@@ -32,6 +32,7 @@ impl Store {
         let state = self.register.state.borrow().clone();
         let mut caches = self.prices.0.lock();
         let (books, time) = &mut *caches;
+
         self.query(|queries| {
             let now = time.local_time(
                 self.core.clock.wall_ms(),
@@ -46,6 +47,7 @@ impl Store {
                 } else {
                     Reservations::UNCONTENDED
                 };
+
                 compute(
                     &state.register,
                     &Context {

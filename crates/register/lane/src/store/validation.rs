@@ -23,6 +23,7 @@ pub fn summarize_promotion_changes(
     text: &str,
 ) -> Result<catalog::ImportSummary, ledger::TableError> {
     const NAMED_MAX: usize = 20;
+
     let by_id = |text: &str| {
         let file = toml::from_str(text).or_else(|_| serde_json::from_str(text));
         // Validation reports a malformed file. This only counts its promotions.
@@ -35,6 +36,7 @@ pub fn summarize_promotion_changes(
             )
         }))
     };
+
     let mut old = by_id(&promotions::assemble(&store.own_promotions()?));
     let mut summary = catalog::ImportSummary::default();
     for (id, new) in by_id(text) {
@@ -44,6 +46,7 @@ pub fn summarize_promotion_changes(
             Some(_) => summary.changed += 1,
         }
     }
+
     if !old.is_empty() {
         summary
             .cleared
@@ -58,6 +61,7 @@ pub fn summarize_promotion_changes(
             "A file of promotions replaces all earlier ones, and this one lacks {ids}{more}."
         ));
     }
+
     Ok(summary)
 }
 

@@ -99,10 +99,12 @@ impl AccessControl {
     ) -> Result<BackOfficeReply, LaneProblem> {
         let core = &self.store.core;
         let refused = |refusal| self.store.refusal_problem(refusal);
+
         // The lock is held during the lookup, so that parallel guesses are counted too.
         let guesses = self.office.guesses.lock().await;
         let now = core.clock.monotonic_time();
         guesses.check_allowed(now).map_err(refused)?;
+
         let code: String = code.chars().filter(char::is_ascii_digit).collect();
         let found = peers::ask_all(&self.office, &PeerCall::Code(code.clone(), None)).await;
         // If two lanes drew the same code, either one may belong to a stranger.
@@ -110,9 +112,11 @@ impl AccessControl {
             guesses.record_miss(now);
             return Ok(BackOfficeReply::UnknownCode);
         };
+
         let Some(answer) = answer else {
             return Ok(BackOfficeReply::Found { request });
         };
+
         if let (CodeAnswer::Confirmed { pin, .. }, BrowserRequest::Change { needs_pin, .. }) =
             (&answer, &request)
         {
@@ -122,6 +126,7 @@ impl AccessControl {
                 pin.and_then(|pin| pin.check_new()).map_err(refused)?;
             }
         }
+
         let reply = match answer {
             CodeAnswer::Confirmed { .. } => BackOfficeReply::Confirmed { request },
             CodeAnswer::Declined => BackOfficeReply::Declined,

@@ -91,17 +91,20 @@ fn item(
     let [department, plu, sold_by, cents, class, offer, names @ ..] = row else {
         return None;
     };
+
     let age_min = match *class {
         "beer" => Some(country.drinking_ages()?.beer_and_wine),
         "spirits" => Some(country.drinking_ages()?.spirits),
         _ => None,
     };
+
     let cents: i64 = cents.parse().ok()?;
     let (sold_by, cents) = match (*sold_by, country.weight_unit()) {
         ("each", _) => (Unit::Each, cents),
         (_, Unit::Pound) => (Unit::Pound, cents * GRAMS_PER_POUND / 10_000 * 10 + 9),
         (_, unit) => (unit, cents),
     };
+
     Some(Item {
         id: item_id(number),
         description: names[language as usize].to_owned(),

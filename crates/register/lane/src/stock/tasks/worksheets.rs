@@ -79,6 +79,7 @@ impl StockDesk<'_> {
         use StockTransferAction::{Fulfill, Receive};
         self.require(kind.permission())?;
         self.refuse_card_data(name)?;
+
         let id = self.caller.form.clone();
         let mut facts = Vec::new();
         if let WorksheetKind::Transfer(Fulfill { number } | Receive { number }) = &kind {
@@ -98,6 +99,7 @@ impl StockDesk<'_> {
                 facts.push(line_fact(self.new_line(&id, number, line), false));
             }
         }
+
         let zero = self.store.with_context(|_, context| ShelfCount {
             seen: Vec::from_iter(
                 context
@@ -111,6 +113,7 @@ impl StockDesk<'_> {
             taken: Some((context.lane, self.now.unix_ms)),
             ..ShelfCount::default()
         })?;
+
         let state = WorksheetState::Open;
         let sheet = Worksheet {
             id: id.clone(),
@@ -131,6 +134,7 @@ impl StockDesk<'_> {
         let Some(sheet) = self.sheet(id, WorksheetState::Open)? else {
             return Ok(StockTaskReply::Gone);
         };
+
         // Deciding the line now reports a mistake while the person is still holding the item.
         let mut events = match &sheet.kind {
             WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => {
@@ -143,6 +147,7 @@ impl StockDesk<'_> {
                 self.transfer(action, std::slice::from_ref(&line))?
             }
         };
+
         let mut new = self.new_line(id, 0, line);
         if let Some(Event::Stock(StockEvent::StockCounted { lot, count, .. })) = events.pop() {
             let taken = Some((self.store.identity().lane, self.now.unix_ms));
@@ -150,6 +155,7 @@ impl StockDesk<'_> {
             new.count = ShelfCount { taken, ..count };
             new.count.is_clock_in_doubt |= self.store.core.replica.is_time_unconfirmed();
         }
+
         let mut facts = Vec::new();
         if replaces {
             let mut lines = self
@@ -160,6 +166,7 @@ impl StockDesk<'_> {
             });
             facts.extend(lines.into_iter().map(|old| line_fact(old, true)));
         }
+
         let undo = facts.is_empty().then(|| StockTask::SetRemoved {
             sheet: sheet.id,
             line: new.id.clone(),
@@ -217,11 +224,13 @@ impl StockDesk<'_> {
         let Some(sheet) = self.sheet(id, WorksheetState::Open)? else {
             return Ok(StockTaskReply::Gone);
         };
+
         let mut lines = self
             .store
             .view_tentative(|store| store.worksheet_lines(id))?;
         lines.retain(|line| !line.is_removed);
         lines.sort_by_key(|line| line.at.unix_ms);
+
         let mut events = Vec::new();
         match &sheet.kind {
             WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => {
@@ -244,6 +253,7 @@ impl StockDesk<'_> {
                 events = self.transfer(action, &Vec::from_iter(lines))?;
             }
         }
+
         let can_undo = sheet.kind == WorksheetKind::Delivery && !events.is_empty();
         let mut facts = Vec::from_iter(events.into_iter().map(event_fact));
         facts.push(sheet_fact(sheet, WorksheetState::Posted));
@@ -281,6 +291,7 @@ impl StockDesk<'_> {
     ) -> Result<Vec<WorksheetLine>, LaneProblem> {
         let counted =
             BTreeSet::from_iter(counted.iter().map(|line| (&line.item, line.lot.as_deref())));
+
         let mut lines = Vec::new();
         let mut after = None;
         loop {
@@ -298,6 +309,7 @@ impl StockDesk<'_> {
                             .collect();
                     }
                     lots.retain(|lot| !counted.contains(&(&item.id, lot.as_deref())));
+
                     for lot in lots {
                         let line = StockTaskLine {
                             item: item.id.clone(),
@@ -311,6 +323,7 @@ impl StockDesk<'_> {
                         });
                     }
                 }
+
                 Ok(page.get(BATCH_ROWS - 1).map(|(id, _)| id.clone()))
             })?;
             if after.is_none() {
@@ -331,6 +344,7 @@ impl StockDesk<'_> {
         if zeroes_uncounted {
             lines.extend(self.uncounted(&sheet, &lines)?);
         }
+
         let mut undo = None;
         for batch in lines.chunks(BATCH_ROWS) {
             let mut facts = Vec::new();
@@ -353,12 +367,14 @@ impl StockDesk<'_> {
                 };
                 facts.extend(before_milli.map(|_| event_fact(Event::Stock(event))));
             }
+
             match &mut undo {
                 _ if facts.is_empty() => {}
                 Some(StockTask::Undo { last, .. }) => *last = self.append(facts).await?,
                 _ => undo = Some(self.write(facts).await?),
             }
         }
+
         self.append(vec![sheet_fact(sheet, WorksheetState::Posted)])
             .await?;
         Ok(StockTaskReply::Done(undo))
