@@ -7,13 +7,13 @@ use std::sync::LazyLock;
 use api::{CommandOutput, LaneProblem};
 use catalog::EmployeeId;
 use devices::nexo::{PaymentBehavior, Simulator};
-use devices::printer::PrinterSimulator;
 use harness::Launcher;
 use harness::processes::Process;
 use hq_http::HttpHqLink;
 pub use hq_http::now_ms;
 use lane_http::{Authorization, LaneClient};
 use model::{Event, Pin, Receipt, Refusal};
+use testkit::printer::PrinterSimulator;
 use tokio::runtime::Runtime;
 
 pub use catalog::Role;

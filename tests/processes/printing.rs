@@ -1,6 +1,6 @@
 //! Tests receipt printing: which documents print automatically, how jobs queue, and what survives a restart.
 
-use devices::printer::PrinterSimulator;
+use testkit::printer::PrinterSimulator;
 
 use crate::common::*;
 

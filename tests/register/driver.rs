@@ -13,10 +13,10 @@ use api::{LanePort, LaneView, Query, RequestId, Update};
 use catalog::Settings;
 use derive_more::{Deref, DerefMut};
 use harness::processes::Process;
+use testkit::printer::PrinterSimulator;
 use testkit::wording::assert_plain;
 
 use devices::nexo::Simulator;
-use devices::printer::PrinterSimulator;
 use egui::{Event, pos2};
 use itertools::Itertools;
 use lane_http::{Authorization, LaneClient};

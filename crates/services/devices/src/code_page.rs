@@ -45,6 +45,7 @@ const ASCII_SUBSTITUTES: [(&str, &str); 2] = [
 ];
 
 /// Returns the character that a byte prints as.
+#[cfg(test)]
 pub(crate) fn decode_byte(byte: u8) -> char {
     match byte {
         0x80..=0x9F => HIGH[usize::from(byte - 0x80)],

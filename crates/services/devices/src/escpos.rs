@@ -10,12 +10,12 @@ use crate::formats::Roll;
 use crate::printout::{self, Strip};
 use crate::{Align, Bitmap, Document, Emphasis};
 
-pub(crate) const ESC: u8 = 0x1B;
-pub(crate) const FS: u8 = 0x1C;
-pub(crate) const GS: u8 = 0x1D;
-pub(crate) const LF: u8 = 0x0A;
-pub(crate) const DLE: u8 = 0x10;
-pub(crate) const EOT: u8 = 0x04;
+const ESC: u8 = 0x1B;
+const FS: u8 = 0x1C;
+const GS: u8 = 0x1D;
+const LF: u8 = 0x0A;
+const DLE: u8 = 0x10;
+const EOT: u8 = 0x04;
 
 /// ESC @: reset to the power-on settings.
 const INITIALIZE: [u8; 2] = [ESC, b'@'];

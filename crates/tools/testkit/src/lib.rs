@@ -13,6 +13,7 @@ pub mod golden;
 pub mod journals;
 pub mod overrides;
 pub mod postgres;
+pub mod printer;
 pub mod register;
 pub mod scenario;
 pub mod syntax;

@@ -9,7 +9,6 @@
 
 mod address;
 mod connection;
-mod simulator;
 
 use std::time::{Duration, Instant};
 use std::{fmt, io};
@@ -18,7 +17,6 @@ use catalog::Language;
 use i18n::printer;
 
 pub use address::{PrinterAddress, PrinterAddressError};
-pub use simulator::PrinterSimulator;
 
 use crate::escpos::{
     AutomaticStatus, DRAWER_PULSE, DRAWER_PULSE_REAL_TIME, QUEUED_STATUS_REQUEST, StatusQuery,

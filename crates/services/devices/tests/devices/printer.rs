@@ -3,9 +3,10 @@
 
 use std::time::Duration;
 
-use devices::printer::{PrintError, Printer, PrinterAddress, PrinterSimulator, PrinterTimeouts};
+use devices::printer::{PrintError, Printer, PrinterAddress, PrinterTimeouts};
 use devices::{Document, render_text};
 use serde_json::json;
+use testkit::printer::PrinterSimulator;
 
 const SHORT_TIMEOUTS: PrinterTimeouts = PrinterTimeouts {
     connect: Duration::from_secs(2),

@@ -1,17 +1,22 @@
-//! A simulated printer for demos and tests. It accepts ESC/POS over TCP and records what it would have
+//! A simulated printer. It accepts ESC/POS over TCP and records what it would have
 //! printed. It can run out of paper, have its cover open, stop responding, send automatic status messages,
 //! and drop the connection in the middle of a job. Like printers made for China, it starts in Kanji mode.
 
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::sync::Arc;
+use std::thread::JoinHandle;
 use std::time::Duration;
 
+use encoding_rs::WINDOWS_1252;
 use parking_lot::Mutex;
 
-use crate::code_page::decode_byte;
-use crate::escpos::{DLE, EOT, ESC, FS, GS, LF};
-use crate::loopback_server::{LoopbackServer, ShutdownFlag};
+const EOT: u8 = 0x04;
+const LF: u8 = 0x0A;
+const DLE: u8 = 0x10;
+const ESC: u8 = 0x1B;
+const FS: u8 = 0x1C;
+const GS: u8 = 0x1D;
 
 /// How long to wait for data before checking for state changes.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -37,6 +42,7 @@ struct State {
     is_kanji_mode: bool,
     /// The number of rows left to print before the connection is dropped. This happens only once.
     disconnect_after_rows: Option<usize>,
+    is_stopping: bool,
 }
 
 impl State {
@@ -78,23 +84,39 @@ impl State {
 /// A simulated printer that runs until it is dropped.
 pub struct PrinterSimulator {
     state: Arc<Mutex<State>>,
-    server: LoopbackServer,
+    address: SocketAddr,
+    thread: Option<JoinHandle<()>>,
 }
 
 impl PrinterSimulator {
     /// Listens on loopback. Port 0 picks any free port.
     pub fn start(port: u16) -> io::Result<PrinterSimulator> {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
+        let address = listener.local_addr()?;
         let state = Arc::new(Mutex::new(State::default()));
         let shared_state = state.clone();
+
         // Serve one connection at a time, like most network printers.
-        let server = LoopbackServer::start(port, move |stream, shutdown| {
-            serve(stream, &shared_state, shutdown)
-        })?;
-        Ok(PrinterSimulator { state, server })
+        let thread = std::thread::spawn(move || {
+            for stream in listener.incoming() {
+                if shared_state.lock().is_stopping {
+                    return;
+                }
+
+                // Errors are ignored, because the client sees the failed connection.
+                drop(stream.and_then(|stream| serve(stream, &shared_state)));
+            }
+        });
+
+        Ok(PrinterSimulator {
+            state,
+            address,
+            thread: Some(thread),
+        })
     }
 
     pub fn address(&self) -> SocketAddr {
-        self.server.address
+        self.address
     }
 
     /// Returns the completed printouts as text.
@@ -137,8 +159,20 @@ impl PrinterSimulator {
     }
 }
 
+impl Drop for PrinterSimulator {
+    fn drop(&mut self) {
+        self.state.lock().is_stopping = true;
+
+        // Wake the thread that is blocked in `accept`.
+        drop(TcpStream::connect(self.address));
+        if let Some(thread) = self.thread.take() {
+            drop(thread.join());
+        }
+    }
+}
+
 /// Processes incoming bytes until the connection closes.
-fn serve(mut stream: TcpStream, state: &Mutex<State>, shutdown: &ShutdownFlag) -> io::Result<()> {
+fn serve(mut stream: TcpStream, state: &Mutex<State>) -> io::Result<()> {
     stream.set_read_timeout(Some(POLL_INTERVAL))?;
     state.lock().last_status = None;
     let mut buffer = Vec::new();
@@ -153,10 +187,12 @@ fn serve(mut stream: TcpStream, state: &Mutex<State>, shutdown: &ShutdownFlag) -
                 Err(error) => return Err(error),
             }
         }
-        if shutdown.is_set() {
+
+        let mut state = state.lock();
+        if state.is_stopping {
             return Ok(());
         }
-        let mut state = state.lock();
+
         run_real_time_commands(&mut buffer, &mut state, &mut stream)?;
         while !state.is_offline() && print_next(&mut buffer, &mut state, &mut stream)? {
             if state.disconnect_after_rows == Some(0) {
@@ -261,8 +297,9 @@ fn print_next(buffer: &mut Vec<u8>, state: &mut State, stream: &mut TcpStream) -
             state.row.push('〓');
             bytes.len().min(2)
         }
-        [byte, ..] => {
-            state.row.push(decode_byte(byte));
+        [_, ..] => {
+            let (text, _) = WINDOWS_1252.decode_without_bom_handling(&bytes[..1]);
+            state.row.push_str(&text);
             1
         }
     };
