@@ -22,6 +22,7 @@ impl GuessLimit {
             return Ok(());
         }
         let left = misses[0] + WINDOW - now;
+        debug_assert!(!left.is_zero(), "expired misses are dropped");
         let seconds = u32::try_from(left.as_secs() + 1).unwrap_or(u32::MAX);
         Err(Refusal::TooManyWrongNumbers { seconds })
     }

@@ -59,6 +59,7 @@ impl StockLookups {
             lookups.pop_front();
         }
         lookups.push_back((item, now, stores));
+        debug_assert!(lookups.len() <= LOOKUPS_KEPT);
     }
 
     fn get(&self, item: &ItemId, now: Duration) -> Vec<StockInStore> {

@@ -257,6 +257,7 @@ impl<S: Source> Job<'_, S> {
             page.iter()
                 .try_for_each(|entry| out.push(&entry.bytes, entry))?;
 
+            debug_assert!(end <= head.next_seq, "a backup ends at its heads");
             from = end;
         }
         Ok(())

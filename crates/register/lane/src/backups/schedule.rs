@@ -173,6 +173,7 @@ impl Scheduler {
                 Some(retry) if !is_absent => (retry.delay * 2).min(RETRY_DELAY_MAX),
                 _ => RETRY_DELAY_MIN,
             };
+            debug_assert!((RETRY_DELAY_MIN..=RETRY_DELAY_MAX).contains(&delay));
             let is_complete = result.as_ref().is_ok_and(|it| it.segments_missing == 0);
 
             saved = saved.and(

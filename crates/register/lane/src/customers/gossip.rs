@@ -69,6 +69,7 @@ pub async fn run(core: Core) {
         if is_shared {
             directory.shared.send_replace(Some(summary));
         }
+        debug_assert_eq!(busy.len(), offers.len(), "one offer per peer");
 
         tokio::select! {
             biased;

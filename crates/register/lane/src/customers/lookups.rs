@@ -258,6 +258,7 @@ async fn find_customers(
         tokio::task::yield_now().await;
     }
 
+    debug_assert!(found.len() <= RESULTS_MAX);
     Ok(found.into_values().collect())
 }
 

@@ -103,6 +103,7 @@ async fn review_records(
         }
 
         *position = page.last().map_or(through, |(change, _)| *change);
+        debug_assert!(*position <= through, "later changes wait for a round");
         tokio::task::yield_now().await;
     }
     Ok(())

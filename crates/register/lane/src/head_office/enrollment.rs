@@ -86,6 +86,7 @@ pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWat
         };
         let Some(changed) = changed else { return };
         keys = changed;
+        debug_assert!(!keys.active.is_empty(), "a failed read is not a change");
     }
 }
 

@@ -79,6 +79,7 @@ impl RegisterOutbox {
             .merge_with_note(records, Some((NOTE, &bytes)))?;
         directory.news.notify_one();
         self.facts = note.facts;
+        debug_assert!(self.facts.len() >= facts.len(), "the outbox has them all");
         Ok(facts)
     }
 

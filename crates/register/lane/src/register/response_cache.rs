@@ -44,5 +44,6 @@ impl ResponseCache {
         }
         self.order.push_back(id.clone());
         self.done.insert(id, done);
+        debug_assert!(self.done.len() <= CACHED_RESPONSES_MAX);
     }
 }
