@@ -44,6 +44,7 @@ pub fn heartbeat(core: &Core) -> Option<HqHeartbeat> {
     let now = core.clock.monotonic_time();
     // Head office keeps the exceptions that a heartbeat omits, and it must still learn of a failing disk.
     let exceptions = exceptions(core).unwrap_or_default();
+
     let peers = core.health.peers.lock();
     let lanes = view.status.lanes.iter().map(|lane| {
         let presence = match peers.get(&lane.lane) {
@@ -56,6 +57,7 @@ pub fn heartbeat(core: &Core) -> Option<HqHeartbeat> {
         };
         (lane.number, presence)
     });
+
     let currency = (view.status.items > 0).then(|| settings.currency.code().to_owned());
     Some(HqHeartbeat {
         time_zone: settings.time_zone.clone(),

@@ -92,10 +92,12 @@ impl Monitoring {
             "Time to a durable scan",
             scans.clone(),
         );
+
         // There are no vitals only while the lane is starting.
         let present = health::vitals(&self.store.core).unwrap_or_default().faults;
         let faults = FAULTS.map(|(name, fault)| (name, present.contains(&fault).into()));
         registry.register("fault", "1 while a part fails", gauges("part", faults));
+
         // An unreadable status omits these metrics, so that the others still reach the monitor.
         if let Ok(backups) = self.backups.backup_status() {
             let last = ConstGauge::new(backups.last.map_or(0, |at| at.unix_ms / 1000));
@@ -103,6 +105,7 @@ impl Monitoring {
             let overdue = ConstGauge::new(u64::from(backups.is_overdue));
             registry.register("backup_overdue", "1 after three days without one", overdue);
         }
+
         let mut text = String::new();
         prometheus_client::encoding::text::encode(&mut text, &registry)
             .expect("writing to a string cannot fail");
