@@ -187,14 +187,14 @@ impl Decider<'_> {
         Some(Ok(vec![Event::Card(CardEvent::CardRequested { request })]))
     }
 
+    fn request_in_flight(&self) -> Result<&PendingCardRequest> {
+        let open = self.register.cards.in_flight.as_deref();
+        open.ok_or(Refusal::NoCardRequest)
+    }
+
     /// Asks the terminal to cancel the request in flight.
     pub fn cancel_card(&self) -> Decision {
-        let open = self
-            .register
-            .cards
-            .in_flight
-            .as_ref()
-            .ok_or(Refusal::NoCardRequest)?;
+        let open = self.request_in_flight()?;
         if open.canceled {
             return Err(terminal_busy(open));
         }
@@ -208,12 +208,7 @@ impl Decider<'_> {
 
     /// Sets aside a card request for manual review because its outcome is unknown.
     pub fn defer_card(&self, reason: &str) -> Decision {
-        let open = self
-            .register
-            .cards
-            .in_flight
-            .as_ref()
-            .ok_or(Refusal::NoCardRequest)?;
+        let open = self.request_in_flight()?;
         let unknown_reason = open
             .unknown_reason
             .as_ref()
