@@ -5,11 +5,12 @@ use std::path::PathBuf;
 use anyhow::anyhow;
 use catalog::EmployeeId;
 use clap::{Args, Subcommand};
-use lane_http::{ClientError, LaneClient};
-use reqwest::StatusCode;
+use lane_http::LaneClient;
 use serde_json::json;
 
-use super::pin::{self, PinArg};
+use super::access::into_user_error;
+use super::pin;
+use super::pin::PinArg;
 use crate::report::Report;
 
 #[derive(Args)]
@@ -77,14 +78,6 @@ pub async fn run(args: &EmployeeArgs) -> anyhow::Result<Report> {
             )
         }
     };
-    changed.await.map_err(|error| match error {
-        ClientError::Failed {
-            status: StatusCode::CONFLICT,
-            message,
-        } => {
-            anyhow!(message)
-        }
-        other => other.into(),
-    })?;
+    changed.await.map_err(into_user_error)?;
     Ok(Report::ok(text, json!({ "employee": employee })))
 }

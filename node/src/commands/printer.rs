@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use anyhow::anyhow;
 use catalog::Language;
 use clap::Args;
-use lane_http::{ClientError, LaneClient};
-use reqwest::StatusCode;
+use lane_http::LaneClient;
 use serde_json::{Value, json};
 
+use super::access::into_user_error;
 use crate::report::Report;
 
 #[derive(Args)]
@@ -53,7 +53,7 @@ pub async fn run(args: &PrinterArgs) -> anyhow::Result<Report> {
     ] {
         if !number.is_null() {
             let job = json!({ kind: number });
-            client.print(&job).await.map_err(into_print_error)?;
+            client.print(&job).await.map_err(into_user_error)?;
         }
     }
 
@@ -61,7 +61,7 @@ pub async fn run(args: &PrinterArgs) -> anyhow::Result<Report> {
         client
             .cancel_print_job(number)
             .await
-            .map_err(into_print_error)?;
+            .map_err(into_user_error)?;
     }
     let mut text = String::new();
     let mut sent = Value::Null;
@@ -69,7 +69,7 @@ pub async fn run(args: &PrinterArgs) -> anyhow::Result<Report> {
         let to = client
             .redirect_print_jobs(lane)
             .await
-            .map_err(into_print_error)?;
+            .map_err(into_user_error)?;
         text = format!("{}\n", to.localize(Language::English));
         sent = json!(to);
     }
@@ -79,20 +79,6 @@ pub async fn run(args: &PrinterArgs) -> anyhow::Result<Report> {
     }
     text += &describe(&view);
     Ok(Report::ok(text, view))
-}
-
-/// Converts a client error for display. If the lane refused to print, only its message is kept, so that the
-/// lane is not reported as unreachable.
-fn into_print_error(error: ClientError) -> anyhow::Error {
-    match error {
-        ClientError::Failed {
-            status: StatusCode::NOT_FOUND | StatusCode::CONFLICT,
-            message,
-        } => {
-            anyhow!(message)
-        }
-        other => other.into(),
-    }
 }
 
 fn describe(view: &Value) -> String {
