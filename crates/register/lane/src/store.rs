@@ -298,19 +298,19 @@ impl Store {
     pub(crate) async fn audit_customer_views(
         &self,
         viewer: &Actor,
-        mut customers: Vec<CustomerId>,
+        customers: Vec<CustomerId>,
     ) -> Result<(), LaneProblem> {
         // Do not journal unknown customer numbers, because they may come from a swiped payment card.
-        customers.retain(|number| {
-            matches!(
-                self.query(|queries| queries.store.resolve_customer(number)),
-                Ok(Some(_))
-            )
-        });
-        if customers.is_empty() {
+        let mut known = Vec::new();
+        for number in customers {
+            let found = self.query(|queries| queries.store.resolve_customer(&number))?;
+            known.extend(found.map(|_| number));
+        }
+        if known.is_empty() {
             return Ok(());
         }
-        let action = AuditAction::ViewedCustomers(customers);
+
+        let action = AuditAction::ViewedCustomers(known);
         self.audit(&viewer.name, action).await
     }
 }
