@@ -15,6 +15,7 @@ use replica::{MANAGER_TIMEOUT, ProposeFailure};
 
 use crate::register::idle_lock::IdleLock;
 use crate::register::inputs::Input;
+use crate::shared::Answer;
 use crate::store::Store;
 use forms::{BrowserForm, OfficeCaller, forbidden};
 use sessions::OfficeAccess;
@@ -77,8 +78,6 @@ impl Caller {
     }
 }
 
-pub type Answer<T> = Result<T, LaneProblem>;
-
 pub(crate) fn any_manager(store: &StoreView<'_>) -> Result<bool, ledger::TableError> {
     Ok(store
         .employees()?
@@ -117,7 +116,7 @@ impl AccessControl {
     }
 
     /// Verifies a caller's credentials.
-    pub async fn authorize(&self, authorization: &Authorization) -> Result<Actor, LaneProblem> {
+    pub async fn authorize(&self, authorization: &Authorization) -> Answer<Actor> {
         if !self.has_managers().await? {
             return Ok(Actor::unrestricted(NO_MANAGER_AUTHOR));
         }
@@ -135,7 +134,7 @@ impl AccessControl {
     }
 
     /// Returns the program that has this token.
-    pub fn program(&self, token: &str) -> Result<Option<Actor>, LaneProblem> {
+    pub fn program(&self, token: &str) -> Answer<Option<Actor>> {
         Ok(
             match self.store.view_tentative(|store| store.credential(token))? {
                 Some((CredentialHolder::Program(name), token)) => {
@@ -152,7 +151,7 @@ impl AccessControl {
     /// therefore returns `false` only after the lane has caught up, meaning that it has applied its own
     /// latest journal entry. Without a quorum it cannot catch up, so its first entry is enough: the store
     /// applied that one after everything that happened before the lane joined.
-    async fn has_managers(&self) -> Result<bool, LaneProblem> {
+    async fn has_managers(&self) -> Answer<bool> {
         let seq = self.store.register.state.borrow().seq;
         let clock = &self.store.core.clock;
         let deadline = clock.monotonic_time() + MANAGER_TIMEOUT;
@@ -178,7 +177,7 @@ impl AccessControl {
         employee: &EmployeeId,
         pin: &Pin,
         min_role: Role,
-    ) -> Result<Employee, LaneProblem> {
+    ) -> Answer<Employee> {
         let proof = Input::Authenticate {
             employee: employee.clone(),
             pin: pin.clone(),
@@ -196,7 +195,7 @@ impl AccessControl {
 
     /// Returns the employee at this register if they have a permit. [`Permit::Public`] never fails: if nobody can be
     /// identified, for any reason, the result is an actor without permits.
-    pub fn require_permit(&self, permit: Permit) -> Result<Actor, LaneProblem> {
+    pub fn require_permit(&self, permit: Permit) -> Answer<Actor> {
         let actor = match self.present_employee() {
             Err(_) if permit == Permit::Public => Actor::default(),
             present => present?,
@@ -208,7 +207,7 @@ impl AccessControl {
 
     /// Returns the manager during manager access, and otherwise the signed-in cashier. Fails if the register is
     /// locked, or if that person's PIN has been replaced since they entered it.
-    fn present_employee(&self) -> Result<Actor, LaneProblem> {
+    fn present_employee(&self) -> Answer<Actor> {
         let state = self.store.register.state.borrow().clone();
         let register = &state.register;
         if register.locked {

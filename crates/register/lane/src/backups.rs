@@ -22,8 +22,8 @@ use ledger::StoreEnrollment;
 use providers::{SharedDisk, run_on_worker};
 use replica::{RestoreDeps, RestoreError};
 
-use crate::access::{Answer, Caller};
-use crate::shared::Core;
+use crate::access::Caller;
+use crate::shared::{Answer, Core};
 use crate::store::Store;
 
 pub use records::{BackupRecords, add_backup_destination, create_recovery_key};
@@ -104,7 +104,7 @@ async fn update(
     .await
 }
 
-fn status(core: &Core, service: &Arc<BackupService>) -> Result<BackupStatus, LaneProblem> {
+fn status(core: &Core, service: &Arc<BackupService>) -> Answer<BackupStatus> {
     // Read the progress first, so that a finished backup is never reported without its result.
     let percent_done = service.percent_done();
     let records = service.records();
@@ -208,7 +208,7 @@ impl request::backups::Handler for Backups {
 }
 
 impl Backups {
-    pub fn backup_status(&self) -> Result<BackupStatus, LaneProblem> {
+    pub fn backup_status(&self) -> Answer<BackupStatus> {
         let core = &self.store.core;
         let service = &self.service;
         let drives = service
@@ -223,14 +223,14 @@ impl Backups {
     }
 
     /// Backs up to each of this lane's destinations, and waits for the result.
-    pub async fn back_up(&self) -> Result<BackupStatus, LaneProblem> {
+    pub async fn back_up(&self) -> Answer<BackupStatus> {
         self.service.request();
         self.service.idle().await;
         self.backup_status()
     }
 
     /// Returns the recovery key for an authorized manager, and records that they know it.
-    pub async fn reveal_recovery_key(&self, author: &str) -> Result<RecoveryKeyText, LaneProblem> {
+    pub async fn reveal_recovery_key(&self, author: &str) -> Answer<RecoveryKeyText> {
         let core = &self.store.core;
         let service = &self.service;
         let key = service.records().key().cloned();

@@ -23,11 +23,12 @@ use ledger::{Edit, StoreView};
 use model::{CardResult, LocalTime, Refusal};
 use providers::run_on_worker;
 
-use crate::access::{AccessControl, Answer, Caller};
+use crate::access::{AccessControl, Caller};
 use crate::backups::Backups;
 use crate::head_office::card_results;
 use crate::receipts::Receipts;
 use crate::register::PinHash;
+use crate::shared::Answer;
 use crate::store::edits::EditError;
 use crate::store::{Store, validation};
 
@@ -109,11 +110,7 @@ impl request::changes::Handler for Changes {
 
 impl Changes {
     /// Decides on a request without changing anything. For a large file, this computes for a long time.
-    pub fn decide_change(
-        &self,
-        actor: &Actor,
-        request: AdminRequest,
-    ) -> Result<Decision, LaneProblem> {
+    pub fn decide_change(&self, actor: &Actor, request: AdminRequest) -> Answer<Decision> {
         let pin_hash = match &request.command {
             AdminCommand::SaveEmployee(EmployeeEdit { pin: Some(pin), .. }) => {
                 self.hash_new_pin(pin).ok()
@@ -136,11 +133,7 @@ impl Changes {
     }
 
     /// Decides on a request, and journals the change in the actor's name.
-    pub async fn administer(
-        &self,
-        actor: &Actor,
-        request: AdminRequest,
-    ) -> Result<AdminReply, LaneProblem> {
+    pub async fn administer(&self, actor: &Actor, request: AdminRequest) -> Answer<AdminReply> {
         self.administer_with(actor, request, |_| Ok(())).await
     }
 
@@ -149,8 +142,8 @@ impl Changes {
         &self,
         actor: &Actor,
         request: AdminRequest,
-        amend: impl FnOnce(&mut Edit) -> Result<(), LaneProblem>,
-    ) -> Result<AdminReply, LaneProblem> {
+        amend: impl FnOnce(&mut Edit) -> Answer<()>,
+    ) -> Answer<AdminReply> {
         let unusable = |reason| AdminReply::Refusal(AdminRefusal::Unusable(reason));
 
         // Two requests must not be given the same unused id.

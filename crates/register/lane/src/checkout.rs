@@ -14,13 +14,13 @@ use peripherals::{CardTerminal, ReceiptPrinter};
 use replica::{LaneError, MANAGER_TIMEOUT};
 use sale::BalanceElsewhere;
 
-use crate::access::{Answer, Caller};
-use crate::guesses;
-use crate::guesses::GuessLimit;
+use crate::access::Caller;
+use crate::guesses::{self, GuessLimit};
 use crate::register::attached::AttachedDevices;
 use crate::register::idle_lock::IdleLock;
 use crate::register::inputs::Input;
 use crate::register::needs::Scale;
+use crate::shared::Answer;
 use crate::store::Store;
 use approvals::Approvals;
 
@@ -241,10 +241,7 @@ impl Checkout {
     }
 
     /// Replaces or removes the card terminal. Fails if a payment still needs the current one.
-    pub async fn attach_terminal(
-        &self,
-        terminal: Option<Arc<dyn CardTerminal>>,
-    ) -> Result<(), LaneProblem> {
+    pub async fn attach_terminal(&self, terminal: Option<Arc<dyn CardTerminal>>) -> Answer<()> {
         let input = Input::AttachTerminal(terminal);
         self.store.register.submit(input).await.map(drop)
     }

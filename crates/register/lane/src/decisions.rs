@@ -22,11 +22,12 @@ use sync::HqLinkError;
 use tokio::sync::watch;
 use wire::HqStoreProfile;
 
-use crate::access::{AccessControl, Answer, Caller, NO_MANAGER_AUTHOR, any_manager};
+use crate::access::{AccessControl, Caller, NO_MANAGER_AUTHOR, any_manager};
 use crate::head_office::enrollment::{has_remote_lanes, lane_keys};
 use crate::head_office::upload::lane_records;
-use crate::store::audit_trail::audited_change;
-use crate::store::{Store, audit_trail};
+use crate::shared::Answer;
+use crate::store::Store;
+use crate::store::audit_trail::{self, audited_change};
 
 /// The reason that a manager's decision has no outcome.
 #[derive(Debug, thiserror::Error)]
@@ -190,10 +191,7 @@ impl Decisions {
     ///
     /// Those lanes may have spent balances that this lane does not know about. Until they return, everything
     /// that the store grants counts toward each lane's daily risk limit.
-    pub async fn continue_without_absent_lanes(
-        &self,
-        manager: &str,
-    ) -> Result<Vec<u32>, LaneProblem> {
+    pub async fn continue_without_absent_lanes(&self, manager: &str) -> Answer<Vec<u32>> {
         let core = &self.store.core;
         if let Some(fault) = &*core.fault.borrow() {
             return Err(LaneProblem::conflict(fault.localize(self.store.locale())));
@@ -265,7 +263,7 @@ impl Decisions {
         number: u64,
         decision: &str,
         accept_published: bool,
-    ) -> Result<(), LaneProblem> {
+    ) -> Answer<()> {
         const DECISION_CHARS_MAX: usize = 500;
         if catalog::contains_card_data(decision) {
             return self.store.refuse(Refusal::CardData);
@@ -320,7 +318,7 @@ impl Decisions {
     }
 
     /// Applies the head office records that were held back for a manager's decision on an exception.
-    async fn accept_published(&self, manager: &str, number: u64) -> Result<(), LaneProblem> {
+    async fn accept_published(&self, manager: &str, number: u64) -> Answer<()> {
         let (records, is_open) = self.store.view_tentative(|store| {
             Ok((
                 store.held_back_records(number)?,

@@ -15,7 +15,8 @@ use ledger::StoreView;
 use replica::LaneError;
 use tokio::sync::Mutex;
 
-use crate::access::{Answer, Caller};
+use crate::access::Caller;
+use crate::shared::Answer;
 use crate::store::{PAGE_SIZE, Store};
 
 /// The maximum number of items that one search returns.

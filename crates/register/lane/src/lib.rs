@@ -48,7 +48,7 @@ pub use access::forms::BrowserForm;
 pub use access::sessions::{
     AccessCall, AccessReply, OFFICE_SESSION_MS, OfficeUser, PairedDevice, PhoneAccessPlan,
 };
-pub use access::{Answer, Authorization, Caller, Origin};
+pub use access::{Authorization, Caller, Origin};
 pub use admin::ItemIndex;
 pub use backups::{
     BackupMedia, BackupRecords, add_backup_destination, back_up_stopped_lane, create_recovery_key,
@@ -76,6 +76,7 @@ pub use replica::{
     reset_for_rejoin, sign_before_rejoin,
 };
 pub use reports::{XReport, ZReport};
+pub use shared::Answer;
 pub use start::LaneDeps;
 pub use store::edits::EditError;
 pub use store::{Store, validation};

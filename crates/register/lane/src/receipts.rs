@@ -17,7 +17,8 @@ use peripherals::{
 };
 use sale::LiveQueries as _;
 
-use crate::access::{Answer, Caller};
+use crate::access::Caller;
+use crate::shared::Answer;
 use crate::store::Store;
 
 /// The job number of a test page. The print queue counts from 1.
@@ -91,10 +92,7 @@ impl request::receipts::Handler for Receipts {
 impl Receipts {
     /// Redirects this lane's queued jobs to the lane with the given number, or to the first lane that can
     /// print them.
-    pub async fn redirect_print_jobs(
-        &self,
-        to: Option<u32>,
-    ) -> Result<RedirectedJobs, LaneProblem> {
+    pub async fn redirect_print_jobs(&self, to: Option<u32>) -> Answer<RedirectedJobs> {
         let sent = self.peripherals.redirector.redirect_jobs(to).await;
         sent.map_err(|error| {
             let message = error.localize(self.store.locale());
@@ -239,7 +237,7 @@ impl Receipts {
         receipt: &str,
         to: &str,
         kind: PrintKind,
-    ) -> Result<String, LaneProblem> {
+    ) -> Answer<String> {
         if catalog::contains_card_data(to) {
             return self.store.refuse(model::Refusal::CardData);
         }
@@ -337,14 +335,14 @@ impl Receipts {
     }
 
     /// Prints a test page and waits for the result. The page is never queued.
-    pub async fn print_test_page(&self) -> Result<(), LaneProblem> {
+    pub async fn print_test_page(&self) -> Answer<()> {
         let view = self.store.current_view();
         let page = devices::test_page_document(&view.store_name, &view.lane_name, view.language);
         self.print_now(TEST_PAGE_JOB, page).await
     }
 
     /// Prints a document that must not reach the disk or another lane, and waits for the result.
-    pub(crate) async fn print_secret(&self, page: devices::Document) -> Result<(), LaneProblem> {
+    pub(crate) async fn print_secret(&self, page: devices::Document) -> Answer<()> {
         // The job number is unique, so that no later job resumes a partly printed secret.
         let mut random = [0; 8];
         self.store.core.random.fill(&mut random);
@@ -353,7 +351,7 @@ impl Receipts {
     }
 
     /// Prints a document without the print queue.
-    async fn print_now(&self, number: u64, page: devices::Document) -> Result<(), LaneProblem> {
+    async fn print_now(&self, number: u64, page: devices::Document) -> Answer<()> {
         let printer = self.store.register.sources.devices.printer.borrow().clone();
         let printer = printer.ok_or_else(|| {
             self.store

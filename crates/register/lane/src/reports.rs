@@ -15,6 +15,7 @@ use replica::LaneError;
 use sale::LiveQueries as _;
 
 use crate::checkout::Checkout;
+use crate::shared::Answer;
 use crate::store::Store;
 
 /// A search for a report reads at most `ENTRIES_MAX` journal entries, `PAGE_ENTRIES` at a time.
@@ -88,13 +89,13 @@ impl Reports {
     }
 
     /// Returns one of this lane's Z reports.
-    pub fn z_report(&self, number: u64) -> Result<ZReport, LaneProblem> {
+    pub fn z_report(&self, number: u64) -> Answer<ZReport> {
         let found = self.find_z_report(number)?;
         found.ok_or_else(|| LaneProblem::not_found(self.store.localize(i18n::missing::REPORT_Z)))
     }
 
     /// Lays out a Z report. Every document after the first is marked as a reprint.
-    pub fn z_report_document(&self, z: &ZReport) -> Result<Document, LaneProblem> {
+    pub fn z_report_document(&self, z: &ZReport) -> Answer<Document> {
         let settings = self.store.settings()?;
         let reprint = self.peripherals.reprint_log.record_z_report(z.number);
         let lane_name = &self.store.identity().lane_name;
@@ -156,11 +157,7 @@ impl Reports {
 
     /// Returns the store's report for `day`, which defaults to this lane's current business day. For a closed day,
     /// `reader` needs the permission for Z reports.
-    pub fn store_day(
-        &self,
-        reader: &Actor,
-        day: Option<BusinessDay>,
-    ) -> Result<StoreDay, LaneProblem> {
+    pub fn store_day(&self, reader: &Actor, day: Option<BusinessDay>) -> Answer<StoreDay> {
         let settings = self.store.settings()?;
         let day = day.unwrap_or_else(|| self.current_business_day(&settings));
         let found = self.store.query(|queries| {
@@ -180,7 +177,7 @@ impl Reports {
     }
 
     /// Lays out the store's report for printing.
-    pub fn store_day_document(&self, report: &StoreDay) -> Result<Document, LaneProblem> {
+    pub fn store_day_document(&self, report: &StoreDay) -> Answer<Document> {
         let settings = self.store.settings()?;
         let names = self.report_names(&report.sum);
         let now = self.store.view.borrow().now;

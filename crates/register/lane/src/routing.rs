@@ -5,7 +5,8 @@ use api::{LaneProblem, Query, QueryReply, Request, Sender};
 use futures::future::BoxFuture;
 
 use crate::Lane;
-use crate::access::{Answer, Caller, Origin};
+use crate::access::{Caller, Origin};
+use crate::shared::Answer;
 
 impl Lane {
     /// Answers a request if its sender may make it.

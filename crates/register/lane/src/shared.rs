@@ -110,3 +110,6 @@ pub(crate) fn next_entry(core: &Core) -> impl Future<Output = ()> + use<> {
         }
     }
 }
+
+/// The result of a request.
+pub type Answer<T> = Result<T, api::LaneProblem>;

@@ -16,8 +16,9 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use wire::HqStockRequest;
 
-use crate::access::{AccessControl, Answer, Caller};
+use crate::access::{AccessControl, Caller};
 use crate::head_office::stock::{refresh_stores, request};
+use crate::shared::Answer;
 use crate::store::Store;
 
 /// The maximum number of rows in a list.
@@ -184,13 +185,13 @@ impl Stock {
     fn read_stock<T>(
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
-    ) -> Result<T, LaneProblem> {
+    ) -> Answer<T> {
         self.store
             .query(|queries| read(&queries.store))
             .map_err(LaneProblem::internal)
     }
 
-    async fn low_stock(&self) -> Result<Vec<ListedStock>, LaneProblem> {
+    async fn low_stock(&self) -> Answer<Vec<ListedStock>> {
         let mut low = Vec::new();
         let mut after = None;
         loop {
@@ -215,11 +216,7 @@ impl Stock {
     }
 
     /// Lays out the delivery note of a transfer that has been shipped, and returns it with its title.
-    pub fn delivery_note(
-        &self,
-        reader: &Actor,
-        number: &str,
-    ) -> Result<(String, Document), LaneProblem> {
+    pub fn delivery_note(&self, reader: &Actor, number: &str) -> Answer<(String, Document)> {
         // The QR codes contain costs.
         self.store
             .check_permit(reader, Permit::Selling(Permission::TransferStock))?;

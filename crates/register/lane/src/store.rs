@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use admin::Actor;
-use api::{LaneProblem, LaneView};
+use api::LaneView;
 use catalog::{BookVersion, CustomerId, Employee, EmployeeId};
 use consensus::RaftStatus;
 use futures::future::BoxFuture;
@@ -30,7 +30,7 @@ use tokio::sync::{broadcast, watch};
 use crate::register::handle::RegisterHandle;
 use crate::register::needs::TENDER_WAIT_MAX;
 use crate::register::queries::LaneQueries;
-use crate::shared::Core;
+use crate::shared::{Answer, Core};
 use edits::EditError;
 use metrics::CommandMetrics;
 use prices::PriceQueries;
@@ -226,20 +226,18 @@ impl Store {
         chain.look_up(resource, TENDER_WAIT_MAX).await;
     }
 
-    pub(crate) fn employees(&self) -> Result<Vec<Employee>, LaneProblem> {
+    pub(crate) fn employees(&self) -> Answer<Vec<Employee>> {
         Ok(self.view_tentative(|store| store.employees())?)
     }
 
     /// Returns the employee with this id, even if they have left.
-    pub fn find_employee(&self, id: &EmployeeId) -> Result<Employee, LaneProblem> {
+    pub fn find_employee(&self, id: &EmployeeId) -> Answer<Employee> {
         let found = self.employees()?.into_iter().find(|one| one.id == *id);
         let employee = id.to_string();
         found.ok_or_else(|| self.refusal_problem(Refusal::UnknownEmployee { employee }))
     }
 
-    pub(crate) fn credentials(
-        &self,
-    ) -> Result<BTreeMap<CredentialHolder, Credential>, LaneProblem> {
+    pub(crate) fn credentials(&self) -> Answer<BTreeMap<CredentialHolder, Credential>> {
         Ok(self.view_tentative(|store| store.credentials())?)
     }
 
@@ -248,7 +246,7 @@ impl Store {
         manager: EmployeeId,
         holder: CredentialHolder,
         credential: Option<Credential>,
-    ) -> Result<(), LaneProblem> {
+    ) -> Answer<()> {
         let edit = Edit {
             credentials: vec![(holder, credential)],
             ..Edit::new(manager.0, Vec::new())
@@ -258,17 +256,12 @@ impl Store {
     }
 
     /// Appends an entry to the audit trail.
-    pub(crate) async fn audit(&self, by: &str, action: AuditAction) -> Result<(), LaneProblem> {
+    pub(crate) async fn audit(&self, by: &str, action: AuditAction) -> Answer<()> {
         let written = self.register.append_audit(by, action).await;
         written.map(drop).map_err(|error| self.try_later(error))
     }
 
-    pub(crate) async fn journal_change(
-        &self,
-        by: &str,
-        what: &str,
-        after: &str,
-    ) -> Result<(), LaneProblem> {
+    pub(crate) async fn journal_change(&self, by: &str, what: &str, after: &str) -> Answer<()> {
         let action = AuditAction::Changed(vec![audit_trail::audited_change(
             what.to_owned(),
             None,
@@ -299,7 +292,7 @@ impl Store {
         &self,
         viewer: &Actor,
         customers: Vec<CustomerId>,
-    ) -> Result<(), LaneProblem> {
+    ) -> Answer<()> {
         // Do not journal unknown customer numbers, because they may come from a swiped payment card.
         let mut known = Vec::new();
         for number in customers {

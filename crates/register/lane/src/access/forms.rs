@@ -12,8 +12,9 @@ use replica::LaneError;
 use serde::{Deserialize, Serialize};
 use tokio::sync::MutexGuard;
 
+use super::AccessControl;
 use super::sessions::OfficeUser;
-use super::{AccessControl, Answer};
+use crate::shared::Answer;
 use crate::store::edits::wait_until_applied;
 
 /// The session and the form that a browser's query comes from.
@@ -65,7 +66,7 @@ impl OfficeCaller {
 
 impl AccessControl {
     /// Checks that a browser's session is valid and has a permit.
-    pub fn require_session(&self, token: String, permit: admin::Permit) -> Result<(), LaneProblem> {
+    pub fn require_session(&self, token: String, permit: admin::Permit) -> Answer<()> {
         let caller = self.office_caller(BrowserForm {
             token,
             ..BrowserForm::default()
@@ -73,7 +74,7 @@ impl AccessControl {
         self.store.check_permit(&caller.actor, permit)
     }
 
-    pub(crate) fn office_caller(&self, form: BrowserForm) -> Result<OfficeCaller, LaneProblem> {
+    pub(crate) fn office_caller(&self, form: BrowserForm) -> Answer<OfficeCaller> {
         let OfficeUser { id, name, role } = self.signed_in_user(&form.token)?;
 
         // The browser chooses the id. Letters cannot be mistaken for a card number.

@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 use super::forms::OfficeCaller;
 use super::{AccessControl, NO_MANAGER_AUTHOR, any_manager};
 use crate::guesses::GuessLimit;
-use crate::shared::Core;
+use crate::shared::{Answer, Core};
 use crate::store::audit_trail;
 use codes::{CodeAnswer, Codes, Progress};
 
@@ -193,7 +193,7 @@ impl AccessControl {
     }
 
     /// Returns the employee who has this session token, unless the session has ended or they have left.
-    pub fn office_user(&self, token: &str) -> Result<Option<OfficeUser>, LaneProblem> {
+    pub fn office_user(&self, token: &str) -> Answer<Option<OfficeUser>> {
         let employee = match self.kiosk_with(token) {
             Some(kiosk) => {
                 let current = self.store.find_employee(&kiosk.employee.id)?;
@@ -204,12 +204,12 @@ impl AccessControl {
         employee.map_or(Ok(None), |id| self.active_user(&id))
     }
 
-    pub(super) fn signed_in_user(&self, token: &str) -> Result<OfficeUser, LaneProblem> {
+    pub(super) fn signed_in_user(&self, token: &str) -> Answer<OfficeUser> {
         let user = self.office_user(token)?;
         user.ok_or_else(|| self.store.refusal_problem(Refusal::NotSignedIn))
     }
 
-    fn active_user(&self, id: &EmployeeId) -> Result<Option<OfficeUser>, LaneProblem> {
+    fn active_user(&self, id: &EmployeeId) -> Answer<Option<OfficeUser>> {
         let found = self.store.view_tentative(|store| {
             // As with the command line, whoever has the machine manages a store that has no manager yet.
             if id.0 == NO_MANAGER_AUTHOR && !any_manager(store)? {
@@ -233,7 +233,7 @@ impl AccessControl {
         }
     }
 
-    fn session_with(&self, token: &str) -> Result<Option<BrowserSession>, LaneProblem> {
+    fn session_with(&self, token: &str) -> Answer<Option<BrowserSession>> {
         let holder = self
             .store
             .view_tentative(|store| store.credential_holder(token))?;
@@ -254,11 +254,7 @@ impl AccessControl {
             .filter(|kiosk| kiosk.is_redeemed && kiosk.secret == hash)
     }
 
-    async fn open_session(
-        &self,
-        employee: EmployeeId,
-        device: String,
-    ) -> Result<String, LaneProblem> {
+    async fn open_session(&self, employee: EmployeeId, device: String) -> Answer<String> {
         let session = CredentialHolder::Browser(BrowserSession {
             expires_ms: self.store.core.clock.wall_ms() + OFFICE_SESSION_MS,
             id: self.store.core.random.next_u64() as u32,
@@ -274,7 +270,7 @@ impl AccessControl {
     }
 
     /// Answers the back office process.
-    pub async fn office_access(&self, call: AccessCall) -> Result<AccessReply, LaneProblem> {
+    pub async fn office_access(&self, call: AccessCall) -> Answer<AccessReply> {
         match call {
             AccessCall::Listening {
                 local_url,
@@ -320,12 +316,7 @@ impl AccessControl {
         Ok(AccessReply::Done)
     }
 
-    async fn pair(
-        &self,
-        secret: &str,
-        device: String,
-        address: String,
-    ) -> Result<AccessReply, LaneProblem> {
+    async fn pair(&self, secret: &str, device: String, address: String) -> Answer<AccessReply> {
         let request = BrowserRequest::Pairing {
             device: device.clone(),
             address,
@@ -339,7 +330,7 @@ impl AccessControl {
         })
     }
 
-    fn redeem_link(&self, mut token: String) -> Result<AccessReply, LaneProblem> {
+    fn redeem_link(&self, mut token: String) -> Answer<AccessReply> {
         if let Some(kiosk) = &mut self.access_state().kiosk
             && kiosk.secret == blake3::hash(token.as_bytes())
         {
@@ -355,7 +346,7 @@ impl AccessControl {
     }
 
     /// Lists a user's own sessions, or everyone's for a manager, newest first.
-    fn paired_devices(&self, token: &str) -> Result<Vec<PairedDevice>, LaneProblem> {
+    fn paired_devices(&self, token: &str) -> Answer<Vec<PairedDevice>> {
         let user = self.signed_in_user(token)?;
         let current = self.session_with(token)?;
         let holders = self.store.credentials()?.into_keys().rev();
@@ -377,7 +368,7 @@ impl AccessControl {
     }
 
     /// Revokes the session with this id, or the token's own session.
-    async fn end_session(&self, token: &str, id: Option<u32>) -> Result<(), LaneProblem> {
+    async fn end_session(&self, token: &str, id: Option<u32>) -> Answer<()> {
         let user = self.signed_in_user(token)?;
         for device in self.paired_devices(token)? {
             if id.map_or(device.is_current, |id| id == device.session.id) {
@@ -420,7 +411,7 @@ impl AccessControl {
         caller: &OfficeCaller,
         summary: &str,
         content: &impl Serialize,
-    ) -> Result<Option<Pin>, LaneProblem> {
+    ) -> Answer<Option<Pin>> {
         if self.kiosk_with(&caller.token).is_some() {
             self.store.check_permit(&caller.actor, Permit::Manage)?;
             if caller.asks_pin {
@@ -450,7 +441,7 @@ impl AccessControl {
         &self,
         caller: &OfficeCaller,
         records: &[Record],
-    ) -> Result<(), LaneProblem> {
+    ) -> Answer<()> {
         let lines = self
             .store
             .view_tentative(|store| sensitive_changes(records, store))?;

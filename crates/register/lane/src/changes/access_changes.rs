@@ -7,7 +7,7 @@ use ledger::{AccessChange, AccessGrant, AuditAction, LaneId};
 use model::Register;
 
 use super::Changes;
-use crate::access::Answer;
+use crate::shared::Answer;
 
 /// Counts the changes that the manager at this register has not read.
 pub(crate) fn count_unread(changes: &[AccessChange], register: &Register, here: LaneId) -> u64 {

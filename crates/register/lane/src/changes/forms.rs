@@ -7,8 +7,8 @@ use catalog::EmployeeId;
 use ledger::{Credential, CredentialHolder, Edit, Revision};
 
 use super::Changes;
-use crate::access::Answer;
 use crate::access::forms::OfficeCaller;
+use crate::shared::Answer;
 use crate::store::validation;
 
 /// Formats the id of a change set for [`api::request::Undo`].
@@ -149,7 +149,7 @@ impl Changes {
     }
 
     /// Returns the state of the change that a form made, or `None` if it has not made one.
-    fn change_progress(&self, form: &str) -> Result<Option<ChangeProgress>, LaneProblem> {
+    fn change_progress(&self, form: &str) -> Answer<Option<ChangeProgress>> {
         let committed = self
             .store
             .view_committed(|store| store.change_set_of_form(form))?;

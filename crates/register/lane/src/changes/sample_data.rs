@@ -13,8 +13,8 @@ use ledger::{Edit, StoreView, TableError};
 use model::{CustomerEvent, Event};
 
 use super::Changes;
-use crate::access::Answer;
 use crate::register::handle::event_fact;
+use crate::shared::Answer;
 use crate::store::PAGE_SIZE;
 use crate::store::sample_marker::{MARKER, is_sample};
 

@@ -12,8 +12,9 @@ use ledger::{Credential, CredentialHolder, Edit};
 use model::{Pin, Refusal};
 
 use super::Changes;
-use crate::access::{Answer, Caller};
+use crate::access::Caller;
 use crate::register::inputs::Input;
+use crate::shared::Answer;
 
 impl request::staff::Handler for Changes {
     type Caller = Caller;
@@ -114,14 +115,14 @@ impl request::staff::Handler for Changes {
 }
 
 impl Changes {
-    pub(crate) fn hash_new_pin(&self, pin: &Pin) -> Result<String, LaneProblem> {
+    pub(crate) fn hash_new_pin(&self, pin: &Pin) -> Answer<String> {
         pin.check_new()
             .map_err(|why| self.store.refusal_problem(why))?;
         Ok((self.pin_hasher)(pin, self.store.core.random.as_ref()))
     }
 
     /// Returns the name of a current employee, and a badge for them that is not valid yet.
-    pub(crate) fn new_badge(&self, id: &EmployeeId) -> Result<(String, Pin), LaneProblem> {
+    pub(crate) fn new_badge(&self, id: &EmployeeId) -> Answer<(String, Pin)> {
         let holder = self.store.find_employee(id)?;
         if holder.left {
             let employee = id.to_string();

@@ -30,11 +30,11 @@ use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
 
 use super::Checkout;
-use crate::access::{Answer, Caller};
+use crate::access::Caller;
 use crate::guesses;
 use crate::register::handle::RegisterHandle;
 use crate::register::inputs::{ApprovedBy, Input};
-use crate::shared::Core;
+use crate::shared::{Answer, Core};
 
 /// How long a request stays open before the cashier must ask again.
 const REQUEST_TTL: Duration = Duration::from_secs(120);
@@ -427,12 +427,7 @@ impl Checkout {
     }
 
     /// Sends an approver's answer to the requesting lane, and waits for that lane to act on it.
-    async fn send_answer(
-        &self,
-        peer: &PeerId,
-        lane: String,
-        request: LaneRequest,
-    ) -> Result<(), LaneProblem> {
+    async fn send_answer(&self, peer: &PeerId, lane: String, request: LaneRequest) -> Answer<()> {
         let rpc = &self.store.core.rpc;
         let answer = rpc.call(peer, StreamClass::Control, request, EXECUTE_TIMEOUT);
         match answer.await {

@@ -8,9 +8,10 @@ use model::{CustomerCommand, Refusal};
 use sale::OfficeClerk;
 
 use super::Customers;
+use crate::access::Caller;
 use crate::access::forms::OfficeCaller;
-use crate::access::{Answer, Caller};
 use crate::register::handle::event_fact;
+use crate::shared::Answer;
 
 /// The reason that is journaled for a merge or an erasure. Free text could hold personal details.
 const REASON: &str = "back office";
@@ -54,11 +55,7 @@ impl request::directory::Handler for Customers {
 }
 
 /// Writes a change's details to the directory, and its event to the journal.
-async fn change(
-    desk: &Customers,
-    caller: &OfficeCaller,
-    command: &CustomerCommand,
-) -> Result<(), LaneProblem> {
+async fn change(desk: &Customers, caller: &OfficeCaller, command: &CustomerCommand) -> Answer<()> {
     let decided = desk.store.with_context(|_, context| {
         OfficeClerk::new(&caller.employee, context).change_customer(command)
     })?;

@@ -12,7 +12,8 @@ use money::Money;
 use replica::{LaneError, TentativeReader};
 
 use super::Customers;
-use crate::access::{Answer, Caller};
+use crate::access::Caller;
+use crate::shared::Answer;
 use crate::store::PAGE_SIZE;
 
 /// The maximum number of customers that one search returns.
@@ -118,7 +119,7 @@ impl Customers {
         customer: &CustomerId,
         after: Option<&str>,
         limit: Option<usize>,
-    ) -> Result<Vec<PurchaseSummary>, LaneProblem> {
+    ) -> Answer<Vec<PurchaseSummary>> {
         self.store
             .audit_customer_views(viewer, vec![customer.clone()])
             .await?;
@@ -140,7 +141,7 @@ impl Customers {
         &self,
         viewer: &Actor,
         number: &CustomerId,
-    ) -> Result<Vec<PurchaseSummary>, LaneProblem> {
+    ) -> Answer<Vec<PurchaseSummary>> {
         let customer = self.customer_profile(viewer, number).await?.found.customer;
         let fetched = self.store.core.purchases_elsewhere(&customer).await;
         fetched.map_err(|error| self.store.try_later(error))
@@ -151,7 +152,7 @@ impl Customers {
         &self,
         viewer: &Actor,
         number: &CustomerId,
-    ) -> Result<CustomerProfile, LaneProblem> {
+    ) -> Answer<CustomerProfile> {
         self.store
             .audit_customer_views(viewer, vec![number.clone()])
             .await?;

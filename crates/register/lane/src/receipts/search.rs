@@ -10,7 +10,7 @@ use ledger::{StoreView, TableError};
 use model::{Receipt, SearchWord};
 
 use super::Receipts;
-use crate::access::Answer;
+use crate::shared::Answer;
 
 /// The maximum number of receipts in one reply.
 const MATCHES_MAX: usize = 30;

@@ -10,6 +10,7 @@ use peripherals::{CardTerminal, ReceiptPrinter};
 use tokio::sync::watch;
 
 use super::needs::Scale;
+use crate::shared::Answer;
 
 pub struct AttachedDevices {
     pub printer: watch::Sender<Option<Arc<dyn ReceiptPrinter>>>,
@@ -25,7 +26,7 @@ impl AttachedDevices {
         terminal: Option<Arc<dyn CardTerminal>>,
         register: &Register,
         language: Language,
-    ) -> Result<(), LaneProblem> {
+    ) -> Answer<()> {
         let mut tenders = register.cart.iter().flat_map(|cart| &cart.tenders);
         let has_card = tenders.any(|tender| tender.card().is_some());
         if register.cards.in_flight.is_some() || has_card {

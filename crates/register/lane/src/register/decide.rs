@@ -18,7 +18,7 @@ use super::freshness::Freshness;
 use super::handle::{CATCH_UP_INTERVAL, RegisterRequest};
 use super::queries::LaneQueries;
 use super::{CartPricing, RegisterDeps, RegisterTask};
-use crate::shared::Core;
+use crate::shared::{Answer, Core};
 
 /// The store's state, settings and current time, captured once for a group of commands.
 pub struct StoreSnapshot<'a> {
@@ -138,7 +138,7 @@ impl RegisterTask {
             lookups,
             wait_budget,
         }: &RegisterRequest,
-    ) -> Result<DecideOutcome, LaneProblem> {
+    ) -> Answer<DecideOutcome> {
         let parts = &self.parts;
         let register = &self.current.register;
         let StoreSnapshot {

@@ -10,7 +10,8 @@ use peripherals::LaneDayData;
 use sale::{LiveQueries, StoreQueries};
 
 use super::Reports;
-use crate::access::{Answer, Caller};
+use crate::access::Caller;
+use crate::shared::Answer;
 
 /// The maximum number of suspended sales listed at the end of day.
 const SUSPENDED_MAX: usize = 100;

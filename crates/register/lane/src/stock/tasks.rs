@@ -16,6 +16,7 @@ use sale::{Context, OfficeClerk};
 use super::Stock;
 use crate::access::forms::{OfficeCaller, forbidden};
 use crate::register::handle::event_fact;
+use crate::shared::Answer;
 use crate::store::Store;
 
 /// The maximum number of rows that are read or written at once, so that a scan never waits long.
@@ -28,7 +29,7 @@ struct StockDesk<'a> {
     now: LocalTime,
 }
 
-type TaskResult = Result<StockTaskReply, LaneProblem>;
+type TaskResult = Answer<StockTaskReply>;
 
 pub(super) async fn perform(
     stock: &Stock,
@@ -97,12 +98,12 @@ impl StockDesk<'_> {
         }
     }
 
-    fn require(&self, permission: Permission) -> Result<(), LaneProblem> {
+    fn require(&self, permission: Permission) -> Answer<()> {
         self.store
             .check_permit(&self.caller.actor, Permit::Selling(permission))
     }
 
-    fn refuse_card_data(&self, text: &str) -> Result<(), LaneProblem> {
+    fn refuse_card_data(&self, text: &str) -> Answer<()> {
         if catalog::contains_card_data(text) {
             return self.store.refuse(Refusal::CardData);
         }
@@ -112,7 +113,7 @@ impl StockDesk<'_> {
     fn decide(
         &self,
         decide: impl FnOnce(&OfficeClerk<'_>) -> Result<Vec<Event>, Refusal>,
-    ) -> Result<Vec<Event>, LaneProblem> {
+    ) -> Answer<Vec<Event>> {
         Ok(self.store.try_with_context(|context| {
             // All events of a task have the same time, by which an undo recognizes them.
             let context = Context {
@@ -123,11 +124,7 @@ impl StockDesk<'_> {
         })?)
     }
 
-    fn movement(
-        &self,
-        operation: &StockOperation,
-        line: &StockTaskLine,
-    ) -> Result<Vec<Event>, LaneProblem> {
+    fn movement(&self, operation: &StockOperation, line: &StockTaskLine) -> Answer<Vec<Event>> {
         self.require(operation.permission())?;
         if let StockOperation::Adjust { reason: text }
         | StockOperation::Receive {
@@ -140,13 +137,13 @@ impl StockDesk<'_> {
         self.decide(|clerk| clerk.move_stock(operation, &entered(line), cost.as_deref()))
     }
 
-    async fn append(&self, facts: Vec<Fact>) -> Result<Seq, LaneProblem> {
+    async fn append(&self, facts: Vec<Fact>) -> Answer<Seq> {
         let written = self.store.register.append_facts(facts);
         written.await.map_err(|error| self.store.try_later(error))
     }
 
     /// Journals the form's marker and the facts atomically. Returns the task that undoes their movements.
-    async fn write(&self, mut facts: Vec<Fact>) -> Result<StockTask, LaneProblem> {
+    async fn write(&self, mut facts: Vec<Fact>) -> Answer<StockTask> {
         let count = facts.len() as Seq;
         facts.insert(0, self.caller.form_fact());
         let lane = self.store.identity().lane;
@@ -165,7 +162,7 @@ impl StockDesk<'_> {
         lane: LaneId,
         first: Seq,
         last: Seq,
-    ) -> Result<Vec<(Seq, u64, StockEvent)>, LaneProblem> {
+    ) -> Answer<Vec<(Seq, u64, StockEvent)>> {
         let mut events = Vec::<(Seq, u64, StockEvent)>::new();
         let mut next = first;
 
@@ -215,11 +212,7 @@ impl StockDesk<'_> {
     }
 
     /// Returns an event as it has to be undone, or `None` if a later count has already made up for it.
-    fn undoable(
-        &self,
-        mut written_ms: u64,
-        mut event: StockEvent,
-    ) -> Result<Option<StockEvent>, LaneProblem> {
+    fn undoable(&self, mut written_ms: u64, mut event: StockEvent) -> Answer<Option<StockEvent>> {
         let (item, lot) = match &mut event {
             StockEvent::StockMoved {
                 item,

@@ -10,6 +10,7 @@ use sale::{Context, Reservations, explain_promotions, price_check};
 
 use super::Store;
 use crate::register::books::BookCache;
+use crate::shared::Answer;
 
 /// The caches used by price checks. The register has separate caches, so price checks never block it.
 #[derive(Default)]
@@ -17,7 +18,7 @@ pub struct PriceQueries(Mutex<(BookCache, StoreTime)>);
 
 impl Store {
     /// Returns the current unit price of the item with this code, or the reason it cannot be sold.
-    pub fn check_price(&self, code: &str) -> Result<PriceCheck, LaneProblem> {
+    pub fn check_price(&self, code: &str) -> Answer<PriceCheck> {
         self.with_context(|register, context| {
             price_check(register.active_register(), code, context)
         })?
@@ -61,7 +62,7 @@ impl Store {
 
     /// Explains why each promotion was or was not applied to the open sale. Only promotions that match the
     /// sale's lines are included.
-    pub fn explain_promotions(&self) -> Result<Vec<PromotionVerdict>, LaneProblem> {
+    pub fn explain_promotions(&self) -> Answer<Vec<PromotionVerdict>> {
         let state = self.register.state.borrow().clone();
         let Some(cart) = &state.register.active_register().cart else {
             return self.refuse(Refusal::NoSale);
@@ -102,7 +103,7 @@ impl Store {
     pub(crate) fn try_with_context<T>(
         &self,
         compute: impl FnOnce(&Context<'_>) -> Result<T, Refusal>,
-    ) -> Result<T, LaneProblem> {
+    ) -> Answer<T> {
         let result = self.with_context(|_, ctx| compute(ctx))?;
         result.map_err(|refusal| self.refusal_problem(refusal))
     }

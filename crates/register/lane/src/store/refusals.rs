@@ -8,6 +8,7 @@ use model::Refusal;
 use peripherals::PrintRequestError;
 
 use super::Store;
+use crate::shared::Answer;
 
 impl Store {
     pub fn locale(&self) -> catalog::Locale {
@@ -18,7 +19,7 @@ impl Store {
         LaneProblem::from_refusal(refusal, self.locale())
     }
 
-    pub(crate) fn refuse<T>(&self, refusal: Refusal) -> Result<T, LaneProblem> {
+    pub(crate) fn refuse<T>(&self, refusal: Refusal) -> Answer<T> {
         Err(self.refusal_problem(refusal))
     }
 
@@ -51,7 +52,7 @@ impl Store {
         }
     }
 
-    pub(crate) fn check_permit(&self, actor: &Actor, permit: Permit) -> Result<(), LaneProblem> {
+    pub(crate) fn check_permit(&self, actor: &Actor, permit: Permit) -> Answer<()> {
         actor
             .require(permit)
             .map_err(|refusal| self.admin_problem(refusal))
@@ -76,7 +77,7 @@ impl Store {
     /// # Errors
     ///
     /// If this lane may be behind, returns the answer to give instead, and counts it as an outage refusal.
-    pub fn confirm_missing(&self, not_found: &Refusal) -> Result<(), LaneProblem> {
+    pub fn confirm_missing(&self, not_found: &Refusal) -> Answer<()> {
         let Some(refusal) = self.query(|queries| Ok(queries.doubt(not_found)))? else {
             return Ok(());
         };

@@ -11,10 +11,9 @@ use catalog::EmployeeId;
 use ledger::{Credential, CredentialHolder, DepartureReason};
 use serde::{Deserialize, Serialize};
 
-use super::peers;
-use super::peers::{PeerCall, PeerReply};
+use super::peers::{self, PeerCall, PeerReply};
 use crate::access::AccessControl;
-use crate::shared::Core;
+use crate::shared::{Answer, Core};
 
 /// How long turning phone access on waits for an address to report.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(4);
@@ -43,7 +42,7 @@ fn credential(secret: &str) -> Credential {
 }
 
 impl AccessControl {
-    pub(super) fn office_status(&self) -> Result<BackOfficeStatus, LaneProblem> {
+    pub(super) fn office_status(&self) -> Answer<BackOfficeStatus> {
         let has_phone_access = self
             .store
             .credentials()?
@@ -60,11 +59,7 @@ impl AccessControl {
         })
     }
 
-    pub(super) async fn set_phone_access(
-        &self,
-        by: EmployeeId,
-        is_on: bool,
-    ) -> Result<(), LaneProblem> {
+    pub(super) async fn set_phone_access(&self, by: EmployeeId, is_on: bool) -> Answer<()> {
         let credential = is_on.then(|| credential(""));
         self.store
             .set_credential(by, CredentialHolder::PhoneAccess, credential)
@@ -79,7 +74,7 @@ impl AccessControl {
         Ok(())
     }
 
-    pub(super) async fn phone_access_plan(&self) -> Result<Option<PhoneAccessPlan>, LaneProblem> {
+    pub(super) async fn phone_access_plan(&self) -> Answer<Option<PhoneAccessPlan>> {
         let all = self.store.credentials()?;
         if !all.contains_key(&CredentialHolder::PhoneAccess)
             || self.store.core.fault.borrow().is_some()
@@ -106,10 +101,7 @@ impl AccessControl {
         }))
     }
 
-    async fn fetch_certificates(
-        &self,
-        expected: &Credential,
-    ) -> Result<Option<String>, LaneProblem> {
+    async fn fetch_certificates(&self, expected: &Credential) -> Answer<Option<String>> {
         let core = &self.store.core;
         if let Some(own) = stored(core).filter(|own| credential(own) == *expected) {
             return Ok(Some(own));
@@ -125,13 +117,13 @@ impl AccessControl {
         Ok(None)
     }
 
-    fn store_certificates(&self, text: &str) -> Result<(), LaneProblem> {
+    fn store_certificates(&self, text: &str) -> Answer<()> {
         let disk = &self.store.core.disk;
         storage::write_checked(disk.as_ref(), CERTIFICATES_FILE, text.as_bytes())
             .map_err(LaneProblem::internal)
     }
 
-    pub(super) async fn replace_certificates(&self, text: &str) -> Result<(), LaneProblem> {
+    pub(super) async fn replace_certificates(&self, text: &str) -> Answer<()> {
         self.store_certificates(text)?;
         let holder = CredentialHolder::OfficeCertificates;
         self.store

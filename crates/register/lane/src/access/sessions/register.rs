@@ -7,9 +7,10 @@ use api::{BackOfficeReply, BackOfficeRequest, BrowserRequest, LaneProblem, reque
 use model::{Pin, Refusal};
 
 use super::codes::CodeAnswer;
-use super::peers::{PeerCall, PeerReply};
-use super::{Kiosk, OfficeUser, peers};
-use crate::access::{AccessControl, Answer, Caller};
+use super::peers::{self, PeerCall, PeerReply};
+use super::{Kiosk, OfficeUser};
+use crate::access::{AccessControl, Caller};
+use crate::shared::Answer;
 
 /// How long a link waits for the back office process to start.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
@@ -86,7 +87,7 @@ impl request::sessions::Handler for AccessControl {
 }
 
 impl AccessControl {
-    fn present_user(&self, author: &str) -> Result<OfficeUser, LaneProblem> {
+    fn present_user(&self, author: &str) -> Answer<OfficeUser> {
         let user = self.active_user(&author.into())?;
         user.ok_or_else(|| self.store.refusal_problem(Refusal::NotSignedIn))
     }
@@ -96,7 +97,7 @@ impl AccessControl {
         actor: &Actor,
         code: &str,
         answer: Option<CodeAnswer>,
-    ) -> Result<BackOfficeReply, LaneProblem> {
+    ) -> Answer<BackOfficeReply> {
         let core = &self.store.core;
         let refused = |refusal| self.store.refusal_problem(refusal);
 

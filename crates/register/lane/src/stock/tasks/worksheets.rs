@@ -13,6 +13,7 @@ use model::{
 
 use super::{BATCH_BYTES, BATCH_ROWS, StockDesk, TaskResult, entered};
 use crate::register::handle::event_fact;
+use crate::shared::Answer;
 
 /// The maximum number of lots of one item that a count sets to zero.
 const LOTS_MAX: usize = 1000;
@@ -39,7 +40,7 @@ fn task_line(line: WorksheetLine) -> StockTaskLine {
 
 impl StockDesk<'_> {
     /// Returns a worksheet if it is in this state. Fails if the caller may not work on it.
-    fn sheet(&self, id: &str, state: WorksheetState) -> Result<Option<Worksheet>, LaneProblem> {
+    fn sheet(&self, id: &str, state: WorksheetState) -> Answer<Option<Worksheet>> {
         let sheet = self.store.view_tentative(|store| store.worksheet(id))?;
         if let Some(sheet) = &sheet {
             self.require(sheet.kind.permission())?;
@@ -68,7 +69,7 @@ impl StockDesk<'_> {
         &self,
         action: &StockTransferAction,
         lines: &[StockTaskLine],
-    ) -> Result<Vec<Event>, LaneProblem> {
+    ) -> Answer<Vec<Event>> {
         // Tasks run one at a time and each extends the journal, so no two transfers get the same number.
         let serial = self.store.core.own_head().next_seq;
         let lines = Vec::from_iter(lines.iter().map(entered));
@@ -262,7 +263,7 @@ impl StockDesk<'_> {
     }
 
     /// If an entry posted a delivery, returns the fact that reopens its worksheet for corrections.
-    pub(super) fn reopen(&self, lane: LaneId, seq: Seq) -> Result<Option<Fact>, LaneProblem> {
+    pub(super) fn reopen(&self, lane: LaneId, seq: Seq) -> Answer<Option<Fact>> {
         let page = self.store.journal().read(lane, seq, 1, BATCH_BYTES);
         let page = page.map_err(LaneProblem::internal)?;
         let Some(entry) = page.first() else {
@@ -288,7 +289,7 @@ impl StockDesk<'_> {
         &self,
         sheet: &Worksheet,
         counted: &[WorksheetLine],
-    ) -> Result<Vec<WorksheetLine>, LaneProblem> {
+    ) -> Answer<Vec<WorksheetLine>> {
         let counted =
             BTreeSet::from_iter(counted.iter().map(|line| (&line.item, line.lot.as_deref())));
 
