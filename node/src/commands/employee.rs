@@ -9,8 +9,7 @@ use lane_http::LaneClient;
 use serde_json::json;
 
 use super::access::into_user_error;
-use super::pin;
-use super::pin::PinArg;
+use super::pin::{self, PinArg};
 use crate::report::Report;
 
 #[derive(Args)]

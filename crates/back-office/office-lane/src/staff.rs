@@ -6,8 +6,7 @@ use admin::{AdminCommand, AdminRequest};
 use api::{EmployeeEdit, request};
 use catalog::EmployeeId;
 use ledger::CredentialHolder;
-use office::pages::staff;
-use office::pages::staff::StaffHost;
+use office::pages::staff::{self, StaffHost};
 use office::{Cx, OfficeResult, PageResult, PageRoute, Permit, SavedChange, t};
 
 use crate::{LaneOffice, lane_office};

@@ -33,14 +33,14 @@ use api::{
     CommandOutput, CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneStatus, LaneView,
     request,
 };
+use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::extract::rejection::JsonRejection;
 use axum::extract::{FromRequest, Path, Query, Request, State};
 use axum::http::{StatusCode, header};
-use axum::middleware::Next;
+use axum::middleware::{self, Next};
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
-use axum::{Router, middleware};
 use catalog::{ImportKind, Item, Permission};
 use futures::StreamExt;
 use futures::future::BoxFuture;
@@ -57,8 +57,7 @@ use tokio::net::TcpListener;
 use tokio_stream::wrappers::{BroadcastStream, ReceiverStream, WatchStream};
 
 use crate::client::{ImportLine, Invitation};
-use crate::import;
-use crate::import::{ImportError, ImportReport, ImportSource};
+use crate::import::{self, ImportError, ImportReport, ImportSource};
 use access::Author;
 use routing::{Requests, Route};
 

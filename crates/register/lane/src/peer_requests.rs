@@ -10,8 +10,7 @@ use peripherals::PrintHandle;
 use providers::PeerId;
 use wire::{LaneRequest, LaneResponse};
 
-use crate::access::sessions;
-use crate::access::sessions::OfficeAccess;
+use crate::access::sessions::{self, OfficeAccess};
 use crate::backups::BackupService;
 use crate::checkout::approvals::Approvals;
 use crate::customers::gossip;

@@ -7,22 +7,21 @@ use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::time::{Duration, SystemTime};
 
 use api::link::{HEARTBEAT_INTERVAL, LinkKey};
-use api::request::Routed;
+use api::request::{self, Routed};
 use api::{
     CommandResult, DeviceReply, DeviceRequest, LaneProblem, NewOwner, NewStore, Query, QueryReply,
-    RequestId, RestoreProgress, SetupFault, Update, WindowRequest, request,
+    RequestId, RestoreProgress, SetupFault, Update, WindowRequest,
 };
 use catalog::{Language, Locale};
 use lane::{Answer, Caller, Lane, Origin};
 use model::{CardEvent, Event, SaleEvent, TrainingEvent};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::mpsc::{OwnedPermit, Receiver, Sender};
-use tokio::sync::{Mutex, Notify, SetOnce, mpsc, watch};
+use tokio::sync::mpsc::{self, OwnedPermit, Receiver, Sender};
+use tokio::sync::{Mutex, Notify, SetOnce, watch};
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::{LaneArgs, first_run, start_fault};
-use crate::commands::window::link;
-use crate::commands::window::link::{LinkReader, LinkWriter};
+use crate::commands::window::link::{self, LinkReader, LinkWriter};
 use crate::production::RunningLane;
 
 /// The pause after a failure to accept a connection.
