@@ -2,7 +2,7 @@
 
 use ledger::{StoreBooks, StoreLiabilities};
 use model::BusinessDay;
-use office::pages::accounting::AccountingHost;
+use office::host::AccountingHost;
 use office::{Cx, OfficeResult};
 use reports::RowRange;
 

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use hq::{AlertCause, Completeness, ScopeStore};
 use itertools::Itertools;
 use money::Money;
-use office::pages::attention::{AttentionHost, AttentionItem};
+use office::host::AttentionHost;
+use office::pages::attention::AttentionItem;
 use office::{Cx, Icon, OfficeError, OfficeResult, SavedChange, t};
 use reports::{ReportFilter, ReportScope, SalesGroup};
 

@@ -8,7 +8,8 @@ use itertools::Itertools;
 use ledger::CustomerRecord;
 use model::{Account, BearerCode};
 use money::Money;
-use office::pages::customers::{CustomerFile, CustomerHost};
+use office::host::CustomerHost;
+use office::pages::customers::CustomerFile;
 use office::{Cx, OfficeResult};
 use reports::ReportScope;
 
@@ -32,6 +33,7 @@ fn audit_access(cx: &Cx, action: &'static str, detail: String) -> OfficeResult<(
 impl CustomerHost for ChainOffice {
     fn customer_records(
         &self,
+        _: &Cx,
         after: Option<&CustomerId>,
         limit: usize,
     ) -> OfficeResult<Vec<CustomerRecord>> {

@@ -1,12 +1,17 @@
 //! The state of a store's lanes, according to its latest heartbeat.
 
-use office::pages::lanes::{LaneOverview, LanesHost};
+use office::host::LanesHost;
+use office::pages::lanes::LaneOverview;
 use office::{Cx, OfficeResult};
 use reports::ReportScope;
 
 use crate::{ChainOffice, now_ms, wait};
 
 impl LanesHost for ChainOffice {
+    fn backups(&self, _: &Cx) -> OfficeResult<Option<api::BackupStatus>> {
+        Ok(None)
+    }
+
     fn lanes(&self, cx: &Cx) -> OfficeResult<Vec<LaneOverview>> {
         let ReportScope::Store(store) = cx.site.scope else {
             return Ok(Vec::new());

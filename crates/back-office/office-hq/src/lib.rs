@@ -160,8 +160,10 @@ impl OfficeHost for ChainOffice {
     fn site(&self, viewer: Option<&Viewer>, scope: Option<&str>) -> OfficeResult<Site> {
         scope::site(self, viewer, scope)
     }
+}
 
-    fn report(&self, query: &mut dyn FnMut(&dyn ReportDb)) -> OfficeResult<()> {
+impl office::host::SiteHost for ChainOffice {
+    fn read_reports(&self, _: &Cx, query: &mut dyn FnMut(&dyn ReportDb)) -> OfficeResult<()> {
         self.hq.report_blocking(query).map_err(office_error)
     }
 
@@ -173,7 +175,7 @@ impl OfficeHost for ChainOffice {
         Ok(self.records_of(publish_scope(cx))?.site)
     }
 
-    fn submit(&self, cx: &Cx, change: admin::AdminRequest) -> OfficeResult<SavedChange> {
+    fn submit_change(&self, cx: &Cx, change: admin::AdminRequest) -> OfficeResult<SavedChange> {
         changes::submit(cx, change)
     }
 

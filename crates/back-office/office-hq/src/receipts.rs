@@ -2,7 +2,7 @@
 
 use ledger::{Entry, Seq};
 use model::{LaneId, StoreId};
-use office::pages::receipts::ReceiptHost;
+use office::host::ReceiptHost;
 use office::{Cx, OfficeResult};
 
 use crate::{ChainOffice, wait};
@@ -10,6 +10,7 @@ use crate::{ChainOffice, wait};
 impl ReceiptHost for ChainOffice {
     fn journal_page(
         &self,
+        _: &Cx,
         store: StoreId,
         lane: LaneId,
         from: Seq,

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use catalog::{ItemId, Record};
 use hq::{PublishScope, RecordKey, RecordSection, RecordsUpdate, RecordsVersion, UpcomingRecord};
-use office::pages::items::ItemHost;
+use office::host::ItemHost;
 use office::{Cx, OfficeResult, SiteRecords, UpcomingChange};
 use parking_lot::Mutex;
 
@@ -115,6 +115,10 @@ impl ItemHost for ChainOffice {
     fn photo(&self, cx: &Cx, item: &ItemId) -> OfficeResult<Vec<u8>> {
         let photos = cx.once(|| Ok(self.records_of(publish_scope(cx))?.photos))?;
         Ok(photos.get(item).cloned().unwrap_or_default())
+    }
+
+    fn remove_sample_data(&self, _: &Cx) -> OfficeResult<()> {
+        Err(office::OfficeError::NotFound)
     }
 }
 

@@ -3,7 +3,7 @@
 use hq::{ADMIN_SESSION_NAME, AccessScope, HqToken};
 use maud::html;
 use office::form::{self, field};
-use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, Viewer, t};
+use office::{Cx, OfficeError, OfficeHost, OfficeResult, PageResult, PageRoute, Permit, Viewer, t};
 
 use crate::{ChainOffice, actor, chain, head_office, now_ms, wait};
 
@@ -54,7 +54,7 @@ fn enter(cx: &Cx, secret: &str, token: &HqToken) -> PageResult {
     let seconds = token.expires_ms.saturating_sub(now_ms()) / 1000;
     Ok(cx.set_cookie(
         cx.redirect(&cx.back("/"))?,
-        &cx.host.cookie_name(),
+        &chain(cx).cookie_name(),
         secret,
         seconds,
     ))
@@ -92,5 +92,5 @@ fn sign_out(cx: &Cx) -> PageResult {
     if let Some(token) = session(chain(cx), &cx.viewer.token)? {
         wait(head_office(cx).revoke_token(&actor(cx), token.id, now_ms()))?;
     }
-    Ok(cx.set_cookie(cx.redirect("/sign-in")?, &cx.host.cookie_name(), "", 0))
+    Ok(cx.set_cookie(cx.redirect("/sign-in")?, &chain(cx).cookie_name(), "", 0))
 }

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use api::EmployeeEdit;
 use catalog::EmployeeId;
-use office::pages::staff::StaffHost;
+use office::host::StaffHost;
 use office::{Cx, OfficeResult, SavedChange};
 
 use crate::ChainOffice;
 
 impl StaffHost for ChainOffice {
-    fn badge_holders(&self) -> OfficeResult<Option<BTreeSet<EmployeeId>>> {
+    fn badge_holders(&self, _: &Cx) -> OfficeResult<Option<BTreeSet<EmployeeId>>> {
         Ok(None)
     }
 

@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 use api::StockList;
 use catalog::ItemId;
 use model::{BusinessDay, StockDayTotals, StockInStore};
-use office::pages::stock::{ItemStock, SiteStock, StockHost};
+use office::host::StockHost;
+use office::pages::stock::{ItemStock, PerformedTask, SiteStock};
 use office::{Cx, OfficeResult};
 use parking_lot::Mutex;
 use reports::ReportScope;
@@ -92,6 +93,14 @@ impl StockHost for ChainOffice {
             self.hq
                 .summed_stock_days(cx.site.scope.clone(), cx.currency(), first, last),
         )
+    }
+
+    fn read_ledger(&self, _: &Cx, _: &mut dyn FnMut(&ledger::StoreView<'_>)) -> OfficeResult<()> {
+        Err(office::OfficeError::NotFound)
+    }
+
+    fn perform(&self, cx: &Cx, _: model::StockTask) -> OfficeResult<PerformedTask> {
+        Err(cx.invalid("stock-in-store"))
     }
 
     fn stock_transfers(&self, cx: &Cx) -> OfficeResult<StockList> {

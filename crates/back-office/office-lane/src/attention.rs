@@ -2,7 +2,8 @@
 
 use api::request;
 use ledger::{ExceptionKind, ExceptionRecord};
-use office::pages::attention::{AttentionHost, AttentionItem, resolutions};
+use office::host::AttentionHost;
+use office::pages::attention::{AttentionItem, resolutions};
 use office::{Cx, Icon, OfficeError, OfficeResult, SavedChange, t};
 
 use crate::LaneOffice;
@@ -55,6 +56,10 @@ impl LaneOffice {
 }
 
 impl AttentionHost for LaneOffice {
+    fn has_one_store(&self, _: &Cx) -> OfficeResult<bool> {
+        Ok(true)
+    }
+
     fn attention(&self, cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
         self.read(|store| {
             let mut items = Vec::new();

@@ -7,7 +7,8 @@ use catalog::{Customer, CustomerField, CustomerId};
 use ledger::CustomerRecord;
 use model::BearerCode;
 use money::Money;
-use office::pages::customers::{CustomerFile, CustomerHost};
+use office::host::CustomerHost;
+use office::pages::customers::CustomerFile;
 use office::{Cx, OfficeError, OfficeResult};
 
 use crate::LaneOffice;
@@ -15,6 +16,7 @@ use crate::LaneOffice;
 impl CustomerHost for LaneOffice {
     fn customer_records(
         &self,
+        _: &Cx,
         after: Option<&CustomerId>,
         limit: usize,
     ) -> OfficeResult<Vec<CustomerRecord>> {

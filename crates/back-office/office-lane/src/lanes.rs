@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use api::{LaneView, Request, request};
 use maud::{Markup, Render, html};
 use model::{BusinessDay, LaneContactState};
-use office::pages::lanes::{LaneOverview, LanesHost};
+use office::host::LanesHost;
+use office::pages::lanes::LaneOverview;
 use office::table::{DataCell, DataTable};
 use office::widgets::{Tint, facts};
 use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, form, t};
@@ -125,8 +126,7 @@ fn chosen_lane(cx: &Cx) -> OfficeResult<ledger::LaneRecord> {
 fn details(cx: &Cx) -> PageResult {
     let record = chosen_lane(cx)?;
     let lane = cx
-        .host
-        .lanes(cx)?
+        .lanes()?
         .into_iter()
         .find(|lane| lane.lane == record.lane && record.is_member());
     let retire = html! {

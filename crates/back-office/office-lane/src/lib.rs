@@ -246,8 +246,10 @@ impl OfficeHost for LaneOffice {
             expected,
         })
     }
+}
 
-    fn report(&self, query: &mut dyn FnMut(&dyn ReportDb)) -> OfficeResult<()> {
+impl office::host::SiteHost for LaneOffice {
+    fn read_reports(&self, _: &Cx, query: &mut dyn FnMut(&dyn ReportDb)) -> OfficeResult<()> {
         self.refresh_reports();
         Ok(self.follower.file.read(query)?)
     }
@@ -262,7 +264,11 @@ impl OfficeHost for LaneOffice {
         self.current_records()
     }
 
-    fn submit(&self, cx: &Cx, request: admin::AdminRequest) -> OfficeResult<SavedChange> {
+    fn local_promotions(&self, _: &Cx) -> OfficeResult<maud::Markup> {
+        Ok(maud::html! {})
+    }
+
+    fn submit_change(&self, cx: &Cx, request: admin::AdminRequest) -> OfficeResult<SavedChange> {
         let request = Box::new(request);
         self.change(cx, request::SubmitChange { request }, String::new(), false)
     }

@@ -3,7 +3,7 @@
 use api::request;
 use ledger::{Entry, Seq};
 use model::{LaneId, StoreId};
-use office::pages::receipts::ReceiptHost;
+use office::host::ReceiptHost;
 use office::{Cx, OfficeResult, t};
 
 use crate::LaneOffice;
@@ -11,6 +11,7 @@ use crate::LaneOffice;
 impl ReceiptHost for LaneOffice {
     fn journal_page(
         &self,
+        _: &Cx,
         _store: StoreId,
         lane: LaneId,
         from: Seq,

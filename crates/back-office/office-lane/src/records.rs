@@ -6,7 +6,7 @@ use std::sync::Arc;
 use api::request;
 use catalog::{BookVersion, Item, ItemId, Record, Reference};
 use ledger::{Entry, Fact, Revision, StoreView, TableError};
-use office::pages::items::ItemHost;
+use office::host::ItemHost;
 use office::{Cx, OfficeResult, SiteRecords, UpcomingChange};
 use parking_lot::Mutex;
 

@@ -6,7 +6,8 @@ use admin::{AdminCommand, AdminRequest};
 use api::{EmployeeEdit, request};
 use catalog::EmployeeId;
 use ledger::CredentialHolder;
-use office::pages::staff::{self, StaffHost};
+use office::host::StaffHost;
+use office::pages::staff;
 use office::{Cx, OfficeResult, PageResult, PageRoute, Permit, SavedChange, t};
 
 use crate::{LaneOffice, lane_office};
@@ -39,7 +40,7 @@ fn change_badge(cx: &Cx) -> PageResult {
 }
 
 impl StaffHost for LaneOffice {
-    fn badge_holders(&self) -> OfficeResult<Option<BTreeSet<EmployeeId>>> {
+    fn badge_holders(&self, _: &Cx) -> OfficeResult<Option<BTreeSet<EmployeeId>>> {
         let holders = self.read(|store| store.credentials())?.into_keys();
         let employees = holders.filter_map(|holder| match holder {
             CredentialHolder::Employee(id) => Some(id),

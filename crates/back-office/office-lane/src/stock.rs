@@ -10,7 +10,8 @@ use ledger::{Fact, Holder, LaneId, Seq, StockLevel, StoreView};
 use model::{
     BusinessDay, Event, LimitedResource, LocalTime, StockDayTotals, StockEvent, StockTask,
 };
-use office::pages::stock::{PerformedTask, SiteStock, StockHost};
+use office::host::StockHost;
+use office::pages::stock::{PerformedTask, SiteStock};
 use office::{Cx, OfficeResult};
 use parking_lot::Mutex;
 use reports::ReportScope;
@@ -198,6 +199,10 @@ impl StockHost for LaneOffice {
         self.current_stock(cx.site.now, false)
     }
 
+    fn stock_by_store(&self, _: &Cx, _: &ItemId) -> OfficeResult<Vec<model::StockInStore>> {
+        Ok(Vec::new())
+    }
+
     fn stock_days(
         &self,
         _: &Cx,
@@ -225,7 +230,7 @@ impl StockHost for LaneOffice {
         })
     }
 
-    fn read_ledger(&self, read: &mut dyn FnMut(&StoreView<'_>)) -> OfficeResult<()> {
+    fn read_ledger(&self, _: &Cx, read: &mut dyn FnMut(&StoreView<'_>)) -> OfficeResult<()> {
         self.read(|store| {
             read(store);
             Ok(())

@@ -3,7 +3,6 @@
 use std::any::Any;
 use std::cell::RefCell;
 use std::net::IpAddr;
-use std::sync::Arc;
 
 use admin::{Access, Reach};
 use axum::http::HeaderMap;
@@ -12,8 +11,7 @@ use model::BusinessDay;
 use reports::{ReportDb, ReportError, ReportFilter, ReportScope};
 
 use crate::{
-    Label, OfficeError, OfficeHost, OfficeResult, PageReply, PageResult, Permit, SavedChange, Site,
-    SiteRecords, Viewer,
+    Label, OfficeError, OfficeResult, PageReply, PageResult, Permit, SavedChange, Site, Viewer,
 };
 
 /// The cookie that carries a confirmation across a redirect.
@@ -37,7 +35,7 @@ pub struct UploadedFile {
 
 /// A request for a page.
 pub struct Cx {
-    pub host: Arc<dyn OfficeHost>,
+    pub(crate) host: crate::host::GuardedHost,
     /// The user. On a public page this may be the default value, which has no permits.
     pub viewer: Viewer,
     pub site: Site,
@@ -59,13 +57,6 @@ pub struct Cx {
 }
 
 impl Cx {
-    /// Returns the concrete host, for the pages that it registered itself.
-    pub fn host_as<H: OfficeHost>(&self) -> &H {
-        let host: &dyn Any = self.host.as_ref();
-        host.downcast_ref()
-            .expect("a host's own pages are served only by that host")
-    }
-
     /// Loads a value of type `T` only once during this request.
     pub fn once<T: Any + Clone + Send>(
         &self,
@@ -111,10 +102,6 @@ impl Cx {
         ReportFilter::new(&self.site.scope, first, last)
     }
 
-    pub fn records(&self) -> OfficeResult<Arc<SiteRecords>> {
-        self.host.records(self)
-    }
-
     /// Runs queries on one snapshot of the report tables. `query` must not call the host.
     pub fn report<T>(
         &self,
@@ -122,8 +109,7 @@ impl Cx {
     ) -> OfficeResult<T> {
         let mut query = Some(query);
         let mut result = None;
-        self.host
-            .report(&mut |db| result = query.take().map(|query| query(db)))?;
+        self.read_reports(&mut |db| result = query.take().map(|query| query(db)))?;
         Ok(result.ok_or_else(|| OfficeError::unavailable("the report was interrupted"))??)
     }
 
@@ -284,7 +270,7 @@ impl Cx {
         hex::encode(&blake3::keyed_hash(&key, value.as_bytes()).as_bytes()[..16])
     }
 
-    /// Redirects after [`OfficeHost::submit`], and confirms the change with its status and an Undo button.
+    /// Redirects after [`Cx::submit`], and confirms the change with its status and an Undo button.
     pub fn saved(&self, url: &str, message: impl Label, saved: &SavedChange) -> PageResult {
         let message = format!("{} {}", message.localize(self), saved.status);
         self.done_with_undo(url, &message, &self.undo_url(saved))

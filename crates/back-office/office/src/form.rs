@@ -75,7 +75,7 @@ impl Cx {
             starts: starts.map(|day| format!("{day}T{hour:02}:00")),
             is_confirmed: self.is_confirmed(),
         };
-        self.host.submit(self, request)
+        self.submit_change(request)
     }
 
     /// Submits a change and redirects to `next`. If the form has errors or is refused, shows `page` again.

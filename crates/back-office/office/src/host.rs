@@ -1,31 +1,153 @@
 //! The interface between the pages and their host, which is a lane or head office.
 //!
-//! Every call blocks, because pages are rendered on a thread pool.
+//! Every request is declared once, with its reply and its [`Access`]. A page can reach the host only through the
+//! methods of [`Cx`] in this module, which check that access first. A host limits each reply to the scope in
+//! [`Cx::site`]. Every call blocks, because pages are rendered on a thread pool.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use admin::{Actor, Permit};
+use admin::{Access, Actor, AdminRequest, Permit};
+use api::{BackupStatus, EmployeeEdit, StockList};
 use catalog::{
-    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, Settings,
-    TaxCategory, TaxId,
+    CustomerField, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode,
+    ItemId, Record, Settings, TaxCategory, TaxId,
 };
-use model::{BusinessDay, LocalTime};
-use reports::{ReportDb, ReportScope};
+use ledger::{CustomerRecord, Entry, Seq, StoreBooks, StoreLiabilities, StoreView};
+use model::{
+    BearerCode, BusinessDay, LaneId, LocalTime, StockDayTotals, StockInStore, StockTask, StoreId,
+};
+use reports::{ReportDb, ReportScope, RowRange};
 
-use crate::pages::accounting::AccountingHost;
-use crate::pages::attention::AttentionHost;
-use crate::pages::customers::CustomerHost;
-use crate::pages::items::ItemHost;
-use crate::pages::lanes::LanesHost;
-use crate::pages::receipts::ReceiptHost;
-use crate::pages::staff::StaffHost;
-use crate::pages::stock::StockHost;
+use crate::pages::attention::AttentionItem;
+use crate::pages::customers::CustomerFile;
+use crate::pages::lanes::LaneOverview;
+use crate::pages::stock::{PerformedTask, SiteStock};
 use crate::{Cx, OfficeResult, PageRoute};
 
-/// Provides the data for the pages, and carries out their changes. The operations that only one group of
-/// pages needs are declared next to those pages.
+/// Declares groups of requests. Each request becomes a method of its group's trait, which every host must
+/// implement, and a method of [`Cx`] that checks the access.
+macro_rules! requests {
+    ($($(#[$about:meta])* trait $group:ident {$(
+        $(#[$doc:meta])* fn $name:ident($($field:ident: $type:ty),*) -> $reply:ty, $access:expr;
+    )*})*) => {
+        $($(#[$about])* pub trait $group {$(
+            $(#[$doc])* fn $name(&self, cx: &Cx, $($field: $type),*) -> OfficeResult<$reply>;
+        )*})*
+
+        impl Cx {$($(
+            $(#[$doc])* pub fn $name(&self, $($field: $type),*) -> OfficeResult<$reply> {
+                self.require($access)?;
+                self.host.0.$name(self, $($field),*)
+            }
+        )*)*}
+    };
+}
+
+requests! {
+    /// Reference data and reports.
+    trait SiteHost {
+        /// Runs `query` once on a snapshot of the report tables. Pages call [`Cx::report`].
+        fn read_reports(query: &mut dyn FnMut(&dyn ReportDb)) -> (), Permit::View;
+        /// Returns one localized sentence for each reason why reports on these days may be incomplete.
+        fn missing(first: BusinessDay, last: BusinessDay) -> Vec<String>, Permit::View;
+        /// Returns the scope's current reference data. The same `Arc` is returned until the data changes.
+        fn records() -> Arc<SiteRecords>, Permit::View;
+        /// Lists the promotions that run in only a part of the scope.
+        fn local_promotions() -> maud::Markup, Access::STORES;
+        /// Decides on a request and applies it atomically, at most once for each [`Cx::form_id`]. Each record
+        /// needs its own permit as well. Pages call [`Cx::submit`].
+        fn submit_change(request: AdminRequest) -> SavedChange, Permit::View;
+        /// Reverts a change, or cancels it if it has not started. Later changes to the same fields are kept.
+        fn undo(change: &str) -> SavedChange, Permit::Edit;
+    }
+
+    /// The books. `stores` selects from the scope's stores, in order of name.
+    trait AccountingHost {
+        /// Returns the books of at most one month.
+        fn books(first: BusinessDay, last: BusinessDay, stores: RowRange) -> Vec<StoreBooks>, Access::BOOKS;
+        /// Returns the liabilities at the end of a day, or now.
+        fn liabilities(day: Option<BusinessDay>, stores: RowRange) -> Vec<StoreLiabilities>, Access::BOOKS;
+    }
+
+    /// Open problems.
+    trait AttentionHost {
+        /// Returns whether the scope has exactly one store, whose cash and stock are then checked as well.
+        fn has_one_store() -> bool, Access::STORES;
+        /// Returns the scope's exceptions and alerts. Every page calls this for its badge.
+        fn attention() -> Vec<AttentionItem>, Access::STORES;
+        /// Records one of an item's [`AttentionItem::decisions`].
+        fn decide(id: &str, decision: &str) -> SavedChange, Permit::Edit;
+    }
+
+    /// The customer directory. A `summary` is shown to the manager who approves the request at a register.
+    trait CustomerHost {
+        /// Returns up to `limit` records whose numbers follow `after`, in order.
+        fn customer_records(after: Option<&CustomerId>, limit: usize) -> Vec<CustomerRecord>, Access::CUSTOMERS;
+        /// Records that the viewer is about to see these customers.
+        fn audit_customers(customers: Vec<CustomerId>) -> (), Access::CUSTOMERS;
+        /// Looks up a customer, following merges, and audits the view.
+        fn customer_file(id: &CustomerId) -> Option<CustomerFile>, Access::CUSTOMERS;
+        fn save_customer(id: &CustomerId, is_new: bool, fields: BTreeMap<CustomerField, String>) -> (),
+            Permit::EditCustomers;
+        fn merge_customers(from: &CustomerId, into: &CustomerId) -> (), Permit::MergeCustomers;
+        fn erase_customer(id: &CustomerId, summary: String) -> (), Permit::EraseCustomers;
+        fn authorize_customer_export(summary: String) -> (), Access::CUSTOMERS;
+        /// Returns `None` if the card is unknown.
+        fn gift_card_balance(number: &BearerCode) -> Option<money::Money>, Access::CUSTOMERS;
+    }
+
+    trait ItemHost {
+        /// Returns an item's photo as a JPEG file, which is empty if there is none. Lists call this for each row.
+        fn photo(item: &ItemId) -> Vec<u8>, Permit::View;
+        /// Removes the sample data from setup. Only a store has any.
+        fn remove_sample_data() -> (), Permit::Settings;
+    }
+
+    trait LanesHost {
+        /// Returns the store's lanes by number, or nothing if the scope is not a single store.
+        fn lanes() -> Vec<LaneOverview>, Access::STORES;
+        /// Returns the state of the store's backups, if this host knows it.
+        fn backups() -> Option<BackupStatus>, Access::STORES;
+    }
+
+    /// Whole receipts.
+    trait ReceiptHost {
+        /// Returns up to `limit` consecutive entries of a journal. The store must come from a report on the
+        /// request's scope.
+        fn journal_page(store: StoreId, lane: LaneId, from: Seq, limit: usize) -> Vec<Entry>, Access::JOURNALS;
+        /// Emails a copy of a receipt, or prints it at a register if `email` is `None`. An empty address means the
+        /// receipt's customer. Returns a localized confirmation. Only a lane can do this.
+        fn send_receipt(receipt: &str, email: Option<&str>) -> String, Access::JOURNALS;
+    }
+
+    trait StaffHost {
+        /// Returns the employees who have a badge, or `None` if this host cannot issue badges and PINs. A host that
+        /// can also serves `POST /staff/badge`.
+        fn badge_holders() -> Option<BTreeSet<EmployeeId>>, Permit::Staff;
+        /// Adds or changes an employee. In a store, a manager must approve `summary` at a register, which also asks
+        /// for a new PIN if `sets_pin` is true.
+        fn save_employee(edit: EmployeeEdit, sets_pin: bool, summary: String) -> SavedChange, Permit::Staff;
+    }
+
+    trait StockHost {
+        /// Returns the stock of all items, from a cache. Pages show its costs only with [`Permit::Costs`].
+        fn stock() -> Arc<SiteStock>, Access::STOCK;
+        /// Returns an item's stock in each store of the scope, by name. A lane returns nothing.
+        fn stock_by_store(item: &ItemId) -> Vec<StockInStore>, Access::STOCK;
+        /// Returns the daily changes in the value of the scope's stock, oldest first.
+        fn stock_days(first: BusinessDay, last: BusinessDay) -> Vec<(BusinessDay, StockDayTotals)>, Access::BOOKS;
+        /// Returns the open transfers and, in a store, the stores that it can exchange stock with.
+        fn stock_transfers() -> StockList, Access::STOCK;
+        /// Runs `read` once on a snapshot of the store's ledger. Head office has none.
+        fn read_ledger(read: &mut dyn FnMut(&StoreView<'_>)) -> (), Access::STOCK;
+        /// Carries out a task in the viewer's name, at most once for each [`Cx::form_id`].
+        fn perform(task: StockTask) -> PerformedTask, Permit::Stock;
+    }
+}
+
+/// Provides the data for the pages, and carries out their changes.
 pub trait OfficeHost:
     Any
     + Send
@@ -36,6 +158,7 @@ pub trait OfficeHost:
     + ItemHost
     + LanesHost
     + ReceiptHost
+    + SiteHost
     + StaffHost
     + StockHost
 {
@@ -60,25 +183,44 @@ pub trait OfficeHost:
     /// Describes the part of the chain that the `scope` parameter selects, or the viewer's default. Fails
     /// if the viewer may not see it. This is called for every request, so it must be fast.
     fn site(&self, viewer: Option<&Viewer>, scope: Option<&str>) -> OfficeResult<Site>;
+}
 
-    /// Runs `query` once on a snapshot of the report tables. Pages call [`Cx::report`].
-    fn report(&self, query: &mut dyn FnMut(&dyn ReportDb)) -> OfficeResult<()>;
+/// A host that other modules cannot call.
+pub(crate) struct GuardedHost(Arc<dyn OfficeHost>);
 
-    /// Returns one localized sentence for each reason why reports on these days may be incomplete.
-    fn missing(&self, cx: &Cx, first: BusinessDay, last: BusinessDay) -> OfficeResult<Vec<String>>;
+impl GuardedHost {
+    pub fn new(host: Arc<dyn OfficeHost>) -> GuardedHost {
+        GuardedHost(host)
+    }
 
-    /// Returns the scope's current reference data. The same `Arc` is returned until the data changes.
-    fn records(&self, cx: &Cx) -> OfficeResult<Arc<SiteRecords>>;
+    pub fn texts(&self) -> &'static i18n::Texts {
+        self.0.texts()
+    }
+}
 
-    /// Decides on a request and applies it atomically, at most once for each [`Cx::form_id`].
-    fn submit(&self, cx: &Cx, request: admin::AdminRequest) -> OfficeResult<SavedChange>;
+impl Cx {
+    /// Returns the concrete host, for the pages that it registered itself.
+    pub fn host_as<H: OfficeHost>(&self) -> &H {
+        let host: &dyn Any = self.host.0.as_ref();
+        host.downcast_ref()
+            .expect("a host's own pages are served only by that host")
+    }
 
-    /// Reverts a change, or cancels it if it has not started. Later changes to the same fields are kept.
-    fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange>;
+    /// Describes another part of the chain. Fails if the viewer may not see it.
+    pub(crate) fn site_of(&self, scope: &str) -> OfficeResult<Site> {
+        self.host.0.site(Some(&self.viewer), Some(scope))
+    }
 
-    /// Lists the promotions that run in only a part of the scope.
-    fn local_promotions(&self, _cx: &Cx) -> OfficeResult<maud::Markup> {
-        Ok(maud::html! {})
+    /// Like [`Cx::journal_page`], for a promotion's estimate, which shows only sums.
+    pub(crate) fn journal_sample(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+        limit: usize,
+    ) -> OfficeResult<Vec<Entry>> {
+        self.require(Permit::Promotions)?;
+        self.host.0.journal_page(self, store, lane, from, limit)
     }
 }
 
@@ -142,7 +284,7 @@ pub struct SiteRecords {
 /// A change that is waiting for its start time.
 #[derive(Clone)]
 pub struct UpcomingChange {
-    /// The argument for [`OfficeHost::undo`]. It is empty at a store if only head office can cancel the change.
+    /// The argument for [`Cx::undo`]. It is empty at a store if only head office can cancel the change.
     pub id: String,
     pub author: String,
     pub starts_ms: u64,
@@ -153,7 +295,7 @@ pub struct UpcomingChange {
 /// The result of a change.
 #[derive(Clone, Debug, Default)]
 pub struct SavedChange {
-    /// The argument for [`OfficeHost::undo`], or `None` if nothing changed.
+    /// The argument for [`Cx::undo`], or `None` if nothing changed.
     pub id: Option<String>,
     /// A localized sentence that says how far the change has spread, such as "All 3 registers have it."
     pub status: String,

@@ -319,7 +319,7 @@ fn save_preferences(cx: &Cx) -> PageResult {
 }
 
 fn undo(cx: &Cx) -> PageResult {
-    let saved = cx.host.undo(cx, cx.param("change"))?;
+    let saved = cx.undo(cx.param("change"))?;
     let done = if saved.id.is_some() {
         t!(cx, "undo-done")
     } else {

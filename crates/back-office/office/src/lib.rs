@@ -1,7 +1,7 @@
 //! The back office: server-rendered pages that every lane and head office serve.
 //!
 //! A page is a blocking function from a request ([`Cx`]) to a [`PageReply`]. It reaches data only through
-//! [`OfficeHost`]. [`router`] checks the host name, the origin, the session and the route's [`Access`] before
+//! the requests in [`host`]. [`router`] checks the host name, the origin, the session and the route's [`Access`] before
 //! it calls a page, and `maud` escapes everything that a page writes.
 
 mod assets;
@@ -9,7 +9,7 @@ pub mod charts;
 mod cx;
 pub mod form;
 mod format;
-mod host;
+pub mod host;
 mod layout;
 pub mod pages;
 mod reply;

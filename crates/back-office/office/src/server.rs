@@ -281,7 +281,7 @@ fn context(host: Arc<dyn OfficeHost>, parts: Parts) -> OfficeResult<Cx> {
         is_tls: false,
     };
     Ok(Cx {
-        host,
+        host: crate::host::GuardedHost::new(host),
         viewer: viewer.unwrap_or_default(),
         locale: Locale::new(language, site.settings.country),
         site,

@@ -71,7 +71,7 @@ impl Cx {
 
     /// Renders a notice for each reason why a report on these days may be incomplete.
     pub fn missing_notices(&self, first: BusinessDay, last: BusinessDay) -> OfficeResult<Markup> {
-        let reasons = self.host.missing(self, first, last)?;
+        let reasons = self.missing(first, last)?;
         Ok(html! { @for reason in reasons { (self.notice(Tint::Warn, &reason)) } })
     }
 

@@ -6,7 +6,7 @@ mod liabilities;
 
 use itertools::Itertools;
 use jiff::civil::Date;
-use ledger::{StoreBooks, StoreLiabilities};
+use ledger::StoreBooks;
 use maud::{Markup, html};
 use model::BusinessDay;
 use money::Money;
@@ -31,26 +31,6 @@ const FORMATS: [(AccountingFormat, &str, &str); 3] = [
     ),
     (AccountingFormat::Xero, "xero", "Xero"),
 ];
-
-/// The part of a host that has the books. `stores` selects from the scope's stores, in order of name.
-pub trait AccountingHost {
-    /// Returns the books of at most one month.
-    fn books(
-        &self,
-        cx: &Cx,
-        first: BusinessDay,
-        last: BusinessDay,
-        stores: RowRange,
-    ) -> OfficeResult<Vec<StoreBooks>>;
-
-    /// Returns the liabilities at the end of a day, or now.
-    fn liabilities(
-        &self,
-        cx: &Cx,
-        day: Option<BusinessDay>,
-        stores: RowRange,
-    ) -> OfficeResult<Vec<StoreLiabilities>>;
-}
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     use Permit::{Costs, Settings};
@@ -132,7 +112,7 @@ fn status(cx: &Cx, entry: &GeneralLedgerEntry<'_>) -> (Tint, String) {
 
 fn page(cx: &Cx) -> PageResult {
     let (first, last) = month(cx)?;
-    let stores = cx.host.books(cx, first, last, cx.row_range())?;
+    let stores = cx.books(first, last, cx.row_range())?;
     let entries = all_entries(&stores, true);
     let is_store = cx.is_one_store();
     let table = if is_store {
@@ -223,7 +203,7 @@ fn day_page(cx: &Cx) -> PageResult {
         return Err(OfficeError::NotFound);
     }
 
-    let stores = cx.host.books(cx, day, day, RowRange::ALL)?;
+    let stores = cx.books(day, day, RowRange::ALL)?;
     let mut cards = Vec::new();
     for entry in all_entries(&stores, true) {
         let mut table = DataTable::new(cx, &entry.id(), entry.id())
@@ -272,7 +252,7 @@ fn export(cx: &Cx) -> PageResult {
     let format = FORMATS.into_iter().find(|it| it.1 == cx.param("format"));
     let (format, name, _) = format.ok_or(OfficeError::NotFound)?;
     let (first, last) = month(cx)?;
-    let stores = cx.host.books(cx, first, last, RowRange::ALL)?;
+    let stores = cx.books(first, last, RowRange::ALL)?;
     let entries = all_entries(&stores, cx.has("open"));
     let mut file = Vec::new();
     let is_mixed = !entries.iter().map(|it| it.books.currency).all_equal();

@@ -13,9 +13,7 @@ use reports::{CashCountRow, RowRange, TrailCriteria};
 
 use super::stock::{RECENT_DAYS, SiteStock, amount, days_before, sum};
 use crate::widgets::{self, Tint};
-use crate::{
-    Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, SavedChange, SiteRecords, t, table,
-};
+use crate::{Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, SiteRecords, t, table};
 
 /// The number of rows on the Today page.
 const TOP_ROWS: usize = 3;
@@ -23,20 +21,6 @@ const TOP_ROWS: usize = 3;
 const HISTORY: RowRange = RowRange::first(2000);
 /// A smaller cash difference appears only in the cash report.
 const CASH_TOLERANCE_MINOR: u64 = 100;
-
-/// The part of a host that knows about open problems.
-pub trait AttentionHost {
-    /// Returns whether the scope has exactly one store, whose cash and stock are then checked as well.
-    fn has_one_store(&self, _: &Cx) -> OfficeResult<bool> {
-        Ok(true)
-    }
-
-    /// Returns the scope's exceptions and alerts. Every page calls this for its badge.
-    fn attention(&self, cx: &Cx) -> OfficeResult<Vec<AttentionItem>>;
-
-    /// Records one of an item's [`AttentionItem::decisions`].
-    fn decide(&self, cx: &Cx, id: &str, decision: &str) -> OfficeResult<SavedChange>;
-}
 
 /// Something that a person should look at.
 #[derive(Clone)]
@@ -100,8 +84,8 @@ pub fn resolutions(cx: &Cx) -> Vec<(String, String)> {
 /// Returns everything that needs attention. Urgent problems without an amount come first, because nothing
 /// limits what they may cost.
 fn all(cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
-    let mut items = cx.host.attention(cx)?;
-    if cx.host.has_one_store(cx)? {
+    let mut items = cx.attention()?;
+    if cx.has_one_store()? {
         items.extend(findings(cx)?);
     }
     items.sort_by_key(|item| {
@@ -150,7 +134,7 @@ fn findings(cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
     let mut items = Vec::from_iter(counts.iter().filter_map(|row| cash_difference(cx, row)));
     items.retain(|item| !reviewed.contains(item.id.as_str()));
 
-    let stock = cx.host.stock(cx)?;
+    let stock = cx.stock()?;
     items.extend(low_stock(cx, &*cx.records()?, &stock));
     let times = reviewed
         .iter()
@@ -335,6 +319,6 @@ fn row(cx: &Cx, item: &AttentionItem) -> Markup {
 }
 
 fn decide(cx: &Cx) -> PageResult {
-    let saved = cx.host.decide(cx, cx.param("id"), cx.param("decision"))?;
+    let saved = cx.decide(cx.param("id"), cx.param("decision"))?;
     cx.saved(&cx.back("/attention"), "attention-decided", &saved)
 }

@@ -15,7 +15,7 @@ fn summary(cx: &Cx, last: Option<model::LocalTime>) -> String {
 
 /// Returns a warning if the store has gone three days without a backup.
 pub(crate) fn warning(cx: &Cx) -> OfficeResult<Markup> {
-    let is_overdue = cx.host.backups(cx)?.is_some_and(|it| it.is_overdue);
+    let is_overdue = cx.backups()?.is_some_and(|it| it.is_overdue);
     Ok(html! { @if is_overdue { (cx.notice(Tint::Warn, "backup-overdue")) } })
 }
 
@@ -36,7 +36,7 @@ fn destination_row(cx: &Cx, row: &DestinationStatus) -> Markup {
 }
 
 pub(crate) fn section(cx: &Cx) -> OfficeResult<Markup> {
-    let Some(status) = cx.host.backups(cx)? else {
+    let Some(status) = cx.backups()? else {
         return Ok(html! {});
     };
     let tint = if status.is_overdue || status.last.is_none() {

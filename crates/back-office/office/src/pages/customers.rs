@@ -6,8 +6,6 @@
 mod documents;
 mod edit;
 
-use std::collections::BTreeMap;
-
 use catalog::{Customer, CustomerField, CustomerId, Tier};
 use itertools::Itertools;
 use ledger::CustomerRecord;
@@ -49,39 +47,6 @@ pub struct CustomerFile {
     pub owed: Money,
 }
 
-/// The host's customer directory. A `summary` is shown to the manager who approves the request at a register.
-pub trait CustomerHost {
-    /// Returns up to `limit` records whose numbers follow `after`, in order.
-    fn customer_records(
-        &self,
-        after: Option<&CustomerId>,
-        limit: usize,
-    ) -> OfficeResult<Vec<CustomerRecord>>;
-
-    /// Records that the viewer is about to see these customers.
-    fn audit_customers(&self, cx: &Cx, customers: Vec<CustomerId>) -> OfficeResult<()>;
-
-    /// Looks up a customer, following merges, and audits the view.
-    fn customer_file(&self, cx: &Cx, id: &CustomerId) -> OfficeResult<Option<CustomerFile>>;
-
-    fn save_customer(
-        &self,
-        cx: &Cx,
-        id: &CustomerId,
-        is_new: bool,
-        fields: BTreeMap<CustomerField, String>,
-    ) -> OfficeResult<()>;
-
-    fn merge_customers(&self, cx: &Cx, from: &CustomerId, into: &CustomerId) -> OfficeResult<()>;
-
-    fn erase_customer(&self, cx: &Cx, id: &CustomerId, summary: String) -> OfficeResult<()>;
-
-    fn authorize_customer_export(&self, cx: &Cx, summary: String) -> OfficeResult<()>;
-
-    /// Returns `None` if the card is unknown.
-    fn gift_card_balance(&self, cx: &Cx, number: &BearerCode) -> OfficeResult<Option<Money>>;
-}
-
 pub(crate) fn routes() -> Vec<PageRoute> {
     use Permit::{Edit, EditCustomers, EraseCustomers, MergeCustomers};
 
@@ -113,9 +78,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
 }
 
 fn requested(cx: &Cx, parameter: &str) -> OfficeResult<CustomerFile> {
-    cx.require(Access::CUSTOMERS)?;
-    cx.host
-        .customer_file(cx, &cx.param(parameter).into())?
+    cx.customer_file(&cx.param(parameter).into())?
         .ok_or(OfficeError::NotFound)
 }
 
@@ -144,12 +107,10 @@ pub(super) fn search(
     words: &str,
     (offset, limit): (usize, usize),
 ) -> OfficeResult<Vec<Customer>> {
-    cx.require(Access::CUSTOMERS)?;
-
     let mut found = Vec::new();
     let mut after = None;
     while found.len() < offset.saturating_add(limit) {
-        let records = cx.host.customer_records(after.as_ref(), RECORDS_PER_READ)?;
+        let records = cx.customer_records(after.as_ref(), RECORDS_PER_READ)?;
         let Some(last) = records.last() else { break };
         after = Some(last.id.clone());
         let current = records
@@ -161,13 +122,12 @@ pub(super) fn search(
 
     if found.is_empty() && CustomerId::from(words).is_valid() {
         // The number of a merged customer leads to the one that was kept.
-        let kept = cx.host.customer_file(cx, &words.into())?;
+        let kept = cx.customer_file(&words.into())?;
         return Ok(Vec::from_iter(kept.map(|it| it.customer)));
     }
 
     let found = found.into_iter().skip(offset).take(limit).collect_vec();
-    cx.host
-        .audit_customers(cx, found.iter().map(|it| it.id.clone()).collect())?;
+    cx.audit_customers(found.iter().map(|it| it.id.clone()).collect())?;
     Ok(found)
 }
 
@@ -294,7 +254,7 @@ fn gift_card(cx: &Cx) -> PageResult {
     if cx.is_post
         && let Some(number) = cx.read_text(FIELD, 64).map(BearerCode::from)
     {
-        match cx.attempt(FIELD, cx.host.gift_card_balance(cx, &number))? {
+        match cx.attempt(FIELD, cx.gift_card_balance(&number))? {
             Some(Some(balance)) => {
                 answer = Some(t!(
                     cx,

@@ -15,7 +15,7 @@ mod view;
 
 use std::sync::Arc;
 
-use catalog::{Item, ItemCode, ItemId};
+use catalog::{Item, ItemCode};
 use itertools::Itertools;
 use maud::{Markup, html};
 
@@ -24,17 +24,6 @@ pub use photos::picture;
 pub use price::price_form;
 
 use crate::{Cx, OfficeError, OfficeResult, PageRoute, Permit, SiteRecords};
-
-/// The host's part of the Items pages.
-pub trait ItemHost {
-    /// Returns an item's photo as a JPEG file, which is empty if there is none. Lists call this for each row.
-    fn photo(&self, cx: &Cx, item: &ItemId) -> OfficeResult<Vec<u8>>;
-
-    /// Removes the sample data from setup. Only a store has any.
-    fn remove_sample_data(&self, _: &Cx) -> OfficeResult<()> {
-        Err(OfficeError::NotFound)
-    }
-}
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     use Permit::{AddItems, Catalog, View};

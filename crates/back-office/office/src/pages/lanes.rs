@@ -20,16 +20,6 @@ const PERIODS_DAYS: [i32; 3] = [7, 30, 365];
 const NOTABLE_MS: u64 = 60_000;
 const CARDS_MAX: usize = 2;
 
-pub trait LanesHost {
-    /// Returns the store's lanes by number, or nothing if the scope is not a single store.
-    fn lanes(&self, cx: &Cx) -> OfficeResult<Vec<LaneOverview>>;
-
-    /// Returns the state of the store's backups, if this host knows it.
-    fn backups(&self, _cx: &Cx) -> OfficeResult<Option<api::BackupStatus>> {
-        Ok(None)
-    }
-}
-
 /// A lane's state and its latest report about itself.
 #[derive(Clone, Debug)]
 pub struct LaneOverview {
@@ -112,7 +102,7 @@ fn page(cx: &Cx) -> PageResult {
     let body = html! {
         (cx.missing_notices( first, cx.site.today)?)
         @if is_store {
-            @let lanes = cx.host.lanes(cx)?;
+            @let lanes = cx.lanes()?;
             section.card.list { @for lane in &lanes { (lane_row(cx, lane)) } }
             (release_card(cx, &lanes))
             @if cx.site.is_head_office { (cx.hint("lanes-in-store")) }
@@ -239,7 +229,7 @@ impl Completeness {
         if let Some(known) = self.0.get(&days) {
             return Ok(*known);
         }
-        let is_complete = cx.host.missing(cx, days.0, days.1)?.is_empty();
+        let is_complete = cx.missing(days.0, days.1)?.is_empty();
         Ok(*self.0.entry(days).or_insert(is_complete))
     }
 }

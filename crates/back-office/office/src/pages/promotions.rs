@@ -282,7 +282,7 @@ fn list(cx: &Cx) -> PageResult {
             }
             #results { (table(cx, shown.collect(), period)?) }
         }
-        (cx.host.local_promotions(cx)?)
+        (cx.local_promotions()?)
     };
     cx.page_with_actions("nav-promotions", actions, body)
 }

@@ -13,32 +13,15 @@ use model::{BusinessDay, LaneId, LocalTime, Receipt, StoreId};
 use reports::{ReceiptCriteria, RowRange};
 
 use crate::table::DataCell;
-use crate::{Cx, OfficeResult, PageRoute, Permit};
+use crate::{Access, Cx, OfficeResult, PageRoute};
 
 /// The number of journal entries that are read at once.
 const PAGE_ENTRIES: u64 = 500;
 
-/// Gives access to whole receipts.
-pub trait ReceiptHost {
-    /// Returns up to `limit` consecutive entries of a journal. The store must come from a report on the
-    /// request's scope.
-    fn journal_page(
-        &self,
-        store: StoreId,
-        lane: LaneId,
-        from: Seq,
-        limit: usize,
-    ) -> OfficeResult<Vec<Entry>>;
-
-    /// Emails a copy of a receipt, or prints it at a register if `email` is `None`. An empty address means the
-    /// receipt's customer. Returns a localized confirmation. Only a lane can do this.
-    fn send_receipt(&self, cx: &Cx, receipt: &str, email: Option<&str>) -> OfficeResult<String>;
-}
-
 pub(crate) fn routes() -> Vec<PageRoute> {
     vec![
-        PageRoute::get("/receipts", Permit::Customers, search::page),
-        PageRoute::form("/receipts/view", Permit::Customers, view::page, view::send),
+        PageRoute::get("/receipts", Access::JOURNALS, search::page),
+        PageRoute::form("/receipts/view", Access::JOURNALS, view::page, view::send),
     ]
 }
 
@@ -48,12 +31,13 @@ fn receipt_in(entry: &Entry) -> Option<Receipt> {
 }
 
 /// Returns up to `limit` of the scope's receipts on these days, newest first, and whether there are more.
-/// They are not masked.
+/// They are not masked. `read` is the request that reads a page of a journal.
 pub(crate) fn load_receipts(
     cx: &Cx,
     first: BusinessDay,
     last: BusinessDay,
     limit: usize,
+    read: fn(&Cx, StoreId, LaneId, Seq, usize) -> OfficeResult<Vec<Entry>>,
 ) -> OfficeResult<(Vec<Receipt>, bool)> {
     let filter = cx.filter(first, last);
     let range = RowRange::first(limit + 1);
@@ -76,7 +60,7 @@ pub(crate) fn load_receipts(
             let count = until.unwrap_or(&from) - from + 1;
             debug_assert!(count <= PAGE_ENTRIES, "a read is bounded");
 
-            for entry in cx.host.journal_page(store, lane, from, count as usize)? {
+            for entry in read(cx, store, lane, from, count as usize)? {
                 if entry.seq == from || seqs.remove(&entry.seq) {
                     let key = (store, lane, entry.seq);
                     found.extend(receipt_in(&entry).map(|receipt| (key, receipt)));

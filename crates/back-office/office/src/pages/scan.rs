@@ -214,7 +214,7 @@ fn move_stock(cx: &Cx) -> PageResult {
     };
     match cx.attempt(
         entry::refused_field(cx),
-        cx.host.perform(cx, StockTask::Move(operation, line)),
+        cx.perform(StockTask::Move(operation, line)),
     )? {
         Some(done) => stock::confirm(
             cx,

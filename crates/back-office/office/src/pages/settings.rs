@@ -238,7 +238,7 @@ fn preview(cx: &Cx, settings: Settings) -> OfficeResult<Markup> {
     cx.require(Permit::Customers)?;
     let first = days_before(cx.site.today, 7);
 
-    let paper = match receipts::load_receipts(cx, first, cx.site.today, 1)?
+    let paper = match receipts::load_receipts(cx, first, cx.site.today, 1, Cx::journal_page)?
         .0
         .pop()
     {
@@ -314,7 +314,7 @@ fn read(cx: &Cx) -> OfficeResult<Settings> {
 
 fn save(cx: &Cx) -> PageResult {
     if cx.has("remove-sample") {
-        cx.host.remove_sample_data(cx)?;
+        cx.remove_sample_data()?;
         return cx.done("/settings", "settings-sample-removed");
     }
 

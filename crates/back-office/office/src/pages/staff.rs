@@ -3,11 +3,9 @@
 mod permissions;
 mod trail;
 
-use std::collections::BTreeSet;
-
 use admin::NO_PIN;
 use api::EmployeeEdit;
-use catalog::{Employee, EmployeeId, Reference, Role, fold_text};
+use catalog::{Employee, Reference, Role, fold_text};
 use itertools::Itertools;
 use maud::{Markup, html};
 
@@ -16,27 +14,10 @@ pub(crate) use trail::{field_label, trail_table};
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
 use crate::widgets::{Tint, list_row, mark};
-use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, SavedChange, t};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, t};
 
 const NAME_CHARS_MAX: usize = 60;
 const ROLES: [Role; 3] = [Role::Cashier, Role::Supervisor, Role::Manager];
-
-/// The host's part of the Staff pages.
-pub trait StaffHost {
-    /// Returns the employees who have a badge, or `None` if this host cannot issue badges and PINs. A host that
-    /// can also serves `POST /staff/badge`.
-    fn badge_holders(&self) -> OfficeResult<Option<BTreeSet<EmployeeId>>>;
-
-    /// Adds or changes an employee. In a store, a manager must approve `summary` at a register, which also asks
-    /// for a new PIN if `sets_pin` is true.
-    fn save_employee(
-        &self,
-        cx: &Cx,
-        edit: EmployeeEdit,
-        sets_pin: bool,
-        summary: String,
-    ) -> OfficeResult<SavedChange>;
-}
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     use crate::Permit::Staff;
@@ -89,7 +70,7 @@ fn tabs(cx: &Cx) -> Markup {
 
 fn list(cx: &Cx) -> PageResult {
     let records = cx.records()?;
-    let badges = cx.host.badge_holders()?.unwrap_or_default();
+    let badges = cx.badge_holders()?.unwrap_or_default();
     let wanted = fold_text(cx.param("q"));
     let matches =
         |one: &&Employee| fold_text(&one.name).contains(&wanted) || one.id.0 == cx.param("q");
@@ -173,7 +154,7 @@ fn access(cx: &Cx, one: &Employee) -> OfficeResult<Markup> {
     let rows = html! {
         .list.staff-access {
             (row(Icon::Hash, "staff-number", html! { b { (one.id) } }))
-            @let badges = if one.left { None } else { cx.host.badge_holders()? };
+            @let badges = if one.left { None } else { cx.badge_holders()? };
             @if let Some(badges) = badges {
                 (row(Icon::KeyRound, "staff-pin", action("/staff/edit", ("do", "pin"), "staff-set-pin")))
                 (row(Icon::IdCard, "staff-badge", html! {
@@ -244,7 +225,7 @@ fn save(cx: &Cx) -> PageResult {
         name = edit.name
     );
     if !cx.has_errors()
-        && let Some(saved) = cx.attempt("", cx.host.save_employee(cx, edit, sets_pin, summary))?
+        && let Some(saved) = cx.attempt("", cx.save_employee(edit, sets_pin, summary))?
     {
         return cx.saved(&cx.link("/staff"), message, &saved);
     }

@@ -11,13 +11,11 @@ mod start;
 mod transfers;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use api::StockList;
 use catalog::{EmployeeId, Item, ItemId, Permission};
 use ledger::{StoreView, TableError};
 use maud::{Markup, html};
-use model::{BusinessDay, StockDayTotals, StockTask, StockTransfer};
+use model::{BusinessDay, StockTask, StockTransfer};
 use money::{Money, Quantity, UnitCost};
 use reports::{MovementCause, ReportDb, ReportError, ReportFilter, ReportScope, RowRange};
 
@@ -29,38 +27,6 @@ use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, 
 pub(crate) const RECENT_DAYS: usize = 30;
 /// The maximum number of delivered lines that are searched for cost increases.
 const DELIVERIES_MAX: usize = 20_000;
-
-/// The part of a host that knows about stock.
-pub trait StockHost {
-    /// Returns the stock of all items, from a cache.
-    fn stock(&self, cx: &Cx) -> OfficeResult<Arc<SiteStock>>;
-
-    /// Returns an item's stock in each store of the scope, by name. A lane returns nothing.
-    fn stock_by_store(&self, _cx: &Cx, _item: &ItemId) -> OfficeResult<Vec<model::StockInStore>> {
-        Ok(Vec::new())
-    }
-
-    /// Returns the daily changes in the value of the scope's stock, oldest first.
-    fn stock_days(
-        &self,
-        cx: &Cx,
-        first: BusinessDay,
-        last: BusinessDay,
-    ) -> OfficeResult<Vec<(BusinessDay, StockDayTotals)>>;
-
-    /// Returns the open transfers and, in a store, the stores that it can exchange stock with.
-    fn stock_transfers(&self, cx: &Cx) -> OfficeResult<StockList>;
-
-    /// Runs `read` once on a snapshot of the store's ledger. Head office has none.
-    fn read_ledger(&self, _read: &mut dyn FnMut(&StoreView<'_>)) -> OfficeResult<()> {
-        Err(OfficeError::NotFound)
-    }
-
-    /// Carries out a task in the viewer's name, at most once for each [`Cx::form_id`].
-    fn perform(&self, cx: &Cx, _task: StockTask) -> OfficeResult<PerformedTask> {
-        Err(cx.invalid("stock-in-store"))
-    }
-}
 
 /// The result of a [`StockTask`].
 #[derive(Default)]
@@ -173,7 +139,7 @@ impl SiteStock {
 
 impl Cx {
     pub(crate) fn stock_of(&self, item: &Item) -> OfficeResult<ItemStock> {
-        Ok(self.host.stock(self)?.of(&item.id))
+        Ok(self.stock()?.of(&item.id))
     }
 }
 
@@ -216,8 +182,7 @@ fn read_ledger<T>(
     read: impl Fn(&StoreView<'_>) -> Result<T, TableError>,
 ) -> OfficeResult<T> {
     let mut result = None;
-    cx.host
-        .read_ledger(&mut |store| result = Some(read(store)))?;
+    cx.read_ledger(&mut |store| result = Some(read(store)))?;
     Ok(result.ok_or(OfficeError::NotFound)??)
 }
 
@@ -243,7 +208,7 @@ fn undo(cx: &Cx) -> PageResult {
     else {
         return Err(OfficeError::NotFound);
     };
-    cx.host.perform(cx, task)?;
+    cx.perform(task)?;
     cx.done(&cx.back("/stock"), "undo-done")
 }
 

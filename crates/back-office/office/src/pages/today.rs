@@ -171,7 +171,7 @@ fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     }
 
     let records = cx.records()?;
-    let stock = cx.host.stock(cx)?;
+    let stock = cx.stock()?;
 
     let rows = rows.iter().map(|row| {
         let item = records.items.get(&row.key.as_str().into());
@@ -204,7 +204,7 @@ fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
 fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     let selection = select(cx, day);
     let states = if day == cx.site.today {
-        cx.host.lanes(cx)?
+        cx.lanes()?
     } else {
         Vec::new()
     };
@@ -288,7 +288,7 @@ fn closing(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
                 ),
             )
         }
-        Some(_) => match cx.host.missing(cx, day, day)?.into_iter().next() {
+        Some(_) => match cx.missing(day, day)?.into_iter().next() {
             Some(reason) => warning("today-incomplete", reason),
             None => (
                 mark(Tint::Good, Icon::Check),

@@ -37,7 +37,7 @@ fn cells(cx: &Cx, store: &StoreLiabilities) -> ([DataCell; 5], DataCell) {
 pub(super) fn page(cx: &Cx) -> PageResult {
     let day = cx.if_given("day", Cx::read_day);
     let shown = day.unwrap_or(cx.site.today);
-    let stores = cx.host.liabilities(cx, day, cx.row_range())?;
+    let stores = cx.liabilities(day, cx.row_range())?;
 
     if cx.has("csv") {
         let mut file = Vec::new();

@@ -87,8 +87,7 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
 fn export_one(cx: &Cx) -> PageResult {
     let file = requested(cx, "id")?;
     let id = file.customer.id.clone();
-    cx.host
-        .authorize_customer_export(cx, t!(cx, "customers-export-one", number = id))?;
+    cx.authorize_customer_export(t!(cx, "customers-export-one", number = id))?;
     let receipts = purchases(cx, &file, reports::RowRange::ALL.limit)?.into_iter().map(|it| {
         json!({ "receipt": it.number, "time": it.source.at.to_iso_string(), "total": it.total.to_string(), "currency": it.total.currency() })
     });
@@ -116,8 +115,7 @@ pub(super) fn export(cx: &Cx) -> PageResult {
         return export_one(cx);
     }
 
-    cx.host
-        .authorize_customer_export(cx, t!(cx, "customers-export-list"))?;
+    cx.authorize_customer_export(t!(cx, "customers-export-list"))?;
 
     let mut out = csv::Writer::from_writer(Vec::from("\u{feff}"));
     let header = chain(["customer_id"], CustomerField::ALL.map(CustomerField::name));

@@ -125,8 +125,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     } else if cx
         .attempt(
             "number",
-            cx.host
-                .save_customer(cx, &id, before.is_none(), written.clone()),
+            cx.save_customer(&id, before.is_none(), written.clone()),
         )?
         .is_none()
     {
@@ -164,8 +163,7 @@ pub(super) fn undo(cx: &Cx) -> PageResult {
         .iter()
         .filter(|(field, text)| now.field_text(**field) == **text);
     let fields = untouched.map(|(field, _)| (*field, edit.before.field_text(*field)));
-    cx.host
-        .save_customer(cx, &now.id, false, fields.collect())?;
+    cx.save_customer(&now.id, false, fields.collect())?;
     cx.done(&view_url(cx, &now.id), "undo-done")
 }
 
@@ -189,7 +187,7 @@ pub(super) fn merge(cx: &Cx) -> PageResult {
         if cx.is_post
             && (from.id == kept.id
                 || cx
-                    .attempt("", cx.host.merge_customers(cx, &from.id, &kept.id))?
+                    .attempt("", cx.merge_customers(&from.id, &kept.id))?
                     .is_some())
         {
             return cx.done(&back, "customers-merged");
@@ -238,8 +236,7 @@ pub(super) fn erase(cx: &Cx) -> PageResult {
         && cx
             .attempt(
                 "",
-                cx.host
-                    .erase_customer(cx, id, t!(cx, "customers-erase-one", number = id)),
+                cx.erase_customer(id, t!(cx, "customers-erase-one", number = id)),
             )?
             .is_some()
     {

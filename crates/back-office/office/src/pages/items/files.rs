@@ -42,7 +42,7 @@ const IGNORED: &str = "-";
 
 pub(super) fn export(cx: &Cx) -> PageResult {
     let rows = list::select(cx, &*cx.records()?, usize::MAX)?.items;
-    let stock = cx.host.stock(cx)?;
+    let stock = cx.stock()?;
     let file = write_csv(
         rows.iter().map(|row| &*row.item),
         cx.may(Permit::Costs).then_some(&stock),
@@ -184,7 +184,7 @@ pub(super) fn import(cx: &Cx) -> PageResult {
     let mut preview = html! {};
     if let Some(file) = cx.file("file") {
         let records = cx.records()?;
-        let stock = cx.host.stock(cx)?;
+        let stock = cx.stock()?;
         let chosen = cx.fields.iter().filter(|(_, field)| !field.is_empty());
         let map = chosen.filter_map(|(name, field)| {
             let column = name.strip_prefix("column:")?;

@@ -80,7 +80,7 @@ pub(super) struct Selection {
 
 /// Returns the first `limit` items: the best matches or else the best sellers, with variants kept together.
 pub(super) fn select(cx: &Cx, records: &SiteRecords, limit: usize) -> OfficeResult<Selection> {
-    let levels = cx.host.stock(cx)?;
+    let levels = cx.stock()?;
     let is_search = cx.has("q");
     let scanned = look_up(cx, records, cx.param("q")).map(|(item, _)| item.id.clone());
     let matches = matching_ids(cx, records, cx.param("q"), usize::MAX, true);

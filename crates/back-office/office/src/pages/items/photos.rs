@@ -10,7 +10,7 @@ use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, form, t,
 /// Renders an item's picture, which screen readers skip.
 pub fn picture(cx: &Cx, item: &Item) -> Markup {
     // A photo that cannot be read is no reason to fail a page.
-    let jpeg = cx.host.photo(cx, &item.id).unwrap_or_default();
+    let jpeg = cx.photo(&item.id).unwrap_or_default();
     html! {
         @if !jpeg.is_empty() {
             img.picture.photo alt="" src=(cx.url("/items/photo", &[("id", &item.id.0), ("v", &version(&jpeg))]));
@@ -32,7 +32,7 @@ pub(super) fn image(cx: &Cx) -> PageResult {
 }
 
 pub(super) fn photo(cx: &Cx) -> PageResult {
-    let jpeg = cx.host.photo(cx, &cx.param("id").into())?;
+    let jpeg = cx.photo(&cx.param("id").into())?;
     if version(&jpeg) != cx.param("v") {
         return Err(OfficeError::NotFound);
     }
@@ -42,7 +42,7 @@ pub(super) fn photo(cx: &Cx) -> PageResult {
 /// Renders the buttons that change a photo. The script scales the chosen file down and submits it.
 pub(super) fn buttons(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
     let url = |remove| cx.url("/items/photo", &[("id", &item.id.0), ("remove", remove)]);
-    let has_photo = !cx.host.photo(cx, &item.id)?.is_empty();
+    let has_photo = !cx.photo(&item.id)?.is_empty();
     Ok(html! {
         (form::upload(&url(""), html! {
             label.btn.s.file-button {

@@ -24,7 +24,7 @@ fn variants<'a>(records: &'a SiteRecords, item: &Item) -> Vec<(&'a Item, &'a Var
 }
 
 pub(super) fn variants_card(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup> {
-    let stock = cx.host.stock(cx)?;
+    let stock = cx.stock()?;
     let add = html! { @if cx.may(Permit::Catalog) {
         (cx.small_button(&cx.link_to("/items/product", &item.id.0), "items-add-variant"))
     } };

@@ -92,7 +92,7 @@ fn overview(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup>
 }
 
 fn stock_by_store(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
-    let levels = cx.host.stock_by_store(cx, &item.id)?;
+    let levels = cx.stock_by_store(&item.id)?;
     if levels.is_empty() {
         return Ok(Markup::default());
     }

@@ -30,7 +30,13 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
     let month = DaySpan::ending(cx.site.today, 30)
         .filter(cx)
         .in_currency(cx.currency());
-    let (receipts, mut is_sample) = load_receipts(cx, month.first, month.last, RECEIPTS_MAX)?;
+    let (receipts, mut is_sample) = load_receipts(
+        cx,
+        month.first,
+        month.last,
+        RECEIPTS_MAX,
+        Cx::journal_sample,
+    )?;
 
     let started = Instant::now();
     let mut seen = 0_u64;

@@ -95,7 +95,7 @@ fn add_customers(cx: &Cx, words: &mut [SearchWord]) -> OfficeResult<bool> {
     let mut aliases: BTreeMap<CustomerId, Vec<CustomerId>> = BTreeMap::new();
     let mut after = None;
     loop {
-        let records = cx.host.customer_records(after.as_ref(), RECORDS_PER_READ)?;
+        let records = cx.customer_records(after.as_ref(), RECORDS_PER_READ)?;
         let Some(last) = records.last() else { break };
         after = Some(last.id.clone());
 
@@ -156,7 +156,7 @@ fn find(cx: &Cx, filter: &ReportFilter, words: Vec<SearchWord>) -> OfficeResult<
     let is_named = |id: &CustomerId| criteria.words.iter().any(|it| it.customers.contains(id));
     let revealed = shown.filter(is_named).unique().collect_vec();
     if !revealed.is_empty() {
-        cx.host.audit_customers(cx, revealed)?;
+        cx.audit_customers(revealed)?;
     }
     Ok(hits)
 }

@@ -16,7 +16,7 @@ use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, Site, t}
 
 pub(super) fn send(cx: &Cx) -> PageResult {
     let email = cx.posted("email").map(str::trim);
-    let sent = cx.host.send_receipt(cx, cx.param("id"), email);
+    let sent = cx.send_receipt(cx.param("id"), email);
     match cx.attempt(email.map_or("", |_| "email"), sent)? {
         Some(message) => cx.done(&cx.own_url(), message),
         None => page(cx),
@@ -28,8 +28,7 @@ fn store_site(cx: &Cx, store: &str) -> OfficeResult<Site> {
     if store.is_empty() || !cx.site.is_head_office {
         return Ok(cx.site.clone());
     }
-    cx.host
-        .site(Some(&cx.viewer), Some(&format!("store:{store}")))
+    cx.site_of(&format!("store:{store}"))
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
@@ -77,9 +76,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 /// Reads a receipt, and adds what was journaled about it later.
 fn load(cx: &Cx, hit: &ReceiptHit) -> OfficeResult<Receipt> {
     let source = &hit.source;
-    let page = cx
-        .host
-        .journal_page(source.store, source.lane, source.seq, 1)?;
+    let page = cx.journal_page(source.store, source.lane, source.seq, 1)?;
     let mut receipt = page
         .first()
         .and_then(receipt_in)

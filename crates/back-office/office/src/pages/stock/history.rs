@@ -149,9 +149,7 @@ fn movement_table<'a>(
 
 pub(super) fn value(cx: &Cx) -> PageResult {
     let (first, last, fields) = period(cx);
-    let days = cx
-        .host
-        .stock_days(cx, ReportFilter::all_time(&cx.site.scope).first, last)?;
+    let days = cx.stock_days(ReportFilter::all_time(&cx.site.scope).first, last)?;
 
     let mut table = DataTable::new(cx, "value", "stock-value")
         .paged()

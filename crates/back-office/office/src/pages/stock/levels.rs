@@ -53,7 +53,7 @@ fn levels<'a>(records: &'a SiteRecords, more: &'a [Item], stock: &SiteStock) -> 
 
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
-    let stock = cx.host.stock(cx)?;
+    let stock = cx.stock()?;
     let mut recounts = BTreeSet::new();
     if !cx.site.is_head_office {
         let listed = read_ledger(cx, |store| store.recounts(RECOUNTS_MAX))?;

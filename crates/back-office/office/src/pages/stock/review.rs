@@ -73,7 +73,7 @@ fn uncounted(
     lines: &[WorksheetLine],
 ) -> OfficeResult<Vec<Variance>> {
     let counted = BTreeSet::from_iter(lines.iter().map(|line| (&line.item, line.lot.as_deref())));
-    let stock = cx.host.stock(cx)?;
+    let stock = cx.stock()?;
 
     let mut all = Vec::new();
     let items = records.items.values();
@@ -100,7 +100,7 @@ fn uncounted(
 
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
-    let stock = cx.host.stock(cx)?;
+    let stock = cx.stock()?;
     let (sheet, lines) = sheets::load(cx, &records)?;
     let back = sheets::url(cx, &sheet.id);
     if sheet.state != WorksheetState::Open || !sheet.kind.is_count() {

@@ -259,7 +259,7 @@ pub(super) fn add(cx: &Cx) -> PageResult {
         line,
         replaces: cx.param("mode") == "replace",
     };
-    let Some(done) = cx.attempt(entry::refused_field(cx), cx.host.perform(cx, task))? else {
+    let Some(done) = cx.attempt(entry::refused_field(cx), cx.perform(task))? else {
         return page(cx);
     };
 
@@ -271,37 +271,28 @@ pub(super) fn add(cx: &Cx) -> PageResult {
 pub(super) fn remove(cx: &Cx) -> PageResult {
     let id = cx.param("id");
     let line = cx.param("line").to_owned();
-    let done = cx.host.perform(
-        cx,
-        StockTask::SetRemoved {
-            sheet: id.to_owned(),
-            line,
-            is_removed: true,
-        },
-    )?;
+    let done = cx.perform(StockTask::SetRemoved {
+        sheet: id.to_owned(),
+        line,
+        is_removed: true,
+    })?;
     confirm(cx, &url(cx, id), "stock-line-removed", &done)
 }
 
 pub(super) fn discard(cx: &Cx) -> PageResult {
-    let done = cx.host.perform(
-        cx,
-        StockTask::SetDiscarded {
-            sheet: cx.param("id").to_owned(),
-            is_discarded: true,
-        },
-    )?;
+    let done = cx.perform(StockTask::SetDiscarded {
+        sheet: cx.param("id").to_owned(),
+        is_discarded: true,
+    })?;
     confirm(cx, "/stock", "stock-sheet-discarded", &done)
 }
 
 pub(super) fn post(cx: &Cx) -> PageResult {
     let (sheet, _) = load(cx, &*cx.records()?)?;
-    let done = cx.host.perform(
-        cx,
-        StockTask::Post {
-            sheet: sheet.id,
-            zeroes_uncounted: cx.has("zero"),
-        },
-    )?;
+    let done = cx.perform(StockTask::Post {
+        sheet: sheet.id,
+        zeroes_uncounted: cx.has("zero"),
+    })?;
     match sheet.kind {
         WorksheetKind::Transfer(_) => cx.done("/stock/transfers", "stock-transfer-saved"),
         _ => confirm(cx, "/stock", "stock-updated", &done),

@@ -138,7 +138,7 @@ pub(super) fn start(cx: &Cx, kind: WorksheetKind, name: String, page: Page) -> P
     if cx.has_errors() {
         return page(cx);
     }
-    let done = cx.attempt("name", cx.host.perform(cx, StockTask::Start { kind, name }))?;
+    let done = cx.attempt("name", cx.perform(StockTask::Start { kind, name }))?;
     match done.and_then(|done| done.sheet) {
         Some(id) => cx.redirect(&sheets::url(cx, &id)),
         None => page(cx),

@@ -14,7 +14,7 @@ use crate::{Cx, OfficeError, PageReply, PageResult, SiteRecords, t};
 
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
-    let list = cx.host.stock_transfers(cx)?;
+    let list = cx.stock_transfers()?;
     let open = chain(&list.incoming, &list.outgoing)
         .sorted_by_key(|it| &it.number)
         .dedup();
@@ -91,7 +91,7 @@ fn cells(cx: &Cx, records: &SiteRecords, transfer: &StockTransfer) -> Vec<DataCe
 }
 
 pub(super) fn start(cx: &Cx) -> PageResult {
-    let list = cx.host.stock_transfers(cx)?;
+    let list = cx.stock_transfers()?;
     let number = cx.param("number").to_owned();
     let store = cx.param("store").to_owned();
     let (action, partner) = if let Some(asked) = list.outgoing.iter().find(|it| it.number == number)
