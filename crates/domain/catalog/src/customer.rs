@@ -22,6 +22,25 @@ impl CustomerId {
     pub fn is_valid(&self) -> bool {
         crate::ItemCode::parse_internal(&self.0).is_ok() && !crate::code_contains_card_data(&self.0)
     }
+
+    /// Returns this number, followed by all numbers that were merged into it. `aliases_of` looks up one step.
+    pub fn with_aliases<E>(
+        &self,
+        aliases_of: impl Fn(&str) -> Result<Vec<String>, E>,
+    ) -> Result<Vec<CustomerId>, E> {
+        let mut numbers = vec![self.clone()];
+        let mut done = 0;
+        while let Some(number) = numbers.get(done) {
+            for alias in aliases_of(&number.0)?.into_iter().map(CustomerId) {
+                // Concurrent merges can form a cycle.
+                if !numbers.contains(&alias) {
+                    numbers.push(alias);
+                }
+            }
+            done += 1;
+        }
+        Ok(numbers)
+    }
 }
 
 /// The maximum number of groups, contracts or consents per customer.

@@ -10,6 +10,7 @@ use model::{
     CartEvent, CartId, Command, CustomerCommand, CustomerEvent, CustomerSnapshot, Event, Line,
     Reason, Refusal, Returner,
 };
+use money::{Currency, Money};
 
 use crate::cart::open::{editable_cart, next_cart_id};
 use crate::payment::accounts;
@@ -120,11 +121,7 @@ impl Decider<'_> {
 
         let from = find_customer(from, self.ctx)?;
         let into = find_customer(into, self.ctx)?;
-        if from.id == into.id {
-            return Err(Refusal::SameCustomer {
-                customer: into.id.to_string(),
-            });
-        }
+        check_merge(&from.id, &into.id)?;
         self.check_not_in_sale(&from.id)?;
 
         Ok(vec![Event::Customer(CustomerEvent::CustomersMerged {
@@ -271,6 +268,29 @@ pub fn changed_customer_fields(before: &Customer, fields: &Fields) -> Result<Fie
     Ok(values
         .filter(|(field, text)| *text != before.field_text(*field))
         .collect())
+}
+
+/// Decides on a merge. Both numbers must be those that earlier merges lead to. Registers and head office both use this.
+pub fn check_merge(from: &CustomerId, into: &CustomerId) -> Result {
+    if from == into {
+        let customer = into.to_string();
+        return Err(Refusal::SameCustomer { customer });
+    }
+    Ok(())
+}
+
+/// Decides on an erasure, given the stores' parts of the customer's account balance in minor units. Registers and
+/// head office both use this.
+pub fn check_erasure(parts: &[i64], currency: Currency) -> Result {
+    // An erasure writes off each store's part separately, so a credit in one store offsets nothing.
+    let debts = parts.iter().map(|part| (*part).max(0));
+    let owed = Money::from_minor(debts.fold(0, i64::saturating_add), currency);
+
+    if owed.is_zero() {
+        Ok(())
+    } else {
+        Err(Refusal::AccountOwed { owed })
+    }
 }
 
 /// Validates and sets one of a customer's fields.

@@ -129,13 +129,7 @@ fn payment_line(number: u32, customer: &CustomerId, amount: Money, language: Lan
 /// Refuses to erase a customer who owes money to any store, or who may.
 pub(crate) fn check_nothing_owed(customer: &CustomerId, ctx: &Context<'_>) -> Result {
     let (here, elsewhere) = debts(customer, ctx);
-
-    // An erasure writes off each store's part separately, so a credit in one store offsets nothing.
-    let owed = here.max(0).saturating_add(elsewhere.units().max(0));
-    if owed > 0 {
-        let owed = ctx.money(owed);
-        return Err(Refusal::AccountOwed { owed });
-    }
+    crate::check_erasure(&[here, elsewhere.units()], ctx.currency())?;
 
     if elsewhere == BalanceElsewhere::Unanswered {
         let account = LimitedResource::Account(customer.clone());

@@ -13,7 +13,7 @@ use ledger::{CustomerRecord, LaneId, StoreId, short_digest};
 use super::{Directory, Stored, decode, load, wipe_version};
 use crate::access::require_access;
 use crate::health::HOUR_MS;
-use crate::sharing::holdings::owes_other_store;
+use crate::sharing::holdings::erasure_refusal;
 use crate::sql::{Cbor, Tx, params};
 use crate::{AlertCause, HeadOffice, LaneIncident, Result};
 
@@ -147,7 +147,9 @@ impl Directory<'_> {
         counts: &mut BTreeMap<String, u64>,
         now_ms: u64,
     ) -> Result<()> {
-        if new.is_erased() && !old.record.is_erased() && owes_other_store(self.tx, store, &new.id)?
+        if new.is_erased()
+            && !old.record.is_erased()
+            && erasure_refusal(self.tx, Some(store), &new.id)?.is_some()
         {
             return Ok(());
         }

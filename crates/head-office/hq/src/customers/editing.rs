@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use admin::{Access, Actor, AdminRefusal, Permit};
 use catalog::{Customer, CustomerField, CustomerId};
 use ledger::CustomerRecord;
-use model::{Account, PurchaseHistory};
+use model::{Account, PurchaseHistory, Refusal};
 use money::Currency;
 use reports::ReportScope;
 
@@ -73,6 +73,10 @@ fn owes_money(tx: &Tx<'_>, numbers: &[CustomerId]) -> Result<bool> {
         }
     }
     Ok(false)
+}
+
+fn refused(refusal: Refusal) -> HqError {
+    HqError::Refused(Box::new(AdminRefusal::rule("", refusal)))
 }
 
 /// Returns whether a customer has these values, and no others.
@@ -154,8 +158,7 @@ impl HeadOffice {
                         &fields,
                     )
                 };
-                let values = decided
-                    .map_err(|why| HqError::Refused(Box::new(AdminRefusal::rule("", why))))?;
+                let values = decided.map_err(refused)?;
                 if values.is_empty() || (is_new && known.is_some()) {
                     return Ok(());
                 }
@@ -191,9 +194,12 @@ impl HeadOffice {
                 let into = find(&into)?;
                 let mut alias = from.record.clone();
                 let mut kept = into.record.clone();
-                if alias.id == kept.id {
-                    return Ok(());
+                match admin::check_merge(&alias.id, &kept.id) {
+                    // The request was repeated.
+                    Err(Refusal::SameCustomer { .. }) => return Ok(()),
+                    decided => decided.map_err(refused)?,
                 }
+
                 kept.absorb(&mut alias, now_ms);
                 directory.save(Some(&from), &alias)?;
                 directory.save(Some(&into), &kept)?;

@@ -73,19 +73,34 @@ pub(super) fn posted_elsewhere(tx: &Tx<'_>, store: StoreId, balance: &str) -> Re
     Ok(total.map(|total: i128| i64::try_from(total).unwrap_or(0)))
 }
 
-/// Returns whether a customer owes money on account to a store other than `store`.
-pub(crate) fn owes_other_store(tx: &Tx<'_>, store: StoreId, id: &CustomerId) -> Result<bool> {
-    let currencies: Vec<String> = tx.fetch("SELECT DISTINCT currency FROM store", params![])?;
-    for currency in &currencies {
-        let customer = &id.0;
-        let account = ChainBalance::Account { currency, customer };
-        for (other, part) in holdings(tx, &account.to_string())? {
-            if other != store && part > 0 && is_active(tx, other)? {
-                return Ok(true);
+/// Returns the refusal to erase a customer who owes money. The store that erases them writes off its own part,
+/// and a revoked store's part can never be paid.
+pub(crate) fn erasure_refusal(
+    tx: &Tx<'_>,
+    by: Option<StoreId>,
+    id: &CustomerId,
+) -> Result<Option<model::Refusal>> {
+    let sql = "SELECT DISTINCT currency FROM store";
+    for code in tx.fetch::<String>(sql, params![])? {
+        let account = ChainBalance::Account {
+            currency: &code,
+            customer: &id.0,
+        };
+        let mut parts = Vec::new();
+        for (store, part) in holdings(tx, &account.to_string())? {
+            if Some(store) != by && is_active(tx, store)? {
+                parts.push(part.clamp(i64::MIN.into(), i64::MAX.into()) as i64);
             }
         }
+
+        // Postings have a valid currency, so nothing is owed in any other.
+        if let Ok(currency) = code.parse()
+            && let Err(refusal) = admin::check_erasure(&parts, currency)
+        {
+            return Ok(Some(refusal));
+        }
     }
-    Ok(false)
+    Ok(None)
 }
 
 /// Returns whether a store can take more from a balance than it holds, and have the others make up for it.

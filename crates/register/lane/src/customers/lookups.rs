@@ -90,7 +90,9 @@ impl request::customers::Handler for Customers {
 
         let id = &profile.found.customer;
         self.record_views(caller, vec![id.clone()]).await?;
-        let numbers = numbers_of(self, id)?.into_iter().map(CustomerId).collect();
+
+        let directory = &self.store.core.customers.db;
+        let numbers = id.with_aliases(|it| directory.aliases_of(it).map_err(LaneError::from))?;
         Ok(Some((Box::new(profile), numbers)))
     }
 
@@ -261,17 +263,4 @@ async fn find_customers(
 
     debug_assert!(found.len() <= RESULTS_MAX);
     Ok(found.into_values().collect())
-}
-
-/// Returns a customer's number, followed by the numbers that were merged into it.
-fn numbers_of(desk: &Customers, id: &CustomerId) -> Result<Vec<String>, crate::LaneError> {
-    let mut numbers = vec![id.0.clone()];
-    let mut done = 0;
-    while let Some(number) = numbers.get(done) {
-        let mut aliases = desk.store.core.customers.db.aliases_of(number)?;
-        aliases.retain(|alias| !numbers.contains(alias));
-        numbers.extend(aliases);
-        done += 1;
-    }
-    Ok(numbers)
 }
