@@ -119,7 +119,7 @@ impl Visit<'_> {
         assert_eq!(data["receipts"][0]["total"], "4.48");
 
         browser.open("/customers/erase?id=Z-1");
-        browser.click("Erase customer").expect("still owes $4.48");
+        browser.click("Erase customer").expect("4.48 on account");
         browser.expect_at("/customers/erase?id=500002", "Amir Hollis");
         browser.click("Erase customer");
         self.approve();

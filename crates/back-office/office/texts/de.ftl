@@ -117,7 +117,6 @@ customers-number-hint = Kundenkarte scannen oder leer lassen.
 customers-on-account = Darf auf Rechnung kaufen
 customers-opening = Anfangssaldo
 customers-owed = Offen auf Rechnung
-customers-owes = Es sind noch { $amount } offen. Gleichen Sie zuerst das Konto aus.
 customers-phone = Telefon
 customers-print = Drucken
 customers-purchases = Einkäufe

@@ -117,7 +117,6 @@ customers-number-hint = Scan their loyalty card, or leave this empty.
 customers-on-account = May buy on account
 customers-opening = Opening balance
 customers-owed = Owed on account
-customers-owes = This customer still owes { $amount }. Settle the account first.
 customers-phone = Phone
 customers-print = Print
 customers-purchases = Purchases

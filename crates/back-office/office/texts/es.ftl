@@ -117,7 +117,6 @@ customers-number-hint = Escanee su tarjeta de fidelidad o déjelo vacío.
 customers-on-account = Puede comprar a cuenta
 customers-opening = Saldo inicial
 customers-owed = Deuda en cuenta
-customers-owes = Este cliente aún debe { $amount }. Salde antes la cuenta.
 customers-phone = Teléfono
 customers-print = Imprimir
 customers-purchases = Compras

@@ -117,7 +117,6 @@ customers-number-hint = Scannez sa carte de fidélité ou laissez vide.
 customers-on-account = Peut acheter en compte
 customers-opening = Solde initial
 customers-owed = Dû en compte
-customers-owes = Ce client doit encore { $amount }. Soldez d’abord le compte.
 customers-phone = Téléphone
 customers-print = Imprimer
 customers-purchases = Achats

@@ -30,7 +30,7 @@ pub enum HqError {
     #[error("nothing was published: {0}")]
     BadPublication(String),
     /// The rules for changes do not allow the request.
-    #[error("nothing was published: {0}")]
+    #[error("nothing was changed: {0}")]
     Refused(Box<admin::AdminRefusal>),
     /// The change looks like a mistake, and was not confirmed.
     #[error("{} Nothing was published. To go ahead, add confirm=true or --yes.", in_english(.0))]

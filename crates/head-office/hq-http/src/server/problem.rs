@@ -79,7 +79,12 @@ impl From<HqError> for Problem {
                 StatusCode::NOT_FOUND
             }
             HqError::Conflict(_) | HqError::Question(_) => StatusCode::CONFLICT,
-            HqError::Refused(refusal) => match **refusal {
+            HqError::Refused(refusal) => match &**refusal {
+                admin::AdminRefusal::Rule { refusal, .. }
+                    if matches!(**refusal, model::Refusal::AccountOwed { .. }) =>
+                {
+                    StatusCode::CONFLICT
+                }
                 admin::AdminRefusal::Forbidden(_) => StatusCode::FORBIDDEN,
                 _ => StatusCode::BAD_REQUEST,
             },

@@ -295,7 +295,7 @@ async fn erased_details_are_in_no_file() {
 
 #[tokio::test]
 async fn a_customer_who_owes_money_is_not_erased() {
-    let (office, [mut branch, other, _]) = crate::receipts::three_branches().await;
+    let (office, [mut branch, other, mut third]) = crate::receipts::three_branches().await;
     let shop = Shop::enroll(&office, 1).await;
     shop.add("1", "Ada").await;
     let amount = testkit::journals::usd(500);
@@ -304,10 +304,18 @@ async fn a_customer_who_owes_money_is_not_erased() {
         amount,
     };
     branch.pay_with(charge).await;
-    office.hq().project_reports().await.unwrap();
 
-    let refused = office.operator().delete("/v1/customers/1").await;
-    assert_status(refused, 409);
+    // The reports do not have the charge yet.
+    assert_status(office.operator().delete("/v1/customers/1").await, 409);
+
+    // As at a register, a credit in another store offsets nothing.
+    let credit = model::Tender::Account {
+        customer: "1".into(),
+        amount: testkit::journals::usd(-500),
+    };
+    third.pay_with(credit).await;
+    office.hq().project_reports().await.unwrap();
+    assert_status(office.operator().delete("/v1/customers/1").await, 409);
 
     // Only the store that is owed the money can write it off.
     let mut erased = shop.person("1", "Ada");

@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use admin::{Access, Actor, AdminRefusal, Permit};
 use catalog::{Customer, CustomerField, CustomerId};
 use ledger::CustomerRecord;
-use model::{Account, PurchaseHistory, Refusal};
+use model::{PurchaseHistory, Refusal};
 use money::Currency;
-use reports::ReportScope;
 
 use super::{Directory, Stored, decode, load, not_found};
 use crate::access::require_access;
+use crate::sharing::holdings::erasure_refusal;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, Result, bail};
+use crate::{HeadOffice, HqError, Result};
 
 /// The number of merges that are followed. Concurrent merges can form a cycle.
 const MERGE_DEPTH_MAX: usize = 16;
@@ -53,26 +53,6 @@ pub(crate) fn numbers_of(tx: &Tx<'_>, id: &CustomerId) -> Result<Vec<CustomerId>
         }
     }
     Ok(numbers)
-}
-
-/// Returns whether a customer owes money on account in any of the stores' currencies.
-fn owes_money(tx: &Tx<'_>, numbers: &[CustomerId]) -> Result<bool> {
-    let accounts = Vec::from_iter(numbers.iter().cloned().map(Account::Receivable));
-    let codes: Vec<String> = tx.fetch("SELECT DISTINCT currency FROM store", params![])?;
-    for currency in codes.iter().flat_map(|code| code.parse()) {
-        let movements = tx.reports(|db| {
-            reports::balance_movements(db, &ReportScope::Chain, &accounts, currency)
-        })?;
-        if movements
-            .iter()
-            .map(|it| it.amount)
-            .fold(0, i64::saturating_add)
-            > 0
-        {
-            return Ok(true);
-        }
-    }
-    Ok(false)
 }
 
 fn refused(refusal: Refusal) -> HqError {
@@ -218,15 +198,12 @@ impl HeadOffice {
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
                 // A merged number keeps its own copy of the details.
-                let mut numbers = match resolve(tx, &id)? {
-                    Some(current) => numbers_of(tx, &current.record.id)?,
-                    None => Vec::new(),
-                };
-                if owes_money(tx, &numbers)? {
-                    bail!(
-                        Conflict,
-                        "the customer owes money: settle their account first"
-                    );
+                let mut numbers = Vec::new();
+                if let Some(current) = resolve(tx, &id)? {
+                    if let Some(refusal) = erasure_refusal(tx, None, &current.record.id)? {
+                        return Err(refused(refusal));
+                    }
+                    numbers = numbers_of(tx, &current.record.id)?;
                 }
                 if !numbers.contains(&id) {
                     numbers.push(id.clone());

@@ -230,9 +230,7 @@ pub(super) fn erase(cx: &Cx) -> PageResult {
 
     let id = &file.customer.id;
     let name = &file.customer.name;
-    if cx.is_post && file.owed.minor() > 0 {
-        cx.reject("", t!(cx, "customers-owes", amount = cx.money(file.owed)));
-    } else if cx.is_post
+    if cx.is_post
         && cx
             .attempt(
                 "",
