@@ -5,7 +5,7 @@
 //!
 //! Locks are taken in this order: the requesting store, then names in the order of their buckets.
 
-mod balances;
+pub(crate) mod balances;
 mod card_results;
 mod custody;
 pub(crate) mod holdings;

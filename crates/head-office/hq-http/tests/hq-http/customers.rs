@@ -327,3 +327,31 @@ async fn a_customer_who_owes_money_is_not_erased() {
         assert_eq!(found.is_ok(), is_kept);
     }
 }
+
+#[tokio::test]
+async fn a_merge_at_head_office_counts_before_any_store_has_journaled_it() {
+    let (office, [mut branch, ..]) = crate::receipts::three_branches().await;
+    let shop = Shop::enroll(&office, 1).await;
+    for (from, into) in [("1", "2"), ("3", "4")] {
+        shop.add(from, "Ada").await;
+        shop.add(into, "Ada King").await;
+
+        let actor = admin::Actor::unrestricted("test");
+        let merged = office
+            .hq()
+            .merge_customers(from.into(), into.into(), actor, now_ms());
+        merged.await.unwrap();
+    }
+    let charge = model::Tender::Account {
+        customer: "1".into(),
+        amount: testkit::journals::usd(500),
+    };
+    branch.pay_with(charge).await;
+
+    assert_status(office.operator().delete("/v1/customers/2").await, 409);
+    office.operator().delete("/v1/customers/4").await.unwrap();
+
+    let records = shop.sync(Vec::new(), None).await.records;
+    let erased = records.iter().filter(|it| it.is_erased());
+    assert_eq!(Vec::from_iter(erased.map(|it| &*it.id.0)), ["4", "3"]);
+}

@@ -10,12 +10,15 @@ use money::Currency;
 
 use super::{Directory, Stored, decode, load, not_found};
 use crate::access::require_access;
+use crate::sharing::balances::record_merge;
 use crate::sharing::holdings::erasure_refusal;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, Result};
 
 /// The number of merges that are followed. Concurrent merges can form a cycle.
 const MERGE_DEPTH_MAX: usize = 16;
+/// The store under which head office records its own merges, which no store has journaled yet.
+const HEAD_OFFICE: ledger::StoreId = ledger::StoreId([0; 16]);
 
 /// A customer, with their purchases in all stores.
 #[derive(Clone, Debug)]
@@ -46,13 +49,15 @@ pub(crate) fn numbers_of(tx: &Tx<'_>, id: &CustomerId) -> Result<Vec<CustomerId>
     let sql = "SELECT DISTINCT a.customer FROM merged_customer a
                JOIN merged_customer b ON b.store = a.store AND b.family = a.family
                WHERE b.customer = $1 AND a.customer <> $1";
-    let mut numbers = vec![id.clone()];
-    for alias in tx.query(sql, params![id.0], CustomerId)? {
-        if resolve(tx, &alias)?.is_some_and(|it| it.record.id == *id) {
-            numbers.push(alias);
+    id.with_aliases(|number| {
+        let mut aliases = Vec::new();
+        for alias in tx.query(sql, params![number], CustomerId)? {
+            if resolve(tx, &alias)?.is_some_and(|it| it.record.id == *id) {
+                aliases.push(alias.0);
+            }
         }
-    }
-    Ok(numbers)
+        Ok(aliases)
+    })
 }
 
 fn refused(refusal: Refusal) -> HqError {
@@ -183,6 +188,8 @@ impl HeadOffice {
                 kept.absorb(&mut alias, now_ms);
                 directory.save(Some(&from), &alias)?;
                 directory.save(Some(&into), &kept)?;
+                record_merge(tx, HEAD_OFFICE, &alias.id.0, &kept.id.0)?;
+
                 let detail = format!("{} into {}", alias.id, kept.id);
                 tx.audit(&actor.name, "merge-customers", &detail, now_ms)
             })

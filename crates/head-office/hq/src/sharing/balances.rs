@@ -71,7 +71,7 @@ fn family_of(tx: &Tx<'_>, store: StoreId, customer: &str) -> Result<Option<Strin
     tx.fetch_opt(sql, params![store, customer])
 }
 
-fn record_merge(tx: &Tx<'_>, store: StoreId, from: &str, into: &str) -> Result<()> {
+pub(crate) fn record_merge(tx: &Tx<'_>, store: StoreId, from: &str, into: &str) -> Result<()> {
     if !is_storable(from) || !is_storable(into) {
         return Ok(());
     }
