@@ -1,59 +1,12 @@
-//! Every operator role against every page and route of head office, and the stores' data on those pages.
-
-use std::collections::BTreeSet;
+//! The stores' data on head office's pages.
 
 use admin::Actor;
 use catalog::Record;
-use hq::{OperatorAccount, OperatorCredentials, OperatorPassword, OperatorRole, PublishRequest};
+use hq::PublishRequest;
 use hq_http::{HqConfig, RunningHq};
 
 use super::access::{send, session_cookie};
 use crate::common::*;
-
-/// The first role that may use each operation. A path without a method stands for its remaining methods.
-const OPERATIONS: [(&str, &str); 6] = [
-    ("stranger", "/sign-in /sign-in/link /v1/sessions /v1/webhooks/adyen"),
-    (
-        "viewer",
-        "/ /help /more /scope /sign-out /attention /lanes /reports /promotions /scan /stores /stores/view
-         /items /items/export /items/image /items/photo /items/suggest /items/view
-         /publishing /publishing/view /stock /stock/count /stock/receive /stock/movements /stock/transfers
-         /v1/alerts /v1/days /v1/keys /v1/outages/{store} /v1/quarantine /v1/sessions/current
-         /v1/stock-transfers /v1/stock/{item} /v1/store-health /v1/stores /v1/totals
-         /v1/publication-progress /v1/publications /v1/publications/{number}/stores",
-    ),
-    (
-        "publisher",
-        "POST:/attention /undo /publishing/draft /settings /settings/edit /settings/preview /settings/tax
-         POST:/items POST:/items/photo /items/archive /items/bulk /items/edit /items/import /items/new
-         /items/departments /items/departments/remove /items/price /items/price/effect /items/tiles /items/product /items/labels
-         /promotions/delete /promotions/edit /promotions/end /promotions/file /promotions/items
-         /promotions/new
-         /accounting /accounting/account /accounting/accounts /accounting/day /accounting/export
-         /accounting/liabilities /stock/value /stock/allocate POST:/stock/count POST:/stock/receive
-         POST:/scan POST:/stock/transfers /stock/discard /stock/post /stock/remove /stock/sheet /stock/undo
-         /v1/books /v1/liabilities /v1/settlement /v1/stock-days/{store}/{day} /v1/allocations
-         /v1/items /v1/prices /v1/promotions POST:/v1/publications /v1/publications/{number}/withdrawal",
-    ),
-    (
-        "manager",
-        "/customers /customers/edit /customers/erase /customers/export /customers/gift-card
-         /customers/merge /customers/statement /customers/undo /customers/view
-         /receipts /receipts/view /stock/review
-         /staff /staff/audit /staff/edit /staff/permissions
-         /stores/code /stores/new /stores/region /stores/revert /stores/revoke
-         /v1/customers /v1/customers/{number} /v1/feed/{feed} /v1/lanes/{lane}/entries
-         /v1/enrollment-codes /v1/repudiations /v1/revocations /v1/stores/{store}/region",
-    ),
-    (
-        "admin",
-        "/admin /admin/alerts /admin/approvals /admin/audit /admin/remove /admin/reports /admin/tokens
-         /metrics /v1/alert-destinations /v1/alert-destinations/{name} /v1/audit
-         /v1/tokens /v1/tokens/{id} /v1/users /v1/users/{name}",
-    ),
-    // These need the admin token, or a store.
-    ("nobody", "/v1/sessions/admin /stock/delivery-note"),
-];
 
 /// A head office with its pages, in this process.
 struct Chain {
@@ -118,98 +71,6 @@ impl Chain {
         })
         .await;
     }
-
-    /// Returns the method and path of every page, and of every route in the API's description.
-    async fn operations(&self) -> BTreeSet<(String, String)> {
-        let mut all = BTreeSet::new();
-        for page in office::all_routes(office_hq::routes()) {
-            let method = if page.is_post { "POST" } else { "GET" };
-            all.insert((method.to_owned(), page.path.to_owned()));
-        }
-
-        let description: Value = self.text("GET", "/v1/openapi.json").await.parse().unwrap();
-        for (method, path) in api_operations(&description) {
-            all.insert((method, path.to_owned()));
-        }
-        all
-    }
-}
-
-fn first_allowed(operation: &str) -> Option<usize> {
-    OPERATIONS
-        .iter()
-        .position(|(_, all)| all.split_whitespace().any(|it| it == operation))
-}
-
-#[tokio::test]
-#[ignore = "slow; run with --include-ignored"]
-async fn every_role_reaches_exactly_its_pages_and_routes() {
-    let chain = Chain::start().await;
-    let hq = chain.running.hq();
-    let credentials = OperatorCredentials {
-        password: OperatorPassword::new("correct horse battery", [0; 16]).unwrap(),
-        totp_secret: [0; 20],
-    };
-    let mut sessions = 0_u8;
-    let mut sign_in = async |role: &str| {
-        sessions += 1;
-        let session = hq.finish_sign_in(
-            role.to_owned(),
-            credentials.clone(),
-            sessions.into(),
-            [sessions; 32],
-            now_ms(),
-        );
-        session
-            .await
-            .unwrap()
-            .map_or("unknown".to_owned(), |it| it.secret)
-    };
-
-    let operations = chain.operations().await;
-    let mut failures = BTreeSet::new();
-    for (rank, (name, _)) in OPERATIONS.into_iter().take(5).enumerate() {
-        if let Ok(role) = name.parse::<OperatorRole>() {
-            let account = OperatorAccount {
-                name: role.to_string(),
-                role,
-                region: None,
-            };
-            let actor = Actor::unrestricted("test");
-            hq.add_operator(&actor, account, credentials.clone(), now_ms())
-                .await
-                .unwrap();
-        }
-
-        let mut secret = sign_in(name).await;
-        for (method, path) in &operations {
-            let operation = format!("{method}:{path}");
-            let Some(first) = first_allowed(&operation).or(first_allowed(path)) else {
-                failures.insert(format!("{operation} has no row"));
-                continue;
-            };
-
-            let response = chain
-                .send(&secret, method, &path.replace(['{', '}'], ""))
-                .await;
-            let status = response.status().as_u16();
-            let target = response.headers().get("location");
-            let is_sent_to_sign_in =
-                target.is_some_and(|it| it.as_bytes().starts_with(b"/sign-in"));
-            let is_refused = if rank == 0 {
-                status == 401 || is_sent_to_sign_in
-            } else {
-                status == 403
-            };
-            if is_refused != (rank < first) {
-                failures.insert(format!("{operation} as {name}: {status}"));
-            }
-            if ["/sign-out", "/v1/sessions/current"].contains(&path.as_str()) {
-                secret = sign_in(name).await;
-            }
-        }
-    }
-    assert!(failures.is_empty(), "{failures:#?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

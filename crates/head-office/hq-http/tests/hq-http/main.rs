@@ -13,6 +13,7 @@ mod health;
 mod journals;
 mod layers;
 mod link;
+mod malformed;
 mod office;
 mod outages;
 mod postgres;

@@ -21,6 +21,8 @@ fn all_other_tests_pass_on_postgres() {
     tests.env(ENGINE_VARIABLE, "postgres");
     tests.arg("--include-ignored");
     tests.args(["--skip", "postgres::", "--skip", "outages::"]);
+    // Its thousands of pages would take too long. The malformed requests to the API do run.
+    tests.args(["--skip", "no_malformed_request_fails_a_page"]);
     let output = tests.output().unwrap();
     let report = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "on PostgreSQL:\n{report}");

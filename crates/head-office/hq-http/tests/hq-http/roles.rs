@@ -14,14 +14,71 @@ use crate::office::{SIGNING_LANE, TestHq, now_ms, temp_dir};
 use crate::test_store::TestStore;
 
 const NORTH: StoreId = StoreId([1; 16]);
-const SOUTH: StoreId = StoreId([2; 16]);
+pub const SOUTH: StoreId = StoreId([2; 16]);
 /// A second store in the south.
-const DEPOT: StoreId = StoreId([3; 16]);
+pub const DEPOT: StoreId = StoreId([3; 16]);
 
 const PHONE: &str = "555-0100";
 
+/// The first role that may use each operation. A path without a method stands for its remaining methods.
+const OPERATIONS: [(&str, &str); 6] = [
+    ("stranger", "/sign-in /sign-in/link /v1/sessions /v1/webhooks/adyen"),
+    (
+        "viewer",
+        "/ /help /more /scope /sign-out /attention /lanes /reports /promotions /scan /stores /stores/view
+         /items /items/export /items/image /items/photo /items/suggest /items/view
+         /publishing /publishing/view /stock /stock/count /stock/receive /stock/movements /stock/transfers
+         /v1/alerts /v1/days /v1/keys /v1/outages/{store} /v1/quarantine /v1/sessions/current
+         /v1/stock-transfers /v1/stock/{item} /v1/store-health /v1/stores /v1/totals
+         /v1/publication-progress /v1/publications /v1/publications/{number}/stores",
+    ),
+    (
+        "publisher",
+        "POST:/attention /undo /publishing/draft /settings /settings/edit /settings/preview /settings/tax
+         POST:/items POST:/items/photo /items/archive /items/bulk /items/edit /items/import /items/new
+         /items/departments /items/departments/remove /items/price /items/price/effect /items/tiles /items/product /items/labels
+         /promotions/delete /promotions/edit /promotions/end /promotions/file /promotions/items
+         /promotions/new
+         /accounting /accounting/account /accounting/accounts /accounting/day /accounting/export
+         /accounting/liabilities /stock/value /stock/allocate POST:/stock/count POST:/stock/receive
+         POST:/scan POST:/stock/transfers /stock/discard /stock/post /stock/remove /stock/sheet /stock/undo
+         /v1/books /v1/liabilities /v1/settlement /v1/stock-days/{store}/{day} /v1/allocations
+         /v1/items /v1/prices /v1/promotions POST:/v1/publications /v1/publications/{number}/withdrawal",
+    ),
+    (
+        "manager",
+        "/customers /customers/edit /customers/erase /customers/export /customers/gift-card
+         /customers/merge /customers/statement /customers/undo /customers/view
+         /receipts /receipts/view /stock/review
+         /staff /staff/audit /staff/edit /staff/permissions
+         /stores/code /stores/new /stores/region /stores/revert /stores/revoke
+         /v1/customers /v1/customers/{number} /v1/feed/{feed} /v1/lanes/{lane}/entries
+         /v1/enrollment-codes /v1/repudiations /v1/revocations /v1/stores/{store}/region",
+    ),
+    (
+        "admin",
+        "/admin /admin/alerts /admin/approvals /admin/audit /admin/remove /admin/reports /admin/tokens
+         /metrics /v1/alert-destinations /v1/alert-destinations/{name} /v1/audit
+         /v1/tokens /v1/tokens/{id} /v1/users /v1/users/{name}",
+    ),
+    // These need the admin token, or a store.
+    ("nobody", "/v1/sessions/admin /stock/delivery-note"),
+];
+
+/// The operations that are closed to anyone who is limited to a region, in addition to an admin's.
+const CHAIN_ONLY: &str =
+    "/customers /customers/edit /customers/erase /customers/export /customers/gift-card
+    /customers/merge /customers/statement /customers/undo /customers/view /stores/revert
+    /v1/customers /v1/customers/{number} /v1/settlement
+    /stock/allocate /v1/allocations /stores/region /v1/stores/{store}/region";
+
+/// The operations that end the session.
+pub const SIGN_OUTS: [&str; 2] = ["/sign-out", "/v1/sessions/current"];
+
 /// A browser's session, which is also a token for the API.
-struct User {
+pub struct User {
+    /// `None` for a stranger.
+    role: Option<OperatorRole>,
     actor: Actor,
     secret: String,
 }
@@ -38,8 +95,8 @@ impl User {
 }
 
 /// A head office with its pages, and stores in two regions.
-struct Chain {
-    office: TestHq,
+pub struct Chain {
+    pub office: TestHq,
     client: Client,
     cookie_name: String,
     credentials: OperatorCredentials,
@@ -47,7 +104,7 @@ struct Chain {
 }
 
 impl Chain {
-    async fn open() -> Chain {
+    pub async fn open() -> Chain {
         let pages = |config: &mut hq_http::HqConfig| config.pages = Some(office_hq::pages);
         let office = TestHq::open_with(temp_dir(), pages).await;
         add_data(&office).await;
@@ -75,7 +132,7 @@ impl Chain {
     }
 
     /// Adds an account, and signs in.
-    async fn user(&mut self, role: OperatorRole, region: Option<&str>) -> User {
+    pub async fn user(&mut self, role: OperatorRole, region: Option<&str>) -> User {
         self.sessions += 1;
         let name = format!("{role}-{}", region.unwrap_or("chain"));
         let name = format!("{name}-{}", self.sessions);
@@ -94,6 +151,7 @@ impl Chain {
         let session = hq.finish_sign_in(name, self.credentials.clone(), 1, random, now_ms());
         let session = session.await.unwrap().unwrap();
         User {
+            role: Some(role),
             actor: session.token.actor(),
             secret: session.secret,
         }
@@ -104,6 +162,7 @@ impl Chain {
         use OperatorRole::{Admin, Manager, Publisher, Viewer};
 
         let stranger = User {
+            role: None,
             actor: Actor::default(),
             secret: "unknown".to_owned(),
         };
@@ -117,7 +176,7 @@ impl Chain {
     }
 
     /// Starts a request that is signed in for both the pages and the API.
-    fn request(&self, user: &User, method: &str, path: &str) -> RequestBuilder {
+    pub fn request(&self, user: &User, method: &str, path: &str) -> RequestBuilder {
         self.client
             .request(method.parse().unwrap(), self.office.url(path))
             .bearer_auth(&user.secret)
@@ -171,6 +230,7 @@ async fn add_data(office: &TestHq) {
             daily_milli: 0,
         };
         let report = HqStockReport {
+            token: 7,
             levels: vec![level],
             transfers: Vec::from_iter((store == DEPOT).then(|| transfer.clone())),
             ..HqStockReport::default()
@@ -181,7 +241,10 @@ async fn add_data(office: &TestHq) {
     }
 
     let items = json!([{ "item_id": "milk", "description": "Milk", "price": "1.00" }]);
-    let _: Value = operator.put("/v1/items", &items).await.unwrap();
+    let _: Value = operator
+        .put("/v1/items?confirm=true", &items)
+        .await
+        .unwrap();
     let customers = json!([{ "customer_id": "1", "name": "Quillon Fay", "phone": PHONE }]);
     let _: Value = operator.put("/v1/customers", &customers).await.unwrap();
     office.hq().project_reports().await.unwrap();
@@ -259,6 +322,69 @@ async fn pages_and_routes_show_the_same_data_to_the_same_users() {
                 if is_shown != user.may(access, "south") {
                     failures.push(format!("{path} as {}: {is_shown}", user.actor.name));
                 }
+            }
+        }
+    }
+    assert!(failures.is_empty(), "{failures:#?}");
+}
+
+#[tokio::test]
+async fn every_operator_reaches_exactly_their_pages_and_routes() {
+    let mut chain = Chain::open().await;
+
+    let mut operations = Vec::new();
+    for page in office::all_routes(office_hq::routes()) {
+        let method = if page.is_post { "POST" } else { "GET" };
+        operations.push((method.to_owned(), page.path.to_owned()));
+    }
+    let description: Value = chain.office.fetch("/v1/openapi.json").await;
+    for (path, methods) in description["paths"].as_object().unwrap() {
+        let methods = methods.as_object().unwrap().keys();
+        operations.extend(methods.map(|method| (method.to_uppercase(), path.clone())));
+    }
+
+    let lists = |all: &str, name: &str| all.split_whitespace().any(|it| it == name);
+    let row_of = |name: &str| OPERATIONS.iter().position(|(_, all)| lists(all, name));
+    let mut failures = Vec::new();
+    for mut user in chain.users().await {
+        let role = user.role.map_or("stranger".to_owned(), |it| it.to_string());
+        let rank = OPERATIONS.iter().position(|row| row.0 == role).unwrap();
+        let region = user.actor.region.clone();
+
+        for (method, path) in &operations {
+            let operation = format!("{method}:{path}");
+            let Some(first) = row_of(&operation).or(row_of(path)) else {
+                failures.push(format!("{operation} has no row"));
+                continue;
+            };
+            let is_allowed = rank >= first && !(region.is_some() && lists(CHAIN_ONLY, path));
+
+            // These routes publish to the whole chain unless they are given a scope.
+            let mut url = path.replace(['{', '}'], "");
+            if let Some(region) = &region
+                && lists("/v1/items /v1/prices /v1/promotions", path)
+            {
+                url += &format!("?scope=region:{region}");
+            }
+
+            let request = chain.request(&user, method, &url);
+            let response = request.send().await.unwrap();
+            let status = response.status().as_u16();
+            let target = response.headers().get("location");
+            let is_refused = match user.role {
+                Some(_) => status == 403,
+                None => {
+                    status == 401 || target.is_some_and(|it| it.as_bytes().starts_with(b"/sign-in"))
+                }
+            };
+            if is_refused == is_allowed || status >= 500 {
+                failures.push(format!("{operation} as {}: {status}", user.actor.name));
+            }
+
+            if let Some(role) = user.role
+                && SIGN_OUTS.contains(&path.as_str())
+            {
+                user = chain.user(role, region.as_deref()).await;
             }
         }
     }
