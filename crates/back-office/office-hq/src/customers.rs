@@ -1,8 +1,6 @@
 //! Customers at head office. Balances are the sums over the uploaded journals of all stores.
 
-use std::collections::BTreeMap;
-
-use catalog::{CustomerField, CustomerId};
+use catalog::CustomerId;
 use hq::ChainCustomer;
 use itertools::Itertools;
 use ledger::CustomerRecord;
@@ -71,30 +69,6 @@ impl CustomerHost for ChainOffice {
             owed: cx.amount(sum(Account::Receivable)?.unwrap_or(0)),
             numbers,
         }))
-    }
-
-    fn save_customer(
-        &self,
-        cx: &Cx,
-        id: &CustomerId,
-        is_new: bool,
-        fields: BTreeMap<CustomerField, String>,
-    ) -> OfficeResult<()> {
-        wait(
-            self.hq
-                .save_customer(id.clone(), is_new, fields, actor(cx), now_ms()),
-        )
-    }
-
-    fn merge_customers(&self, cx: &Cx, from: &CustomerId, into: &CustomerId) -> OfficeResult<()> {
-        wait(
-            self.hq
-                .merge_customers(from.clone(), into.clone(), actor(cx), now_ms()),
-        )
-    }
-
-    fn erase_customer(&self, cx: &Cx, id: &CustomerId, _: String) -> OfficeResult<()> {
-        wait(self.hq.erase_customer(id.clone(), &actor(cx), now_ms()))
     }
 
     fn authorize_customer_export(&self, cx: &Cx, summary: String) -> OfficeResult<()> {

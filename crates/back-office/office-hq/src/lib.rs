@@ -183,6 +183,15 @@ impl office::host::SiteHost for ChainOffice {
         publishing::local_promotions(cx)
     }
 
+    fn forward(
+        &self,
+        cx: &Cx,
+        query: api::Query,
+        _: String,
+    ) -> OfficeResult<Option<api::QueryReply>> {
+        wait(self.hq.answer(query, actor(cx), now_ms())).map(Some)
+    }
+
     fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange> {
         match change.split_once(':') {
             Some(("draft", id)) => changes::undo_draft(cx, id),

@@ -116,10 +116,6 @@ impl ItemHost for ChainOffice {
         let photos = cx.once(|| Ok(self.records_of(publish_scope(cx))?.photos))?;
         Ok(photos.get(item).cloned().unwrap_or_default())
     }
-
-    fn remove_sample_data(&self, _: &Cx) -> OfficeResult<()> {
-        Err(office::OfficeError::NotFound)
-    }
 }
 
 impl ChainOffice {

@@ -8,7 +8,7 @@ use api::StockList;
 use catalog::ItemId;
 use model::{BusinessDay, StockDayTotals, StockInStore};
 use office::host::StockHost;
-use office::pages::stock::{ItemStock, PerformedTask, SiteStock};
+use office::pages::stock::{ItemStock, SiteStock};
 use office::{Cx, OfficeResult};
 use parking_lot::Mutex;
 use reports::ReportScope;
@@ -97,10 +97,6 @@ impl StockHost for ChainOffice {
 
     fn read_ledger(&self, _: &Cx, _: &mut dyn FnMut(&ledger::StoreView<'_>)) -> OfficeResult<()> {
         Err(office::OfficeError::NotFound)
-    }
-
-    fn perform(&self, cx: &Cx, _: model::StockTask) -> OfficeResult<PerformedTask> {
-        Err(cx.invalid("stock-in-store"))
     }
 
     fn stock_transfers(&self, cx: &Cx) -> OfficeResult<StockList> {

@@ -1,9 +1,7 @@
 //! Customers at a lane. The lane audits each view, and asks for approval of exports and erasures.
 
-use std::collections::BTreeMap;
-
 use api::request;
-use catalog::{Customer, CustomerField, CustomerId};
+use catalog::{Customer, CustomerId};
 use ledger::CustomerRecord;
 use model::BearerCode;
 use money::Money;
@@ -46,35 +44,6 @@ impl CustomerHost for LaneOffice {
             points: profile.points,
             owed: profile.owed,
         }))
-    }
-
-    fn save_customer(
-        &self,
-        cx: &Cx,
-        id: &CustomerId,
-        is_new: bool,
-        fields: BTreeMap<CustomerField, String>,
-    ) -> OfficeResult<()> {
-        let call = request::SaveCustomer {
-            customer: id.clone(),
-            is_new,
-            fields,
-        };
-        self.submit_form(cx, call)
-    }
-
-    fn merge_customers(&self, cx: &Cx, from: &CustomerId, into: &CustomerId) -> OfficeResult<()> {
-        let call = request::MergeCustomers {
-            from: from.clone(),
-            into: into.clone(),
-        };
-        self.submit_form(cx, call)
-    }
-
-    fn erase_customer(&self, cx: &Cx, id: &CustomerId, summary: String) -> OfficeResult<()> {
-        let customer = id.clone();
-        let query = request::EraseCustomer { customer };
-        self.ask_approved(cx, query, summary, false).map(drop)
     }
 
     fn authorize_customer_export(&self, cx: &Cx, summary: String) -> OfficeResult<()> {

@@ -23,7 +23,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use api::link::LinkKey;
-use api::{LaneProblem, LaneView, Request, request};
+use api::{LaneProblem, LaneView, Query, QueryReply, Request, request};
 use catalog::Reference;
 use lane::BrowserForm;
 use ledger::{Entry, LaneId, Seq, StoreId, StoreView, TableError};
@@ -181,6 +181,17 @@ impl LaneOffice {
         summary: String,
         asks_pin: bool,
     ) -> OfficeResult<Option<R::Reply>> {
+        let reply = self.call(cx, request.into(), summary, asks_pin)?;
+        Ok(reply.and_then(R::take_reply))
+    }
+
+    fn call(
+        &self,
+        cx: &Cx,
+        query: Query,
+        summary: String,
+        asks_pin: bool,
+    ) -> OfficeResult<Option<QueryReply>> {
         let form = BrowserForm {
             token: cx.viewer.token.clone(),
             id: cx.form_id(),
@@ -188,11 +199,8 @@ impl LaneOffice {
             asks_pin,
         };
 
-        match self
-            .link
-            .ask_json(&Message::Query(form), Some(&request.into()))?
-        {
-            Ok(reply) => Ok(R::take_reply(reply)),
+        match self.link.ask_json(&Message::Query(form), Some(&query))? {
+            Ok(reply) => Ok(Some(reply)),
             Err(LaneProblem::Repeated) => Ok(None),
             Err(problem) => Err(from_problem(cx, problem)),
         }
@@ -271,6 +279,10 @@ impl office::host::SiteHost for LaneOffice {
     fn submit_change(&self, cx: &Cx, request: admin::AdminRequest) -> OfficeResult<SavedChange> {
         let request = Box::new(request);
         self.change(cx, request::SubmitChange { request }, String::new(), false)
+    }
+
+    fn forward(&self, cx: &Cx, query: Query, summary: String) -> OfficeResult<Option<QueryReply>> {
+        self.call(cx, query, summary, false)
     }
 
     fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange> {

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use api::request;
 use catalog::{BookVersion, Item, ItemId, Record, Reference};
 use ledger::{Entry, Fact, Revision, StoreView, TableError};
 use office::host::ItemHost;
@@ -214,9 +213,5 @@ impl LaneOffice {
 impl ItemHost for LaneOffice {
     fn photo(&self, _: &Cx, item: &ItemId) -> OfficeResult<Vec<u8>> {
         Ok(self.read(|store| store.photo(item))?.jpeg)
-    }
-
-    fn remove_sample_data(&self, cx: &Cx) -> OfficeResult<()> {
-        self.submit_form(cx, request::RemoveSampleData {})
     }
 }

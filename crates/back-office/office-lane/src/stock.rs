@@ -4,14 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use api::{StockList, StockTaskReply, request};
+use api::StockList;
 use catalog::ItemId;
 use ledger::{Fact, Holder, LaneId, Seq, StockLevel, StoreView};
-use model::{
-    BusinessDay, Event, LimitedResource, LocalTime, StockDayTotals, StockEvent, StockTask,
-};
+use model::{BusinessDay, Event, LimitedResource, LocalTime, StockDayTotals, StockEvent};
 use office::host::StockHost;
-use office::pages::stock::{PerformedTask, SiteStock};
+use office::pages::stock::SiteStock;
 use office::{Cx, OfficeResult};
 use parking_lot::Mutex;
 use reports::ReportScope;
@@ -235,18 +233,5 @@ impl StockHost for LaneOffice {
             read(store);
             Ok(())
         })
-    }
-
-    fn perform(&self, cx: &Cx, task: StockTask) -> OfficeResult<PerformedTask> {
-        let task = Box::new(task);
-        match *self.ask(cx, request::Stock { task })? {
-            StockTaskReply::Done(undo) => Ok(PerformedTask { undo, sheet: None }),
-            StockTaskReply::Started(id) => Ok(PerformedTask {
-                undo: None,
-                sheet: Some(id),
-            }),
-            StockTaskReply::Gone => Err(cx.invalid("stock-gone")),
-            StockTaskReply::Recounted => Err(cx.invalid("stock-recounted")),
-        }
     }
 }

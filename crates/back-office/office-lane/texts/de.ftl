@@ -101,9 +101,6 @@ staff-ask-revoke = Ausweis von { $name } sperren
 staff-badge-printed = Der Ausweis wurde an { $register } gedruckt.
 staff-badge-revoked = Der Ausweis wurde gesperrt.
 
-stock-gone = Diese Liste ist nicht mehr offen oder hat diese Kasse noch nicht erreicht.
-stock-recounted = Diese Artikel wurden inzwischen gezählt. Es bleibt beim gezählten Bestand.
-
 timeline-approval = Von der Filialleitung freigegeben
 timeline-day = Letzte 24 Stunden
 timeline-gaps = Einige Ereignisse in diesem Zeitraum konnten nicht aufgezeichnet werden. Belege und Berichte sind nicht betroffen.

@@ -101,9 +101,6 @@ staff-ask-revoke = Revoke the badge of { $name }
 staff-badge-printed = The badge was printed at { $register }.
 staff-badge-revoked = The badge was revoked.
 
-stock-gone = This list is no longer open, or has not reached this register yet.
-stock-recounted = These items have been counted since, so their stock stays as counted.
-
 timeline-approval = Approved by a manager
 timeline-day = Last 24 hours
 timeline-gaps = Some events in this period could not be recorded. Receipts and reports are not affected.

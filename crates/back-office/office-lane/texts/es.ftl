@@ -101,9 +101,6 @@ staff-ask-revoke = Revocar la credencial de { $name }
 staff-badge-printed = La credencial se imprimió en { $register }.
 staff-badge-revoked = Se revocó la credencial.
 
-stock-gone = Esta lista ya no está abierta o aún no ha llegado a esta caja.
-stock-recounted = Estos artículos se han contado después, así que se mantiene lo contado.
-
 timeline-approval = Autorizado por un gerente
 timeline-day = Últimas 24 horas
 timeline-gaps = No se pudieron registrar algunos eventos de este periodo. No afecta a las ventas ni a los informes.

@@ -101,9 +101,6 @@ staff-ask-revoke = Révoquer le badge de { $name }
 staff-badge-printed = Le badge a été imprimé sur { $register }.
 staff-badge-revoked = Le badge a été révoqué.
 
-stock-gone = Cette liste n’est plus ouverte ou n’est pas encore parvenue à cette caisse.
-stock-recounted = Ces articles ont été comptés depuis. Le stock compté est conservé.
-
 timeline-approval = Validé par un responsable
 timeline-day = Dernières 24 heures
 timeline-gaps = Certains événements de cette période n’ont pas pu être enregistrés. Les tickets et les rapports ne sont pas concernés.

@@ -1,6 +1,7 @@
 //! The interface between the pages and their host, which is a lane or head office.
 //!
-//! Every request is declared once, with its reply and its [`Access`]. A page can reach the host only through the
+//! Every request is declared once, with its reply and its [`Access`]: here, or in [`api::request`] if a lane answers it.
+//! A page can reach the host only through the
 //! methods of [`Cx`] in this module, which check that access first. A host limits each reply to the scope in
 //! [`Cx::site`]. Every call blocks, because pages are rendered on a thread pool.
 
@@ -9,21 +10,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use admin::{Access, Actor, AdminRequest, Permit};
-use api::{BackupStatus, EmployeeEdit, StockList};
+use api::{BackupStatus, EmployeeEdit, Query, QueryReply, Request, StockList};
 use catalog::{
-    CustomerField, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode,
-    ItemId, Record, Settings, TaxCategory, TaxId,
+    CustomerId, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record,
+    Settings, TaxCategory, TaxId,
 };
 use ledger::{CustomerRecord, Entry, Seq, StoreBooks, StoreLiabilities, StoreView};
-use model::{
-    BearerCode, BusinessDay, LaneId, LocalTime, StockDayTotals, StockInStore, StockTask, StoreId,
-};
+use model::{BearerCode, BusinessDay, LaneId, LocalTime, StockDayTotals, StockInStore, StoreId};
 use reports::{ReportDb, ReportScope, RowRange};
 
 use crate::pages::attention::AttentionItem;
 use crate::pages::customers::CustomerFile;
 use crate::pages::lanes::LaneOverview;
-use crate::pages::stock::{PerformedTask, SiteStock};
+use crate::pages::stock::SiteStock;
 use crate::{Cx, OfficeResult, PageRoute};
 
 /// Declares groups of requests. Each request becomes a method of its group's trait, which every host must
@@ -61,6 +60,8 @@ requests! {
         fn submit_change(request: AdminRequest) -> SavedChange, Permit::View;
         /// Reverts a change, or cancels it if it has not started. Later changes to the same fields are kept.
         fn undo(change: &str) -> SavedChange, Permit::Edit;
+        /// Answers one of the requests in [`api::request`]. Pages call [`Cx::send`].
+        fn forward(query: Query, summary: String) -> Option<QueryReply>, query.access().permit;
     }
 
     /// The books. `stores` selects from the scope's stores, in order of name.
@@ -89,10 +90,6 @@ requests! {
         fn audit_customers(customers: Vec<CustomerId>) -> (), Access::CUSTOMERS;
         /// Looks up a customer, following merges, and audits the view.
         fn customer_file(id: &CustomerId) -> Option<CustomerFile>, Access::CUSTOMERS;
-        fn save_customer(id: &CustomerId, is_new: bool, fields: BTreeMap<CustomerField, String>) -> (),
-            Permit::EditCustomers;
-        fn merge_customers(from: &CustomerId, into: &CustomerId) -> (), Permit::MergeCustomers;
-        fn erase_customer(id: &CustomerId, summary: String) -> (), Permit::EraseCustomers;
         fn authorize_customer_export(summary: String) -> (), Access::CUSTOMERS;
         /// Returns `None` if the card is unknown.
         fn gift_card_balance(number: &BearerCode) -> Option<money::Money>, Access::CUSTOMERS;
@@ -101,8 +98,6 @@ requests! {
     trait ItemHost {
         /// Returns an item's photo as a JPEG file, which is empty if there is none. Lists call this for each row.
         fn photo(item: &ItemId) -> Vec<u8>, Permit::View;
-        /// Removes the sample data from setup. Only a store has any.
-        fn remove_sample_data() -> (), Permit::Settings;
     }
 
     trait LanesHost {
@@ -142,8 +137,6 @@ requests! {
         fn stock_transfers() -> StockList, Access::STOCK;
         /// Runs `read` once on a snapshot of the store's ledger. Head office has none.
         fn read_ledger(read: &mut dyn FnMut(&StoreView<'_>)) -> (), Access::STOCK;
-        /// Carries out a task in the viewer's name, at most once for each [`Cx::form_id`].
-        fn perform(task: StockTask) -> PerformedTask, Permit::Stock;
     }
 }
 
@@ -204,6 +197,22 @@ impl Cx {
         let host: &dyn Any = self.host.0.as_ref();
         host.downcast_ref()
             .expect("a host's own pages are served only by that host")
+    }
+
+    /// Sends a command in the viewer's name, to the lane or to head office. Returns `None` if the form has
+    /// already been carried out.
+    pub fn send<R: Request>(&self, request: R) -> OfficeResult<Option<R::Reply>> {
+        self.send_approved(request, String::new())
+    }
+
+    /// Like [`Cx::send`], for a command that a manager approves at a register, after reading `summary`.
+    pub fn send_approved<R: Request>(
+        &self,
+        request: R,
+        summary: String,
+    ) -> OfficeResult<Option<R::Reply>> {
+        let reply = self.forward(request.into(), summary)?;
+        Ok(reply.and_then(R::take_reply))
     }
 
     /// Describes another part of the chain. Fails if the viewer may not see it.

@@ -28,9 +28,7 @@ pub use item_index::ItemIndex;
 pub use items::{FAVORITES, TILES_MAX, blank_item, check_item, look_up, parse_scan};
 pub use products::ProductFields;
 pub use review::review_cost;
-pub use sale::{
-    changed_customer_fields, check_erasure, check_merge, new_customer_fields, set_customer_field,
-};
+pub use sale::customer_rules;
 pub use settings::{SettingsError, settings_error};
 pub use state::{AdminState, DecisionSite};
 pub use validation::{card_data_error, record_error};

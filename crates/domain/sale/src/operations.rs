@@ -3,7 +3,7 @@
 pub(crate) mod clerk;
 pub(crate) mod costs;
 pub(crate) mod counting;
-pub(crate) mod customers;
+pub mod customers;
 pub(crate) mod day;
 pub(crate) mod drawer;
 pub(crate) mod stock;

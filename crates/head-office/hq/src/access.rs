@@ -10,6 +10,8 @@
 use std::collections::BTreeSet;
 
 use admin::{Access, AccessScope, Actor, Permit, Reach};
+use api::request::{Routed, Sender};
+use api::{Query, QueryReply};
 use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -178,7 +180,29 @@ impl Secret {
     }
 }
 
+/// The sender of one of the requests in [`api::request`].
+#[derive(Clone)]
+pub struct RequestOrigin {
+    pub(crate) actor: Actor,
+    pub(crate) now_ms: u64,
+}
+
 impl HeadOffice {
+    /// Answers a request that lanes answer as well, if its declaration allows that.
+    pub async fn answer(&self, query: Query, actor: Actor, now_ms: u64) -> Result<QueryReply> {
+        let declared = query.access();
+        require_access(&actor, Access(declared.permit, Reach::Chain))?;
+        if !declared.allows(Sender::ChainOperator) {
+            bail!(NotFound, "only a store can do this");
+        }
+
+        let origin = RequestOrigin { actor, now_ms };
+        match query.route() {
+            Routed::Directory(call) => call.serve(self, &origin).await,
+            _ => bail!(Unavailable, "head office has no handler for this request"),
+        }
+    }
+
     /// Creates a program token from 32 random bytes.
     pub async fn create_token(
         &self,

@@ -48,33 +48,23 @@ pub struct CustomerFile {
 }
 
 pub(crate) fn routes() -> Vec<PageRoute> {
-    use Permit::{Edit, EditCustomers, EraseCustomers, MergeCustomers};
+    use documents::{export, statement};
 
-    vec![
+    let may_export = Access(Permit::Edit, admin::Reach::Chain);
+    let mut routes = vec![
         PageRoute::get("/customers", Access::CUSTOMERS, list),
         PageRoute::get("/customers/view", Access::CUSTOMERS, view),
-        PageRoute::get(
-            "/customers/statement",
-            Access::CUSTOMERS,
-            documents::statement,
-        ),
+        PageRoute::get("/customers/statement", Access::CUSTOMERS, statement),
         PageRoute::form(
             "/customers/gift-card",
             Access::CUSTOMERS,
             gift_card,
             gift_card,
         ),
-        PageRoute::form("/customers/edit", EditCustomers, edit::page, edit::save),
-        PageRoute::post("/customers/undo", EditCustomers, edit::undo),
-        PageRoute::form("/customers/merge", MergeCustomers, edit::merge, edit::merge),
-        PageRoute::form("/customers/erase", EraseCustomers, edit::erase, edit::erase),
-        PageRoute::form(
-            "/customers/export",
-            Access(Edit, admin::Reach::Chain),
-            documents::export,
-            documents::export,
-        ),
-    ]
+        PageRoute::form("/customers/export", may_export, export, export),
+    ];
+    routes.extend(edit::routes());
+    routes
 }
 
 fn requested(cx: &Cx, parameter: &str) -> OfficeResult<CustomerFile> {

@@ -314,7 +314,7 @@ fn read(cx: &Cx) -> OfficeResult<Settings> {
 
 fn save(cx: &Cx) -> PageResult {
     if cx.has("remove-sample") {
-        cx.remove_sample_data()?;
+        cx.send(api::request::RemoveSampleData {})?;
         return cx.done("/settings", "settings-sample-removed");
     }
 

@@ -12,6 +12,7 @@ mod transfers;
 
 use std::collections::BTreeMap;
 
+use api::StockTaskReply;
 use catalog::{EmployeeId, Item, ItemId, Permission};
 use ledger::{StoreView, TableError};
 use maud::{Markup, html};
@@ -138,6 +139,25 @@ impl SiteStock {
 }
 
 impl Cx {
+    /// Carries out a task in the viewer's name, at most once for each [`Cx::form_id`].
+    pub(crate) fn perform(&self, task: StockTask) -> OfficeResult<PerformedTask> {
+        if self.site.is_head_office {
+            return Err(self.invalid("stock-in-store"));
+        }
+
+        let task = Box::new(task);
+        let reply = self.send(api::request::Stock { task })?;
+        match *reply.ok_or_else(|| OfficeError::unavailable("the task has no reply"))? {
+            StockTaskReply::Done(undo) => Ok(PerformedTask { undo, sheet: None }),
+            StockTaskReply::Started(id) => Ok(PerformedTask {
+                undo: None,
+                sheet: Some(id),
+            }),
+            StockTaskReply::Gone => Err(self.invalid("stock-gone")),
+            StockTaskReply::Recounted => Err(self.invalid("stock-recounted")),
+        }
+    }
+
     pub(crate) fn stock_of(&self, item: &Item) -> OfficeResult<ItemStock> {
         Ok(self.stock()?.of(&item.id))
     }

@@ -129,7 +129,7 @@ fn payment_line(number: u32, customer: &CustomerId, amount: Money, language: Lan
 /// Refuses to erase a customer who owes money to any store, or who may.
 pub(crate) fn check_nothing_owed(customer: &CustomerId, ctx: &Context<'_>) -> Result {
     let (here, elsewhere) = debts(customer, ctx);
-    crate::check_erasure(&[here, elsewhere.units()], ctx.currency())?;
+    crate::customer_rules::check_erasure(&[here, elsewhere.units()], ctx.currency())?;
 
     if elsewhere == BalanceElsewhere::Unanswered {
         let account = LimitedResource::Account(customer.clone());

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use admin::{Access, Permit};
+use admin::Access;
 use axum::Json;
 use axum::extract::Path;
 use axum::response::NoContent;
@@ -25,7 +25,7 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.get(path, Access::CUSTOMERS, "Read a customer's fields.", read);
     routes.delete(
         path,
-        Permit::EraseCustomers,
+        erasure(String::new()).access().permit,
         "Erase a customer at head office and in all stores.",
         erase,
     );
@@ -65,11 +65,13 @@ async fn read(
     Ok(Json(fields.collect()))
 }
 
+fn erasure(number: String) -> api::Query {
+    let customer = CustomerId(number);
+    api::Query::EraseCustomer { customer }
+}
+
 async fn erase(caller: Caller, Path(number): Path<String>) -> Result<NoContent, Problem> {
-    let id = CustomerId(number);
-    caller
-        .hq
-        .erase_customer(id, &caller.actor, now_ms())
-        .await?;
+    let query = erasure(number);
+    caller.hq.answer(query, caller.actor, now_ms()).await?;
     Ok(NoContent)
 }

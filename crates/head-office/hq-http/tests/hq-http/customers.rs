@@ -337,10 +337,15 @@ async fn a_merge_at_head_office_counts_before_any_store_has_journaled_it() {
         shop.add(into, "Ada King").await;
 
         let actor = admin::Actor::unrestricted("test");
-        let merged = office
+        let request = api::request::MergeCustomers {
+            from: from.into(),
+            into: into.into(),
+        };
+        office
             .hq()
-            .merge_customers(from.into(), into.into(), actor, now_ms());
-        merged.await.unwrap();
+            .answer(request.into(), actor, now_ms())
+            .await
+            .unwrap();
     }
     let charge = model::Tender::Account {
         customer: "1".into(),

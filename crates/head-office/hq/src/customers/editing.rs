@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use admin::{Access, Actor, AdminRefusal, Permit};
+use admin::{Access, Actor, AdminRefusal, customer_rules};
 use catalog::{Customer, CustomerField, CustomerId};
 use ledger::CustomerRecord;
 use model::{PurchaseHistory, Refusal};
 use money::Currency;
 
 use super::{Directory, Stored, decode, load, not_found};
-use crate::access::require_access;
+use crate::access::{RequestOrigin, require_access};
 use crate::sharing::balances::record_merge;
 use crate::sharing::holdings::erasure_refusal;
 use crate::sql::{Cbor, Tx, params};
@@ -117,17 +117,34 @@ impl HeadOffice {
         .await
     }
 
-    /// Adds or edits a customer, by the same rules as a register. It is safe to repeat.
-    pub async fn save_customer(
+    /// Records that an operator is about to see or export customers' details.
+    pub async fn audit_customer_access(
         &self,
-        id: CustomerId,
-        is_new: bool,
-        fields: BTreeMap<CustomerField, String>,
+        action: &'static str,
+        detail: String,
         actor: Actor,
         now_ms: u64,
     ) -> Result<()> {
-        require_access(&actor, Permit::EditCustomers)?;
+        require_access(&actor, Access::CUSTOMERS)?;
 
+        self.write(move |tx| tx.audit(&actor.name, action, &detail, now_ms))
+            .await
+    }
+}
+
+impl api::request::directory::Handler for HeadOffice {
+    type Caller = RequestOrigin;
+    type Error = HqError;
+
+    /// Adds or edits a customer, by the same rules as a register. It is safe to repeat.
+    async fn save(
+        &self,
+        origin: &RequestOrigin,
+        id: CustomerId,
+        is_new: bool,
+        fields: BTreeMap<CustomerField, String>,
+    ) -> Result<()> {
+        let RequestOrigin { actor, now_ms } = origin.clone();
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
                 let old = load(tx, &id)?;
@@ -136,9 +153,9 @@ impl HeadOffice {
                     // A repeated request finds exactly the customer that it would create.
                     let is_taken = known.as_ref().is_some_and(|it| !has_only(it, &fields));
                     let is_erased = old.is_some() && known.is_none();
-                    admin::new_customer_fields(&id, is_taken, is_erased, &fields)
+                    customer_rules::new_customer_fields(&id, is_taken, is_erased, &fields)
                 } else {
-                    admin::changed_customer_fields(
+                    customer_rules::changed_customer_fields(
                         known.as_ref().ok_or_else(|| not_found(&id))?,
                         &fields,
                     )
@@ -163,15 +180,13 @@ impl HeadOffice {
 
     /// Makes `from` an alias of `into`. Stores move the purchases and balances as they connect. It is safe to
     /// repeat.
-    pub async fn merge_customers(
+    async fn merge(
         &self,
+        origin: &RequestOrigin,
         from: CustomerId,
         into: CustomerId,
-        actor: Actor,
-        now_ms: u64,
     ) -> Result<()> {
-        require_access(&actor, Permit::MergeCustomers)?;
-
+        let RequestOrigin { actor, now_ms } = origin.clone();
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
                 let find = |id| resolve(tx, id)?.ok_or_else(|| not_found(id));
@@ -179,7 +194,7 @@ impl HeadOffice {
                 let into = find(&into)?;
                 let mut alias = from.record.clone();
                 let mut kept = into.record.clone();
-                match admin::check_merge(&alias.id, &kept.id) {
+                match customer_rules::check_merge(&alias.id, &kept.id) {
                     // The request was repeated.
                     Err(Refusal::SameCustomer { .. }) => return Ok(()),
                     decided => decided.map_err(refused)?,
@@ -198,10 +213,8 @@ impl HeadOffice {
     }
 
     /// Erases a customer here and, as they connect, in all stores, unless they owe money. It is safe to repeat.
-    pub async fn erase_customer(&self, id: CustomerId, actor: &Actor, now_ms: u64) -> Result<()> {
-        require_access(actor, Permit::EraseCustomers)?;
-
-        let actor = actor.name.clone();
+    async fn erase(&self, origin: &RequestOrigin, id: CustomerId) -> Result<()> {
+        let RequestOrigin { actor, now_ms } = origin.clone();
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
                 // A merged number keeps its own copy of the details.
@@ -224,22 +237,8 @@ impl HeadOffice {
                 }
                 Ok(())
             })?;
-            tx.audit(&actor, "erase-customer", &id.0, now_ms)
+            tx.audit(&actor.name, "erase-customer", &id.0, now_ms)
         })
         .await
-    }
-
-    /// Records that an operator is about to see or export customers' details.
-    pub async fn audit_customer_access(
-        &self,
-        action: &'static str,
-        detail: String,
-        actor: Actor,
-        now_ms: u64,
-    ) -> Result<()> {
-        require_access(&actor, Access::CUSTOMERS)?;
-
-        self.write(move |tx| tx.audit(&actor.name, action, &detail, now_ms))
-            .await
     }
 }

@@ -95,7 +95,7 @@ pub(crate) fn erasure_refusal(
 
         // Postings have a valid currency, so nothing is owed in any other.
         if let Ok(currency) = code.parse()
-            && let Err(refusal) = admin::check_erasure(&parts, currency)
+            && let Err(refusal) = admin::customer_rules::check_erasure(&parts, currency)
         {
             return Ok(Some(refusal));
         }

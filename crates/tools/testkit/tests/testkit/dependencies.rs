@@ -173,6 +173,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
         &[
             "workbook",
             "admin",
+            "api",
             "promotions",
             "reports",
             "money",
@@ -188,6 +189,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
         "hq-http",
         &[
             "admin",
+            "api",
             "platform",
             "money",
             "catalog",

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use api::request::{EraseCustomer, MergeCustomers, SaveCustomer};
 use catalog::{Customer, CustomerField, CustomerId, Tier};
 use maud::{Markup, html};
 use parking_lot::Mutex;
@@ -9,7 +10,7 @@ use parking_lot::Mutex;
 use super::{FIELDS, requested, search, tier_name, view_url};
 use crate::form::{self, field, hidden};
 use crate::widgets::{Tint, list_row};
-use crate::{Access, Cx, OfficeError, PageResult, t};
+use crate::{Access, Cx, OfficeError, PageResult, PageRoute, Permit, t};
 
 const UNDO_EDITS_MAX: usize = 100;
 const CANDIDATES_MAX: usize = 10;
@@ -23,6 +24,15 @@ struct PastEdit {
 }
 
 static PAST_EDITS: Mutex<VecDeque<PastEdit>> = Mutex::new(VecDeque::new());
+
+pub(super) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::form("/customers/edit", Permit::EditCustomers, page, save),
+        PageRoute::post("/customers/undo", Permit::EditCustomers, undo),
+        PageRoute::form("/customers/merge", Permit::MergeCustomers, merge, merge),
+        PageRoute::form("/customers/erase", Permit::EraseCustomers, erase, erase),
+    ]
+}
 
 fn is_flag(field: CustomerField) -> bool {
     matches!(field, CustomerField::Employee | CustomerField::OnAccount)
@@ -56,7 +66,7 @@ fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &'static 
     html! { (hidden(&seen, cx.posted(&seen).unwrap_or(&text))) (input) }
 }
 
-pub(super) fn page(cx: &Cx) -> PageResult {
+fn page(cx: &Cx) -> PageResult {
     cx.require(Access::CUSTOMERS)?;
     let (customer, title, back) = if cx.has("id") {
         let customer = requested(cx, "id")?.customer;
@@ -89,7 +99,7 @@ fn changed_fields(cx: &Cx) -> BTreeMap<CustomerField, String> {
         } else {
             cx.param(name)
         };
-        if let Err(refusal) = admin::set_customer_field(&mut scratch, field, text) {
+        if let Err(refusal) = admin::customer_rules::set_customer_field(&mut scratch, field, text) {
             cx.reject(name, refusal.localize(cx.locale).0);
         } else if scratch.field_text(field) != cx.param(&format!("seen-{name}")) {
             changed.insert(field, scratch.field_text(field));
@@ -98,7 +108,7 @@ fn changed_fields(cx: &Cx) -> BTreeMap<CustomerField, String> {
     changed
 }
 
-pub(super) fn save(cx: &Cx) -> PageResult {
+fn save(cx: &Cx) -> PageResult {
     cx.require(Access::CUSTOMERS)?;
 
     let before = cx
@@ -118,17 +128,16 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         cx.reject("number", "customers-bad-number");
     }
 
+    let request = SaveCustomer {
+        customer: id.clone(),
+        is_new: before.is_none(),
+        fields: written.clone(),
+    };
     if cx.has_errors() {
         return page(cx);
     } else if written.is_empty() {
         return cx.redirect(&view_url(cx, &id));
-    } else if cx
-        .attempt(
-            "number",
-            cx.save_customer(&id, before.is_none(), written.clone()),
-        )?
-        .is_none()
-    {
+    } else if cx.attempt("number", cx.send(request))?.is_none() {
         return page(cx);
     }
 
@@ -150,7 +159,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     cx.done_with_undo(&view_url(cx, &id), "customers-saved", &undo_url)
 }
 
-pub(super) fn undo(cx: &Cx) -> PageResult {
+fn undo(cx: &Cx) -> PageResult {
     let now = requested(cx, "id")?.customer;
     let edit = PAST_EDITS
         .lock()
@@ -163,7 +172,11 @@ pub(super) fn undo(cx: &Cx) -> PageResult {
         .iter()
         .filter(|(field, text)| now.field_text(**field) == **text);
     let fields = untouched.map(|(field, _)| (*field, edit.before.field_text(*field)));
-    cx.save_customer(&now.id, false, fields.collect())?;
+    cx.send(SaveCustomer {
+        customer: now.id.clone(),
+        is_new: false,
+        fields: fields.collect(),
+    })?;
     cx.done(&view_url(cx, &now.id), "undo-done")
 }
 
@@ -177,19 +190,18 @@ pub(super) fn confirm(
     cx.form_page(title, fields)
 }
 
-pub(super) fn merge(cx: &Cx) -> PageResult {
+fn merge(cx: &Cx) -> PageResult {
     let kept = requested(cx, "id")?.customer;
     let title = "customers-merge";
     let back = view_url(cx, &kept.id);
 
     if cx.has("from") {
         let from = requested(cx, "from")?.customer;
-        if cx.is_post
-            && (from.id == kept.id
-                || cx
-                    .attempt("", cx.merge_customers(&from.id, &kept.id))?
-                    .is_some())
-        {
+        let request = MergeCustomers {
+            from: from.id.clone(),
+            into: kept.id.clone(),
+        };
+        if cx.is_post && (from.id == kept.id || cx.attempt("", cx.send(request))?.is_some()) {
             return cx.done(&back, "customers-merged");
         }
         let [from, into] = [from, kept].map(|it| format!("{} ({})", it.name, it.id));
@@ -220,7 +232,7 @@ pub(super) fn merge(cx: &Cx) -> PageResult {
     cx.page(title, body)
 }
 
-pub(super) fn erase(cx: &Cx) -> PageResult {
+fn erase(cx: &Cx) -> PageResult {
     let done = || cx.done(&cx.link("/customers"), "customers-erased");
     let file = match requested(cx, "id") {
         // The form was sent again.
@@ -230,12 +242,14 @@ pub(super) fn erase(cx: &Cx) -> PageResult {
 
     let id = &file.customer.id;
     let name = &file.customer.name;
+
+    let request = EraseCustomer {
+        customer: id.clone(),
+    };
+    let summary = t!(cx, "customers-erase-one", number = id);
     if cx.is_post
         && cx
-            .attempt(
-                "",
-                cx.erase_customer(id, t!(cx, "customers-erase-one", number = id)),
-            )?
+            .attempt("", cx.send_approved(request, summary))?
             .is_some()
     {
         PAST_EDITS
