@@ -134,7 +134,7 @@ fn open_exceptions(
 }
 
 fn alerts(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Vec<AttentionItem>> {
-    let alerts = wait(head_office(cx).alerts(cx.viewer.region.clone(), false, None, None))?;
+    let alerts = wait(head_office(cx).alerts(cx.viewer.actor.region.clone(), false, None, None))?;
     let by_id = BTreeMap::from_iter(stores.iter().map(|it| (it.store, it)));
     let items = alerts.items.iter().filter_map(|alert| {
         let (icon, message) = match alert.cause {

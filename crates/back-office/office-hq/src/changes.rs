@@ -4,7 +4,8 @@ use admin::AdminRequest;
 use hq::{DraftState, PublicationDraft, PublishOutcome, PublishRequest};
 use office::{Cx, OfficeError, OfficeResult, SavedChange, t};
 
-use crate::{actor, chain, head_office, now_ms, publish_scope, wait};
+use crate::scope::covers;
+use crate::{actor, head_office, now_ms, publish_scope, wait};
 
 pub(crate) fn submit(cx: &Cx, change: AdminRequest) -> OfficeResult<SavedChange> {
     let request = PublishRequest {
@@ -63,7 +64,7 @@ pub(crate) fn draft_text(cx: &Cx, draft: &PublicationDraft) -> String {
 /// Returns a draft that lies within the user's part of the chain.
 pub(crate) fn own_draft(cx: &Cx, id: &str) -> OfficeResult<PublicationDraft> {
     match wait(head_office(cx).draft(id.to_owned()))? {
-        Some(draft) if chain(cx).covers(&cx.viewer, &draft.scope)? => Ok(draft),
+        Some(draft) if covers(cx, &draft.scope)? => Ok(draft),
         _ => Err(OfficeError::NotFound),
     }
 }

@@ -116,7 +116,7 @@ fn office_error(error: HqError) -> OfficeError {
 }
 
 fn actor(cx: &Cx) -> admin::Actor {
-    cx.viewer.actor()
+    cx.viewer.actor.clone()
 }
 
 /// Returns the pages that only head office has.

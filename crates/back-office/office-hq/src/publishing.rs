@@ -11,9 +11,9 @@ use office::table::{DataCell, DataTable};
 use office::widgets::{Tint, icon_row, tag};
 use office::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, form, t};
 
-use crate::scope::{overlapping, scope_name};
+use crate::scope::{covers, overlapping, scope_name};
 use crate::stores::store_url;
-use crate::{actor, chain, changes, head_office, now_ms, stores_in_scope, wait};
+use crate::{actor, changes, head_office, now_ms, stores_in_scope, wait};
 
 /// The number of publications on Today.
 const ROLLOUTS_SHOWN: usize = 3;
@@ -189,8 +189,10 @@ pub(crate) fn waiting(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Vec<Public
     let mut drafts = wait(head_office(cx).waiting_drafts())?;
     if !drafts.is_empty() {
         let mut scopes = overlapping(cx, stores);
-        scopes.retain(|it| cx.viewer.region.is_none() || *it != PublishScope::Chain);
-        drafts.retain(|it| it.permits.is_subset(&cx.viewer.permits) && scopes.contains(&it.scope));
+        scopes.retain(|it| cx.viewer.actor.region.is_none() || *it != PublishScope::Chain);
+        drafts.retain(|it| {
+            it.permits.is_subset(&cx.viewer.actor.permits) && scopes.contains(&it.scope)
+        });
     }
     Ok(drafts)
 }
@@ -366,8 +368,8 @@ fn view(cx: &Cx) -> PageResult {
 
     let may_withdraw = summary.purpose == PublicationPurpose::Change
         && !summary.is_withdrawn
-        && summary.permits.is_subset(&cx.viewer.permits)
-        && chain(cx).covers(&cx.viewer, &summary.scopes[0])?;
+        && summary.permits.is_subset(&cx.viewer.actor.permits)
+        && covers(cx, &summary.scopes[0])?;
     let actions = html! {
         @if may_withdraw {
             (cx.undo_button(&format!("publication:{number}"), "publishing-withdraw"))
@@ -384,7 +386,7 @@ fn review(cx: &Cx) -> PageResult {
     let changed = wait(head_office(cx).draft_changes(draft.id.clone()))?;
     let decisions = html! {
         .row {
-            @if draft.actor.name != cx.viewer.id { button.btn.go name="decision" value="approve" { (t!(cx, "publishing-approve")) } }
+            @if draft.actor.name != cx.viewer.actor.name { button.btn.go name="decision" value="approve" { (t!(cx, "publishing-approve")) } }
             button.btn name="decision" value="decline" { (t!(cx, "publishing-decline")) }
         }
     };

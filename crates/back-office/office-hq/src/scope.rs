@@ -29,6 +29,7 @@ pub(crate) fn publish_scope(cx: &Cx) -> PublishScope {
 /// Returns the largest scope that a user may see.
 pub(crate) fn widest(viewer: &Viewer) -> PublishScope {
     viewer
+        .actor
         .region
         .clone()
         .map_or(PublishScope::Chain, PublishScope::Region)
@@ -59,19 +60,15 @@ pub(crate) fn stores_in_scope(cx: &Cx) -> OfficeResult<Vec<ScopeStore>> {
     cx.once(|| wait(head_office(cx).stores_in(publish_scope(cx))))
 }
 
-impl ChainOffice {
-    /// Returns whether a scope lies entirely within the user's part of the chain.
-    pub(crate) fn covers(&self, viewer: &Viewer, scope: &PublishScope) -> OfficeResult<bool> {
-        Ok(match (&viewer.region, scope) {
-            (None, _) => true,
-            (Some(_), PublishScope::Chain) => false,
-            (Some(own), PublishScope::Region(region)) => own == region,
-            (Some(_), PublishScope::Store(store)) => {
-                wait(self.hq.region_of_store(*store))? == viewer.region
-            }
-        })
+/// Returns whether a scope lies entirely within the user's part of the chain.
+pub(crate) fn covers(cx: &Cx, scope: &PublishScope) -> OfficeResult<bool> {
+    match wait(head_office(cx).require_scope(&cx.viewer.actor, scope.clone())) {
+        Err(OfficeError::Forbidden) => Ok(false),
+        checked => checked.map(|()| true),
     }
+}
 
+impl ChainOffice {
     /// Returns the settings that determine how amounts, times and tiers are shown. They are those of the first
     /// store with the most common currency and time zone.
     fn display_settings(&self, stores: &[ScopeStore]) -> OfficeResult<Settings> {
@@ -119,9 +116,7 @@ pub(crate) fn site(
     if let Some(viewer) = viewer {
         let requested = requested.map_or(Ok(widest(viewer)), str::parse);
         scope = requested.map_err(|_| OfficeError::NotFound)?;
-        if !office.covers(viewer, &scope)? {
-            return Err(OfficeError::Forbidden);
-        }
+        wait(office.hq.require_scope(&viewer.actor, scope.clone()))?;
         stores = wait(office.hq.stores_in(scope.clone()))?;
     }
     let (scope, name) = match scope {

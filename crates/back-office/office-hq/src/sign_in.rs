@@ -22,8 +22,7 @@ fn session(office: &ChainOffice, secret: &str) -> OfficeResult<Option<HqToken>> 
 
 pub(crate) fn authenticate(office: &ChainOffice, secret: &str) -> OfficeResult<Option<Viewer>> {
     Ok(session(office, secret)?.map(|token| Viewer {
-        id: token.actor().name,
-        permits: token.actor().permits,
+        actor: token.actor(),
         name: token.name,
         role: match token.scopes.last() {
             Some(AccessScope::Admin) => "admin",
@@ -31,7 +30,6 @@ pub(crate) fn authenticate(office: &ChainOffice, secret: &str) -> OfficeResult<O
             Some(AccessScope::Publish) => "publisher",
             _ => "viewer",
         },
-        region: token.region,
         token: secret.to_owned(),
     }))
 }

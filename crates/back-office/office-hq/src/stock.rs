@@ -74,7 +74,7 @@ impl StockHost for ChainOffice {
     fn stock_by_store(&self, cx: &Cx, item: &ItemId) -> OfficeResult<Vec<StockInStore>> {
         let page = wait(self.hq.stock_of_item(
             item.0.clone(),
-            cx.viewer.region.clone(),
+            cx.viewer.actor.region.clone(),
             (None, STORES_MAX),
             crate::now_ms(),
         ))?;

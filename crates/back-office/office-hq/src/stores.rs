@@ -304,7 +304,7 @@ pub(crate) fn read_region(cx: &Cx) -> Option<String> {
 fn new_form(cx: &Cx) -> PageResult {
     let fields = html! {
         (field(cx, "name", "stores-name").autofocus())
-        @if cx.viewer.region.is_none() { (region_field(cx, "")) }
+        @if cx.viewer.actor.region.is_none() { (region_field(cx, "")) }
         (form::buttons(cx, "stores-create-code", &cx.link("/stores")))
     };
     cx.form_page("stores-add", fields)
@@ -313,6 +313,7 @@ fn new_form(cx: &Cx) -> PageResult {
 fn add(cx: &Cx) -> PageResult {
     let region = cx
         .viewer
+        .actor
         .region
         .clone()
         .or_else(|| read_region(cx))

@@ -30,11 +30,13 @@ pub(crate) fn authenticate(office: &LaneOffice, token: &str) -> OfficeResult<Opt
     };
     let settings = office::OfficeHost::site(office, None, None)?.settings;
     Ok(Some(Viewer {
-        id: user.id.0,
+        actor: admin::Actor {
+            name: user.id.0,
+            permits: Permit::of_role(user.role, &settings),
+            region: None,
+        },
         name: user.name,
         role: user.role.into(),
-        permits: Permit::of_role(user.role, &settings),
-        region: None,
         token: token.to_owned(),
     }))
 }

@@ -10,9 +10,7 @@ use i18n::Locale;
 use model::BusinessDay;
 use reports::{ReportDb, ReportError, ReportFilter, ReportScope};
 
-use crate::{
-    Label, OfficeError, OfficeResult, PageReply, PageResult, Permit, SavedChange, Site, Viewer,
-};
+use crate::{Label, OfficeError, OfficeResult, PageReply, PageResult, SavedChange, Site, Viewer};
 
 /// The cookie that carries a confirmation across a redirect.
 pub(crate) const TOAST_COOKIE: &str = "lanemesh-toast";
@@ -77,9 +75,9 @@ impl Cx {
 
     pub fn may(&self, access: impl Into<Access>) -> bool {
         let Access(permit, reach) = access.into();
-        let has_permit = permit == Permit::Public || self.viewer.permits.contains(&permit);
+        let actor = &self.viewer.actor;
 
-        has_permit && (reach == Reach::Region || self.viewer.region.is_none())
+        actor.may(permit) && (reach == Reach::Region || actor.region.is_none())
     }
 
     pub fn require(&self, access: impl Into<Access>) -> OfficeResult<()> {

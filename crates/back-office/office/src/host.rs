@@ -236,26 +236,13 @@ impl Cx {
 /// A signed-in user.
 #[derive(Clone, Default)]
 pub struct Viewer {
-    /// The recorded author: an employee number, or `user:NAME` for an operator.
-    pub id: String,
+    /// Its name is an employee number, or `user:NAME` for an operator.
+    pub actor: Actor,
     pub name: String,
     /// The role, such as `manager`, which is shown as the message `role-manager`.
     pub role: &'static str,
-    pub permits: BTreeSet<Permit>,
-    /// The region that the user is limited to.
-    pub region: Option<String>,
     /// The session token.
     pub token: String,
-}
-
-impl Viewer {
-    pub fn actor(&self) -> Actor {
-        Actor {
-            name: self.id.clone(),
-            permits: self.permits.clone(),
-            region: self.region.clone(),
-        }
-    }
 }
 
 /// The store, region or chain that a page shows.

@@ -41,7 +41,7 @@ fn require_permit(actor: &Actor, permit: Permit) -> Result<()> {
 }
 
 /// Fails if the actor is limited to another region. The empty region needs access to the whole chain.
-pub fn require_region(actor: &Actor, region: &str) -> Result<()> {
+fn require_region(actor: &Actor, region: &str) -> Result<()> {
     match &actor.region {
         Some(own) if own != region => bail!(
             Forbidden,
@@ -309,9 +309,15 @@ impl HeadOffice {
         .await
     }
 
-    /// Returns a store's region, which is empty if it has none, or `None` if the store is not enrolled.
-    pub async fn region_of_store(&self, store: ledger::StoreId) -> Result<Option<String>> {
-        self.read(move |tx| region_of(tx, store)).await
+    /// Fails unless all of a scope lies within the actor's part of the chain. The pages and the API both use this.
+    pub async fn require_scope(&self, actor: &Actor, scope: PublishScope) -> Result<()> {
+        if actor.region.is_none() {
+            return Ok(());
+        }
+
+        let actor = actor.clone();
+        self.read(move |tx| authorize(tx, &actor, Permit::Public, &scope))
+            .await
     }
 
     /// Checks that the database answers queries.

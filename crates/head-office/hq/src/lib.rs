@@ -44,7 +44,7 @@ mod store_records;
 mod tables;
 mod workers;
 
-pub use access::{HqToken, HqTokenRequest, IssuedHqToken, require_access, require_region};
+pub use access::{HqToken, HqTokenRequest, IssuedHqToken, require_access};
 pub use admin::AccessScope;
 pub use audit::AuditRecord;
 pub use copies::{DatabaseCopy, open_sqlite, open_sqlite_snapshot};

@@ -192,7 +192,9 @@ pub fn days_before(day: BusinessDay, days: usize) -> BusinessDay {
 
 /// Returns whether to offer an action. The lane checks the permission again.
 pub(crate) fn may(cx: &Cx, records: &SiteRecords, permission: Permission) -> bool {
-    let employee = records.employees.get(&EmployeeId(cx.viewer.id.clone()));
+    let employee = records
+        .employees
+        .get(&EmployeeId(cx.viewer.actor.name.clone()));
     !cx.site.is_head_office
         && employee.is_some_and(|it| it.role >= cx.site.settings.required_role(permission))
 }

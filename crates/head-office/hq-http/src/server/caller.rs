@@ -32,14 +32,8 @@ impl Caller {
 
     /// Checks access to a store. A regional caller cannot tell an unknown store from one in another region.
     pub async fn require_store(&self, store: StoreId) -> Result<(), Problem> {
-        if self.actor.region.is_none() {
-            return Ok(());
-        }
-        let region = self.hq.region_of_store(store).await?;
-        Ok(hq::require_region(
-            &self.actor,
-            &region.unwrap_or_default(),
-        )?)
+        let scope = hq::PublishScope::Store(store);
+        Ok(self.hq.require_scope(&self.actor, scope).await?)
     }
 }
 

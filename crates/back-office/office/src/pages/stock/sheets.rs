@@ -98,7 +98,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 
 /// People may always check the costs that they typed themselves.
 fn visible_cost(cx: &Cx, line: &WorksheetLine) -> Option<money::UnitCost> {
-    if cx.may(Permit::Costs) || line.by.0 == cx.viewer.id {
+    if cx.may(Permit::Costs) || line.by.0 == cx.viewer.actor.name {
         line.cost
     } else {
         None
@@ -163,7 +163,7 @@ fn actions(cx: &Cx, sheet: &Worksheet, is_empty: bool) -> Markup {
             } @else if sheet.kind.is_count() && cx.may(Permit::Manage) && !is_empty {
                 a.btn.go href=(link("/stock/review")) { (t!(cx, "stock-review")) }
             }
-            @if sheet.by.0 == cx.viewer.id || cx.may(Permit::Manage) {
+            @if sheet.by.0 == cx.viewer.actor.name || cx.may(Permit::Manage) {
                 (form::post(&link("/stock/discard"), html! { button.btn { (t!(cx, "stock-discard")) } }))
             }
         }
