@@ -3,16 +3,15 @@
 //! Every request has a scope, which is the chain, a region or a store. It is checked against the user's region
 //! once, and pages then show only the stores in it. All state is in the database. A process keeps only caches.
 
-mod accounting;
 mod administration;
 mod allocation;
 mod attention;
 mod changes;
 mod customers;
+mod journals;
 mod lanes;
 mod problems;
 mod publishing;
-mod receipts;
 mod records;
 mod scope;
 mod sign_in;
@@ -177,6 +176,11 @@ impl office::host::SiteHost for ChainOffice {
 
     fn submit_change(&self, cx: &Cx, change: admin::AdminRequest) -> OfficeResult<SavedChange> {
         changes::submit(cx, change)
+    }
+
+    fn photo(&self, cx: &Cx, item: &catalog::ItemId) -> OfficeResult<Vec<u8>> {
+        let photos = cx.once(|| Ok(self.records_of(publish_scope(cx))?.photos))?;
+        Ok(photos.get(item).cloned().unwrap_or_default())
     }
 
     fn local_promotions(&self, cx: &Cx) -> OfficeResult<maud::Markup> {

@@ -9,12 +9,11 @@ use std::time::Duration;
 
 use catalog::{ItemId, Record};
 use hq::{PublishScope, RecordKey, RecordSection, RecordsUpdate, RecordsVersion, UpcomingRecord};
-use office::host::ItemHost;
-use office::{Cx, OfficeResult, SiteRecords, UpcomingChange};
+use office::{OfficeResult, SiteRecords, UpcomingChange};
 use parking_lot::Mutex;
 
 use crate::publishing::person;
-use crate::{ChainOffice, now_ms, publish_scope, wait};
+use crate::{ChainOffice, now_ms, wait};
 
 /// The number of regions and stores whose records stay in memory.
 const SCOPES_KEPT: usize = 4;
@@ -108,13 +107,6 @@ impl Cached {
             }
         }
         site.promotions = promotions::assemble(&sections);
-    }
-}
-
-impl ItemHost for ChainOffice {
-    fn photo(&self, cx: &Cx, item: &ItemId) -> OfficeResult<Vec<u8>> {
-        let photos = cx.once(|| Ok(self.records_of(publish_scope(cx))?.photos))?;
-        Ok(photos.get(item).cloned().unwrap_or_default())
     }
 }
 

@@ -4,15 +4,14 @@
 //! lane for every change, so any other lane can take over a browser's session at any moment.
 
 mod access;
-mod accounting;
 mod attention;
 mod card_results;
 mod changes;
 mod customers;
 mod follower;
+mod journals;
 mod lanes;
 mod link;
-mod receipts;
 mod records;
 mod staff;
 mod stock;
@@ -270,6 +269,10 @@ impl office::host::SiteHost for LaneOffice {
 
     fn records(&self, _: &Cx) -> OfficeResult<Arc<SiteRecords>> {
         self.current_records()
+    }
+
+    fn photo(&self, _: &Cx, item: &catalog::ItemId) -> OfficeResult<Vec<u8>> {
+        Ok(self.read(|store| store.photo(item))?.jpeg)
     }
 
     fn local_promotions(&self, _: &Cx) -> OfficeResult<maud::Markup> {

@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use catalog::{BookVersion, Item, ItemId, Record, Reference};
 use ledger::{Entry, Fact, Revision, StoreView, TableError};
-use office::host::ItemHost;
-use office::{Cx, OfficeResult, SiteRecords, UpcomingChange};
+use office::{OfficeResult, SiteRecords, UpcomingChange};
 use parking_lot::Mutex;
 
 use crate::LaneOffice;
@@ -207,11 +206,5 @@ impl LaneOffice {
         }
         let loaded = self.read(|store| self.records.load(store, cached.take()))?;
         Ok(cached.insert(loaded).records.clone())
-    }
-}
-
-impl ItemHost for LaneOffice {
-    fn photo(&self, _: &Cx, item: &ItemId) -> OfficeResult<Vec<u8>> {
-        Ok(self.read(|store| store.photo(item))?.jpeg)
     }
 }

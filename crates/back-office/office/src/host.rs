@@ -35,6 +35,10 @@ macro_rules! requests {
             $(#[$doc])* fn $name(&self, cx: &Cx, $($field: $type),*) -> OfficeResult<$reply>;
         )*})*
 
+        /// Answers every group of requests.
+        pub trait AllRequests: $($group +)* {}
+        impl<H: $($group +)*> AllRequests for H {}
+
         impl Cx {$($(
             $(#[$doc])* pub fn $name(&self, $($field: $type),*) -> OfficeResult<$reply> {
                 self.require($access)?;
@@ -53,6 +57,8 @@ requests! {
         fn missing(first: BusinessDay, last: BusinessDay) -> Vec<String>, Permit::View;
         /// Returns the scope's current reference data. The same `Arc` is returned until the data changes.
         fn records() -> Arc<SiteRecords>, Permit::View;
+        /// Returns an item's photo as a JPEG file, which is empty if there is none. Lists call this for each row.
+        fn photo(item: &ItemId) -> Vec<u8>, Permit::View;
         /// Lists the promotions that run in only a part of the scope.
         fn local_promotions() -> maud::Markup, Access::STORES;
         /// Decides on a request and applies it atomically, at most once for each [`Cx::form_id`]. Each record
@@ -64,12 +70,18 @@ requests! {
         fn forward(query: Query, summary: String) -> Option<QueryReply>, query.access().permit;
     }
 
-    /// The books. `stores` selects from the scope's stores, in order of name.
-    trait AccountingHost {
+    /// The journals, and the books that follow from them. `stores` selects from the scope's stores, in order of name.
+    trait JournalHost {
         /// Returns the books of at most one month.
         fn books(first: BusinessDay, last: BusinessDay, stores: RowRange) -> Vec<StoreBooks>, Access::BOOKS;
         /// Returns the liabilities at the end of a day, or now.
         fn liabilities(day: Option<BusinessDay>, stores: RowRange) -> Vec<StoreLiabilities>, Access::BOOKS;
+        /// Returns up to `limit` consecutive entries of a journal. The store must come from a report on the
+        /// request's scope.
+        fn journal_page(store: StoreId, lane: LaneId, from: Seq, limit: usize) -> Vec<Entry>, Access::JOURNALS;
+        /// Emails a copy of a receipt, or prints it at a register if `email` is `None`. An empty address means the
+        /// receipt's customer. Returns a localized confirmation. Only a lane can do this.
+        fn send_receipt(receipt: &str, email: Option<&str>) -> String, Access::JOURNALS;
     }
 
     /// Open problems.
@@ -95,26 +107,11 @@ requests! {
         fn gift_card_balance(number: &BearerCode) -> Option<money::Money>, Access::CUSTOMERS;
     }
 
-    trait ItemHost {
-        /// Returns an item's photo as a JPEG file, which is empty if there is none. Lists call this for each row.
-        fn photo(item: &ItemId) -> Vec<u8>, Permit::View;
-    }
-
     trait LanesHost {
         /// Returns the store's lanes by number, or nothing if the scope is not a single store.
         fn lanes() -> Vec<LaneOverview>, Access::STORES;
         /// Returns the state of the store's backups, if this host knows it.
         fn backups() -> Option<BackupStatus>, Access::STORES;
-    }
-
-    /// Whole receipts.
-    trait ReceiptHost {
-        /// Returns up to `limit` consecutive entries of a journal. The store must come from a report on the
-        /// request's scope.
-        fn journal_page(store: StoreId, lane: LaneId, from: Seq, limit: usize) -> Vec<Entry>, Access::JOURNALS;
-        /// Emails a copy of a receipt, or prints it at a register if `email` is `None`. An empty address means the
-        /// receipt's customer. Returns a localized confirmation. Only a lane can do this.
-        fn send_receipt(receipt: &str, email: Option<&str>) -> String, Access::JOURNALS;
     }
 
     trait StaffHost {
@@ -141,20 +138,7 @@ requests! {
 }
 
 /// Provides the data for the pages, and carries out their changes.
-pub trait OfficeHost:
-    Any
-    + Send
-    + Sync
-    + AccountingHost
-    + AttentionHost
-    + CustomerHost
-    + ItemHost
-    + LanesHost
-    + ReceiptHost
-    + SiteHost
-    + StaffHost
-    + StockHost
-{
+pub trait OfficeHost: Any + Send + Sync + AllRequests {
     /// Returns the pages that only this host has, which must include `GET /sign-in` and `POST /sign-out`.
     /// They take precedence over shared pages with the same path.
     fn routes(&self) -> Vec<PageRoute>;

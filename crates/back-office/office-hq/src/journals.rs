@@ -1,14 +1,14 @@
-//! The books of the scope's stores.
+//! The journals and the books of the scope's stores.
 
-use ledger::{StoreBooks, StoreLiabilities};
-use model::BusinessDay;
-use office::host::AccountingHost;
+use ledger::{Entry, Seq, StoreBooks, StoreLiabilities};
+use model::{BusinessDay, LaneId, StoreId};
+use office::host::JournalHost;
 use office::{Cx, OfficeResult};
 use reports::RowRange;
 
 use crate::{ChainOffice, stores_in_scope, wait};
 
-impl AccountingHost for ChainOffice {
+impl JournalHost for ChainOffice {
     fn books(
         &self,
         cx: &Cx,
@@ -34,5 +34,21 @@ impl AccountingHost for ChainOffice {
         selected
             .map(|it| wait(self.hq.liabilities(it.store, day)))
             .collect()
+    }
+
+    fn journal_page(
+        &self,
+        _: &Cx,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+        limit: usize,
+    ) -> OfficeResult<Vec<Entry>> {
+        let page = wait(self.hq.lane_entries(store, lane, from, limit))?;
+        Ok(page.entries.iter().map(|it| it.to_entry(lane)).collect())
+    }
+
+    fn send_receipt(&self, cx: &Cx, _: &str, _: Option<&str>) -> OfficeResult<String> {
+        Err(cx.invalid("receipts-store-only"))
     }
 }
