@@ -160,10 +160,6 @@ fn alerts(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Vec<AttentionItem>> {
 }
 
 impl AttentionHost for ChainOffice {
-    fn has_one_store(&self, cx: &Cx) -> OfficeResult<bool> {
-        Ok(stores_in_scope(cx)?.len() == 1)
-    }
-
     fn attention(&self, cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
         let stores = stores_in_scope(cx)?;
         let standings = self.standings(&stores)?;

@@ -140,6 +140,7 @@ pub(crate) fn site(
         scope,
         name,
         is_head_office: true,
+        store_count: total,
         now,
         today: now.business_day_starting_at(settings.day_starts_at_hour),
         settings: Arc::new(settings),

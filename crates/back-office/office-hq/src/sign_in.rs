@@ -3,7 +3,7 @@
 use hq::{ADMIN_SESSION_NAME, AccessScope, HqToken};
 use maud::html;
 use office::form::{self, field};
-use office::{Cx, OfficeError, OfficeHost, OfficeResult, PageResult, PageRoute, Permit, Viewer, t};
+use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, Viewer, t};
 
 use crate::{ChainOffice, actor, chain, head_office, now_ms, wait};
 
@@ -52,7 +52,7 @@ fn enter(cx: &Cx, secret: &str, token: &HqToken) -> PageResult {
     let seconds = token.expires_ms.saturating_sub(now_ms()) / 1000;
     Ok(cx.set_cookie(
         cx.redirect(&cx.back("/"))?,
-        &chain(cx).cookie_name(),
+        &cx.cookie_name(),
         secret,
         seconds,
     ))
@@ -90,5 +90,5 @@ fn sign_out(cx: &Cx) -> PageResult {
     if let Some(token) = session(chain(cx), &cx.viewer.token)? {
         wait(head_office(cx).revoke_token(&actor(cx), token.id, now_ms()))?;
     }
-    Ok(cx.set_cookie(cx.redirect("/sign-in")?, &chain(cx).cookie_name(), "", 0))
+    Ok(cx.set_cookie(cx.redirect("/sign-in")?, &cx.cookie_name(), "", 0))
 }

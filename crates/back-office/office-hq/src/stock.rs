@@ -13,7 +13,7 @@ use office::{Cx, OfficeResult};
 use parking_lot::Mutex;
 use reports::ReportScope;
 
-use crate::{ChainOffice, stores_in_scope, wait};
+use crate::{ChainOffice, now_ms, stores_in_scope, wait};
 
 const STORES_MAX: usize = 10_000;
 const SCOPES_KEPT: usize = 16;
@@ -72,12 +72,10 @@ impl StockHost for ChainOffice {
     }
 
     fn stock_by_store(&self, cx: &Cx, item: &ItemId) -> OfficeResult<Vec<StockInStore>> {
-        let page = wait(self.hq.stock_of_item(
-            item.0.clone(),
-            cx.viewer.actor.region.clone(),
-            (None, STORES_MAX),
-            crate::now_ms(),
-        ))?;
+        let region = cx.viewer.actor.region.clone();
+        let all = (None, STORES_MAX);
+        let page = wait(self.hq.stock_of_item(item.0.clone(), region, all, now_ms()))?;
+
         let mut levels = BTreeMap::from_iter(page.items.into_iter().map(|it| (it.store, it)));
         let stores = stores_in_scope(cx)?.into_iter();
         Ok(stores.filter_map(|it| levels.remove(&it.store)).collect())

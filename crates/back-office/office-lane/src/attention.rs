@@ -47,7 +47,7 @@ impl LaneOffice {
             id: id.to_owned(),
             decision: decision.map(str::to_owned),
         };
-        self.submit_form(cx, call)?;
+        cx.send(call)?;
         Ok(SavedChange {
             id: Some(format!("review:{id}")),
             status: String::new(),
@@ -56,10 +56,6 @@ impl LaneOffice {
 }
 
 impl AttentionHost for LaneOffice {
-    fn has_one_store(&self, _: &Cx) -> OfficeResult<bool> {
-        Ok(true)
-    }
-
     fn attention(&self, cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
         self.read(|store| {
             let mut items = Vec::new();
@@ -99,7 +95,7 @@ impl AttentionHost for LaneOffice {
             decision: chosen.ok_or(OfficeError::NotFound)?.1,
             accept_published: decision == "theirs",
         };
-        self.submit_form(cx, call)?;
+        cx.send(call)?;
         Ok(SavedChange::default())
     }
 }

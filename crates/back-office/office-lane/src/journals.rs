@@ -47,7 +47,7 @@ impl JournalHost for LaneOffice {
             receipt: receipt.to_owned(),
             email: email.map(str::to_owned),
         };
-        self.submit_form(cx, call)?;
+        cx.send(call)?;
         Ok(match email {
             Some(_) => t!(cx, "receipts-emailing"),
             None => t!(cx, "receipts-printing", number = self.view()?.lane_number),

@@ -165,12 +165,6 @@ impl LaneOffice {
         })
     }
 
-    /// Sends a form that has no result. Sending it again changes nothing, and also succeeds.
-    fn submit_form(&self, cx: &Cx, request: impl Request<Reply = ()>) -> OfficeResult<()> {
-        self.ask_approved(cx, request, String::new(), false)
-            .map(drop)
-    }
-
     /// Sends a request that a manager approves at a register, after reading `summary`. Returns `None` if the form
     /// has already been carried out.
     fn ask_approved<R: Request>(
@@ -246,6 +240,7 @@ impl OfficeHost for LaneOffice {
             scope: ReportScope::Store(self.store),
             name: settings.store_name.clone(),
             is_head_office: false,
+            store_count: 1,
             settings,
             now: view.now,
             today: by_clock.or_started_early(view.register.day.max(last_sale)),

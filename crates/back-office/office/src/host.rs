@@ -86,8 +86,6 @@ requests! {
 
     /// Open problems.
     trait AttentionHost {
-        /// Returns whether the scope has exactly one store, whose cash and stock are then checked as well.
-        fn has_one_store() -> bool, Access::STORES;
         /// Returns the scope's exceptions and alerts. Every page calls this for its badge.
         fn attention() -> Vec<AttentionItem>, Access::STORES;
         /// Records one of an item's [`AttentionItem::decisions`].
@@ -183,6 +181,11 @@ impl Cx {
             .expect("a host's own pages are served only by that host")
     }
 
+    /// Returns the name of the session cookie.
+    pub fn cookie_name(&self) -> String {
+        self.host.0.cookie_name()
+    }
+
     /// Sends a command in the viewer's name, to the lane or to head office. Returns `None` if the form has
     /// already been carried out.
     pub fn send<R: Request>(&self, request: R) -> OfficeResult<Option<R::Reply>> {
@@ -236,6 +239,8 @@ pub struct Site {
     /// The store's or region's name. It is empty for the chain.
     pub name: String,
     pub is_head_office: bool,
+    /// The number of stores in the scope.
+    pub store_count: usize,
     /// The source of the currency, country, time zone and default language.
     pub settings: Arc<Settings>,
     pub now: LocalTime,

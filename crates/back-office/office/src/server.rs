@@ -69,12 +69,7 @@ impl PageRoute {
     }
 
     /// A page whose form posts to the same path, with the same access.
-    pub fn form(
-        path: &'static str,
-        access: impl Into<Access>,
-        page: Page,
-        save: Page,
-    ) -> PageRoute {
+    pub fn form(path: &'static str, access: impl Into<Access>, page: Page, save: Page) -> Self {
         PageRoute {
             save: Some(save),
             ..PageRoute::get(path, access, page)

@@ -192,14 +192,12 @@ impl HeadOffice {
     pub async fn answer(&self, query: Query, actor: Actor, now_ms: u64) -> Result<QueryReply> {
         let declared = query.access();
         require_access(&actor, Access(declared.permit, Reach::Chain))?;
-        if !declared.allows(Sender::ChainOperator) {
-            bail!(NotFound, "only a store can do this");
-        }
 
+        let is_allowed = declared.allows(Sender::ChainOperator);
         let origin = RequestOrigin { actor, now_ms };
         match query.route() {
-            Routed::Directory(call) => call.serve(self, &origin).await,
-            _ => bail!(Unavailable, "head office has no handler for this request"),
+            Routed::Directory(call) if is_allowed => call.serve(self, &origin).await,
+            _ => bail!(NotFound, "only a store can do this"),
         }
     }
 

@@ -6,8 +6,7 @@ use maud::{Markup, html};
 use office::table::{DataCell, DataTable};
 use office::widgets::Tint;
 use office::{
-    Cx, Icon, KIOSK_COOKIE, OfficeError, OfficeHost, OfficeResult, PageReply, PageResult,
-    PageRoute, Permit, t,
+    Cx, Icon, KIOSK_COOKIE, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit, t,
 };
 
 use super::listeners::STORE_PORT;
@@ -95,7 +94,7 @@ fn device_name(user_agent: &str) -> String {
 /// Returns the name of the cookie that identifies a pairing. With the prefix, plain HTTP cannot plant it.
 fn pairing_cookie(cx: &Cx) -> String {
     let prefix = if cx.client.is_tls { "__Host-" } else { "" };
-    format!("{prefix}{}-pairing", crate::lane_office(cx).cookie_name())
+    format!("{prefix}{}-pairing", cx.cookie_name())
 }
 
 fn enter(cx: &Cx, token: &str, is_kiosk: bool) -> PageResult {
@@ -103,12 +102,7 @@ fn enter(cx: &Cx, token: &str, is_kiosk: bool) -> PageResult {
     if is_kiosk {
         reply = cx.set_cookie(reply, KIOSK_COOKIE, "1", SESSION_SECONDS);
     }
-    Ok(cx.set_cookie(
-        reply,
-        &crate::lane_office(cx).cookie_name(),
-        token,
-        SESSION_SECONDS,
-    ))
+    Ok(cx.set_cookie(reply, &cx.cookie_name(), token, SESSION_SECONDS))
 }
 
 fn sign_in(cx: &Cx) -> PageResult {
@@ -197,12 +191,7 @@ fn pairing_page(cx: &Cx, body: Markup) -> PageResult {
 fn sign_out(cx: &Cx) -> PageResult {
     let token = cx.viewer.token.clone();
     ask(cx, AccessCall::SignOut { token })?;
-    Ok(cx.set_cookie(
-        cx.redirect("/sign-in")?,
-        &crate::lane_office(cx).cookie_name(),
-        "",
-        0,
-    ))
+    Ok(cx.set_cookie(cx.redirect("/sign-in")?, &cx.cookie_name(), "", 0))
 }
 
 fn kiosk_activity(cx: &Cx) -> PageResult {

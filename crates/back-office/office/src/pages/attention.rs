@@ -85,7 +85,7 @@ pub fn resolutions(cx: &Cx) -> Vec<(String, String)> {
 /// limits what they may cost.
 fn all(cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
     let mut items = cx.attention()?;
-    if cx.has_one_store()? {
+    if cx.site.store_count == 1 {
         items.extend(findings(cx)?);
     }
     items.sort_by_key(|item| {
