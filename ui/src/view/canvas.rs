@@ -26,6 +26,8 @@ use api::images::{image_for_item, initials};
 
 /// The font scale factors to try, down to the minimum size, before truncating text.
 const SHRINK_STEPS: [f32; 4] = [1.0, 0.9, 0.8, 0.7];
+/// The smallest font size for a number that would otherwise be truncated.
+const NUMBER_SIZE_MIN: f32 = 6.0;
 /// The height of a row of text, as a multiple of its font size.
 const LINE_HEIGHT: f32 = 1.18;
 
@@ -197,7 +199,7 @@ impl<'a> Canvas<'a> {
     }
 
     /// Lays out text in `rows` rows, or in as many as there is room for. Large text that does not fit shrinks,
-    /// but never below the minimum size. Text that still does not fit is truncated with an ellipsis.
+    /// but only a number goes below the minimum size. Text that still does not fit is truncated with an ellipsis.
     fn layout_text(
         &self,
         align: Align2,
@@ -208,8 +210,7 @@ impl<'a> Canvas<'a> {
         rows: usize,
     ) -> Arc<Galley> {
         let width = room.x;
-        let lay = |scale: f32| {
-            let size = (font.size * scale).max(theme::FONT_SIZE_SMALL);
+        let lay_at = |size: f32| {
             let font = FontId::new(size, font.family.clone());
             let mut job = LayoutJob::simple(text.to_owned(), font, color, width);
             job.halign = align.x();
@@ -221,6 +222,7 @@ impl<'a> Canvas<'a> {
             };
             self.ui.painter().layout_job(job)
         };
+        let lay = |scale: f32| lay_at((font.size * scale).max(theme::FONT_SIZE_SMALL));
         let is_whole = |galley: &Arc<Galley>| !galley.elided && !breaks_word(galley);
 
         let larger = [self.text_scale, f32::midpoint(self.text_scale, 1.0)];
@@ -229,10 +231,24 @@ impl<'a> Canvas<'a> {
         let whole = larger
             .chain(SHRINK_STEPS.into_iter().map(lay))
             .find(is_whole);
-        whole.unwrap_or_else(|| {
-            self.truncated.borrow_mut().push(text.to_owned());
-            lay(SHRINK_STEPS[SHRINK_STEPS.len() - 1])
-        })
+        if let Some(whole) = whole {
+            return whole;
+        }
+
+        // A truncated number reads as another number, so it shrinks until it fits in one row.
+        if text.matches(char::is_numeric).count() >= text.matches(char::is_alphabetic).count() {
+            let natural = self
+                .ui
+                .painter()
+                .layout_no_wrap(text.to_owned(), font.clone(), color);
+            let size = (font.size * width / natural.size().x).floor() - 1.0;
+            if (NUMBER_SIZE_MIN..font.size).contains(&size) && is_whole(&lay_at(size)) {
+                return lay_at(size);
+            }
+        }
+
+        self.truncated.borrow_mut().push(text.to_owned());
+        lay(SHRINK_STEPS[SHRINK_STEPS.len() - 1])
     }
 
     /// Draws one row of left-aligned text.

@@ -22,8 +22,20 @@ impl TestWindow {
         self.screen.run();
     }
 
+    /// Screen readers get the whole of a truncated text, so reading the screen does not reveal one.
+    #[track_caller]
+    fn assert_no_amount_is_cut(&self, currency: Currency, locale: Locale) {
+        for text in self.truncated_texts() {
+            let is_amount = read(text, currency, locale).is_some();
+            let has_amount = is_amount || !read_marked(text, currency, locale).is_empty();
+            assert!(!has_amount, "'{text}' is cut in {locale:?}");
+        }
+    }
+
     /// Returns every amount on screen that has a currency symbol.
     fn amounts(&self, currency: Currency, locale: Locale) -> BTreeSet<i64> {
+        self.assert_no_amount_is_cut(currency, locale);
+
         let text = self.visible_text();
         let amounts = text
             .lines()
@@ -113,6 +125,22 @@ fn amounts_read_back_in_every_number_format() {
     let mut window = TestWindow::signed_in();
     for (currency, locale) in iproduct!(typical_currencies(), number_formats()) {
         check(&mut window, currency, locale);
+    }
+}
+
+#[test]
+fn large_amounts_are_not_cut() {
+    let mut window = TestWindow::signed_in();
+    let formats = number_formats().into_iter().step_by(5).collect_vec();
+
+    for (currency, locale, units) in iproduct!(typical_currencies(), formats, [12_345, 1_000_000]) {
+        let price = Money::from_minor(units * 10_i64.pow(currency.minor_digits()), currency);
+        window.open_store(price, locale, "{10001} <Enter>");
+        assert!(window.model().balance_due().is_some_and(|due| due >= price));
+        window.assert_no_amount_is_cut(currency, locale);
+
+        window.play("F12");
+        window.assert_no_amount_is_cut(currency, locale);
     }
 }
 
