@@ -49,6 +49,13 @@ pub fn settings_error(settings: &Settings) -> Option<SettingsError> {
         return error(&field, reason);
     }
 
+    // A larger increment would round whole sales away. The limit depends on the currency, so no field can declare it.
+    let currency = settings.currency;
+    let max = Money::from_minor(currency.approx_minor_for_usd(1), currency);
+    if settings.cash_rounding_minor > max.minor() {
+        return error("cash_rounding_minor", admin::TooLarge { max }.note());
+    }
+
     let release = &settings.release;
     if release != Settings::STABLE_RELEASE && semver::Version::parse(release).is_err() {
         return error("release", admin::BAD_RELEASE.note());
@@ -191,6 +198,30 @@ mod tests {
                 let expected = format!("'{kind}' is not a kind of tender");
                 assert!(error.contains(&expected), "{setting}: {error}");
             }
+        }
+    }
+
+    #[test]
+    fn cash_rounding_is_at_most_about_a_dollar() {
+        assert_eq!(error_of("cash_rounding_minor = 100"), None);
+        check(
+            "cash_rounding_minor = 101",
+            "cash_rounding_minor",
+            "1.00 or less",
+        );
+        check(
+            "currency = 'JPY'\ncash_rounding_minor = 500",
+            "cash_rounding_minor",
+            "100 or less",
+        );
+
+        for country in catalog::Country::all() {
+            let settings = Settings {
+                currency: country.currency,
+                cash_rounding_minor: country.cash_rounding_minor(),
+                ..Settings::default()
+            };
+            assert_eq!(settings_error(&settings), None, "{}", country.code);
         }
     }
 
