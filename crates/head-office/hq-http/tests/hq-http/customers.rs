@@ -360,3 +360,24 @@ async fn a_merge_at_head_office_counts_before_any_store_has_journaled_it() {
     let erased = records.iter().filter(|it| it.is_erased());
     assert_eq!(Vec::from_iter(erased.map(|it| &*it.id.0)), ["4", "3"]);
 }
+
+#[tokio::test]
+async fn a_debt_counts_before_its_store_has_reported_a_currency() {
+    let office = TestHq::open().await;
+    let mut store = crate::test_store::TestStore::new(1, 1);
+    let mut profile = crate::office::store_profile(store.store, &[SIGNING_LANE]);
+    profile.currency.clear();
+    let enrolled = office.hq().enroll_directly("Shop", "", profile, 1);
+    enrolled.await.unwrap();
+    Shop::enroll(&office, 1).await.add("1", "Ada").await;
+
+    let mut receipt = crate::test_store::receipt(SIGNING_LANE, 1, crate::test_store::DAY, 0);
+    receipt.tenders.push(model::Tender::Account {
+        customer: "1".into(),
+        amount: testkit::journals::usd(500),
+    });
+    store.commit(0, testkit::journals::completed_fact(receipt));
+    office.upload(&store).await;
+
+    assert_status(office.operator().delete("/v1/customers/1").await, 409);
+}

@@ -80,7 +80,10 @@ pub(crate) fn erasure_refusal(
     by: Option<StoreId>,
     id: &CustomerId,
 ) -> Result<Option<model::Refusal>> {
-    let sql = "SELECT DISTINCT currency FROM store";
+    // A store may upload charges before it has reported its currency.
+    let sql = "SELECT currency FROM store
+               UNION SELECT substr(g.balance, 1, 3) FROM store s CROSS JOIN balance_gain g
+               WHERE s.currency = '' AND g.store = s.store";
     for code in tx.fetch::<String>(sql, params![])? {
         let account = ChainBalance::Account {
             currency: &code,
