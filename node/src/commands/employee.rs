@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use anyhow::anyhow;
 use catalog::EmployeeId;
 use clap::{Args, Subcommand};
 use lane_http::LaneClient;

@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use anyhow::anyhow;
 use catalog::Language;
 use clap::Args;
 use lane_http::LaneClient;

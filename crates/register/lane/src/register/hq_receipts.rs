@@ -13,7 +13,6 @@ use ledger::StoreId;
 use model::{Portion, Receipt, ReceiptCode};
 use parking_lot::Mutex;
 use providers::{SharedClock, timeout};
-use sale::LiveQueries as _;
 use sync::{HqLink, HqLinkError};
 use wire::HqReceipt;
 

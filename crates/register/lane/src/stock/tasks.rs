@@ -114,14 +114,14 @@ impl StockDesk<'_> {
         &self,
         decide: impl FnOnce(&OfficeClerk<'_>) -> Result<Vec<Event>, Refusal>,
     ) -> Answer<Vec<Event>> {
-        Ok(self.store.try_with_context(|context| {
+        self.store.try_with_context(|context| {
             // All events of a task have the same time, by which an undo recognizes them.
             let context = Context {
                 now: self.now,
                 ..*context
             };
             decide(&OfficeClerk::new(&self.caller.employee, &context))
-        })?)
+        })
     }
 
     fn movement(&self, operation: &StockOperation, line: &StockTaskLine) -> Answer<Vec<Event>> {
