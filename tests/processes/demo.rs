@@ -313,7 +313,9 @@ fn the_window_shows_progress_and_then_a_healthy_store() {
             .envs(overrides::NO_OFFICE);
         let mut process = spawn(command, &file);
 
-        let screen = || fs::read_to_string(&file).ok();
+        // On a busy machine, the window draws its first frame before it has heard of any progress.
+        let has_news = |text: &String| !text.contains("\"Starting …\"");
+        let screen = || fs::read_to_string(&file).ok().filter(has_news);
         let is_progress = |text: &str| text.contains("Preparing the demo store");
         let first = wait_long("the window", screen);
         // An existing store can be ready before the window is.
