@@ -9,7 +9,7 @@ use catalog::{Reference, Settings};
 use consensus::{Member, RaftStatus};
 use ledger::{LaneId, LaneRecord, Seq, StoreView, stored_hash};
 use model::LocalTime;
-use peripherals::{Peripherals, RegisterState};
+use peripherals::{CardTerminal, Peripherals, RegisterState};
 use providers::PeerId;
 use replica::{HqSync, MembershipFault, PendingChanges, StoreTime, has_majority_of_copies};
 use tokio::sync::{mpsc, watch};
@@ -89,7 +89,7 @@ struct ViewBuilder {
     receipts: mpsc::UnboundedReceiver<ReceiptMark>,
     warnings: watch::Receiver<Vec<String>>,
     printer: watch::Receiver<Option<PrinterStatus>>,
-    terminal: watch::Receiver<Option<Arc<dyn crate::CardTerminal>>>,
+    terminal: watch::Receiver<Option<Arc<dyn CardTerminal>>>,
     /// The open approval requests from this lane and its peers.
     approvals: watch::Receiver<ApprovalState>,
     fault: watch::Receiver<Option<MembershipFault>>,

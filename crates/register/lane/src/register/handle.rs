@@ -7,7 +7,7 @@ use api::{CommandRequest, CommandResult, LaneProblem};
 use ledger::{AuditAction, Fact, Seq};
 use model::{CardResponse, LocalTime};
 use peripherals::{CardPayments, LaneEvent, RegisterLink, RegisterState};
-use replica::FlushSignal;
+use replica::{FlushSignal, LaneError};
 use sale::{Lookups, Need};
 use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
@@ -47,7 +47,7 @@ pub(super) type Request = (RegisterRequest, oneshot::Sender<Reply>);
 pub(super) enum FactWrite {
     Plain(Vec<Fact>, oneshot::Sender<Result<Seq, StorageError>>),
     /// The customer events among these facts are also carried out in the directory.
-    Customers(Vec<Fact>, oneshot::Sender<Result<Seq, crate::LaneError>>),
+    Customers(Vec<Fact>, oneshot::Sender<Result<Seq, LaneError>>),
 }
 
 /// A handle to the register. Cloning returns another handle to the same register. The register closes when

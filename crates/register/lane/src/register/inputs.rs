@@ -6,6 +6,7 @@ use std::sync::Arc;
 use api::CommandRequest;
 use catalog::{EmployeeId, Role};
 use model::{ApprovalRequest, Approver, CardResponse, Event, Pin, Refusal, Register};
+use peripherals::CardTerminal;
 use sale::{
     Context, DecideError, OpenApprovalRequest, approve_remotely, decide, finish_decision,
     handle_card_response, refusal_events, verify_role, wrong_pin_events,
@@ -31,7 +32,7 @@ pub enum Input {
     /// The losses from offline card payments that are still to be posted.
     WriteOffs(Vec<model::CardWriteOff>),
     /// Replaces or removes the card terminal. This journals nothing.
-    AttachTerminal(Option<Arc<dyn crate::CardTerminal>>),
+    AttachTerminal(Option<Arc<dyn CardTerminal>>),
     /// Authenticates an employee and checks their role, for an action outside the register.
     Authenticate {
         employee: EmployeeId,
