@@ -184,10 +184,18 @@ impl RealRegister {
             find_target(screen, "Backspace").map(drop)
         });
         for key in text.chars().map(String::from) {
-            if find_target(&self.screen(), &key).is_none() {
-                self.touch("Shift", Duration::ZERO);
+            if find_target(&self.screen(), &key).is_some() {
+                self.touch(&key, Duration::ZERO);
+                continue;
             }
+
+            self.touch("Shift", Duration::ZERO);
             self.touch(&key, Duration::ZERO);
+            // Something else may have changed the screen, such as the end of a search for printers. The next
+            // key must not be looked up on the shifted keyboard.
+            self.wait("lowercase keys", Duration::ZERO, |screen| {
+                find_target(screen, "q").map(drop)
+            });
         }
         self
     }
