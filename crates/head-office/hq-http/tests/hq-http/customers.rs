@@ -353,6 +353,16 @@ async fn a_merge_at_head_office_counts_before_any_store_has_journaled_it() {
     };
     branch.pay_with(charge).await;
 
+    // The store has the debt under the old number, so its own books say that the customer owes nothing.
+    let account = ledger::ChainBalance::Account {
+        currency: "USD",
+        customer: "2",
+    };
+    assert_eq!(
+        branch.look_up_balance(&account.to_string()).await,
+        Some(500)
+    );
+
     assert_status(office.operator().delete("/v1/customers/2").await, 409);
     office.operator().delete("/v1/customers/4").await.unwrap();
 

@@ -71,7 +71,7 @@ impl Branch {
         self.ask(request, now_ms).await.outgoing
     }
 
-    async fn look_up_balance(&self, balance: &str) -> Option<i64> {
+    pub async fn look_up_balance(&self, balance: &str) -> Option<i64> {
         let request = LookUpBalance(balance.to_owned());
         self.call(request).await.posted_elsewhere
     }

@@ -71,6 +71,12 @@ fn family_of(tx: &Tx<'_>, store: StoreId, customer: &str) -> Result<Option<Strin
     tx.fetch_opt(sql, params![store, customer])
 }
 
+/// Returns whether a store's journals have merged two customers.
+pub(super) fn has_merged(tx: &Tx<'_>, store: StoreId, one: &str, other: &str) -> Result<bool> {
+    let family = family_of(tx, store, one)?;
+    Ok(family.is_some() && family == family_of(tx, store, other)?)
+}
+
 pub(crate) fn record_merge(tx: &Tx<'_>, store: StoreId, from: &str, into: &str) -> Result<()> {
     if !is_storable(from) || !is_storable(into) {
         return Ok(());

@@ -8,7 +8,7 @@ use catalog::CustomerId;
 use ledger::{ChainBalance, StoreId};
 use wire::HqTopic;
 
-use super::balances::{Amounts, allowances, customer_of, is_active, names_of};
+use super::balances::{Amounts, allowances, customer_of, has_merged, is_active, names_of};
 use crate::Result;
 use crate::customers::numbers_of;
 use crate::sql::{Tx, params};
@@ -18,25 +18,37 @@ use crate::sql::{Tx, params};
 pub(super) const COVER_RETRY_MS: u64 = 60_000;
 
 /// Returns each store's part of a balance, including its parts under the other numbers of a merged customer.
-fn holdings(tx: &Tx<'_>, balance: &str) -> Result<Amounts> {
-    let mut names = vec![balance.to_owned()];
-    if let Some(customer) = customer_of(balance) {
-        let prefix = &balance[..balance.len() - customer.len()];
-        let numbers = numbers_of(tx, &customer.into())?;
-        names = Vec::from_iter(numbers.iter().map(|number| format!("{prefix}{number}")));
+///
+/// This leaves out what `asker` counts itself. That is all of its part, once it has journaled the merges.
+fn holdings(tx: &Tx<'_>, balance: &str, asker: Option<StoreId>) -> Result<Amounts> {
+    let mut parts = parts_of(tx, balance, asker)?;
+    let Some(customer) = customer_of(balance) else {
+        return Ok(parts);
+    };
+
+    let prefix = &balance[..balance.len() - customer.len()];
+    for alias in &numbers_of(tx, &customer.into())?[1..] {
+        let counted_by = match asker {
+            Some(store) if has_merged(tx, store, &alias.0, customer)? => asker,
+            _ => None,
+        };
+        for (store, part) in parts_of(tx, &format!("{prefix}{alias}"), counted_by)? {
+            *parts.entry(store).or_default() += part;
+        }
+    }
+    Ok(parts)
+}
+
+/// Returns each store's part of the balance with exactly this name.
+fn parts_of(tx: &Tx<'_>, name: &str, except: Option<StoreId>) -> Result<Amounts> {
+    let mut parts = allowances(tx, name)?;
+
+    let sql = "SELECT store, spent FROM balance_gain WHERE balance = $1";
+    for (store, spent) in tx.fetch::<(StoreId, i64)>(sql, params![name])? {
+        *parts.entry(store).or_default() -= i128::from(spent);
     }
 
-    let mut parts = Amounts::new();
-    for name in &names {
-        for (store, allowance) in allowances(tx, name)? {
-            *parts.entry(store).or_default() += allowance;
-        }
-
-        let sql = "SELECT store, spent FROM balance_gain WHERE balance = $1";
-        for (store, spent) in tx.fetch::<(StoreId, i64)>(sql, params![name])? {
-            *parts.entry(store).or_default() -= i128::from(spent);
-        }
-    }
+    parts.retain(|store, _| Some(*store) != except);
     Ok(parts)
 }
 
@@ -47,8 +59,7 @@ fn holdings(tx: &Tx<'_>, balance: &str) -> Result<Amounts> {
 pub(super) fn posted_elsewhere(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<Option<i64>> {
     let mut total = None;
     for name in names_of(balance) {
-        let mut parts = holdings(tx, &name)?;
-        parts.remove(&store);
+        let parts = holdings(tx, &name, Some(store))?;
         if parts.is_empty() {
             continue;
         }
@@ -90,7 +101,7 @@ pub(crate) fn erasure_refusal(
             customer: &id.0,
         };
         let mut parts = Vec::new();
-        for (store, part) in holdings(tx, &account.to_string())? {
+        for (store, part) in holdings(tx, &account.to_string(), None)? {
             if Some(store) != by && is_active(tx, store)? {
                 parts.push(part.clamp(i64::MIN.into(), i64::MAX.into()) as i64);
             }
@@ -133,7 +144,7 @@ pub(super) fn cover_overdrafts(tx: &Tx<'_>, balance: &str, due_ms: u64) -> Resul
          WHERE balance = $1 AND receiver = $2 AND sender = $3 AND is_wanted = 1"
     };
 
-    let parts = holdings(tx, balance)?;
+    let parts = holdings(tx, balance, None)?;
     for (receiver, _) in parts.iter().filter(|(_, part)| **part < 0) {
         if !is_active(tx, *receiver)? {
             continue;
