@@ -144,7 +144,10 @@ pub fn expected_conflicts<'a>(
                 }
             }
             Event::Customer(CustomerEvent::CustomerErased { customer, .. }) => {
-                credits.erase(&customer)
+                if credits.is_debtor(&customer) {
+                    conflict(ExceptionKind::AccountErased);
+                }
+                credits.erase(&customer);
             }
             _ => {}
         }

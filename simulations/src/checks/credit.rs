@@ -101,6 +101,11 @@ impl ExpectedBalances {
         self.erased.push(customer.clone());
     }
 
+    pub fn is_debtor(&self, customer: &CustomerId) -> bool {
+        let owed = self.balances.get(&account_balance_key(customer));
+        !self.is_erased(customer) && owed.is_some_and(|owed| *owed > 0)
+    }
+
     pub fn is_erased(&self, customer: &CustomerId) -> bool {
         self.erased.contains(customer)
     }

@@ -797,6 +797,7 @@ exception-returned-twice = Von Zeile { $line } des Bons { $receipt } kam mehr zu
 exception-refunded-twice = Auf eine Zahlung des Bons { $receipt } wurden { $amount } mehr erstattet, als so bezahlt wurde; zuletzt an Kasse { $lane }. Prüfen, wer das Geld bekommen hat.
 exception-refunded-on = Zuletzt wurden { $amount } mit Bon { $receipt } erstattet.
 exception-account-erased = Bon { $receipt } bucht { $amount } auf das Konto eines gelöschten Kunden. Persönlich mit ihm abrechnen.
+exception-debtor-erased = Kunde { $customer } wurde mit einem Kontosaldo von { $amount } gelöscht, der beim Löschen nicht bekannt war. Der Saldo ist abgeschrieben. Persönlich mit ihm abrechnen.
 exception-returned-in-two-stores = Zu Bon { $receipt } wurde mehr erstattet als bezahlt. Eine andere Filiale hat davon { $amount } erstattet. Prüfen, wer das Geld bekommen hat.
 exception-account-over-limit = Kunde { $customer } schuldet { $owed } auf Rechnung, erlaubt sind höchstens { $most }; zuletzt wurde an Kasse { $lane } gekauft. Um Zahlung bitten.
 exception-overspent = wurde mit Bon { $receipt } an Kasse { $lane } um { $amount } überzogen. Prüfen, wer damit bezahlt hat.

@@ -797,6 +797,7 @@ exception-returned-twice = De la línea { $line } del ticket { $receipt } se dev
 exception-refunded-twice = De un pago del ticket { $receipt } se reembolsaron { $amount } de más; lo último en la caja { $lane }. Compruebe quién recibió el dinero.
 exception-refunded-on = El último reembolso fue de { $amount }, en el ticket { $receipt }.
 exception-account-erased = El ticket { $receipt } anota { $amount } en la cuenta de un cliente que fue borrado. Arréglelo con él en persona.
+exception-debtor-erased = El cliente { $customer } se borró con un saldo de { $amount } en su cuenta, que no se conocía al borrarlo. El saldo se ha dado de baja. Arréglelo con él en persona.
 exception-returned-in-two-stores = Del ticket { $receipt } se reembolsó más de lo pagado. Otra tienda reembolsó { $amount }. Compruebe quién recibió el dinero.
 exception-account-over-limit = El cliente { $customer } debe { $owed } en su cuenta, cuando el máximo es { $most }; compró por última vez en la caja { $lane }. Pídale que pague.
 exception-overspent = superó su saldo en { $amount } con el ticket { $receipt }, en la caja { $lane }. Compruebe quién pagó así.

@@ -2,7 +2,8 @@
 //!
 //! - Merging one customer into another permanently makes the first number an alias of the second. The first
 //!   customer's purchases, redemptions and balances move to the second.
-//! - Erasing a customer deletes their purchases and redemptions, and retires the number.
+//! - Erasing a customer deletes their purchases and redemptions, and retires the number. A debt that the erasure
+//!   did not know about is written off, and raises an exception.
 //! - An exception is raised if two lanes created the same number, changed a field without seeing each other's
 //!   change, or changed an erased customer.
 
@@ -11,9 +12,10 @@ pub(crate) mod purchases;
 
 use std::collections::BTreeMap;
 
-use catalog::{CustomerField, CustomerId};
+use catalog::{CustomerField, CustomerId, Reference};
 use i18n::{Note, exception};
-use model::{CustomerConcern, CustomerEvent, Event, LaneId, PurchaseHistory, Receipt};
+use model::{Account, CustomerConcern, CustomerEvent, Event, LaneId, PurchaseHistory, Receipt};
+use money::Money;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -94,7 +96,7 @@ impl Rules<'_> {
         &mut self,
         from: &CustomerId,
         into: &CustomerId,
-        at: Hlc,
+        entry: &Entry,
     ) -> Result<Conflict> {
         let from = self.view().resolve_merged(from)?;
         let into = self.view().resolve_merged(into)?;
@@ -105,8 +107,8 @@ impl Rules<'_> {
         if self.view().notes(&into)?.erased.is_some() || self.view().notes(&from)?.erased.is_some()
         {
             // Both numbers belong to the person who asked to be erased.
-            self.erase_customer(&from, at, None)?;
-            self.erase_customer(&into, at, None)?;
+            self.erase_customer(&from, entry, None)?;
+            self.erase_customer(&into, entry, None)?;
             return Ok(Some(exception::MergedErased { from, into }.note()));
         }
 
@@ -122,18 +124,32 @@ impl Rules<'_> {
         Ok(None)
     }
 
-    fn erase_customer(&mut self, customer: &CustomerId, at: Hlc, by: Option<LaneId>) -> Result<()> {
+    fn erase_customer(
+        &mut self,
+        customer: &CustomerId,
+        entry: &Entry,
+        by: Option<LaneId>,
+    ) -> Result<()> {
         let id = self.view().resolve_merged(customer)?;
         let before = self.view().notes(&id)?;
 
         let is_early = !before.is_created && before.erased.is_none();
         let by = if is_early { by } else { None };
         let erased = CustomerMetadata {
-            erased: before.erased.or(Some(at)),
+            erased: before.erased.or(entry.timestamp().ok()),
             erased_early_by: before.erased_early_by.or(by),
             ..CustomerMetadata::default()
         };
         self.put_row(Table::CustomerMetadata, &id.0, &erased)?;
+
+        let owed = self.view().balance(&Account::Receivable(id.clone()))?;
+        if owed > 0 {
+            let lost = exception::DebtorErased {
+                customer: &id,
+                amount: Money::from_minor(owed, self.view().settings().currency),
+            };
+            self.raise_for_entry(ExceptionKind::AccountErased, entry, lost.note())?;
+        }
 
         self.move_balances(&id, None)?;
         self.take_history(&id).map(drop)
@@ -269,12 +285,12 @@ impl Rules<'_> {
                 ..
             } => self.save_customer(customer, *created, base, entry.lane, at)?,
             CustomerEvent::CustomersMerged { from, into, .. } => {
-                let conflict = self.merge_customer(from, into, at)?;
+                let conflict = self.merge_customer(from, into, entry)?;
                 self.merge_escrows()?;
                 conflict
             }
             CustomerEvent::CustomerErased { customer, .. } => {
-                return self.erase_customer(customer, at, Some(entry.lane));
+                return self.erase_customer(customer, entry, Some(entry.lane));
             }
             CustomerEvent::CustomerFlagged { customer, concern } => {
                 self.flag_customer(customer, concern)?

@@ -266,7 +266,7 @@ pub enum ExceptionKind {
     /// A customer's account balance exceeds the limit, because lanes charged it concurrently or while
     /// partitioned.
     AccountOverLimit,
-    /// A sale was charged to the account of a customer who was erased before the sale completed.
+    /// A sale was charged to the account of a customer who was erased elsewhere, before or after it.
     AccountErased,
     /// A manager continued the store without a lane, so its last sales may be unknown.
     LaneMissing,

@@ -1,5 +1,6 @@
 //! Tests for customer account balances.
 
+use itertools::Itertools;
 use ledger::{ExceptionKind, Fact};
 use model::{Tender, account_balance_key};
 
@@ -60,4 +61,34 @@ fn charging_an_erased_customer_raises_an_exception() {
     store.ingest_fact(&mut a, parse_fact("forget 700", 'a', 0));
     store.ingest_fact(&mut a, account_change('a', "700", 500));
     store.assert_raised(ExceptionKind::AccountErased, 'a', 2);
+}
+
+#[test]
+fn a_debt_that_meets_an_erasure_is_reported_in_every_order() {
+    let races = [
+        &["charge 700", "forget 700"][..],
+        &["charge 700", "700 is 701", "forget 701"],
+        &["charge 701", "700 is 701", "forget 700"],
+    ];
+
+    for order in races
+        .iter()
+        .flat_map(|steps| steps.iter().permutations(steps.len()))
+    {
+        let (mut store, mut a) = one_lane();
+        for step in &order {
+            let fact = match step.strip_prefix("charge ") {
+                Some(customer) => account_change('a', customer, 500),
+                None => parse_fact(step, 'a', 0),
+            };
+            store.ingest_fact(&mut a, fact);
+        }
+
+        let exceptions = store.exception_list();
+        let reports = exceptions
+            .iter()
+            .filter(|it| it.kind == ExceptionKind::AccountErased);
+        let amounts = Vec::from_iter(reports.map(|it| it.message.argument("amount")));
+        assert_eq!(amounts, [Some("5.00")], "{order:?}");
+    }
 }
