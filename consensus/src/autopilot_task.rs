@@ -14,15 +14,14 @@ use parking_lot::Mutex;
 use providers::{SharedClock, timeout};
 use tokio::sync::{Notify, watch};
 
+use crate::NodeId;
 use crate::autopilot::{CAUGHT_UP_ENTRIES_MAX, CatchUpTracker, GroupView, PeerHealth, decide};
 use crate::liveness::Liveness;
 use crate::node::{RaftNode, to_consensus_error};
 use crate::types::Types;
-use crate::{NodeId, Timing};
 
 pub struct Autopilot {
     pub raft: RaftNode,
-    pub timing: Timing,
     pub clock: SharedClock,
     pub liveness: Arc<Liveness>,
     pub control: Arc<Control>,
@@ -58,10 +57,11 @@ impl Autopilot {
     pub async fn run(self, mut stop: watch::Receiver<()>) {
         let mut leader_term: Option<LeaderTerm> = None;
         loop {
+            let timing = self.liveness.timing();
             tokio::select! {
                 biased;
                 _ = stop.changed() => return,
-                () = providers::next_tick(self.clock.as_ref(), self.timing.autopilot_interval) => {}
+                () = providers::next_tick(self.clock.as_ref(), timing.autopilot_interval) => {}
                 () = self.control.wake.notified() => {}
             }
 
@@ -97,7 +97,7 @@ impl Autopilot {
                 drop(self.raft.trigger().transfer_leader(successor).await);
             } else if let Some((node, member)) = rolled_back {
                 Box::pin(self.readmit(*node, member)).await;
-            } else if let Some(next) = decide(&view, self.timing.stable_for, self.timing.dead_after)
+            } else if let Some(next) = decide(&view, timing.stable_for, timing.dead_after)
                 && self.probe(&next & &view.learners).await
             {
                 self.change_voters(next).await;
@@ -120,6 +120,7 @@ impl Autopilot {
         let membership = &metrics.membership_config;
         let voters: BTreeSet<NodeId> = membership.voter_ids().collect();
         let nodes: BTreeSet<NodeId> = membership.nodes().map(|(node, _)| *node).collect();
+        let silence_max = 2 * self.liveness.timing().election_max;
         let time_as_leader = now.saturating_sub(leader_term.since);
 
         // A new leader has not heard from any node yet, so silence is measured from the start of its term.
@@ -134,9 +135,7 @@ impl Autopilot {
         let caught_up = nodes
             .iter()
             .copied()
-            .filter(|node| {
-                silent_for[node] <= 2 * self.timing.election_max && has_caught_up(metrics, *node)
-            })
+            .filter(|node| silent_for[node] <= silence_max && has_caught_up(metrics, *node))
             .collect();
         let spans = leader_term.tracker.observe(now, &caught_up);
 
@@ -144,7 +143,7 @@ impl Autopilot {
             silent_for: silent_for[node],
             caught_up_for: spans.get(node).copied(),
             is_responsive: self::silent_for(metrics, *node)
-                .is_some_and(|silent| silent <= 2 * self.timing.election_max),
+                .is_some_and(|silent| silent <= silence_max),
             has_whole_log: entries_behind(metrics, *node) == Some(0),
         };
         GroupView {
@@ -175,8 +174,12 @@ impl Autopilot {
                 self.liveness.acknowledged.forget(node);
             }
             let changed = Box::pin(self.raft.change_membership(change, true));
-            let Some(Ok(_)) =
-                timeout(self.clock.as_ref(), self.timing.propose_timeout, changed).await
+            let Some(Ok(_)) = timeout(
+                self.clock.as_ref(),
+                self.liveness.timing().propose_timeout,
+                changed,
+            )
+            .await
             else {
                 return;
             };
@@ -206,7 +209,7 @@ impl Autopilot {
             Some(())
         };
 
-        let limit = 2 * self.timing.election_max;
+        let limit = 2 * self.liveness.timing().election_max;
         timeout(self.clock.as_ref(), limit, Box::pin(responses))
             .await
             .flatten()
@@ -219,7 +222,7 @@ impl Autopilot {
         // leader decides again.
         let members = ChangeMembers::ReplaceAllVoters(voters);
         let changed = Box::pin(self.raft.change_membership(members, true));
-        let limit = self.timing.propose_timeout;
+        let limit = self.liveness.timing().propose_timeout;
         match timeout(self.clock.as_ref(), limit, changed).await {
             Some(Ok(_)) => {}
             Some(Err(error)) => {

@@ -6,6 +6,9 @@ use openraft::{Config, SnapshotPolicy};
 
 use crate::{ConsensusError, NodeId};
 
+/// The longest round trip that the timeouts follow.
+const ROUND_TRIP_MAX: Duration = Duration::from_millis(600);
+
 /// The configuration of a Raft node.
 #[derive(Clone, Debug)]
 pub struct ConsensusConfig {
@@ -67,11 +70,18 @@ impl ConsensusConfig {
             return Err(ConsensusError::Config { reason });
         }
 
+        if timing.election_min >= timing.election_max || timing.heartbeat >= timing.election_min {
+            let reason = "the heartbeat and the two election timeouts must increase".to_owned();
+            return Err(ConsensusError::Config { reason });
+        }
+
+        // openraft's timeouts cannot change, so they suit the slowest network. See `failure_detector`.
+        let slowest = timing.for_round_trip(ROUND_TRIP_MAX);
         let config = Config {
             cluster_name: self.group.clone(),
             heartbeat_interval: ms(timing.heartbeat),
-            election_timeout_min: ms(timing.election_min),
-            election_timeout_max: ms(timing.election_max),
+            election_timeout_min: ms(slowest.election_min),
+            election_timeout_max: ms(slowest.election_max),
             install_snapshot_timeout: ms(timing.snapshot_chunk_timeout),
             max_payload_entries: 512,
             max_append_entries: Some(4096),
@@ -81,10 +91,6 @@ impl ConsensusConfig {
             notification_channel_size: Some(16_384),
             state_machine_channel_size: Some(256),
             backoff: Some("50ms 100ms 200ms ...500ms".to_owned()),
-            // A leader that has lost its quorum stops sending heartbeats. This lets the other lanes elect a
-            // new leader even if they can still hear the old one. The pause lasts three maximum election
-            // timeouts: up to two for an election to start, and one for it to finish.
-            quorum_loss_probe_interval: Some(3 * ms(timing.election_max)),
             // The node enables elections once it has compared its log with the newest epoch.
             enable_elect: false,
             enable_pre_vote: Some(true),
@@ -107,7 +113,7 @@ impl ConsensusConfig {
 ///
 /// A follower starts an election when it stops hearing from the leader. It first waits for `election_max`,
 /// and then for a random time between `election_min` and `election_max`. It skips the second wait if the
-/// leader has been punctual for the last minute.
+/// leader has been punctual for the last minute. These are the values for a fast network.
 #[derive(Clone, Debug)]
 pub struct Timing {
     pub heartbeat: Duration,
@@ -130,6 +136,22 @@ pub struct Timing {
     pub dead_after: Duration,
     /// How often the leader checks whether the membership should change.
     pub autopilot_interval: Duration,
+}
+
+impl Timing {
+    /// Returns the timeouts for a network with this round trip. They are unchanged up to 45 ms.
+    ///
+    /// Heartbeats are sent one at a time, so they are a round trip apart. A lost one takes up to three more.
+    #[must_use]
+    pub fn for_round_trip(&self, round_trip: Duration) -> Timing {
+        let round_trip = round_trip.min(ROUND_TRIP_MAX);
+        Timing {
+            election_min: self.election_min.max(4 * round_trip),
+            election_max: self.election_max.max(4 * round_trip + self.heartbeat),
+            rpc_timeout: self.rpc_timeout.max(3 * round_trip),
+            ..self.clone()
+        }
+    }
 }
 
 impl Default for Timing {
@@ -175,5 +197,16 @@ mod tests {
         check(|timing| timing.rpc_timeout = timing.election_min);
         check(|timing| timing.election_min = timing.election_max);
         check(|timing| timing.heartbeat = timing.election_max);
+    }
+
+    #[test]
+    fn timeouts_follow_the_round_trip_and_keep_their_order() {
+        let wired = Timing::default();
+        for (round_trip_ms, election_ms) in [(0, 330), (45, 330), (240, 1_110), (9_000, 2_550)] {
+            let timing = wired.for_round_trip(Duration::from_millis(round_trip_ms));
+            assert_eq!(timing.election_max.as_millis(), election_ms);
+            assert!(timing.rpc_timeout < timing.election_min);
+            assert!(timing.election_min < timing.election_max);
+        }
     }
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use providers::SharedClock;
 
+use crate::Timing;
 use crate::epochs::ElectionGate;
 use crate::failure_detector::FailureDetector;
 use crate::rollback::AcknowledgedLogs;
@@ -31,6 +32,9 @@ struct Following {
 /// on the lane's monotonic clock.
 pub struct Liveness {
     clock: SharedClock,
+    timing: Timing,
+    /// See [`crate::Consensus::set_round_trip`].
+    pub round_trip: Mutex<Duration>,
     pub gate: ElectionGate,
     pub detector: FailureDetector,
     pub acknowledged: AcknowledgedLogs,
@@ -42,9 +46,11 @@ pub struct Liveness {
 }
 
 impl Liveness {
-    pub fn new(clock: SharedClock, gate: ElectionGate) -> Liveness {
+    pub fn new(clock: SharedClock, timing: Timing, gate: ElectionGate) -> Liveness {
         Liveness {
             clock,
+            timing,
+            round_trip: Mutex::default(),
             gate,
             detector: FailureDetector::default(),
             acknowledged: AcknowledgedLogs::default(),
@@ -52,6 +58,11 @@ impl Liveness {
             leads_quorum: AtomicBool::new(false),
             following: Mutex::default(),
         }
+    }
+
+    /// Returns the timeouts for the network as it is now.
+    pub fn timing(&self) -> Timing {
+        self.timing.for_round_trip(*self.round_trip.lock())
     }
 
     pub fn leads_quorum(&self) -> bool {
@@ -146,7 +157,7 @@ mod tests {
         let clock = Arc::new(ManualClock::default());
         let config = crate::ConsensusConfig::new("store".into(), 1);
         let gate = ElectionGate::new(&config, 0);
-        let liveness = Liveness::new(clock.clone(), gate);
+        let liveness = Liveness::new(clock.clone(), config.timing, gate);
         for &(at_ms, reported, applied, expected) in steps {
             clock.0.store(at_ms, Ordering::Relaxed);
             if let Some(committed) = reported {

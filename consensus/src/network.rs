@@ -26,7 +26,7 @@ use crate::liveness::Liveness;
 use crate::rpc::{FollowerLogEnd, RaftRequest, RaftResponse, Request};
 use crate::snapshots::{SnapshotActor, TransferProgress};
 use crate::types::{LogEntry, RaftSnapshot, Types, Vote};
-use crate::{BatchSizer, Member, NodeId, Timing, Transport, TransportError};
+use crate::{BatchSizer, Member, NodeId, Transport, TransportError};
 
 /// The number of attempts per snapshot chunk before the transfer fails and openraft backs off. The receiver
 /// keeps the chunks it has, so the next transfer resumes from there.
@@ -37,7 +37,6 @@ const CHUNK_TRIES_MAX: u32 = 3;
 pub struct ConnectionFactory {
     pub group: String,
     pub me: NodeId,
-    pub timing: Timing,
     pub transport: Arc<dyn Transport>,
     pub liveness: Arc<Liveness>,
     pub snapshots: SnapshotActor,
@@ -134,7 +133,7 @@ impl Connection {
 
         if self.log_end.is_none() {
             let term = request.vote.leader_id.term;
-            let limit = self.shared.timing.append_timeout;
+            let limit = self.shared.liveness.timing().append_timeout;
             let body = RaftRequest::LogEnd { term };
             let answer = self.call(StreamClass::Append, RPCTypes::AppendEntries, limit, body);
             match Box::pin(answer).await? {
@@ -159,7 +158,7 @@ impl Connection {
     }
 
     async fn call_control(&self, kind: RPCTypes, body: RaftRequest) -> RpcResult<RaftResponse> {
-        let limit = self.shared.timing.rpc_timeout;
+        let limit = self.shared.liveness.timing().rpc_timeout;
         self.call(StreamClass::Control, kind, limit, body).await
     }
 
@@ -174,7 +173,7 @@ impl Connection {
     }
 
     async fn call_for_progress(&self, body: RaftRequest) -> RpcResult<TransferProgress> {
-        let limit = self.shared.timing.snapshot_chunk_timeout;
+        let limit = self.shared.liveness.timing().snapshot_chunk_timeout;
         match self.call_snapshot(limit, body).await? {
             RaftResponse::SnapshotProgress(progress) => Ok(progress),
             other => Err(unexpected(&other)),
@@ -221,7 +220,7 @@ impl Connection {
             }
         }
 
-        let limit = self.shared.timing.snapshot_install_timeout;
+        let limit = self.shared.liveness.timing().snapshot_install_timeout;
         let end = RaftRequest::SnapshotEnd { seal, vote };
         match self.call_snapshot(limit, end).await? {
             RaftResponse::SnapshotInstalled(response) => {
@@ -272,7 +271,7 @@ impl RaftNetworkV2<Types> for Connection {
 
         // openraft's own timeout is one heartbeat interval, which is too short for a node with a slow disk.
         // Use the longer timeouts from `Timing` instead.
-        let timing = &self.shared.timing;
+        let timing = self.shared.liveness.timing();
         let limit = match self.append_class {
             StreamClass::Append => timing.append_timeout,
             _ => timing.rpc_timeout,

@@ -22,7 +22,7 @@ use tokio::sync::watch;
 use crate::autopilot_task::{Control, silent_for};
 use crate::codec::{decode, encode};
 use crate::epochs::{ElectionGate, GateState, first_membership, first_vote, read_voters};
-use crate::failure_detector::EarlyElections;
+use crate::failure_detector::{Elections, end_expired_lease};
 use crate::liveness::Liveness;
 use crate::network::ConnectionFactory;
 use crate::replay::replay_committed;
@@ -31,7 +31,7 @@ use crate::snapshots::{SnapshotActor, to_openraft_snapshot};
 use crate::state_machine::StateMachine;
 use crate::status::{self, RaftStatus};
 use crate::types::{LogId, Payload, Types, Vote};
-use crate::{Applier, ConsensusConfig, Member, NodeId, Timing, Transport, autopilot_task};
+use crate::{Applier, ConsensusConfig, Member, NodeId, Transport, autopilot_task};
 
 /// The delay before retrying a membership change while another is in progress.
 const CHANGE_RETRY_DELAY: Duration = Duration::from_millis(50);
@@ -105,7 +105,6 @@ struct Inner {
     raft: RaftNode,
     group: String,
     me: NodeId,
-    timing: Timing,
     clock: SharedClock,
     liveness: Arc<Liveness>,
     snapshot_actor: SnapshotActor,
@@ -123,9 +122,8 @@ struct Inner {
 impl Inner {
     /// Spawns the tasks that replace a failed leader and choose the voters.
     fn spawn_supervisors(&self, stopping: watch::Receiver<()>) {
-        let elections = EarlyElections {
+        let elections = Elections {
             raft: self.raft.clone(),
-            timing: self.timing.clone(),
             clock: self.clock.clone(),
             liveness: self.liveness.clone(),
             status: self.status.clone(),
@@ -134,7 +132,6 @@ impl Inner {
 
         let autopilot = autopilot_task::Autopilot {
             raft: self.raft.clone(),
-            timing: self.timing.clone(),
             clock: self.clock.clone(),
             liveness: self.liveness.clone(),
             control: self.control.clone(),
@@ -172,14 +169,12 @@ impl Consensus {
                 (was_only_voter || is_only_voter) && config.defer_if_only_voter;
             let started_blank = log.is_pristine() && *applied.borrow() == 0;
             let gate = ElectionGate::new(&config, log.term().max(*applied.borrow()));
-            let liveness = Arc::new(Liveness::new(clock.clone(), gate));
+            let liveness = Arc::new(Liveness::new(clock.clone(), config.timing, gate));
 
             let group = config.group;
-            let timing = config.timing;
             let connections = ConnectionFactory {
                 group: group.clone(),
                 me,
-                timing: timing.clone(),
                 transport,
                 liveness: liveness.clone(),
                 snapshots: snapshot_actor.clone(),
@@ -189,18 +184,11 @@ impl Consensus {
                 .map_err(stopped)?;
 
             let (stop, stopping) = watch::channel(());
-            let status = status::publish(
-                &raft,
-                liveness.clone(),
-                timing.clone(),
-                clock.clone(),
-                stopping.clone(),
-            );
+            let status = status::publish(&raft, liveness.clone(), clock.clone(), stopping.clone());
             let inner = Inner {
                 raft,
                 group,
                 me,
-                timing,
                 clock,
                 liveness,
                 snapshot_actor,
@@ -397,7 +385,8 @@ impl Consensus {
         &self,
         changes: impl IntoIterator<Item = ChangeMembers<NodeId, Member>>,
     ) -> Result<(), ConsensusError> {
-        let Inner { clock, timing, .. } = self.inner.as_ref();
+        let clock = &self.inner.clock;
+        let timing = self.inner.liveness.timing();
         let carried_out = async {
             let _turn = self.inner.control.changing.lock().await;
             if self.inner.needs_vote() {
@@ -431,6 +420,11 @@ impl Consensus {
         }
     }
 
+    /// Makes the timeouts follow the round trip to the slowest peer. See [`crate::Timing::for_round_trip`].
+    pub fn set_round_trip(&self, round_trip: Duration) {
+        *self.inner.liveness.round_trip.lock() = round_trip;
+    }
+
     /// Tells the autopilot which lanes had shut down cleanly as of the applied index `index`.
     pub fn set_closed_lanes(&self, index: u64, lanes: BTreeSet<NodeId>) {
         let mut closed = self.inner.control.closed.lock();
@@ -445,9 +439,18 @@ impl Consensus {
         Box::pin(async move {
             let inner = &self.inner;
             inner.check_may_commit()?;
+            if inner.status.borrow().is_leader && !inner.liveness.leads_quorum() {
+                return Err(ProposeError::NoQuorum);
+            }
 
             let write = Box::pin(inner.raft.client_write(Payload(payload.into())));
-            match timeout(inner.clock.as_ref(), inner.timing.propose_timeout, write).await {
+            match timeout(
+                inner.clock.as_ref(),
+                inner.liveness.timing().propose_timeout,
+                write,
+            )
+            .await
+            {
                 // The lane may already have written its closing record, which must include every grant.
                 Some(Ok(response)) => inner.check_may_commit().and(Ok(response.data)),
                 Some(Err(RaftError::APIError(
@@ -500,10 +503,15 @@ impl Consensus {
             RaftRequest::Append(append) => inner.append(append, request.leads_quorum).await?,
             RaftRequest::LogEnd { .. } => RaftResponse::LogEnd(inner.log_end()),
             RaftRequest::Vote(vote) => {
-                inner.liveness.detector.record_candidate();
+                let now = inner.clock.monotonic_time();
+                end_expired_lease(raft, &inner.liveness, now).await?;
+                inner.liveness.detector.record_candidate(now);
                 RaftResponse::Vote(raft.vote(vote).await?)
             }
-            RaftRequest::PreVote(vote) => RaftResponse::Vote(raft.pre_vote(vote).await?),
+            RaftRequest::PreVote(vote) => {
+                end_expired_lease(raft, &inner.liveness, inner.clock.monotonic_time()).await?;
+                RaftResponse::Vote(raft.pre_vote(vote).await?)
+            }
             RaftRequest::TransferLeader(transfer) => {
                 RaftResponse::TransferLeader(raft.handle_transfer_leader(transfer).await?)
             }
@@ -660,7 +668,7 @@ impl Inner {
         let now = self.clock.monotonic_time();
         self.liveness
             .detector
-            .record_message(leader, now, &self.timing);
+            .record_message(leader, leads_quorum, now, &self.liveness.timing());
 
         let is_from_leader = !matches!(response, Err(openraft::raft::AppendError::HigherVote(_)));
         if is_from_leader {
@@ -707,7 +715,12 @@ impl Inner {
                 }
             }
         };
-        timeout(self.clock.as_ref(), self.timing.election_max, found).await
+        timeout(
+            self.clock.as_ref(),
+            self.liveness.timing().election_max,
+            found,
+        )
+        .await
     }
 
     /// Returns the node in `nodes` that has the most up-to-date log. Only nodes that responded recently are
@@ -716,7 +729,7 @@ impl Inner {
         let metrics = self.raft.metrics().borrow_watched().clone();
         let replication = metrics.replication.as_ref()?;
         let closed = self.control.closed_lanes();
-        let max_silence = 2 * self.timing.election_max;
+        let max_silence = 2 * self.liveness.timing().election_max;
         let is_heard =
             |node: &NodeId| silent_for(&metrics, *node).is_some_and(|silent| silent <= max_silence);
         nodes
@@ -774,7 +787,7 @@ async fn step_down_while_disk_is_full(node: Weak<Inner>, mut waiting: watch::Rec
             drop(inner.raft.trigger().transfer_leader(heir).await);
         }
 
-        let pause = inner.clock.sleep(inner.timing.election_max);
+        let pause = inner.clock.sleep(inner.liveness.timing().election_max);
         drop(inner);
         pause.await;
     }

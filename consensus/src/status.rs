@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use crate::liveness::Liveness;
 use crate::node::RaftNode;
 use crate::types::{LogId, Types};
-use crate::{Member, NodeId, Timing};
+use crate::{Member, NodeId};
 
 /// How often the status is recomputed once a heartbeat is overdue, so that timeouts are noticed.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -81,18 +81,14 @@ impl RaftStatus {
     }
 
     /// The result can change merely because time passes.
-    fn update_progress(
-        &mut self,
-        log: &RaftDataMetrics<Types>,
-        liveness: &Liveness,
-        timing: &Timing,
-    ) {
+    fn update_progress(&mut self, log: &RaftDataMetrics<Types>, liveness: &Liveness) {
         self.applied = index_or_zero(log.last_applied.as_ref());
         self.committed = index_or_zero(log.local_committed.as_ref());
         self.last_log = index_or_zero(log.last_log.as_ref());
         self.purged = index_or_zero(log.purged.as_ref());
 
         // This window is long enough to tolerate one lost heartbeat, but shorter than an election.
+        let timing = liveness.timing();
         let span = timing.election_max + timing.heartbeat;
         let is_in_contact = if self.is_leader {
             self.voters.iter().eq([&self.me])
@@ -114,7 +110,6 @@ impl RaftStatus {
 pub fn publish(
     raft: &RaftNode,
     liveness: Arc<Liveness>,
-    timing: Timing,
     clock: SharedClock,
     mut stop: watch::Receiver<()>,
 ) -> watch::Receiver<RaftStatus> {
@@ -125,7 +120,7 @@ pub fn publish(
 
     let mut initial = RaftStatus::default();
     initial.update_group(&group.borrow_watched());
-    initial.update_progress(&log.borrow_watched(), &liveness, &timing);
+    initial.update_progress(&log.borrow_watched(), &liveness);
     let (sender, status) = watch::channel(initial);
 
     Types::spawn(async move {
@@ -136,13 +131,13 @@ pub fn publish(
                 // The group's metrics also change with heartbeats, which must not wake the subscribers.
                 let mut updated = RaftStatus::default();
                 updated.update_group(&group.borrow_watched());
-                updated.update_progress(&log.borrow_watched(), &liveness, &timing);
+                updated.update_progress(&log.borrow_watched(), &liveness);
                 std::mem::replace(status, updated) != *status
             });
 
             let mut pause = POLL_INTERVAL;
             if !std::mem::take(&mut is_overdue) || sender.borrow().members.len() == 1 {
-                pause += timing.heartbeat;
+                pause += liveness.timing().heartbeat;
             }
             tokio::select! {
                 biased;

@@ -46,10 +46,7 @@ impl Consensus {
             let mut gate = self.inner.liveness.gate.lock();
             let is_current = Epoch::of(end) == gate.newest;
 
-            if is_current
-                && epoch > gate.newest
-                && gate.lineage.forked_at(end) > lineage.forked_at(epoch.base())
-            {
+            if is_current && epoch > gate.newest && gate.lineage.outranks(end, &lineage, epoch) {
                 gate.outranked = gate.outranked.max(epoch);
                 return false;
             }
@@ -84,7 +81,8 @@ impl Consensus {
 
             if voters != me {
                 let changed = self.change_until_done(ChangeMembers::ReplaceAllVoters(me));
-                let Some(Ok(())) = timeout(clock, inner.timing.propose_timeout, changed).await
+                let Some(Ok(())) =
+                    timeout(clock, inner.liveness.timing().propose_timeout, changed).await
                 else {
                     return false;
                 };
@@ -99,7 +97,7 @@ impl Consensus {
             // No learner may be ahead of the state from which the lane builds its closing record.
             let mut status = self.watch_status();
             let is_drained = status.wait_for(|status| status.applied >= status.last_log);
-            drop(timeout(clock, inner.timing.election_max, is_drained).await);
+            drop(timeout(clock, inner.liveness.timing().election_max, is_drained).await);
             true
         })
     }

@@ -153,6 +153,9 @@ pub struct ClusterReport {
     pub lineage: ledger::Lineage,
     /// The lineage of the epoch that the lane would start, or `None` if it may not start one without a manager.
     pub candidacy: Option<ledger::Lineage>,
+    /// Whether the lane was off for longer than a night, and nobody has told it what happened in the meantime.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_away: bool,
     /// The members that the lane cannot reach directly, by peer id, each with the number of links on the
     /// shortest detour, or `None` if there is no detour.
     pub detours: BTreeMap<String, Option<u8>>,

@@ -153,6 +153,7 @@ fn cluster_report() -> wire::ClusterReport {
         voters: Some(vec![2]),
         lineage: ledger::Lineage::default().forked_at(90_000),
         candidacy: None,
+        was_away: false,
         detours: [("12D3KooX".to_owned(), Some(2))].into(),
     }
 }

@@ -29,7 +29,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use providers::Providers;
-use replica::{HqSync, Tasks};
+use replica::Tasks;
 use tokio::sync::watch;
 
 use access::AccessControl;
@@ -100,8 +100,6 @@ pub struct Lane {
     pub backups: Arc<Backups>,
     pub monitoring: Arc<Monitoring>,
     providers: Providers,
-    /// Holds `None` until the store is enrolled.
-    hq_sync: watch::Receiver<Option<HqSync>>,
     closing: watch::Sender<bool>,
     tasks: Tasks,
 }
@@ -118,9 +116,7 @@ impl Lane {
             self.closing.send_replace(true);
             core.flight.record(recording::FlightEvent::Closed);
 
-            core.replica
-                .leave(&self.store.register, &self.hq_sync)
-                .await;
+            core.replica.leave().await;
             backups::finish(core, &self.backups.service).await;
             core.flight.finish().await;
 

@@ -83,7 +83,7 @@ impl Core {
     }
 
     pub fn is_offline(&self) -> bool {
-        self.replica.is_offline(&self.raft.borrow())
+        self.replica.is_offline()
     }
 
     pub fn connected_members(&self) -> BTreeSet<providers::PeerId> {

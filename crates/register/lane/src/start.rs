@@ -226,7 +226,6 @@ impl Lane {
             decisions,
             backups,
             providers: parts.providers,
-            hq_sync,
             closing,
             tasks,
         })

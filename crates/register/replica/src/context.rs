@@ -8,7 +8,7 @@ use ledger::{AppliedOrder, Entry, Epoch, Incarnation, LaneRecord, sign_entries};
 use parking_lot::Mutex;
 use providers::{PeerId, SharedClock, SharedDisk, SharedNetwork};
 use storage::{CustomerDb, Journal, StateReader};
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 
 use crate::base::clock::LaneClock;
 use crate::base::error::LaneError;
@@ -22,7 +22,7 @@ use crate::rpc::address_book::AddressBook;
 use crate::rpc::incarnations::IncarnationRegistry;
 use crate::rpc::relay::Router;
 use crate::rpc::rpc_client::RpcClient;
-use crate::services::custody::Custody;
+use crate::services::custody::{Custody, VoteRequest};
 use crate::services::download::Downloader;
 use crate::services::download_progress::Downloads;
 use crate::services::head_office::{HqConnector, HqSlot, HqTarget};
@@ -59,6 +59,7 @@ pub struct Core {
     pub router: Arc<Router>,
     pub repairs: Arc<RepairLog>,
     pub custody: Arc<Custody>,
+    pub vote_requests: mpsc::Sender<VoteRequest>,
     pub hq: Arc<HqSlot>,
     pub hq_connector: Arc<dyn HqConnector>,
     pub address_book: Arc<AddressBook>,

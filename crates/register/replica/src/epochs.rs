@@ -1,8 +1,7 @@
-//! Passes the store's vote from one day to the next, and starts epochs.
+//! Passes the store's vote from one day to the next, and starts epochs. [`crate::vote`] decides when.
 
 pub mod bootstrap;
-pub mod close;
-pub mod custodian;
-pub mod opening;
+pub mod driver;
 pub mod peer_order;
 pub mod replay;
+pub mod standing;

@@ -12,7 +12,7 @@ use ledger::{
 use model::{BusinessDay, Receipt};
 use providers::{PeerId, Random};
 use storage::{CustomerDb, Journal, Segment, SegmentId, StateReader, StorageError};
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 
 use crate::base::clock::LaneClock;
 use crate::base::error::LaneError;
@@ -26,11 +26,10 @@ use crate::context::Core;
 use crate::directory::DataDir;
 use crate::directory::journal::record_end;
 use crate::directory::succession::{self, evidence};
-use crate::epochs::{close, replay};
 use crate::history::receipts::SealedReceiptCache;
 use crate::membership::invitation::{self, InvitationCode};
 use crate::membership::{changes, time_check};
-use crate::participant::{self, Host, Participant};
+use crate::participant::{self, Host, Participant, Voter};
 use crate::repair;
 use crate::replication::backfill::Backfill;
 use crate::replication::fork_rescue::ForkRescue;
@@ -38,11 +37,12 @@ use crate::replication::hq_sync::HqSync;
 use crate::replication::journal_mirror::{JournalMirror, ReplicaWatch};
 use crate::replication::{self, absent_lanes};
 use crate::rpc::rpc_client::RpcClient;
-use crate::services::custody::CustodyStatus;
+use crate::services::custody::VoteRequest;
 use crate::services::head_office::{HqSlot, HqTarget};
-use crate::services::host::{OwnJournal, ReplicaDeps};
+use crate::services::host::ReplicaDeps;
 use crate::services::propose::ProposeFailure;
 use crate::tentative::TentativeReader;
+use crate::vote::CustodyStatus;
 
 /// A lane's replica of its store. Cloning returns another handle to the same replica.
 #[derive(Clone)]
@@ -67,6 +67,7 @@ pub struct OpenedReplica {
     pub rpc: Arc<RpcClient>,
     pub hq: Arc<HqSlot>,
     participant: Participant,
+    voter: Voter,
 }
 
 impl OpenedReplica {
@@ -85,6 +86,7 @@ impl OpenedReplica {
         repair::start(&core, tasks);
         tasks.spawn(changes::publish(core.clone(), host.hq_sync.clone()));
 
+        self.voter.spawn(&core, &host, tasks);
         start_cluster(self.participant, host.clone(), tasks);
 
         let committed_seq = replication::start(&core, &mirror, &register, tasks);
@@ -94,11 +96,10 @@ impl OpenedReplica {
         };
         tasks.spawn(rescue.rescue_predecessor(host.hq_sync.clone(), pinned));
         let backfill = Backfill {
-            core: core.clone(),
-            hq_sync: host.hq_sync.clone(),
+            core,
+            hq_sync: host.hq_sync,
         };
         tasks.spawn(backfill.run());
-        tasks.spawn(close::hand_over_at_end_of_day(core, host.hq_sync));
         committed_seq
     }
 }
@@ -131,7 +132,7 @@ impl Replica {
         Box::pin(async move {
             let dir = Box::pin(DataDir::open(&parts)).await?;
             parts.providers.clock = dir.time.clone();
-            let participant = participant::connect(&parts, dir).await?;
+            let (participant, voter) = participant::connect(&parts, dir).await?;
 
             let core = participant.core.clone();
             let replica = Replica {
@@ -152,6 +153,7 @@ impl Replica {
                 hq: core.hq,
                 were_customers_damaged: participant.were_customers_damaged,
                 participant,
+                voter,
             })
         })
     }
@@ -196,12 +198,16 @@ impl Replica {
     }
 
     /// Gives up this lane's vote and stops its Raft node. The register must have been told to close.
-    pub fn leave<'a>(
-        &'a self,
-        register: &'a dyn OwnJournal,
-        hq_sync: &'a watch::Receiver<Option<HqSync>>,
-    ) -> BoxFuture<'a, ()> {
-        Box::pin(close::leave(&self.core, register, hq_sync))
+    pub async fn leave(&self) {
+        let (closed, has_closed) = oneshot::channel();
+        // Both fail only if the lane has closed already.
+        drop(
+            self.core
+                .vote_requests
+                .send(VoteRequest::Close(closed))
+                .await,
+        );
+        drop(has_closed.await);
     }
 
     /// Stops replicating, after the lane's tasks have been aborted.
@@ -334,21 +340,26 @@ impl Replica {
         self.core.consensus.lineage()
     }
 
-    /// Whether this lane is the only voter, and has not put its vote aside.
+    /// Whether this lane leads the newest epoch as its only voter, and has not put its vote aside.
     pub fn is_leading_alone(&self) -> bool {
-        !self.core.consensus.is_frozen() && self.core.can_lead_alone(&self.core.raft_status())
+        let raft = self.core.raft_status();
+        raft.is_leader
+            && raft.voters.iter().eq([&raft.me])
+            && Epoch::of(raft.applied) >= self.newest_epoch()
+            && !self.core.consensus.is_frozen()
     }
 
-    /// Whether this lane is cut off from a quorum. If so, the store cannot grant it reservations.
-    pub fn is_offline(&self, raft: &RaftStatus) -> bool {
-        !raft.has_quorum
-            && !self.core.can_lead_alone(raft)
-            && !self.core.custody.status.borrow().is_opening
+    /// Whether the store has not worked for a few seconds. If so, it cannot grant this lane reservations.
+    pub fn is_offline(&self) -> bool {
+        self.core.custody.status.borrow().is_offline
     }
 
-    /// Starts an epoch without the store's vote. Returns `false` if the store works again.
-    pub fn force_epoch<'a>(&'a self, by: &'a str) -> BoxFuture<'a, Result<bool, LaneError>> {
-        Box::pin(replay::force_epoch(&self.core, by))
+    /// Starts an epoch without the store's vote. Returns `false` if the store works again, or the lane closes first.
+    pub async fn force_epoch(&self, by: &str) -> Result<bool, LaneError> {
+        let (reply, answer) = oneshot::channel();
+        let request = VoteRequest::Continue(by.to_owned(), reply);
+        drop(self.core.vote_requests.send(request).await);
+        answer.await.unwrap_or(Ok(false))
     }
 }
 

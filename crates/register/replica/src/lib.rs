@@ -5,7 +5,7 @@
 //!
 //! The modules form layers, and each imports only from earlier ones:
 //!
-//! 1. Services that know nothing of the tasks: `base`, `rpc`, `tentative`, `services`.
+//! 1. Services that know nothing of the tasks: `vote`, `base`, `rpc`, `tentative`, `services`.
 //! 2. `context`, which holds those services.
 //! 3. Tasks: `history`, `replication`, `epochs`, `repair`, `membership`.
 //! 4. Startup and the interface: `directory`, `participant`, `handle`.
@@ -25,6 +25,7 @@ mod replication;
 mod rpc;
 mod services;
 mod tentative;
+pub mod vote;
 
 pub use base::clock::{LaneClock, Witness};
 pub use base::error::LaneError;
@@ -50,7 +51,6 @@ pub use replication::hq_sync::HqSync;
 pub use replication::journal_mirror::{ReplicaWatch, has_majority_of_copies};
 pub use replication::signed_entries::sign_before_rejoin;
 pub use rpc::rpc_client::{RpcClient, RpcError};
-pub use services::custody::CustodyStatus;
 pub use services::head_office::{EnrollAttempt, EnrollError, HqConnector, HqSlot, HqTarget};
 pub use services::host::{
     Application, OwnJournal, PRINT_QUEUE_FILE, ReplicaDeps, SECRET_FILES, SegmentBackups,
@@ -58,3 +58,4 @@ pub use services::host::{
 pub use services::propose::ProposeFailure;
 pub use tentative::pending_changes::PendingChanges;
 pub use tentative::{LaneTables, TentativeReader};
+pub use vote::CustodyStatus;

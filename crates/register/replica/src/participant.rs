@@ -5,7 +5,7 @@ use std::sync::Arc;
 use consensus::{Consensus, ConsensusConfig};
 use ledger::{Head, SignedHead};
 use providers::Discovery;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 use wire::Hello;
 
 use crate::base::error::LaneError;
@@ -16,14 +16,14 @@ use crate::base::tasks::Tasks;
 use crate::context::Core;
 use crate::directory::DataDir;
 use crate::epochs::bootstrap::create_store;
-use crate::epochs::custodian::Custodian;
-use crate::epochs::{opening, replay};
+use crate::epochs::driver::{self, Worker};
+use crate::epochs::{replay, standing};
 use crate::membership::heartbeat::{self, Heartbeat};
 use crate::membership::members::{self, MembershipTracker};
 use crate::membership::rpc_handlers::RpcHandlers;
 use crate::membership::{introductions, rpc_server};
 use crate::repair::divergence;
-use crate::repair::raft_log::{self, found_again_if_needed};
+use crate::repair::raft_log::found_again_if_needed;
 use crate::replication::fork_rescue;
 use crate::replication::hq_sync::HqSync;
 use crate::replication::journal_mirror::JournalMirror;
@@ -32,11 +32,12 @@ use crate::rpc::incarnations::{ForkCheck, IncarnationRegistry};
 use crate::rpc::relay::Router;
 use crate::rpc::rpc_client::{Introduction, RpcClient};
 use crate::rpc::transport::RaftTransport;
-use crate::services::custody::Custody;
+use crate::services::custody::{Custody, REQUESTS_MAX, VoteRequest};
 use crate::services::host::{Application, JournalWriter, ReplicaDeps};
 use crate::services::propose::Proposer;
 use crate::services::state_machine::StoreStateMachine;
 use crate::tentative::TentativeReader;
+use crate::vote::Start;
 
 /// A lane whose Raft node is running but is not talking to peers yet.
 pub struct Participant {
@@ -47,11 +48,36 @@ pub struct Participant {
     /// Set once this process has journaled its start. No peer is contacted before then.
     hello: watch::Sender<Option<Hello>>,
     admissions: watch::Receiver<u64>,
-    defer_elections: bool,
+}
+
+/// The inputs of the task that runs the vote's state machine.
+pub struct Voter {
+    start: Start,
+    requests: mpsc::Receiver<VoteRequest>,
+}
+
+impl Voter {
+    /// Starts the task. Unlike the others, it also runs while the lane cannot journal its start.
+    pub fn spawn(self, core: &Core, host: &Host, tasks: &mut Tasks) {
+        let worker = Worker {
+            core: core.clone(),
+            register: host.journal.clone(),
+            hq_sync: host.hq_sync.clone(),
+        };
+        tasks.spawn(driver::run(
+            worker,
+            self.start,
+            host.started.clone(),
+            self.requests,
+        ));
+    }
 }
 
 /// Sets up RPC and starts the Raft node. For a new store, this also writes the first log entries.
-pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant, LaneError> {
+pub async fn connect(
+    parts: &ReplicaDeps,
+    folder: DataDir,
+) -> Result<(Participant, Voter), LaneError> {
     let providers = &parts.providers;
     let clock = &providers.clock;
     let network = &providers.network;
@@ -88,7 +114,6 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
     let transport = Arc::new(RaftTransport(router.clone()));
     let consensus =
         Consensus::start(config, disk.clone(), clock.clone(), db, machine, transport).await?;
-    let defer_elections = consensus.defers_elections();
     let proposer = Proposer {
         consensus: consensus.clone(),
         router: router.clone(),
@@ -97,6 +122,7 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
         store: identity.store,
         lane: identity.lane,
         key: parts.key.clone(),
+        unanswered_since: Arc::default(),
     };
 
     found_again_if_needed(&mut identity, &journal, &consensus, &address_book, &custody)?;
@@ -117,6 +143,7 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
         clock.clone(),
         disk,
     )?;
+    let (vote_requests, requests) = mpsc::channel(REQUESTS_MAX);
     let core = Core {
         lane_keys: Arc::new(ledger::LaneKeys::of_lanes(identity.store, &[]).into()),
         identity: Arc::new(identity),
@@ -140,6 +167,7 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
         rpc,
         router,
         custody,
+        vote_requests,
         hq: Arc::default(),
         hq_connector: parts.hq.clone(),
         address_book,
@@ -150,16 +178,17 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
         backups: parts.backups.clone(),
     };
     core.refresh_head_office();
-    opening::note_start(&core)?;
-    Ok(Participant {
+    let start = standing::classify_start(&core)?;
+
+    let participant = Participant {
         mirror: JournalMirror::new(&core),
         discovery: parts.discovery.clone(),
         core,
         were_customers_damaged,
         hello,
         admissions,
-        defer_elections,
-    })
+    };
+    Ok((participant, Voter { start, requests }))
 }
 
 fn fork_check(identity: &Identity, journal: &storage::Journal) -> ForkCheck {
@@ -237,26 +266,14 @@ pub fn start(participant: Participant, started: Head, host: Host, tasks: &mut Ta
     };
     tasks.spawn(members.run(participant.admissions));
     tasks.spawn(introductions::run(core.clone()));
-    let (is_accepted, received) = watch::channel(false);
     let heartbeat_task = Heartbeat {
         core: core.clone(),
         started,
-        is_accepted,
         digests: watch::Sender::default(),
     };
     let digests = heartbeat_task.digests.subscribe();
     tasks.spawn(divergence::run(core.clone(), digests));
     tasks.spawn(heartbeat_task.run());
-    if participant.defer_elections {
-        tasks.spawn(heartbeat::enable_elections_when_accepted(
-            core.clone(),
-            received,
-        ));
-    }
-
-    tasks.spawn(opening::run(core.clone()));
-    tasks.spawn(raft_log::run(core.clone()));
-    tasks.spawn(Custodian { core: core.clone() }.consult_witness());
     tasks.spawn(replay::run(core.clone(), host.journal));
 
     tasks.spawn(heartbeat::withdraw_on_fault(core.clone(), mirror));

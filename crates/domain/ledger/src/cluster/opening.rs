@@ -2,7 +2,8 @@
 //!
 //! Lanes that open without the store's vote start a *provisional* epoch. They commit and reserve among
 //! themselves, but an absent lane may have granted too, so every grant is at a capped risk. That doubt ends when
-//! every member has joined the epoch, or when a lane that holds the vote starts the next one.
+//! every member has joined the epoch, when a lane that holds the vote starts the next one, or when a manager
+//! confirms that the absent lanes are off.
 
 use std::collections::BTreeSet;
 
@@ -37,9 +38,15 @@ impl Lineage {
         Lineage(earlier.chain([index]).collect())
     }
 
-    /// Whether this history includes the log up to `index`, and has had exactly one provisional epoch since.
-    pub fn follows_directly(&self, index: u64) -> bool {
-        matches!(self.0[..], [fork] if fork >= index && Epoch::of(fork) == Epoch::of(index))
+    /// Whether this provisional history includes the log up to `index`.
+    pub fn continues(&self, index: u64) -> bool {
+        let first = self.0.first();
+        first.is_some_and(|fork| *fork >= index && Epoch::of(*fork) == Epoch::of(index))
+    }
+
+    /// Whether this history, which ends at the log index `end`, has more than `epoch` with the lineage `other`.
+    pub fn outranks(&self, end: u64, other: &Lineage, epoch: Epoch) -> bool {
+        self.forked_at(end) > other.forked_at(epoch.base())
     }
 }
 

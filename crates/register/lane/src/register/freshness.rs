@@ -43,7 +43,7 @@ impl LaneQueries<'_> {
         if is_only_lane {
             return Ok(Freshness::Current);
         }
-        if core.replica.is_offline(&raft) {
+        if core.replica.is_offline() {
             return Ok(Freshness::Partial);
         }
 

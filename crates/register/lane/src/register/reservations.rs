@@ -25,8 +25,6 @@ const CLAIM_RETRY_DELAY: Duration = Duration::from_millis(100);
 const DENIAL_LIFETIME_MS: u64 = 3_000;
 /// How long any command may wait for the only voter's own disk.
 const SLOW_DISK_WAIT_MAX: Duration = Duration::from_secs(2);
-/// How long a waiting command gives the store to elect a new leader.
-const ELECTION_WAIT_MAX: Duration = Duration::from_millis(600);
 /// The maximum number of entries per lane that are sent along with a claim.
 const ENTRIES_MAX: usize = 64;
 const ENTRIES_BYTES_MAX: usize = 128 * 1024;
@@ -52,16 +50,17 @@ impl Core {
         // Until its first snapshot arrives, a lane does not know why the epoch was started.
         let newest = self.replica.newest_epoch();
         let is_unknown = newest != ledger::Epoch::FIRST && raft.applied <= newest.base();
-        let is_in_doubt = is_unknown || missing.is_some_and(|lanes| !lanes.is_empty());
+        let is_unsure = self.replica.watch_custody().borrow().is_unsure;
+        let is_in_doubt = is_unknown || is_unsure || missing.is_some_and(|lanes| !lanes.is_empty());
         // The epoch that repairs diverged states has no lineage, but no manager has accepted its risk either.
         let is_unjoined = is_in_doubt
             && store
                 .defer_error(store.absent_since_opening())
                 .is_some_and(|lanes| !lanes.is_empty());
 
-        sale::Reservations::from_shares(shares, self.replica.is_offline(&raft))
+        sale::Reservations::from_shares(shares, self.replica.is_offline())
             .at_accepted_risk(is_in_doubt && !failpoints::is("missing-lane-risk-not-capped"))
-            .provisional(self.replica.lineage().is_provisional() || is_unjoined)
+            .provisional(self.replica.lineage().is_provisional() || is_unjoined || is_unsure)
     }
 }
 
@@ -216,17 +215,10 @@ impl ReservationClient {
         }
     }
 
-    /// Completes when this lane has gone offline, and is still offline after the time that an election takes.
+    /// Completes when this lane has gone offline.
     async fn wait_until_cut_off(&self) {
-        let mut offline_for = Duration::ZERO;
-        while offline_for < ELECTION_WAIT_MAX {
-            self.core.clock.sleep(CLAIM_RETRY_DELAY).await;
-            if self.core.is_offline() {
-                offline_for += CLAIM_RETRY_DELAY;
-            } else {
-                offline_for = Duration::ZERO;
-            }
-        }
+        let mut custody = self.core.replica.watch_custody();
+        drop(custody.wait_for(|status| status.is_offline).await);
     }
 
     /// Completes when a command must stop waiting for its claim, which is normally after `limit`.

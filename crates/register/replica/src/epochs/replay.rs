@@ -7,10 +7,9 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use ledger::{
-    ClosingRecord, Entry, Epoch, EpochCause, Fact, Head, Hlc, LaneId, LaneRecord, Outcome,
-    Proposal, ReplayOrder, Seq, StoreView, TableError,
+    ClosingRecord, Entry, Epoch, EpochCause, Fact, Head, Hlc, LaneId, Outcome, Proposal,
+    ReplayOrder, Seq, StoreView, TableError,
 };
-use providers::timeout;
 
 use crate::base::error::LaneError;
 use crate::context::Core;
@@ -26,8 +25,6 @@ const BATCH_BYTES_MAX: usize = 256 * 1024;
 const PROOF_BYTES_MAX: usize = 1024 * 1024;
 /// The minimum interval between checks for work.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// How long a manager waits for the missing lanes' last entries to be downloaded.
-const COLLECT_TIMEOUT: Duration = Duration::from_secs(4);
 
 pub async fn begin_epoch(core: &Core, epoch: Epoch, cause: EpochCause) -> Result<(), LaneError> {
     match &cause {
@@ -272,9 +269,8 @@ async fn review(
     }
     let is_done = decisions.is_empty() && !is_missing;
     // A lane that is about to start an epoch of its own has not joined this one.
-    let is_missing = is_missing
-        && epoch == core.consensus.newest_epoch()
-        && core.custody.transfer.try_read().is_ok();
+    let is_founding = core.custody.status.borrow().is_founding;
+    let is_missing = is_missing && epoch == core.consensus.newest_epoch() && !is_founding;
 
     let mut facts = Vec::new();
     if is_leader {
@@ -290,53 +286,4 @@ async fn review(
         *written = seq?;
     }
     Ok(is_done)
-}
-
-/// Downloads what can be had of these lanes' journals within `limit`.
-pub async fn collect_journals(core: &Core, lanes: &[LaneRecord], limit: Duration) {
-    let download = try_join_all(
-        lanes
-            .iter()
-            .map(|lane| fetch_journal(core, lane.lane, Seq::MAX)),
-    );
-    if let Some(Err(error)) = timeout(core.clock.as_ref(), limit, download).await {
-        tracing::warn!(%error, "failed to download the journals of absent lanes");
-    }
-}
-
-/// Starts an epoch without the store's vote, unless the store works again by the time that the journals have
-/// been collected. Every other lane counts as missing until it has joined the epoch, because any of them may
-/// get the old vote before it hears of the new epoch.
-pub async fn force_epoch(core: &Core, by: &str) -> Result<bool, LaneError> {
-    let cause = |lanes: &[LaneRecord]| {
-        if core.has_quorum() {
-            return None;
-        }
-
-        let others = lanes
-            .iter()
-            .filter(|lane| lane.is_member() && lane.lane != core.identity.lane);
-        Some(EpochCause::Manager {
-            by: by.to_owned(),
-            missing: others.map(|lane| lane.lane).collect(),
-        })
-    };
-    force_epoch_if(core, cause).await
-}
-
-/// Collects the journals and then starts an epoch, unless `cause` returns `None` by then.
-pub async fn force_epoch_if(
-    core: &Core,
-    cause: impl FnOnce(&[LaneRecord]) -> Option<EpochCause>,
-) -> Result<bool, LaneError> {
-    let lanes = core.known_lanes()?;
-    collect_journals(core, &lanes, COLLECT_TIMEOUT).await;
-
-    let is_closing = core.custody.transfer.write().await;
-    match cause(&lanes) {
-        Some(cause) if !*is_closing => begin_epoch(core, core.next_epoch(), cause)
-            .await
-            .map(|()| true),
-        _ => Ok(false),
-    }
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use ledger::{Epoch, SignedHead, SuccessionCause};
-use providers::{PeerId, StreamClass, timeout};
+use providers::{PeerId, StreamClass};
 use tokio::sync::watch;
 use wire::{Hello, HelloResponse, LaneRequest, LaneResponse, MembershipVerdict};
 
@@ -26,17 +26,12 @@ const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
 /// The number of heartbeat rounds between attempts to contact former members. This lane may itself
 /// have been retired in a newer epoch that they belong to.
 const FORMER_MEMBER_ROUNDS: u64 = 10;
-/// How long a store's only voter waits for any peer to respond before assuming that it is alone. It allows for
-/// two refused dials.
-const PEER_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The task that sends hellos to peers and detects membership faults.
 pub struct Heartbeat {
     pub core: Core,
     /// The journal head right after this incarnation journaled its start.
     pub started: SignedHead,
-    /// Becomes true after a round in which a peer responded, and none refused this process.
-    pub is_accepted: watch::Sender<bool>,
     pub digests: watch::Sender<PeerDigests>,
 }
 
@@ -63,7 +58,9 @@ impl Heartbeat {
 
             core.time.adopt_majority_time();
             if answers.iter().any(Option::is_some) {
-                self.is_accepted.send_replace(true);
+                core.custody
+                    .is_accepted
+                    .send_if_modified(|was| !std::mem::replace(was, true));
             }
             let digests = peers
                 .into_iter()
@@ -136,30 +133,6 @@ impl Heartbeat {
         core.router.record_hello(peer, detours);
         response
     }
-}
-
-/// Enables elections on a store's only voter, once a peer has accepted this process or no peer turns out to
-/// be reachable.
-///
-/// Without this wait, a process running from a clone of the voter's disk could commit entries on its own.
-pub async fn enable_elections_when_accepted(core: Core, mut is_accepted: watch::Receiver<bool>) {
-    let was_refused = async {
-        is_accepted
-            .wait_for(|is_accepted| *is_accepted)
-            .await
-            .is_err()
-    };
-    if timeout(core.clock.as_ref(), PEER_SEARCH_TIMEOUT, was_refused).await == Some(true) {
-        return;
-    }
-    core.custody.wait_until_vote_is_held().await;
-
-    if core.is_log_rolled_back(&core.raft_status()) {
-        tracing::warn!("this lane's Raft log is an older copy, and will be replaced");
-        let mut status = core.consensus.watch_status();
-        drop(status.wait_for(|raft| raft.has_quorum).await);
-    }
-    core.consensus.enable_elections();
 }
 
 /// Shuts down the Raft node and all other communication if this lane is a clone, so that it cannot affect

@@ -10,14 +10,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ledger::{Epoch, EpochCause, LaneRecord, Lineage, TableError};
+use ledger::{Epoch, TableError};
 use providers::PeerId;
 use tokio::sync::watch;
 use wire::StateDigest;
 
 use crate::base::error::LaneError;
 use crate::context::Core;
-use crate::epochs::replay::force_epoch_if;
+use crate::services::custody::VoteRequest;
 
 /// The number of heartbeat rounds for which a leader's log must end before a peer's applied index. A leader that
 /// has merely been replaced loses its quorum much sooner.
@@ -164,20 +164,11 @@ pub async fn run(core: Core, mut digests: watch::Receiver<PeerDigests>) {
             .unverified_lanes()
             .iter()
             .any(|lane| *lane != core.identity.lane);
-        // The lineage is empty, so that no lane refuses the epoch for having a longer history.
-        let cause = |_: &[LaneRecord]| {
-            let is_needed = core.consensus.newest_epoch() == epoch && !core.has_fault();
-            is_needed.then(|| EpochCause::Opening {
-                founder: core.identity.lane,
-                lineage: Lineage::default(),
-            })
-        };
-        if now.saturating_sub(*since)
-            >= backoff + repair_delay(&core, &peers, different > equal + 1, *holds_fork)
-            && !failpoints::is("divergence-not-repaired")
-            && let Err(error) = Box::pin(force_epoch_if(&core, cause)).await
-        {
-            tracing::warn!(%error, "failed to repair diverged states");
+
+        let delay = backoff + repair_delay(&core, &peers, different > equal + 1, *holds_fork);
+        if now.saturating_sub(*since) >= delay && !failpoints::is("divergence-not-repaired") {
+            // If the request is not taken, the next round repeats it.
+            drop(core.vote_requests.try_send(VoteRequest::Repair(epoch)));
         }
     }
 }

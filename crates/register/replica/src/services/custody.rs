@@ -3,28 +3,28 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ledger::{Epoch, LaneRecord, Lineage, Promises, WitnessRecord};
+use ledger::{Epoch, Promises, WitnessRecord};
 use parking_lot::Mutex;
 use providers::{DiskError, PeerId, SharedDisk};
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use wire::{ClusterReport, HelloResponse};
+
+use crate::base::error::LaneError;
+use crate::vote::CustodyStatus;
 
 pub const CUSTODY_FILE: &str = "vote.json";
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct CustodyStatus {
-    /// Whether head office has been asked since this process started, successfully or not.
-    pub has_asked: bool,
-    /// Whether this lane needs the vote that it left at head office, and has failed to take it back.
-    pub is_vote_stranded: bool,
-    /// Whether this lane is about to claim the vote at head office, or is downloading the journals for that.
-    pub is_claiming: bool,
-    /// Whether the store is opening, so that a missing quorum is expected within seconds.
-    pub is_opening: bool,
-    /// See [`ClusterReport::candidacy`].
-    pub candidacy: Option<Lineage>,
-    /// The numbers of the absent lanes that the store needs in order to commit.
-    pub waiting_for: Vec<u32>,
+/// The number of requests that may wait for the vote's task, which takes them right away.
+pub const REQUESTS_MAX: usize = 8;
+
+/// A request to the task that runs the vote's state machine.
+pub enum VoteRequest {
+    /// A manager wants to continue. The answer is whether an epoch was started.
+    Continue(String, oneshot::Sender<Result<bool, LaneError>>),
+    /// The lanes' states have diverged in this epoch.
+    Repair(Epoch),
+    /// The lane is shutting down. The sender is dropped once it has left the Raft group.
+    Close(oneshot::Sender<()>),
 }
 
 pub struct Custody {
@@ -33,10 +33,9 @@ pub struct Custody {
     /// The applied index and the report of each peer that answered the last hello.
     pub peers: Mutex<BTreeMap<PeerId, (u64, ClusterReport)>>,
     /// The last response from head office.
-    pub witness: Mutex<WitnessRecord>,
-    /// Held for reading while the vote is taken back, and for writing while an epoch is started.
-    /// The value is true once the lane is closing.
-    pub transfer: tokio::sync::RwLock<bool>,
+    pub witness: Mutex<Arc<WitnessRecord>>,
+    /// Becomes true after a round of hellos in which a peer responded, and none refused this process.
+    pub is_accepted: watch::Sender<bool>,
     pub status: watch::Sender<CustodyStatus>,
 }
 
@@ -52,7 +51,7 @@ impl Custody {
             promises: Mutex::new(promises),
             peers: Mutex::default(),
             witness: Mutex::default(),
-            transfer: tokio::sync::RwLock::default(),
+            is_accepted: watch::Sender::default(),
             status: watch::Sender::default(),
         }))
     }
@@ -87,22 +86,6 @@ impl Custody {
         true
     }
 
-    pub fn update_status(&self, change: impl FnOnce(&mut CustodyStatus)) {
-        self.status.send_if_modified(|status| {
-            let before = status.clone();
-            change(status);
-            *status != before
-        });
-    }
-
-    /// Whether `test` holds for the report of any peer that has a state.
-    pub(crate) fn any_peer(&self, test: impl Fn(&PeerId, &ClusterReport) -> bool) -> bool {
-        self.peers
-            .lock()
-            .iter()
-            .any(|(peer, (applied, report))| *applied > 0 && test(peer, report))
-    }
-
     pub fn record_hello(&self, peer: &PeerId, response: Option<&HelloResponse>) {
         let mut peers = self.peers.lock();
         match response {
@@ -124,39 +107,6 @@ impl Custody {
         self.peers.lock().contains_key(peer)
     }
 
-    /// Whether a peer has applied an entry beyond `index`, in the same epoch.
-    pub fn is_peer_ahead_of(&self, index: u64) -> bool {
-        self.peers
-            .lock()
-            .values()
-            .any(|(applied, _)| *applied > index && Epoch::of(*applied) == Epoch::of(index))
-    }
-
-    /// Counts the peers whose states are newer than that of the lane `me`. Peer ids break a tie.
-    pub fn count_newer_peers(&self, me: &PeerId, applied: u64) -> usize {
-        let peers = self.peers.lock();
-        peers
-            .iter()
-            .filter(|(peer, (theirs, _))| (*theirs, *peer) > (applied, me))
-            .count()
-    }
-
-    /// Whether head office knows of an entry beyond `index`, in the same epoch.
-    pub fn is_witness_ahead_of(&self, index: u64) -> bool {
-        let witness = self.witness.lock();
-        // A lane takes its vote back by reporting the next index before it has written that entry.
-        let known = witness
-            .index
-            .saturating_sub(witness.closing.is_none().into());
-        known > index && Epoch::of(witness.index) == Epoch::of(index)
-    }
-
-    /// Whether head office names a voter that is not among `lanes`.
-    pub fn has_witness_seen_other_voters(&self, lanes: &[LaneRecord]) -> bool {
-        let is_unknown = |voter: &u32| find_voter(*voter, lanes).is_none();
-        self.witness.lock().voters.iter().any(is_unknown)
-    }
-
     /// Returns a peer that is part of a quorum in `epoch`.
     pub fn peer_with_quorum(&self, epoch: Epoch) -> Option<PeerId> {
         let peers = self.peers.lock();
@@ -165,18 +115,4 @@ impl Custody {
             .find(|(_, (_, report))| report.voters.is_none() && report.epoch == epoch);
         working.map(|(peer, _)| peer.clone())
     }
-
-    /// Waits until this lane may lead the store as its only voter.
-    pub async fn wait_until_vote_is_held(&self) {
-        let is_held =
-            |status: &CustodyStatus| status.has_asked && self.promises().deposited.is_none();
-        drop(self.status.subscribe().wait_for(is_held).await);
-    }
-}
-
-/// Finds a voter by its number. The founder of an epoch may be known only by its short number.
-pub fn find_voter(voter: u32, lanes: &[LaneRecord]) -> Option<&LaneRecord> {
-    lanes
-        .iter()
-        .find(|lane| lane.number == voter || ledger::short_lane_number(lane.number) == voter)
 }

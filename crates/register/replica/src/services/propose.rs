@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use consensus::{Consensus, ProposeError, RaftStatus};
 use ledger::{Epoch, LaneId, LaneSigner, Outcome, Proposal, StoreId};
+use parking_lot::Mutex;
 use providers::{PeerId, SharedClock, StreamClass};
 use serde_bytes::ByteBuf;
 use wire::{LaneRequest, LaneResponse};
@@ -42,12 +43,20 @@ pub struct Proposer {
     pub store: StoreId,
     pub lane: LaneId,
     pub key: Arc<dyn LaneSigner>,
+    /// When the first attempt since the last commit began.
+    pub unanswered_since: Arc<Mutex<Option<Duration>>>,
 }
 
 impl Proposer {
     /// Signs `command` in this lane's name, and returns the payload for the log.
     pub fn sign(&self, command: &Proposal) -> Vec<u8> {
         command.encode_signed(self.store, self.lane, self.key.as_ref())
+    }
+
+    /// Returns how long this lane's proposals have gone without a commit.
+    pub fn unanswered_for(&self) -> Duration {
+        let now = self.clock.monotonic_time();
+        now.saturating_sub(self.unanswered_since.lock().unwrap_or(now))
     }
 
     /// Retries `command` until it is committed or `limit` has elapsed. A lost response can cause the command
@@ -63,12 +72,17 @@ impl Proposer {
         let mut delay = RETRY_DELAY;
         loop {
             let tried = status.borrow().leader.clone();
+            let now = self.clock.monotonic_time();
+            self.unanswered_since.lock().get_or_insert(now);
+
             if let Some(outcome) = self.attempt(&payload).await? {
+                *self.unanswered_since.lock() = None;
                 return Ok(outcome);
             }
             if matches!(command, Proposal::Ingest { .. })
                 && let Some(outcome) = Box::pin(self.offer_from_outside(&payload)).await
             {
+                *self.unanswered_since.lock() = None;
                 return Ok(outcome);
             }
             if self.clock.monotonic_time() >= deadline {

@@ -131,6 +131,7 @@ fn deterministic_crates_use_no_clocks_or_production_types() {
 #[test]
 fn replica_modules_import_only_from_lower_layers() {
     let layers = [
+        "vote",
         "base",
         "rpc",
         "tentative",
