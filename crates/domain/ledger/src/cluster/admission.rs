@@ -309,7 +309,10 @@ impl Rules<'_> {
         let at = LocalTime::utc(departure.at_ms);
         self.settle_matching(&Settlement::by_rule(at, "retired"), |raised| {
             let is_about_lane = raised.lane == Some(lane) || raised.subject == Subject::of(lane);
-            raised.kind == ExceptionKind::LaneCloned && is_about_lane
+            matches!(
+                raised.kind,
+                ExceptionKind::LaneCloned | ExceptionKind::LaneMissing
+            ) && is_about_lane
         })?;
 
         record.departure = Some(departure.clone());
