@@ -345,7 +345,7 @@ async fn the_last_lane_reopens_at_a_capped_risk_without_head_office_or_a_peer() 
     lane.restart().await;
     lane.wait_for_warning("working without Lane 2.").await;
     let refused = pay_with_card(lane, "GC-2").await;
-    assert_matches!(refused, Err(Refusal::RiskLimit { left, .. }) if left.minor() == 500);
+    assert_matches!(refused, Err(Refusal::LanesMissing { left, .. }) if left.minor() == 500);
     run(lane, "scan kettle / with gift-card GC-2 4.00 / cash").await;
 
     // The only other lane confirms that it has not claimed the vote, which lifts the limit.

@@ -33,7 +33,7 @@ impl Model {
 
         let has_peers = view.status.lanes.len() > 1;
         match action {
-            Action::ContinueWithoutLanes => self.is_waiting_for_lanes(),
+            Action::ContinueWithoutLanes => self.can_continue(),
             Action::TakeOver => has_peers,
             Action::RedirectPrinting => {
                 let printer = view.status.printer.as_ref();

@@ -411,6 +411,11 @@ impl Model {
             .any(|view| !view.status.waiting_for.is_empty())
     }
 
+    /// Returns whether a manager can continue without some lanes.
+    pub fn can_continue(&self) -> bool {
+        self.view.iter().any(|view| view.status.can_continue())
+    }
+
     /// Returns whether the lane is stopped and must not sell.
     pub fn is_stopped(&self) -> bool {
         self.view

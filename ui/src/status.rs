@@ -73,11 +73,13 @@ pub fn status_text(view: &LaneView) -> StatusText {
     }
 }
 
-/// Says which registers to switch on.
+/// Says which registers to switch on, or which one to look at.
 fn waiting_headline(view: &LaneView) -> String {
     let awaited = view.status.awaited_lane_names();
     let names = awaited.join(", ");
-    if awaited.len() > 1 && names.chars().count() > NAMES_CHARS_MAX {
+    if view.status.awaits_running_lanes() {
+        t!(view, "state-not-responding", names = awaited[0].as_str())
+    } else if awaited.len() > 1 && names.chars().count() > NAMES_CHARS_MAX {
         t!(view, "state-waiting-many", count = awaited.len())
     } else {
         t!(view, "state-waiting", names = names)

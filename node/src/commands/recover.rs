@@ -73,13 +73,13 @@ pub async fn run(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
     Ok(Report::ok(text, json))
 }
 
-/// Returns the lane's view once it names the lanes that the store is waiting for.
+/// Returns the lane's view once it names lanes that the store can continue without.
 async fn wait_for_diagnosis(client: &LaneClient) -> anyhow::Result<LaneView> {
     let started = Instant::now();
     loop {
         let view = client.view().await?;
         let mode = &view.status.mode;
-        if !view.status.waiting_for.is_empty() {
+        if view.status.can_continue() {
             return Ok(view);
         } else if *mode == Mode::Connected && started.elapsed() >= QUORUM_LOSS_DELAY {
             bail!(
@@ -97,6 +97,19 @@ async fn wait_for_diagnosis(client: &LaneClient) -> anyhow::Result<LaneView> {
 }
 
 fn describe_risk(view: &LaneView) -> String {
+    if view.status.waiting_for.is_empty() {
+        return format!(
+            "{} opened without: {}\n\n\
+             Switch those lanes on once if you can. If you confirm that they are off, the daily limit \
+             of {} {} ends.\nGift cards, coupons and refunds that were last used there could then be \
+             accepted again.\n",
+            view.store_name,
+            view.status.unheard_lane_names().join(", "),
+            view.daily_risk_limit,
+            view.currency,
+        );
+    }
+
     format!(
         "{} is waiting for: {}\n\n\
          Switch those lanes on or reconnect them if you can. If you continue without them:\n\

@@ -120,7 +120,7 @@ fn describe(view: &LaneView) -> String {
     text.extend(status.lanes.iter().map(describe_lane));
     if !status.waiting_for.is_empty() {
         text += &format!(
-            "waiting for {} to be switched on: if that is not possible, see `lanemesh recover`\n",
+            "waiting for {} to be switched on or repaired: if that is not possible, see `lanemesh recover`\n",
             status.awaited_lane_names().join(", ")
         );
     }

@@ -54,9 +54,7 @@ impl SimCashier {
         let timeline = &store.timeline;
 
         // A store that commits without one of its lanes grants only what its settings and the daily limit allow.
-        if matches!(refusal, Refusal::RiskLimit { .. } | Refusal::Offline { .. })
-            && store.is_in_doubt()
-        {
+        if matches!(refusal, Refusal::LanesMissing { .. }) && store.is_in_doubt() {
             return;
         }
 

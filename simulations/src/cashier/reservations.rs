@@ -33,6 +33,7 @@ fn is_unconfirmed(refusal: &Refusal) -> bool {
             | Refusal::Offline { .. }
             | Refusal::RiskNeeded { .. }
             | Refusal::RiskLimit { .. }
+            | Refusal::LanesMissing { .. }
             | Refusal::CouponUnconfirmed { .. }
             | Refusal::OtherStoreUnreachable { .. }
     )

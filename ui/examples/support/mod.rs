@@ -762,6 +762,7 @@ impl FakeLaneState {
             name: format!("Lane {number}"),
             this_lane: number == 1,
             reachable: !is_unreachable(number),
+            unheard: false,
             leader: number == 2 && !is_unreachable(2),
             voter: true,
         });

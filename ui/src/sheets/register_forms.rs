@@ -113,12 +113,23 @@ pub(crate) fn continue_form(model: &Model) -> FormSheet {
         let employee = values.text("manager").into();
         Submission::Query(api::Query::ContinueWithoutLanes { employee, pin })
     };
+    let lifts_limit = !model.is_waiting_for_lanes();
     let risk = model.view.as_ref().map(|view| {
+        if lifts_limit {
+            let names = view.status.unheard_lane_names().join(", ");
+            return t!(model, "prompt-lift-limit", names = names);
+        }
+
         let names = view.status.awaited_lane_names().join(", ");
         let limit = model.locale().format_money(view.daily_risk_limit);
         t!(model, "prompt-continue-risk", names = names, limit = limit)
     });
-    let done = ["notice-continued", "notice-continued-hint"].map(|id| model.localize(id));
+    let result = if lifts_limit {
+        "notice-limit-lifted"
+    } else {
+        "notice-continued"
+    };
+    let done = [result, "notice-continued-hint"].map(|id| model.localize(id));
     FormSheet::new(model, "action-continue", "accept-risk", build)
         .block(PageBlock::note(risk.unwrap_or_default(), Tone::Warning))
         .block(PageBlock::Fields(vec![

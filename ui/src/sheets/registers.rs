@@ -127,7 +127,7 @@ impl Sheet for RegistersSheet {
             .map(|lane| self.row(model, view, lane));
         page.side = condition_blocks(model, view);
 
-        if model.is_waiting_for_lanes() {
+        if model.can_continue() {
             page = page.button(
                 model
                     .button("continue", "action-continue")

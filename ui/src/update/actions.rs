@@ -95,7 +95,7 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::Backup => open_with_access(model, action, BackupSheet::default()),
         Action::Enroll => open_with_access(model, action, EnrollmentSheet::default()),
         Action::Invite => open_with_access(model, action, AddRegisterSheet::default()),
-        Action::ContinueWithoutLanes if model.is_waiting_for_lanes() => {
+        Action::ContinueWithoutLanes if model.can_continue() => {
             open_sheet(model, register_forms::continue_form(model))
         }
         Action::ContinueWithoutLanes => model.inform("notice-not-waiting"),

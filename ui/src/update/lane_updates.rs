@@ -418,6 +418,7 @@ fn concerns_an_item(refusal: &Refusal) -> bool {
             | Refusal::NotConfirmed { .. }
             | Refusal::CannotCheck { .. }
             | Refusal::RiskLimit { .. }
+            | Refusal::LanesMissing { .. }
             | Refusal::CouponNotIssued { .. }
             | Refusal::CouponItemsReturned { .. }
             | Refusal::UnknownTicket { .. }

@@ -236,6 +236,12 @@ worded! {
         Offline { what: String },
         RiskNeeded { what: String, amount: Money },
         RiskLimit { what: String, left: Money },
+        LanesMissing {
+            what: String,
+            left: Money,
+            /// The numbers of the lanes that may have spent it, separated by commas.
+            lanes: String,
+        },
         SerialSold { serial: String },
         ReservedForOrder { item: String, slip: String },
         BalanceAtOtherStore { what: String },

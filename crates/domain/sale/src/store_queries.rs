@@ -205,6 +205,11 @@ pub trait LiveQueries {
         false
     }
 
+    /// Returns the numbers of the lanes without which the store is working, and which may have spent anything.
+    fn missing_lanes(&self) -> Vec<u32> {
+        Vec::new()
+    }
+
     /// Whether other stores also accept this resource.
     fn is_chain_wide(&self, _resource: &LimitedResource) -> bool {
         false

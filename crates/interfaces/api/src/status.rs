@@ -46,6 +46,9 @@ pub struct PeerStatus {
     pub reachable: bool,
     /// Whether the lane was shut down cleanly and the store does not need it.
     pub switched_off: bool,
+    /// Whether the store opened without the lane and has not heard from it since, so that balances are accepted only up
+    /// to the daily limit. A manager can end that by continuing without it.
+    pub unheard: bool,
     pub leader: bool,
     pub voter: bool,
 }
@@ -121,8 +124,8 @@ pub struct LaneStatus {
     /// manager is signed in.
     pub access_changes: u64,
     pub lanes: Vec<PeerStatus>,
-    /// The numbers of the absent lanes that the store needs in order to commit. If they cannot be switched
-    /// on, a manager can continue without them. This is empty while the store works.
+    /// The numbers of the lanes that keep the store from committing. If they cannot be switched on or
+    /// repaired, a manager can continue without them. This is empty while the store works.
     pub waiting_for: Vec<u32>,
     /// Whether this lane has left the store, and needs a code to join it again.
     pub has_left: bool,
@@ -148,6 +151,28 @@ pub fn lane_badge(number: u32, name: &str) -> String {
 }
 
 impl LaneStatus {
+    /// Returns the names of the lanes that are [`PeerStatus::unheard`].
+    pub fn unheard_lane_names(&self) -> Vec<String> {
+        let unheard = self.lanes.iter().filter(|lane| lane.unheard);
+        unheard.map(|lane| lane.name.clone()).collect()
+    }
+
+    /// Whether a manager can continue without some lanes, either to make the store work or to lift its limit.
+    pub fn can_continue(&self) -> bool {
+        let is_capped = self.mode == Mode::Connected && self.lanes.iter().any(|lane| lane.unheard);
+        is_capped || !self.waiting_for.is_empty()
+    }
+
+    /// Whether the lanes in `waiting_for` are on, but do not do their part.
+    pub fn awaits_running_lanes(&self) -> bool {
+        let is_on = |number: &u32| {
+            self.lanes
+                .iter()
+                .any(|lane| lane.number == *number && lane.reachable)
+        };
+        !self.waiting_for.is_empty() && self.waiting_for.iter().all(is_on)
+    }
+
     /// Returns the names of the lanes in `waiting_for`. A lane that joined while this one was switched off is
     /// known only by its number.
     pub fn awaited_lane_names(&self) -> Vec<String> {

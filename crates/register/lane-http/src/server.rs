@@ -100,7 +100,7 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for Json<T> {
 }
 
 /// An error response that says what happened and what to do.
-struct ApiError(StatusCode, LaneProblem);
+struct ApiError(StatusCode, Box<LaneProblem>);
 
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
@@ -123,7 +123,7 @@ impl<E: Into<LaneProblem>> From<E> for ApiError {
             }
             LaneProblem::Internal { .. } => StatusCode::INTERNAL_SERVER_ERROR,
         };
-        ApiError(status, problem)
+        ApiError(status, Box::new(problem))
     }
 }
 
@@ -246,7 +246,7 @@ fn store_routes() -> Vec<Route> {
         Route::post(
             "/v1/continue",
             "Continues the store without the lanes that it is waiting for (`waiting_for` in the \
-             status). A manager must confirm this.",
+             status), or lifts the daily limit that `unheard` lanes cause. A manager must confirm this.",
             continue_without_lanes,
         ),
         Route::post_direct(
@@ -296,7 +296,7 @@ async fn convert_rejection(response: Response) -> Response {
             StatusCode::NOT_FOUND => LaneProblem::not_found(message),
             _ => LaneProblem::invalid(message),
         };
-        ApiError(status, problem).into_response()
+        ApiError(status, Box::new(problem)).into_response()
     };
     openapi::convert_rejection(response, to_json).await
 }
@@ -339,7 +339,7 @@ async fn authorize(
     {
         if let Err(refusal) = program.require(token_permit(request.uri().path())) {
             let problem = lane.store.admin_problem(refusal);
-            return Err(ApiError(StatusCode::FORBIDDEN, problem));
+            return Err(ApiError(StatusCode::FORBIDDEN, Box::new(problem)));
         }
         request.extensions_mut().insert(program);
         return Ok(next.run(request).await);

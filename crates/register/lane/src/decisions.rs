@@ -10,8 +10,8 @@ use api::{LaneProblem, request};
 use catalog::{EmployeeId, Role};
 use i18n::enroll;
 use ledger::{
-    AuditAction, ChangeSource, Decision, Departure, DepartureReason, Edit, Fact, LaneId, Outcome,
-    Proposal, Settlement, StoreEnrollment, StoreView, TableError,
+    AuditAction, ChangeSource, Decision, Departure, DepartureReason, Edit, Epoch, Fact, LaneId,
+    Outcome, Proposal, Settlement, StoreEnrollment, StoreView, TableError,
 };
 use model::{Pin, Refusal};
 use replica::{
@@ -191,23 +191,23 @@ impl Decisions {
     ///
     /// Those lanes may have spent balances that this lane does not know about. Until they return, everything
     /// that the store grants counts toward each lane's daily risk limit.
+    ///
+    /// If the store works, but opened without some lanes, this lifts the limit instead.
     pub async fn continue_without_absent_lanes(&self, manager: &str) -> Answer<Vec<u32>> {
         let core = &self.store.core;
         if let Some(fault) = &*core.fault.borrow() {
             return Err(LaneProblem::conflict(fault.localize(self.store.locale())));
         }
         let numbers = core.replica.watch_custody().borrow().waiting_for.clone();
-        if numbers.is_empty()
-            || !core
-                .replica
-                .force_epoch(manager)
-                .await
-                .map_err(|error| self.store.try_later(error))?
-        {
-            return Err(LaneProblem::conflict(
-                self.store.localize(i18n::membership::NOT_WAITING),
-            ));
+        if numbers.is_empty() {
+            return self.end_doubt(manager).await;
         }
+
+        let is_forced = core.replica.force_epoch(manager).await;
+        if !is_forced.map_err(|error| self.store.try_later(error))? {
+            return Err(self.not_waiting());
+        }
+
         let mut view = self.store.view();
         let works = view.wait_for(|view| view.status.mode == api::Mode::Connected);
         match core.timeout(MANAGER_TIMEOUT, works).await {
@@ -216,6 +216,35 @@ impl Decisions {
                 self.store.localize(i18n::membership::CATCHING_UP),
             )),
         }
+    }
+
+    fn not_waiting(&self) -> LaneProblem {
+        LaneProblem::conflict(self.store.localize(i18n::membership::NOT_WAITING))
+    }
+
+    /// Records that the lanes which the store opened without are off, and returns their numbers.
+    async fn end_doubt(&self, manager: &str) -> Answer<Vec<u32>> {
+        let status = self.store.view().borrow().status.clone();
+        if !status.can_continue() {
+            return Err(self.not_waiting());
+        }
+
+        let unheard = Vec::from_iter(status.lanes.iter().filter(|lane| lane.unheard));
+        let decision = Decision::DoubtEnded {
+            epoch: Epoch::of(status.applied_index),
+            lanes: unheard.iter().map(|lane| lane.lane).collect(),
+            by: manager.to_owned(),
+        };
+        let outcome = self.commit_decision(decision).await;
+        if let Outcome::Refused { reason } = outcome.map_err(|error| self.store.try_later(error))? {
+            return Err(self.store.not_accepted(reason));
+        }
+
+        let names = status.unheard_lane_names().join(", ");
+        self.store
+            .journal_change(manager, &names, "confirmed to be off")
+            .await?;
+        Ok(unheard.iter().map(|lane| lane.number).collect())
     }
 
     /// Permanently removes a lane from the store on behalf of an authorized manager. Fails as soon as the

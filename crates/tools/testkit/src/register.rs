@@ -391,6 +391,10 @@ impl sale::LiveQueries for FakeStoreState {
         self
     }
 
+    fn missing_lanes(&self) -> Vec<u32> {
+        vec![2]
+    }
+
     fn is_date_uncertain(&self) -> bool {
         self.is_date_uncertain
     }

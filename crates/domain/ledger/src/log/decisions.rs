@@ -61,10 +61,16 @@ pub enum Decision {
         seq: Seq,
         reason: String,
     },
+    /// The manager `by` confirmed that these lanes, which have not joined the provisional `epoch`, are off.
+    DoubtEnded {
+        epoch: Epoch,
+        lanes: BTreeSet<LaneId>,
+        by: String,
+    },
 }
 
 impl StoreView<'_> {
-    /// Returns the outcome of a settlement or retirement by the lane `author`: it is in effect, or it is refused.
+    /// Returns the outcome of a manager's decision at the lane `author`: it is in effect, or it is refused.
     /// Returns `None` if it has yet to be applied.
     pub fn decision_outcome(&self, author: LaneId, decision: &Decision) -> Result<Option<Outcome>> {
         let outcome = match decision {
@@ -82,6 +88,10 @@ impl StoreView<'_> {
                         exception.number
                     ))?),
                 }
+            }
+            Decision::DoubtEnded { lanes, .. } => {
+                let is_over = self.absent_since_opening()?.is_disjoint(lanes);
+                is_over.then_some(Outcome::Done)
             }
             _ => None,
         };
@@ -175,6 +185,9 @@ impl Rules<'_> {
             Decision::ContinuedWithout { epoch, lanes, by } => lanes
                 .iter()
                 .try_for_each(|lane| self.report_missing(*lane, *epoch, by)),
+            Decision::DoubtEnded { epoch, lanes, .. } => lanes
+                .iter()
+                .try_for_each(|lane| self.join_provisional(*lane, *epoch)),
         }
     }
 }

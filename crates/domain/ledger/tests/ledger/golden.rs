@@ -102,6 +102,11 @@ fn epoch_commands() -> [Proposal; 6] {
         lanes: [lane('b')].into(),
         by: "102".to_owned(),
     });
+    closing.decisions.push(Decision::DoubtEnded {
+        epoch: Epoch::FIRST.next(1),
+        lanes: [lane('b')].into(),
+        by: "102".to_owned(),
+    });
     assert_all_variants(&closing.decisions);
     [
         Proposal::BeginEpoch(EpochCause::Handover(closing)),

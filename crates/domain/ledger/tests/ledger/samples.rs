@@ -1177,6 +1177,11 @@ pub fn facts() -> Vec<Fact> {
         lanes: [lane('b')].into(),
         by: "102".to_owned(),
     }));
+    facts.push(Fact::Decided(Decision::DoubtEnded {
+        epoch,
+        lanes: [lane('b')].into(),
+        by: "102".to_owned(),
+    }));
     facts
 }
 

@@ -6,6 +6,7 @@
 //! `node/docs/concepts/reservations.md` for why nothing can be spent twice.
 
 use catalog::{OfflineRule, ResourceKind};
+use itertools::Itertools;
 use model::{
     CardEvent, CardOperation, Cart, CartEvent, CartPhase, Demand, DocumentKind, Event,
     LimitedResource, MaskedCode, Refusal, Register, Reservation, Risk, SaleEvent, Share, Shortage,
@@ -238,19 +239,23 @@ impl Allocation {
         let what = ctx.name_of(resource);
 
         let rule = settings.offline.rules.get(&resource.kind());
-        if ctx.reservations.is_provisional && rule == Some(&OfflineRule::Refuse) {
-            return Err(Refusal::Offline { what });
+        let is_forbidden = ctx.reservations.is_provisional && rule == Some(&OfflineRule::Refuse);
+        let left = if is_forbidden { 0 } else { self.risk_left(ctx) };
+        if !is_forbidden && demand.worth_minor <= left {
+            self.risked.push(demand);
+            return Ok(());
         }
 
-        let left = self.risk_left(ctx);
-        if demand.worth_minor > left {
-            return Err(Refusal::RiskLimit {
-                what,
-                left: ctx.money(left),
-            });
+        // For a moment after an epoch has begun, a lane does not know yet who is missing.
+        let missing = ctx.live.missing_lanes();
+        if missing.is_empty() {
+            return Err(Refusal::NotConfirmed { what });
         }
-        self.risked.push(demand);
-        Ok(())
+        Err(Refusal::LanesMissing {
+            what,
+            left: ctx.money(left),
+            lanes: missing.iter().sorted().join(", "),
+        })
     }
 
     /// Requests the reservation from the store. If the store cannot be reached, applies the offline rule for

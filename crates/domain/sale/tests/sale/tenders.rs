@@ -301,7 +301,7 @@ fn an_accepted_risk_needs_no_approval_but_is_capped_and_recorded() {
         (false, "manager", Manager, "paid paid limit", 400),
         (false, "manager", Refuse, "paid paid limit", 400),
         (false, "opening", Manager, "paid paid limit", 400),
-        (false, "opening", Refuse, "offline offline offline", 0),
+        (false, "opening", Refuse, "limit limit limit", 0),
         (true, "nobody", Manager, "approval approval approval", 0),
         (true, "manager", Manager, "approval approval approval", 0),
         (true, "manager", Refuse, "offline offline offline", 0),
@@ -321,7 +321,7 @@ fn an_accepted_risk_needs_no_approval_but_is_capped_and_recorded() {
             lane.run("scan yogurt x 2");
             let result = match lane.submit("with gift-card G-1") {
                 Ok(_) => return "paid",
-                Err(Refusal::RiskLimit { .. }) => "limit",
+                Err(Refusal::LanesMissing { lanes, .. }) if lanes == "2" => "limit",
                 Err(Refusal::RiskNeeded { .. }) => "approval",
                 Err(Refusal::Offline { .. }) => "offline",
                 Err(other) => panic!("{other}"),

@@ -93,7 +93,7 @@ where
         match Requests::from_ref(state).authorize(&credentials).await {
             Ok(author) => Ok(Author(author)),
             Err(problem @ LaneProblem::Refused { .. }) => {
-                Err(ApiError(StatusCode::FORBIDDEN, problem))
+                Err(ApiError(StatusCode::FORBIDDEN, Box::new(problem)))
             }
             Err(problem) => Err(problem.into()),
         }

@@ -62,7 +62,7 @@ async fn gift_card(lane: Sender, Path(number): Path<String>) -> JsonResult<GiftC
         .await
     {
         Err(problem) if problem.is_unknown_gift_card() => {
-            Err(ApiError(StatusCode::NOT_FOUND, problem))
+            Err(ApiError(StatusCode::NOT_FOUND, Box::new(problem)))
         }
         balance => Ok(Json(GiftCard {
             number,

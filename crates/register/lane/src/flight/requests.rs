@@ -44,7 +44,9 @@ pub fn outage_reason(refusal: &Refusal) -> Option<(&str, &'static str)> {
     Some(match refusal {
         Refusal::Offline { what } => (&**what, "the settings forbid it while offline"),
         Refusal::RiskNeeded { what, .. } => (&**what, "it needs a manager while offline"),
-        Refusal::RiskLimit { what, .. } => (&**what, "it exceeds the offline risk limit"),
+        Refusal::RiskLimit { what, .. } | Refusal::LanesMissing { what, .. } => {
+            (&**what, "it exceeds the offline risk limit")
+        }
         Refusal::NotConfirmed { what } => (&**what, "the store did not confirm it"),
         // The name can contain whatever was typed, so it is not logged.
         Refusal::CannotCheck { .. } => ("an unknown number", "this lane may be behind"),
@@ -150,7 +152,7 @@ impl FlightRecorder {
             Refusal::RiskNeeded { amount, .. } | Refusal::OtherStoreRiskNeeded { amount, .. } => {
                 (FlightOutcome::NeedsManager, amount.minor())
             }
-            Refusal::RiskLimit { left, .. } => (
+            Refusal::RiskLimit { left, .. } | Refusal::LanesMissing { left, .. } => (
                 FlightOutcome::Refused,
                 estimate.max(left.minor().saturating_add(1)),
             ),

@@ -32,8 +32,10 @@ struct AppliedState {
     /// A lower bound on the applied log index at the time the values were read.
     index: u64,
     lanes: Vec<LaneRecord>,
-    /// The lanes that a manager continued without.
+    /// The lanes that the store is working without.
     missing: BTreeSet<LaneId>,
+    /// Those of them that no manager has decided on.
+    unheard: BTreeSet<LaneId>,
     /// Whether the state is from a new epoch that is still replaying the journals.
     is_replaying: bool,
     state_hash: String,
@@ -303,6 +305,7 @@ impl ViewBuilder {
                 index,
                 lanes: store.lanes()?,
                 missing: store.missing_lanes()?,
+                unheard: store.absent_since_opening()?,
                 is_replaying: store.replay_in_progress()?.is_some(),
                 state_hash: stored_hash(tables)?.to_string(),
                 book_version,
@@ -348,7 +351,8 @@ impl ViewBuilder {
         self.connected = self.reachable_peers();
         let custody = self.custody.borrow_and_update().clone();
         let lanes = self.peer_statuses(&raft, applied, &custody.waiting_for);
-        let mode = self.mode(register, is_connected(&raft, applied), &lanes, now);
+        let is_connected = is_connected(&raft, applied) && !custody.is_stalled;
+        let mode = self.mode(register, is_connected, &lanes, now);
 
         let locale = applied.settings.locale();
         let fault = self.fault.borrow_and_update().clone();
@@ -430,6 +434,7 @@ impl ViewBuilder {
                     this_lane: lane.lane == me,
                     reachable,
                     switched_off: lane.closed && !reachable && !waiting_for.contains(&lane.number),
+                    unheard: applied.unheard.contains(&lane.lane),
                     leader: leader.is_some_and(|leader| leader.lane == lane.lane),
                     voter: raft.voters.contains(&lane.node),
                 }
@@ -547,8 +552,10 @@ fn absence_warning(
     if *mode == Mode::Connected {
         let is_alone = names(&|lane| lane.reachable && !lane.this_lane).is_none();
         let missing = names(&|lane| applied.missing.contains(&lane.lane));
+        let unheard = names(&|lane| lane.unheard);
         let unreachable = names(&|lane| is_alone && !lane.reachable && !lane.switched_off);
-        (missing.map(|names| membership::Missing { names }.localize(language)))
+        (unheard.map(|names| membership::Unheard { names }.localize(language)))
+            .or(missing.map(|names| membership::Missing { names }.localize(language)))
             .or(unreachable.map(|names| membership::Unreachable { names }.localize(language)))
     } else if waiting_for.is_empty() && custody.is_claiming {
         Some(membership::DOWNLOADING.localize(language).to_owned())
@@ -556,7 +563,14 @@ fn absence_warning(
         // This lane may never have heard of a register that joined while it was switched off.
         let names = names(&|lane| waiting_for.contains(&lane.number))
             .or(waiting_for.first().map(|number| format!("#{number}")));
-        if matches!(mode, Mode::Offline { .. }) {
+        let is_on = |number: &u32| {
+            lanes
+                .iter()
+                .any(|lane| lane.number == *number && lane.reachable)
+        };
+        if waiting_for.iter().all(is_on) {
+            names.map(|names| membership::NotResponding { names }.localize(language))
+        } else if matches!(mode, Mode::Offline { .. }) {
             names.map(|names| membership::CheckNetwork { names }.localize(language))
         } else {
             names.map(|names| membership::SwitchOn { names }.localize(language))

@@ -113,6 +113,12 @@ impl LiveQueries for LaneQueries<'_> {
             .filter(|open| open.from.lane != self.sources.core.identity.lane)
     }
 
+    fn missing_lanes(&self) -> Vec<u32> {
+        let missing = self.store.defer_error(self.store.missing_lanes());
+        let number = |lane| Some(self.store.defer_error(self.store.lane(lane))??.number);
+        missing.into_iter().flatten().filter_map(number).collect()
+    }
+
     fn is_date_uncertain(&self) -> bool {
         self.sources.core.time.is_in_doubt()
     }
