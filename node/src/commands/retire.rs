@@ -53,6 +53,21 @@ pub async fn run(args: &RetireArgs) -> anyhow::Result<Report> {
         lane.name,
         describe_changes(&changes)
     );
+    let sponsored = Vec::from_iter(
+        status
+            .lanes
+            .iter()
+            .filter(|it| it.sponsor == Some(lane.lane)),
+    );
+    if !sponsored.is_empty() {
+        text += "\nIt admitted these lanes, which stay in the store. Retire any that is not yours:";
+        text.extend(
+            sponsored
+                .iter()
+                .map(|it| format!("\n  {} ({})", it.number, it.name)),
+        );
+    }
+
     let is_its_own =
         |it: &api::DestinationStatus| it.lane_name == lane.name && it.this_lane == lane.this_lane;
     if !backups.is_empty() && backups.iter().all(is_its_own) {
@@ -64,6 +79,7 @@ pub async fn run(args: &RetireArgs) -> anyhow::Result<Report> {
         "number": lane.number,
         "name": lane.name,
         "changes": changes,
+        "sponsored": Vec::from_iter(sponsored.iter().map(|it| it.number)),
     });
     Ok(Report::ok(text, json))
 }

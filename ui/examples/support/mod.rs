@@ -760,6 +760,7 @@ impl FakeLaneState {
             lane: LaneId([u8::try_from(number).unwrap_or(0); 16]),
             number,
             name: format!("Lane {number}"),
+            sponsor: None,
             this_lane: number == 1,
             reachable: !is_unreachable(number),
             unheard: false,

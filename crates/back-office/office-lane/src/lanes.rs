@@ -137,12 +137,24 @@ fn details(cx: &Cx) -> PageResult {
             div { button.btn.danger { (t!(cx, "lanes-retire", number = record.number)) } }
         }
     };
+    let mut sponsored = lane_office(cx).read(|store| store.lanes())?;
+    sponsored.retain(|other| other.is_member() && other.sponsor == Some(record.lane));
+    let admissions = html! {
+        .pad {
+            p { (t!(cx, "lanes-sponsored-help")) }
+            @for other in &sponsored {
+                p { a.btn href={ "/lanes/view?number=" (other.number) } { (other.name) } }
+            }
+        }
+    };
+
     let body = html! {
         @if let Some(lane) = &lane { (health(cx, lane)?) } @else { (cx.notice(Tint::Info, "lanes-retired-help")) }
         @if cx.may(Permit::Manage) {
             @if lane.is_some() {
                 (cx.card("lanes-retire-title", html! { .pad { (form::post_here(cx, retire)) } }))
             }
+            @if !sponsored.is_empty() { (cx.card("lanes-sponsored", admissions)) }
             (cx.card("lanes-changes", changes_table(cx, record.lane)?))
         }
     };

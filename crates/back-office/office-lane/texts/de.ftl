@@ -90,6 +90,8 @@ lanes-retire-self = Diese Kasse liefert diese Seite. Schalten Sie sie aus und le
 lanes-retire-title = Defekt, verloren oder nicht mehr gebraucht?
 lanes-retired = Kasse { $number } wurde stillgelegt.
 lanes-retired-help = Diese Kasse ist stillgelegt. Ihre Änderungen bleiben gültig. Prüfen Sie sie nach Verlust oder Diebstahl.
+lanes-sponsored = Von ihr hinzugefügte Kassen
+lanes-sponsored-help = Diese Kassen bleiben in der Filiale, wenn diese hier stillgelegt wird. Öffnen Sie nach Verlust oder Diebstahl jede fremde Kasse und legen Sie sie ebenfalls still.
 lanes-silent = Kasse { $number } hat sich seit { $since } nicht gemeldet.
 lanes-version = Version
 

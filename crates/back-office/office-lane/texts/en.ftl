@@ -90,6 +90,8 @@ lanes-retire-self = This register serves this page. Switch it off, then retire i
 lanes-retire-title = Broken, lost or no longer needed?
 lanes-retired = Register { $number } was retired.
 lanes-retired-help = This register is retired. Its changes stay in effect, so check them if it was lost or stolen.
+lanes-sponsored = Registers that it added
+lanes-sponsored-help = These registers stay in the store if this one is retired. If it was lost or stolen, open any that is not yours and retire it too.
 lanes-silent = Register { $number } has not reported since { $since }.
 lanes-version = Version
 

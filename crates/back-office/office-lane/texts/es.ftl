@@ -90,6 +90,8 @@ lanes-retire-self = Esta caja sirve esta página. Apáguela y dela de baja desde
 lanes-retire-title = ¿Averiada, perdida o ya no hace falta?
 lanes-retired = La caja { $number } se dio de baja.
 lanes-retired-help = Esta caja está dada de baja. Sus cambios siguen vigentes: revíselos en caso de pérdida o robo.
+lanes-sponsored = Cajas que ha añadido
+lanes-sponsored-help = Estas cajas siguen en la tienda si esta se da de baja. En caso de pérdida o robo, abra las que no sean suyas y delas de baja también.
 lanes-silent = La caja { $number } no ha enviado datos desde { $since }.
 lanes-version = Versión
 

@@ -90,6 +90,8 @@ lanes-retire-self = Cette caisse fournit cette page. Éteignez-la, puis retirez-
 lanes-retire-title = En panne, perdue ou devenue inutile ?
 lanes-retired = La caisse { $number } a été retirée.
 lanes-retired-help = Cette caisse est retirée. Ses modifications restent en vigueur : vérifiez-les en cas de perte ou de vol.
+lanes-sponsored = Caisses qu’elle a ajoutées
+lanes-sponsored-help = Ces caisses restent dans le magasin si celle-ci est retirée. En cas de perte ou de vol, ouvrez celles qui ne sont pas à vous et retirez-les aussi.
 lanes-silent = La caisse { $number } n’a rien transmis depuis { $since }.
 lanes-version = Version
 

@@ -42,6 +42,8 @@ pub struct PeerStatus {
     pub lane: LaneId,
     pub number: u32,
     pub name: String,
+    /// The lane that admitted this one to the store.
+    pub sponsor: Option<LaneId>,
     pub this_lane: bool,
     pub reachable: bool,
     /// Whether the lane was shut down cleanly and the store does not need it.

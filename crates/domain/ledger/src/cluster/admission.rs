@@ -157,6 +157,18 @@ impl Rules<'_> {
         Ok(outcome)
     }
 
+    /// Records which lane admitted `lane` with an invitation. A repeated request changes nothing.
+    pub fn record_sponsor(&mut self, lane: LaneId, sponsor: LaneId) -> Result<()> {
+        let Some(mut record) = self
+            .lane(lane)?
+            .filter(|it| it.sponsor.is_none() && it.number > 1)
+        else {
+            return Ok(());
+        };
+        record.sponsor = Some(sponsor);
+        self.put_lane(&record)
+    }
+
     /// Admits a lane with the next number.
     pub fn admit(
         &mut self,

@@ -86,6 +86,7 @@ impl Admission {
     pub fn record(&self, supports: u16) -> LaneRecord {
         LaneRecord {
             admitted_ms: self.at_ms,
+            sponsor: Some(self.sponsor),
             predecessor: self.succession.is_some().then_some(self.sponsor),
             ..LaneRecord::new(self.lane, self.number, &self.name, &self.peer, supports)
         }

@@ -126,6 +126,9 @@ pub fn apply_signed(
         let outcome = rules.apply(&command)?;
         if !matches!(outcome, Outcome::Refused { .. }) {
             rules.log_proposal(signed.proposer, &command)?;
+            if let Proposal::Admit { lane, .. } = command {
+                rules.record_sponsor(lane, signed.proposer)?;
+            }
         }
         Ok(outcome)
     })

@@ -39,6 +39,9 @@ pub struct LaneRecord {
     /// The lane whose data directory this one continues.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub predecessor: Option<LaneId>,
+    /// The lane that admitted this one. The lane that created or restored the store has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sponsor: Option<LaneId>,
     /// When the lane was admitted, according to the admitting lane's wall clock. This is 0 for the first
     /// lane.
     #[serde(default, skip_serializing_if = "is_default")]
@@ -68,6 +71,7 @@ impl LaneRecord {
             node: 0,
             head: Head::default(),
             predecessor: None,
+            sponsor: None,
             admitted_ms: 0,
             closed: false,
             supports,
