@@ -87,17 +87,21 @@ pub fn receive(
         }
 
         let lane = certificate.admission.lane;
-        let lanes = core.state.view(|store| store.lanes_with(&[certificate]))?;
+        let lanes = core
+            .state
+            .view(|store| store.lanes_with(std::slice::from_ref(&certificate)))?;
         let record = lanes.into_iter().find(|record| record.lane == lane);
         if let Some(left) = record.and_then(|record| record.departure) {
             let reason = left.reason.description().localize(core.locale()).to_owned();
             return Ok(LaneResponse::JoinRefused(JoinRefusal { reason }));
         }
+        core.address_book.introduce(peer.clone(), certificate);
     }
 
     let peer = peer.0.clone();
     core.address_book.merge(&[LaneContact { peer, addresses }]);
     if is_new {
+        core.address_book.save();
         core.network.set_members(core.address_book.allowed_peers());
     }
 

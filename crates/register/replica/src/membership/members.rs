@@ -58,8 +58,8 @@ impl MembershipTracker {
             };
             if self.core.clock.monotonic_time() >= gossip_at {
                 self.gossip().await;
-                // A lane that does not have the store's list yet depends on gossip to learn about the
-                // members.
+                // A lane that does not have the store's list yet depends on gossip to find the lanes
+                // that have it.
                 let next = if list.memberships.is_empty() {
                     REVIEW_INTERVAL
                 } else {
@@ -101,7 +101,7 @@ impl MembershipTracker {
             let known = certified.insert(core.known_lanes()?);
             core.consensus
                 .set_closed_lanes(applied, core.closed_nodes(&list.lanes)?);
-            self.apply_lane_list(known);
+            self.apply_lane_list(&list.lanes, known)?;
         }
         list.read_at = position;
 
@@ -135,19 +135,18 @@ impl MembershipTracker {
     }
 
     /// Propagates the list of lanes to the other parts of this lane.
-    fn apply_lane_list(&self, lanes: &[LaneRecord]) {
-        // This lane's list may be outdated if it has just joined or was offline while other lanes joined.
-        // Keep allowing the peers that another member told us about, so that they can deliver the missing log
-        // entries.
-        let peers = |member: bool| {
-            let lanes = lanes.iter().filter(|lane| lane.is_member() == member);
-            BTreeSet::from_iter(lanes.map(|lane| PeerId(lane.peer.clone())))
-        };
-        let listed = peers(true);
-        self.core
-            .address_book
-            .set_former_members(&peers(false) - &listed);
-        self.core.address_book.add_members(listed);
+    fn apply_lane_list(
+        &self,
+        committed: &[LaneRecord],
+        lanes: &[LaneRecord],
+    ) -> Result<(), LaneError> {
+        let core = &self.core;
+        // Retiring a lane also ends the certificates that it signed for lanes which the manager did not see.
+        let introduced = core.address_book.introduced();
+        let certified = core.state.view(|store| store.lanes_with(&introduced))?;
+        let is_admitted = committed.iter().any(|lane| lane.lane == core.identity.lane);
+        core.address_book.set_lanes(lanes, &certified, is_admitted);
+
         let own = lanes
             .iter()
             .find(|lane| lane.lane == self.core.identity.lane);
@@ -156,6 +155,7 @@ impl MembershipTracker {
             Ok(None) => {}
             Err(error) => tracing::error!(%error, "failed to compare this lane with the store"),
         }
+        Ok(())
     }
 
     /// Returns the reason why this machine cannot remain the lane that the store knows as `own`, if there is one.
@@ -212,7 +212,7 @@ impl MembershipTracker {
     }
 
     /// Exchanges addresses with every reachable lane. On networks that block multicast, this is how lanes
-    /// learn about a new lane.
+    /// find a new lane, which then presents its certificate.
     async fn gossip(&self) {
         let core = &self.core;
         let mut peers = core.address_book.members();

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ledger::{Certificate, LaneRecord};
 use parking_lot::Mutex;
 use providers::{PeerId, Providers, SharedDisk, SharedNetwork};
 use wire::LaneContact;
@@ -13,17 +14,28 @@ const ADDRESSES_MAX: usize = 8;
 /// The maximum number of lanes stored.
 const CONTACTS_MAX: usize = 256;
 
-/// Each peer's addresses, and which peers are known to be members. Discovery alone never makes a peer a
-/// member, because anyone can send an announcement.
+/// The peers that may connect.
+#[derive(Default)]
+struct Membership {
+    /// The members according to the store's state and the journals' certificates.
+    listed: BTreeSet<PeerId>,
+    /// The lanes that have presented a certificate, but are not listed yet.
+    introduced: BTreeMap<PeerId, Certificate>,
+    /// The members when this lane joined or last ran. They stand in for the list until that includes this lane.
+    remembered: BTreeSet<PeerId>,
+    /// The lanes that have left the store. This takes precedence.
+    left: BTreeSet<PeerId>,
+}
+
+/// Each peer's addresses, and which peers are members.
+///
+/// Invariant: neither an announcement nor gossip makes a peer a member.
 pub struct AddressBook {
     /// Locked during a save, because two saves would share one temporary file.
     disk: Mutex<SharedDisk>,
     network: SharedNetwork,
     known: Mutex<BTreeMap<PeerId, Vec<String>>>,
-    members: Mutex<BTreeSet<PeerId>>,
-    /// The peer ids of lanes that have left the store. This takes precedence if another lane still lists them
-    /// as members.
-    left: Mutex<BTreeSet<PeerId>>,
+    membership: Mutex<Membership>,
 }
 
 impl AddressBook {
@@ -39,8 +51,7 @@ impl AddressBook {
     pub fn open(providers: &Providers) -> AddressBook {
         let contacts = AddressBook {
             known: Mutex::default(),
-            members: Mutex::default(),
-            left: Mutex::default(),
+            membership: Mutex::default(),
             disk: Mutex::new(providers.disk.clone()),
             network: providers.network.clone(),
         };
@@ -51,7 +62,7 @@ impl AddressBook {
         for contact in saved.unwrap_or_default() {
             let peer = PeerId(contact.peer);
             contacts.add_addresses(&peer, &contact.addresses);
-            contacts.add_members([peer]);
+            contacts.membership.lock().remembered.insert(peer);
         }
         contacts
     }
@@ -80,47 +91,68 @@ impl AddressBook {
         changed
     }
 
-    /// Merges the contacts received from a member and saves them if anything changed.
+    /// Merges the addresses received from a member and saves them if anything changed.
     pub fn merge(&self, contacts: &[LaneContact]) {
         let mut changed = false;
         for contact in contacts.iter().take(CONTACTS_MAX) {
             let count = contact.addresses.len().min(ADDRESSES_MAX);
             let peer = PeerId(contact.peer.clone());
             changed |= self.add_addresses(&peer, &contact.addresses[..count]);
-            changed |= self.add_members([peer]);
         }
         if changed {
             self.save();
         }
     }
 
-    /// Marks peers as members because the store or another member lists them. Returns whether any were new.
-    pub fn add_members(&self, peers: impl IntoIterator<Item = PeerId>) -> bool {
-        let left = self.left.lock();
-        let mut members = self.members.lock();
-        let before = members.len();
-        let peers = peers.into_iter().filter(|peer| !left.contains(peer));
-        members.extend(peers.take(CONTACTS_MAX));
-        members.len() > before
+    /// Lets a peer connect until [`AddressBook::set_lanes`] finds that its verified certificate no longer counts.
+    pub fn introduce(&self, peer: PeerId, certificate: Certificate) {
+        let introduced = &mut self.membership.lock().introduced;
+        if introduced.len() < CONTACTS_MAX {
+            introduced.insert(peer, certificate);
+        }
     }
 
-    /// Replaces the set of peers that have left the store.
-    pub fn set_former_members(&self, peers: BTreeSet<PeerId>) {
-        let mut left = self.left.lock();
-        self.members.lock().retain(|peer| !peers.contains(peer));
-        *left = peers;
+    pub fn introduced(&self) -> Vec<Certificate> {
+        self.membership
+            .lock()
+            .introduced
+            .values()
+            .cloned()
+            .collect()
+    }
+
+    /// Replaces the list of lanes. `certified` also has the lanes of [`AddressBook::introduced`], as the store would
+    /// admit them. `is_admitted` says whether the committed state includes this lane.
+    pub fn set_lanes(&self, lanes: &[LaneRecord], certified: &[LaneRecord], is_admitted: bool) {
+        let peers = |lanes: &[LaneRecord], is_member: bool| {
+            let lanes = lanes.iter().filter(|lane| lane.is_member() == is_member);
+            BTreeSet::from_iter(lanes.map(|lane| PeerId(lane.peer.clone())))
+        };
+        let listed = peers(lanes, true);
+        let ended = &peers(certified, false) - &peers(certified, true);
+
+        let mut membership = self.membership.lock();
+        membership
+            .introduced
+            .retain(|peer, _| !listed.contains(peer) && !ended.contains(peer));
+        if is_admitted {
+            membership.remembered.clear();
+        }
+        membership.left = &peers(lanes, false) - &listed;
+        membership.listed = listed;
     }
 
     /// Whether the peer's lane has left the store.
     pub fn has_left(&self, peer: &PeerId) -> bool {
-        self.left.lock().contains(peer)
+        self.membership.lock().left.contains(peer)
     }
 
     /// Returns the peers that may connect: all members and former members. Former members may connect so that
     /// they can be told that they have left the store.
     pub fn allowed_peers(&self) -> BTreeSet<PeerId> {
-        let left = self.left.lock();
-        self.members.lock().union(&left).cloned().collect()
+        let mut peers = self.members();
+        peers.extend(self.membership.lock().left.iter().cloned());
+        peers
     }
 
     /// Returns every member with its known addresses, this lane first.
@@ -129,7 +161,7 @@ impl AddressBook {
             peer: self.network.local_peer().0,
             addresses: self.network.local_addresses(),
         };
-        let members = self.members.lock();
+        let members = self.members();
         let known = self.known.lock();
         let others = known.iter().filter(|(peer, _)| members.contains(*peer));
         let others = others.map(|(peer, addresses)| LaneContact {
@@ -140,7 +172,13 @@ impl AddressBook {
     }
 
     pub fn members(&self) -> BTreeSet<PeerId> {
-        self.members.lock().clone()
+        let membership = self.membership.lock();
+        let all = (membership.listed.iter())
+            .chain(membership.introduced.keys())
+            .chain(&membership.remembered);
+        all.filter(|peer| !membership.left.contains(peer))
+            .cloned()
+            .collect()
     }
 
     /// Returns the discovered lanes that claim to be in this store, but are not known members.
