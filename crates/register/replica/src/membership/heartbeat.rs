@@ -4,11 +4,12 @@
 //! Every lane sends a hello to every peer once a second. [`crate::rpc::incarnations`] describes how peers
 //! handle it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use itertools::Itertools;
 use ledger::{Epoch, SignedHead, SuccessionCause};
 use providers::{PeerId, StreamClass};
 use tokio::sync::watch;
@@ -22,10 +23,44 @@ use crate::replication::fork_rescue::has_foreign_entries;
 use crate::replication::journal_mirror::JournalMirror;
 
 const HELLO_INTERVAL: Duration = Duration::from_secs(1);
+/// How long a hello may take beyond two round trips.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
+/// The number of round trips that are kept for each peer. They cover several of the stalls that Wi-Fi has.
+const SAMPLES_MAX: usize = 30;
 /// The number of heartbeat rounds between attempts to contact former members. This lane may itself
 /// have been retired in a newer epoch that they belong to.
 const FORMER_MEMBER_ROUNDS: u64 = 10;
+
+/// The durations of the latest hellos to each peer, oldest first. An unanswered one has none.
+#[derive(Default)]
+struct RoundTrips(BTreeMap<PeerId, VecDeque<Option<Duration>>>);
+
+impl RoundTrips {
+    /// Records how long a hello took, if it was answered. A silent peer's samples age out one by one, so that a brief
+    /// silence does not shorten the timeouts.
+    fn record(&mut self, peer: &PeerId, took: Option<Duration>) {
+        let samples = self.0.entry(peer.clone()).or_default();
+        if samples.len() == SAMPLES_MAX {
+            samples.pop_front();
+        }
+        samples.push_back(took);
+    }
+
+    /// Returns the round trip to the slowest peer. Each peer's worst one is ignored, because a single stall says
+    /// little about the network. So is the first one after a silence, which includes the dial.
+    fn slowest(&self) -> Duration {
+        let second_worst = |samples: &VecDeque<Option<Duration>>| {
+            let pairs = samples.iter().tuple_windows();
+            let connected = pairs.filter_map(|(before, took)| before.and(*took));
+            connected.k_largest(2).nth(1)
+        };
+        self.0
+            .values()
+            .filter_map(second_worst)
+            .max()
+            .unwrap_or_default()
+    }
+}
 
 /// The task that sends hellos to peers and detects membership faults.
 pub struct Heartbeat {
@@ -38,7 +73,9 @@ pub struct Heartbeat {
 impl Heartbeat {
     /// Runs until this lane doubts its identity.
     pub async fn run(self) {
+        let this = &self;
         let core = &self.core;
+        let mut round_trips = RoundTrips::default();
         for round in 0_u64.. {
             let mut peers = match round % FORMER_MEMBER_ROUNDS {
                 0 => core.address_book.allowed_peers(),
@@ -46,7 +83,19 @@ impl Heartbeat {
             };
             peers.remove(&core.network.local_peer());
 
-            let answers = join_all(peers.iter().map(|peer| self.send_hello(peer))).await;
+            let limit = HELLO_TIMEOUT + 2 * round_trips.slowest().min(HELLO_TIMEOUT);
+            let sent_at = core.clock.monotonic_time();
+            let hellos = peers.iter().map(|peer| async move {
+                let answer = this.send_hello(peer, limit).await;
+                (answer, core.clock.monotonic_time() - sent_at)
+            });
+            let (answers, durations): (Vec<_>, Vec<_>) = join_all(hellos).await.into_iter().unzip();
+
+            for ((peer, answer), took) in peers.iter().zip(&answers).zip(durations) {
+                round_trips.record(peer, answer.is_some().then_some(took));
+            }
+            core.consensus.set_round_trip(round_trips.slowest());
+
             if core
                 .fault
                 .borrow()
@@ -83,7 +132,7 @@ impl Heartbeat {
     }
 
     /// Returns the response, if it came from the accepted process of a member.
-    async fn send_hello(&self, peer: &PeerId) -> Option<Box<HelloResponse>> {
+    async fn send_hello(&self, peer: &PeerId, limit: Duration) -> Option<Box<HelloResponse>> {
         let core = &self.core;
         let request = LaneRequest::Hello(Hello {
             lane: core.identity.lane,
@@ -92,7 +141,7 @@ impl Heartbeat {
         });
         let answer = core
             .rpc
-            .call(peer, StreamClass::Control, request, HELLO_TIMEOUT)
+            .call(peer, StreamClass::Control, request, limit)
             .await;
 
         let mut response = None;
@@ -169,6 +218,27 @@ mod tests {
     use super::*;
 
     const OVERTAKEN: MembershipFault = MembershipFault::Doubted(SuccessionCause::Overtaken);
+
+    #[test]
+    fn the_round_trip_follows_repeated_stalls_but_not_dials() {
+        // 0 stands for a hello that was not answered.
+        let check = |samples_ms: &[u64], expected_ms: u128| {
+            let mut round_trips = RoundTrips::default();
+            for ms in samples_ms {
+                let took = (*ms > 0).then(|| Duration::from_millis(*ms));
+                round_trips.record(&PeerId("peer".to_owned()), took);
+            }
+            assert_eq!(
+                round_trips.slowest().as_millis(),
+                expected_ms,
+                "{samples_ms:?}"
+            );
+        };
+        check(&[900, 2, 3, 0, 800, 0, 700, 2], 2);
+        check(&[2, 2, 400, 3, 2], 3);
+        check(&[2, 2, 400, 3, 300, 0], 300);
+        check(&[[400; 3].as_slice(), &[2; 30]].concat(), 2);
+    }
 
     #[test]
     fn doubt_needs_proof_and_a_departure_needs_the_newest_epoch() {
