@@ -190,7 +190,8 @@ impl SimCashier {
                     return Ok(done);
                 }
                 Some(Err(LaneProblem::Refused { refusal, .. })) => match refusal {
-                    Refusal::DateUncertain { day, time } => {
+                    Refusal::DateUncertain { day, time }
+                    | Refusal::DateDisputed { day, time, .. } => {
                         let day = day.to_string();
                         let command = Command::Session(SessionCommand::ConfirmDate { day, time });
                         self.try_send(&CommandRequest { id: None, command }).await;

@@ -383,7 +383,10 @@ fn open_prompt(model: &mut Model, question: ItemPrompt) {
 }
 
 fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: &str, hint: &str) {
-    if matches!(refusal, Refusal::DateUncertain { .. } | Refusal::BadDate) {
+    if matches!(
+        refusal,
+        Refusal::DateUncertain { .. } | Refusal::DateDisputed { .. } | Refusal::BadDate
+    ) {
         super::open_sheet(
             model,
             crate::sheets::register_forms::confirm_date_form(model),
@@ -426,6 +429,7 @@ fn concerns_an_item(refusal: &Refusal) -> bool {
             | Refusal::InvalidBarcode
             | Refusal::CardData
             | Refusal::DateUncertain { .. }
+            | Refusal::DateDisputed { .. }
             | Refusal::SaleOpen
             | Refusal::TooManyWrongNumbers { .. }
             | Refusal::UnknownReceipt { .. }

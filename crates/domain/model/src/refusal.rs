@@ -62,6 +62,14 @@ worded! {
             day: BusinessDay,
             time: String,
         },
+        DateDisputed {
+            /// This lane's date and time, as in `date-uncertain`.
+            day: BusinessDay,
+            time: String,
+            /// Those of another lane or of head office.
+            other_day: BusinessDay,
+            other_time: String,
+        },
         BadDate,
         TenderNotEligible { tender: TenderKind, left: Money },
         EbtNotAccepted,

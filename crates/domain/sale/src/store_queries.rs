@@ -205,6 +205,11 @@ pub trait LiveQueries {
         false
     }
 
+    /// Returns the Unix time in milliseconds according to another clock, if that is why the date is uncertain.
+    fn disputed_time_ms(&self) -> Option<u64> {
+        None
+    }
+
     /// Returns the numbers of the lanes without which the store is working, and which may have spent anything.
     fn missing_lanes(&self) -> Vec<u32> {
         Vec::new()

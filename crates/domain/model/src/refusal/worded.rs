@@ -106,7 +106,7 @@ impl MessageArgument for String {
         match name {
             "left" => locale.format_decimal(self),
             "day" | "expires" | "best_before" => locale.format_date(self),
-            "time" => locale.format_time(self),
+            "time" | "other_time" => locale.format_time(self),
             "tender" => TEXTS.format(locale, &format!("with-{self}"), []),
             _ => self.clone(),
         }

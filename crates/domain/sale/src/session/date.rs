@@ -29,13 +29,23 @@ pub(crate) fn check_date_certain(events: &[Event], ctx: &Context<'_>) -> Result 
         )
     };
 
-    if events.iter().any(is_dated) && ctx.live.is_date_uncertain() {
-        return Err(Refusal::DateUncertain {
-            day: ctx.now.business_day(),
-            time: ctx.now.format_time(),
-        });
+    if !events.iter().any(is_dated) || !ctx.live.is_date_uncertain() {
+        return Ok(());
     }
-    Ok(())
+
+    let day = ctx.now.business_day();
+    let time = ctx.now.format_time();
+    let Some(unix_ms) = ctx.live.disputed_time_ms() else {
+        return Err(Refusal::DateUncertain { day, time });
+    };
+
+    let other = LocalTime { unix_ms, ..ctx.now };
+    Err(Refusal::DateDisputed {
+        day,
+        time,
+        other_day: other.business_day(),
+        other_time: other.format_time(),
+    })
 }
 
 /// Confirms the date. While the lane's date is uncertain, any cashier may enter a plausible date. All other

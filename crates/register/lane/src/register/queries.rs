@@ -123,6 +123,10 @@ impl LiveQueries for LaneQueries<'_> {
         self.sources.core.time.is_in_doubt()
     }
 
+    fn disputed_time_ms(&self) -> Option<u64> {
+        self.sources.core.time.disputed_time_ms()
+    }
+
     fn unreplicated_receipts(&self) -> u64 {
         let receipts = self
             .tables

@@ -8,7 +8,7 @@
 //!   wins. Once a lane has adopted the witnesses' time, it stops reporting its own. This keeps a wrong time
 //!   from circulating after the clock that produced it is gone.
 //! - A person must confirm the date if there are no witnesses, or if the vote is tied between times that are
-//!   hours apart.
+//!   hours apart. A date that was typed without seeing such a dispute counts no more than a clock.
 //! - A lane cannot tell a night's closure from a clock that is a day ahead. If time has passed since its last
 //!   event, startup therefore waits briefly for witnesses. Without any, the lane trusts the machine's clock.
 //!
@@ -58,6 +58,9 @@ enum Source {
     #[default]
     Machine,
     Witnesses,
+    /// A person typed the time without being shown any other.
+    Typed,
+    /// A person chose it during a dispute.
     Person,
     Guess,
 }
@@ -176,6 +179,14 @@ impl State {
             .map(|(ms, _)| *ms)
             .max_set_by_key(|ms| support(*ms))
     }
+
+    /// Returns a time that is hours away from this lane's, and is tied for the most votes.
+    fn disputed_ms(&self) -> Option<i64> {
+        let leading = self.majority_times();
+        let is_other = |ms: &i64| (ms - self.now_ms()).abs() > DISPUTE_MS;
+        let other = leading.iter().copied().find(is_other);
+        other.filter(|_| is_disputed(&leading))
+    }
 }
 
 fn is_disputed(times: &[i64]) -> bool {
@@ -235,15 +246,26 @@ impl LaneClock {
         match state.source {
             Source::Guess => true,
             Source::Person => false,
-            Source::Machine | Source::Witnesses => is_disputed(&state.majority_times()),
+            Source::Machine | Source::Witnesses | Source::Typed => {
+                is_disputed(&state.majority_times())
+            }
         }
+    }
+
+    /// Returns the time that another clock shows, if a person must choose between that and this lane's.
+    pub fn disputed_time_ms(&self) -> Option<u64> {
+        self.state().disputed_ms().map(i64::unsigned_abs)
     }
 
     /// Returns the time to report to peers, or `None` if this lane's time is an estimate or was adopted from
     /// other clocks.
     pub(crate) fn time_report(&self) -> Option<wire::TimeReport> {
         let state = self.state();
-        matches!(state.source, Source::Machine | Source::Person).then(|| wire::TimeReport {
+        matches!(
+            state.source,
+            Source::Machine | Source::Typed | Source::Person
+        )
+        .then(|| wire::TimeReport {
             unix_ms: state.now_ms().unsigned_abs(),
             is_confirmed: state.source == Source::Person,
         })
@@ -315,7 +337,12 @@ impl LaneClock {
 
     /// Sets the clock to a time that a person has confirmed.
     pub fn confirm_time(&self, unix_ms: u64) {
-        self.state().set(to_signed_ms(unix_ms), Source::Person);
+        let mut state = self.state();
+        let source = match state.disputed_ms() {
+            Some(_) => Source::Person,
+            None => Source::Typed,
+        };
+        state.set(to_signed_ms(unix_ms), source);
     }
 
     /// If other clocks or a person have corrected the machine's time, returns a fact that records the
@@ -428,6 +455,31 @@ mod tests {
             assert_eq!(clock.time_report(), None);
             clock.confirm_time(NOW);
             assert_eq!((clock.is_in_doubt(), clock.wall_ms()), (false, NOW));
+        }
+    }
+
+    #[test]
+    fn a_typed_date_overrules_a_clock_only_after_both_were_shown() {
+        let exchange = |one: &LaneClock, other: &LaneClock| {
+            one.record_report(Witness::Peer(LaneId([1; 16])), other.time_report());
+            other.record_report(Witness::Peer(LaneId([2; 16])), one.time_report());
+            one.adopt_majority_time();
+            other.adopt_majority_time();
+        };
+
+        for right_ms in [NOW, NOW - DAY] {
+            let dead = check(&[IN_2020], &[], None);
+            dead.confirm_time(NOW - DAY);
+            let good = check(&[NOW], &[], Some(NOW));
+            exchange(&dead, &good);
+            assert!(dead.is_in_doubt() && good.is_in_doubt());
+            assert_eq!(dead.disputed_time_ms(), Some(NOW));
+            assert_eq!(good.disputed_time_ms(), Some(NOW - DAY));
+
+            dead.confirm_time(right_ms);
+            exchange(&dead, &good);
+            assert!(!dead.is_in_doubt() && !good.is_in_doubt());
+            assert_eq!([dead.wall_ms(), good.wall_ms()], [right_ms; 2]);
         }
     }
 
