@@ -665,6 +665,7 @@ register-disk-repaired = Diese Kasse hat beschädigte Daten auf ihrer Festplatte
 register-request-failed = Das hat nicht geklappt. Versuchen Sie es gleich noch einmal. Hilft das nicht, prüfen Sie, ob die anderen Kassen eingeschaltet sind, oder wenden Sie sich an den Support.
 register-not-accepted = Die Filiale hat das nicht angenommen. Es wurde nichts geändert.
 register-no-address = Diese Kasse hat keine Netzwerkadresse. Prüfen Sie Kabel oder WLAN und den Router.
+register-disk-filling = Die Festplatte dieser Kasse ist fast voll, danach kann sie nicht mehr verkaufen. Die Filialleitung kann in den Einstellungen weniger Tage Verlauf aufbewahren lassen. Ältere Tage bleiben in der Sicherung oder in der Zentrale.
 register-no-discovery = Diese Kasse kann im Netzwerk nicht nach anderen Kassen suchen. Prüfen Sie die Netzwerkverbindung.
 enroll-invalid = Das ist kein Anmeldecode, oder er ist unvollständig. Prüfen Sie ihn und geben Sie ihn erneut ein. Es wurde nichts geändert.
 enroll-loopback = Dieser Code funktioniert nur auf dem Rechner der Zentrale, die anderen Kassen könnten sich nicht verbinden. Bitten Sie die Zentrale um einen Code mit ihrer Netzwerkadresse. Es wurde nichts geändert.

@@ -680,6 +680,7 @@ register-disk-repaired = This register found damaged data on its disk and repair
 register-request-failed = That did not work. Try again in a moment. If it keeps failing, check that the other registers are on, or call support.
 register-not-accepted = The store did not accept that, and nothing was changed.
 register-no-address = This register has no network address. Check its cable or Wi-Fi, and the router.
+register-disk-filling = This register's disk is almost full, and it will stop selling once it is. A manager can make room by keeping fewer days of history, under Settings. Older days stay in your backup or at head office.
 register-no-discovery = This register cannot search the network for other registers. Check its network connection.
     .details = { $reason }
 enroll-invalid = This is not an enrollment code, or it is incomplete. Check it and enter it again. Nothing was changed.

@@ -665,6 +665,7 @@ register-disk-repaired = Esta caja ha encontrado datos dañados en su disco y lo
 register-request-failed = No se ha podido hacer. Inténtelo de nuevo en un momento. Si sigue fallando, compruebe que las demás cajas están encendidas o llame al soporte técnico.
 register-not-accepted = La tienda no lo ha aceptado y no se ha cambiado nada.
 register-no-address = Esta caja no tiene dirección de red. Revise el cable o el wifi y el router.
+register-disk-filling = El disco de esta caja está casi lleno, y después no podrá vender. Un encargado puede liberar espacio conservando menos días de historial, en los ajustes. Los días anteriores quedan en la copia de seguridad o en la central.
 register-no-discovery = Esta caja no puede buscar otras cajas en la red. Revise su conexión.
 enroll-invalid = Este código de alta no es válido o está incompleto. Revíselo e introdúzcalo de nuevo. No se ha cambiado nada.
 enroll-loopback = Este código solo funciona en el equipo de la central, y las demás cajas no podrían conectarse. Pida a la central un código con su dirección de red. No se ha cambiado nada.

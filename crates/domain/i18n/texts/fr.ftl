@@ -665,6 +665,7 @@ register-disk-repaired = Cette caisse a trouvé des données endommagées sur so
 register-request-failed = L'opération a échoué. Réessayez dans un instant. Si cela persiste, vérifiez que les autres caisses sont allumées, ou appelez l'assistance.
 register-not-accepted = Le magasin a refusé l'opération. Rien n'a été modifié.
 register-no-address = Cette caisse n'a pas d'adresse réseau. Vérifiez le câble ou le Wi-Fi, et le routeur.
+register-disk-filling = Le disque de cette caisse est presque plein, et elle ne pourra ensuite plus vendre. Un responsable peut libérer de la place en conservant moins de jours d'historique, dans les réglages. Les jours plus anciens restent dans la sauvegarde ou au siège.
 register-no-discovery = Cette caisse ne peut pas rechercher les autres caisses sur le réseau. Vérifiez sa connexion.
 enroll-invalid = Ce code d’inscription est incorrect ou incomplet. Vérifiez-le et saisissez-le de nouveau. Rien n’a été modifié.
 enroll-loopback = Ce code ne fonctionne que sur l’ordinateur du siège, et les autres caisses ne pourraient pas se connecter. Demandez au siège un code avec son adresse réseau. Rien n’a été modifié.

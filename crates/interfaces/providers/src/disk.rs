@@ -41,6 +41,12 @@ pub trait Disk: Send + Sync + 'static {
     /// Calls `retry` while the disk's reserved space is available, or does nothing if there is none. Use this
     /// to repeat a small write that failed and without which the lane cannot start.
     fn retry_with_reserve(&self, _retry: &mut dyn FnMut()) {}
+    /// Returns the free space in bytes, if that is known.
+    fn free_bytes(&self) -> Option<u64> {
+        None
+    }
+    /// Deletes the files that only serve to diagnose past faults. No record of the store is among them.
+    fn make_room(&self) {}
 
     /// Spawns a worker that may block on the disk. It gets its own thread in production and is an ordinary
     /// task in the simulator. Workers may wait on channels, [`Disk::flushed`] and the clock, but never on a

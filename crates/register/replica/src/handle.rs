@@ -44,6 +44,9 @@ use crate::services::propose::ProposeFailure;
 use crate::tentative::TentativeReader;
 use crate::vote::CustodyStatus;
 
+/// With 3,000 sales a day at about 10 kB each, this much space lasts two weeks.
+const FREE_BYTES_MIN: u64 = 500_000_000;
+
 /// A lane's replica of its store. Cloning returns another handle to the same replica.
 #[derive(Clone)]
 pub struct Replica {
@@ -180,6 +183,19 @@ impl Replica {
     /// Returns damage that only a restart can repair.
     pub fn unrepaired_damage(&self) -> Option<StorageError> {
         self.core.unrepaired_damage()
+    }
+
+    /// Whether the free space will last only days, even after making room.
+    pub fn is_disk_filling(&self) -> bool {
+        let disk = &self.core.disk;
+        let is_low = || {
+            disk.free_bytes()
+                .is_some_and(|bytes| bytes < FREE_BYTES_MIN)
+        };
+        is_low() && {
+            disk.make_room();
+            is_low()
+        }
     }
 
     pub fn recent_repairs(&self, now_ms: u64) -> Option<String> {

@@ -85,3 +85,16 @@ pub fn inode(metadata: &Metadata) -> Option<u64> {
         _ => None,
     }
 }
+
+/// Returns the space that this user can still use on the disk that holds `dir`, if the system can tell.
+pub fn free_bytes(dir: &Path) -> Option<u64> {
+    #[cfg(unix)]
+    return rustix::fs::statvfs(dir)
+        .ok()
+        .map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize));
+    #[cfg(not(unix))]
+    {
+        let _ = dir;
+        None
+    }
+}

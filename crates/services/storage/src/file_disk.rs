@@ -19,6 +19,8 @@ use crate::segments::{SEGMENT_SUFFIX, SEGMENTS_FOLDER};
 const LOCK_FILE: &str = "in-use.lock";
 /// The maximum number of quarantined files with the same base name.
 const QUARANTINED_FILES_MAX: u32 = 10_000;
+/// The databases that a lane rebuilds from journals. Unlike a journal's, their damaged copies hold nothing unique.
+const REBUILT_FILES: [&str; 2] = ["store.db", "raft.db"];
 
 /// A data directory. It stays locked until this value is dropped and all of its workers have exited.
 pub struct FileDisk {
@@ -195,6 +197,20 @@ impl Disk for FileDisk {
         reserve::lend(&self.dir, reserve::LOAN_BYTES_MAX, retry);
     }
 
+    fn free_bytes(&self) -> Option<u64> {
+        files::free_bytes(&self.dir)
+    }
+
+    fn make_room(&self) {
+        for entry in fs::read_dir(&self.dir).into_iter().flatten().flatten() {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let is_rebuilt = REBUILT_FILES.iter().any(|file| name.starts_with(file));
+            if is_rebuilt && name.contains(".damaged-") && fs::remove_file(entry.path()).is_ok() {
+                tracing::warn!("deleted {name} to make room");
+            }
+        }
+    }
+
     fn spawn_worker(&self, name: &str, worker: BoxFuture<'static, ()>) -> WorkerHandle {
         let lock = self.lock.clone();
         let (exit_sender, handle) = WorkerHandle::new();
@@ -253,6 +269,27 @@ mod tests {
             disk.quarantine("a").unwrap_err().source.kind(),
             io::ErrorKind::NotFound
         );
+    }
+
+    #[test]
+    fn making_room_deletes_only_damaged_copies_of_what_was_rebuilt() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = FileDisk::new(dir.path()).unwrap();
+        let files = [
+            ("store.db.damaged-1", false),
+            ("raft.db-wal.damaged-2", false),
+            ("store.db", true),
+            ("journal.db.damaged-1", true),
+            ("customers.db.damaged-1", true),
+        ];
+        for (file, _) in files {
+            disk.write(file, b"x").unwrap();
+        }
+
+        disk.make_room();
+        for (file, is_kept) in files {
+            assert_eq!(disk.read(file).unwrap().is_some(), is_kept, "{file}");
+        }
     }
 
     #[test]

@@ -39,6 +39,9 @@ impl WarningSources {
             replica
                 .fatal_error()
                 .map(|reason| register::Stuck { reason }.localize(locale)),
+            replica
+                .is_disk_filling()
+                .then(|| register::DISK_FILLING.localize(locale).to_owned()),
             self.mail.as_ref().and_then(|mail| mail.warning()),
             discovery,
             core.time.warning(locale.language),

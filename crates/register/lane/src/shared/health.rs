@@ -42,6 +42,7 @@ pub fn vitals(core: &Core) -> Option<LaneVitals> {
     // A member stops selling only if it cannot write to its journal.
     let is_disk_failing = (is_stopped && core.fault.borrow().is_none())
         || core.replica.recent_repairs(core.clock.wall_ms()).is_some()
+        || core.replica.is_disk_filling()
         || core.replica.unrepaired_damage().is_some();
     let printer = view.status.printer.as_ref();
     let faults = [
