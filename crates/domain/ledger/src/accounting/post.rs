@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use catalog::{CustomerId, Reference};
-use i18n::exception;
+use i18n::{Note, exception};
 use model::{Account, AccountClass, DatedPostings, Event, LimitedResource, Posting, Receipt};
 use money::Money;
 
@@ -220,10 +220,18 @@ impl Rules<'_> {
                 continue;
             };
 
+            // A customer's number must not outlive their erasure.
+            let earlier = match resource {
+                LimitedResource::GiftCard(_) | LimitedResource::StoreCredit(_) => {
+                    self.record_use(&resource, &receipt.id)?
+                }
+                _ => None,
+            };
+
             let left = self.view().supply(&resource)?;
             let over = left.saturating_add(exempt).saturating_neg();
             if over > 0 {
-                self.report_limit(entry, receipt, resource, over.min(spent))?;
+                self.report_limit(entry, receipt, resource, over.min(spent), earlier)?;
             }
         }
         Ok(())
@@ -235,6 +243,7 @@ impl Rules<'_> {
         receipt: &Receipt,
         resource: LimitedResource,
         units: i64,
+        earlier: Option<Note>,
     ) -> Result<()> {
         debug_assert!(units > 0, "only an exceeded limit is reported");
 
@@ -273,6 +282,7 @@ impl Rules<'_> {
             (ExceptionKind::CreditOverspent, message)
         };
 
+        let message = earlier.into_iter().fold(message, Note::followed_by);
         self.report_overspend(entry, resource, kind, message)
     }
 }

@@ -118,6 +118,24 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_> {
+    /// Records that `receipt` used a resource, and returns a sentence that names the receipt which did so before.
+    ///
+    /// The receipt that the store applies last is not always the wrong one, so an exception names both.
+    pub fn record_use(
+        &mut self,
+        resource: &LimitedResource,
+        receipt: &ReceiptId,
+    ) -> Result<Option<Note>> {
+        let key = [b"used/".as_slice(), &resource_key(resource)].concat();
+        let earlier = match self.row::<(Option<ReceiptId>, ReceiptId)>(Table::Meta, &key)? {
+            Some((earlier, last)) if last == *receipt => earlier,
+            uses => uses.map(|(_, last)| last),
+        };
+
+        self.put_row(Table::Meta, &key, &(&earlier, receipt))?;
+        Ok(earlier.map(|receipt| exception::AlsoUsed { receipt }.note()))
+    }
+
     /// Reports that the receipt in `entry` overspent a resource. The report is deferred if unapplied entries
     /// could explain the overspending.
     pub fn report_overspend(

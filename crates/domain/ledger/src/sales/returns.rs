@@ -109,7 +109,10 @@ impl Rules<'_> {
                     receipt: &receipt.id,
                     amount: Money::from_minor(line.refund_minor(), receipt.change.currency()),
                 };
-                self.record_return(entry, of, number, milli, refund.note())?;
+                let earlier =
+                    self.record_use(&model::LimitedResource::Refund(of.clone()), &receipt.id)?;
+                let refund = earlier.into_iter().fold(refund.note(), Note::followed_by);
+                self.record_return(entry, of, number, milli, refund)?;
             }
         }
 
