@@ -4,6 +4,10 @@
 //! themselves, but an absent lane may have granted too, so every grant is at a capped risk. That doubt ends when
 //! every member has joined the epoch, when a lane that holds the vote starts the next one, or when a manager
 //! confirms that the absent lanes are off.
+//!
+//! In a store with a head office, a lane that has joined may go on to another provisional epoch, and claim the vote
+//! there. Once every member has joined, the history therefore gives up that claim, and every member joins a second
+//! time. None of them can have claimed the vote by then, and none can afterward.
 
 use std::collections::BTreeSet;
 
@@ -27,6 +31,11 @@ const FORKS_MAX: usize = 32;
 pub struct Lineage(Vec<u64>);
 
 impl Lineage {
+    /// Returns the lineage of a provisional `epoch` that no longer continues any closing record.
+    pub fn without_claim(epoch: Epoch) -> Lineage {
+        Lineage(vec![epoch.base()])
+    }
+
     pub fn is_provisional(&self) -> bool {
         !self.0.is_empty()
     }
@@ -55,6 +64,8 @@ struct Provisional {
     epoch: Epoch,
     lineage: Lineage,
     joined: BTreeSet<LaneId>,
+    /// The lanes that have joined a second time, or `None` if they need not.
+    confirmed: Option<BTreeSet<LaneId>>,
 }
 
 /// The widest close since a lane was last started or used.
@@ -78,14 +89,22 @@ impl StoreView<'_> {
         self.row(Table::Meta, PROVISIONAL_KEY)
     }
 
-    /// Returns the members that have not joined the current epoch, if it is provisional.
+    fn members_outside(&self, lanes: &BTreeSet<LaneId>) -> Result<BTreeSet<LaneId>> {
+        let members = self.members()?.map(|lane| lane.lane);
+        Ok(members.filter(|lane| !lanes.contains(lane)).collect())
+    }
+
+    /// Returns the members that have yet to join the current epoch, if it is provisional.
     pub fn absent_since_opening(&self) -> Result<BTreeSet<LaneId>> {
-        let Some(Provisional { joined, .. }) = self.provisional()? else {
+        let Some(open) = self.provisional()? else {
             return Ok(BTreeSet::new());
         };
 
-        let members = self.members()?.map(|lane| lane.lane);
-        Ok(members.filter(|lane| !joined.contains(lane)).collect())
+        let absent = self.members_outside(&open.joined)?;
+        match &open.confirmed {
+            Some(confirmed) if absent.is_empty() => self.members_outside(confirmed),
+            _ => Ok(absent),
+        }
     }
 
     /// Whether the epoch is provisional, and every lane in it has closed its day or shut down.
@@ -105,7 +124,10 @@ impl StoreView<'_> {
     /// Returns the lineage of this state.
     pub fn lineage(&self) -> Result<Lineage> {
         match self.provisional()? {
-            Some(open) if !self.absent_since_opening()?.is_empty() => Ok(open.lineage),
+            Some(open) if !self.members_outside(&open.joined)?.is_empty() => Ok(open.lineage),
+            Some(open) if !self.absent_since_opening()?.is_empty() => {
+                Ok(Lineage::without_claim(open.epoch))
+            }
             _ => Ok(Lineage::default()),
         }
     }
@@ -136,18 +158,42 @@ impl Rules<'_> {
             epoch: Epoch::of(self.index),
             lineage: lineage.clone(),
             joined: [founder].into(),
+            confirmed: self.view().enrollment()?.map(|_| BTreeSet::new()),
         };
         self.put_row(Table::Meta, PROVISIONAL_KEY, &provisional)
     }
 
     pub fn join_provisional(&mut self, lane: LaneId, epoch: Epoch) -> Result<()> {
-        match self.view().provisional()? {
-            Some(mut open) if open.epoch == epoch => {
-                open.joined.insert(lane);
-                self.put_row(Table::Meta, PROVISIONAL_KEY, &open)
-            }
-            _ => Ok(()),
+        let Some(mut open) = self
+            .view()
+            .provisional()?
+            .filter(|open| open.epoch == epoch)
+        else {
+            return Ok(());
+        };
+
+        if let Some(confirmed) = &mut open.confirmed
+            && self.view().members_outside(&open.joined)?.is_empty()
+        {
+            confirmed.insert(lane);
         }
+        open.joined.insert(lane);
+        self.put_row(Table::Meta, PROVISIONAL_KEY, &open)
+    }
+
+    /// Stops waiting for `lanes` in `epoch`, because a manager has confirmed that they are off.
+    pub fn end_doubt(&mut self, lanes: &BTreeSet<LaneId>, epoch: Epoch) -> Result<()> {
+        let Some(mut open) = self
+            .view()
+            .provisional()?
+            .filter(|open| open.epoch == epoch)
+        else {
+            return Ok(());
+        };
+
+        open.joined.extend(lanes);
+        open.confirmed = None;
+        self.put_row(Table::Meta, PROVISIONAL_KEY, &open)
     }
 
     pub fn end_provisional(&mut self) -> Result<()> {

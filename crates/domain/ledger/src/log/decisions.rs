@@ -185,9 +185,7 @@ impl Rules<'_> {
             Decision::ContinuedWithout { epoch, lanes, by } => lanes
                 .iter()
                 .try_for_each(|lane| self.report_missing(*lane, *epoch, by)),
-            Decision::DoubtEnded { epoch, lanes, .. } => lanes
-                .iter()
-                .try_for_each(|lane| self.join_provisional(*lane, *epoch)),
+            Decision::DoubtEnded { epoch, lanes, .. } => self.end_doubt(lanes, *epoch),
         }
     }
 }

@@ -441,3 +441,60 @@ fn a_card_that_is_sold_after_a_restore_is_never_in_doubt() {
 
     assert!(!StoreView::new(&seen).is_in_doubt(&card()).unwrap());
 }
+
+/// Returns a store of three lanes that lane a has opened without the vote, which was left at the returned index.
+fn opened_without_vote(has_head_office: bool) -> (TestStore, Epoch, u64) {
+    let mut store = TestStore::with_lanes("abc");
+    if has_head_office {
+        store.apply(&Proposal::Enroll(enrollment(1, "a")));
+    }
+
+    let closed_at = store.index;
+    let epoch = store.begin_epoch(EpochCause::Opening {
+        founder: lane('a'),
+        lineage: Lineage::default().forked_at(closed_at),
+    });
+    store.finish_replay(&[]);
+    (store, epoch, closed_at)
+}
+
+#[test]
+fn doubt_ends_only_once_no_lane_can_claim_the_vote_at_head_office() {
+    for has_head_office in [false, true] {
+        let (mut store, epoch, closed_at) = opened_without_vote(has_head_office);
+        let mut journals = ['a', 'b', 'c'].map(Journal::for_lane);
+        let can_claim = |store: &TestStore| store.view().lineage().unwrap().continues(closed_at);
+
+        // Lane b may go on to an epoch of its own from here.
+        store.ingest_fact(&mut journals[1], Fact::Rejoined { epoch });
+        assert!(can_claim(&store));
+
+        store.ingest_fact(&mut journals[2], Fact::Rejoined { epoch });
+        assert!(!can_claim(&store));
+        assert_eq!(
+            store.missing(),
+            lanes(if has_head_office { "abc" } else { "" })
+        );
+
+        for journal in &mut journals {
+            store.ingest_fact(journal, Fact::Rejoined { epoch });
+        }
+        assert_eq!(store.missing(), lanes(""));
+    }
+}
+
+#[test]
+fn a_manager_ends_the_doubt_of_one_epoch() {
+    let (mut store, epoch, _) = opened_without_vote(true);
+    let mut journal = Journal::for_lane('a');
+
+    for (epoch, missing) in [(Epoch::FIRST, "bc"), (epoch, "")] {
+        let decision = Decision::DoubtEnded {
+            epoch,
+            lanes: lanes("bc"),
+            by: "102".to_owned(),
+        };
+        store.ingest_fact(&mut journal, Fact::Decided(decision));
+        assert_eq!(store.missing(), lanes(missing));
+    }
+}
