@@ -202,11 +202,11 @@ enum Witness {
 /// What a lane knows about the days on which it was off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Absence {
-    /// There were none, or head office, a peer or a manager has vouched for them.
+    /// There were none, or head office, a peer or a manager has accounted for them.
     Explained,
     Unexplained,
-    /// Nobody has vouched for them, but the epoch is provisional.
-    Capped,
+    /// Nobody has accounted for them, so the lane has started this provisional epoch.
+    Capped(Epoch),
 }
 
 /// The time since various events. Each timer stops at [`LONGEST_WAIT`].
@@ -345,6 +345,9 @@ impl Machine {
         if seen.deposited.is_none() && self.witness == Witness::Withholding {
             self.witness = Witness::Asked;
         }
+        if seen.node.has_quorum && self.witness == Witness::Offering {
+            self.witness = Witness::Asked;
+        }
         self.is_rolled_back |= seen.is_log_rolled_back();
         self.review_absence(seen);
 
@@ -392,7 +395,6 @@ impl Machine {
                 Duration::ZERO
             }
             // A vote that has been claimed must not be lost.
-            _ if failpoints::is("closing-abandons-claim") => Duration::ZERO,
             _ => CLOSING_PATIENCE,
         };
         self.timers.state >= limit

@@ -77,7 +77,8 @@ impl Machine {
         if !has_witness(seen) {
             self.witness = Witness::Asked;
         }
-        let has_question = !seen.node.has_quorum || seen.is_report_due;
+        let has_question =
+            !seen.node.has_quorum || seen.is_report_due || vote_that_ends_doubt(seen).is_some();
         if is_turn && has_witness(seen) && has_question {
             return Some((Errand::Report, report(seen)));
         }
@@ -132,7 +133,7 @@ impl Machine {
 
         let mut actions = Vec::from_iter(news(seen));
         if let Errand::Reclaim(index) = errand
-            && (seen.witness.returns_vote(index) || failpoints::is("refused-vote-taken-back"))
+            && seen.witness.returns_vote(index)
         {
             actions.push(Action::TakeVoteBack);
         }
@@ -143,24 +144,9 @@ impl Machine {
     fn consider_claim(&mut self, seen: &Observation) -> Vec<Action> {
         let witness = &seen.witness;
         if seen.is_provisional() {
-            // The response to an earlier claim by this lane may have been lost.
-            let closing = witness
-                .unclaimed()
-                .or(witness.claimed_for(seen.next_epoch()));
-            let continues =
-                |index| seen.store.lineage.continues(index) || failpoints::is("any-history-claims");
-            let index = closing
-                .map(|closing| closing.index)
-                .filter(|index| continues(*index));
-            return match index {
-                Some(index)
-                    if seen.node.is_leader
-                        && seen.is_current()
-                        && !failpoints::is("doubt-never-claims") =>
-                {
-                    self.run(State::Freezing(Purpose::Claim(index)), Job::Freeze)
-                }
-                _ => Vec::new(),
+            return match vote_that_ends_doubt(seen) {
+                Some(index) => self.run(State::Freezing(Purpose::Claim(index)), Job::Freeze),
+                None => Vec::new(),
             };
         }
 
@@ -280,6 +266,22 @@ impl Machine {
             || seen.node.outranked.is_some();
         matches!(self.state, State::Resting { .. }) && seen.node.is_frozen && !is_needed
     }
+}
+
+/// Returns the index of a vote at head office that this lane can claim as the leader of a provisional epoch.
+fn vote_that_ends_doubt(seen: &Observation) -> Option<u64> {
+    if !seen.node.is_leader || !seen.is_current() || failpoints::is("doubt-never-claims") {
+        return None;
+    }
+
+    // The response to an earlier claim by this lane may have been lost.
+    let witness = &seen.witness;
+    let closing = witness
+        .unclaimed()
+        .or(witness.claimed_for(seen.next_epoch()))?;
+    let lineage = &seen.store.lineage;
+    let is_shortcut = lineage.is_provisional() && failpoints::is("any-history-claims");
+    (lineage.continues(closing.index) || is_shortcut).then_some(closing.index)
 }
 
 /// Returns the epoch that head office has revealed. A provisional epoch already counts on others granting, so news of

@@ -50,19 +50,17 @@ impl Machine {
         let is_explained =
             has_witness || seen.are_all_present() || failpoints::is("absence-ignored");
 
-        self.absence = match (self.absence, seen.node.lineage.is_provisional()) {
+        self.absence = match self.absence {
             _ if is_explained => Absence::Explained,
-            (Absence::Unexplained | Absence::Capped, true) => Absence::Capped,
-            (Absence::Unexplained, false) => Absence::Unexplained,
-            (Absence::Explained, _) | (Absence::Capped, false) => Absence::Explained,
+            Absence::Capped(epoch) if epoch != seen.node.newest => Absence::Unexplained,
+            Absence::Capped(_) if !seen.is_provisional() => Absence::Explained,
+            unchanged => unchanged,
         };
     }
 
     /// Whether the lanes that are present wait for this one, because it has the vote or the longer history.
     fn must_act(&self, seen: &Observation) -> bool {
-        let is_stranded =
-            self.witness == Witness::Withholding && !failpoints::is("stranded-vote-waits");
-        is_stranded || seen.node.outranked.is_some()
+        self.witness == Witness::Withholding || seen.node.outranked.is_some()
     }
 
     /// Whether a lane without a quorum is opening, rather than cut off.
@@ -146,11 +144,10 @@ impl Machine {
     fn should_reunite(&self, seen: &Observation) -> bool {
         let has_searched = self.witness != Witness::Unasked && self.timers.process >= SEARCH_DELAY;
         let is_in_doubt = self.absence == Absence::Unexplained && has_searched;
-        let holds_vote = seen.deposited.is_none() || failpoints::is("reunion-without-vote");
 
         (seen.node.outranked.is_some() || is_in_doubt)
             && seen.node.is_leader
-            && holds_vote
+            && seen.deposited.is_none()
             && !seen.store.is_replaying
     }
 
@@ -227,8 +224,7 @@ impl Machine {
 
     /// Takes the leader's vote into the next epoch. That ends any doubt but its own.
     pub(super) fn reunite(&mut self, seen: &Observation) -> Vec<Action> {
-        let is_in_doubt =
-            seen.store.lineage.is_provisional() && !failpoints::is("reunion-ends-own-doubt");
+        let is_in_doubt = seen.store.lineage.is_provisional();
         let cause = if is_in_doubt || self.absence == Absence::Unexplained {
             Cause::Opening(seen.candidacy())
         } else {
@@ -250,8 +246,8 @@ impl Machine {
     ) -> Vec<Action> {
         self.timers.outage = Duration::ZERO;
         self.timers.deadlock = Duration::ZERO;
-        if is_forced && is_done {
-            self.absence = Absence::Explained;
+        if is_done && self.absence == Absence::Unexplained {
+            self.absence = Absence::Capped(seen.node.newest);
         }
 
         self.pause(seen);

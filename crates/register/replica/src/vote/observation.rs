@@ -229,8 +229,13 @@ impl Observation {
             2 * voters.iter().filter(can_vote).count() > voters.len()
         };
 
+        let voters = self.latest_voters();
+        if !self.is_current() {
+            // A lane that lost power between claiming an epoch and starting it has no log for that epoch.
+            return voters != [self.me] && has_majority(&voters);
+        }
+
         // If the lanes were switched off during a change of voters, the old majority alone can elect nobody.
-        has_majority(&self.latest_voters())
-            && (!self.is_current() || self.node.changing.iter().all(has_majority))
+        has_majority(&voters) && self.node.changing.iter().all(has_majority)
     }
 }

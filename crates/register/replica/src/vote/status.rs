@@ -31,7 +31,7 @@ pub struct CustodyStatus {
     pub is_founding: bool,
     /// See [`wire::ClusterReport::was_away`].
     pub was_away: bool,
-    /// Whether other lanes may have sold while this one was off, although the epoch is not provisional yet.
+    /// Whether other lanes may have sold while this one was off, and it has not started a provisional epoch for that.
     pub is_unsure: bool,
     /// See [`wire::ClusterReport::candidacy`].
     pub candidacy: Option<Lineage>,
