@@ -189,7 +189,7 @@ impl fmt::Display for OutageCost {
         writeln!(f, "manager approvals: {}", self.approvals)?;
         let risked = Cents(self.risked_minor);
         let losses = Cents(self.risk_losses_minor);
-        writeln!(f, "money put at risk: {risked}, with losses of {losses}")?;
+        writeln!(f, "money put at risk: {risked}, of which {losses} was lost")?;
         let cards = self.offline_cards;
         if cards.payments > 0 {
             writeln!(

@@ -58,7 +58,7 @@ impl OpeningHours {
             let mut outage = None;
             if day > 1 {
                 outage = self.maybe_cut_wan();
-                self.open_store().await;
+                self.open_store(day).await;
             }
             let until = Instant::now() + trading;
             let rng = self.rng.fork(&format!("day {day}"));
@@ -84,8 +84,26 @@ impl OpeningHours {
         self.open_in_random_order(all.collect()).await;
     }
 
-    async fn open_store(&mut self) {
-        let mut slots = Vec::from_iter(self.off.iter().map(|(lane, _)| lane.slot.clone()));
+    /// Returns whether a lane opens only on some days.
+    fn is_spare(&self, slot: &LaneSlot) -> bool {
+        let lanes = self.store.slots();
+        self.spec.spare_every > 0
+            && lanes.len() > 1
+            && lanes.last().is_some_and(|last| last.name == slot.name)
+    }
+
+    async fn open_store(&mut self, day: u32) {
+        let off = self.off.iter().map(|(lane, _)| lane.slot.clone());
+        let (spares, mut slots): (Vec<_>, Vec<_>) = off.partition(|slot| self.is_spare(slot));
+        if let Some(spare) = spares.first()
+            && (day - 1).is_multiple_of(self.spec.spare_every)
+        {
+            self.switch_on(spare).await;
+            if self.rng.chance_permille(500) {
+                return sleep(WARM_UP).await;
+            }
+        }
+
         if slots.len() > 1
             && self
                 .rng
@@ -129,6 +147,7 @@ impl OpeningHours {
     async fn close_store(&mut self) {
         let mut slots = self.open_lanes();
         self.rng.shuffle(&mut slots);
+        slots.sort_by_key(|slot| !self.is_spare(slot));
         while let Some(slot) = slots.pop() {
             let mut group = vec![slot];
             while !slots.is_empty() && self.rng.chance_permille(self.spec.together_permille) {

@@ -749,6 +749,13 @@ pub const MUTANTS: &[Mutant] = &[
         "the only voter waits for a reservation although its disk is full",
     ),
     mutant(
+        "stall-ignored",
+        "voter-disk-stays-full",
+        55,
+        4,
+        "a lane whose proposals are not committed says that it is connected",
+    ),
+    mutant(
         "spare-asks-wrong-terminal",
         "cards-spare",
         50,
@@ -1028,6 +1035,7 @@ pub const WITNESSES: &[(Check, &str)] = &[
     (Check::Linearizable, "lane-number-reused"),
     (Check::ConnectedIsCurrent, "stale-leader-read"),
     (Check::MakesProgress, "closed-lane-keeps-its-vote"),
+    (Check::PaysOrNamesRemedy, "stall-ignored"),
     (Check::Devices, "reprint-not-marked"),
     (Check::ReservationsBalance, "spent-share-not-counted"),
     (Check::Reported, "conflict-unnoticed"),
@@ -1222,6 +1230,7 @@ mod tests {
             .iter()
             .map(|m| m.name)
             .chain(oracle::BUGS)
+            .chain(crate::protocol::BUGS)
             .chain(crate::COVERAGE_MARKS.iter().copied())
             .map(str::to_owned)
             .collect();

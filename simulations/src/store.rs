@@ -149,6 +149,8 @@ pub struct Store {
     identities: Mutex<Identities>,
     /// See [`Store::missing_lanes`].
     missing: Mutex<BTreeMap<LaneId, bool>>,
+    /// See [`Store::has_lane_confirmed_off`]. Each lane has the epoch in which that was decided.
+    confirmed_off: Mutex<BTreeMap<LaneId, ledger::Epoch>>,
     /// Lanes whose disks were lost.
     lost_lanes: Mutex<Vec<LostLane>>,
     observations: Mutex<Observations>,
@@ -229,6 +231,9 @@ impl Store {
         first_lane: usize,
     ) -> Arc<Store> {
         let fabric = Fabric::new(rng.fork("network"), scenario.network.delay_ms);
+        if let Some(wifi) = scenario.network.wifi {
+            fabric.use_wifi(wifi);
+        }
         let announcements = Announcements::new(fabric.clone(), rng.fork("discovery"));
         let mut id = [0; 16];
         SimRandom::new(rng.fork("store id")).fill(&mut id);
@@ -246,6 +251,7 @@ impl Store {
             slots: Mutex::default(),
             identities: Mutex::default(),
             missing: Mutex::default(),
+            confirmed_off: Mutex::default(),
             lost_lanes: Mutex::default(),
             observations: Mutex::default(),
             history: Mutex::default(),

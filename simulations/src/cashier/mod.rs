@@ -13,6 +13,7 @@ mod mornings;
 mod outages;
 mod payment;
 mod recorded;
+mod remedies;
 mod requests;
 mod reservations;
 mod returns;

@@ -53,6 +53,9 @@ impl SimCashier {
         if let Err(refusal) = &response {
             self.check_refusal_after_night(command, refusal);
         }
+        if request.is_some() {
+            response = Box::pin(self.follow_remedy(command, response)).await;
+        }
         if let Err(refusal @ Refusal::RiskNeeded { .. }) = &response {
             self.check_outage_is_real(command, refusal);
             self.store.record_approval(&self.slot, kind, refusal);

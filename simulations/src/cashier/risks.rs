@@ -44,9 +44,14 @@ impl SimCashier {
                 }
                 // The limit of P3: an unseen copy of a voter grants what its twin may grant too. The `reported`
                 // check still requires an exception for every overspend.
-                if self.store.is_in_split_epoch(&self.slot) {
+                let timeline = &self.store.timeline;
+                if timeline.excuse_if(
+                    Excuse::UnseenClone,
+                    self.store.is_in_split_epoch(&self.slot),
+                ) || timeline
+                    .excuse_if(Excuse::ConfirmedOff, self.store.has_lane_confirmed_off())
+                {
                     self.store.accounts.assume_risk(*cart, reservations);
-                    self.store.timeline.excuse(Excuse::UnseenClone);
                     reservations.iter().for_each(|it| self.excuse(it));
                 }
                 // A voided line or canceled tender is no longer at risk.

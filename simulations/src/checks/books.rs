@@ -49,7 +49,7 @@ pub fn check_books(store: &Store) -> anyhow::Result<()> {
     let excuse = if store.has_lost_entries() {
         Some(Excuse::LostDisk)
     } else if store.accounts.with_charges(|it| it.has_reports()) {
-        Some(Excuse::NotModeled)
+        Some(Excuse::OpenCardException)
     } else {
         None
     };

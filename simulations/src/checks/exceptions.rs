@@ -151,7 +151,7 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
     let had_fault = |kind: &str| faults.iter().any(|fault| fault.kind == kind);
     match exception.kind {
         kind if store.work.was_provoked(kind) => {
-            store.timeline.excuse(Excuse::NotModeled);
+            store.timeline.excuse(Excuse::ProvokedException);
             true
         }
         // Unless a cashier deferred a card request, only a salvaged entry can raise this exception.

@@ -31,8 +31,20 @@ pub enum Excuse {
     UnorderedCount,
     /// A lane sells before customers or prices have reached it.
     LaneBehind,
-    /// The simulator cannot work out the right answer, or changes a shipped interval.
-    NotModeled,
+    /// A manager has lifted the daily limit, although a lane that is off may have spent anything.
+    ConfirmedOff,
+    /// An errand or a fault can provoke this kind of exception, so its details are not judged.
+    ProvokedException,
+    /// Card clearing is not compared while an exception about a card is open.
+    OpenCardException,
+    /// The checks cannot reconstruct the prices of a price book's version.
+    UnknownPrices,
+    /// The scrubber runs faster than it does in production.
+    FastScrubber,
+    /// An older copy of a disk is restored only when that loses nothing.
+    SafeOlderCopy,
+    /// While a lane has a twin, the checks cannot tell whether the store needed a provisional epoch.
+    EpochWithTwin,
 }
 
 impl Excuse {
@@ -43,8 +55,14 @@ impl Excuse {
             | Excuse::LostDisk
             | Excuse::TwoEpochs
             | Excuse::UnorderedCount
-            | Excuse::LaneBehind => "limit",
-            Excuse::NotModeled => "simulator gap",
+            | Excuse::LaneBehind
+            | Excuse::ConfirmedOff => "limit",
+            Excuse::ProvokedException
+            | Excuse::OpenCardException
+            | Excuse::UnknownPrices
+            | Excuse::FastScrubber
+            | Excuse::SafeOlderCopy
+            | Excuse::EpochWithTwin => "simulator gap",
         }
     }
 }

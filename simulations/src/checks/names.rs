@@ -135,6 +135,9 @@ checks! {
     MakesProgress "liveness"
         "while no needed lane is missing, changes commit, uploads continue, and a leader that \
          cannot write steps down";
+    PaysOrNamesRemedy "P10"
+        "once the lanes that are on can talk, a good card or refund pays, or the screen names a \
+         remedy that works";
     Devices "P1"
         "no document prints twice unless marked as a reprint";
     ReservationsBalance "P3"

@@ -247,6 +247,8 @@ impl Inner {
             let change = figures.change_since(evening, is_idle);
             if change.is_some() && (is_forced || is_reordered) {
                 store.timeline.excuse(Excuse::TwoEpochs);
+            } else if change.is_some() && store.has_lane_confirmed_off() {
+                store.timeline.excuse(Excuse::ConfirmedOff);
             } else {
                 slot.judge(Check::NightChangesNothing, change);
             }

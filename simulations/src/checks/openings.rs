@@ -12,7 +12,7 @@ use ledger::Epoch;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use super::Check;
+use super::{Check, Excuse};
 use crate::store::{LaneSlot, Store};
 
 /// How long the lanes may take to start an epoch, or to learn that the last missing lane has returned.
@@ -108,20 +108,20 @@ impl Openings {
         if are_present && store.fabric.cuts_within(Duration::ZERO).is_empty() {
             inner.complete_at = Some(Instant::now());
         }
-        let is_repair =
-            is_within(inner.complete_at, PRESENCE_TIME) || slots.iter().any(|slot| slot.has_twin());
+        let has_twin = slots.iter().any(|slot| slot.has_twin());
 
-        let is_allowed = is_repair
+        let is_allowed = is_within(inner.complete_at, PRESENCE_TIME)
             || is_within(inner.opening_at, TRANSITION_TIME)
             || !store.missing_lanes().is_empty();
         for (slot, epoch) in unjudged {
-            let objection = if !is_allowed {
-                Some("no lane was opening")
-            } else if store.could_always_hand_over() {
-                Some("head office should have had the vote")
-            } else {
-                None
-            };
+            let objection =
+                if !is_allowed && !store.timeline.excuse_if(Excuse::EpochWithTwin, has_twin) {
+                    Some("no lane was opening")
+                } else if store.could_always_hand_over() {
+                    Some("head office should have had the vote")
+                } else {
+                    None
+                };
             let wrong = objection
                 .map(|reason| format!("epoch {epoch} continues without a lane, although {reason}"));
             slot.judge(Check::Recovers, wrong);

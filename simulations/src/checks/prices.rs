@@ -154,8 +154,10 @@ impl PriceWrites {
         view: &StoreView<'_>,
     ) -> Result<(), TableError> {
         let Some(prices) = self.prices_at(receipt.book, view)? else {
+            timeline.excuse(Excuse::UnknownPrices);
             return Ok(());
         };
+        timeline.record_judged(Check::PinnedPrice, 1);
 
         // Skip returns, which use the original sale price, and account payments, which have no list price.
         let sold = receipt
@@ -213,8 +215,7 @@ pub fn check_prices(
     let history = store.history();
     let timeline = &store.timeline;
     let lanes = store.running_lanes();
-    timeline.record_judged(Check::EditsMerge, history.price_reads.len() + lanes.len());
-    timeline.record_judged(Check::PinnedPrice, receipts.len());
+    timeline.record_judged(Check::EditsMerge, lanes.len());
 
     let newest = book_version(writes.0.keys());
     for (slot, process) in &lanes {
@@ -247,8 +248,13 @@ pub fn check_prices(
     };
     Ok(process.lane.store.view_committed(|view| {
         for read in &history.price_reads {
-            let expected = writes.prices_at(read.version, view)?;
-            if let Some(expected) = expected.filter(|expected| *expected != read.prices) {
+            let Some(expected) = writes.prices_at(read.version, view)? else {
+                timeline.excuse(Excuse::UnknownPrices);
+                continue;
+            };
+
+            timeline.record_judged(Check::EditsMerge, 1);
+            if expected != read.prices {
                 let message = format!("a manager saw {read:?}, but the journals give {expected:?}");
                 timeline.record_violation(Check::EditsMerge, "managers", message);
             }

@@ -48,7 +48,7 @@ impl FaultDriver {
 
     pub(super) async fn inject_bad_sector(&mut self) {
         // See `Scenario::scrub_interval`.
-        self.store.timeline.excuse(Excuse::NotModeled);
+        self.store.timeline.excuse(Excuse::FastScrubber);
 
         let Some((slot, fault_id)) = self.start_at_target() else {
             return;

@@ -34,7 +34,7 @@ impl FaultDriver {
         drop(process);
 
         sleep_until(end).await;
-        store.timeline.excuse(Excuse::NotModeled);
+        store.timeline.excuse(Excuse::SafeOlderCopy);
         let _alone = store.fault_lock.write().await;
         let closed = ClosedLane::close(store.clone(), slot.clone()).await;
         let is_safe = |process| self.is_safe_elsewhere(&process);

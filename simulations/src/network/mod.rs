@@ -25,6 +25,7 @@ use tokio::time::{Instant, sleep};
 pub use endpoint::{SimEndpoint, SimNet};
 
 use crate::random::SimRng;
+use crate::scenario::WifiSpec;
 use stream::Stream;
 
 /// How long a side takes to notice that a stream is cut, in milliseconds.
@@ -40,6 +41,9 @@ const LOSSES_MAX: u32 = 5;
 
 /// The maximum number of times that the range of a jittery delay is doubled.
 const DOUBLINGS_MAX: u32 = 6;
+/// The time between two stalls of a lane on Wi-Fi, and their length, in milliseconds.
+const SPIKE_GAP_MS: (u64, u64) = (5_000, 12_000);
+const SPIKE_LENGTH_MS: (u64, u64) = (1_000, 2_000);
 
 /// Describes how a link between two lanes is degraded in one direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -101,6 +105,9 @@ struct Inner {
     restored_at: Option<Instant>,
     /// The time until which each throttled direction is busy sending.
     busy_until: BTreeMap<Direction, Instant>,
+    wifi: Option<WifiSpec>,
+    /// The current or next stall of each location on Wi-Fi, and the latency that it adds.
+    spikes: BTreeMap<PeerId, (std::ops::Range<Instant>, Duration)>,
 }
 
 struct Cut {
@@ -156,6 +163,13 @@ impl Fabric {
             inner: Mutex::new(inner),
             changes: watch::Sender::default(),
         })
+    }
+
+    /// Makes every link as slow and lossy as `wifi`, for good.
+    pub fn use_wifi(&self, wifi: WifiSpec) {
+        let mut inner = self.lock();
+        inner.delay_ms = wifi.delay_ms;
+        inner.wifi = Some(wifi);
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
@@ -280,7 +294,14 @@ impl Fabric {
     /// Returns whether any link was degraded at any time in the past `window`.
     pub fn was_degraded_within(&self, window: Duration) -> bool {
         let inner = self.lock();
-        !inner.qualities.is_empty() || inner.restored_at.is_some_and(|at| at.elapsed() < window)
+        inner.wifi.is_some()
+            || !inner.qualities.is_empty()
+            || inner.restored_at.is_some_and(|at| at.elapsed() < window)
+    }
+
+    /// Returns whether a fault degrades any link. Wi-Fi is not a fault.
+    pub fn has_degraded_link(&self) -> bool {
+        !self.lock().qualities.is_empty()
     }
 
     /// Returns whether a direction currently delivers frames.
@@ -381,15 +402,21 @@ impl Inner {
 
     /// Returns when a frame of `bytes` bytes that is sent now arrives, or `None` if it breaks its stream.
     fn delivery(&mut self, from: &PeerId, to: &PeerId, bytes: usize) -> Option<Instant> {
-        if self.qualities.is_empty() {
+        if self.qualities.is_empty() && self.wifi.is_none() {
             return Some(Instant::now() + self.delay());
         }
+
         let direction = (from.clone(), to.clone());
-        let Some(qualities) = self.qualities.get(&direction) else {
-            return Some(Instant::now() + self.delay());
+        let usual = LinkQuality {
+            lost_permille: self.wifi.map_or(0, |wifi| wifi.lost_permille),
+            ..LinkQuality::default()
         };
-        let all = qualities.values().copied();
-        let quality = all.fold(LinkQuality::default(), LinkQuality::combine);
+        let faults = self
+            .qualities
+            .get(&direction)
+            .into_iter()
+            .flat_map(BTreeMap::values);
+        let quality = faults.copied().fold(usual, LinkQuality::combine);
         if quality.breaks_permille > 0 && self.rng.chance_permille(quality.breaks_permille) {
             return None;
         }
@@ -413,7 +440,27 @@ impl Inner {
         } else {
             self.rng.millis(range)
         };
-        Some(sent_at + Duration::from_millis(late_ms) + delay)
+        Some(sent_at + Duration::from_millis(late_ms) + delay + self.spike(from))
+    }
+
+    /// Returns the latency that a stall adds to a frame that is sent now.
+    fn spike(&mut self, from: &PeerId) -> Duration {
+        let Some(spike_ms) = self.wifi.and_then(|wifi| wifi.spike_ms) else {
+            return Duration::ZERO;
+        };
+
+        let now = Instant::now();
+        match self.spikes.get(from) {
+            Some((span, latency)) if span.contains(&now) => return *latency,
+            Some((span, _)) if now < span.start => {}
+            _ => {
+                let start = now + self.rng.millis(SPIKE_GAP_MS);
+                let span = start..start + self.rng.millis(SPIKE_LENGTH_MS);
+                let latency = self.rng.millis(spike_ms);
+                self.spikes.insert(from.clone(), (span, latency));
+            }
+        }
+        Duration::ZERO
     }
 
     fn is_up(&self, from: &PeerId, to: &PeerId) -> bool {

@@ -19,6 +19,9 @@ pub struct HoursSpec {
     pub interval: SpanRange,
     /// The chance that a lane opens in the morning. One lane always does.
     pub open_permille: u64,
+    /// If this is not 0, the last lane is a spare that opens only once in so many days, and then is the first to open
+    /// and the last to close. Half of the time, it is the only one.
+    pub spare_every: u32,
     /// The fraction of mornings on which the lane that closed last is certain to stay off.
     pub last_lane_stays_off_permille: u64,
     /// The chance that a lane closes together with the previous one.
@@ -39,6 +42,7 @@ impl Default for HoursSpec {
             days: 2,
             interval: SpanRange(0, 4_000),
             open_permille: 600,
+            spare_every: 0,
             last_lane_stays_off_permille: 400,
             together_permille: 300,
             midday_changes_permille: 300,

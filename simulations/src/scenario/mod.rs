@@ -121,6 +121,10 @@ const FILES: &[(&str, &str)] = scenarios![
     "machine-sleep",
     "long-sleep",
     "voter-disk-full",
+    "voter-disk-stays-full",
+    "saturday-register",
+    "wifi",
+    "slow-wifi",
     "cards-spare",
     "cards-clone",
     "hq-restarts",
@@ -230,6 +234,7 @@ pub struct Scenario {
     /// Overrides the number of log entries after which a lane takes a snapshot. After a snapshot, the log
     /// keeps half this number of entries.
     pub snapshot_after: Option<u64>,
+    #[serde(default)]
     pub expect: ScenarioExpectations,
     pub hours: Option<HoursSpec>,
     #[serde(skip_serializing)]
@@ -264,6 +269,7 @@ pub struct Scenario {
 #[serde(deny_unknown_fields)]
 pub struct ScenarioExpectations {
     /// How long the store may take to settle after the last fault.
+    #[serde(default = "settles_within")]
     pub settles_within: Span,
     /// The longest that a cashier's command may take. A tender, refund or takeover gets at least 3 s.
     #[serde(default = "latency_max")]
@@ -296,6 +302,16 @@ pub struct ScenarioExpectations {
     pub sells_out: bool,
 }
 
+impl Default for ScenarioExpectations {
+    fn default() -> ScenarioExpectations {
+        toml::from_str("").expect("every expectation has a default")
+    }
+}
+
+fn settles_within() -> Span {
+    Span(60_000)
+}
+
 fn latency_max() -> Span {
     Span(100)
 }
@@ -305,11 +321,28 @@ fn latency_max() -> Span {
 pub struct NetworkSpec {
     /// The one-way latency between lanes, in milliseconds.
     pub delay_ms: Range,
+    /// Replaces the wired network.
+    pub wifi: Option<WifiSpec>,
+}
+
+/// A network on which every link is slow and lossy.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct WifiSpec {
+    /// The one-way latency, in milliseconds.
+    pub delay_ms: Range,
+    /// The fraction of frames that must be retransmitted.
+    pub lost_permille: u64,
+    /// The extra latency of a lane's frames during a stall, which it has for 1 to 2 seconds about every 10.
+    pub spike_ms: Option<Range>,
 }
 
 impl Default for NetworkSpec {
     fn default() -> NetworkSpec {
-        NetworkSpec { delay_ms: (1, 4) }
+        NetworkSpec {
+            delay_ms: (1, 4),
+            wifi: None,
+        }
     }
 }
 

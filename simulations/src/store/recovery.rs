@@ -1,6 +1,6 @@
 //! Continues a store without absent lanes.
 
-use ledger::LaneId;
+use ledger::{Epoch, ExceptionKind, LaneId};
 
 use super::{SimProcess, Store};
 use crate::fixtures;
@@ -28,6 +28,60 @@ impl Store {
             }
         }
         true
+    }
+
+    /// Simulates a manager lifting the limit that missing lanes cause, in the way that the status bar describes.
+    /// Returns whether the lane agreed to.
+    pub async fn lift_limit(&self, process: &SimProcess) -> bool {
+        let missing = process
+            .lane
+            .store
+            .view_committed(|view| view.missing_lanes());
+        let epoch = Epoch::of(process.view().status.applied_index);
+        let lanes = missing.into_iter().flatten().map(|lane| (lane, epoch));
+        self.confirmed_off.lock().extend(lanes);
+
+        let request = async |lane: lane::Lane| {
+            let manager = fixtures::MANAGER_ID;
+            let status = lane.store.view().borrow().status.clone();
+            if status.can_continue() {
+                lane.decisions
+                    .continue_without_absent_lanes(manager)
+                    .await?;
+            }
+
+            let exceptions = lane.store.view_committed(|view| view.exception_list())?;
+            for open in exceptions
+                .iter()
+                .filter(|it| it.kind == ExceptionKind::LaneMissing && it.settled.is_none())
+            {
+                lane.decisions
+                    .settle_exception(manager.to_owned(), open.number, "it is off", false)
+                    .await?;
+            }
+            Ok::<_, api::LaneProblem>(())
+        };
+        matches!(process.run_in_process(request).await, Some(Ok(())))
+    }
+
+    /// Returns whether a manager has confirmed that a lane is off, and the store has yet to hear what it had spent.
+    /// The manager then answers for every grant.
+    pub fn has_lane_confirmed_off(&self) -> bool {
+        let mut lanes = self.confirmed_off.lock();
+        if lanes.is_empty() {
+            return false;
+        }
+
+        for (_, process) in self.running_lanes() {
+            let status = &process.view().status;
+            let is_back = status.mode == api::Mode::Connected && status.unreplicated_entries == 0;
+            lanes.retain(|lane, epoch| {
+                !(*lane == process.lane_id()
+                    && is_back
+                    && Epoch::of(status.applied_index) >= *epoch)
+            });
+        }
+        !lanes.is_empty()
     }
 
     /// Lets every lane but an epoch's founder count as missing. The founder may learn of a lane during its replay.
