@@ -50,6 +50,7 @@ mod own_store;
 mod peripherals;
 #[cfg(test)]
 mod processes;
+pub mod protocol;
 mod random;
 mod redemptions;
 pub mod reduced;

@@ -2,6 +2,7 @@
 
 mod explore;
 mod mutant_runner;
+mod protocol_runner;
 mod replay_runner;
 
 use std::fs;
@@ -85,6 +86,8 @@ enum Command {
     /// Inject bugs one at a time, and fail unless the checks catch all of them. Requires a build with
     /// `--features failpoints`.
     Mutants(mutant_runner::MutantsArgs),
+    /// Run the state machine of the store's vote through many days, without sales or disks.
+    Protocol(protocol_runner::ProtocolArgs),
     /// Run scenarios with many seeds.
     Sweep {
         #[arg(long, default_value = "all")]
@@ -190,6 +193,7 @@ fn run_command(command: Command, json: bool) -> Result<bool> {
             runs,
         } => shrink(variation.load(&scenario)?, seed, &out, runs, json),
         Command::Mutants(args) => args.run(json),
+        Command::Protocol(args) => args.run(json),
         Command::Sweep {
             scenario,
             seeds,
@@ -305,7 +309,7 @@ fn run(scenario: &Scenario, seed: u64, verbose: bool, json: bool) -> Result<bool
 
     let sum = Cents(report.overpaid_minor);
     let accepted = scenario.expect.overpaid_max;
-    println!("overpaid {sum}; the scenario allows {accepted}");
+    println!("overpaid without a recorded risk: {sum}; the scenario allows {accepted}");
     for overpaid in &report.overpaid {
         println!("  {overpaid}");
     }
