@@ -46,6 +46,22 @@ impl FakeLaneState {
                 self.waiting_for = vec![2];
                 self.change("@offline");
             }
+            // The store has opened without lane 3.
+            "@capped" => {
+                let names = "Lane 3".to_owned();
+                self.warnings =
+                    vec![i18n::membership::Unheard { names }.localize(settings.language)];
+                self.down_lanes = vec![3];
+                self.unheard_lane = Some(3);
+            }
+            // Lane 2 is on, but commits nothing.
+            "@stalled" => {
+                let names = "Lane 2".to_owned();
+                self.warnings =
+                    vec![i18n::membership::NotResponding { names }.localize(settings.language)];
+                self.waiting_for = vec![2];
+                self.change("@cut");
+            }
             "@failed-register" => self.fail_lane_2(),
             "@missing-register" => self.day.second_lane = Some(model::LaneDayStatus::Missing),
             "@many-registers" => self.lane_count = 22,

@@ -340,6 +340,8 @@ pub struct FakeLaneState {
     pub warnings: Vec<String>,
     /// The lanes that the store is waiting for.
     pub waiting_for: Vec<u32>,
+    /// The lane that the store opened without.
+    pub unheard_lane: Option<u32>,
     pub exceptions: u64,
     /// Whether the store has yet to be set up.
     is_new: bool,
@@ -486,6 +488,7 @@ impl FakeLaneState {
         }
         self.trouble = None;
         self.waiting_for.clear();
+        self.unheard_lane = None;
         self.warnings.clear();
         Ok(QueryReply::ContinueWithoutLanes(Vec::new()))
     }
@@ -756,14 +759,15 @@ impl FakeLaneState {
         };
 
         let lanes = (1..=self.lane_count).map(|number| PeerStatus {
-            switched_off: number == 3 && !self.waiting_for.is_empty(),
+            switched_off: (number == 3 && !self.waiting_for.is_empty())
+                || self.unheard_lane == Some(number),
             lane: LaneId([u8::try_from(number).unwrap_or(0); 16]),
             number,
             name: format!("Lane {number}"),
             sponsor: None,
             this_lane: number == 1,
             reachable: !is_unreachable(number),
-            unheard: false,
+            unheard: self.unheard_lane == Some(number),
             leader: number == 2 && !is_unreachable(2),
             voter: true,
         });

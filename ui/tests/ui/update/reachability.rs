@@ -63,6 +63,7 @@ const SCRIPTS: &[&str] = &[
     "@nobody !ForgotPin [key=W3RF] [pin=7391] [pin-again=7391] [recover]",
     "@manager !Enroll [code=hq1-code] [connect]",
     "@waiting !ContinueWithoutLanes 401 <Enter> 4444 <Enter>",
+    "@capped !ContinueWithoutLanes 401 <Enter> 4444 <Enter>",
     "@setup [restore-store] [key=4F7K] [restore]",
     "@later <F9>",
 ];
