@@ -306,3 +306,43 @@ async fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller
         1000
     );
 }
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_debt_is_paid_once_after_two_stores_merge_in_opposite_directions() {
+    let (mut store, other) = start_chain().await;
+    let items = "item_id,description,department,price,tax\nkettle,Kettle,Household,20.00,none\n";
+    publish(&store, "items.csv", items);
+    let customers = "customer_id,name,on_account\n901,Grace,yes\n902,Grace H,yes\n";
+    publish(&store, "customers.csv", customers);
+
+    let branch = &other.lanes[0];
+    for (lane, number) in [(&store.lanes[0], 901), (branch, 902)] {
+        lane.sign_in_as(Role::Manager).await;
+        lane.wait_for_json("/v1/customers/902", Value::is_object)
+            .await;
+        execute_with_retry(lane, "scan kettle").await;
+        lane.complete_sale(&format!("customer {number} / with account"))
+            .await;
+        lane.wait_uploaded().await;
+    }
+
+    store.hq_process().kill();
+    store.lanes[0]
+        .run_commands("merge 901 into 902 twice")
+        .await;
+    branch.run_commands("merge 902 into 901 twice").await;
+    store.start_hq().await;
+
+    let home = &store.lanes[0];
+    let owes =
+        |minor: i64| move |it: &Value| it["customer"] == "901" && it["owed"]["minor"] == minor;
+    for lane in [home, branch] {
+        lane.wait_for_json("/v1/customers/902", owes(4000)).await;
+    }
+    let paid = home
+        .complete_sale("open / customer 902 / pay account / cash")
+        .await;
+    assert_eq!(paid.totals.total.minor(), 4000);
+    branch.wait_for_json("/v1/customers/902", owes(0)).await;
+}

@@ -33,7 +33,7 @@ pub use cluster::order::{AppliedOrder, ReplayOrder};
 pub use cluster::restoration::Restoration;
 pub use cluster::witness::{Promises, WitnessRecord, WitnessRequest};
 pub use customers::directory::{
-    CUSTOMER_RECORD_BYTES_MAX, CustomerCursor, CustomerRecord, short_digest,
+    CUSTOMER_RECORD_BYTES_MAX, CustomerCursor, CustomerRecord, short_digest, survivor,
 };
 pub use customers::purchases::ReceiptPosition;
 pub use exceptions::{Settlement, Subject};

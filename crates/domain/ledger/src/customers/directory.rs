@@ -6,6 +6,7 @@
 //!
 //! - For each field, the last write wins.
 //! - An erasure removes all fields and wins over every write, even a later one. The number is never reused.
+//! - Stores may merge the same customers in different directions. They all settle on the same [`survivor`].
 //! - Stores may have used one number for different people before they met. Such records stay separate.
 //!
 //! A lane serves its directory as [`Table::Customer`] of the tentative state. The committed state has no such
@@ -27,6 +28,8 @@ const NUMBER_BYTES_MAX: usize = 256;
 /// The maximum number of customers that one number is recorded as merged into. More than one is possible only
 /// if the merges were concurrent.
 const MERGES_MAX: usize = 8;
+/// The maximum number of customers that are visited when following merges.
+const VISITED_MAX: usize = 64;
 /// How far in the future a write may be dated. Any wrong clock passes, but a later write can always win.
 const CLOCK_ERROR_MS_MAX: u64 = 1000 * 365 * 24 * 3_600_000;
 /// The fields that a merge copies if the surviving customer has no value for them. Fields that affect prices
@@ -67,6 +70,9 @@ pub struct CustomerRecord {
     /// The customers that this number is an alias of.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     merged_into: BTreeSet<CustomerId>,
+    /// The customers that this number was merged into while they were merged into it. It is not their alias.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    outlived: BTreeSet<CustomerId>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_erased: bool,
     /// Whether the rest of the chain uses this number for someone else. The record then stays in this store.
@@ -82,6 +88,42 @@ pub fn short_digest(bytes: &[u8]) -> u64 {
     u64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
 }
 
+/// Follows the directory's merges from `id`, and returns the number that survives them.
+///
+/// Concurrent merges can lead to several customers, or back to where they began. The lowest number from which no
+/// merge leads further then survives, so every store and head office choose the same one.
+pub fn survivor<E>(
+    id: &CustomerId,
+    mut load: impl FnMut(&CustomerId) -> Result<Option<CustomerRecord>, E>,
+) -> Result<CustomerId, E> {
+    let mut merges = BTreeMap::new();
+    let mut pending = vec![id.clone()];
+    while let Some(number) = pending.pop() {
+        if !merges.contains_key(&number) && merges.len() < VISITED_MAX {
+            let into = load(&number)?.map_or_else(BTreeSet::new, |record| record.merged_into);
+            pending.extend(into.iter().cloned());
+            merges.insert(number, into);
+        }
+    }
+
+    let reach = |from: &CustomerId| {
+        let mut reached = BTreeSet::new();
+        let mut pending = Vec::from_iter(merges.get_key_value(from));
+        while let Some((number, into)) = pending.pop() {
+            if reached.insert(number) {
+                pending.extend(into.iter().filter_map(|it| merges.get_key_value(it)));
+            }
+        }
+        reached
+    };
+    let is_final = |number: &&CustomerId| reach(number).iter().all(|it| reach(it).contains(number));
+    Ok(merges
+        .keys()
+        .find(is_final)
+        .expect("merges end somewhere")
+        .clone())
+}
+
 impl CustomerRecord {
     /// Creates a record without any fields.
     pub fn new(id: CustomerId, origin: Option<StoreId>) -> CustomerRecord {
@@ -90,6 +132,7 @@ impl CustomerRecord {
             origin,
             fields: BTreeMap::new(),
             merged_into: BTreeSet::new(),
+            outlived: BTreeSet::new(),
             is_erased: false,
             is_number_taken: false,
             chain: None,
@@ -118,8 +161,13 @@ impl CustomerRecord {
 
         are_fields_valid
             && (!self.is_erased || self.fields.is_empty())
-            && self.merged_into.len() <= MERGES_MAX
-            && self.merged_into.iter().chain([&self.id]).all(is_number)
+            && self.merged_into.len().max(self.outlived.len()) <= MERGES_MAX
+            && self.merged_into.is_disjoint(&self.outlived)
+            && self
+                .merged_into
+                .union(&self.outlived)
+                .chain([&self.id])
+                .all(is_number)
             && self.to_bytes().len() <= CUSTOMER_RECORD_BYTES_MAX
     }
 
@@ -169,9 +217,27 @@ impl CustomerRecord {
 
     /// Records that this number is an alias of `into`.
     pub fn make_alias(&mut self, into: CustomerId) {
-        self.merged_into.insert(into);
-        while self.merged_into.len() > MERGES_MAX {
-            self.merged_into.pop_last();
+        self.add_merges([into], []);
+    }
+
+    /// Records that this number is the [`survivor`] of the merges that lead back to it.
+    pub fn outlive_merges(&mut self) {
+        self.add_merges([], self.merged_into.clone());
+    }
+
+    fn add_merges(
+        &mut self,
+        into: impl IntoIterator<Item = CustomerId>,
+        outlived: impl IntoIterator<Item = CustomerId>,
+    ) {
+        self.outlived.extend(outlived);
+        self.merged_into.extend(into);
+        self.merged_into.retain(|id| !self.outlived.contains(id));
+
+        for numbers in [&mut self.merged_into, &mut self.outlived] {
+            while numbers.len() > MERGES_MAX {
+                numbers.pop_last();
+            }
         }
     }
 
@@ -194,9 +260,7 @@ impl CustomerRecord {
             }
         }
 
-        for into in other.merged_into {
-            self.make_alias(into);
-        }
+        self.add_merges(other.merged_into, other.outlived);
         self.is_number_taken |= other.is_number_taken;
 
         // Head office decides the origin.
@@ -226,7 +290,8 @@ impl CustomerRecord {
 
     /// Returns a digest of the parts that are the same in all stores.
     fn content_digest(&self) -> u64 {
-        short_digest(&encode(&(&self.fields, &self.merged_into, self.is_erased)))
+        let merges = (&self.merged_into, &self.outlived);
+        short_digest(&encode(&(&self.fields, merges, self.is_erased)))
     }
 
     /// Returns the generation of head office that has all of this record, or 0 if it has yet to be sent.
@@ -264,6 +329,19 @@ impl StoreView<'_> {
     /// Returns the directory's record for exactly this number.
     pub fn customer_record(&self, id: &CustomerId) -> Result<Option<CustomerRecord>> {
         self.row(Table::Customer, &id.0)
+    }
+
+    /// Returns the [`survivor`] of a number according to the directory. The journals may not agree yet.
+    fn directory_survivor(&self, id: &CustomerId) -> Result<CustomerId> {
+        survivor(id, |number| self.customer_record(number))
+    }
+
+    /// If the merges from `id` end in a cycle, returns the record of its survivor, which is no longer an alias.
+    pub fn survivor_of_cycle(&self, id: &CustomerId) -> Result<Option<CustomerRecord>> {
+        let record = self.customer_record(&self.directory_survivor(id)?)?;
+        let mut record = record.filter(|it| !it.merged_into.is_empty());
+        record.iter_mut().for_each(CustomerRecord::outlive_merges);
+        Ok(record)
     }
 
     /// Looks up a customer by number, following merges. The tier includes upgrades by spend.
@@ -409,6 +487,32 @@ impl StoreView<'_> {
         Ok(Ok(records.into_values().collect()))
     }
 
+    /// Returns the merges, from the first number into the second, that make the journals agree with a record.
+    /// Balances move between stores by number, so every store must keep the same one.
+    pub fn merges_behind_directory(
+        &self,
+        record: &CustomerRecord,
+    ) -> Result<BTreeSet<(CustomerId, CustomerId)>> {
+        let survivor = self.directory_survivor(&record.id)?;
+        let Some(kept) = self.attributed_customer(&survivor)? else {
+            return Ok(BTreeSet::new());
+        };
+
+        let mut merges = BTreeSet::new();
+        for number in record.merged_into.iter().chain([&record.id]) {
+            let Some(from) = self.attributed_customer(number)? else {
+                continue;
+            };
+
+            // The journals may have a later merge, which has yet to reach the directory.
+            let is_ahead = from == kept && self.directory_survivor(&kept)? != survivor;
+            if from != survivor && !is_ahead {
+                merges.insert((from, survivor.clone()));
+            }
+        }
+        Ok(merges)
+    }
+
     /// Returns the record that makes the directory agree with a merge or an erasure in the journals, if it
     /// does not yet. This happens if the lane that made the change was lost before it passed on its records.
     pub fn record_behind_journals(
@@ -425,7 +529,9 @@ impl StoreView<'_> {
         match current {
             _ if record.is_erased => return Ok(None),
             None => record.erase(),
-            Some(into) if record.merged_into.is_empty() => record.make_alias(into),
+            Some(into) if self.directory_survivor(id)? != self.directory_survivor(&into)? => {
+                record.make_alias(into)
+            }
             Some(_) => return Ok(None),
         }
         Ok(Some(record))

@@ -1,7 +1,8 @@
 //! The store's rules for customer numbers. The customers' fields are in the directory (see `directory`).
 //!
-//! - Merging one customer into another permanently makes the first number an alias of the second. The first
-//!   customer's purchases, redemptions and balances move to the second.
+//! - Merging one customer into another makes the first number an alias of the second. The first
+//!   customer's purchases, redemptions and balances move to the second. Merging a customer into one of their own
+//!   aliases changes which number survives.
 //! - Erasing a customer deletes their purchases and redemptions, and retires the number. A debt that the erasure
 //!   did not know about is written off, and raises an exception.
 //! - An exception is raised if two lanes created the same number, changed a field without seeing each other's
@@ -98,6 +99,11 @@ impl Rules<'_> {
         into: &CustomerId,
         entry: &Entry,
     ) -> Result<Conflict> {
+        if from != into && self.view().attributed_customer(into)?.as_ref() == Some(from) {
+            let notes = self.view().notes(from)?;
+            self.put_row(Table::CustomerMetadata, &into.0, &notes)?;
+        }
+
         let from = self.view().resolve_merged(from)?;
         let into = self.view().resolve_merged(into)?;
         if from == into {

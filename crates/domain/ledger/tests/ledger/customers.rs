@@ -164,14 +164,15 @@ fn creating_two_customers_with_one_number_raises_an_exception() {
 }
 
 #[test]
-fn a_merged_number_is_a_permanent_alias() {
+fn merged_numbers_stay_one_customer() {
+    // The second merge changes which number survives.
     check(
         &[
             "a 5: new 800 name=G",
             "a 10: 800 is 700",
             "a 40: 700 is 800",
         ],
-        &[("700", "700"), ("800", "700")],
+        &[("700", "800"), ("800", "800")],
         0,
     );
     // Both lanes merge the same pair, possibly in opposite directions.

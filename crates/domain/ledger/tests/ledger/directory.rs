@@ -1,7 +1,7 @@
 //! Tests that customer records converge in any order, and that journals hold no personal details.
 
 use catalog::CustomerField::{Email, Name, Note, Phone};
-use catalog::{Reference, Tier, TierThresholds};
+use catalog::{CustomerId, Reference, Tier, TierThresholds};
 use ledger::{CustomerCursor, CustomerRecord, Edit, StoreId, Table, Tables};
 use model::PurchaseHistory;
 use proptest::prelude::*;
@@ -49,7 +49,9 @@ fn any_copy() -> impl Strategy<Value = CustomerRecord> {
             match kind {
                 0..3 => _ = record.write(Phone, &text, at_ms),
                 3..5 => _ = record.write(Note, &text, at_ms),
-                5 | 6 => record.make_alias(text.as_str().into()),
+                5 => record.make_alias(text.as_str().into()),
+                6 if n < 3 => record.outlive_merges(),
+                6 => record.make_alias(text.as_str().into()),
                 7 => {
                     let shared = person(B, "Ada").for_store(cursor(n.into()), spent(n.into()));
                     record.merge(shared);
@@ -164,4 +166,103 @@ fn the_tier_follows_the_spend_in_all_stores() {
     );
     let changes = store.view().history_changes_after(0, 9).unwrap();
     assert_eq!(changes, [(1, "700".into())]);
+}
+
+/// A store that keeps its journals and its directory in step, as its leader does.
+struct ChainStore {
+    committed: TestStore,
+    /// The committed state and the directory.
+    store: TestStore,
+    journal: Journal,
+}
+
+impl ChainStore {
+    fn records(&self) -> Vec<CustomerRecord> {
+        self.store.view().customer_records_after(None, 99).unwrap()
+    }
+
+    fn current(&self, number: u8) -> CustomerId {
+        let id = number.to_string().as_str().into();
+        self.store.view().attributed_customer(&id).unwrap().unwrap()
+    }
+
+    fn receive(&mut self, records: impl IntoIterator<Item = CustomerRecord>) {
+        for mut record in records {
+            if let Some(old) = self.store.view().customer_record(&record.id).unwrap() {
+                record.merge(old);
+            }
+            let (key, bytes) = (record.id.0.as_bytes(), record.to_bytes());
+            self.store
+                .tables
+                .set(Table::Customer, key, Some(&bytes))
+                .unwrap();
+        }
+    }
+
+    fn journal_merge(&mut self, from: &CustomerId, into: &CustomerId) {
+        let fact = parse_fact(&format!("{from} is {into}"), 'a', 0);
+        self.committed.ingest_fact(&mut self.journal, fact);
+
+        let records = self.records();
+        self.store = self.committed.clone();
+        self.receive(records);
+    }
+
+    fn review(&mut self) {
+        for record in self.records() {
+            for (from, into) in self.store.view().merges_behind_directory(&record).unwrap() {
+                self.journal_merge(&from, &into);
+            }
+            self.receive(self.store.view().survivor_of_cycle(&record.id).unwrap());
+        }
+        for record in self.records() {
+            let view = self.store.view();
+            self.receive(view.record_behind_journals(&record.id, A.unwrap()).unwrap());
+        }
+    }
+}
+
+proptest! {
+    /// In each step, a store merges two customers, and may then hear from another store.
+    #[test]
+    fn stores_agree_on_the_survivor_of_any_merges(
+        steps in prop::collection::vec((0..3_usize, 0..5_u8, 0..5_u8, 0..9_usize), 1..8)
+    ) {
+        let mut stores = [(); 3].map(|()| {
+            let store = TestStore::with_lanes("a");
+            let mut new = ChainStore { committed: store.clone(), store, journal: Journal::for_lane('a') };
+            new.receive((0..5).map(|number| CustomerRecord::new(number.to_string().as_str().into(), None)));
+            new
+        });
+
+        for &(at, from, into, other) in &steps {
+            let (from, into) = (stores[at].current(from), stores[at].current(into));
+            if from != into {
+                stores[at].journal_merge(&from, &into);
+                let mut alias = CustomerRecord::new(from, None);
+                alias.make_alias(into);
+                stores[at].receive([alias]);
+            }
+            if let Some(records) = stores.get(other).map(ChainStore::records) {
+                stores[at].receive(records);
+                stores[at].review();
+            }
+        }
+        for _ in 0..6 {
+            let all = Vec::from_iter(stores.iter().flat_map(ChainStore::records));
+            for store in &mut stores {
+                store.receive(all.clone());
+                store.review();
+            }
+        }
+
+        for (_, from, into, _) in steps {
+            let kept = stores[0].current(from);
+            for store in &stores {
+                prop_assert_eq!([&store.current(from), &store.current(into)], [&kept; 2]);
+                let record = store.store.view().customer_record(&kept).unwrap().unwrap();
+                prop_assert!(record.merged_into().is_empty(), "lists leave out aliases");
+            }
+        }
+    }
 }

@@ -15,8 +15,6 @@ use crate::sharing::holdings::erasure_refusal;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, Result};
 
-/// The number of merges that are followed. Concurrent merges can form a cycle.
-const MERGE_DEPTH_MAX: usize = 16;
 /// The store under which head office records its own merges, which no store has journaled yet.
 const HEAD_OFFICE: ledger::StoreId = ledger::StoreId([0; 16]);
 
@@ -31,16 +29,8 @@ pub struct ChainCustomer {
 
 /// Loads a customer, following merges. Returns `None` if the number is unknown or erased.
 fn resolve(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>> {
-    let mut found = load(tx, id)?;
-    for _ in 0..MERGE_DEPTH_MAX {
-        match found
-            .as_ref()
-            .and_then(|it| it.record.merged_into().first())
-        {
-            Some(into) => found = load(tx, into)?,
-            None => break,
-        }
-    }
+    let record_of = |number: &CustomerId| load(tx, number).map(|found| found.map(|it| it.record));
+    let found = load(tx, &ledger::survivor(id, record_of)?)?;
     Ok(found.filter(|it| !it.record.is_erased()))
 }
 

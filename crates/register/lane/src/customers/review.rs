@@ -102,6 +102,14 @@ async fn review_records(
             register.append_and_flush(facts).await?;
         }
 
+        let survivors = core.tentative.view(|store| {
+            let each = page
+                .iter()
+                .map(|(_, record)| store.survivor_of_cycle(&record.id));
+            each.flatten_ok().collect()
+        })?;
+        core.customers.add(survivors).await?;
+
         *position = page.last().map_or(through, |(change, _)| *change);
         debug_assert!(*position <= through, "later changes wait for a round");
         tokio::task::yield_now().await;
@@ -129,21 +137,16 @@ fn findings(
             at,
         }]);
     }
-    let mut events = Vec::new();
-    for into in record.merged_into() {
-        if store
-            .attributed_customer(into)?
-            .is_some_and(|it| it != current)
-        {
-            events.push(CustomerEvent::CustomersMerged {
-                from: customer(),
-                into: into.clone(),
-                reason: REASON.to_owned(),
-                by: AUTHOR.into(),
-                at,
-            });
-        }
-    }
+
+    let merges = store.merges_behind_directory(record)?.into_iter();
+    let mut events = Vec::from_iter(merges.map(|(from, into)| CustomerEvent::CustomersMerged {
+        from,
+        into,
+        reason: REASON.to_owned(),
+        by: AUTHOR.into(),
+        at,
+    }));
+
     if current == record.id && record.merged_into().is_empty() {
         for concern in concerns(core, record)? {
             if !store.is_flagged(&record.id, &concern)? {
