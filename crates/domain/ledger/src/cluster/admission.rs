@@ -196,6 +196,7 @@ impl Rules<'_> {
             {
                 self.admit_sponsored(admission, &sponsor)?;
             }
+            self.record_sponsor(admission.lane, admission.sponsor)?;
         }
         Ok(())
     }
@@ -323,7 +324,7 @@ impl Rules<'_> {
             let is_about_lane = raised.lane == Some(lane) || raised.subject == Subject::of(lane);
             matches!(
                 raised.kind,
-                ExceptionKind::LaneCloned | ExceptionKind::LaneMissing
+                ExceptionKind::LaneCloned | ExceptionKind::LaneMissing | ExceptionKind::ClockWrong
             ) && is_about_lane
         })?;
 
