@@ -351,7 +351,8 @@ impl ViewBuilder {
         self.connected = self.reachable_peers();
         let custody = self.custody.borrow_and_update().clone();
         let lanes = self.peer_statuses(&raft, applied, &custody.waiting_for);
-        let is_connected = is_connected(&raft, applied) && !custody.is_stalled;
+        let is_connected =
+            is_connected(&raft, applied) && !custody.is_stalled && !custody.is_offline;
         let mode = self.mode(register, is_connected, &lanes, now);
 
         let locale = applied.settings.locale();

@@ -150,11 +150,12 @@ impl Heartbeat {
             core.time
                 .record_report(Witness::Peer(hello.lane), hello.time);
 
-            // A lane that was retired while it was off may have opened alone since, in a higher epoch.
-            let is_current = Epoch::of(hello.applied) >= core.consensus.newest_epoch()
-                || (core.consensus.lineage().is_provisional() && !core.address_book.has_left(peer));
+            // A lane that was retired while it was off may have started a higher epoch since, so only a former
+            // member must be in the newest one.
+            let is_trusted = !core.address_book.has_left(peer)
+                || Epoch::of(hello.applied) >= core.consensus.newest_epoch();
             if let Some(fault) =
-                detect_fault(&hello.verdict, is_current, |proof| self.is_foreign(proof))
+                detect_fault(&hello.verdict, is_trusted, |proof| self.is_foreign(proof))
             {
                 publish_fault(&core.fault, fault);
             }
@@ -196,17 +197,17 @@ pub async fn withdraw_on_fault(core: Core, mirror: Arc<JournalMirror>) {
     core.network.set_members(BTreeSet::new());
 }
 
-/// Interprets a peer's verdict. `is_current` says whether that peer is in the newest epoch.
+/// Interprets a peer's verdict. `is_trusted` says whether that peer can speak for the store.
 fn detect_fault(
     verdict: &MembershipVerdict,
-    is_current: bool,
+    is_trusted: bool,
     is_foreign: impl Fn(&SignedHead) -> bool,
 ) -> Option<MembershipFault> {
     match verdict {
         MembershipVerdict::Overtaken(proof) if is_foreign(proof) => {
             Some(MembershipFault::Doubted(SuccessionCause::Overtaken))
         }
-        MembershipVerdict::Left { reason } if is_current => {
+        MembershipVerdict::Left { reason } if is_trusted => {
             Some(MembershipFault::Left(reason.clone()))
         }
         _ => None,
@@ -241,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn doubt_needs_proof_and_a_departure_needs_the_newest_epoch() {
+    fn doubt_needs_proof_and_a_departure_needs_a_trusted_peer() {
         let overtaken = MembershipVerdict::Overtaken(Box::new(SignedHead {
             head: ledger::Head::default(),
             signature: ledger::LaneSignature([0; 64]),

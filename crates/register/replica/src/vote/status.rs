@@ -68,7 +68,9 @@ impl Machine {
 
         CustodyStatus {
             is_stalled: is_stalled(seen),
-            is_offline: outage >= GRACE_PERIOD && !is_expected && !elects_itself,
+            // A lane that has left may still lead an epoch of its own, but the store knows nothing of its grants.
+            is_offline: self.state == State::Left
+                || (outage >= GRACE_PERIOD && !is_expected && !elects_itself),
             is_claiming,
             is_founding: matches!(
                 self.state,
