@@ -8,9 +8,9 @@ use ledger::{
 };
 use mesh::{LaneKey, Mesh};
 use model::{Event, SaleEvent};
-use providers::{FrameStream, StreamClass};
+use providers::{FrameStream, Network, StreamClass};
 use storage::OfflineJournal;
-use wire::{Hello, LaneRequest, LaneResponse};
+use wire::{Hello, LaneContact, LaneRequest, LaneResponse};
 
 use super::non_members::{open_stream, send_request, start_peer};
 use crate::common::*;
@@ -150,4 +150,46 @@ async fn a_stolen_key_cannot_speak_for_a_lane_that_is_switched_off() {
     store.lanes[0].wait_caught_up_with(&store.lanes[1]).await;
     assert_eq!(store.receipt_count().await, 2);
     store.assert_verified();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_key_in_a_members_address_book_is_not_a_member() {
+    let mut store = start_store(2, false).await;
+    let key = LaneKey::generate(&FixedRandom(0x5b));
+    let contact = LaneContact {
+        peer: key.peer_id().0,
+        addresses: vec!["/ip4/127.0.0.1/tcp/9".to_owned()],
+    };
+
+    // Lane 2 starts with the key in its address book.
+    store.lanes[1].stop();
+    let path = store.lane_dir(2).join("contacts.json");
+    let mut contacts: Vec<LaneContact> = serde_json::from_str(&read_text(&path)).expect("contacts");
+    contacts.push(contact.clone());
+    write_file(&path, json!(contacts).to_string());
+    store.lanes[1].restart().await;
+    store.wait_connected().await;
+
+    // A modified program with its key gossips about it too.
+    store.lanes[1].stop();
+    let addresses = store.lanes[0].invite().await.addresses;
+    let stolen = store.lane_dir(2);
+    let mut thief = Thief::connect(&stolen, &secret_key(&stolen), &addresses).await;
+    let known = vec![contact];
+    thief.send(LaneRequest::Contacts { known }).await;
+    thief.mesh.shutdown().await;
+
+    for _ in ["before a restart", "after it"] {
+        store.lanes[0].wait_connected().await;
+        let addresses = store.lanes[0].invite().await.addresses;
+        let key = LaneKey::from_bytes(&key.to_bytes()).expect("a key");
+        let (stranger, peer) = start_peer(key, &addresses).await;
+        open_stream(&stranger, &peer, StreamClass::Join).await;
+
+        let opened = stranger.open(&peer, StreamClass::Replication).await;
+        assert!(opened.is_err(), "the key is treated as a member");
+        stranger.shutdown().await;
+        store.lanes[0].reopen(&[]).await;
+    }
 }

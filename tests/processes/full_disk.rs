@@ -165,6 +165,40 @@ async fn a_leader_with_a_full_disk_resumes_when_space_is_freed() {
 }
 
 #[tokio::test]
+#[ignore = "needs prlimit; run with --include-ignored"]
+async fn a_manager_continues_without_a_voter_whose_disk_stays_full() {
+    if !has_program("prlimit") {
+        return;
+    }
+
+    let mut store = start_store(2, false).await;
+    store.lanes[0].kill();
+    store.lanes[0] = Lane::start(&launcher_via(&IGNORE_XFSZ), &store.lane_dir(1), &[]).await;
+    store.wait_connected().await;
+    let [voter, other] = first_lanes(&store);
+    other.sign_in_as(Role::Manager).await;
+    other.complete_sale("sell 20160 no GC-1 / cash").await;
+    store.wait_replicated().await;
+
+    limit_files(voter, "1:");
+    other.sell(ITEM).await;
+    other
+        .wait_for_status("the lane names the voter", |status| {
+            status.mode != Mode::Connected && status.waiting_for == [1]
+        })
+        .await;
+    success(run_as_manager(other, "recover", &["--yes"]));
+    other.scan(ITEM).await;
+    let paid = other.try_commands("with gift-card GC-1").await;
+    paid.expect("the card needs no approval");
+
+    limit_files(voter, "unlimited:");
+    store.wait_connected().await;
+    other.wait_for_exceptions(0).await;
+    store.assert_complete().await;
+}
+
+#[tokio::test]
 #[ignore = "needs root; run with --include-ignored"]
 async fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
     let mut store = start_store(2, false).await;

@@ -164,7 +164,7 @@ async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
     .await;
     success(retire(&last, 2, MANAGER_PIN));
     last.wait_for_status("the limit is lifted", |status| {
-        status.lanes.len() == 2 && !has_warning(status, "working without")
+        status.lanes.len() == 2 && status.exceptions == 0 && !has_warning(status, "working without")
     })
     .await;
     store.lanes = vec![repaired, last];
@@ -202,6 +202,33 @@ async fn a_retired_lane_is_told_so_by_a_lane_that_it_has_never_met() {
     store.lanes[1]
         .wait_for_status("the lane has left", |status| status.has_left)
         .await;
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_retired_lane_that_opened_alone_stops_granting_once_it_meets_the_store() {
+    let mut store = start_with_gift_cards(false).await;
+    store.lanes[1].stop();
+    success(retire(&store.lanes[0], 2, MANAGER_PIN));
+    store.lanes[0].stop();
+
+    store.lanes[1].restart().await;
+    store.lanes[1]
+        .wait_for_warning("working without Lane 1.")
+        .await;
+    success(recover(&store.lanes[1], MANAGER_PIN));
+
+    store.lanes[0].restart().await;
+    let retired = &store.lanes[1];
+    retired
+        .wait_for_status("the lane has left", |status| status.has_left)
+        .await;
+    retired.wait_offline().await;
+    assert_matches!(
+        pay_with_card(retired, "GC-1").await,
+        Err(Refusal::RiskNeeded { .. })
+    );
+    assert_eq!(pay_with_card(&store.lanes[0], "GC-1").await, Ok(()));
 }
 
 #[tokio::test]
@@ -404,6 +431,89 @@ async fn a_lane_opens_alone_after_a_night_at_the_wall_switch() {
     wait_until_certain(&store.lanes[1]).await;
     assert_reunited(&store).await;
     assert!(pay_with_card(&store.lanes[0], "GC-1").await.is_err());
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_manager_lifts_the_limit_and_the_saturday_register_is_in_doubt() {
+    let Some(preload) = preload_faketime() else {
+        return;
+    };
+    let mut store = start_with_gift_cards(false).await;
+    let receipt = run(&store.lanes[0], "scan kettle x 2 / cash").await;
+    store.wait_replicated().await;
+    store.lanes.iter_mut().for_each(Lane::stop);
+
+    // On Monday, the refund exceeds the daily limit. The refusal names the register that is off.
+    let weekday = &mut store.lanes[0];
+    weekday.restart().await;
+    weekday.wait_for_warning("working without Lane 2.").await;
+    run(weekday, &format!("return {receipt} 1 x 2")).await;
+    let refusal = weekday.refusal("cash").await;
+    assert_matches!(refusal, Refusal::LanesMissing { lanes, .. } if lanes == "2");
+
+    assert_eq!(
+        success(recover(weekday, MANAGER_PIN))["without"],
+        json!([2])
+    );
+    wait_until_certain(weekday).await;
+    run(weekday, "cash").await;
+    let spent_on = run(weekday, "scan kettle / with gift-card GC-1 / cash").await;
+    weekday.stop();
+
+    // On Saturday, the other register opens first. It holds the vote, but cannot know what was spent.
+    let (_, library) = preload.split_once('=').expect("a variable");
+    for lane in &mut store.lanes {
+        lane.launcher = launcher()
+            .env("LD_PRELOAD", library)
+            .env("FAKETIME", "+5d")
+            .env("FAKETIME_DONT_FAKE_MONOTONIC", "1");
+    }
+    let saturday = &mut store.lanes[1];
+    saturday.restart().await;
+    saturday.wait_for_warning("working without Lane 1.").await;
+    let spent_again_on = run(saturday, "scan kettle / with gift-card GC-1 / cash").await;
+    let refused = pay_with_card(saturday, "GC-2").await;
+    assert_matches!(refused, Err(Refusal::LanesMissing { lanes, .. }) if lanes == "1");
+
+    store.lanes[0].restart().await;
+    wait_until_certain(&store.lanes[1]).await;
+    let names_both = |list: &Value| {
+        let text = list.to_string();
+        text.contains(&spent_on) && text.contains(&spent_again_on)
+    };
+    store.lanes[1]
+        .wait_for_json("/v1/exceptions", names_both)
+        .await;
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn head_office_ends_the_doubt_after_several_mornings_without_it() {
+    let mut store = start_with_gift_cards(true).await;
+    store.join_lane(3).await;
+    store.wait_connected().await;
+    store.lanes.iter_mut().rev().for_each(Lane::stop);
+    store.hq_process().kill();
+
+    // Lane 3 stays off for the season. Each morning starts another provisional epoch.
+    for lane in &mut store.lanes[..2] {
+        lane.restart().await;
+    }
+    for lane in &store.lanes[..2] {
+        lane.wait_for_warning("working without Lane 3.").await;
+    }
+    store.lanes[..2].iter_mut().rev().for_each(Lane::stop);
+    store.lanes[1].restart().await;
+    store.lanes[1].wait_connected().await;
+    store.lanes[0].restart().await;
+    store.lanes[0].wait_connected().await;
+
+    store.start_hq().await;
+    wait_until_certain(&store.lanes[1]).await;
+    for card in ["GC-1", "GC-2"] {
+        assert_eq!(pay_with_card(&store.lanes[1], card).await, Ok(()));
+    }
 }
 
 /// Kills a voter that is not the leader, and returns its lane number.
