@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use api::{CommandOutput, CommandRequest, LaneProblem};
 use ledger::{Head, LaneId};
-use model::{Command, Event, Refusal, SaleEvent, SessionCommand, TenderCommand};
+use model::{
+    BusinessDay, Command, Event, LocalTime, Refusal, SaleEvent, SessionCommand, TenderCommand,
+};
 use tokio::time::{Instant, sleep};
 
 use super::{POLL_INTERVAL, SimCashier};
@@ -192,6 +194,7 @@ impl SimCashier {
                 Some(Err(LaneProblem::Refused { refusal, .. })) => match refusal {
                     Refusal::DateUncertain { day, time }
                     | Refusal::DateDisputed { day, time, .. } => {
+                        let (day, time) = self.corrected_date().unwrap_or((day, time));
                         let day = day.to_string();
                         let command = Command::Session(SessionCommand::ConfirmDate { day, time });
                         self.try_send(&CommandRequest { id: None, command }).await;
@@ -240,6 +243,16 @@ impl SimCashier {
         if !matches!(response, Some(Ok(_))) {
             sleep(RETRY_DELAY).await;
         }
+    }
+
+    /// Returns today's date and the time, if the lane's guess is so far off that anybody would notice.
+    fn corrected_date(&self) -> Option<(BusinessDay, String)> {
+        let guess = self.slot.process()?.view().now;
+        let unix_ms = crate::clock::start_unix_ms() + self.store.timeline.elapsed_ms();
+        let now = LocalTime { unix_ms, ..guess };
+
+        let is_obvious = guess.unix_ms.abs_diff(unix_ms) > 2 * 86_400_000;
+        is_obvious.then(|| (now.business_day(), now.format_time()))
     }
 
     /// Checks that every event is dated within a month of the true time. In every scenario, clocks start
