@@ -219,16 +219,24 @@ async fn a_retired_lane_that_opened_alone_stops_granting_once_it_meets_the_store
     success(recover(&store.lanes[1], MANAGER_PIN));
 
     store.lanes[0].restart().await;
+    let is_out = |status: &LaneStatus| status.has_left && status.mode != Mode::Connected;
     let retired = &store.lanes[1];
-    retired
-        .wait_for_status("the lane has left", |status| status.has_left)
-        .await;
-    retired.wait_offline().await;
+    retired.wait_for_status("the lane has left", is_out).await;
     assert_matches!(
         pay_with_card(retired, "GC-1").await,
         Err(Refusal::RiskNeeded { .. })
     );
     assert_eq!(pay_with_card(&store.lanes[0], "GC-1").await, Ok(()));
+
+    // It remembers, although it is the only voter of its epoch and opens first.
+    store.lanes.iter_mut().for_each(Lane::stop);
+    let retired = &mut store.lanes[1];
+    retired.restart().await;
+    retired.wait_for_status("the lane has left", is_out).await;
+    assert_matches!(
+        pay_with_card(retired, "GC-1").await,
+        Err(Refusal::RiskNeeded { .. })
+    );
 }
 
 #[tokio::test]

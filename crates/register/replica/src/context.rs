@@ -12,7 +12,7 @@ use tokio::sync::{mpsc, watch};
 
 use crate::base::clock::LaneClock;
 use crate::base::error::LaneError;
-use crate::base::fault::MembershipFault;
+use crate::base::fault::{MembershipFault, publish_fault, record_departure};
 use crate::base::flush_signal::FlushSignal;
 use crate::base::hybrid_clock::HybridClock;
 use crate::base::identity::Identity;
@@ -98,6 +98,18 @@ impl Core {
     /// Whether this lane has left the store or doubts its identity.
     pub fn has_fault(&self) -> bool {
         self.fault.borrow().is_some()
+    }
+
+    /// Publishes a fault that a peer has revealed, and remembers a departure across restarts.
+    pub(crate) fn accept_verdict(&self, fault: MembershipFault) {
+        if let MembershipFault::Left(reason) = &fault
+            && !self.has_fault()
+            && let Err(error) =
+                record_departure(self.custody.disk.as_ref(), self.identity.lane, reason)
+        {
+            tracing::warn!(%error, "failed to record that this lane has left the store");
+        }
+        publish_fault(&self.fault, fault);
     }
 
     pub fn has_quorum(&self) -> bool {

@@ -9,6 +9,7 @@ use tokio::sync::{mpsc, watch};
 use wire::Hello;
 
 use crate::base::error::LaneError;
+use crate::base::fault::recorded_departure;
 use crate::base::flush_signal::FlushSignal;
 use crate::base::hybrid_clock::HybridClock;
 use crate::base::identity::Identity;
@@ -143,6 +144,7 @@ pub async fn connect(
         clock.clone(),
         disk,
     )?;
+    let departure = recorded_departure(disk.as_ref(), identity.lane)?;
     let (vote_requests, requests) = mpsc::channel(REQUESTS_MAX);
     let core = Core {
         lane_keys: Arc::new(ledger::LaneKeys::of_lanes(identity.store, &[]).into()),
@@ -153,7 +155,7 @@ pub async fn connect(
         disk: disk.clone(),
         journal,
         key: parts.key.clone(),
-        fault: watch::Sender::new(None),
+        fault: watch::Sender::new(departure),
         changes: watch::Sender::default(),
         flush_signal: FlushSignal::new(clock.clone()),
         peer_orders: Arc::default(),

@@ -1,8 +1,11 @@
 //! The reasons that a process no longer represents a member of its store.
 
 use i18n::{Locale, membership};
-use ledger::SuccessionCause;
+use ledger::{LaneId, SuccessionCause};
+use providers::{Disk, DiskError};
 use tokio::sync::watch;
+
+const DEPARTURE_FILE: &str = "departure.json";
 
 /// A membership problem that prevents this lane from operating normally.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,6 +30,26 @@ impl MembershipFault {
     pub fn stops_selling(&self) -> bool {
         matches!(self, MembershipFault::Doubted(_))
     }
+}
+
+/// Returns the fault with which a process of `lane` starts. A lane that has left the store must not work as a
+/// member again while no other lane is on.
+pub fn recorded_departure(
+    disk: &dyn Disk,
+    lane: LaneId,
+) -> Result<Option<MembershipFault>, DiskError> {
+    let bytes = storage::read_checked(disk, DEPARTURE_FILE)?;
+    // If the file is invalid, the next member that this lane meets tells it again.
+    let departure = bytes.and_then(|bytes| serde_json::from_slice::<(LaneId, String)>(&bytes).ok());
+
+    // The directory may since have passed to a new lane.
+    let own = departure.filter(|(departed, _)| *departed == lane);
+    Ok(own.map(|(_, reason)| MembershipFault::Left(reason)))
+}
+
+pub fn record_departure(disk: &dyn Disk, lane: LaneId, reason: &str) -> Result<(), DiskError> {
+    let bytes = serde_json::to_vec(&(lane, reason)).expect("plain data always encodes");
+    storage::write_checked(disk, DEPARTURE_FILE, &bytes)
 }
 
 /// Publishes `fault` unless a more severe one is already published.

@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use wire::{Hello, HelloResponse, LaneRequest, LaneResponse, MembershipVerdict};
 
 use crate::base::clock::Witness;
-use crate::base::fault::{MembershipFault, publish_fault};
+use crate::base::fault::MembershipFault;
 use crate::context::Core;
 use crate::repair::divergence::PeerDigests;
 use crate::replication::fork_rescue::has_foreign_entries;
@@ -157,7 +157,7 @@ impl Heartbeat {
             if let Some(fault) =
                 detect_fault(&hello.verdict, is_trusted, |proof| self.is_foreign(proof))
             {
-                publish_fault(&core.fault, fault);
+                core.accept_verdict(fault);
             }
 
             // A lane that has left the store has no say in its epoch and forwards nothing.

@@ -11,7 +11,7 @@ use providers::{PeerId, StreamClass, timeout};
 use wire::{Frame, JoinRefusal, LaneContact, LaneRequest, LaneResponse};
 
 use crate::base::error::LaneError;
-use crate::base::fault::{MembershipFault, publish_fault};
+use crate::base::fault::MembershipFault;
 use crate::context::Core;
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(1);
@@ -64,7 +64,7 @@ async fn introduce(core: &Core, certificate: &Certificate, peer: &PeerId) -> Opt
             receive(core, peer, *theirs, Vec::new()).ok()?;
         }
         LaneResponse::JoinRefused(refusal) if core.address_book.members().contains(peer) => {
-            publish_fault(&core.fault, MembershipFault::Left(refusal.reason));
+            core.accept_verdict(MembershipFault::Left(refusal.reason));
         }
         _ => {}
     }

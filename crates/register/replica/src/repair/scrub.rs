@@ -14,6 +14,7 @@ const SMALL_FILES: &[&str] = &[
     "backup.key",
     "backups.json",
     "contacts.json",
+    "departure.json",
     "devices.json",
     "emails.json",
     "hq-heads",
