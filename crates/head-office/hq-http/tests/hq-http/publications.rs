@@ -665,3 +665,25 @@ async fn a_dated_price_is_sent_at_once_even_to_a_new_store() {
     let state = "2: Jam,jam,2 | jam,3 | jam,4 from 2099-03-01T00:00";
     assert_eq!(received(&office, LATE, 0).await, [state]);
 }
+
+#[tokio::test]
+async fn an_amount_in_the_settings_is_not_published_to_stores_with_different_currencies() {
+    let office = open().await;
+    let mut profile = crate::office::store_profile(LATE, &[ledger::LaneId([4; 16])]);
+    profile.currency = "JPY".to_owned();
+    let enrolled = office.hq().enroll_directly("Tokyo", "", profile, 1);
+    enrolled.await.unwrap();
+
+    let amount = [Record::SettingsPatch("points.value_minor = 300".to_owned())];
+    let mut upload = PublicationUpload::new(&amount).unwrap();
+    upload.scopes = vec![PublishScope::Chain];
+    let refusal = send(&office, &upload).await.unwrap_err();
+    assert!(
+        refusal.to_string().contains("another currency"),
+        "{refusal}"
+    );
+
+    publish_records(&office, "region:North", &amount).await;
+    let other = [Record::SettingsPatch("country = 'US'".to_owned())];
+    publish_records(&office, "chain", &other).await;
+}

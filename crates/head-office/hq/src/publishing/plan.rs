@@ -394,6 +394,17 @@ fn check_against_stores(record: &Record, state: &ScopeState<'_>) -> Result<()> {
     Ok(())
 }
 
+fn require_one_currency(state: &ScopeState<'_>) -> Result<()> {
+    let currencies = state.stores.iter().map(|it| &it.currency);
+    if !currencies.filter(|it| !it.is_empty()).all_equal() {
+        bail!(
+            BadPublication,
+            "some of these stores use another currency: choose a region or a store"
+        );
+    }
+    Ok(())
+}
+
 /// Reduces a complete record from a form to the fields that it states, or to `None` if there are none.
 fn to_patch(
     ChangedRecord { record, fields }: ChangedRecord,
@@ -420,16 +431,8 @@ fn to_patch(
         return Ok(None);
     }
 
-    let mut currencies = state
-        .stores
-        .iter()
-        .map(|it| &it.currency)
-        .filter(|it| !it.is_empty());
-    if matches!(record.validate(), Ok(Some(_))) && !currencies.all_equal() {
-        bail!(
-            BadPublication,
-            "some of these stores use another currency: choose a region or a store"
-        );
+    if matches!(record.validate(), Ok(Some(_))) {
+        require_one_currency(state)?;
     }
 
     // A tax or a department is one field, so it is published as a whole.
@@ -487,6 +490,13 @@ impl PublishPlan {
         }
         if request.is_form {
             self.patches.clone_from(&records);
+        }
+
+        // Settings state their amounts in minor units, which each store reads in its own currency.
+        let has_amount =
+            |it: &Record| matches!(it, Record::SettingsPatch(text) if text.contains("_minor"));
+        if records.iter().any(has_amount) {
+            require_one_currency(&state)?;
         }
 
         let mut writes = to_writes(records, scope, stamp, &state)?;
