@@ -78,6 +78,7 @@ customers-basic = Basis
 customers-birthday = Geburtstag
 customers-birthday-hint = Monat und Tag, etwa 04-27.
 customers-closing = Offener Betrag
+customers-not-listed = Einige Käufe oder Zahlungen, etwa aus anderen Filialen, sind hier nicht aufgeführt. Heute sind { $owed } offen.
 customers-consent = Werbeeinwilligung
 customers-consent-hint = Zum Beispiel: email sms
 customers-contracts = Verträge

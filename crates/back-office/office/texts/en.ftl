@@ -78,6 +78,7 @@ customers-basic = Basic
 customers-birthday = Birthday
 customers-birthday-hint = Month and day, such as 04-27.
 customers-closing = Balance due
+customers-not-listed = Some charges or payments, such as those in other stores, are not listed here. The amount owed today is { $owed }.
 customers-consent = Marketing consent
 customers-consent-hint = For example: email sms
 customers-contracts = Contracts

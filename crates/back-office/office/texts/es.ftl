@@ -78,6 +78,7 @@ customers-basic = Básico
 customers-birthday = Cumpleaños
 customers-birthday-hint = Mes y día, por ejemplo 04-27.
 customers-closing = Saldo pendiente
+customers-not-listed = Algunos cargos o pagos, como los de otras tiendas, no figuran aquí. El importe pendiente hoy es { $owed }.
 customers-consent = Consentimiento comercial
 customers-consent-hint = Por ejemplo: email sms
 customers-contracts = Contratos

@@ -78,6 +78,7 @@ customers-basic = Standard
 customers-birthday = Anniversaire
 customers-birthday-hint = Mois et jour, par exemple 04-27.
 customers-closing = Solde dû
+customers-not-listed = Certains achats ou paiements, comme ceux des autres magasins, ne figurent pas ici. Le montant dû aujourd’hui est de { $owed }.
 customers-consent = Consentement marketing
 customers-consent-hint = Par exemple : email sms
 customers-contracts = Contrats

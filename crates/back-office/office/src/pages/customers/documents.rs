@@ -59,6 +59,13 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
         ]);
     }
 
+    // A customer can charge in one store and pay in another.
+    let listed = all.iter().map(|it| it.amount).fold(0, i64::saturating_add);
+    let unlisted = (file.owed != cx.amount(listed)).then(|| {
+        let text = t!(cx, "customers-not-listed", owed = cx.money(file.owed));
+        html! { p.pad { b { (text) } } }
+    });
+
     let period = html! {
         (field(cx, "from", "promotions-from").date(first))
         (field(cx, "to", "promotions-until").date(last))
@@ -76,6 +83,7 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
                 (cx.figure("customers-opening", cx.money(cx.amount(opening)), ""))
                 (cx.figure("customers-closing", cx.money(cx.amount(balance)), ""))
             }
+            @if let Some(unlisted) = unlisted { (unlisted) }
             (table)
         }
     };
