@@ -194,8 +194,10 @@ fn foreign_cash_tender(
     amount: Option<&str>,
 ) -> Result<Tender> {
     let bad = |reason: fn(String) -> Reason| Refusal::bad_amount(reason(currency.to_owned()));
-    let taken = &paying.settings.foreign_cash;
-    let rate = taken.iter().find(|rate| rate.currency.code() == currency);
+    // The store's own currency may still have a rate from before the store changed to it.
+    let rates = paying.settings.foreign_cash.iter();
+    let mut taken = rates.filter(|rate| rate.currency != paying.settings.currency);
+    let rate = taken.find(|rate| rate.currency.code() == currency);
     let rate = rate.ok_or_else(|| Refusal::CurrencyNotAccepted {
         currency: currency.chars().take(3).collect(),
     })?;

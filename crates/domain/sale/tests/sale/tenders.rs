@@ -92,6 +92,13 @@ fn gives_change_for_foreign_cash_in_local_currency() {
 }
 
 #[test]
+fn the_stores_own_currency_is_never_foreign_cash() {
+    let settings = "foreign_cash = [{ currency = 'USD', rate = '2' }]";
+    let mut lane = Lane::new().with_settings(settings).then(MILK);
+    lane.assert_refusal_says("with usd 10", "USD is not accepted");
+}
+
+#[test]
 fn cash_is_rounded_to_the_smallest_coin() {
     let check = |price: &str, commands: &str, expected: &str| {
         let mut lane = swiss("in 102 7391 / scan book");
