@@ -81,9 +81,13 @@ impl Machine {
 
     /// A peer that was cut off from selling lanes shows that the store may be working elsewhere.
     pub(super) fn has_right_to_open(&self, seen: &Observation) -> bool {
-        let has_cut_off_peer = seen
-            .reports()
-            .any(|report| report.voters.is_some() && report.candidacy.is_none());
+        // A peer that has heard of a newer epoch opens too, once it hears that this lane does.
+        let mut answers = seen.peers.iter().filter_map(|peer| peer.report.as_ref());
+        let has_cut_off_peer = answers.any(|(applied, report)| {
+            report.voters.is_some()
+                && report.candidacy.is_none()
+                && Epoch::of(*applied) >= report.epoch
+        });
         self.must_act(seen) || !has_cut_off_peer
     }
 
