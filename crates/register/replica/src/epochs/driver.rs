@@ -373,7 +373,9 @@ impl Worker {
         let is_answered = self
             .ask_witness(WitnessRequest::Deposit { record, voter }, bytes)
             .await;
-        if is_answered && core.custody.witness.lock().closing.is_some() {
+        if !is_answered {
+            tracing::debug!("head office has not confirmed that it has the vote");
+        } else if core.custody.witness.lock().closing.is_some() {
             tracing::info!("left the store's vote at head office: any register can open next");
         }
         Ok(is_answered)
