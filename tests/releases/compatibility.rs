@@ -32,7 +32,21 @@ async fn record(archive: &Path) {
     assert_eq!(backup.0, 0, "{backup:?}");
     store.assert_complete().await;
 
+    // Lane 2 uploads the last entries of lane 1.
     store.lanes[0].stop();
+    let (first, second) = (store.lane_dir(1), store.lane_dir(2));
+    let hq = store.hq_dir();
+    let verify = [
+        "verify",
+        path_str(&first),
+        path_str(&second),
+        "--hq",
+        path_str(&hq),
+    ];
+    wait_until("head office has everything", async || {
+        run_json(&verify).0 == 0
+    })
+    .await;
     store.lanes[1].process.kill();
     store.hq_process().stop();
 
