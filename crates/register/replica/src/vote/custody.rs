@@ -143,6 +143,11 @@ impl Machine {
     /// Claims the vote that head office holds, if it is this lane's turn.
     fn consider_claim(&mut self, seen: &Observation) -> Vec<Action> {
         let witness = &seen.witness;
+        // The lane could not start the epoch, and the claim would keep every other lane from doing so.
+        if seen.node.is_disk_full {
+            return Vec::new();
+        }
+
         if seen.is_provisional() {
             return match vote_that_ends_doubt(seen) {
                 Some(index) => self.run(State::Freezing(Purpose::Claim(index)), Job::Freeze),
