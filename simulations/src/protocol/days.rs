@@ -219,11 +219,15 @@ impl Store<'_> {
         let is_steady = each(running).all(is_sure) && self.world.isolated == 0;
         let epochs = |world: &World| Vec::from_iter(each(running).map(|at| world.epoch(at)));
         let before = epochs(&self.world);
+        let late_deposits = self.world.late_deposit_count();
 
         self.had_fault = true;
         self.world.isolate(self.rng.next_u64() as Lanes);
         self.settle();
-        if is_steady {
+
+        // Once a late deposit has arrived, a lane on either side may claim that vote.
+        let was_offered = self.world.late_deposit_count() < late_deposits;
+        if is_steady && !was_offered {
             self.note("splits of a working store");
             self.world.require(
                 epochs(&self.world) == before,

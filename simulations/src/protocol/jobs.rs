@@ -92,6 +92,11 @@ impl World {
         self.late.len()
     }
 
+    pub(super) fn late_deposit_count(&self) -> usize {
+        let is_deposit = |request: &&Request| matches!(request, Request::Deposit(..));
+        self.late.iter().filter(is_deposit).count()
+    }
+
     pub fn deliver_late_request(&mut self, position: usize) {
         let request = self.late.remove(position);
         self.witness.apply(request);

@@ -297,3 +297,11 @@ fn random_days_leave_no_store_stuck() {
         assert!(report.reached.contains_key(situation), "{situation}");
     }
 }
+
+#[test]
+fn the_stores_that_once_failed_pass() {
+    // A lane with a full disk claimed the vote, and a deposit arrived during a split.
+    for seed in [109_280, 128_834] {
+        assert_eq!(simulate(seed..seed + 1, false).failure, None);
+    }
+}
