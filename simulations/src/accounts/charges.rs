@@ -20,8 +20,6 @@ struct Charge {
     is_declined: bool,
     /// Whether an open exception tells a manager to look up the charge.
     is_reported: bool,
-    /// Whether the receipt is from a lane that has run on two machines.
-    is_forked: bool,
     /// The receipts that record this charge or refund, with their amounts.
     receipts: Vec<(String, i64)>,
 }
@@ -113,14 +111,12 @@ impl Charges {
     }
 
     /// Returns how many exceptions must and may report a declined card under this receipt number. A clone reuses
-    /// numbers, and its payments are reported as in doubt. A payment that was paid back in full may leave no loss.
+    /// numbers. A payment that was paid back in full may leave no loss.
     pub fn expected_unpaid_reports(&self, receipt: &str) -> RangeInclusive<usize> {
         let declined = self.by_id.values().filter(|charge| {
             charge.is_declined && charge.receipts.iter().any(|(id, _)| id == receipt)
         });
-        let is_excused = |it: &Charge| {
-            (it.is_forked && it.is_reported) || it.refunded_minor >= it.minor || it.is_reversed
-        };
+        let is_excused = |it: &Charge| it.refunded_minor >= it.minor || it.is_reversed;
         declined.clone().filter(|it| !is_excused(it)).count()..=declined.count()
     }
 
@@ -149,9 +145,7 @@ impl Charges {
     /// cashier, or both machines may have finished the same payment under the same number.
     pub fn record_forked_receipt(&mut self, transaction: &str, minor: i64, receipt: &str) {
         self.record_receipt(transaction, minor, receipt);
-        let charge = self.charge(transaction);
-        charge.receipts.dedup();
-        charge.is_forked = true;
+        self.charge(transaction).receipts.dedup();
     }
 
     pub fn is_reversed(&self, transaction: &str) -> bool {

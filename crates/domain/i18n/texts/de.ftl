@@ -861,7 +861,6 @@ exception-card-request = Es ist Anfrage { $request } am Kartenterminal { $termin
 exception-card-transaction = Eine Kartenzahlung über { $amount } ist Transaktion { $transaction } am Kartenterminal { $terminal }.
 exception-card-on-copy = Ein zweiter Computer, der mit einer Kopie der Festplatte als Kasse { $lane } lief, hat ein Kartenterminal benutzt.
 exception-card-after-takeover = Kasse { $lane } ist nicht erreichbar. Sie hat ihr Kartenterminal für einen Verkauf benutzt, den Kasse { $to } übernommen hatte.
-exception-card-uncharged = Sie wurde offline angenommen und wird vielleicht nie abgebucht. Sehen Sie am Terminal nach. Wurde sie nicht abgebucht, fordern Sie das Geld nach oder schreiben Sie es ab.
 exception-card-look-up = Sehen Sie am Terminal nach. Wurde der Vorgang ausgeführt und steht er auf keinem Bon, korrigieren Sie ihn dort.
 exception-card-over-limit = Bon { $receipt } enthält eine Offline-Kartenzahlung über { $amount }, die das Limit der Filiale überschreitet und nicht storniert werden konnte. Sie bleibt bestehen, und der Zahlungsdienstleister kann sie noch ablehnen.
 exception-card-differs = { $amount } wurde am Kartenterminal { $terminal } auf die Karte **** { $refunded } erstattet, bezahlt wurde aber mit der Karte **** { $paid }. Fragen Sie Mitarbeiter { $by } nach dem Grund.

@@ -889,7 +889,6 @@ exception-card-request = It is request { $request } at the card terminal { $term
 exception-card-transaction = A card payment of { $amount } is transaction { $transaction } at the card terminal { $terminal }.
 exception-card-on-copy = A second computer that ran as register { $lane } with a copy of its disk used a card terminal.
 exception-card-after-takeover = Register { $lane } cannot be reached. It used its card terminal for a sale that register { $to } had taken over.
-exception-card-uncharged = It was accepted offline and may never be charged. Look it up at the terminal. If it was not charged, ask the customer for the money, or write it off.
 exception-card-look-up = Look it up at the terminal. If it went through and is not on any receipt, correct it there.
 exception-card-over-limit = Receipt { $receipt } has an offline card payment of { $amount } that exceeds the store’s limit and could not be canceled. It stands, and the card processor may still decline it.
 exception-card-differs = { $amount } was refunded to card **** { $refunded } at the card terminal { $terminal }, but card **** { $paid } had paid. Ask employee { $by } why.

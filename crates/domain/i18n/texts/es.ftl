@@ -861,7 +861,6 @@ exception-card-request = Es la petición { $request } en el datáfono { $termina
 exception-card-transaction = Un pago con tarjeta de { $amount } es la transacción { $transaction } en el datáfono { $terminal }.
 exception-card-on-copy = Un segundo ordenador que funcionó como caja { $lane } con una copia de su disco usó un datáfono.
 exception-card-after-takeover = La caja { $lane } no responde. Usó su datáfono para una venta que la caja { $to } ya había retomado.
-exception-card-uncharged = Se aceptó sin conexión y puede que nunca se cobre. Consúltelo en el datáfono. Si no se cobró, pida el dinero al cliente o delo por perdido.
 exception-card-look-up = Consulte la operación en el datáfono. Si se realizó y no figura en ningún ticket, corríjala allí.
 exception-card-over-limit = El ticket { $receipt } tiene un pago con tarjeta sin conexión de { $amount } que supera el límite de la tienda y no se pudo anular. Se mantiene, y el banco aún puede rechazarlo.
 exception-card-differs = Se reembolsó { $amount } a la tarjeta **** { $refunded } en el datáfono { $terminal }, pero había pagado la tarjeta **** { $paid }. Pregunte el motivo al empleado { $by }.

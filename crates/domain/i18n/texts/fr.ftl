@@ -861,7 +861,6 @@ exception-card-request = Il s’agit de la demande { $request } sur le terminal 
 exception-card-transaction = Un paiement par carte de { $amount } correspond à la transaction { $transaction } sur le terminal de paiement { $terminal }.
 exception-card-on-copy = Un second ordinateur, qui fonctionnait comme caisse { $lane } avec une copie de son disque, a utilisé un terminal de paiement.
 exception-card-after-takeover = La caisse { $lane } est injoignable. Elle a utilisé son terminal de paiement pour une vente que la caisse { $to } avait reprise.
-exception-card-uncharged = Il a été accepté hors ligne et ne sera peut-être jamais débité. Vérifiez sur le terminal. S’il n’a pas été débité, demandez l’argent au client, ou passez-le en perte.
 exception-card-look-up = Vérifiez l’opération sur le terminal. Si elle a abouti et ne figure sur aucun ticket, corrigez-la sur le terminal.
 exception-card-over-limit = Le ticket { $receipt } contient un paiement par carte hors ligne de { $amount } qui dépasse le plafond du magasin et n’a pas pu être annulé. Il est maintenu, et la banque peut encore le refuser.
 exception-card-differs = { $amount } a été remboursé sur la carte **** { $refunded } au terminal de paiement { $terminal }, alors que la carte **** { $paid } avait payé. Demandez pourquoi à l’employé { $by }.

@@ -5,14 +5,11 @@
 //! the customer left with the items. It raises an exception that identifies the payment at the terminal.
 
 use i18n::{Note, exception};
-use model::{
-    CardEvent, CardOutcome, CardRequest, CardResponse, Event, LocalTime, OfflineCardPayment,
-    SaleEvent, Tender,
-};
+use model::{CardEvent, CardRequest, CardResponse, Event, LocalTime, SaleEvent, Tender};
 
 use crate::log::apply::Rules;
 use crate::sales::cards::in_doubt_note;
-use crate::{Entry, ExceptionKind, OfflineCardRecord, Result, Settlement, Table};
+use crate::{Entry, ExceptionKind, Result, Settlement, Table};
 
 /// Identifies a request whose outcome is unknown.
 pub(crate) fn request_note(request: &CardRequest) -> Note {
@@ -48,8 +45,7 @@ impl Rules<'_> {
     ///
     /// The store cannot tell where a fork ends, so every request raises an exception. The exception is
     /// settled if a later entry of the fork shows that the request was declined or is on a receipt. A
-    /// salvaged receipt has its own exception. So does each of its offline payments, until the fork shows the
-    /// result, because the store tracks no results for a receipt whose number may be taken.
+    /// salvaged receipt has its own exception, and its offline payments are tracked like any others.
     pub fn track_salvaged_cards(
         &mut self,
         entry: &Entry,
@@ -80,41 +76,13 @@ impl Rules<'_> {
                     let key = salvaged_request_key(original, &card.terminal, card.number);
                     self.settle_salvaged_request(&key, receipt.priced_at, &decision)?;
                 }
-
-                for OfflineCardPayment { card, .. } in receipt.offline_card_payments() {
-                    let key = salvaged_request_key(original, &card.terminal, card.number);
-                    let identified = exception::CardTransaction {
-                        amount: card.approval.amount,
-                        transaction: card.approval.transaction.original_id(),
-                        terminal: &card.terminal,
-                    };
-                    let details = identified
-                        .note()
-                        .followed_by(exception::CARD_UNCHARGED.note());
-                    self.report_salvaged_card(entry, original, &key, details)?;
-                }
                 Ok(())
             }
             Event::Card(CardEvent::CardSettled {
                 payment,
                 outcome,
                 at,
-            }) if *outcome != CardOutcome::Overdue => {
-                let key =
-                    salvaged_request_key(original, &payment.card.terminal, payment.card.number);
-                let record = OfflineCardRecord {
-                    payment: payment.as_ref().clone(),
-                    outcome: Some(outcome.clone()),
-                    refunded_minor: 0,
-                };
-                // The original lane reports on the payments from before the fork.
-                if self.has_row(Table::Meta, &key)?
-                    && let Some(message) = record.note(false)
-                {
-                    self.raise_for_entry(ExceptionKind::CardUnpaid, entry, message)?;
-                }
-                self.settle_salvaged_request(&key, *at, "the card processor responded")
-            }
+            }) => self.settle_offline_card(entry, payment, outcome, *at),
             _ => Ok(()),
         }
     }

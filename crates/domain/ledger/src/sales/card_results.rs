@@ -105,7 +105,8 @@ impl StoreView<'_> {
 
 impl Rules<'_> {
     /// Records a receipt's offline payments, and its refunds to cards.
-    pub fn track_offline_cards(&mut self, receipt: &Receipt) -> Result<()> {
+    pub fn track_offline_cards(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
+        self.check_offline_limit(entry, receipt)?;
         for payment in receipt.offline_card_payments() {
             self.open_offline_card(&payment)?;
         }

@@ -26,6 +26,7 @@ impl Rules<'_> {
     pub fn apply_receipt(&mut self, entry: &Entry, global: u64, receipt: &Receipt) -> Result<()> {
         self.record_purchase(entry, receipt)?;
         let record = self.index_receipt(entry, global, receipt)?;
+        self.track_offline_cards(entry, receipt)?;
         self.apply_returns(entry, receipt, &|_| true)?;
 
         // The receipt may have been voided before it was applied. In that case, its single-use coupons and
@@ -88,9 +89,6 @@ impl Rules<'_> {
             self.report_over_return(by, &receipt.id, line, sold_for)?;
         }
         self.check_funding(by, receipt, &Portion::default(), &record)?;
-
-        self.check_offline_limit(entry, receipt)?;
-        self.track_offline_cards(receipt)?;
         Ok(record)
     }
 

@@ -130,6 +130,7 @@ impl Rules<'_> {
         self.post_event(original, event)?;
         self.settle_covered_overspends(receipt)?;
         self.record_purchase(original, receipt)?;
+        self.track_offline_cards(original, receipt)?;
         self.record_single_uses(original, receipt)?;
         self.check_salvaged_offers(original, receipt)?;
         self.track_serials(original, receipt)?;

@@ -361,22 +361,45 @@ fn reports_a_card_request_in_a_forked_journal_unless_it_was_declined_or_is_on_a_
 }
 
 #[test]
-fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
-    let check = |outcome: Option<CardOutcome>, expected: &[ExceptionKind]| {
-        let mut sale = Sale::from_steps("b takes");
-        let mut fork = Journal::for_lane('a');
-        let paid = paid_receipt(cart(0, "").id, "r");
-        let payment = paid.offline_card_payments().next().unwrap();
-        fork.complete(paid);
-        if let Some(outcome) = outcome {
-            fork.write(register_fact(crate::offline::settled(&payment, outcome)));
+fn an_offline_payment_in_a_forked_journal_is_settled_like_any_other() {
+    let check = |outcome: Option<CardOutcome>, expected: &[ExceptionKind], lost_minor: i64| {
+        for is_result_on_fork in [false, true] {
+            let mut sale = Sale::from_steps("b takes");
+            let mut fork = Journal::for_lane('a');
+            let paid = paid_receipt(cart(0, "").id, "r");
+            let payment = paid.offline_card_payments().next().unwrap();
+            fork.complete(paid);
+
+            let result = outcome.clone();
+            let mut result = result.map(|it| register_fact(crate::offline::settled(&payment, it)));
+            if is_result_on_fork && let Some(result) = result.take() {
+                fork.write(result);
+            }
+            sale.salvage(fork);
+            if let Some(result) = result {
+                sale.store.ingest_fact(&mut sale.journals[1], result);
+            }
+
+            let view = sale.store.view();
+            let due = view.due_write_offs().unwrap();
+            assert_eq!(open_kinds(&sale.store), expected);
+            assert_eq!(
+                view.exposure().unwrap().payments,
+                u32::from(outcome.is_none())
+            );
+            assert_eq!(
+                due.iter().map(|it| it.amount.minor()).sum::<i64>(),
+                lost_minor
+            );
         }
-        sale.salvage(fork);
-        assert_eq!(open_kinds(&sale.store), expected);
     };
-    check(None, &[CardInDoubt, SoldOnClone]);
-    check(Some(crate::offline::approved(500)), &[SoldOnClone]);
-    check(Some(crate::offline::declined()), &[SoldOnClone, CardUnpaid]);
+    check(None, &[SoldOnClone], 0);
+    check(Some(crate::offline::approved(500)), &[SoldOnClone], 0);
+    check(
+        Some(crate::offline::declined()),
+        &[SoldOnClone, CardUnpaid],
+        500,
+    );
 }
 
 #[test]
