@@ -171,6 +171,7 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
             let settled = exception.settled.as_ref();
             store.may_have_forks() && settled.is_some_and(|it| it.by == ledger::Settlement::BY_RULE)
         }
+        ExceptionKind::UnpostedOnClone => store.may_have_forks(),
         ExceptionKind::CardUnpaid => offline_cards::is_unpaid(store, exception),
         ExceptionKind::CardOverLimit => offline_cards::is_over_limit(store, exception),
         ExceptionKind::ClockWrong => {

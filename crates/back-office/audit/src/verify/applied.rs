@@ -72,6 +72,9 @@ pub fn check_state(
     for lane in &lanes {
         audit.set_lane_number(lane.lane, lane.number);
         audit.authorship.learn_lane(lane);
+        if !lane.is_member() {
+            audit.departed.insert(lane.lane);
+        }
     }
     let mut tally = EntryTally::new(audit.duplicate_lanes());
     tally.currency = view.fixed_currency()?;

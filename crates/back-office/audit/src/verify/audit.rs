@@ -21,6 +21,10 @@ pub const STATE_REMEDY: &str = "Stop this lane, move its store.db elsewhere and 
 pub const HEAD_OFFICE_REMEDY: &str = "Stop head office, rename its hq.db and start it again. The stores will resend everything, \
      unless they use history_days: then restore head office from its backup instead.";
 
+/// The advice for entries that only a lane which has left the store holds.
+pub const REJOIN_REMEDY: &str =
+    "That lane has left the store. Join its machine to the store again, and they will be counted.";
+
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The state of a verification.
@@ -29,6 +33,8 @@ pub struct Audit {
     pub findings: Findings,
     pub seen: SeenEntries,
     pub authorship: Authorship,
+    /// The lanes that have left the store.
+    pub departed: BTreeSet<LaneId>,
     numbers: BTreeMap<LaneId, u32>,
     /// For each lane, the highest sequence number applied by any copy of the store state.
     applied: BTreeMap<LaneId, Seq>,
@@ -48,6 +54,7 @@ impl Audit {
             findings,
             seen: SeenEntries::default(),
             authorship: Authorship::default(),
+            departed: BTreeSet::new(),
             numbers: BTreeMap::new(),
             applied: BTreeMap::new(),
             held: BTreeMap::new(),

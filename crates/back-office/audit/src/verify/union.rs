@@ -8,7 +8,7 @@ use anyhow::Result;
 use hq::StoredEntry;
 use ledger::{LaneId, LaneKeys, Seq};
 
-use super::audit::{Audit, HEAD_OFFICE_REMEDY, format_entry_range};
+use super::audit::{Audit, HEAD_OFFICE_REMEDY, REJOIN_REMEDY, format_entry_range};
 use super::chain::{Chain, ChainFault};
 use super::findings::AuditCheck;
 use super::head_office::{HqReader, HqSnapshot};
@@ -151,10 +151,14 @@ impl HeadOfficeCheck<'_> {
             .record_checked(AuditCheck::HeadOffice, self.read);
         for (lane, held) in self.missing(snapshot) {
             let (entries, sales) = self.audit.seen.count_after(lane, held);
+            let is_applied = self.audit.last_applied_seq(lane) >= self.audit.seen.last_seq(lane);
+            let remedy = if self.audit.departed.contains(&lane) && !is_applied {
+                REJOIN_REMEDY
+            } else {
+                "Start the store's lanes while head office is reachable, and they will upload what is missing."
+            };
             let message = format!(
-                "{} of {} have not reached head office: {entries} entries, {sales} sales. \
-                 Start the store's lanes while head office is reachable, and they will \
-                 upload what is missing.",
+                "{} of {} have not reached head office: {entries} entries, {sales} sales. {remedy}",
                 format_entry_range(held + 1, self.audit.seen.last_seq(lane)),
                 self.audit.lane_name(lane),
             );

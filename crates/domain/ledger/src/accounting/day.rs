@@ -172,13 +172,18 @@ impl Rules<'_> {
             return self.raise_conflict(ExceptionKind::ResumedTwice, ticket, entry.id(), message);
         }
 
-        if let Some(open) = known.open {
+        self.use_up_ticket(ticket, known.open, entry.lane)
+    }
+
+    /// Records that `lane` has resumed a ticket. `open` is its sale, unless that has yet to be applied.
+    pub fn use_up_ticket(&mut self, ticket: &str, open: Option<Cart>, lane: LaneId) -> Result<()> {
+        if let Some(open) = &open {
             self.replace_holds(&Holder::Ticket(ticket.to_owned()), &open.reservations, &[])?;
         }
 
         let record = SuspendedRecord {
-            open: failpoints::is("ticket-not-used-up").then(|| cart.clone()),
-            resumed_on: Some(entry.lane),
+            open: failpoints::instead("ticket-not-used-up", open, None),
+            resumed_on: Some(lane),
         };
         self.put_row(Table::Suspended, ticket, &record)
     }

@@ -1,7 +1,7 @@
 //! The proof that a salvaged entry was written by the lane that it names.
 //!
 //! The lane that salvages an entry signs only the wrapper, so the wrapper carries the rest of the original's span.
-//! Each wrapper can thus be checked on its own and in any order. An entry that has no effect needs no proof.
+//! Each wrapper can thus be checked on its own and in any order. An entry that changes no total needs no proof.
 
 use model::{CartEvent, Event, SaleEvent};
 use serde::{Deserialize, Serialize};
@@ -22,7 +22,7 @@ pub struct SalvageProof {
     pub certificate: Option<Box<Certificate>>,
 }
 
-/// A salvaged entry that has an effect, as its lane wrote it.
+/// A salvaged entry, as its lane wrote it.
 pub(crate) struct Original {
     pub entry: Entry,
     pub body: EntryBody,
@@ -59,8 +59,8 @@ impl Fact {
         Fact::Salvaged { entry, proof }
     }
 
-    /// Unwraps a salvaged entry without checking its proof. Returns `None` if it is invalid or has no effect.
-    pub(crate) fn salvaged_original(&self) -> Option<Original> {
+    /// Unwraps a salvaged entry without checking its proof. Returns `None` if it is invalid.
+    pub(crate) fn unwrap_salvaged(&self) -> Option<Original> {
         let Fact::Salvaged { entry, proof } = self else {
             return None;
         };
@@ -72,14 +72,24 @@ impl Fact {
                 wrapped = (entry, proof);
             } else {
                 let (entry, proof) = wrapped;
-                return counts_when_salvaged(&body.fact).then_some(Original { entry, body, proof });
+                return Some(Original { entry, body, proof });
             }
         }
         None
     }
+
+    /// Like [`Fact::unwrap_salvaged`], for an entry that counts and therefore needs a proof.
+    pub(crate) fn salvaged_original(&self) -> Option<Original> {
+        self.unwrap_salvaged().filter(Original::counts)
+    }
 }
 
 impl Original {
+    /// Whether the entry is part of a sale. Any other is only reported.
+    pub fn counts(&self) -> bool {
+        counts_when_salvaged(&self.body.fact)
+    }
+
     pub fn is_authentic(&self, mut keys: LaneKeys, verifier: &dyn LaneVerifier) -> bool {
         let lane = self.body.lane;
         if !keys.peers.contains_key(&lane)

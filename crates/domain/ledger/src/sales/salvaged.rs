@@ -2,23 +2,39 @@
 //!
 //! A salvaged receipt moves money, balances and stock by the usual rules, which also report any overspending. It
 //! is not indexed, because its number may belong to another sale, and it leaves its lane's open sale alone.
+//!
+//! Nothing else on the fork is posted, because only a receipt can be recognized if it arrives a second time. A manager
+//! is told what to enter again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use i18n::exception;
-use model::{Event, Receipt, ReceiptId};
+use catalog::Reference;
+use i18n::{Note, exception};
+use model::{
+    BusinessDay, Cart, CashMovement, DrawerEvent, Event, LocalTime, Receipt, ReceiptId, SaleEvent,
+};
+use money::Money;
+use serde::Serialize;
 
 use crate::journal::salvage::{Original, UNPROVEN};
 use crate::log::apply::Rules;
-use crate::state::store::{cloned_receipt_key, salvaged_key};
+use crate::state::store::{cloned_receipt_key, encode, salvaged_key};
 use crate::{
-    CountedReceipts, Entry, EntryBody, ExceptionKind, Fact, Hlc, LaneKeys, ReceiptHash, Result,
-    Table,
+    ChangeSource, CountedReceipts, Entry, EntryBody, ExceptionKind, Fact, Hlc, LaneKeys,
+    ReceiptHash, Result, Table,
 };
 
 /// The salvaged receipts with one number. Each lists the receipts of its own branch that it returns or voids. Those
 /// returns are not recorded, because they would be charged to other sales with the same numbers.
 type SalvagedReceipts = BTreeMap<ReceiptHash, BTreeSet<ReceiptId>>;
+
+/// The facts of a fork that one exception covers.
+#[derive(Serialize)]
+enum Unposted {
+    Entry(Hlc),
+    Stock(BusinessDay),
+    Edits(BusinessDay),
+}
 
 impl Rules<'_> {
     fn salvaged_receipts(&self, id: &str) -> Result<SalvagedReceipts> {
@@ -56,11 +72,12 @@ impl Rules<'_> {
 
     /// Applies `entry`, whose `fact` salvages `wrapped`.
     pub fn apply_salvaged(&mut self, entry: &Entry, wrapped: &Entry, fact: &Fact) -> Result<()> {
-        let Some(original) = fact.salvaged_original() else {
+        let Some(original) = fact.unwrap_salvaged() else {
             return self.mark_salvaged(entry, wrapped).map(drop);
         };
         // A copy without a proof is not marked, because it would hide the one that has a proof.
-        if !self.accept_original(&original)? {
+        let counts = original.counts();
+        if counts && !self.accept_original(&original)? {
             return self.quarantine(entry, UNPROVEN);
         }
 
@@ -73,6 +90,10 @@ impl Rules<'_> {
         self.mark_salvaged(entry, wrapped)?;
         if !is_new {
             return Ok(());
+        }
+        if !counts {
+            self.use_up_salvaged_ticket(&body)?;
+            return self.report_unposted(entry, &body);
         }
 
         let Fact::Register { event, .. } = &body.fact else {
@@ -117,6 +138,88 @@ impl Rules<'_> {
         self.put_row(Table::Meta, cloned_receipt_key(&receipt.id), &salvaged)?;
 
         self.count_salvaged(&original, body.hlc, event, receipt)
+    }
+
+    /// Keeps a suspended sale that the other machine resumed from being resumed again. That machine's own tickets
+    /// may have the numbers of other sales.
+    fn use_up_salvaged_ticket(&mut self, body: &EntryBody) -> Result<()> {
+        if let Fact::Register { event, .. } = &body.fact
+            && let Event::Sale(SaleEvent::Resumed { ticket, open, .. }) = event
+            && let Some(known) = self.view().suspended_record(ticket)?
+            && let Some(known) = known.open
+            && (known.id, &known.ticket_secret) == (open.id, &open.ticket_secret)
+        {
+            self.use_up_ticket(ticket, Some(known), body.lane)?;
+        }
+        Ok(())
+    }
+
+    /// Raises an exception for a salvaged fact that a manager has to enter again. One covers all of a day's changes to
+    /// stock, and one all of its edits.
+    fn report_unposted(&mut self, entry: &Entry, body: &EntryBody) -> Result<()> {
+        let (cause, details) = match &body.fact {
+            Fact::Register { event, .. } => match self.describe_unposted(body, event) {
+                Some(found) => found,
+                None => return Ok(()),
+            },
+            Fact::ChangeSet(set) if set.source == ChangeSource::Store => {
+                let day = LocalTime::utc(body.hlc.wall_ms).business_day();
+                (Unposted::Edits(day), exception::EDITED_ON_COPY.note())
+            }
+            _ => return Ok(()),
+        };
+
+        let cause = (body.lane, cause);
+        let key = [b"unposted/".as_slice(), &encode(&cause)].concat();
+        if self.has_row(Table::Meta, &key)? {
+            return Ok(());
+        }
+        self.put_row(Table::Meta, &key, &true)?;
+
+        let lane = self.lane_number(body.lane)?;
+        let message = exception::UnpostedOnCopy { lane }
+            .note()
+            .followed_by(details);
+        self.raise_conflict(ExceptionKind::UnpostedOnClone, cause, entry.id(), message)
+    }
+
+    /// Returns `None` for an event that leaves the store with the same cash and goods.
+    fn describe_unposted(&self, body: &EntryBody, event: &Event) -> Option<(Unposted, Note)> {
+        let paid = |cart: &Cart| {
+            let zero = Money::zero(self.view().settings().currency);
+            cart.amount_paid().unwrap_or(zero)
+        };
+
+        let details = match event {
+            Event::Stock(event) => {
+                let day = event.at().business_day();
+                let details = exception::StockOnCopy { day }.note();
+                return Some((Unposted::Stock(day), details));
+            }
+            Event::Drawer(DrawerEvent::CashMoved {
+                movement,
+                amount,
+                reason,
+                ..
+            }) => match movement {
+                CashMovement::PayIn => exception::PaidInOnCopy { amount, reason }.note(),
+                CashMovement::PayOut => exception::PaidOutOnCopy { amount, reason }.note(),
+                CashMovement::Drop => return None,
+            },
+            Event::Drawer(DrawerEvent::BalancesOpened { .. }) => exception::EDITED_ON_COPY.note(),
+            Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => exception::HeldOnCopy {
+                slip: ticket,
+                amount: paid(open),
+            }
+            .note(),
+            Event::Sale(SaleEvent::Resumed { ticket, open, .. }) => exception::RecalledOnCopy {
+                slip: ticket,
+                amount: paid(open),
+            }
+            .note(),
+            _ => return None,
+        };
+        Some((Unposted::Entry(body.hlc), details))
     }
 
     fn count_salvaged(

@@ -280,6 +280,8 @@ pub enum ExceptionKind {
     DuplicateNumber,
     /// A clone of a lane issued a receipt. The receipt is preserved in another lane's journal.
     SoldOnClone,
+    /// A clone of a lane recorded something other than a sale, which has to be entered again.
+    UnpostedOnClone,
     /// This store cannot use some of the records in a head office publication. The rest of the publication
     /// was applied.
     RecordsRejected,

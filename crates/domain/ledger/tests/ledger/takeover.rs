@@ -1,11 +1,13 @@
 //! Tests for reconciling payments between the two lanes of a takeover.
 
-use ledger::ExceptionKind::{CardInDoubt, CardUnpaid, SoldOnClone};
-use ledger::{ExceptionKind, Fact, Outcome, Proposal};
+use ledger::ExceptionKind::{self, CardInDoubt, CardUnpaid, SoldOnClone};
+use ledger::{Fact, Outcome, Proposal};
 use model::{
     CardEvent, CardOperation, CardOutcome, CardRequest, CardResponse, Cart, CartId, CartPhase,
-    Event, InheritedCardRequest, Receipt, SaleEvent, TakeoverSource, Tender,
+    CashMovement, DrawerEvent, Event, InheritedCardRequest, Receipt, SaleEvent, TakeoverSource,
+    Tender,
 };
+use sale::StoreQueries;
 
 use crate::common::{
     assert_contains, card_requested, card_responded, open_exceptions, open_kinds, voucher,
@@ -400,6 +402,74 @@ fn an_offline_payment_in_a_forked_journal_is_settled_like_any_other() {
         &[SoldOnClone, CardUnpaid],
         500,
     );
+}
+
+#[test]
+fn a_manager_is_told_once_what_to_enter_again_from_a_forked_journal() {
+    let check = |events: Vec<Event>, expected: &[&str]| {
+        let mut sale = Sale::new();
+        for _ in 0..2 {
+            let mut fork = Journal::for_lane('a');
+            for event in events.iter().cloned() {
+                fork.write(register_fact(event));
+            }
+            sale.salvage(fork);
+        }
+
+        let raised = sale.store.view().exception_list().unwrap();
+        assert_eq!(raised.len(), expected.len(), "{raised:?}");
+        for (raised, words) in raised.iter().zip(expected) {
+            assert_eq!(raised.kind, ExceptionKind::UnpostedOnClone);
+            assert!(raised.message.to_string().contains(words), "{raised:?}");
+        }
+        assert!(sale.store.view().trial_balance().unwrap().is_empty());
+    };
+    let moved = |movement| {
+        Event::Drawer(DrawerEvent::CashMoved {
+            movement,
+            amount: usd(1_250),
+            reason: "window cleaner".to_owned(),
+            day: DAY.parse().unwrap(),
+            by: "101".into(),
+            at: fixed_time(),
+        })
+    };
+
+    check(vec![moved(CashMovement::Drop)], &[]);
+    check(vec![moved(CashMovement::PayIn)], &["pay-in of 12.50"]);
+    check(vec![moved(CashMovement::PayOut); 2], &["window cleaner"; 2]);
+    check(vec![held("S1-1", cart(0, "$"))], &["S1-1, with 5.00 paid"]);
+}
+
+fn held(ticket: &str, open: Box<Cart>) -> Event {
+    Event::Sale(SaleEvent::Suspended {
+        ticket: ticket.to_owned(),
+        open,
+        by: "101".into(),
+        at: fixed_time(),
+    })
+}
+
+#[test]
+fn a_ticket_that_a_clone_resumed_is_used_up_unless_it_only_shares_the_number() {
+    for (secret, is_used_up) in [
+        (cart(0, "").ticket_secret, true),
+        (Some("OTHER".into()), false),
+    ] {
+        let mut sale = Sale::new();
+        let suspended = held("S1-1", cart(0, "$"));
+        sale.store.ingest_event(&mut sale.journals[2], suspended);
+
+        let mut open = cart(0, "$");
+        open.ticket_secret = secret;
+        let mut fork = Journal::for_lane('a');
+        fork.write(register_fact(resumed("S1-1".to_owned(), open, None)));
+        sale.salvage(fork);
+
+        let view = sale.store.view();
+        assert_eq!(view.suspended_sale("S1-1").is_none(), is_used_up);
+        assert_eq!(open_kinds(&sale.store), [ExceptionKind::UnpostedOnClone]);
+    }
 }
 
 #[test]
