@@ -286,6 +286,10 @@ impl Rules<'_> {
 
     fn refuse_entry(&mut self, entry: &Entry, error: &EntryError) -> Result<()> {
         let Entry { lane, seq, .. } = *entry;
+        if self.view().is_salvaged(entry.hash())? {
+            return Ok(());
+        }
+
         let reason = error.to_string();
         if self.raise_broken_chain(lane, seq, &reason)? {
             self.record_decision(Decision::BrokenChain { lane, seq, reason })?;

@@ -21,7 +21,7 @@ use crate::log::apply::Rules;
 use crate::state::store::{cloned_receipt_key, encode, salvaged_key};
 use crate::{
     ChangeSource, CountedReceipts, Entry, EntryBody, ExceptionKind, Fact, Hlc, LaneKeys,
-    ReceiptHash, Result, Table,
+    ReceiptHash, Result, Settlement, Table,
 };
 
 /// The salvaged receipts with one number. Each lists the receipts of its own branch that it returns or voids. Those
@@ -91,6 +91,13 @@ impl Rules<'_> {
         if !is_new {
             return Ok(());
         }
+
+        let settlement = Settlement::by_rule(LocalTime::utc(entry.written_ms()), "salvaged");
+        self.settle_matching(&settlement, |raised| {
+            let place = raised.lane.zip(raised.seq);
+            raised.kind == ExceptionKind::BrokenChain && place == Some(original.id())
+        })?;
+
         if !counts {
             self.use_up_salvaged_ticket(&body)?;
             return self.report_unposted(entry, &body);

@@ -3,7 +3,7 @@
 use ledger::{CountedReceipts, DayTotals, Entry, ExceptionKind, Fact, Table};
 use model::{CartEvent, Event, LimitedResource, Receipt, Reservation, Tender};
 
-use crate::common::{paid_with, voucher};
+use crate::common::{open_kinds, paid_with, voucher};
 use crate::fixtures::{
     DAY, Journal, TestStore, cart_id, gift_card_tender, moved_milli, one_lane, receipt,
     register_fact, two_lanes, usd,
@@ -168,5 +168,24 @@ fn a_salvaged_receipt_counts_against_a_customers_limit_unless_it_was_lifted() {
                 .contains(&ExceptionKind::OfferOverLimit),
             is_reported
         );
+    }
+}
+
+#[test]
+fn a_broken_chain_stays_open_only_until_its_entry_is_salvaged() {
+    for is_offered_first in [false, true] {
+        let mut copy = Journal::for_lane('a');
+        copy.complete(sale(700));
+        let offered = [copy.write(Fact::LaneClosed)];
+
+        let mut store = TestStore::with_lanes("ab");
+        store.ingest(&[printed(sale(100))]);
+        if is_offered_first {
+            store.ingest(&offered);
+            assert_eq!(open_kinds(&store), [ExceptionKind::BrokenChain]);
+        }
+        store.ingest(&[salvaged_by('b', offered[0].clone())]);
+        store.ingest(&offered);
+        assert_eq!(open_kinds(&store), []);
     }
 }
