@@ -571,14 +571,17 @@ impl HqLink for SimHqLink {
         .await
     }
 
-    async fn fetch_entries(
+    async fn fetch_fork(
         &self,
         store: StoreId,
         lane: LaneId,
+        fork: i64,
         from: Seq,
     ) -> LinkResult<Vec<Entry>> {
         let page = self
-            .request(0, async |db, _| db.packed_entries(store, lane, from).await)
+            .request(0, async |db, _| {
+                db.packed_entries(store, lane, fork, from).await
+            })
             .await?;
         page.unpack(store)
             .map_err(|error| HqLinkError::Refused(error.to_string()))

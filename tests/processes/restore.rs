@@ -167,6 +167,40 @@ async fn the_sales_of_a_copied_disk_count_and_its_overspending_is_reported() {
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
+async fn the_sales_of_a_destroyed_copy_count_if_they_reached_head_office() {
+    let mut store = open_store(2, true).await;
+    let dir = store.lane_dir(2);
+    let image = store.path("image");
+    store.lanes[1].stop();
+    copy_dir(&dir, &image);
+
+    // The store commits one branch, which head office has not seen.
+    store.hq_process().kill();
+    store.lanes[1].restart().await;
+    sell(&store.lanes[1], "100.00").await;
+    store.wait_replicated().await;
+    store.lanes.remove(1).stop();
+    store.lanes[0].stop();
+
+    // The other one reaches only head office.
+    clone_disk(&image, &dir);
+    store.start_hq().await;
+    let mut copy = start_lane(&dir, &[]).await;
+    sell(&copy, "30.00").await;
+    copy.wait_for_status("head office has the sale", |status| {
+        status.hq.lag_entries == 0 && status.hq.problem.is_none()
+    })
+    .await;
+    copy.kill();
+    std::fs::remove_dir_all(&dir).expect("a directory");
+
+    store.lanes[0].restart().await;
+    let receipts = async || store.lanes[0].total("receipts", Some(2)).await;
+    wait_for("both branches count", receipts, |count| *count == 2).await;
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_disk_image_of_the_only_lane_salvages_the_sales_at_head_office() {
     let mut store = open_store(1, true).await;
     let dir = roll_back(&mut store, clone_disk).await;

@@ -238,13 +238,14 @@ impl HqLink for HttpHqLink {
         self.post(&format!("v1/stores/{store}/keys"), &lanes).await
     }
 
-    async fn fetch_entries(
+    async fn fetch_fork(
         &self,
         store: StoreId,
         lane: LaneId,
+        fork: i64,
         from: Seq,
     ) -> LinkResult<Vec<Entry>> {
-        let path = format!("v1/stores/{store}/journals/{lane}/{from}");
+        let path = format!("v1/stores/{store}/journals/{lane}/{from}?fork={fork}");
         let page: PackedEntries = self.get(&path).await?;
         page.unpack(store)
             .map_err(|error| self.invalid_response(&error))

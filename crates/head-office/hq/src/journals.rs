@@ -290,16 +290,17 @@ impl HeadOffice {
     }
 
     /// Returns a compressed page of a journal for a lane to download, which ends at a signed entry. It is
-    /// empty if head office has no entries from `from` on.
+    /// empty if head office has no entries from `from` on. Fork 0 is the main branch.
     pub async fn packed_entries(
         &self,
         store: StoreId,
         lane: LaneId,
+        fork: i64,
         from: Seq,
     ) -> Result<PackedEntries> {
         self.read(move |tx| {
-            let main = Branch::main(store, lane);
-            let read = |from| main.read(tx, from, PAGE_ENTRIES_MAX, PAGE_BYTES_MAX);
+            let branch = Branch::main(store, lane).fork(fork);
+            let read = |from| branch.read(tx, from, PAGE_ENTRIES_MAX, PAGE_BYTES_MAX);
             let mut page = ledger::end_at_signature(read(from)?, read)?;
             ledger::thin_signatures(&mut page);
             PackedEntries::pack(store, &page).map_err(HqError::Unpackable)

@@ -85,6 +85,8 @@ pub struct HqJournal {
 /// from copies of the same disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HqFork {
+    /// Identifies the fork within its journal, starting at 1.
+    pub id: i64,
     /// The position just after the first entry that differs from the main branch.
     pub first: Head,
     pub head: Head,

@@ -283,6 +283,7 @@ fn frames() -> Vec<(String, Frame)> {
 
 fn journals() -> HqJournals {
     let forks = vec![HqFork {
+        id: 1,
         first: HEAD,
         head: HEAD,
         displaced_in: Some(epoch()),

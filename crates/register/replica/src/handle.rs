@@ -52,8 +52,6 @@ const FREE_BYTES_MIN: u64 = 500_000_000;
 pub struct Replica {
     core: Arc<Core>,
     mirror: Arc<JournalMirror>,
-    /// The lane whose branch head office must keep counting, because it has not been salvaged yet.
-    pinned: watch::Sender<Option<LaneId>>,
 }
 
 /// A replica that does not talk to its peers yet, and the services that it shares with its lane.
@@ -77,7 +75,7 @@ impl OpenedReplica {
     /// Starts the replica's tasks. Returns a channel that reports this lane's last committed sequence number.
     pub fn start(self, host: Host, tasks: &mut Tasks) -> watch::Receiver<Seq> {
         let core = self.participant.core.clone();
-        let Replica { mirror, pinned, .. } = self.replica;
+        let mirror = self.replica.mirror;
         let register = host.journal.clone();
 
         tasks.spawn(succession::record_doubt(core.clone()));
@@ -97,7 +95,7 @@ impl OpenedReplica {
             core: core.clone(),
             register,
         };
-        tasks.spawn(rescue.rescue_predecessor(host.hq_sync.clone(), pinned));
+        tasks.spawn(rescue.watch_head_office(host.hq_sync.clone()));
         let backfill = Backfill {
             core,
             hq_sync: host.hq_sync,
@@ -141,7 +139,6 @@ impl Replica {
             let replica = Replica {
                 core: Arc::new(core.clone()),
                 mirror: participant.mirror.clone(),
-                pinned: watch::Sender::new(core.identity.predecessor()),
             };
             Ok(OpenedReplica {
                 replica,
@@ -412,11 +409,6 @@ impl Replica {
 
     pub fn sign_own_entries(&self, entries: &mut [Entry]) {
         self.core.sign_own_entries(entries);
-    }
-
-    /// Whether head office may be told to switch to the store's branch of a journal.
-    pub fn may_switch_branch(&self, lane: LaneId) -> bool {
-        *self.pinned.borrow() != Some(lane)
     }
 
     pub fn refresh_head_office(&self) -> Option<HqTarget> {

@@ -569,7 +569,7 @@ impl Backlog {
             status.missing_from.insert(lane, journal.head.next_seq);
             status.quarantined_entries += journal.quarantined;
             if !journal.forks.is_empty() {
-                status.forked_lanes.push(lane);
+                status.forks.insert(lane, journal.forks.clone());
             }
         }
 

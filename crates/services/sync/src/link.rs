@@ -44,6 +44,17 @@ pub trait HqLink: SyncLink {
         store: StoreId,
         lane: LaneId,
         from: Seq,
+    ) -> LinkResult<Vec<Entry>> {
+        self.fetch_fork(store, lane, 0, from).await
+    }
+
+    /// Like [`HqLink::fetch_entries`], for the fork with this [`wire::HqFork::id`]. Fork 0 is the main branch.
+    async fn fetch_fork(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        fork: i64,
+        from: Seq,
     ) -> LinkResult<Vec<Entry>>;
 
     /// Looks up a receipt from any store by its barcode, including the returns made in other stores. Returns

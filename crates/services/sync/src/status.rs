@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use ledger::{LaneId, Seq};
+use wire::HqFork;
 
 use crate::HqLinkError;
 
@@ -20,8 +21,8 @@ pub struct UploadStatus {
     pub since_ms: Option<u64>,
     /// The lane that is syncing for the store, or `None` if no lane is known to succeed.
     pub syncing_lane: Option<LaneId>,
-    /// The journals of which head office holds more than one branch.
-    pub forked_lanes: Vec<LaneId>,
+    /// The other branches of each journal of which head office holds more than one.
+    pub forks: BTreeMap<LaneId, Vec<HqFork>>,
     /// The number of the store's entries that head office has quarantined for review.
     pub quarantined_entries: u64,
     pub problem: Option<SyncProblem>,

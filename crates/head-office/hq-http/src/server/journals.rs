@@ -148,13 +148,21 @@ async fn upload(State(state): State<AppState>, request: SignedRequest) -> CborRe
     Ok(Cbor(ack))
 }
 
+#[derive(Deserialize)]
+struct DownloadQuery {
+    /// Selects a fork instead of the main branch.
+    #[serde(default)]
+    fork: i64,
+}
+
 async fn download(
     Path((_, lane, from)): Path<(String, String, Seq)>,
+    Query(DownloadQuery { fork }): Query<DownloadQuery>,
     request: SignedRequest,
 ) -> CborResult<PackedEntries> {
     let page = request
         .hq
-        .packed_entries(request.store, parse_id(&lane)?, from);
+        .packed_entries(request.store, parse_id(&lane)?, fork, from);
     Ok(Cbor(page.await?))
 }
 

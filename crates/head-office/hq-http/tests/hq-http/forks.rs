@@ -152,7 +152,10 @@ async fn a_fork_is_kept_and_reported_until_another_lane_confirms_it() {
         real.sell(0, 10);
         let (is_complete, status) = flush(&office, &real, 1).await;
         assert!(is_complete, "{status:?}");
-        assert_eq!((status.sales, status.forked_lanes), (0, vec![real.lane(0)]));
+        assert_eq!(
+            (status.sales, Vec::from_iter(status.forks.into_keys())),
+            (0, vec![real.lane(0)])
+        );
         let expected = [20 + 10 * (real_sales as i64 + 1), 7];
         let (totals, forks) = summary(&office).await;
         assert_eq!(
@@ -190,7 +193,11 @@ async fn a_replica_that_is_only_behind_is_not_a_fork() {
     assert!(flush(&office, &store, 0).await.0);
     let (is_complete, status) = flush(&office, &behind, 1).await;
     assert_eq!(
-        (is_complete, status.sales, status.forked_lanes),
+        (
+            is_complete,
+            status.sales,
+            Vec::from_iter(status.forks.into_keys())
+        ),
         (true, 0, Vec::new())
     );
 }

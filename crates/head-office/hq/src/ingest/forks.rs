@@ -22,7 +22,6 @@ const FORKS_MAX: usize = 16;
 /// An element of the `forks` column.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct StoredFork {
-    id: i64,
     pub(super) position: HqFork,
     sales: u64,
 }
@@ -34,7 +33,7 @@ impl StoredFork {
 
     pub fn summary(&self) -> ForkSummary {
         ForkSummary {
-            id: self.id,
+            id: self.position.id,
             from: self.first_seq(),
             entries: self.position.head.next_seq - self.first_seq(),
             sales: self.sales,
@@ -81,7 +80,7 @@ impl Journal {
     ) -> Result<Option<StoredFork>> {
         for fork in &self.forks {
             if (fork.position.first.next_seq..=fork.position.head.next_seq).contains(&next_seq)
-                && let Some(head) = self.main.fork(fork.id).position(tx, next_seq)?
+                && let Some(head) = self.main.fork(fork.position.id).position(tx, next_seq)?
                 && matches(&head)
             {
                 return Ok(Some(*fork));
@@ -128,7 +127,9 @@ impl Journal {
         let first = &entries[0];
         let follows = |head: &Head| first.check_follows(store, head).is_ok();
         if let Some(fork) = self.forks.iter().find(|fork| follows(&fork.position.head)) {
-            return self.extend_fork(tx, fork.id, entries).map(|()| true);
+            return self
+                .extend_fork(tx, fork.position.id, entries)
+                .map(|()| true);
         }
 
         if self.forks.len() >= FORKS_MAX {
@@ -143,7 +144,7 @@ impl Journal {
                 return Ok(false);
             };
             let shared = (parent.first_seq(), first.seq);
-            let parent = self.main.fork(parent.id);
+            let parent = self.main.fork(parent.position.id);
             parent.for_each_page(tx, shared, |page| self.extend_fork(tx, id, &page))?;
         }
 
@@ -154,7 +155,12 @@ impl Journal {
     }
 
     fn unused_fork_id(&self) -> i64 {
-        self.forks.iter().map(|fork| fork.id).max().unwrap_or(0) + 1
+        self.forks
+            .iter()
+            .map(|fork| fork.position.id)
+            .max()
+            .unwrap_or(0)
+            + 1
     }
 
     /// Adds at least one entry to a fork, and creates the fork if it is new.
@@ -162,20 +168,17 @@ impl Journal {
         self.main.fork(id).append(tx, entries)?;
         let head = entries[entries.len() - 1].head();
         let sales = entries.iter().filter_map(Entry::receipt).count() as u64;
-        if let Some(fork) = self.forks.iter_mut().find(|fork| fork.id == id) {
+        if let Some(fork) = self.forks.iter_mut().find(|fork| fork.position.id == id) {
             fork.position.head = head;
             fork.sales += sales;
         } else {
             let position = HqFork {
+                id,
                 first: entries[0].head(),
                 head,
                 displaced_in: None,
             };
-            self.forks.push(StoredFork {
-                id,
-                position,
-                sales,
-            });
+            self.forks.push(StoredFork { position, sales });
         }
         self.is_changed = true;
         Ok(())
@@ -196,7 +199,11 @@ impl Journal {
         if self.main_position(tx, head.next_seq)? == Some(head) {
             return Ok(None);
         }
-        let first = self.main.fork(fork.id).read(tx, 1, 1, usize::MAX)?.pop();
+        let first = self
+            .main
+            .fork(fork.position.id)
+            .read(tx, 1, 1, usize::MAX)?
+            .pop();
         let base = self.main_position(tx, fork.first_seq())?.filter(|base| {
             first.is_some_and(|first| first.check_follows(self.main.store, base).is_ok())
         });
@@ -214,7 +221,7 @@ impl Journal {
             }
             self.extend_fork(tx, id, &page)
         })?;
-        if let Some(fork) = self.forks.iter_mut().find(|fork| fork.id == id) {
+        if let Some(fork) = self.forks.iter_mut().find(|fork| fork.position.id == id) {
             fork.position.displaced_in = Some(epoch);
         }
         main.truncate(tx, base.next_seq)?;
@@ -251,7 +258,9 @@ impl Ingestion<'_> {
             "store {store} committed another branch of the journal of lane {lane}: switching to it"
         );
         let displaced = journal.displace(tx, epoch, base)?;
-        journal.forks.retain(|other| other.id != fork.id);
+        journal
+            .forks
+            .retain(|other| other.position.id != fork.position.id);
         let main = journal.main;
         sharing::forget(tx, store, lane, base.next_seq)?;
         salvaged::forget(tx, store, lane, base.next_seq)?;
@@ -266,7 +275,7 @@ impl Ingestion<'_> {
             feeds::record(tx, store, &copies)?;
         }
 
-        let promoted = main.fork(fork.id);
+        let promoted = main.fork(fork.position.id);
         promoted.for_each_page(tx, (base.next_seq, Seq::MAX), |page| {
             let entries = PreparedEntries::new(keys, page, None)?;
             let placed = self.place(store, &entries, now_ms)?;

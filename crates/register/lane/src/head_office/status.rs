@@ -87,7 +87,7 @@ impl HqStatusBuilder {
             lag_since: since.or(self.uncounted.front().map(|mark| mark.at)),
             syncing_lane: upload.syncing_lane.map(name),
             quarantined_entries: upload.quarantined_entries,
-            forked_lanes: upload.forked_lanes.iter().copied().map(name).collect(),
+            forked_lanes: upload.forks.keys().copied().map(name).collect(),
             published: 0,
             problem: upload
                 .problem

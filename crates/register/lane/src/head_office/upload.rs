@@ -62,10 +62,6 @@ impl UploadSource for Core {
     }
 
     fn committed_head(&self, lane: LaneId) -> Option<(ledger::Epoch, Head)> {
-        if !self.replica.may_switch_branch(lane) {
-            return None;
-        }
-
         let found = self.state.read_with_index(|index, tables| {
             let record = StoreView::new(tables).lane(lane).ok()??;
             Some((ledger::Epoch::of(index), record.head))

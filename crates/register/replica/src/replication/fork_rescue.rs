@@ -9,15 +9,16 @@
 //! journal ([`Fact::Salvaged`]) and only then deletes the branch. The branch's sales
 //! therefore reach all lanes and head office. They count once, and are flagged for review.
 //!
-//! This module never salvages the lane's own journal. A lane whose journal differs from the store's appoints
-//! a successor.
+//! The leader does the same for the branches that head office keeps. A lane whose own journal differs from the
+//! store's appoints a successor, which salvages it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use ledger::{ENTRY_BYTES_MAX, Entry, Fact, Head, LaneId, SignedHead, end_at_signature};
+use ledger::{ENTRY_BYTES_MAX, Entry, Fact, Head, LaneId, Seq, SignedHead, end_at_signature};
 use storage::{Journal, StateReader, StorageError};
 use tokio::sync::watch;
+use wire::HqFork;
 
 use crate::base::error::LaneError;
 use crate::context::Core;
@@ -189,9 +190,7 @@ impl ForkRescue {
             core.journal.mark_verified(lane);
             return Ok(ReplicaStatus::Undecided);
         }
-        if !failpoints::is("fork-not-salvaged") {
-            self.salvage(lane, common, end).await?;
-        }
+        self.salvage(lane, common, end).await?;
         if core.journal.delete_branch(lane, common, end).await? {
             let count = end.next_seq - common.next_seq;
             tracing::warn!(
@@ -283,75 +282,89 @@ impl ForkRescue {
             facts.push(fact);
         }
 
-        if !facts.is_empty() {
+        if !facts.is_empty() && !failpoints::is("fork-not-salvaged") {
             let salvaged = self.register.write_facts(facts).await;
             salvaged.ok_or(BranchError::Closing)??;
         }
         Ok(())
     }
 
-    /// Salvages head office's branch of the predecessor's journal, if the store has committed another one. In a store
-    /// without other lanes, nobody else holds that branch. `pinned` names the predecessor until this is done.
-    pub async fn rescue_predecessor(
-        self,
-        hq_sync: watch::Receiver<Option<HqSync>>,
-        pinned: watch::Sender<Option<LaneId>>,
-    ) {
-        let Some(lane) = *pinned.borrow() else {
-            return;
-        };
-
+    /// Salvages the forks that head office keeps, while this lane leads. The machine that wrote one may be gone, and
+    /// no other lane may hold it. Runs until the lane closes.
+    pub async fn watch_head_office(self, hq_sync: watch::Receiver<Option<HqSync>>) {
+        let mut done = BTreeSet::new();
+        let mut wakeups = self.core.wakeups();
+        let mut has_work = false;
         loop {
-            providers::next_tick(self.core.clock.as_ref(), POLL_INTERVAL).await;
-            let from = hq_sync.borrow().as_ref().and_then(|hq| hq.fork_start(lane));
-            let Some(from) = from else { continue };
+            wakeups
+                .next_turn(POLL_INTERVAL, std::mem::take(&mut has_work))
+                .await;
+            let forks = hq_sync.borrow().as_ref().map(HqSync::forks);
+            let Some(forks) = forks.filter(|forks| !forks.is_empty()) else {
+                continue;
+            };
+            if !self.core.raft_status().is_leader {
+                continue;
+            }
 
-            match self.salvage_from_head_office(lane, from).await {
-                Ok(true) => break,
-                Ok(false) => {}
-                Err(error) => tracing::warn!(%error, "failed to salvage head office's branch"),
+            // A new epoch may have applied another branch.
+            let epoch = ledger::Epoch::of(self.core.applied_index());
+            for (lane, fork) in forks {
+                let key = (epoch, fork.head.hash.0);
+                if done.contains(&key) {
+                    continue;
+                }
+
+                match self.salvage_fork(lane, fork).await {
+                    Ok(true) => drop(done.insert(key)),
+                    Ok(false) => has_work = true,
+                    Err(error) => tracing::warn!(%error, "failed to salvage a fork at head office"),
+                }
             }
         }
-        pinned.send_replace(None);
     }
 
-    /// Returns `false` if head office does not answer, or the store has not chosen a branch yet.
-    async fn salvage_from_head_office(
-        &self,
-        lane: LaneId,
-        mut from: ledger::Seq,
-    ) -> Result<bool, BranchError> {
+    /// Returns `false` if head office does not answer, or the store has not chosen between the branches yet.
+    async fn salvage_fork(&self, lane: LaneId, fork: HqFork) -> Result<bool, BranchError> {
         let core = &self.core;
-        let lanes = core.lanes()?;
-        if lanes
-            .iter()
-            .any(|it| it.is_member() && it.lane != lane && it.lane != core.identity.lane)
-        {
+        if core.state.view(|store| store.is_salvaged(fork.head.hash))? {
             return Ok(true);
         }
-        if !lanes
-            .iter()
-            .any(|it| it.lane == lane && it.head == core.journal.head(lane))
-        {
+
+        let applied = core.state.view(|store| store.lane(lane))?;
+        let (Some(applied), Some(link)) = (applied.map(|it| it.head), core.hq.link()) else {
+            return Ok(false);
+        };
+        let holds = |head: Head| {
+            let hash = core.journal.hash_before(lane, head.next_seq)?;
+            Ok::<_, StorageError>(hash == Some(head.hash))
+        };
+        if applied.next_seq < fork.first.next_seq || !holds(applied)? || holds(fork.head)? {
             return Ok(false);
         }
 
-        while let Some(source) = core.hq.link().map(Source::HeadOffice)
-            && let Some(page) = core.downloader().page(&source, lane, from).await
-        {
-            let Some(last) = page.last().filter(|last| last.seq >= from) else {
-                return Ok(true);
+        let source = Source::Fork(link, fork.id);
+        let mut from = fork.first.next_seq - 1;
+        let mut has_lost = false;
+        while from < fork.head.next_seq {
+            let page = core.downloader().page(&source, lane, from).await;
+            let Some(page) = page.filter(|page| page.first().is_some_and(|it| it.seq == from))
+            else {
+                return Ok(false);
             };
-            from = last.seq.saturating_add(1);
+            from += page.len() as Seq;
 
-            let mut foreign = Vec::new();
+            // The fork's first entries may be the store's own, if there are three branches.
+            let mut lost = Vec::new();
             for entry in page {
-                if has_foreign_entries(&core.journal, lane, entry.head())? {
-                    foreign.push(entry);
+                if !has_lost && entry.seq >= applied.next_seq {
+                    return Ok(false);
                 }
+                has_lost = has_lost || !holds(entry.head())?;
+                lost.extend(has_lost.then_some(entry));
             }
-            self.salvage_page(&foreign, None).await?;
+            self.salvage_page(&lost, None).await?;
         }
-        Ok(false)
+        Ok(true)
     }
 }

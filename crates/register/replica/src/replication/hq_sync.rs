@@ -27,6 +27,14 @@ impl HqSync {
         status.missing_from.get(&lane).copied()
     }
 
+    /// Returns the branches that head office keeps but does not count.
+    pub(crate) fn forks(&self) -> Vec<(ledger::LaneId, wire::HqFork)> {
+        let status = self.uploader.status.borrow();
+        let journals = status.forks.iter();
+        let forks = journals.flat_map(|(lane, forks)| forks.iter().map(|fork| (*lane, *fork)));
+        forks.collect()
+    }
+
     pub fn status(&self) -> watch::Receiver<UploadStatus> {
         self.uploader.status.clone()
     }

@@ -32,6 +32,8 @@ pub enum Source {
     Committed(AppliedEntries),
     Peer(Arc<RpcClient>, PeerId),
     HeadOffice(Arc<dyn HqLink>),
+    /// The fork with this id at head office.
+    Fork(Arc<dyn HqLink>, i64),
     /// The unsealed entries of a backup, with each lane's in order.
     Backup(Vec<Entry>),
 }
@@ -124,6 +126,19 @@ impl Downloader {
         None
     }
 
+    async fn ask_head_office(
+        &self,
+        link: &Arc<dyn HqLink>,
+        lane: LaneId,
+        fork: i64,
+        from: Seq,
+    ) -> Option<Vec<Entry>> {
+        let response = link.fetch_fork(self.store, lane, fork, from);
+        let page = timeout(self.clock.as_ref(), self.hq_timeout, response).await?;
+        page.inspect_err(|error| tracing::debug!(%error, "failed to download entries"))
+            .ok()
+    }
+
     async fn request(&self, source: &Source, lane: LaneId, from: Seq) -> Option<Vec<Entry>> {
         match source {
             Source::Committed(applied) => {
@@ -139,12 +154,8 @@ impl Downloader {
                     _ => None,
                 }
             }
-            Source::HeadOffice(link) => {
-                let response = link.fetch_entries(self.store, lane, from);
-                let page = timeout(self.clock.as_ref(), self.hq_timeout, response).await?;
-                page.inspect_err(|error| tracing::debug!(%error, "failed to download entries"))
-                    .ok()
-            }
+            Source::HeadOffice(link) => self.ask_head_office(link, lane, 0, from).await,
+            Source::Fork(link, fork) => self.ask_head_office(link, lane, *fork, from).await,
             Source::Backup(entries) => {
                 let rest = entries
                     .iter()
