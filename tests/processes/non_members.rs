@@ -135,7 +135,7 @@ async fn refuses_every_request_from_a_non_member() {
         };
         let key = ledger::Ed25519LaneKey::from_secret(&secret).expect("a key");
         let request = LaneRequest::Introduce {
-            certificate: Box::new(admission.sign(&key, None)),
+            certificate: Some(Box::new(admission.sign(&key, None))),
             addresses: Vec::new(),
         };
         let answer = send_request(&mut stream, 100, request).await;

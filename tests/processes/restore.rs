@@ -357,6 +357,12 @@ async fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
     assert_total(&store, 10_300).await;
 
     std::fs::rename(old.with_extension("gone"), &old).expect("a move");
+    let mut unaware = start_lane(&old, &[]).await;
+    unaware
+        .wait_for_warning("no longer belongs to the store")
+        .await;
+    unaware.stop();
+
     let before = identity(&old);
     assert_eq!(run_json(&["join", path_str(&old), "--code", "wrong"]).0, 1);
     assert_eq!(identity(&old), before);

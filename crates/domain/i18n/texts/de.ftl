@@ -689,6 +689,7 @@ register-access-manager = { $name } gehört jetzt zur Filialleitung.
 register-earlier-price = Früherer Preis
 membership-rejoin = öffnen Sie „Kassen“, wählen Sie „Jetzt beitreten“ und geben Sie einen Code von einer anderen Kasse ein
 membership-left = Diese Kasse gehört nicht mehr zur Filiale: { $why }. Sie kann weiter verkaufen, und ihre Verkäufe bleiben erhalten. Um sie zu übertragen: { $rejoin }.
+membership-disowned = Eine andere Kasse meldet, dass diese nicht mehr zur Filiale gehört. Ihre Verkäufe bleiben erhalten. Wurde die Filiale aus einer Sicherung wiederhergestellt oder diese Kasse entfernt: { $rejoin }.
 membership-switch-on = Bitte { $names } einschalten. Bis dahin brauchen Geschenkkarten, Coupons und Erstattungen die Filialleitung. Geht das nicht, kann die Filialleitung ohne diese Kasse fortfahren.
 membership-check-network = Keine andere Kasse ist erreichbar. Bitte Netzwerkkabel und Router prüfen und diese Kassen einschalten: { $names }. Bis dahin brauchen Geschenkkarten, Coupons und Erstattungen die Filialleitung. Geht das nicht, kann die Filialleitung ohne diese Kasse fortfahren.
 membership-not-responding = { $names } ist eingeschaltet, speichert aber die Änderungen der Filiale nicht. Bitte dort den Bildschirm prüfen. Bis dahin brauchen Geschenkkarten, Coupons und Erstattungen die Filialleitung. Lässt sich das nicht beheben, kann die Filialleitung ohne diese Kasse fortfahren.

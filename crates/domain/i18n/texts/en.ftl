@@ -712,6 +712,7 @@ register-earlier-price = Earlier price
 membership-rejoin = open Registers, choose Join store, and enter a code from another register
 membership-left = This register no longer belongs to the store: { $why }. It can still sell, and its sales are kept. To sync them: { $rejoin }.
     .details = close this register, run `lanemesh invite` on a register in the store to get a code, and run `lanemesh join DIR --code CODE` here
+membership-disowned = Another register says that this one no longer belongs to the store. If the store was restored from a backup, or this register was removed: { $rejoin }. Its sales are kept.
 membership-switch-on = Switch on { $names }. Until then, gift cards, coupons and refunds need a manager. If that is not possible, a manager can continue without it.
 membership-check-network = No other register can be reached. Check the network cable and the router, and make sure that these are on: { $names }. Until then, gift cards, coupons and refunds need a manager. If that is not possible, a manager can continue without it.
 membership-not-responding = { $names } is on, but is not saving the store's changes. See what its screen says. Until then, gift cards, coupons and refunds need a manager. If it cannot be fixed now, a manager can continue without it.

@@ -689,6 +689,7 @@ register-access-manager = { $name } tiene ahora el cargo de encargado.
 register-earlier-price = Precio anterior
 membership-rejoin = abra Cajas, elija Unirse a la tienda e introduzca un código de otra caja
 membership-left = Esta caja ya no pertenece a la tienda: { $why }. Puede seguir vendiendo y sus ventas se conservan. Para sincronizarlas: { $rejoin }.
+membership-disowned = Otra caja indica que esta ya no pertenece a la tienda. Si la tienda se restauró desde una copia de seguridad o esta caja se retiró: { $rejoin }. Sus ventas se conservan.
 membership-switch-on = Encienda { $names }. Hasta entonces, las tarjetas regalo, los cupones y los reembolsos requieren un encargado. Si no es posible, un encargado puede continuar sin esa caja.
 membership-check-network = No responde ninguna otra caja. Revise el cable de red y el router, y compruebe que estén encendidas: { $names }. Hasta entonces, las tarjetas regalo, los cupones y los reembolsos requieren un encargado. Si no es posible, un encargado puede continuar sin esa caja.
 membership-not-responding = { $names } está encendida, pero no guarda los cambios de la tienda. Mire su pantalla. Hasta entonces, las tarjetas regalo, los cupones y los reembolsos requieren un encargado. Si no se puede arreglar ahora, un encargado puede continuar sin esa caja.

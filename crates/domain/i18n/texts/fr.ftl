@@ -689,6 +689,7 @@ register-access-manager = { $name } a reçu le rôle de directeur.
 register-earlier-price = Ancien prix
 membership-rejoin = ouvrez Caisses, choisissez Rejoindre le magasin et saisissez un code fourni par une autre caisse
 membership-left = Cette caisse ne fait plus partie du magasin : { $why }. Elle peut encore vendre, et ses ventes sont conservées. Pour les synchroniser : { $rejoin }.
+membership-disowned = Une autre caisse indique que celle-ci ne fait plus partie du magasin. Si le magasin a été restauré depuis une sauvegarde, ou si cette caisse a été retirée : { $rejoin }. Ses ventes sont conservées.
 membership-switch-on = Allumez { $names }. D'ici là, les cartes cadeaux, les coupons et les remboursements nécessitent un responsable. Si c'est impossible, un responsable peut continuer sans cette caisse.
 membership-check-network = Aucune autre caisse n'est joignable. Vérifiez le câble réseau et le routeur, et allumez au besoin { $names }. D'ici là, les cartes cadeaux, les coupons et les remboursements nécessitent un responsable. Si c'est impossible, un responsable peut continuer sans cette caisse.
 membership-not-responding = { $names } est allumée, mais n'enregistre pas les modifications du magasin. Consultez son écran. D'ici là, les cartes cadeaux, les coupons et les remboursements nécessitent un responsable. Si le problème persiste, un responsable peut continuer sans cette caisse.

@@ -65,9 +65,10 @@ pub enum LaneRequest {
     },
     Join(JoinRequest),
     /// Proves the sender's membership to a lane that may not know it. The response is [`LaneResponse::Introduced`],
-    /// or [`LaneResponse::JoinRefused`] if the sender's sponsor had left the store.
+    /// or [`LaneResponse::JoinRefused`] if the sender or its sponsor has left the store.
     Introduce {
-        certificate: Box<Certificate>,
+        /// The lane that created or restored the store has none.
+        certificate: Option<Box<Certificate>>,
         addresses: Vec<String>,
     },
     /// Identifies the sender and asks whether it is still a member. This is the first request on every stream

@@ -92,7 +92,7 @@ fn requests() -> Vec<LaneRequest> {
         },
         LaneRequest::Join(join),
         LaneRequest::Introduce {
-            certificate: sample_certificate(),
+            certificate: Some(sample_certificate()),
             addresses: contact().addresses,
         },
         LaneRequest::Hello(hello),

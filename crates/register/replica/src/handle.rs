@@ -46,6 +46,8 @@ use crate::vote::CustodyStatus;
 
 /// With 3,000 sales a day at about 10 kB each, this much space lasts two weeks.
 const FREE_BYTES_MIN: u64 = 500_000_000;
+/// How long a stranger's refusal is shown. The stranger is asked again every few seconds.
+const DISOWNED_LIFETIME: Duration = Duration::from_secs(30);
 
 /// A lane's replica of its store. Cloning returns another handle to the same replica.
 #[derive(Clone)]
@@ -244,6 +246,13 @@ impl Replica {
 
     pub fn watch_fault(&self) -> watch::Receiver<Option<MembershipFault>> {
         self.core.fault.subscribe()
+    }
+
+    /// Whether a stranger that announces this store says that this lane has left it, as after a restore.
+    pub fn is_disowned(&self) -> bool {
+        let at = *self.core.custody.disowned_at.lock();
+        let now = self.core.clock.monotonic_time();
+        !self.core.has_fault() && at.is_some_and(|at| now < at + DISOWNED_LIFETIME)
     }
 
     /// Returns the lanes in the committed state, including those that have left.

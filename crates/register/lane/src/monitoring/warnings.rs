@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use i18n::register;
+use i18n::{membership, register};
 use peripherals::MailQueue;
 use providers::Discovery;
 use tokio::sync::watch;
@@ -34,7 +34,11 @@ impl WarningSources {
                 .map(|reason| register::NoDiscovery { reason }.localize(locale))
         };
 
+        let rejoin = membership::REJOIN.localize(locale);
         let warnings = [
+            replica
+                .is_disowned()
+                .then(|| membership::Disowned { rejoin }.localize(locale)),
             damage.map(|reason| register::DiskProblem { reason }.localize(locale)),
             replica
                 .fatal_error()

@@ -6,13 +6,14 @@
 use std::time::Duration;
 
 use futures::future::{join, join_all};
-use ledger::{Certificate, LaneKeys};
+use ledger::{Certificate, Departure, LaneKeys};
 use providers::{PeerId, StreamClass, timeout};
 use wire::{Frame, JoinRefusal, LaneContact, LaneRequest, LaneResponse};
 
 use crate::base::error::LaneError;
 use crate::base::fault::MembershipFault;
 use crate::context::Core;
+use crate::membership::rpc_handlers::refused;
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(1);
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -20,21 +21,20 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Introduces this lane to the members that do not answer it, and to other lanes that announce its store. Those
 /// include retired lanes, which must trust this one before it can tell them that they have left.
 pub async fn run(core: Core) {
-    // Every member knows the lane that created or restored the store.
-    let Some(certificate) = &core.identity.certificate else {
-        return;
-    };
-
     let mut wakeups = core.wakeups();
     while !core.has_fault() {
         let mut peers = core.address_book.members();
         peers.retain(|peer| !core.custody.has_answered(peer));
         peers.remove(&core.network.local_peer());
         peers.extend(core.address_book.non_members());
+        if core.identity.certificate.is_none() {
+            // Every member knows the lane that created the store. A stranger may have restored the store without it.
+            peers = &peers - &core.address_book.allowed_peers();
+        }
 
         let mut attempts = Vec::new();
         for peer in &peers {
-            let attempt = introduce(&core, certificate, peer);
+            let attempt = introduce(&core, peer);
             attempts.push(timeout(core.clock.as_ref(), RESPONSE_TIMEOUT, attempt));
         }
         join(
@@ -46,10 +46,10 @@ pub async fn run(core: Core) {
 }
 
 /// Uses a stream of its own, because a peer has room for only a few non-members. Returns `None` on any failure.
-async fn introduce(core: &Core, certificate: &Certificate, peer: &PeerId) -> Option<()> {
+async fn introduce(core: &Core, peer: &PeerId) -> Option<()> {
     let mut stream = core.network.open(peer, StreamClass::Join).await.ok()?;
     let request = LaneRequest::Introduce {
-        certificate: Box::new(certificate.clone()),
+        certificate: core.identity.certificate.clone().map(Box::new),
         addresses: core.network.local_addresses(),
     };
     let frame = Frame::Request { id: 1, request }.encode().ok()?;
@@ -60,11 +60,15 @@ async fn introduce(core: &Core, certificate: &Certificate, peer: &PeerId) -> Opt
         return None;
     };
     match response {
-        LaneResponse::Introduced(Some(theirs)) if !core.has_fault() => {
-            receive(core, peer, *theirs, Vec::new()).ok()?;
+        LaneResponse::Introduced(theirs) if !core.has_fault() => {
+            receive(core, peer, theirs, Vec::new()).ok()?;
         }
         LaneResponse::JoinRefused(refusal) if core.address_book.members().contains(peer) => {
             core.accept_verdict(MembershipFault::Left(refusal.reason));
+        }
+        // Anyone on the network could say this, so it is only shown.
+        LaneResponse::JoinRefused(_) if !core.address_book.has_left(peer) => {
+            *core.custody.disowned_at.lock() = Some(core.clock.monotonic_time());
         }
         _ => {}
     }
@@ -76,15 +80,15 @@ async fn introduce(core: &Core, certificate: &Certificate, peer: &PeerId) -> Opt
 pub fn receive(
     core: &Core,
     peer: &PeerId,
-    certificate: Certificate,
+    certificate: Option<Box<Certificate>>,
     addresses: Vec<String>,
 ) -> Result<LaneResponse, LaneError> {
     let is_new = !core.address_book.allowed_peers().contains(peer);
     if is_new {
-        if certificate.admission.peer != peer.0 || !is_genuine(core, &certificate)? {
-            let reason = "this certificate is not valid here".to_owned();
-            return Ok(LaneResponse::Refused { reason });
-        }
+        let certificate = match certificate {
+            Some(it) if it.admission.peer == peer.0 && is_genuine(core, &it)? => *it,
+            _ => return Ok(refused("this certificate is not valid here")),
+        };
 
         let lane = certificate.admission.lane;
         let lanes = core
@@ -92,10 +96,17 @@ pub fn receive(
             .view(|store| store.lanes_with(std::slice::from_ref(&certificate)))?;
         let record = lanes.into_iter().find(|record| record.lane == lane);
         if let Some(left) = record.and_then(|record| record.departure) {
-            let reason = left.reason.description().localize(core.locale()).to_owned();
-            return Ok(LaneResponse::JoinRefused(JoinRefusal { reason }));
+            return Ok(refuse_departed(core, &left));
         }
         core.address_book.introduce(peer.clone(), certificate);
+    }
+
+    // A lane that restored the store has no certificate with which to make the old lanes believe it.
+    if core.identity.certificate.is_none() && core.address_book.has_left(peer) {
+        let record = core.lanes()?.into_iter().rfind(|it| it.peer == peer.0);
+        if let Some(left) = record.and_then(|record| record.departure) {
+            return Ok(refuse_departed(core, &left));
+        }
     }
 
     let peer = peer.0.clone();
@@ -107,6 +118,11 @@ pub fn receive(
 
     let own = core.identity.certificate.clone();
     Ok(LaneResponse::Introduced(own.map(Box::new)))
+}
+
+fn refuse_departed(core: &Core, left: &Departure) -> LaneResponse {
+    let reason = left.reason.description().localize(core.locale()).to_owned();
+    LaneResponse::JoinRefused(JoinRefusal { reason })
 }
 
 fn is_genuine(core: &Core, certificate: &Certificate) -> Result<bool, LaneError> {

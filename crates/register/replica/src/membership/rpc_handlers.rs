@@ -119,7 +119,7 @@ impl RpcHandlers {
                     certificate,
                     addresses,
                 },
-            ) => introductions::receive(&self.core, &peer, *certificate, addresses)
+            ) => introductions::receive(&self.core, &peer, certificate, addresses)
                 .unwrap_or_else(refused),
             (StreamClass::Join, _) | (_, LaneRequest::Join(_) | LaneRequest::Hello(_)) => {
                 refused("this request is not allowed on this stream")

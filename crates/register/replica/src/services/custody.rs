@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use ledger::{Epoch, Promises, WitnessRecord};
 use parking_lot::Mutex;
@@ -36,6 +37,8 @@ pub struct Custody {
     pub witness: Mutex<Arc<WitnessRecord>>,
     /// Becomes true after a round of hellos in which a peer responded, and none refused this process.
     pub is_accepted: watch::Sender<bool>,
+    /// When a lane that this one does not know last said that this one has left the store.
+    pub disowned_at: Mutex<Option<Duration>>,
     pub status: watch::Sender<CustodyStatus>,
 }
 
@@ -52,6 +55,7 @@ impl Custody {
             peers: Mutex::default(),
             witness: Mutex::default(),
             is_accepted: watch::Sender::default(),
+            disowned_at: Mutex::default(),
             status: watch::Sender::default(),
         }))
     }
