@@ -19,6 +19,7 @@
 //! socket buffer to drain, which takes milliseconds on a store network. However, a lost TCP segment stalls
 //! every stream, which is why TCP is only the fallback.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::convert::Infallible;
 use std::future::{Ready, ready};
@@ -46,7 +47,7 @@ use tokio::sync::oneshot;
 use crate::address::TransportKind;
 use crate::frame::{LastActivity, SharedStream};
 
-/// The maximum number of concurrent guest connections. Further non-members are rejected.
+/// The maximum number of concurrent guest connections. See [`Gate::make_room_for_guest`].
 const GUESTS_MAX: usize = 8;
 /// The maximum number of open streams per guest.
 const STREAMS_PER_GUEST_MAX: usize = 2;
@@ -169,6 +170,7 @@ struct Connection {
     peer: PeerId,
     access: Access,
     dialed_by: PeerId,
+    remote_ip: Option<IpAddr>,
     transport: TransportKind,
     since: Instant,
     activity: Arc<LastActivity>,
@@ -356,7 +358,7 @@ impl Gate {
         let of_peer = self.live_for_peer(&peer);
         let members = of_peer.filter(|live| live.access == Access::Member);
         let chosen = members
-            .min_by_key(|live| (live.dialed_by, live.transport, std::cmp::Reverse(live.id)))
+            .min_by_key(|live| (live.dialed_by, live.transport, Reverse(live.id)))
             .map(|live| live.id);
         for (id, connection) in &mut self.connections {
             let keep_alive = Some(*id) == chosen;
@@ -388,6 +390,26 @@ impl Gate {
         }
     }
 
+    /// If there is no room for another guest, closes the oldest connection of the address that has the most. A stranger
+    /// can therefore keep only its own address out.
+    fn make_room_for_guest(&mut self, from: Option<IpAddr>) {
+        let guests = self.live_connections();
+        let guests = guests
+            .filter(|live| live.access == Access::Guest)
+            .collect_vec();
+        let count = |ip| guests.iter().filter(|live| live.remote_ip == ip).count();
+
+        let victim = guests
+            .iter()
+            .max_by_key(|live| (count(live.remote_ip), Reverse((live.since, live.id))));
+        if let Some(victim) = victim
+            && guests.len() >= GUESTS_MAX
+            && count(victim.remote_ip) > count(from)
+        {
+            self.close(victim.id, "another guest needs the room");
+        }
+    }
+
     fn admit(&self, peer: PeerId, dialed_by_us: bool) -> Result<Handler, ConnectionDenied> {
         let access = self.access_for(&peer, dialed_by_us).ok_or_else(refused)?;
         Ok(Handler {
@@ -415,6 +437,7 @@ impl Gate {
             peer,
             access,
             dialed_by: if dialed_by_us { self.local } else { peer },
+            remote_ip: ip_of(endpoint.get_remote_address()),
             transport: TransportKind::from_address(local),
             since: now,
             activity: Arc::new(LastActivity::new(now)),
@@ -506,9 +529,12 @@ impl NetworkBehaviour for Gate {
         id: ConnectionId,
         peer: PeerId,
         _local: &Multiaddr,
-        _remote: &Multiaddr,
+        remote: &Multiaddr,
     ) -> Result<Handler, ConnectionDenied> {
         self.handshakes.remove(&id);
+        if !self.policy.members.contains(&peer) {
+            self.make_room_for_guest(ip_of(remote));
+        }
         self.admit(peer, false)
     }
 
@@ -711,6 +737,39 @@ impl OutboundUpgrade<Stream> for ClassUpgrade {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_stranger_cannot_keep_other_guests_out() {
+        for addresses in [1, 2 * GUESTS_MAX] {
+            let mut gate = Gate::new(PeerId::random());
+            gate.policy.joining = true;
+            let mut next = 0;
+            let mut connect = |host: usize| {
+                next += 1;
+                let id = ConnectionId::new_unchecked(next);
+                let peer = PeerId::random();
+                let address: Multiaddr = format!("/ip4/10.0.0.{host}/tcp/1").parse().expect("TCP");
+                let handler =
+                    gate.handle_established_inbound_connection(id, peer, &address, &address);
+                let endpoint = ConnectedPoint::Listener {
+                    local_addr: address.clone(),
+                    send_back_addr: address,
+                };
+                gate.on_established(peer, id, &endpoint);
+                assert!(gate.live_connections().count() <= GUESTS_MAX);
+                handler.is_ok().then_some(peer)
+            };
+
+            for attempt in 0..4 * GUESTS_MAX {
+                connect(100 + attempt % addresses);
+            }
+            let lane = connect(2).expect("room for a lane");
+            for attempt in 0..GUESTS_MAX - 1 {
+                connect(100 + attempt % addresses);
+            }
+            assert!(gate.is_connected(&lane), "{addresses}");
+        }
+    }
 
     #[test]
     fn one_address_cannot_use_all_handshake_slots() {
