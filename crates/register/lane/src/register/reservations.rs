@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use consensus::RaftStatus;
+use itertools::Itertools;
 use ledger::{Entry, Fact, Grant, LaneId, Outcome, Proposal, ShareRequest, StoreView, Wallet};
 use model::{CartEvent, Event, LimitedResource, Reservation, Share, Shortage};
 use parking_lot::{Mutex, MutexGuard};
@@ -28,6 +29,8 @@ const SLOW_DISK_WAIT_MAX: Duration = Duration::from_secs(2);
 /// The maximum number of entries per lane that are sent along with a claim.
 const ENTRIES_MAX: usize = 64;
 const ENTRIES_BYTES_MAX: usize = 128 * 1024;
+/// The maximum number of absent lanes whose entries are sent too.
+const ABSENT_LANES_MAX: usize = 3;
 /// The minimum interval between checks for shares to return or top up.
 const REVIEW_INTERVAL: Duration = Duration::from_millis(200);
 /// How long the journal must be unchanged before the register counts as idle. By then, the last customer has
@@ -257,7 +260,9 @@ impl ReservationClient {
                 });
         // Skip unreadable entries here. The ingestor reads them too and reports the error.
         let entries = taken_over
+            .chain(self.absent_lanes_with_news().unwrap_or_default())
             .chain([lane])
+            .unique()
             .flat_map(|lane| self.unapplied_entries(lane).unwrap_or_default())
             .collect();
 
@@ -279,6 +284,17 @@ impl ReservationClient {
             }
         }
         granted
+    }
+
+    /// Returns the lanes that cannot offer their last entries to the store themselves. The resource may have been
+    /// issued in one that this lane has just downloaded.
+    fn absent_lanes_with_news(&self) -> Result<Vec<LaneId>, LaneError> {
+        let core = &self.core;
+        let absent = core.replica.lanes()?.into_iter().filter(|it| {
+            let has_news = core.journal.head(it.lane).next_seq > it.head.next_seq;
+            has_news && it.lane != core.identity.lane && !core.replica.can_reach(it)
+        });
+        Ok(absent.map(|it| it.lane).take(ABSENT_LANES_MAX).collect())
     }
 
     fn unapplied_entries(&self, lane: LaneId) -> Result<Vec<Entry>, LaneError> {
