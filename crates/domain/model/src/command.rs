@@ -461,11 +461,16 @@ impl Command {
         matches!(self, Command::Item(item) if !matches!(item, ItemCommand::DismissScan { .. }))
     }
 
-    /// Returns whether the command is a tender, a refund, a takeover or an erasure. These may wait seconds for an
-    /// answer from the store or head office, whereas a scan may not (guarantee P2).
+    /// Returns whether the command is a tender, a refund, an erasure, or brings a sale to this lane. These may wait
+    /// seconds for an answer from the store or head office, whereas the scan of an item may not (guarantee P2).
     pub fn awaits_store(&self) -> bool {
+        let command = self.without_approvals();
+        if let Command::Item(ItemCommand::Scan { code, .. }) = command {
+            return crate::is_suspend_ticket(code);
+        }
+
         matches!(
-            self.without_approvals(),
+            command,
             Command::Tender(_)
                 | Command::Return(_)
                 | Command::Customer(CustomerCommand::EraseCustomer { .. })

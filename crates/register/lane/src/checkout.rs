@@ -157,7 +157,7 @@ impl Checkout {
             .check_allowed(now)
             .map_err(|refusal| self.store.refusal_problem(refusal))?;
 
-        let is_tender = request.command.awaits_store();
+        let is_tender = guesses::is_tender(&request.command);
         let answer = self.execute_in_turn(request).await;
         if let Err(LaneProblem::Refused { refusal, .. }) = &answer
             && guesses::is_miss(refusal, is_tender)

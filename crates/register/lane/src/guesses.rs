@@ -46,6 +46,10 @@ pub fn has_guessable_code(command: &Command) -> bool {
     }
 }
 
+pub fn is_tender(command: &Command) -> bool {
+    matches!(command.without_approvals(), Command::Tender(_))
+}
+
 /// Whether a refusal means that a guessable code was wrong.
 pub fn is_miss(refusal: &Refusal, is_tender: bool) -> bool {
     match refusal {

@@ -302,7 +302,7 @@ impl request::approvals::Handler for Checkout {
         });
 
         let open = open?.map_err(|refusal| {
-            if guesses::is_miss(&refusal, command.awaits_store())
+            if guesses::is_miss(&refusal, guesses::is_tender(&command))
                 && let Some(limit) = limit
             {
                 limit.record_miss(now);
