@@ -72,6 +72,10 @@ impl LaneQueries<'_> {
             return (!is_erased && !is_synced).then_some(Refusal::CustomersNotSynced);
         }
 
+        if matches!(refusal, Refusal::UnknownCode { .. }) && !self.is_admitted() {
+            return Some(Refusal::NotReady);
+        }
+
         let what = missing_record(refusal, self.store.settings().locale())?;
         if self.is_behind() {
             // The entries have arrived, and take only a moment to apply.
@@ -87,13 +91,16 @@ impl LaneQueries<'_> {
             return false;
         }
 
-        let own = self.sources.core.identity.lane;
-        // If the lanes are unreadable, this lane counts as not admitted, so it does not deny that the employee exists.
         let lanes = self.store.lanes().unwrap_or_default();
-        let is_admitted = lanes.iter().any(|lane| lane.lane == own);
         let awaits_employees =
             lanes.len() > 1 && self.store.employees().is_ok_and(|all| all.is_empty());
-        !is_admitted || awaits_employees || self.freshness() == Freshness::CatchingUp
+        !self.is_admitted() || awaits_employees || self.freshness() == Freshness::CatchingUp
+    }
+
+    /// Whether this lane's state includes the lane itself. A new or rebuilt lane has no records at all until then.
+    fn is_admitted(&self) -> bool {
+        let own = self.store.lane(self.sources.core.identity.lane);
+        own.is_ok_and(|record| record.is_some())
     }
 }
 
