@@ -896,6 +896,7 @@ receipts-search = Nummer, Betrag, Artikel, Name oder Datum
 receipts-preview = Wählen Sie einen Bon, um ihn hier zu sehen.
 receipts-older = Ältere Bons durchsuchen
 receipts-none-recent = Kein Treffer in den letzten Bons. Ergänzen Sie ein Datum oder durchsuchen Sie ältere Bons.
+receipts-none-here = Kein Bon gefunden. Dieser Kasse können aber die neuesten Bons anderer Kassen fehlen.
 receipts-voided = Storniert
 receipts-print = Nachdruck
 receipts-send = Senden

@@ -907,6 +907,7 @@ receipts-search = Number, amount, item, name or date
 receipts-preview = Choose a receipt to see it here.
 receipts-older = Search older receipts
 receipts-none-recent = No recent receipt matches. Add a date, or search older receipts.
+receipts-none-here = No receipt was found, but this register may lack the latest ones from other registers.
 receipts-voided = Voided
 receipts-print = Reprint
 receipts-send = Send

@@ -899,6 +899,7 @@ receipts-search = Número, importe, artículo, nombre o fecha
 receipts-preview = Elija un ticket para verlo aquí.
 receipts-older = Buscar tickets anteriores
 receipts-none-recent = Ningún ticket reciente coincide. Añada una fecha o busque tickets anteriores.
+receipts-none-here = No se encontró ningún ticket, pero a esta caja pueden faltarle los últimos de otras cajas.
 receipts-voided = Anulado
 receipts-print = Reimprimir
 receipts-send = Enviar

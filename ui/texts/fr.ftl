@@ -899,6 +899,7 @@ receipts-search = Numéro, montant, article, nom ou date
 receipts-preview = Choisissez un ticket pour l’afficher ici.
 receipts-older = Chercher plus loin
 receipts-none-recent = Aucun ticket récent ne correspond. Ajoutez une date ou cherchez plus loin.
+receipts-none-here = Aucun ticket trouvé, mais il peut manquer à cette caisse les derniers tickets des autres caisses.
 receipts-voided = Annulé
 receipts-print = Duplicata
 receipts-send = Envoyer

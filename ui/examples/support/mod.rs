@@ -640,6 +640,7 @@ impl FakeLaneState {
                 .map(|receipt| api::ListedReceipt::new(receipt, false))
                 .collect(),
             next: None,
+            is_partial: false,
         })
     }
 

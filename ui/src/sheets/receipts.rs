@@ -77,6 +77,7 @@ impl ReceiptsSheet {
             None => self.selected = None,
         }
         self.list.next.clone_from(&found.next);
+        self.list.is_partial = found.is_partial;
         self.search.after = found.next;
         if self.search.after.is_some() && rows.len() < MATCHES_WANTED && self.steps < STEPS_MAX {
             self.request_step(cx);
@@ -210,6 +211,7 @@ impl Sheet for ReceiptsSheet {
         let empty_text = match (self.steps, &self.list.next, values.text(SEARCH)) {
             (1.., ..) => "looking",
             (0, Some(_), _) => "receipts-none-recent",
+            (0, None, _) if self.list.is_partial => "receipts-none-here",
             (0, None, "") => "notice-no-receipt",
             (0, None, _) => "sheet-no-matches",
         };

@@ -23,6 +23,8 @@ pub struct ReceiptList {
     pub receipts: Vec<ListedReceipt>,
     /// The last receipt that was examined, if older ones may remain.
     pub next: Option<String>,
+    /// Whether other lanes may have receipts that this one has not received.
+    pub is_partial: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

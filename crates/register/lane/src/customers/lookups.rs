@@ -28,17 +28,21 @@ impl request::customers::Handler for Customers {
     type Error = LaneProblem;
 
     async fn search(&self, caller: &Caller, text: String) -> Answer<Vec<CustomerMatch>> {
-        // An empty directory may only mean that this lane has not received the customers yet.
         let core = &self.store.core;
-        let is_synced = || {
-            self.store
-                .query(|queries| Ok(core.has_synced_customers(&queries.store)))
+        let found = find_customers(&core.tentative, &text).await?;
+
+        // The customer may be among those that this lane is still receiving, or it may have none at all yet.
+        let may_be_missing = || {
+            self.store.query(|queries| {
+                let is_expecting =
+                    core.customers.db.summary() == 0 || core.is_receiving_customers();
+                Ok(is_expecting && !core.has_synced_customers(&queries.store))
+            })
         };
-        if core.customers.db.summary() == 0 && !is_synced()? {
+        if found.is_empty() && may_be_missing()? {
             return self.store.refuse(Refusal::CustomersNotSynced);
         }
 
-        let found = find_customers(&self.store.core.tentative, &text).await?;
         self.store
             .audit_customer_views(
                 caller.actor(),

@@ -10,6 +10,7 @@ use ledger::{StoreView, TableError};
 use model::{Receipt, SearchWord};
 
 use super::Receipts;
+use crate::register::freshness::Freshness;
 use crate::shared::Answer;
 
 /// The maximum number of receipts in one reply.
@@ -38,9 +39,12 @@ impl Receipts {
         let receipts = replica
             .list_receipts(search.day, after.as_ref(), limit)
             .await?;
-        let (list, customers) = self
-            .store
-            .query(|queries| find(&queries.store, search, &receipts, limit, locale))?;
+        let (list, customers) = self.store.query(|queries| {
+            let (mut list, customers) = find(&queries.store, search, &receipts, limit, locale)?;
+            list.is_partial = queries.freshness() != Freshness::Current;
+            Ok((list, customers))
+        })?;
+
         // Finding receipts by a customer's name reveals what that customer bought.
         self.store
             .audit_customer_views(viewer, Vec::from_iter(customers))

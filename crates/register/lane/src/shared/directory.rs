@@ -111,6 +111,13 @@ impl Core {
             && (peers.into_iter()).all(|it| it.closed || matched.contains(&PeerId(it.peer)))
     }
 
+    /// Whether this process has yet to compare its customers with those of a connected peer.
+    pub(crate) fn is_receiving_customers(&self) -> bool {
+        let connected = self.connected_members();
+        let matched = self.customers.matched.borrow();
+        connected.iter().any(|peer| !matched.contains(peer))
+    }
+
     /// Waits up to `limit` until the connected peers have this lane's customers.
     pub(crate) async fn wait_until_customers_shared(&self, limit: Duration) {
         let directory = &self.customers;

@@ -41,7 +41,14 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let mut hits = cx.report(|db| reports::receipts(db, &filter, &criteria, RowRange::ALL))?;
     hits.retain(|hit| code.other_store_code(hit.source.store).is_none());
 
-    let hit = hits.first().ok_or(OfficeError::NotFound)?;
+    let Some(hit) = hits.first() else {
+        // The receipt may be at a register that has not been heard from.
+        let body = html! {
+            (cx.missing_notices(cx.site.today, cx.site.today)?)
+            p { (t!(cx, "error-not-found-hint")) }
+        };
+        return Ok(cx.page(t!(cx, "error-not-found"), body)?.with_status(404));
+    };
     let store = hit.source.store;
     if hits.iter().any(|other| other.source.store != store) {
         return cx.redirect(&cx.link_with("/receipts", "q", &code.id));
