@@ -387,6 +387,7 @@ lanes-nothing-lost =
        *[other] { $count } Verkäufe, nichts verloren.
     }
 lanes-off = Ausgeschaltet
+lanes-on = Eingeschaltet
 lanes-outages = Ausfälle
 lanes-release = Version { $release }
 lanes-release-age =

@@ -387,6 +387,7 @@ lanes-nothing-lost =
        *[other] { $count } sales, nothing lost.
     }
 lanes-off = Switched off
+lanes-on = Switched on
 lanes-outages = Outages
 lanes-release = Version { $release }
 lanes-release-age =

@@ -387,6 +387,7 @@ lanes-nothing-lost =
        *[other] { $count } ventas, no se perdió nada.
     }
 lanes-off = Apagada
+lanes-on = Encendida
 lanes-outages = Interrupciones
 lanes-release = Versión { $release }
 lanes-release-age =

@@ -387,6 +387,7 @@ lanes-nothing-lost =
        *[other] { $count } ventes, aucune perte.
     }
 lanes-off = Éteinte
+lanes-on = Allumée
 lanes-outages = Coupures
 lanes-release = Version { $release }
 lanes-release-age =

@@ -54,6 +54,10 @@ impl LaneOverview {
             LaneFault::Printer => t!(cx, "lanes-fault-printer"),
         };
         match self.state {
+            // This lane may be the one that is disconnected.
+            LaneContactState::Running if self.faults.is_empty() && self.is_serving => {
+                t!(cx, "lanes-on")
+            }
             LaneContactState::Running if self.faults.is_empty() => t!(cx, "lanes-running"),
             LaneContactState::Running => self.faults.iter().map(fault).join(" · "),
             LaneContactState::SwitchedOff => t!(cx, "lanes-off"),
