@@ -112,7 +112,8 @@ pub struct LaneStatus {
     /// The number of this lane's journal entries that the store has not applied yet. It is 0 if they are all
     /// scans of the open cart that enough peers hold, because those are applied with the receipt.
     pub unreplicated_entries: u64,
-    /// The number of receipts among the unreplicated entries.
+    /// The number of this lane's receipts that no other lane holds. Those that the store has applied count only
+    /// while the only voter has lost touch with its peers.
     pub unreplicated_sales: u64,
     /// The number of receipts this lane has issued.
     pub receipts: u64,

@@ -58,15 +58,20 @@ struct UnreplicatedReceipts {
 }
 
 impl UnreplicatedReceipts {
-    fn update(&mut self, applied_next: Seq, replicas: &BTreeMap<LaneId, Seq>) {
+    /// Forgets the receipts that the store has applied, unless each `needs_copy` and has none.
+    fn update(&mut self, applied_next: Seq, needs_copy: bool, replicas: &BTreeMap<LaneId, Seq>) {
+        self.copied_next = replicas.values().copied().max().unwrap_or(1);
+
+        let safe_next = if needs_copy {
+            applied_next.min(self.copied_next)
+        } else {
+            applied_next
+        };
         while self
             .unapplied
-            .front()
-            .is_some_and(|mark| mark.seq < applied_next)
-        {
-            self.unapplied.pop_front();
-        }
-        self.copied_next = replicas.values().copied().max().unwrap_or(1);
+            .pop_front_if(|mark| mark.seq < safe_next)
+            .is_some()
+        {}
     }
 
     fn marks(&self) -> impl ExactSizeIterator<Item = &ReceiptMark> {
@@ -347,7 +352,7 @@ impl ViewBuilder {
         let leader = current_leader(&raft);
         let own = applied.lanes.iter().find(|lane| lane.lane == me);
         let applied_next = own.map_or(1, |lane| lane.head.next_seq);
-        self.update_unreplicated(applied_next);
+        self.update_unreplicated(applied_next, &raft, &applied.lanes);
         self.connected = self.reachable_peers();
         let custody = self.custody.borrow_and_update().clone();
         let lanes = self.peer_statuses(&raft, applied, &custody.waiting_for);
@@ -454,14 +459,18 @@ impl ViewBuilder {
         }
     }
 
-    fn update_unreplicated(&mut self, applied_next: Seq) {
+    fn update_unreplicated(&mut self, applied_next: Seq, raft: &RaftStatus, lanes: &[LaneRecord]) {
         while let Ok(mark) = self.receipts.try_recv() {
             self.unreplicated.unapplied.push_back(mark);
             self.hq.record_receipt(mark);
         }
 
         let replicas = self.mirror_progress.borrow_and_update();
-        self.unreplicated.update(applied_next, &replicas);
+        // The only voter commits without a copy. Its sales are not safe while a peer that it has lost may be selling.
+        let is_open_peer = |lane: &LaneRecord| !lane.closed && replicas.contains_key(&lane.lane);
+        let needs_copy = raft.voters.iter().eq([&raft.me]) && lanes.iter().any(is_open_peer);
+        self.unreplicated
+            .update(applied_next, needs_copy, &replicas);
     }
 
     fn mode(
@@ -601,7 +610,7 @@ mod tests {
         };
         let mut count = |applied_next, replica: Option<Seq>| {
             let replicas = BTreeMap::from_iter(replica.map(|next| (LaneId([2; 16]), next)));
-            receipts.update(applied_next, &replicas);
+            receipts.update(applied_next, false, &replicas);
             receipts.marks().len()
         };
 
@@ -609,6 +618,21 @@ mod tests {
         assert_eq!(count(1, Some(4)), 1);
         assert_eq!(count(1, None), 2);
         assert_eq!(count(4, None), 1);
+    }
+
+    #[test]
+    fn the_only_voter_counts_applied_sales_that_its_peer_lacks() {
+        let at = LocalTime::utc(0);
+        let mut receipts = UnreplicatedReceipts {
+            unapplied: [3, 6].map(|seq| ReceiptMark { seq, at }).into(),
+            copied_next: 1,
+        };
+        let replicas = [(LaneId([2; 16]), 4)].into();
+
+        receipts.update(7, true, &replicas);
+        assert_eq!(receipts.marks().len(), 1);
+        receipts.update(7, false, &replicas);
+        assert_eq!(receipts.marks().len(), 0);
     }
 
     #[test]
