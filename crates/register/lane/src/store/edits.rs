@@ -61,12 +61,18 @@ async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersi
         .await
         .ok_or_else(|| failed("this lane has not received the store's data yet"))?;
 
-    if let Some((set, audit, customers)) = prepare(core, edit)
+    if let Some((set, mut audit, customers)) = prepare(core, edit)
         .map_err(failed)?
         .map_err(EditError::Refused)?
     {
         let has_customers = !customers.is_empty();
-        core.customers.add(customers).await.map_err(failed)?;
+        if has_customers {
+            // Customers are saved in another file, and a crash must not leave them changed without a trace.
+            append_all(register, &std::mem::take(&mut audit))
+                .await
+                .map_err(failed)?;
+            core.customers.add(customers).await.map_err(failed)?;
+        }
         let is_large = write(register, set, audit).await.map_err(failed)?;
 
         // Building the tentative state for a large change set is wasted if the store is about to apply it.
@@ -155,10 +161,15 @@ async fn write(
     let is_large = !set.parts.is_empty();
     // Unless the audit trail is very long, it becomes durable together with the change set.
     let facts = Vec::from_iter([Fact::ChangeSet(Box::new(set))].into_iter().chain(audit));
+    append_all(register, &facts).await?;
+    Ok(is_large)
+}
+
+async fn append_all(register: &RegisterHandle, facts: &[Fact]) -> Result<(), String> {
     for group in facts.chunks(ENTRIES_PER_WRITE) {
         register.append_facts(group.to_vec()).await?;
     }
-    Ok(is_large)
+    Ok(())
 }
 
 /// Returns the next sequence number of this lane's journal that the committed state expects.
