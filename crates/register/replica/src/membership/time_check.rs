@@ -2,6 +2,10 @@
 
 use std::time::Duration;
 
+use ledger::{Decision, ExceptionKind, Fact, Settlement};
+use model::LocalTime;
+use storage::StorageError;
+
 use crate::context::Core;
 use crate::services::host::JournalWriter;
 
@@ -11,6 +15,8 @@ const WITNESS_SEARCH_TIMEOUT: Duration = Duration::from_secs(1);
 const WITNESS_TIMEOUT: Duration = Duration::from_secs(3);
 const WITNESS_POLL_INTERVAL: Duration = Duration::from_millis(10);
 const CORRECTION_POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// How long a process must run without a correction before its machine's clock counts as right.
+const PROBATION: Duration = Duration::from_secs(20);
 
 impl Core {
     pub fn has_peers(&self) -> bool {
@@ -39,17 +45,52 @@ pub(crate) async fn wait_for_witnesses(core: &Core) {
     core.time.adopt_majority_time();
 }
 
-/// Journals this process's first clock correction, so that the store flags the machine's clock for review.
+/// Journals this process's first clock correction, so that the store flags the machine's clock for review. If the
+/// process needs none for a while, settles the reports about earlier ones.
 pub(crate) async fn report(core: Core, register: JournalWriter) {
+    let mut trusted_at = Some(core.clock.monotonic_time() + PROBATION);
     loop {
         providers::next_tick(core.clock.as_ref(), CORRECTION_POLL_INTERVAL).await;
-        if let Some(fact) = core.time.correction()
-            && register
-                .write_facts(vec![fact])
-                .await
-                .is_none_or(|written| written.is_ok())
+        if let Some(fact) = core.time.correction() {
+            let written = register.write_facts(vec![fact]).await;
+            if written.is_none_or(|written| written.is_ok()) {
+                return;
+            }
+        } else if !core.time.is_in_doubt()
+            && !core.time.may_differ()
+            && trusted_at.is_some_and(|at| core.clock.monotonic_time() >= at)
+            && let Ok(facts) = settlements(&core)
         {
-            return;
+            trusted_at = None;
+            if !facts.is_empty() {
+                // If this fails, the next process settles them.
+                drop(register.write_facts(facts).await);
+            }
         }
     }
+}
+
+/// Returns the facts that settle this lane's open reports of a wrong clock.
+fn settlements(core: &Core) -> Result<Vec<Fact>, StorageError> {
+    let settlement = Settlement {
+        by: Settlement::BY_RULE.to_owned(),
+        at: LocalTime::utc(core.clock.wall_ms()),
+        decision: "the clock was right at the next start".to_owned(),
+    };
+
+    core.state.view(|store| {
+        let mut facts = Vec::new();
+        for raised in store.exception_list()? {
+            if (raised.kind, raised.lane) == (ExceptionKind::ClockWrong, Some(core.identity.lane))
+                && raised.settled.is_none()
+                && let Some(exception) = store.exception_key(raised.number)?
+            {
+                facts.push(Fact::Decided(Decision::Settled {
+                    exception,
+                    settlement: settlement.clone(),
+                }));
+            }
+        }
+        Ok(facts)
+    })
 }
