@@ -17,6 +17,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Waker};
+use std::time::Duration;
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
@@ -28,7 +29,7 @@ use serde::Serialize;
 use sync::{HqLink, HqLinkError, LinkResult, SyncLink};
 use tokio::sync::watch;
 use tokio::task::coop::unconstrained;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use wire::{
     ChunkHash, HqAck, HqBatch, HqChunk, HqLaneKeys, HqManifest, HqPoll, HqPollResponse, HqReceipt,
     HqReservationRequest, HqReservationResponse, HqStockRequest,
@@ -144,6 +145,8 @@ struct Inner {
     down_at: BTreeMap<PeerId, u32>,
     /// The number of times that a lane's request was handled.
     requests: u64,
+    /// When the last one was handled, and the longest time between two.
+    silence: Option<(Instant, Duration)>,
     /// The number of entries in each store's journals at the most recent acknowledgment.
     acknowledged: BTreeMap<StoreId, u64>,
     /// The largest number of entries ever acknowledged for each lane.
@@ -292,6 +295,20 @@ impl SimHeadOffice {
 
     pub fn restore_wan_at(&self, location: &PeerId) {
         *self.lock().down_at.entry(location.clone()).or_default() -= 1;
+    }
+
+    fn record_request(&self) {
+        let mut inner = self.lock();
+        let longest = inner.silence.map(|(at, longest)| at.elapsed().max(longest));
+        inner.silence = Some((Instant::now(), longest.unwrap_or_default()));
+        inner.requests += 1;
+    }
+
+    /// Returns the longest time for which no lane's request has arrived.
+    pub fn longest_silence(&self) -> Duration {
+        self.lock()
+            .silence
+            .map_or(Duration::ZERO, |(_, longest)| longest)
     }
 
     /// Returns the number of lanes' requests that have been handled so far.
@@ -495,7 +512,7 @@ impl SimHqLink {
             .await?;
         self.maybe_delay().await;
         let response = handle.await;
-        self.office.lock().requests += 1;
+        self.office.record_request();
         let bytes = response.as_ref().map_or(0, encoded_len);
         self.maybe_delay().await;
         self.transmit(WanDirection::ToStore, bytes).await?;

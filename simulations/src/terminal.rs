@@ -121,7 +121,12 @@ impl SimTerminal {
                 if charges.bad_cards.contains(&id) {
                     result.declined = Some(NO_FUNDS.to_owned());
                 }
-                charges.record_forwarded(&id, result.amount.minor(), result.declined.is_some());
+                charges.record_forwarded(
+                    &id,
+                    result.amount.minor(),
+                    result.declined.is_some(),
+                    self.timeline.elapsed_ms(),
+                );
                 results.push(result);
             });
         }

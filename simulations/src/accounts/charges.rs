@@ -18,6 +18,8 @@ struct Charge {
     refunded_minor: i64,
     /// Whether the acquirer declined the charge after an offline approval.
     is_declined: bool,
+    /// When the terminal forwarded an offline approval, in milliseconds.
+    forwarded_ms: Option<u64>,
     /// Whether an open exception tells a manager to look up the charge.
     is_reported: bool,
     /// The receipts that record this charge or refund, with their amounts.
@@ -85,7 +87,14 @@ impl Charges {
     }
 
     /// Records the acquirer's decision on a stored approval.
-    pub fn record_forwarded(&mut self, transaction: &str, minor: i64, is_declined: bool) {
+    pub fn record_forwarded(
+        &mut self,
+        transaction: &str,
+        minor: i64,
+        is_declined: bool,
+        at_ms: u64,
+    ) {
+        self.charge(transaction).forwarded_ms = Some(at_ms);
         self.stored.remove(transaction);
         self.waiting.remove(transaction);
         if is_declined {
@@ -107,6 +116,19 @@ impl Charges {
     pub fn unpaid_receipts(&self) -> Vec<String> {
         let declined = self.by_id.values().filter(|charge| charge.is_declined);
         let receipts = declined.flat_map(|charge| &charge.receipts);
+        receipts.map(|(receipt, _)| receipt.clone()).collect()
+    }
+
+    /// Returns the receipts with an offline payment that its terminal held for at least `ms`.
+    pub fn receipts_held_for(&self, ms: u64, now_ms: u64) -> Vec<String> {
+        let held = self.by_id.iter().filter(|(id, charge)| {
+            let until_ms = charge
+                .forwarded_ms
+                .or(self.stored.contains(*id).then_some(now_ms));
+            let span = charge.origin.as_ref().zip(until_ms);
+            span.is_some_and(|((_, since_ms), until_ms)| until_ms >= since_ms + ms)
+        });
+        let receipts = held.flat_map(|(_, charge)| &charge.receipts);
         receipts.map(|(receipt, _)| receipt.clone()).collect()
     }
 
@@ -213,7 +235,7 @@ mod tests {
         let mut charges = Charges::default();
         charges.record_charge("t/1", 500, "t", 0);
         charges.record_receipt("t/1", 500, "R");
-        charges.record_forwarded("t/1", 500, true);
+        charges.record_forwarded("t/1", 500, true, 0);
 
         charges.record_refund("t/1", 499);
         assert_eq!(charges.expected_unpaid_reports("R"), 1..=1);

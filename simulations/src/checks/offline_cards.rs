@@ -10,6 +10,9 @@ use super::Check;
 use crate::scenario::Cents;
 use crate::store::Store;
 
+/// A day, less the time by which a lane's clock may be off.
+const OVERDUE_MS_MIN: u64 = 22 * 3_600_000;
+
 fn reports(exception: &ExceptionRecord, kind: ExceptionKind, receipt: &str) -> bool {
     exception.kind == kind
         && exception
@@ -19,9 +22,24 @@ fn reports(exception: &ExceptionRecord, kind: ExceptionKind, receipt: &str) -> b
             .any(|word| word == receipt)
 }
 
-/// Returns whether an exception names a receipt whose card was declined.
+fn is_about_overdue_result(exception: &ExceptionRecord) -> bool {
+    exception.message.to_string().contains("has not confirmed")
+}
+
+/// Returns whether an exception names a receipt whose card was declined, or says that a result is overdue that
+/// the store could not have had: the terminal held the payment for a day, or the store traded for a day without a WAN.
 pub fn is_unpaid(store: &Store, exception: &ExceptionRecord) -> bool {
-    let unpaid = store.accounts.with_charges(|it| it.unpaid_receipts());
+    let now_ms = store.timeline.elapsed_ms();
+    let missed_a_day = store.office.longest_silence().as_millis() > u128::from(2 * OVERDUE_MS_MIN);
+    let held_ms = if missed_a_day { 0 } else { OVERDUE_MS_MIN };
+
+    let unpaid = store.accounts.with_charges(|it| {
+        if is_about_overdue_result(exception) {
+            it.receipts_held_for(held_ms, now_ms)
+        } else {
+            it.unpaid_receipts()
+        }
+    });
     unpaid
         .iter()
         .any(|receipt| reports(exception, ExceptionKind::CardUnpaid, receipt))
@@ -40,6 +58,7 @@ pub fn check_offline_cards(store: &Store, exceptions: &[ExceptionRecord]) {
         let count = exceptions
             .iter()
             .filter(|it| reports(it, ExceptionKind::CardUnpaid, &receipt))
+            .filter(|it| !is_about_overdue_result(it))
             .count();
         let expected = store
             .accounts

@@ -86,6 +86,7 @@ pub enum TimeoutName {
     DeadAfter,
     AutopilotInterval,
     JournalCheck,
+    OverdueGrace,
 }
 
 impl Scenario {
@@ -101,6 +102,7 @@ impl Scenario {
                 TimeoutName::DeadAfter => &mut all.raft.dead_after,
                 TimeoutName::AutopilotInterval => &mut all.raft.autopilot_interval,
                 TimeoutName::JournalCheck => &mut all.journal_check,
+                TimeoutName::OverdueGrace => &mut all.overdue_grace,
             };
             *timeout = Duration::from_millis(span.0);
         }

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use simulations::{Options, StoreRequest, scenario, simulate_with_progress};
 
+use crate::common::Workspace;
+
 const SCENARIO: &str = r#"
 name = "mine"
 description = "A test."
@@ -49,4 +51,20 @@ fn partitioned_lanes_exceed_the_offline_limit_only_within_its_bound() {
     assert!(report.ok, "{:#?}", report.violations);
     let cards = report.cost.offline_cards;
     assert!(cards.peak_minor > 4_000, "{cards:?}");
+}
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn a_payment_that_a_terminal_holds_overnight_is_reported_as_overdue() {
+    let top = "lanes = 2\nduration = '20s'\nall_tenders = true\noffline_cards_max = '900.00'\n\
+               hours = { days = 3, open_permille = 1000, midday_changes_permille = 0, wan_outages_permille = 1000 }\n\
+               workload = { scans = 1, cards_permille = 1000, credit_permille = 0 }\n\
+               timeouts = { overdue_grace = '1s' }";
+    let fault = "[[fault]]\nkind = 'wan-down'\nat = '1s'\nduration = '19s'";
+
+    let log = Workspace::new(top, fault).run("run --scenario mine.toml --seed 1");
+    assert!(
+        log["cost"]["exceptions"]["card-unpaid"].as_u64() > Some(3),
+        "{log}"
+    );
 }
