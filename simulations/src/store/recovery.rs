@@ -37,9 +37,7 @@ impl Store {
             .lane
             .store
             .view_committed(|view| view.missing_lanes());
-        let epoch = Epoch::of(process.view().status.applied_index);
-        let lanes = missing.into_iter().flatten().map(|lane| (lane, epoch));
-        self.confirmed_off.lock().extend(lanes);
+        self.confirm_off(process, missing.into_iter().flatten());
 
         let request = async |lane: lane::Lane| {
             let manager = fixtures::MANAGER_ID;
@@ -62,6 +60,13 @@ impl Store {
             Ok::<_, api::LaneProblem>(())
         };
         matches!(process.run_in_process(request).await, Some(Ok(())))
+    }
+
+    /// Records that a manager at this process has confirmed that `lanes` are off.
+    pub fn confirm_off(&self, process: &SimProcess, lanes: impl IntoIterator<Item = LaneId>) {
+        let epoch = Epoch::of(process.view().status.applied_index);
+        let lanes = lanes.into_iter().map(|lane| (lane, epoch));
+        self.confirmed_off.lock().extend(lanes);
     }
 
     /// Returns whether a manager has confirmed that a lane is off, and the store has yet to hear what it had spent.

@@ -77,3 +77,15 @@ fn a_lane_does_not_deny_what_a_peer_issued_while_it_was_off() {
 fn value_crosses_stores_over_a_slow_line_and_while_one_is_closed() {
     Workspace::new("", "").run("run --scenario closed-store --seed 1");
 }
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn a_manager_writes_off_the_reservations_of_a_lane_that_later_returns() {
+    let top = "lanes = 3\nduration = '60s'\nall_tenders = true\nlimited_promotions = true\n\
+               errands = ['settle', 'doorbuster']\nworkload = { rate = 6, scans = 1, credit_permille = 900 }";
+    let fault = "[[fault]]\nkind = 'crash'\nlane = 2\nat = ['3s', '9s']\nduration = '45s'";
+
+    // The lane must hold a reservation at the moment of its crash.
+    let writes_off = |seed| trace(seed, top, fault).contains("writes off");
+    assert!((6..16).any(writes_off));
+}

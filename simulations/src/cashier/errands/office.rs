@@ -14,7 +14,7 @@ use crate::commands::{CASH, scan_quantity};
 use crate::fixtures::{self, CASHIER_IDS, MANAGER_ID, PIN, SHIPPED_ITEM};
 use crate::timeline::describe_outcome;
 
-/// The exceptions that a manager can settle without first checking an absent lane, a card terminal or a count.
+/// The exceptions that a manager can settle without first checking a card terminal or a count.
 const SETTLED_KINDS: &[ExceptionKind] = &[
     ExceptionKind::CodeMoved,
     ExceptionKind::CouponUsedTwice,
@@ -23,6 +23,7 @@ const SETTLED_KINDS: &[ExceptionKind] = &[
     ExceptionKind::LateReceipts,
     ExceptionKind::OfferOverLimit,
     ExceptionKind::PinRecovered,
+    ExceptionKind::ReservationsStranded,
     ExceptionKind::ResumedTwice,
     ExceptionKind::ReturnedTwice,
     ExceptionKind::TransferDiffers,
@@ -37,9 +38,16 @@ impl SimCashier {
         };
         let mut open = process.exceptions().unwrap_or_default();
         open.retain(|it| it.settled.is_none() && SETTLED_KINDS.contains(&it.kind));
-        let Some(number) = self.rng.take_one(open).map(|it| it.number) else {
+        let Some(raised) = self.rng.take_one(open) else {
             return;
         };
+
+        let number = raised.number;
+        if let (ExceptionKind::ReservationsStranded, Some(lane)) = (raised.kind, raised.lane) {
+            self.store.confirm_off(&process, [lane]);
+            self.slot
+                .record_event("writes off an absent lane's reservations");
+        }
 
         // This fails if another lane settles the same exception first.
         let settle = async move |lane: Lane| {
