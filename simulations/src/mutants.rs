@@ -784,6 +784,13 @@ pub const MUTANTS: &[Mutant] = &[
         "a takeover loses the sale's pending card payment",
     ),
     mutant(
+        "replica-not-awaited",
+        "offline-receipts",
+        60,
+        3,
+        "the receipt for an offline card payment prints before a peer holds it",
+    ),
+    mutant(
         "stray-charge-kept",
         "takeover",
         60,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::future::ready;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use catalog::Language;
 use devices::Document;
@@ -14,17 +14,23 @@ use tokio::time::sleep;
 
 use crate::checks::Check;
 use crate::random::SimRng;
+use crate::store::Store;
 use crate::timeline::Timeline;
 
 const NO_PAPER_PERMILLE: u64 = 60;
 /// The probability that a device does its work but its response is lost.
 const LOST_RESPONSE_PERMILLE: u64 = 40;
 const PRINT_MS: (u64, u64) = (50, 400);
+/// The longest latency at which a replica always arrives before a lane stops waiting for it.
+const FAST_NETWORK_MS_MAX: u64 = 10;
+/// How far back a printed receipt is looked for in its lane's journal.
+const RECENT_ENTRIES: u64 = 10;
 
 /// The printer of one lane. It persists across process restarts.
 pub struct SimPeripherals {
     name: String,
     timeline: Arc<Timeline>,
+    store: Weak<Store>,
     inner: Mutex<Inner>,
 }
 
@@ -34,16 +40,60 @@ struct Inner {
 }
 
 impl SimPeripherals {
-    pub fn new(name: &str, rng: &SimRng, timeline: Arc<Timeline>) -> SimPeripherals {
+    pub fn new(name: &str, store: &Arc<Store>) -> SimPeripherals {
         let inner = Inner {
-            rng: rng.fork(&format!("peripherals of {name}")),
+            rng: store.rng.fork(&format!("peripherals of {name}")),
             printed: BTreeSet::new(),
         };
         SimPeripherals {
             name: name.to_owned(),
-            timeline,
+            timeline: store.timeline.clone(),
+            store: Arc::downgrade(store),
             inner: Mutex::new(inner),
         }
+    }
+
+    /// Checks that a peer holds a receipt with an offline card payment before the customer does. The terminal alone
+    /// would not tell the store what it is owed. A lane waits only briefly, so this needs a fast network without faults.
+    fn check_replicated(&self, text: &str) -> Option<()> {
+        let store = self.store.upgrade()?;
+        let network = &store.scenario.network;
+        let faults = store.timeline.all_faults();
+        let is_calm = faults.iter().all(|fault| fault.kind == "wan-down")
+            && store.scenario.hours.is_none()
+            && network.wifi.is_none()
+            && network.delay_ms.1 <= FAST_NETWORK_MS_MAX;
+
+        let mut peers = store.running_lanes();
+        let (_, own) = peers.swap_remove(peers.iter().position(|(it, _)| it.name == self.name)?);
+        if !is_calm || peers.is_empty() {
+            return None;
+        }
+
+        let lane = own.lane_id();
+        let from = own
+            .journal_length(lane)
+            .saturating_sub(RECENT_ENTRIES)
+            .max(1);
+        let recent = own
+            .lane
+            .store
+            .journal()
+            .read(lane, from, usize::MAX, usize::MAX)
+            .ok()?;
+        let printed = recent.iter().find(|entry| {
+            entry.receipt().is_some_and(|receipt| {
+                receipt.offline_card_payments().next().is_some()
+                    && text.contains(&receipt.barcode())
+            })
+        })?;
+
+        let is_held = peers
+            .iter()
+            .any(|(_, peer)| peer.journal_length(lane) >= printed.seq);
+        let wrong = (!is_held).then(|| format!("printed {printed:?} before any peer held it"));
+        self.timeline.judge(Check::Devices, &self.name, wrong);
+        Some(())
     }
 
     /// Returns whether this lane has printed a receipt, which another lane may have redirected to it.
@@ -83,6 +133,7 @@ impl ReceiptPrinter for SimPeripherals {
             text += &format!("job {number}");
         }
         self.timeline.record_judged(Check::Devices, 1);
+        self.check_replicated(&text);
         if !text.contains("REPRINT") && inner.printed.contains(&text) {
             self.timeline.record_violation(
                 Check::Devices,

@@ -668,15 +668,9 @@ impl Store {
         })
     }
 
-    fn peripherals_of(&self, slot: &LaneSlot) -> Option<Arc<SimPeripherals>> {
+    fn peripherals_of(self: &Arc<Self>, slot: &LaneSlot) -> Option<Arc<SimPeripherals>> {
         let mut all = self.peripherals.lock();
-        let new = || {
-            Arc::new(SimPeripherals::new(
-                &slot.name,
-                &self.rng,
-                self.timeline.clone(),
-            ))
-        };
+        let new = || Arc::new(SimPeripherals::new(&slot.name, self));
         self.scenario
             .peripherals
             .then(|| all.entry(slot.name.clone()).or_insert_with(new).clone())

@@ -126,6 +126,7 @@ const FILES: &[(&str, &str)] = scenarios![
     "wifi",
     "slow-wifi",
     "cards-spare",
+    "offline-receipts",
     "cards-clone",
     "hq-restarts",
     "hq-catalog",

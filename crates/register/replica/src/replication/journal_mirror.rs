@@ -57,7 +57,7 @@ impl ReplicaWatch {
     /// Waits until a peer holds this lane's journal up to `seq`, or until `REPLICA_TIMEOUT` elapses.
     /// Returns immediately if no peer has ever been reached.
     pub async fn wait_for_replica(&mut self, seq: Seq) {
-        if self.progress.borrow().is_empty() {
+        if self.progress.borrow().is_empty() || failpoints::is("replica-not-awaited") {
             return;
         }
         self.flush_signal.replicate_now(seq);
