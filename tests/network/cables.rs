@@ -1,10 +1,12 @@
 //! Tests interfaces going down, unplugged cables and changing addresses.
 
+use super::lan::INITIAL_NETWORK;
 use super::robots::Robots;
 use super::store::LanStore;
 
 /// The /24 network prefix that the lanes move to, as if the router had been replaced.
 const NEXT_NETWORK: &str = "10.78.0";
+const LINK_LOCAL_NETWORK: &str = "169.254.7";
 
 #[tokio::test]
 #[ignore = "needs root; run with --include-ignored"]
@@ -71,5 +73,32 @@ async fn lanes_reconnect_after_all_addresses_change() {
     store.hq_host.add_network(NEXT_NETWORK);
     store.wait_for_one_quorum().await;
     robots.wait_for_sales().await;
+    store.assert_all_counted(robots).await;
+}
+
+/// The package gives every interface a link-local address, which is all that is left while the router is off.
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn lanes_without_an_address_say_so_and_meet_at_link_local_ones() {
+    let Some(store) = LanStore::start(2).await else {
+        return;
+    };
+    let robots = Robots::start(&store);
+    for host in &store.hosts {
+        host.remove_addresses();
+    }
+    for lane in &store.lanes {
+        lane.wait_for_warning("has no network address").await;
+    }
+
+    for host in &store.hosts {
+        host.add_network(LINK_LOCAL_NETWORK);
+    }
+    store.wait_for_one_quorum().await;
+    robots.wait_for_sales().await;
+
+    for host in &store.hosts {
+        host.add_network(INITIAL_NETWORK);
+    }
     store.assert_all_counted(robots).await;
 }

@@ -284,8 +284,12 @@ impl Host {
 
     /// Replaces this host's address with one in another network, as a new router would.
     pub fn set_network(&self, network: &str) {
-        self.ip("address flush dev eth0");
+        self.remove_addresses();
         self.add_network(network);
+    }
+
+    pub fn remove_addresses(&self) {
+        self.ip("address flush dev eth0");
     }
 
     /// Adds an address in another network.
