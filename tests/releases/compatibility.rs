@@ -34,7 +34,8 @@ async fn record(archive: &Path) {
 
     // Lane 2 uploads the last entries of lane 1.
     store.lanes[0].stop();
-    let (first, second) = (store.lane_dir(1), store.lane_dir(2));
+    let first = store.lane_dir(1);
+    let second = store.lane_dir(2);
     let hq = store.hq_dir();
     let verify = [
         "verify",

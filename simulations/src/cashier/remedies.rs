@@ -52,7 +52,7 @@ impl SimCashier {
         let are_ready = lanes.all(|(slot, _)| slot.is_open_for(SERVICE_TIME) && !slot.has_twin());
 
         let is_judged = is_steady && can_talk && are_ready && !self.slot.may_be_stopped();
-        self.slot.process().filter(|_| is_judged)
+        if is_judged { self.slot.process() } else { None }
     }
 
     /// Returns the response to `command` after the manager has followed the screen's remedy for `response`.

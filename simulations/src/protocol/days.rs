@@ -421,7 +421,10 @@ impl Store<'_> {
         // Another manager's decision may have stopped this lane a moment ago.
         self.world.request_card(at, 0);
         self.settle();
-        let Some(status) = self.world.status(at).filter(|_| !self.world.works(at)) else {
+        if self.world.works(at) {
+            return;
+        }
+        let Some(status) = self.world.status(at) else {
             return;
         };
 

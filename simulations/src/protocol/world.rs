@@ -688,20 +688,18 @@ impl World {
 
     fn observe_peer(&self, at: usize, peer: usize, is_present: bool) -> Peer {
         let Lane { log, process, .. } = &self.lanes[peer];
-        let report = process
-            .as_ref()
-            .filter(|_| is_present)
-            .map(|process| ClusterReport {
-                epoch: process.newest,
-                voters: self
-                    .leader_of(peer)
-                    .is_none()
-                    .then(|| numbers(log.voters[0] | log.voters[1])),
-                lineage: process.lineage.clone(),
-                candidacy: process.status.candidacy.clone(),
-                was_away: process.status.was_away,
-                ..ClusterReport::default()
-            });
+        let answering = if is_present { process.as_ref() } else { None };
+        let report = answering.map(|process| ClusterReport {
+            epoch: process.newest,
+            voters: self
+                .leader_of(peer)
+                .is_none()
+                .then(|| numbers(log.voters[0] | log.voters[1])),
+            lineage: process.lineage.clone(),
+            candidacy: process.status.candidacy.clone(),
+            was_away: process.status.was_away,
+            ..ClusterReport::default()
+        });
 
         Peer {
             number: peer as u32 + 1,

@@ -191,7 +191,8 @@ impl ChainStore {
             if let Some(old) = self.store.view().customer_record(&record.id).unwrap() {
                 record.merge(old);
             }
-            let (key, bytes) = (record.id.0.as_bytes(), record.to_bytes());
+            let key = record.id.0.as_bytes();
+            let bytes = record.to_bytes();
             self.store
                 .tables
                 .set(Table::Customer, key, Some(&bytes))
@@ -236,7 +237,8 @@ proptest! {
         });
 
         for &(at, from, into, other) in &steps {
-            let (from, into) = (stores[at].current(from), stores[at].current(into));
+            let from = stores[at].current(from);
+let into = stores[at].current(into);
             if from != into {
                 stores[at].journal_merge(&from, &into);
                 let mut alias = CustomerRecord::new(from, None);

@@ -184,8 +184,10 @@ impl State {
     fn disputed_ms(&self) -> Option<i64> {
         let leading = self.majority_times();
         let is_other = |ms: &i64| (ms - self.now_ms()).abs() > DISPUTE_MS;
-        let other = leading.iter().copied().find(is_other);
-        other.filter(|_| is_disputed(&leading))
+        if !is_disputed(&leading) {
+            return None;
+        }
+        leading.iter().copied().find(is_other)
     }
 }
 

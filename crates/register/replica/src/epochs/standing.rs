@@ -93,7 +93,11 @@ impl Standing {
     fn node(&self, core: &Core, raft: &RaftStatus) -> Node {
         let consensus = &core.consensus;
         let numbers = |nodes| lane_numbers(nodes, raft, &self.lanes);
-        let changing = raft.voter_sets.iter().filter(|_| raft.is_changing);
+        let changing = if raft.is_changing {
+            &raft.voter_sets[..]
+        } else {
+            &[]
+        };
         let leader = raft.leader.as_ref().map(|leader| leader.lane);
         let leader = self.lanes.iter().find(|lane| Some(lane.lane) == leader);
 
@@ -105,7 +109,7 @@ impl Standing {
             outranked: consensus.outranked_epoch(),
             group_size: raft.members.len(),
             voters: numbers(&raft.voters),
-            changing: changing.map(numbers).collect(),
+            changing: changing.iter().map(numbers).collect(),
             leader: leader.map(|lane| lane.number),
             is_leader: raft.is_leader,
             is_voter: raft.voters.contains(&raft.me),
