@@ -218,6 +218,11 @@ impl Machine {
         };
 
         match cause {
+            // A provisional epoch ignores head office's news, but a manager's would give way to it.
+            Some(Cause::Manager) => {
+                let after_news = Epoch::of(seen.witness.index).next(seen.me);
+                self.begin(after_news.max(seen.next_epoch()), Cause::Manager)
+            }
             Some(cause) => self.begin(seen.next_epoch(), cause),
             None => {
                 self.settle(seen);
