@@ -71,3 +71,10 @@ fn a_deposit_that_was_lost_after_end_of_day_is_sent_again() {
     };
     assert!((11..100).any(is_resent));
 }
+
+/// A lane hears of the epoch that claimed its vote while it is still asking head office for that vote.
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn a_vote_that_another_lane_has_claimed_is_not_stranded() {
+    Workspace::new("", "").run("run --scenario next-morning --seed 1");
+}

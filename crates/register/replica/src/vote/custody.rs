@@ -118,8 +118,8 @@ impl Machine {
     ) -> Vec<Action> {
         self.timers.report = Duration::ZERO;
         self.witness = match errand {
-            // This ends as soon as the promise does.
-            Errand::Reclaim(_) => Witness::Withholding,
+            // This ends as soon as the promise does, which news of a later epoch may have done already.
+            Errand::Reclaim(_) if seen.deposited.is_some() => Witness::Withholding,
             _ => Witness::Asked,
         };
         if !is_answered {
