@@ -109,7 +109,13 @@ impl MutantsArgs {
                             return;
                         };
                         let outcome = self.run_in_child(mutant);
-                        eprintln!("  {}", mutant.name);
+                        // One error ends the command without its table, so each verdict is shown at once.
+                        let verdict = match &outcome {
+                            Ok(result) if result.caught.is_some() => "caught".to_owned(),
+                            Ok(_) => "NOT CAUGHT".to_owned(),
+                            Err(error) => error.to_string(),
+                        };
+                        eprintln!("  {}: {verdict}", mutant.name);
                         finished.lock().insert(number, outcome);
                     }
                 });
