@@ -16,6 +16,8 @@ use crate::store::{CrashKind, LaneSlot};
 
 /// How long two machines that reach the store may run as one lane.
 const DETECTION_TIMEOUT: Duration = Duration::from_secs(10);
+/// The same in a store with one lane, where only head office can tell them. It first waits for a peer's word.
+const LONE_DETECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long it takes to set up a machine, in milliseconds.
 const SETUP_MS: Range = (0, 1_500);
 /// How long a fault waits for a card payment to interrupt.
@@ -30,7 +32,10 @@ impl FaultDriver {
     }
 
     fn can_be_cloned(&self, slot: &LaneSlot) -> bool {
-        slot.process().is_some() && !slot.has_twin() && self.store.slots().len() < LANES_MAX
+        let lanes = self.store.slots().len();
+        // Nobody could ever tell the two machines apart.
+        let is_unwatched = lanes == 1 && self.store.scenario.standalone;
+        slot.process().is_some() && !slot.has_twin() && lanes < LANES_MAX && !is_unwatched
     }
 
     fn create_clone(&self, original: &LaneSlot) -> Arc<LaneSlot> {
@@ -148,13 +153,16 @@ impl FaultDriver {
     /// Checks that two machines soon stop running as one lane, and waits until both have their place in the store.
     async fn expect_separation(&self, original: &LaneSlot, copy: &LaneSlot) {
         let began = Instant::now();
-        let are_separate = wait_until(DETECTION_TIMEOUT, || original.lane() != copy.lane()).await;
+        let limit = if self.store.slots().len() == 2 {
+            LONE_DETECTION_TIMEOUT
+        } else {
+            DETECTION_TIMEOUT
+        };
+
+        let are_separate = wait_until(limit, || original.lane() != copy.lane()).await;
         if !self.was_disturbed_since(began) {
             copy.require(Check::Recovers, are_separate, || {
-                format!(
-                    "it still runs as {} after {DETECTION_TIMEOUT:?}",
-                    original.name
-                )
+                format!("it still runs as {} after {limit:?}", original.name)
             });
         }
 

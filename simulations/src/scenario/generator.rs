@@ -19,8 +19,6 @@ use crate::random::SimRng;
 const ATTEMPTS_MAX: u32 = 100;
 /// Stands for every kind of fault in an exclusion and in [`GeneratorSpec::faults`].
 const ANY_FAULT: &str = "any-fault";
-/// Stands for a store with one lane in an exclusion.
-const SINGLE_LANE: &str = "single-lane";
 
 /// The values to choose from, by key. They are equally likely, so a value may be repeated to give it more weight.
 type Choices = BTreeMap<String, Vec<Value>>;
@@ -72,10 +70,7 @@ impl GeneratorSpec {
     pub(super) fn validate(&self) -> Result<()> {
         let is_fault = |name: &str| name == ANY_FAULT || name.parse::<FaultKind>().is_ok();
         let is_feature = |name: &str| {
-            name == SINGLE_LANE
-                || is_fault(name)
-                || name.parse::<Errand>().is_ok()
-                || self.draw.contains_key(name)
+            is_fault(name) || name.parse::<Errand>().is_ok() || self.draw.contains_key(name)
         };
         let mut faults = self.faults.keys().chain(self.companions.keys());
         let mut features = self
@@ -111,9 +106,6 @@ impl GeneratorSpec {
             kinds.extend(companion.filter(|it| !kinds.contains(it)));
         }
         kinds.retain(|kind| admit(&kind.name()));
-        if file["lanes"].as_integer() < Some(2) && !admit(SINGLE_LANE) {
-            set(file, "lanes", 3);
-        }
         let mut faults = Vec::from_iter(kinds.iter().map(|kind| self.draw_fault(*kind, rng)));
         let base_ms = span_ms(file, "duration");
 
