@@ -255,6 +255,28 @@ async fn a_lane_without_peers_gets_its_journal_back_from_head_office() {
     assert_eq!(store.receipt_count().await, 3);
 }
 
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn the_unsent_sales_on_a_damaged_copy_of_a_disk_count() {
+    let mut lane = Patient::start(3, false).await;
+    lane.store.lanes[..2].iter_mut().for_each(Lane::kill);
+    lane.store.lanes[2].wait_offline().await;
+    lane.store.lanes[2].sell(ITEM).await;
+    lane.stop();
+    lane.xor("journal.db", 3, BURST);
+
+    let store = &mut lane.store;
+    let copy = store.path("copy");
+    copy_dir(&lane.dir, &copy);
+    store.lanes[2] = start_successor(&store.launcher, &copy).await;
+    for peer in &mut store.lanes[..2] {
+        peer.restart().await;
+    }
+
+    let receipts = async || store.lanes[0].total("receipts", Some(3)).await;
+    wait_for("both sales count", receipts, |count| *count == 2).await;
+}
+
 /// `LANEMESH_BIT_FLIPS` sets the number of flips, and `LANEMESH_SEED` varies them.
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]

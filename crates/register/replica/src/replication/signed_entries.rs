@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use ledger::{Entry, LaneId, LaneKeys, LaneSigner, Seq, end_at_signature};
 use providers::SharedDisk;
-use storage::StorageError;
+use storage::{JOURNAL_REBUILD_FILE, JournalRemains, StorageError};
 
 use crate::base::error::LaneError;
 use crate::base::identity::Identity;
@@ -67,17 +67,19 @@ impl Core {
 }
 
 /// Signs a stopped lane's journal before [`crate::directory::join::reset_for_rejoin`] gives up its key. The new lane can then
-/// forward the old lane's last entries. A damaged journal is left as it is, because it must not prevent the
-/// rejoin.
+/// forward the old lane's last entries. Of a damaged journal, this signs what can be read.
 pub fn sign_before_rejoin(disk: &SharedDisk, key: &dyn LaneSigner) -> Result<(), StorageError> {
     let Some(Identity { store, lane, .. }) = Identity::read_if_intact(disk)? else {
         return Ok(());
     };
-    match storage::sign_stored_journal(disk, store, lane, key) {
-        Err(error @ StorageError::Damaged { .. }) => {
-            tracing::warn!(%error, "failed to sign the old lane's journal");
-            Ok(())
-        }
-        result => result,
+
+    let is_damaged = match storage::sign_stored_journal(disk, store, lane, key) {
+        Ok(()) => disk.read(JOURNAL_REBUILD_FILE)?.is_some(),
+        Err(StorageError::Damaged { .. }) => true,
+        Err(error) => return Err(error),
+    };
+    if is_damaged {
+        JournalRemains::sign(disk.as_ref(), store, lane, key)?;
     }
+    Ok(())
 }
