@@ -241,6 +241,27 @@ async fn a_retired_lane_that_opened_alone_stops_granting_once_it_meets_the_store
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
+async fn a_takeover_fetches_nothing_from_a_retired_lane() {
+    let mut store = start_with_gift_cards(false).await;
+    sell_and_replicate(&store.lanes[1], 1).await;
+    store.lanes[1].stop();
+    success(retire(&store.lanes[0], 2, MANAGER_PIN));
+
+    store.lanes[1].restart().await;
+    let (member, stolen) = (&store.lanes[0], &store.lanes[1]);
+    stolen
+        .wait_for_status("the lane has left", |status| status.has_left)
+        .await;
+    run(stolen, "sell 20160 no GC-9 / cash").await;
+
+    assert!(member.try_commands("take over 2").await.is_err());
+    sell_and_replicate(member, 1).await;
+    tokio::time::sleep(Duration::from_secs(3)).await;
+    assert!(pay_with_card(member, "GC-9").await.is_err());
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn two_registers_never_keep_the_same_number() {
     let mut store = start_store(2, false).await;
     store.lanes[1].stop();

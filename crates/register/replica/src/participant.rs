@@ -97,12 +97,13 @@ pub async fn connect(
         fork_check(&identity, &journal),
     ));
     let hello = watch::Sender::new(None);
+    let address_book = Arc::new(AddressBook::open(providers));
     let introduction = Introduction {
         hello: hello.subscribe(),
         incarnations: incarnations.clone(),
+        address_book: address_book.clone(),
     };
     let rpc = RpcClient::new(providers, Some(introduction));
-    let address_book = Arc::new(AddressBook::open(providers));
     let router = Router::new(rpc.clone(), clock.clone(), network.local_peer());
     let custody = Custody::open(disk.clone(), state.applied_index()?)?;
     let config = consensus_config(parts, &identity, incarnation, &address_book, &custody);

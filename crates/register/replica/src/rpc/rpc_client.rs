@@ -20,6 +20,7 @@ use providers::{
 use tokio::sync::{mpsc, oneshot, watch};
 use wire::{Frame, Hello, LaneRequest, LaneResponse, WireError};
 
+use crate::rpc::address_book::AddressBook;
 use crate::rpc::incarnations::IncarnationRegistry;
 
 /// The maximum number of requests in flight on one stream. Further requests are rejected.
@@ -54,6 +55,7 @@ pub struct Introduction {
     /// Nothing is sent until this is set, which happens once the process has journaled its start.
     pub hello: watch::Receiver<Option<Hello>>,
     pub incarnations: Arc<IncarnationRegistry>,
+    pub address_book: Arc<AddressBook>,
 }
 
 /// A lane's RPC client for its peers.
@@ -76,6 +78,9 @@ impl RpcClient {
     }
 
     /// Sends a request to `peer` and waits up to `limit` for the response.
+    ///
+    /// No journal goes to or comes from a lane that has left the store, because a thief may have it. It still gets
+    /// heartbeats, which tell it so, and Raft's messages and proposals until the group has removed it.
     pub async fn call(
         &self,
         peer: &PeerId,
@@ -83,6 +88,13 @@ impl RpcClient {
         request: LaneRequest,
         limit: Duration,
     ) -> Result<LaneResponse, RpcError> {
+        let has_left = |it: &Introduction| it.address_book.has_left(peer);
+        let is_records =
+            class == StreamClass::Replication && !matches!(request, LaneRequest::Propose(_));
+        if is_records && self.introduction.as_ref().is_some_and(has_left) {
+            return Err(NetworkError::NotAMember(peer.clone()).into());
+        }
+
         let (reply, answered) = oneshot::channel();
         let calls = self.link(peer, class);
         calls
@@ -222,6 +234,7 @@ impl Link {
         if let Some(Introduction {
             mut hello,
             incarnations,
+            ..
         }) = self.introduction.clone()
         {
             let hello = (*hello.wait_for(Option::is_some).await.ok()?)?;
