@@ -133,6 +133,30 @@ async fn a_card_payment_on_two_receipts_counts_once() {
 
 #[tokio::test]
 #[ignore = "needs root; run with --include-ignored"]
+async fn the_leader_voids_the_duplicate_of_a_retired_lane() {
+    let Some(mut store) = LanStore::start_with_kettles().await else {
+        return;
+    };
+    let [old, offline] = first_lanes(&store);
+    old.run_commands("scan kettle x 2 / cash 9.60").await;
+    store.isolate(1).await;
+    offline.complete_sale("risk take over 1 / cash").await;
+    old.complete_sale("cash").await;
+
+    // A lane voids nothing while it has a sale open.
+    offline.run_commands("scan kettle").await;
+    store.lan.heal();
+    wait_for_exception(old, "Register 2 will void the second one").await;
+
+    store.lanes[1].kill();
+    let member = &store.lanes[0];
+    let arguments = with_manager_auth(&["retire", path_str(&member.dir), "2"]);
+    member.run_cli("retire", &arguments[2..]);
+    wait_for_exception(member, "it was voided by receipt").await;
+}
+
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
 async fn a_late_charge_by_the_old_lane_is_reversed() {
     let Some(mut store) = LanStore::start_with_kettles().await else {
         return;

@@ -1,6 +1,6 @@
 //! Handles duplicate receipts, which occur when two lanes complete the same sale after a takeover. The lane
 //! that issued the duplicate voids it ([`sale::void_duplicate`]), unless a manager settles the exception
-//! first.
+//! first. If that lane has left the store, the leader voids it.
 
 use std::collections::BTreeMap;
 
@@ -26,6 +26,17 @@ impl StoreView<'_> {
             }
         }
         Ok(waiting)
+    }
+
+    /// Returns the pending duplicates of the lanes that have left the store.
+    pub fn orphaned_duplicates(&self) -> Result<BTreeMap<u64, DuplicateReceipt>> {
+        let mut orphaned = BTreeMap::new();
+        for record in self.lanes()? {
+            if !record.is_member() {
+                orphaned.extend(self.pending_duplicates(record.lane)?);
+            }
+        }
+        Ok(orphaned)
     }
 }
 
@@ -102,7 +113,14 @@ impl Rules<'_> {
 
     /// Updates the duplicate receipt's exception to say that the receipt was voided. The note lists any store
     /// credit issued by the void.
-    pub fn record_duplicate_void(&mut self, lane: LaneId, void: &Receipt) -> Result<()> {
+    pub fn record_duplicate_void(&mut self, void: &Receipt) -> Result<()> {
+        for record in self.view().lanes()? {
+            self.record_duplicate_void_of(record.lane, void)?;
+        }
+        Ok(())
+    }
+
+    fn record_duplicate_void_of(&mut self, lane: LaneId, void: &Receipt) -> Result<()> {
         let mut waiting = self.view().pending_duplicates(lane)?;
         let voided = void.detail.voids.as_ref().map(|voids| &voids.receipt);
         let found = waiting.iter().find(|(_, one)| Some(&one.receipt) == voided);

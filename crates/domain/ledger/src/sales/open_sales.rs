@@ -494,7 +494,7 @@ impl Rules<'_> {
     /// the second must void it. See the `duplicates` module.
     fn record_finished_sale(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         if receipt.voids_duplicate() {
-            return self.record_duplicate_void(entry.lane, receipt);
+            return self.record_duplicate_void(receipt);
         }
 
         match self.view().finished_sale(receipt.cart)? {

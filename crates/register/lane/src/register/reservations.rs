@@ -347,7 +347,8 @@ impl ReservationClient {
         }
     }
 
-    /// Voids this lane's duplicate receipts once the register has been idle for a while.
+    /// Voids this lane's duplicate receipts once the register has been idle for a while. The leader also voids those
+    /// of lanes that have left.
     pub async fn void_duplicates(self, register: RegisterHandle) {
         loop {
             let before = register.state.borrow().seq;
@@ -355,12 +356,17 @@ impl ReservationClient {
             if register.state.borrow().seq != before || !self.core.has_quorum() {
                 continue;
             }
-            let found = self
-                .core
-                .state
-                .read(|tables| StoreView::new(tables).pending_duplicates(self.core.identity.lane));
+
+            let is_leader = self.core.replica.watch_status().borrow().is_leader;
+            let found = self.core.state.view(|store| {
+                let mut found = store.pending_duplicates(self.core.identity.lane)?;
+                if is_leader {
+                    found.extend(store.orphaned_duplicates()?);
+                }
+                Ok(found)
+            });
             // If the state is unreadable, the duplicates stay pending until the next round.
-            for duplicate in found.into_iter().flatten().flat_map(BTreeMap::into_values) {
+            for duplicate in found.into_iter().flat_map(BTreeMap::into_values) {
                 if let Err(problem) = register.submit(Input::Duplicate(duplicate)).await {
                     tracing::debug!(?problem, "a duplicate receipt was not voided yet");
                 }
