@@ -8,7 +8,7 @@
 //! their journals arrive in any order when they return, so a report also waits until none of them is missing.
 //! A lane that merely did not open may stay off for weeks, so a report waits for it only until the others close.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use i18n::{Note, exception};
 use model::{
@@ -22,8 +22,8 @@ use crate::exceptions::with_amount_at_stake;
 use crate::log::apply::Rules;
 use crate::reservations::escrow::resource_key;
 use crate::{
-    AppliedOrder, Entry, EpochCause, ExceptionKind, Result, Seq, Settlement, StoreView, Subject,
-    Table,
+    AppliedOrder, Entry, EpochCause, ExceptionKind, Head, Result, Seq, Settlement, StoreView,
+    Subject, Table,
 };
 
 const SUSPECTED_OVERSPENDS: &[u8] = b"suspicions";
@@ -102,6 +102,11 @@ impl StoreView<'_> {
         self.has_row(Table::Meta, SUSPECTED_OVERSPENDS)
     }
 
+    fn has_entries_beyond(&self, heads: &BTreeMap<LaneId, Head>) -> Result<bool> {
+        let end = |lane| heads.get(&lane).copied().unwrap_or_default().next_seq;
+        Ok((self.lanes()?.iter()).any(|record| record.head.next_seq > end(record.lane)))
+    }
+
     /// Returns whether the store has applied every entry that could have added the value that a sale spent.
     /// Its own lane counts too if it is missing, because it may have refunded the sale before the others spent.
     fn can_judge(&self, seen: &[(LaneId, Seq)]) -> Result<bool> {
@@ -169,15 +174,25 @@ impl Rules<'_> {
         // The order says nothing about a salvaged receipt, which is wrapped in the current entry.
         let culprit = entry.id();
         let subject = subject_of(&resource);
+        seen.retain(|(lane, _)| *lane != entry.lane);
         if let Some(EpochCause::Handover(closing)) = store.replay_in_progress()?
             && self.current_entry()? == Some(culprit)
             && closing.order.contains(entry.lane, entry.seq)
             && !closing.reported.contains(&subject)
         {
-            return Ok(());
+            if !store.has_entries_beyond(&closing.heads)? {
+                return Ok(());
+            }
+
+            // That epoch may have lacked the other receipt, so judge once everything that it had is here.
+            seen = Vec::from_iter(
+                closing
+                    .heads
+                    .iter()
+                    .map(|(lane, head)| (*lane, head.next_seq)),
+            );
         }
 
-        seen.retain(|(lane, _)| *lane != entry.lane);
         if store.can_judge(&seen)? {
             return self.raise_conflict(kind, resource_key(&resource), culprit, message);
         }

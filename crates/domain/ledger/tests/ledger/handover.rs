@@ -176,6 +176,21 @@ fn a_balance_that_was_spent_before_its_transfer_was_journaled_is_not_overspent()
 }
 
 #[test]
+fn a_balance_that_the_founder_and_the_closed_epoch_both_spent_is_overspent() {
+    for (spent, overspends) in [(-500, 1), (-200, 0)] {
+        let (mut store, mut a, mut b) = two_lanes();
+        let mut founder = store.clone();
+        store.apply(&transfer(Some(700)));
+        founder.apply(&transfer(Some(700)));
+        ingest_card_sale(&mut founder, &mut a, -500);
+        ingest_card_sale(&mut store, &mut b, spent);
+
+        hand_over(&store, &mut founder, &b.entries);
+        assert_eq!(founder.exceptions().len(), overspends, "{spent}");
+    }
+}
+
+#[test]
 fn a_settlement_covers_the_same_overspending_in_any_order_but_no_later_one() {
     let mut store = TestStore::with_lanes("abc");
     store.apply(&transfer(Some(500)));
