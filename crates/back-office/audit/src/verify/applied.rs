@@ -459,7 +459,8 @@ impl StateCheck<'_> {
     }
 
     fn note_exceptions(&mut self) -> Result<()> {
-        let exceptions = self.view.exception_list()?;
+        let mut exceptions = self.view.exception_list()?;
+        exceptions.retain(|exception| exception.settled.is_none());
         let refused = exceptions
             .iter()
             .filter(|e| e.kind == ExceptionKind::BrokenChain)
