@@ -221,12 +221,11 @@ pub const MUTANTS: &[Mutant] = &[
     .with_lanes(3),
     mutant(
         "replay-ignores-causality",
-        "month",
-        30,
-        2,
+        "spare-opens-first",
+        20,
+        24,
         "a new epoch replays one journal after another",
-    )
-    .with_lanes(4),
+    ),
     mutant(
         "stale-log-starts-elections",
         "recover",
@@ -319,7 +318,7 @@ pub const MUTANTS: &[Mutant] = &[
         "split-in-two",
         60,
         6,
-        "a leader serves reads without confirming its leadership with a quorum",
+        "a leader that is cut off serves reads, and says that it is connected",
     )
     .with_lanes(5),
     mutant(
@@ -820,12 +819,11 @@ pub const MUTANTS: &[Mutant] = &[
     ),
     mutant(
         "dead-leader-awaited",
-        "frozen-leader",
-        60,
+        "tenders-in-failover",
+        30,
         12,
         "a lane keeps waiting for a response from a replaced leader",
-    )
-    .with_lanes(3),
+    ),
     mutant(
         "transfer-credited-twice",
         "two-stores",

@@ -358,6 +358,7 @@ impl ViewBuilder {
         let lanes = self.peer_statuses(&raft, applied, &custody.waiting_for);
         let is_connected =
             is_connected(&raft, applied) && !custody.is_stalled && !custody.is_offline;
+        let is_connected = is_connected || (raft.is_leader && failpoints::is("stale-leader-read"));
         let mode = self.mode(register, is_connected, &lanes, now);
 
         let locale = applied.settings.locale();
