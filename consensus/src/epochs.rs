@@ -80,8 +80,7 @@ impl ElectionGate {
 
 impl GateState {
     pub fn may_elect(&self, applied: u64) -> bool {
-        let is_current = Epoch::of(applied) >= self.newest;
-        self.is_allowed && (is_current || failpoints::is("stale-log-starts-elections"))
+        self.is_allowed && Epoch::of(applied) >= self.newest
     }
 }
 

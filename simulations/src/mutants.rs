@@ -227,15 +227,6 @@ pub const MUTANTS: &[Mutant] = &[
         "a new epoch replays one journal after another",
     ),
     mutant(
-        "stale-log-starts-elections",
-        "recover",
-        50,
-        12,
-        "a lane from an earlier epoch competes in elections",
-    )
-    .with_lanes(2)
-    .caught_by_seed(3),
-    mutant(
         "first-to-open-rewrites-history",
         "night-after-partition",
         24,
@@ -1036,7 +1027,7 @@ pub const WITNESSES: &[(Check, &str)] = &[
     (Check::PromotedCaughtUp, "promoted-at-once"),
     (Check::VotersAsPlanned, "too-few-voters"),
     (Check::LeadershipTransfer, "leadership-not-handed-over"),
-    (Check::Recovers, "stale-log-starts-elections"),
+    (Check::Recovers, "clone-not-fenced"),
     (Check::Linearizable, "lane-number-reused"),
     (Check::ConnectedIsCurrent, "stale-leader-read"),
     (Check::MakesProgress, "closed-lane-keeps-its-vote"),
