@@ -241,6 +241,29 @@ async fn a_retired_lane_that_opened_alone_stops_granting_once_it_meets_the_store
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
+async fn a_retired_lane_cannot_retire_the_lane_that_retired_it() {
+    let mut store = start_with_gift_cards(false).await;
+    sell_and_replicate(&store.lanes[1], 1).await;
+    store.lanes[1].stop();
+    success(retire(&store.lanes[0], 2, MANAGER_PIN));
+    store.lanes[0].stop();
+
+    // The thief's epoch is newer than the store's.
+    store.lanes[1].restart().await;
+    store.lanes[1]
+        .wait_for_warning("working without Lane 1.")
+        .await;
+    success(retire(&store.lanes[1], 1, MANAGER_PIN));
+
+    store.lanes[0].restart().await;
+    let member = &store.lanes[0];
+    member.wait_for_warning("Another register says").await;
+    member.wait_connected().await;
+    assert_eq!(pay_with_card(member, "GC-1").await, Ok(()));
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_takeover_fetches_nothing_from_a_retired_lane() {
     let mut store = start_with_gift_cards(false).await;
     sell_and_replicate(&store.lanes[1], 1).await;

@@ -248,7 +248,7 @@ impl Replica {
         self.core.fault.subscribe()
     }
 
-    /// Whether a stranger that announces this store says that this lane has left it, as after a restore.
+    /// Whether a stranger or a former member says that this lane has left it, as after a restore.
     pub fn is_disowned(&self) -> bool {
         let at = *self.core.custody.disowned_at.lock();
         let now = self.core.clock.monotonic_time();

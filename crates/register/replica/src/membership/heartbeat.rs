@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use itertools::Itertools;
-use ledger::{Epoch, SignedHead, SuccessionCause};
+use ledger::{SignedHead, SuccessionCause};
 use providers::{PeerId, StreamClass};
 use tokio::sync::watch;
 use wire::{Hello, HelloResponse, LaneRequest, LaneResponse, MembershipVerdict};
@@ -146,24 +146,23 @@ impl Heartbeat {
 
         let mut response = None;
         if let Ok(LaneResponse::Hello(hello)) = answer {
-            core.hybrid_clock.observe(hello.timestamp);
-            core.time
-                .record_report(Witness::Peer(hello.lane), hello.time);
+            // A thief may have a lane that has left the store. What it says is at most shown.
+            let has_left = core.address_book.has_left(peer);
+            if !has_left {
+                core.hybrid_clock.observe(hello.timestamp);
+                core.time
+                    .record_report(Witness::Peer(hello.lane), hello.time);
+            } else if matches!(hello.verdict, MembershipVerdict::Left { .. }) {
+                *core.custody.disowned_at.lock() = Some(core.clock.monotonic_time());
+            }
 
-            // A lane that was retired while it was off may have started a higher epoch since, so only a former
-            // member must be in the newest one.
-            let is_trusted = !core.address_book.has_left(peer)
-                || Epoch::of(hello.applied) >= core.consensus.newest_epoch();
             if let Some(fault) =
-                detect_fault(&hello.verdict, is_trusted, |proof| self.is_foreign(proof))
+                detect_fault(&hello.verdict, !has_left, |proof| self.is_foreign(proof))
             {
                 core.accept_verdict(fault);
             }
 
-            // A lane that has left the store has no say in its epoch and forwards nothing.
-            if core.incarnations.accepts(peer, hello.started.head)
-                && !core.address_book.has_left(peer)
-            {
+            if !has_left && core.incarnations.accepts(peer, hello.started.head) {
                 response = Some(hello);
             }
         }

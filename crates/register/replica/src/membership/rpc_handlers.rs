@@ -71,7 +71,10 @@ impl RpcHandlers {
             return refused("this is not your lane");
         }
 
-        core.hybrid_clock.observe(hello.timestamp);
+        if !core.address_book.has_left(peer) {
+            core.hybrid_clock.observe(hello.timestamp);
+        }
+
         let verdict =
             if let Some(proof) = core.incarnations.introduce(peer, hello.lane, hello.started) {
                 MembershipVerdict::Overtaken(Box::new(proof))

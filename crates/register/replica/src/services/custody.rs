@@ -37,7 +37,7 @@ pub struct Custody {
     pub witness: Mutex<Arc<WitnessRecord>>,
     /// Becomes true after a round of hellos in which a peer responded, and none refused this process.
     pub is_accepted: watch::Sender<bool>,
-    /// When a lane that this one does not know last said that this one has left the store.
+    /// When a stranger or a former member last said that this one has left the store.
     pub disowned_at: Mutex<Option<Duration>>,
     pub status: watch::Sender<CustodyStatus>,
 }
