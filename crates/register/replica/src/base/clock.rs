@@ -25,6 +25,7 @@ use model::LocalTime;
 use parking_lot::{Mutex, MutexGuard};
 use providers::{Clock, SharedClock};
 use storage::{Journal, StorageError};
+use tokio::sync::Notify;
 
 const HOUR_MS: i64 = 3_600_000;
 /// Two clocks agree if they differ by no more than this.
@@ -205,6 +206,8 @@ pub struct LaneClock {
     state: Mutex<State>,
     /// Whether the machine's clock agreed with the time of the lane's last event at startup.
     pub(crate) matches_journal: bool,
+    /// Notified when witnesses or a person set the time.
+    pub(crate) was_set: Notify,
 }
 
 impl LaneClock {
@@ -222,6 +225,7 @@ impl LaneClock {
             last_ms.is_some() && (state.machine_ms - floor_ms).abs() <= TOLERANCE_MS;
         state.validate_machine_time(floor_ms, OFF_MS_MAX);
         Arc::new(LaneClock {
+            was_set: Notify::new(),
             machine,
             state: Mutex::new(state),
             matches_journal,
@@ -310,6 +314,7 @@ impl LaneClock {
             && (state.source == Source::Guess || (agreed_ms - state.now_ms()).abs() > TOLERANCE_MS)
         {
             state.set(agreed_ms, Source::Witnesses);
+            self.was_set.notify_one();
         }
     }
 
@@ -345,6 +350,7 @@ impl LaneClock {
             None => Source::Typed,
         };
         state.set(to_signed_ms(unix_ms), source);
+        self.was_set.notify_one();
     }
 
     /// If other clocks or a person have corrected the machine's time, returns a fact that records the

@@ -14,7 +14,7 @@ const WITNESS_SEARCH_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long startup waits for witnesses if a peer is connected.
 const WITNESS_TIMEOUT: Duration = Duration::from_secs(3);
 const WITNESS_POLL_INTERVAL: Duration = Duration::from_millis(10);
-const CORRECTION_POLL_INTERVAL: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a process must run without a correction before its machine's clock counts as right.
 const PROBATION: Duration = Duration::from_secs(20);
 
@@ -50,7 +50,13 @@ pub(crate) async fn wait_for_witnesses(core: &Core) {
 pub(crate) async fn report(core: Core, register: JournalWriter) {
     let mut trusted_at = Some(core.clock.monotonic_time() + PROBATION);
     loop {
-        providers::next_tick(core.clock.as_ref(), CORRECTION_POLL_INTERVAL).await;
+        // Until the correction is journaled, the ledger dates this lane's stock movements by the wrong clock.
+        tokio::select! {
+            biased;
+            () = core.time.was_set.notified() => {}
+            () = providers::next_tick(core.clock.as_ref(), POLL_INTERVAL) => {}
+        }
+
         if let Some(fact) = core.time.correction() {
             let written = register.write_facts(vec![fact]).await;
             if written.is_none_or(|written| written.is_ok()) {
