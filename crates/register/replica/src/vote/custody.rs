@@ -275,7 +275,9 @@ impl Machine {
 
 /// Returns the index of a vote at head office that this lane can claim as the leader of a provisional epoch.
 fn vote_that_ends_doubt(seen: &Observation) -> Option<u64> {
-    if !seen.node.is_leader || !seen.is_current() || failpoints::is("doubt-never-claims") {
+    // A leader that is cut off could not freeze, and each attempt would hide the remedy from the cashier.
+    let leads = seen.node.is_leader && seen.node.has_quorum;
+    if !leads || !seen.is_current() || failpoints::is("doubt-never-claims") {
         return None;
     }
 
