@@ -172,6 +172,10 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
             store.may_have_forks() && settled.is_some_and(|it| it.by == ledger::Settlement::BY_RULE)
         }
         ExceptionKind::UnpostedOnClone => store.may_have_forks(),
+        // The manager retires only lanes whose disks were lost or copied.
+        ExceptionKind::RecordsAfterRetirement => {
+            !store.lost_lanes().is_empty() || store.may_have_forks()
+        }
         ExceptionKind::CardUnpaid => offline_cards::is_unpaid(store, exception),
         ExceptionKind::CardOverLimit => offline_cards::is_over_limit(store, exception),
         ExceptionKind::ClockWrong => {

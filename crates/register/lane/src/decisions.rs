@@ -263,7 +263,9 @@ impl Decisions {
 
         let mut members = self.store.view_committed(|store| store.lanes())?;
         members.retain(|record| record.is_member());
+        let retired = members.iter().find(|record| record.lane == lane);
         let departure = Departure {
+            unseen_from: Some(retired.map_or(1, |record| record.head.next_seq)),
             members: members.iter().map(|record| record.lane).collect(),
             reason: DepartureReason::Retired,
             by: manager.to_owned(),

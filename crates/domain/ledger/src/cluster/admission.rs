@@ -208,7 +208,9 @@ impl Rules<'_> {
 
         let inherited = store.final_departure(sponsor)?;
         record.departure = inherited.filter(|left| !left.members.contains(&lane));
-        if !record.is_member() {
+        if let Some(left) = &mut record.departure {
+            // The manager had seen nothing of this lane's journal.
+            left.unseen_from = left.unseen_from.and(Some(1));
             return self.add_lane(&record);
         }
 
@@ -331,6 +333,27 @@ impl Rules<'_> {
         record.departure = Some(departure.clone());
         self.put_lane(&record)?;
         self.raise_cluster_version()
+    }
+
+    /// Returns whether `lane` was retired by a manager who had not seen the current entry. The first such entry of a
+    /// lane raises an exception.
+    pub fn report_if_after_retirement(&mut self, lane: LaneId) -> Result<bool> {
+        let departure = self.lane(lane)?.and_then(|record| record.departure);
+        let Some(unseen_from) = departure.and_then(|left| left.unseen_from) else {
+            return Ok(false);
+        };
+        let was_seen = |(of, seq)| of == lane && seq < unseen_from;
+        if self.current_entry()?.is_some_and(was_seen) {
+            return Ok(false);
+        }
+
+        let kind = ExceptionKind::RecordsAfterRetirement;
+        if self.exceptions_about(kind, lane)?.is_empty() {
+            let number = self.lane_number(lane)?;
+            let message = exception::AfterRetirement { lane: number }.note();
+            self.raise_exception(kind, Some(lane), None, message)?;
+        }
+        Ok(true)
     }
 
     /// Raises the cluster version to the highest version that all members support.

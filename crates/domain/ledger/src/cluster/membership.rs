@@ -8,6 +8,8 @@ use std::collections::BTreeSet;
 use model::LaneId;
 use serde::{Deserialize, Serialize};
 
+use crate::Seq;
+
 /// A random id for one execution of a lane's process. Two concurrent incarnations mean that the lane's disk
 /// was cloned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -23,6 +25,9 @@ pub struct Departure {
     /// The members that the manager knew of. From now on, the lane's certificates admit no others.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub members: BTreeSet<LaneId>,
+    /// The lane's first entry that the manager's store had not applied. From there on, a thief may be the author.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unseen_from: Option<Seq>,
 }
 
 impl Departure {
@@ -32,6 +37,7 @@ impl Departure {
             by: by.to_owned(),
             at_ms,
             members: BTreeSet::new(),
+            unseen_from: None,
         }
     }
 }

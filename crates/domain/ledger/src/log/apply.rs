@@ -391,6 +391,9 @@ impl Rules<'_> {
 
     fn apply_event(&mut self, entry: &Entry, global: u64, event: &Event) -> Result<()> {
         let new_balances = self.open_balances(entry, event)?;
+        if !self.is_tentative && (event.receipt().is_some() || new_balances.is_some()) {
+            self.report_if_after_retirement(entry.lane)?;
+        }
         self.post_event(entry, new_balances.as_ref().unwrap_or(event))?;
 
         match event {

@@ -338,6 +338,11 @@ impl Rules<'_> {
                 !self.is_tentative || matches!(change.record, Record::Stock { .. })
             }));
 
+        // The owner can review a thief's prices, but not while locked out.
+        if !self.is_tentative && self.report_if_after_retirement(lane)? {
+            changes.retain(|change| !matches!(change.record, Record::Employee(_)));
+        }
+
         // The author has validated the records, but a damaged or modified lane may not have.
         let mut invalid = None;
         changes.retain(|change| {

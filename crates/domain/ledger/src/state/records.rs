@@ -282,6 +282,8 @@ pub enum ExceptionKind {
     SoldOnClone,
     /// A clone of a lane recorded something other than a sale, which has to be entered again.
     UnpostedOnClone,
+    /// Sales or changes arrived from a retired lane, which a thief may have had.
+    RecordsAfterRetirement,
     /// This store cannot use some of the records in a head office publication. The rest of the publication
     /// was applied.
     RecordsRejected,
