@@ -132,7 +132,7 @@ impl Driver {
             let actions = self.machine.step(&seen);
             let state = self.machine.state();
             if std::mem::discriminant(&before) != std::mem::discriminant(&state) {
-                tracing::debug!(?state, "the vote's state has changed");
+                tracing::debug!(lane = seen.me, ?state, "the vote's state has changed");
             }
 
             if actions.is_empty() && seen.outcome.is_none() {
