@@ -389,6 +389,8 @@ impl Machine {
         };
 
         let limit = match self.state {
+            // Its peers would take a lane that is still uploading for one that is cut off.
+            State::Uploading { .. } if !custody::holds_idle_vote(seen) => Duration::ZERO,
             _ if !seen.is_closing => timeout,
             State::Closing(_) => timeout,
             State::Collecting { .. } | State::Downloading { .. } | State::Uploading { .. } => {
@@ -499,4 +501,85 @@ impl Machine {
 
 fn is_stalled(seen: &Observation) -> bool {
     seen.unanswered_for >= STALL_TIMEOUT && !failpoints::is("stall-ignored")
+}
+
+#[cfg(test)]
+mod tests {
+    use wire::ClusterReport;
+
+    use super::*;
+
+    /// Returns a machine that works, and what it sees as the only voter of a store with a head office.
+    fn only_voter() -> (Machine, Observation) {
+        let seen = Observation {
+            elapsed: Duration::from_secs(1),
+            me: 1,
+            has_started: true,
+            has_head_office: true,
+            node: Node {
+                applied: 10,
+                newest: Epoch::FIRST,
+                voters: vec![1],
+                is_leader: true,
+                is_voter: true,
+                is_only_voter: true,
+                has_quorum: true,
+                group_size: 2,
+                ..Node::default()
+            },
+            store: Store {
+                is_member: true,
+                ..Store::default()
+            },
+            ..Observation::default()
+        };
+
+        let mut machine = Machine::new(Start::Morning);
+        machine.step(&seen);
+        assert_eq!(machine.state(), State::Working);
+        (machine, seen)
+    }
+
+    /// Lets the lane hear of an epoch whose voter is off.
+    fn end_epoch(seen: &mut Observation) {
+        seen.node.newest = Epoch::FIRST.next(9);
+        seen.node.has_quorum = false;
+    }
+
+    #[test]
+    fn a_lane_stops_uploading_when_its_epoch_ends() {
+        let (mut machine, mut seen) = only_voter();
+        seen.store.is_day_over = true;
+        seen.store.is_at_rest = true;
+        machine.step(&seen);
+        assert_eq!(machine.state(), State::Uploading { index: 10 });
+
+        end_epoch(&mut seen);
+        assert_eq!(machine.step(&seen), [Action::Cancel]);
+        assert_eq!(machine.state(), State::Opening);
+    }
+
+    #[test]
+    fn a_peer_that_has_yet_to_hear_of_an_epoch_does_not_hold_up_the_opening() {
+        let (mut machine, mut seen) = only_voter();
+        seen.store.is_day_over = true;
+        end_epoch(&mut seen);
+
+        let report = ClusterReport {
+            epoch: Epoch::FIRST,
+            voters: Some(vec![1]),
+            ..ClusterReport::default()
+        };
+        seen.peers.push(Peer {
+            number: 2,
+            is_member: true,
+            is_present: true,
+            report: Some((10, report)),
+            ..Peer::default()
+        });
+
+        seen.elapsed = Duration::from_millis(2_500);
+        machine.step(&seen);
+        assert!(!machine.status(&seen).is_offline);
+    }
 }

@@ -310,6 +310,6 @@ pub(super) fn may_deposit(seen: &Observation) -> bool {
     has_witness(seen) && !is_provisional && !failpoints::is("vote-not-deposited")
 }
 
-fn holds_idle_vote(seen: &Observation) -> bool {
+pub(super) fn holds_idle_vote(seen: &Observation) -> bool {
     seen.store.is_at_rest && seen.can_lead_alone() && may_deposit(seen)
 }

@@ -81,12 +81,12 @@ impl Machine {
 
     /// A peer that was cut off from selling lanes shows that the store may be working elsewhere.
     pub(super) fn has_right_to_open(&self, seen: &Observation) -> bool {
-        // A peer that has heard of a newer epoch opens too, once it hears that this lane does.
+        // A peer whose epoch is over opens too, once it hears that this lane does.
         let mut answers = seen.peers.iter().filter_map(|peer| peer.report.as_ref());
         let has_cut_off_peer = answers.any(|(applied, report)| {
             report.voters.is_some()
                 && report.candidacy.is_none()
-                && Epoch::of(*applied) >= report.epoch
+                && Epoch::of(*applied) >= report.epoch.max(seen.node.newest)
         });
         self.must_act(seen) || !has_cut_off_peer
     }
