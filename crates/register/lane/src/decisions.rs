@@ -10,8 +10,8 @@ use api::{LaneProblem, request};
 use catalog::{EmployeeId, Role};
 use i18n::enroll;
 use ledger::{
-    AuditAction, ChangeSource, Decision, Departure, DepartureReason, Edit, Epoch, Fact, LaneId,
-    Outcome, Proposal, Settlement, StoreEnrollment, StoreView, TableError,
+    AuditAction, ChangeSource, Decision, Edit, Epoch, Fact, LaneId, Outcome, Proposal, Settlement,
+    StoreEnrollment, StoreView, TableError,
 };
 use model::{Pin, Refusal};
 use replica::{
@@ -261,16 +261,10 @@ impl Decisions {
             ready = self.prepare_to_decide() => ready?,
         }
 
-        let mut members = self.store.view_committed(|store| store.lanes())?;
-        members.retain(|record| record.is_member());
-        let retired = members.iter().find(|record| record.lane == lane);
-        let departure = Departure {
-            unseen_from: Some(retired.map_or(1, |record| record.head.next_seq)),
-            members: members.iter().map(|record| record.lane).collect(),
-            reason: DepartureReason::Retired,
-            by: manager.to_owned(),
-            at_ms: self.store.core.clock.wall_ms(),
-        };
+        let now_ms = self.store.core.clock.wall_ms();
+        let departure = self
+            .store
+            .view_committed(|store| store.retirement(manager, now_ms))?;
         let outcome = self
             .commit_decision(Decision::Departed { lane, departure })
             .await?;

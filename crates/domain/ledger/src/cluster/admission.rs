@@ -5,6 +5,7 @@
 use i18n::exception;
 use model::{LaneId, LocalTime};
 
+use crate::cluster::retirement::has_unseen_replacement;
 use crate::log::apply::{Rules, refused};
 use crate::state::overlay::Overlay;
 use crate::state::store::{LANE_COUNT_KEY, STORE_KEY};
@@ -207,10 +208,8 @@ impl Rules<'_> {
         let mut record = admission.record(store.cluster_version()?);
 
         let inherited = store.final_departure(sponsor)?;
-        record.departure = inherited.filter(|left| !left.members.contains(&lane));
-        if let Some(left) = &mut record.departure {
-            // The manager had seen nothing of this lane's journal.
-            left.unseen_from = left.unseen_from.and(Some(1));
+        record.departure = inherited.filter(|left| !left.seen.contains_key(&lane));
+        if record.departure.is_some() {
             return self.add_lane(&record);
         }
 
@@ -314,13 +313,28 @@ impl Rules<'_> {
     /// Removes a lane from the store, unless it has left already or may not leave.
     pub fn retire(&mut self, lane: LaneId, departure: &Departure) -> Result<()> {
         let store = self.view();
-        let Some(mut record) = store.lane(lane)? else {
-            return self.put_row(Table::Meta, early_departure_key(lane), departure);
-        };
-        if store.departure_outcome(lane, departure)?.is_some() {
-            return Ok(());
+        if let Some(record) = store.lane(lane)? {
+            if store.departure_outcome(lane, departure)?.is_none()
+                || has_unseen_replacement(&record, departure)
+            {
+                self.record_departure(record, departure)?;
+            }
+        } else {
+            self.put_row(Table::Meta, early_departure_key(lane), departure)?;
         }
 
+        if departure.is_by_manager() {
+            self.undo_unseen(departure)?;
+        }
+        Ok(())
+    }
+
+    pub fn record_departure(
+        &mut self,
+        mut record: LaneRecord,
+        departure: &Departure,
+    ) -> Result<()> {
+        let lane = record.lane;
         let at = LocalTime::utc(departure.at_ms);
         self.settle_matching(&Settlement::by_rule(at, "retired"), |raised| {
             let is_about_lane = raised.lane == Some(lane) || raised.subject == Subject::of(lane);
@@ -333,27 +347,6 @@ impl Rules<'_> {
         record.departure = Some(departure.clone());
         self.put_lane(&record)?;
         self.raise_cluster_version()
-    }
-
-    /// Returns whether `lane` was retired by a manager who had not seen the current entry. The first such entry of a
-    /// lane raises an exception.
-    pub fn report_if_after_retirement(&mut self, lane: LaneId) -> Result<bool> {
-        let departure = self.lane(lane)?.and_then(|record| record.departure);
-        let Some(unseen_from) = departure.and_then(|left| left.unseen_from) else {
-            return Ok(false);
-        };
-        let was_seen = |(of, seq)| of == lane && seq < unseen_from;
-        if self.current_entry()?.is_some_and(was_seen) {
-            return Ok(false);
-        }
-
-        let kind = ExceptionKind::RecordsAfterRetirement;
-        if self.exceptions_about(kind, lane)?.is_empty() {
-            let number = self.lane_number(lane)?;
-            let message = exception::AfterRetirement { lane: number }.note();
-            self.raise_exception(kind, Some(lane), None, message)?;
-        }
-        Ok(true)
     }
 
     /// Raises the cluster version to the highest version that all members support.

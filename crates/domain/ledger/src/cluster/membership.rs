@@ -3,7 +3,7 @@
 //! Invariants: node ids and lane numbers are never reused. A lane that has left is never readmitted under its
 //! old id, but its earlier sales are ingested like any others.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use model::LaneId;
 use serde::{Deserialize, Serialize};
@@ -22,12 +22,10 @@ pub struct Departure {
     /// Who removed the lane: either an employee number or the name of a rule.
     pub by: String,
     pub at_ms: u64,
-    /// The members that the manager knew of. From now on, the lane's certificates admit no others.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub members: BTreeSet<LaneId>,
-    /// The lane's first entry that the manager's store had not applied. From there on, a thief may be the author.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub unseen_from: Option<Seq>,
+    /// The lanes that the manager's store knew of, each with its first entry that had not been applied. This is empty
+    /// unless a manager retired the lane. See [`crate::StoreView::retirement`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub seen: BTreeMap<LaneId, Seq>,
 }
 
 impl Departure {
@@ -36,9 +34,17 @@ impl Departure {
             reason,
             by: by.to_owned(),
             at_ms,
-            members: BTreeSet::new(),
-            unseen_from: None,
+            seen: BTreeMap::new(),
         }
+    }
+
+    pub(crate) fn is_by_manager(&self) -> bool {
+        !self.seen.is_empty()
+    }
+
+    /// Whether a manager retired the lane without having seen this entry.
+    pub(crate) fn missed(&self, lane: LaneId, seq: Seq) -> bool {
+        self.is_by_manager() && self.seen.get(&lane).is_none_or(|next| seq >= *next)
     }
 }
 

@@ -8,4 +8,5 @@ pub(crate) mod membership;
 pub(crate) mod opening;
 pub(crate) mod order;
 pub(crate) mod restoration;
+pub(crate) mod retirement;
 pub(crate) mod witness;

@@ -342,6 +342,8 @@ impl Rules<'_> {
         EntryBody { fact, hlc, .. }: &EntryBody,
         lane: &mut LaneRecord,
     ) -> Result<()> {
+        self.track_business(entry, fact, lane)?;
+
         match fact {
             Fact::Register { event, .. } => {
                 self.apply_to_stock(entry, *hlc, event)?;
@@ -391,9 +393,6 @@ impl Rules<'_> {
 
     fn apply_event(&mut self, entry: &Entry, global: u64, event: &Event) -> Result<()> {
         let new_balances = self.open_balances(entry, event)?;
-        if !self.is_tentative && (event.receipt().is_some() || new_balances.is_some()) {
-            self.report_if_after_retirement(entry.lane)?;
-        }
         self.post_event(entry, new_balances.as_ref().unwrap_or(event))?;
 
         match event {

@@ -38,6 +38,9 @@ pub(crate) struct BookHead {
     scheduled: BTreeSet<Revision>,
     /// The change sets that were reported as due before they arrived.
     due: BTreeSet<Revision>,
+    /// The times at which managers have retired lanes. A retirement can change employees.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub retirements: BTreeSet<u64>,
 }
 
 fn checksum(id: &Revision) -> u64 {
@@ -232,7 +235,7 @@ pub fn apply_edit(
     for record in customers {
         rules.put_row(Table::Customer, &record.id.0, &record)?;
     }
-    rules.receive_change_set(LaneId([0; 16]), &set)?;
+    rules.receive_change_set((LaneId([0; 16]), index), &set)?;
     hashed.save_hash(index)?;
     Ok(Ok(StoreView::new(tables).version()))
 }
@@ -245,8 +248,8 @@ impl Rules<'_> {
                 let key = part_key(entry.lane, entry.seq);
                 self.tables.set(Table::ChangePart, &key, Some(bytes))
             }
-            Fact::ChangeSet(set) => self.receive_change_set(entry.lane, set),
-            Fact::ChangeSetDue { id } => self.start_change_set(id),
+            Fact::ChangeSet(set) => self.receive_change_set(entry.id(), set),
+            Fact::ChangeSetDue { id } => self.start_change_set(entry.id(), id),
             Fact::LaneStarted { .. } => self.discard_abandoned_parts(entry.lane),
             _ => Ok(()),
         }
@@ -259,7 +262,8 @@ impl Rules<'_> {
         Ok(result)
     }
 
-    fn receive_change_set(&mut self, lane: LaneId, set: &ChangeSet) -> Result<()> {
+    fn receive_change_set(&mut self, entry: (LaneId, Seq), set: &ChangeSet) -> Result<()> {
+        let (lane, _) = entry;
         if let Some(form) = &set.form {
             self.record_form(form, set.id)?;
             if let Some(id) = &form.cancels {
@@ -277,9 +281,9 @@ impl Rules<'_> {
         }
 
         if failpoints::is("change-set-applied-twice") && self.view().item_count()? > 0 {
-            self.take_effect(lane, set)?;
+            self.take_effect(entry, lane, set)?;
         }
-        self.take_effect(lane, set)
+        self.take_effect(entry, lane, set)
     }
 
     /// Keeps a scheduled change set from starting, even if it has not arrived yet.
@@ -296,7 +300,7 @@ impl Rules<'_> {
         self.put_row(Table::Undo, canceled_key(id), &true)
     }
 
-    fn start_change_set(&mut self, id: &Revision) -> Result<()> {
+    fn start_change_set(&mut self, entry: (LaneId, Seq), id: &Revision) -> Result<()> {
         if self.view().is_canceled(id)? {
             return Ok(());
         }
@@ -305,14 +309,15 @@ impl Rules<'_> {
         if let Some((lane, set)) = self.row::<(LaneId, ChangeSet)>(Table::Book, &key)? {
             self.remove_row(Table::Book, &key)?;
             self.update_head(|head| head.scheduled.remove(id))?;
-            self.take_effect(lane, &set)?;
+            self.take_effect(entry, lane, &set)?;
         } else if !self.view().recent_change_sets()?.contains(id) {
             self.update_head(|head| head.due.insert(*id))?;
         }
         Ok(())
     }
 
-    fn take_effect(&mut self, lane: LaneId, set: &ChangeSet) -> Result<()> {
+    /// Applies a change set of `lane`. `entry` holds it, or reports that it is due.
+    fn take_effect(&mut self, entry: (LaneId, Seq), lane: LaneId, set: &ChangeSet) -> Result<()> {
         if self.is_tentative && set.stock_import.is_none() {
             return Ok(());
         }
@@ -337,11 +342,6 @@ impl Rules<'_> {
             Vec::from_iter(changes.filter(|change| {
                 !self.is_tentative || matches!(change.record, Record::Stock { .. })
             }));
-
-        // The owner can review a thief's prices, but not while locked out.
-        if !self.is_tentative && self.report_if_after_retirement(lane)? {
-            changes.retain(|change| !matches!(change.record, Record::Employee(_)));
-        }
 
         // The author has validated the records, but a damaged or modified lane may not have.
         let mut invalid = None;
@@ -368,6 +368,7 @@ impl Rules<'_> {
         let conflicts = self.merge_changes(set.id, set.source, &changes)?;
         self.import_stock(set, &changes)?;
         self.merge_credentials(set)?;
+        self.log_access(entry, lane, set, &changes)?;
         self.keep_a_manager(set)?;
         if let Some(before) = access {
             self.report_access_since(&before, lane, set)?;

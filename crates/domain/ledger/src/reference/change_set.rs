@@ -190,6 +190,9 @@ pub struct ChangeSet {
     pub credentials: Vec<(CredentialHolder, Revision, Option<Credential>)>,
     /// The managers that this change set demotes or deactivates.
     pub removed_managers: Vec<EmployeeId>,
+    /// The times of the retirements that the author's store had applied.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub known_retirements: BTreeSet<u64>,
     /// The exception to raise because records of a publication were omitted.
     pub rejected: Option<Note>,
     /// The ids of the first of those records.
@@ -333,6 +336,7 @@ impl StoreView<'_> {
             parts: Vec::new(),
             credentials: credentials.collect(),
             removed_managers,
+            known_retirements: self.book_head()?.retirements,
             rejected,
             rejected_ids: edit.rejected_ids,
             form: edit.form,

@@ -360,6 +360,12 @@ impl Rules<'_> {
         Ok(())
     }
 
+    /// Stores a record, and forgets every write to it.
+    pub fn reset_record(&mut self, record: &Record) -> Result<()> {
+        self.put_record(record)?;
+        self.remove_row(Table::RecordHistory, history_key(record))
+    }
+
     fn put_history(&mut self, record: &Record, history: &RecordHistory) -> Result<()> {
         self.put_row(Table::RecordHistory, history_key(record), history)
     }

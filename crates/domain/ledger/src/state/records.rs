@@ -36,6 +36,9 @@ pub struct LaneRecord {
     /// The Raft node id that the lane last started with, or 0 before its first start.
     pub node: u64,
     pub head: Head,
+    /// The last applied entry that was a receipt, an import of balances or a change set, or 0.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub last_business_seq: Seq,
     /// The lane whose data directory this one continues.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub predecessor: Option<LaneId>,
@@ -70,6 +73,7 @@ impl LaneRecord {
             peer: peer.to_owned(),
             node: 0,
             head: Head::default(),
+            last_business_seq: 0,
             predecessor: None,
             sponsor: None,
             admitted_ms: 0,
@@ -282,7 +286,7 @@ pub enum ExceptionKind {
     SoldOnClone,
     /// A clone of a lane recorded something other than a sale, which has to be entered again.
     UnpostedOnClone,
-    /// Sales or changes arrived from a retired lane, which a thief may have had.
+    /// A retired lane, which a thief may have had, recorded sales or changes that the manager had not seen.
     RecordsAfterRetirement,
     /// This store cannot use some of the records in a head office publication. The rest of the publication
     /// was applied.

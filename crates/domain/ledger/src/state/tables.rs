@@ -132,6 +132,8 @@ pub enum Table {
     OpeningBalance = 135,
     /// Summaries of change sets, by lane and newest first.
     ChangeLog = 140,
+    /// The changes to employees, badges and tokens, by the entry that put them into effect.
+    AccessLog = 141,
     /// The photos of items, by item id.
     Photo = 170,
     /// The latest counts of each item and lot.
@@ -206,6 +208,7 @@ impl Table {
                 | Table::Exception
                 | Table::Invitation
                 | Table::ChangeLog
+                | Table::AccessLog
                 | Table::Escrow
                 | Table::Handover
                 | Table::Transfer

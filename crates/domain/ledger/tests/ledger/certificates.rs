@@ -38,7 +38,7 @@ fn journal(certificate: &Certificate) -> Vec<Entry> {
 /// Returns the journal of lane `a`, where a manager who knows of `members` retires a lane.
 fn retirement(letter: char, members: &str) -> Vec<Entry> {
     let departure = Departure {
-        members: members.chars().map(lane).collect(),
+        seen: members.chars().map(|it| (lane(it), 1)).collect(),
         ..Departure::new(DepartureReason::Retired, "102", 5)
     };
     let decision = Decision::Departed {

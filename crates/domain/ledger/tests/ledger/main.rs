@@ -35,6 +35,7 @@ mod sealing;
 mod stock;
 mod takeover;
 mod tentative;
+mod thefts;
 mod two_stores;
 mod voids;
 mod witness;

@@ -1,12 +1,12 @@
 //! Tests for creating the store, managing its lanes, and advancing the head office cursor.
 
-use ledger::DepartureReason::{NeverStarted, Replaced, Retired};
+use ledger::DepartureReason::{self, NeverStarted, Replaced, Retired};
 use ledger::{
-    CLUSTER_VERSION, Decision, Departure, DepartureReason, Entry, ExceptionKind, Fact,
-    InvitationId, LaneRecord, Outcome, Proposal,
+    CLUSTER_VERSION, Decision, Departure, Entry, ExceptionKind, Fact, InvitationId, LaneRecord,
+    Outcome, Proposal,
 };
 
-use crate::common::{assert_first_exception_says, open_kinds, person};
+use crate::common::assert_first_exception_says;
 use crate::fixtures::{
     DAY, Journal, STORE, TestStore, creation_commands, invite, lane, lane_started, one_lane,
     two_lanes,
@@ -103,34 +103,6 @@ pub fn retire(letter: char, reason: DepartureReason) -> Decision {
         lane: lane(letter),
         departure: Departure::new(reason, "102", 5),
     }
-}
-
-#[test]
-fn what_a_retired_lane_wrote_unseen_is_reported_and_adds_no_staff() {
-    let (mut store, mut a, mut b) = two_lanes();
-    let known = b.change_records(&store, vec![person("7", catalog::Role::Manager)]);
-    let departure = Departure {
-        unseen_from: Some(b.head.next_seq),
-        ..Departure::new(Retired, "102", 5)
-    };
-    let lane = b.lane;
-    store.ingest_fact(
-        &mut a,
-        Fact::Decided(Decision::Departed { lane, departure }),
-    );
-
-    // A replay may put the retirement first.
-    store.ingest(&[known]);
-    assert_eq!(open_kinds(&store), []);
-
-    b.change_records(&store, vec![person("9", catalog::Role::Manager)]);
-    b.sell(DAY, &[("tv", 1000, 100)]);
-    store.ingest(&b.entries);
-    assert_eq!(open_kinds(&store), [ExceptionKind::RecordsAfterRetirement]);
-
-    let staff = store.view().employees().unwrap();
-    let ids = Vec::from_iter(staff.iter().map(|one| one.id.to_string()));
-    assert_eq!(ids, ["7"]);
 }
 
 #[test]

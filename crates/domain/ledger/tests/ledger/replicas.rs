@@ -88,7 +88,7 @@ fn detects_a_replica_that_missed_a_command() {
 /// if that is intended.
 #[test]
 fn the_state_hash_of_a_fixed_log_is_stable() {
-    expect!["483b9fa9570b4a372301e59cc344e7d90f897dd854414396fcddc42c6ff5c34c"]
+    expect!["23d7145aeea1c6ba42d434ba13b13131cfc79bc92889b84bc744d51981710ab5"]
         .assert_eq(&final_hash());
 }
 

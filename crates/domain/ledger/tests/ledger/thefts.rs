@@ -1,0 +1,298 @@
+//! Tests of a stolen lane, in every order in which the store can learn of the theft and of the retirement.
+//!
+//! A thief has lane `b`. The owner retires it at lane `a`, while lane `c` has yet to hear of that.
+
+use catalog::{Employee, Record, Reference, Role};
+use itertools::Itertools;
+use ledger::{
+    Admission, Credential, CredentialHolder, Decision, Edit, Entry, ExceptionKind, Fact,
+    SuccessionCause,
+};
+
+use crate::fixtures::{DAY, Journal, TestStore, admission, employee, lane, signing_key};
+
+const OWNER: &str = "1";
+/// The staff that the owner knows of.
+const STAFF: &str = "1 manager own, 2 cashier own, 3 manager own";
+
+fn hash(pin: &str) -> String {
+    format!("$argon2id$v=19$m=19456,t=2,p=1${pin}")
+}
+
+fn person(id: &str, role: Role, pin: &str) -> Employee {
+    Employee {
+        role,
+        pin_hash: hash(pin),
+        ..employee(id)
+    }
+}
+
+/// Describes everyone who can sign in, and every badge that works.
+fn access(store: &TestStore) -> String {
+    let view = store.view();
+    let staff = view.employees().unwrap().into_iter().filter(|it| !it.left);
+    let staff = staff.map(|it| {
+        let pin = it.pin_hash.trim_start_matches(&hash(""));
+        format!("{} {} {pin}", it.id, it.role)
+    });
+    let badges = view.credentials().unwrap().into_keys();
+    staff.chain(badges.map(|it| format!("{it:?}"))).join(", ")
+}
+
+fn members(store: &TestStore) -> String {
+    let lanes = store.view().lanes().unwrap().into_iter();
+    let members = lanes.filter(|it| it.is_member());
+    members.map(|it| char::from(it.lane.0[0])).collect()
+}
+
+/// A lane's journal, and the state that it has applied.
+#[derive(Clone)]
+struct Machine {
+    journal: Journal,
+    store: TestStore,
+    now_ms: u64,
+}
+
+impl Machine {
+    fn new(letter: char, store: &TestStore, now_ms: u64) -> Machine {
+        let mut journal = Journal::for_lane(letter);
+        if let Some(record) = store.view().lane(lane(letter)).unwrap() {
+            journal.head = record.head;
+        }
+        let store = store.clone();
+        Machine {
+            journal,
+            store,
+            now_ms,
+        }
+    }
+
+    fn write(&mut self, fact: Fact) {
+        self.store.ingest_fact(&mut self.journal, fact);
+    }
+
+    fn edit(&mut self, mut edit: Edit) {
+        let view = self.store.view();
+        let number = view.lane(self.journal.lane).unwrap().unwrap().number;
+        view.name_issuer(&mut edit);
+        let set = view.prepare_change_set(edit, number, self.now_ms);
+        self.write(Fact::ChangeSet(Box::new(set.unwrap().unwrap())));
+    }
+
+    fn save(&mut self, employee: Employee) {
+        self.edit(Edit::new(OWNER, vec![Record::Employee(employee)]));
+    }
+
+    fn change(&mut self, id: &str, change: impl FnOnce(&mut Employee)) {
+        let mut employee = self.store.view().employee(&id.into()).unwrap();
+        change(&mut employee);
+        self.save(employee);
+    }
+
+    fn retire(&mut self, letter: char) {
+        let departure = self.store.view().retirement(OWNER, self.now_ms).unwrap();
+        let lane = lane(letter);
+        self.write(Fact::Decided(Decision::Departed { lane, departure }));
+    }
+}
+
+/// Returns the store before the theft. Its staff was entered at the lane that is about to be stolen.
+fn before_theft() -> TestStore {
+    let mut b = Machine::new('b', &TestStore::with_lanes("abc"), 1_000);
+    b.save(person(OWNER, Role::Manager, "own"));
+    b.save(person("2", Role::Cashier, "own"));
+    b.save(person("3", Role::Manager, "own"));
+    b.store
+}
+
+/// Returns the store after each order of `journals` that keeps the order within a journal.
+fn in_every_order(store: &TestStore, journals: &[&[Entry]]) -> Vec<TestStore> {
+    let mut results = Vec::new();
+    for (index, journal) in journals.iter().enumerate() {
+        let Some((first, rest)) = journal.split_first() else {
+            continue;
+        };
+
+        let mut next = store.clone();
+        next.ingest(std::slice::from_ref(first));
+        let mut remaining = journals.to_vec();
+        remaining[index] = rest;
+        results.extend(in_every_order(&next, &remaining));
+    }
+
+    if results.is_empty() {
+        results.push(store.clone());
+    }
+    results
+}
+
+fn count_reports(store: &TestStore) -> usize {
+    let kinds = store.exception_kinds().into_iter();
+    kinds
+        .filter(|kind| *kind == ExceptionKind::RecordsAfterRetirement)
+        .count()
+}
+
+type Act = fn(&mut Machine);
+
+/// The ways in which someone can give themselves access, or lock the owner out.
+const ACTS: [(&str, Act); 6] = [
+    ("adds a manager", |at| {
+        let id = (at.now_ms % 10).to_string();
+        at.save(person(&id, Role::Manager, "thief"));
+    }),
+    ("promotes a cashier", |at| {
+        at.change("2", |it| it.role = it.role.max(Role::Supervisor));
+        at.change("2", |it| it.role = Role::Manager);
+    }),
+    ("changes the owner's PIN", |at| {
+        let pin = hash(&format!("thief{}", at.now_ms));
+        at.change(OWNER, |it| it.pin_hash = pin);
+    }),
+    ("dismisses the owner", |at| {
+        at.change(OWNER, |it| it.left = true)
+    }),
+    ("demotes the owner", |at| {
+        at.change(OWNER, |it| it.role = Role::Cashier)
+    }),
+    ("issues a badge", |at| {
+        let badge = Credential::new(&at.now_ms.to_string(), [].into());
+        at.edit(Edit {
+            credentials: vec![(CredentialHolder::Employee("3".into()), Some(badge))],
+            ..Edit::new("3", Vec::new())
+        });
+    }),
+];
+
+#[test]
+fn a_retirement_ends_the_access_that_a_thief_gained_at_any_lane() {
+    let store = before_theft();
+    let mut a = Machine::new('a', &store, 2_000);
+    a.retire('b');
+
+    for ((first, at_b), (second, at_c)) in ACTS.into_iter().cartesian_product(ACTS) {
+        // The thief's clock is years ahead, so that its writes would win any merge.
+        let mut b = Machine::new('b', &store, 9_000_000_000_009);
+        at_b(&mut b);
+        let mut c = Machine::new('c', &b.store, 3_008);
+        at_c(&mut c);
+
+        let journals = [&a, &b, &c].map(|it| &it.journal.entries[..]);
+        for met in in_every_order(&store, &journals) {
+            assert_eq!(access(&met), STAFF, "{first}, and then {second}");
+            assert!(count_reports(&met) > 0, "{first}, and then {second}");
+        }
+    }
+}
+
+#[test]
+fn changes_by_those_who_know_of_the_retirement_count() {
+    let store = before_theft();
+    for (name, act) in ACTS {
+        let mut b = Machine::new('b', &store, 9_000_000_000_009);
+        act(&mut b);
+
+        let mut a = Machine::new('a', &store, 2_000);
+        a.retire('b');
+        a.change(OWNER, |it| it.pin_hash = hash("new"));
+        let mut c = Machine::new('c', &a.store, 3_000);
+        c.save(person("9", Role::Cashier, "hired"));
+
+        let journals = [&a, &b, &c].map(|it| &it.journal.entries[..]);
+        for met in in_every_order(&store, &journals) {
+            let expected = "1 manager new, 2 cashier own, 3 manager own, 9 cashier hired";
+            assert_eq!(access(&met), expected, "{name}");
+        }
+    }
+}
+
+#[test]
+fn retiring_a_lane_that_gave_no_access_undoes_nothing_elsewhere() {
+    let store = before_theft();
+    let mut a = Machine::new('a', &store, 2_000);
+    a.retire('b');
+    let mut b = Machine::new('b', &store, 2_000);
+    b.journal.sell(DAY, &[("tv", 1000, 100)]);
+    b.journal.sell(DAY, &[("tv", 1000, 100)]);
+    let mut c = Machine::new('c', &store, 3_000);
+    c.save(person("4", Role::Cashier, "hired"));
+
+    let journals = [&a, &b, &c].map(|it| &it.journal.entries[..]);
+    for met in in_every_order(&store, &journals) {
+        assert_eq!(access(&met), format!("{STAFF}, 4 cashier hired"));
+        assert_eq!(count_reports(&met), 1, "the sales are reported once");
+    }
+}
+
+#[test]
+fn an_unseen_dismissal_stands_and_an_unseen_hire_can_be_confirmed() {
+    let store = before_theft();
+    let mut a = Machine::new('a', &store, 3_000);
+    a.retire('b');
+    let mut b = Machine::new('b', &store, 2_000);
+    b.change("2", |it| it.left = true);
+    b.change("3", |it| it.role = Role::Cashier);
+    b.save(person("4", Role::Supervisor, "hired"));
+
+    let journals = [&a, &b].map(|it| &it.journal.entries[..]);
+    for met in in_every_order(&store, &journals) {
+        assert_eq!(access(&met), "1 manager own, 3 cashier own");
+        let reports = met.exception_list().into_iter();
+        let reports = reports.map(|it| it.message.to_string()).join("\n");
+        for id in 2..=4 {
+            assert!(reports.contains(&format!("Employee {id}")), "{reports}");
+        }
+
+        let mut a = Machine::new('a', &met, 4_000);
+        a.change("2", |it| it.left = false);
+        a.change("4", |it| it.left = false);
+        a.change("3", |it| it.role = Role::Manager);
+        assert_eq!(access(&a.store), format!("{STAFF}, 4 supervisor hired"));
+    }
+}
+
+#[test]
+fn what_the_manager_had_seen_stands_in_any_order() {
+    let store = before_theft();
+    let mut b = Machine::new('b', &store, 2_000);
+    b.save(person("4", Role::Manager, "hired"));
+    b.journal.sell(DAY, &[("tv", 1000, 100)]);
+    b.store.ingest(&b.journal.entries);
+    let mut a = Machine::new('a', &b.store, 3_000);
+    a.retire('b');
+
+    let journals = [&a, &b].map(|it| &it.journal.entries[..]);
+    for met in in_every_order(&store, &journals) {
+        assert_eq!(access(&met), format!("{STAFF}, 4 manager hired"));
+        assert_eq!(count_reports(&met), 0);
+    }
+}
+
+#[test]
+fn a_retirement_ends_the_lanes_that_a_thief_admitted() {
+    let store = before_theft();
+    let mut a = Machine::new('a', &store, 2_000);
+    a.retire('b');
+
+    let causes = [SuccessionCause::Copied, SuccessionCause::JournalLost];
+    for succession in causes.map(Some).into_iter().chain([None]) {
+        let first = Admission {
+            succession,
+            ..admission('b', 'd')
+        };
+        let first = first.sign(&signing_key('b'), None);
+        let second = admission('d', 'e').sign(&signing_key('d'), Some(&first));
+
+        let mut d = Machine::new('d', &store, 3_000);
+        d.write(Fact::Admitted(Box::new(first)));
+        let mut e = Machine::new('e', &d.store, 3_000);
+        e.write(Fact::Admitted(Box::new(second)));
+        e.save(person("9", Role::Manager, "thief"));
+
+        let journals = [&a, &d, &e].map(|it| &it.journal.entries[..]);
+        for met in in_every_order(&store, &journals) {
+            assert_eq!(members(&met), "ac", "{succession:?}");
+            assert_eq!(access(&met), STAFF, "{succession:?}");
+        }
+    }
+}
