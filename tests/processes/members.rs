@@ -271,7 +271,8 @@ async fn a_takeover_fetches_nothing_from_a_retired_lane() {
     success(retire(&store.lanes[0], 2, MANAGER_PIN));
 
     store.lanes[1].restart().await;
-    let (member, stolen) = (&store.lanes[0], &store.lanes[1]);
+    let member = &store.lanes[0];
+    let stolen = &store.lanes[1];
     stolen
         .wait_for_status("the lane has left", |status| status.has_left)
         .await;
