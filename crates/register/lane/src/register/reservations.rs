@@ -258,7 +258,8 @@ impl ReservationClient {
                     LimitedResource::OpenSale { lane, .. } => Some(lane),
                     _ => None,
                 });
-        // Skip unreadable entries here. The ingestor reads them too and reports the error.
+
+        // Skip unreadable lanes and entries here. The ingestor reads them too and reports the error.
         let entries = taken_over
             .chain(self.absent_lanes_with_news().unwrap_or_default())
             .chain([lane])
