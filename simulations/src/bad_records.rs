@@ -86,7 +86,7 @@ impl BadRecord {
                 stock_import: None,
                 credentials: Vec::new(),
                 removed_managers: Vec::new(),
-                known_retirements: [].into(),
+                access_parents: [].into(),
                 rejected: None,
                 rejected_ids: Vec::new(),
                 form: None,

@@ -138,7 +138,9 @@ fn details(cx: &Cx) -> PageResult {
         }
     };
     let mut sponsored = lane_office(cx).read(|store| store.lanes())?;
-    sponsored.retain(|other| other.is_member() && other.sponsor == Some(record.lane));
+    sponsored.retain(|other| {
+        other.is_member() && [other.sponsor, other.inviter].contains(&Some(record.lane))
+    });
     let admissions = html! {
         .pad {
             p { (t!(cx, "lanes-sponsored-help")) }

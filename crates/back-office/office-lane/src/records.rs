@@ -17,7 +17,16 @@ const CHANGE_SETS_KEPT: usize = 1000;
 struct Cached {
     version: BookVersion,
     scheduled: BTreeSet<Revision>,
+    retirements: u32,
     records: Arc<SiteRecords>,
+}
+
+impl Cached {
+    fn is_current(&self, store: &StoreView<'_>) -> Result<bool, TableError> {
+        Ok(self.version == store.version()
+            && self.scheduled == store.scheduled_change_sets()?
+            && self.retirements == store.retirement_count()?)
+    }
 }
 
 #[derive(Default)]
@@ -116,6 +125,7 @@ impl RecordCache {
         Ok(Cached {
             version,
             scheduled,
+            retirements: store.retirement_count()?,
             records: Arc::new(records),
         })
     }
@@ -194,10 +204,8 @@ fn insert_item(store: &StoreView<'_>, records: &mut SiteRecords, item: Item) {
 impl LaneOffice {
     pub(crate) fn current_records(&self) -> OfficeResult<Arc<SiteRecords>> {
         let mut cached = self.records.cached.lock();
-        let (version, scheduled) =
-            self.read(|store| Ok((store.version(), store.scheduled_change_sets()?)))?;
         match &*cached {
-            Some(known) if known.version == version && known.scheduled == scheduled => {
+            Some(known) if self.read(|store| known.is_current(store))? => {
                 return Ok(known.records.clone());
             }
             // This passes the new change sets to `observe`.

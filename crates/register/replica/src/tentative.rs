@@ -704,6 +704,7 @@ mod tests {
             name: "Lane 2".to_owned(),
             number: 2,
             sponsor: OWN,
+            inviter: None,
             at_ms: 0,
             succession: None,
         };

@@ -40,6 +40,7 @@ pub fn admission(sponsor: char, letter: char) -> Admission {
         name: format!("Lane {letter}"),
         number: u32::from(letter) - u32::from('a') + 1,
         sponsor: lane(sponsor),
+        inviter: None,
         at_ms: 0,
         succession: None,
     }

@@ -5,7 +5,6 @@
 use i18n::exception;
 use model::{LaneId, LocalTime};
 
-use crate::cluster::retirement::has_unseen_replacement;
 use crate::log::apply::{Rules, refused};
 use crate::state::overlay::Overlay;
 use crate::state::store::{LANE_COUNT_KEY, STORE_KEY};
@@ -112,6 +111,14 @@ impl Rules<'_> {
             return refused("There is no such invitation. Ask for a new code.");
         };
 
+        if let Some(inviter) = self.lane(record.by)?
+            && self.view().final_departure(&inviter)?.is_some()
+        {
+            return refused(
+                "The register that showed this code has left the store. Ask for a new code.",
+            );
+        }
+
         let known = self.lane(lane)?;
         let used_by = match record.used_by {
             Some(user) => self.lane(user)?,
@@ -152,7 +159,11 @@ impl Rules<'_> {
         // The new lane has granted nothing in an earlier epoch.
         self.join_provisional(lane, Epoch::of(self.index))?;
 
-        if let Some(LaneRecord { name, .. }) = self.lane(lane)? {
+        if let Some(mut admitted) = self.lane(lane)? {
+            admitted.inviter = Some(used.by);
+            self.put_lane(&admitted)?;
+
+            let name = admitted.name;
             self.report_access(vec![AccessGrant::Lane { name }], lane, "", now_ms)?;
         }
         Ok(outcome)
@@ -196,6 +207,7 @@ impl Rules<'_> {
                 && let Some(sponsor) = store.lane(admission.sponsor)?
             {
                 self.admit_sponsored(admission, &sponsor)?;
+                self.apply_retirements()?;
             }
             self.record_sponsor(admission.lane, admission.sponsor)?;
         }
@@ -312,19 +324,18 @@ impl Rules<'_> {
 
     /// Removes a lane from the store, unless it has left already or may not leave.
     pub fn retire(&mut self, lane: LaneId, departure: &Departure) -> Result<()> {
-        let store = self.view();
-        if let Some(record) = store.lane(lane)? {
-            if store.departure_outcome(lane, departure)?.is_none()
-                || has_unseen_replacement(&record, departure)
-            {
-                self.record_departure(record, departure)?;
+        if let Some(record) = self.lane(lane)? {
+            match self.view().departure_outcome(lane, departure)? {
+                None => self.record_departure(record, departure)?,
+                Some(Outcome::Refused { .. }) => return Ok(()),
+                Some(_) => {}
             }
         } else {
             self.put_row(Table::Meta, early_departure_key(lane), departure)?;
         }
 
         if departure.is_by_manager() {
-            self.undo_unseen(departure)?;
+            self.record_retirement(lane, departure)?;
         }
         Ok(())
     }

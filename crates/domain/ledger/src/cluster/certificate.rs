@@ -27,6 +27,9 @@ pub struct Admission {
     pub number: u32,
     /// The lane that answered the request to join, or the predecessor.
     pub sponsor: LaneId,
+    /// The lane that issued the code, if the lane joined with one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inviter: Option<LaneId>,
     pub at_ms: u64,
     /// `None` if the lane joined with a code.
     pub succession: Option<SuccessionCause>,
@@ -87,6 +90,7 @@ impl Admission {
         LaneRecord {
             admitted_ms: self.at_ms,
             sponsor: Some(self.sponsor),
+            inviter: self.inviter,
             predecessor: self.succession.is_some().then_some(self.sponsor),
             ..LaneRecord::new(self.lane, self.number, &self.name, &self.peer, supports)
         }

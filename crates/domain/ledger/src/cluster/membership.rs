@@ -41,11 +41,6 @@ impl Departure {
     pub(crate) fn is_by_manager(&self) -> bool {
         !self.seen.is_empty()
     }
-
-    /// Whether a manager retired the lane without having seen this entry.
-    pub(crate) fn missed(&self, lane: LaneId, seq: Seq) -> bool {
-        self.is_by_manager() && self.seen.get(&lane).is_none_or(|next| seq >= *next)
-    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

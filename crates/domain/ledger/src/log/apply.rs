@@ -104,11 +104,12 @@ impl Rules<'_> {
                 invitation,
                 code_hash,
                 expires_ms,
-                ..
+                by,
             } => {
                 let record = InvitationRecord {
                     code_hash: *code_hash,
                     expires_ms: expires_ms + failpoints::noise("clock-in-apply"),
+                    by: *by,
                     used_by: None,
                 };
                 self.put_row(Table::Invitation, invitation.to_be_bytes(), &record)?;

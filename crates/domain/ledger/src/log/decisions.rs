@@ -144,6 +144,11 @@ impl Rules<'_> {
             Some(left) if matches!(decision, Decision::Settled { .. }) => {
                 left.reason == DepartureReason::Lost
             }
+            // A restore must not revive what a thief did before a retirement.
+            Some(left) if let Decision::Departed { lane, .. } = decision => {
+                let target = self.lane(*lane)?;
+                left.reason == DepartureReason::Lost && target.is_some_and(|it| !it.is_member())
+            }
             Some(_) => matches!(decision, Decision::Transferred { .. }),
         };
         if has_say {

@@ -30,6 +30,9 @@ const RECENT_MAX: usize = 1000;
 /// The maximum number of steps in the search for a pinned version.
 const SEARCH_STEPS_MAX: u32 = 10_000;
 
+/// A change set that is waiting for its start time, and the entry that holds it.
+type ScheduledSet = ((LaneId, Seq), ChangeSet);
+
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct BookHead {
     pub version: BookVersion,
@@ -38,9 +41,9 @@ pub(crate) struct BookHead {
     scheduled: BTreeSet<Revision>,
     /// The change sets that were reported as due before they arrived.
     due: BTreeSet<Revision>,
-    /// The times at which managers have retired lanes. A retirement can change employees.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub retirements: BTreeSet<u64>,
+    /// See [`StoreView::retirement_count`].
+    #[serde(default, skip_serializing_if = "model::is_default")]
+    pub retirements: u32,
 }
 
 fn checksum(id: &Revision) -> u64 {
@@ -117,8 +120,8 @@ impl StoreView<'_> {
 
     /// Returns a change set that is waiting for its start time, including the changes in its parts.
     pub fn scheduled_change_set(&self, id: &Revision) -> Result<Option<ChangeSet>> {
-        let stored = self.row::<(LaneId, ChangeSet)>(Table::Book, scheduled_key(id))?;
-        let Some((lane, mut set)) = stored else {
+        let stored = self.row::<ScheduledSet>(Table::Book, scheduled_key(id))?;
+        let Some(((lane, _), mut set)) = stored else {
             return Ok(None);
         };
 
@@ -249,7 +252,7 @@ impl Rules<'_> {
                 self.tables.set(Table::ChangePart, &key, Some(bytes))
             }
             Fact::ChangeSet(set) => self.receive_change_set(entry.id(), set),
-            Fact::ChangeSetDue { id } => self.start_change_set(entry.id(), id),
+            Fact::ChangeSetDue { id } => self.start_change_set(id),
             Fact::LaneStarted { .. } => self.discard_abandoned_parts(entry.lane),
             _ => Ok(()),
         }
@@ -277,19 +280,19 @@ impl Rules<'_> {
 
         if set.is_scheduled() && !self.update_head(|head| head.due.remove(&set.id))? {
             self.update_head(|head| head.scheduled.insert(set.id))?;
-            return self.put_row(Table::Book, scheduled_key(&set.id), &(lane, set));
+            return self.put_row(Table::Book, scheduled_key(&set.id), &(entry, set));
         }
 
         if failpoints::is("change-set-applied-twice") && self.view().item_count()? > 0 {
-            self.take_effect(entry, lane, set)?;
+            self.take_effect(entry, set)?;
         }
-        self.take_effect(entry, lane, set)
+        self.take_effect(entry, set)
     }
 
     /// Keeps a scheduled change set from starting, even if it has not arrived yet.
     fn cancel_change_set(&mut self, id: &Revision) -> Result<()> {
         let key = scheduled_key(id);
-        if let Some((lane, set)) = self.row::<(LaneId, ChangeSet)>(Table::Book, &key)? {
+        if let Some(((lane, _), set)) = self.row::<ScheduledSet>(Table::Book, &key)? {
             self.remove_row(Table::Book, &key)?;
             self.take_parts(lane, &set.parts)?;
         }
@@ -300,24 +303,24 @@ impl Rules<'_> {
         self.put_row(Table::Undo, canceled_key(id), &true)
     }
 
-    fn start_change_set(&mut self, entry: (LaneId, Seq), id: &Revision) -> Result<()> {
+    fn start_change_set(&mut self, id: &Revision) -> Result<()> {
         if self.view().is_canceled(id)? {
             return Ok(());
         }
 
         let key = scheduled_key(id);
-        if let Some((lane, set)) = self.row::<(LaneId, ChangeSet)>(Table::Book, &key)? {
+        if let Some((entry, set)) = self.row::<ScheduledSet>(Table::Book, &key)? {
             self.remove_row(Table::Book, &key)?;
             self.update_head(|head| head.scheduled.remove(id))?;
-            self.take_effect(entry, lane, &set)?;
+            self.take_effect(entry, &set)?;
         } else if !self.view().recent_change_sets()?.contains(id) {
             self.update_head(|head| head.due.insert(*id))?;
         }
         Ok(())
     }
 
-    /// Applies a change set of `lane`. `entry` holds it, or reports that it is due.
-    fn take_effect(&mut self, entry: (LaneId, Seq), lane: LaneId, set: &ChangeSet) -> Result<()> {
+    fn take_effect(&mut self, entry: (LaneId, Seq), set: &ChangeSet) -> Result<()> {
+        let (lane, _) = entry;
         if self.is_tentative && set.stock_import.is_none() {
             return Ok(());
         }
@@ -368,8 +371,8 @@ impl Rules<'_> {
         let conflicts = self.merge_changes(set.id, set.source, &changes)?;
         self.import_stock(set, &changes)?;
         self.merge_credentials(set)?;
-        self.log_access(entry, lane, set, &changes)?;
         self.keep_a_manager(set)?;
+        self.log_access(entry, set, &changes)?;
         if let Some(before) = access {
             self.report_access_since(&before, lane, set)?;
         }
@@ -419,8 +422,8 @@ impl Rules<'_> {
         let mut abandoned = BTreeSet::from_iter(keys.filter(|key| key.starts_with(&lane.0)));
 
         for id in self.view().scheduled_change_sets()? {
-            let scheduled = self.row::<(LaneId, ChangeSet)>(Table::Book, scheduled_key(&id))?;
-            if let Some((lane, set)) = scheduled {
+            let scheduled = self.row::<ScheduledSet>(Table::Book, scheduled_key(&id))?;
+            if let Some(((lane, _), set)) = scheduled {
                 for seq in set.parts {
                     abandoned.remove(&part_key(lane, seq));
                 }

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Employee, EmployeeId, ItemCode, OwnSlot, PromotionRecord, Record, Reference};
 use i18n::Note;
+use model::LaneId;
 use money::Currency;
 use serde::{Deserialize, Serialize};
 
@@ -190,9 +191,9 @@ pub struct ChangeSet {
     pub credentials: Vec<(CredentialHolder, Revision, Option<Credential>)>,
     /// The managers that this change set demotes or deactivates.
     pub removed_managers: Vec<EmployeeId>,
-    /// The times of the retirements that the author's store had applied.
+    /// If this changes employees, badges or tokens: the entries of the latest such changes that were in effect.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub known_retirements: BTreeSet<u64>,
+    pub access_parents: BTreeSet<(LaneId, Seq)>,
     /// The exception to raise because records of a publication were omitted.
     pub rejected: Option<Note>,
     /// The ids of the first of those records.
@@ -326,8 +327,7 @@ impl StoreView<'_> {
             (holder, id.above(seen.unwrap_or_default()), credential)
         });
 
-        self.check_read_errors()?;
-        Ok(Ok(ChangeSet {
+        let mut set = ChangeSet {
             id,
             author: edit.author,
             source: edit.source,
@@ -336,11 +336,15 @@ impl StoreView<'_> {
             parts: Vec::new(),
             credentials: credentials.collect(),
             removed_managers,
-            known_retirements: self.book_head()?.retirements,
+            access_parents: BTreeSet::new(),
             rejected,
             rejected_ids: edit.rejected_ids,
             form: edit.form,
-        }))
+        };
+        set.access_parents = self.access_parents(&set)?;
+
+        self.check_read_errors()?;
+        Ok(Ok(set))
     }
 
     /// Replaces each promotion file with its records, and with removals of the promotions that it lacks.

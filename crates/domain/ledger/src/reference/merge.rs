@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// The key of the manager who was removed last, with the id of the change set that removed them.
-const REMOVED_MANAGER_KEY: &[u8] = b"removed-manager";
+pub(crate) const REMOVED_MANAGER_KEY: &[u8] = b"removed-manager";
 
 /// The items that claim a code, in ascending order of revision. The last one holds the code.
 type Claims = Vec<(Revision, ItemId)>;

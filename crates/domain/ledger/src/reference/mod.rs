@@ -1,5 +1,6 @@
 //! Reference data, and the change sets that edit it.
 
+pub(crate) mod access_log;
 pub(crate) mod book;
 pub(crate) mod change_log;
 pub(crate) mod change_set;

@@ -45,6 +45,9 @@ pub struct LaneRecord {
     /// The lane that admitted this one. The lane that created or restored the store has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sponsor: Option<LaneId>,
+    /// The lane that issued the code with which this one joined.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inviter: Option<LaneId>,
     /// When the lane was admitted, according to the admitting lane's wall clock. This is 0 for the first
     /// lane.
     #[serde(default, skip_serializing_if = "is_default")]
@@ -76,6 +79,7 @@ impl LaneRecord {
             last_business_seq: 0,
             predecessor: None,
             sponsor: None,
+            inviter: None,
             admitted_ms: 0,
             closed: false,
             supports,
@@ -98,6 +102,8 @@ pub struct InvitationRecord {
     #[serde(with = "serde_bytes")]
     pub code_hash: [u8; 32],
     pub expires_ms: u64,
+    /// The lane that issued the code.
+    pub by: LaneId,
     pub used_by: Option<LaneId>,
 }
 

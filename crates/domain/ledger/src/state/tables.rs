@@ -132,7 +132,7 @@ pub enum Table {
     OpeningBalance = 135,
     /// Summaries of change sets, by lane and newest first.
     ChangeLog = 140,
-    /// The changes to employees, badges and tokens, by the entry that put them into effect.
+    /// The changes to employees, badges and tokens, by lane and sequence number.
     AccessLog = 141,
     /// The photos of items, by item id.
     Photo = 170,
@@ -196,6 +196,7 @@ impl Table {
                 | Table::Book
                 | Table::RecordHistory
                 | Table::Undo
+                | Table::AccessLog
         )
     }
 
@@ -208,7 +209,6 @@ impl Table {
                 | Table::Exception
                 | Table::Invitation
                 | Table::ChangeLog
-                | Table::AccessLog
                 | Table::Escrow
                 | Table::Handover
                 | Table::Transfer

@@ -173,6 +173,7 @@ fn decisions_are_restored_from_a_journal_or_from_the_closing_record() {
         let mut newcomer = Journal::for_lane('d');
         let mut admitted = admission('a', 'd');
         admitted.peer = "peer-d".to_owned();
+        admitted.inviter = Some(lane('a'));
         let certificate = Box::new(admitted.sign(&signing_key('a'), None));
         store.ingest_fact(&mut newcomer, Fact::Admitted(certificate));
         let closing = store.closing_record();

@@ -88,7 +88,7 @@ fn detects_a_replica_that_missed_a_command() {
 /// if that is intended.
 #[test]
 fn the_state_hash_of_a_fixed_log_is_stable() {
-    expect!["23d7145aeea1c6ba42d434ba13b13131cfc79bc92889b84bc744d51981710ab5"]
+    expect!["99a415e3a3df010cd0a99cabb2bd3bbe676bb3de4e8257e98e9c797a1ffb9213"]
         .assert_eq(&final_hash());
 }
 

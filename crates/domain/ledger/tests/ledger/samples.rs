@@ -1219,7 +1219,7 @@ fn change_facts() -> [Fact; 3] {
         }),
         credentials: vec![(holder, id, Some(Credential::new("sample", [].into())))],
         removed_managers: vec!["101".into()],
-        known_retirements: [5].into(),
+        access_parents: [(lane('b'), 5)].into(),
         form: None,
         rejected: None,
         rejected_ids: Vec::new(),

@@ -5,11 +5,14 @@
 use catalog::{Employee, Record, Reference, Role};
 use itertools::Itertools;
 use ledger::{
-    Admission, Credential, CredentialHolder, Decision, Edit, Entry, ExceptionKind, Fact,
-    SuccessionCause,
+    Admission, CLUSTER_VERSION, ChangeSource, Credential, CredentialHolder, Decision, Edit, Entry,
+    EpochCause, ExceptionKind, Fact, LaneRecord, Proposal, Restoration, SuccessionCause,
 };
 
-use crate::fixtures::{DAY, Journal, TestStore, admission, employee, lane, signing_key};
+use crate::fixtures::{
+    DAY, Journal, TestStore, admission, employee, fixed_time, lane, signing_key,
+};
+use crate::membership::{admit, assert_refused};
 
 const OWNER: &str = "1";
 /// The staff that the owner knows of.
@@ -90,7 +93,11 @@ impl Machine {
     }
 
     fn retire(&mut self, letter: char) {
-        let departure = self.store.view().retirement(OWNER, self.now_ms).unwrap();
+        self.retire_as(OWNER, letter);
+    }
+
+    fn retire_as(&mut self, by: &str, letter: char) {
+        let departure = self.store.view().retirement(by, self.now_ms).unwrap();
         let lane = lane(letter);
         self.write(Fact::Decided(Decision::Departed { lane, departure }));
     }
@@ -295,4 +302,155 @@ fn a_retirement_ends_the_lanes_that_a_thief_admitted() {
             assert_eq!(access(&met), STAFF, "{succession:?}");
         }
     }
+}
+
+#[test]
+fn a_thief_gains_nothing_by_retiring_the_lane_first() {
+    let store = before_theft();
+    let mut a = Machine::new('a', &store, 2_000);
+    a.retire('b');
+
+    let mut b = Machine::new('b', &store, 3_000);
+    b.save(person("9", Role::Manager, "thief"));
+    b.retire_as("9", 'b');
+    let mut c = Machine::new('c', &b.store, 3_000);
+    c.save(person("8", Role::Manager, "thief"));
+
+    let journals = [&a, &b, &c].map(|it| &it.journal.entries[..]);
+    for met in in_every_order(&store, &journals) {
+        assert_eq!(access(&met), STAFF);
+        assert_eq!(count_reports(&met), 3);
+    }
+}
+
+#[test]
+fn a_revocation_by_head_office_leaves_the_store_its_managers() {
+    let store = before_theft();
+    let mut a = Machine::new('a', &store, 2_000);
+    a.retire_as("head office", 'b');
+
+    let mut b = Machine::new('b', &store, 3_000);
+    b.save(person("8", Role::Manager, "thief"));
+    b.save(person("9", Role::Manager, "thief"));
+    for id in [OWNER, "3", "8"] {
+        b.change(id, |it| it.left = true);
+    }
+
+    let journals = [&a, &b].map(|it| &it.journal.entries[..]);
+    for met in in_every_order(&store, &journals) {
+        assert_eq!(access(&met), STAFF);
+
+        // The managers dismiss each other, so one of them stays.
+        let mut a = Machine::new('a', &met, 4_000);
+        a.change("3", |it| it.left = true);
+        let mut c = Machine::new('c', &met, 4_001);
+        c.change(OWNER, |it| it.left = true);
+        a.store.ingest(&c.journal.entries);
+        assert_eq!(access(&a.store), "1 manager own, 2 cashier own");
+    }
+}
+
+#[test]
+fn changes_that_no_thief_can_have_made_stand() {
+    let store = before_theft();
+    let mut a = Machine::new('a', &store, 2_000);
+    a.retire('b');
+    let mut b = Machine::new('b', &store, 2_000);
+    b.save(person("9", Role::Manager, "thief"));
+
+    // Lane c has never had the thief's change in effect, whether or not it retires the lane too.
+    let mut unaware = Machine::new('c', &store, 3_000);
+    let mut aware = unaware.clone();
+    aware.retire_as("3", 'b');
+    aware.store.ingest(&b.journal.entries);
+
+    for c in [&mut unaware, &mut aware] {
+        c.change("3", |it| it.pin_hash = hash("new"));
+        let journals = [&a, &b, &*c].map(|it| &it.journal.entries[..]);
+        for met in in_every_order(&store, &journals) {
+            assert_eq!(access(&met), "1 manager own, 2 cashier own, 3 manager new");
+        }
+    }
+}
+
+#[test]
+fn of_the_scheduled_changes_only_the_retired_lanes_own_are_undone() {
+    let schedule = |at: &mut Machine, id: &str, source| {
+        let hire = Record::Employee(person(id, Role::Cashier, "hired"));
+        at.edit(Edit {
+            starts_ms: Some(9_000),
+            source,
+            ..Edit::new(OWNER, vec![hire])
+        });
+    };
+    let mut b = Machine::new('b', &before_theft(), 2_000);
+    schedule(&mut b, "4", ChangeSource::Store);
+    schedule(&mut b, "5", ChangeSource::Announced { number: 1 });
+    let mut a = Machine::new('a', &b.store, 3_000);
+    schedule(&mut a, "6", ChangeSource::Store);
+
+    a.retire('b');
+    for id in a.store.view().scheduled_change_sets().unwrap() {
+        a.write(Fact::ChangeSetDue { id });
+    }
+
+    let expected = format!("{STAFF}, 5 cashier hired, 6 cashier hired");
+    assert_eq!(access(&a.store), expected);
+    assert_eq!(count_reports(&a.store), 1);
+}
+
+#[test]
+fn a_restore_from_before_the_theft_keeps_the_retirement() {
+    let mut store = before_theft();
+    let mut a = Machine::new('a', &store, 2_000);
+    a.retire('b');
+    let mut b = Machine::new('b', &store, 2_000);
+    b.save(person("9", Role::Manager, "thief"));
+
+    store.begin_epoch(EpochCause::Restore(Box::new(Restoration {
+        founder: LaneRecord::new(lane('r'), 9, "Lane 9", "peer-r", CLUSTER_VERSION),
+        lane_count: 9,
+        later_lanes: Vec::new(),
+        copied_at: fixed_time(),
+    })));
+    store.finish_replay(&[]);
+    let mut r = Machine::new('r', &store, 3_000);
+    r.change(OWNER, |it| it.pin_hash = hash("new"));
+
+    let journals = [&a, &b, &r].map(|it| &it.journal.entries[..]);
+    for met in in_every_order(&store, &journals) {
+        assert_eq!(access(&met), "1 manager new, 2 cashier own, 3 manager own");
+        assert_eq!(members(&met), "r");
+    }
+}
+
+#[test]
+fn a_code_from_the_stolen_lane_admits_nobody_at_another_lane() {
+    let mut store = before_theft();
+    let mut a = Machine::new('a', &store, 2_000);
+    a.retire('b');
+    store.apply(&Proposal::Invite {
+        invitation: 7,
+        code_hash: [1; 32],
+        expires_ms: 9_000,
+        by: lane('b'),
+    });
+
+    let mut joined_first = store.clone();
+    joined_first.apply(&admit(7, 'd', 0));
+    joined_first.ingest(&a.journal.entries);
+    assert_eq!(members(&joined_first), "ac");
+
+    store.ingest(&a.journal.entries);
+    assert_refused(&store.apply(&admit(7, 'd', 0)), "has left the store");
+
+    // The admission was committed in another epoch.
+    let admission = Admission {
+        inviter: Some(lane('b')),
+        ..admission('c', 'd')
+    };
+    let certificate = admission.sign(&signing_key('c'), None);
+    let mut d = Machine::new('d', &store, 3_000);
+    d.write(Fact::Admitted(Box::new(certificate)));
+    assert_eq!(members(&d.store), "ac");
 }

@@ -438,7 +438,7 @@ impl ViewBuilder {
                     lane: lane.lane,
                     number: lane.number,
                     name: distinct_name(lane, &applied.lanes),
-                    sponsor: lane.sponsor,
+                    sponsor: lane.inviter.or(lane.sponsor),
                     this_lane: lane.lane == me,
                     reachable,
                     switched_off: lane.closed && !reachable && !waiting_for.contains(&lane.number),

@@ -55,6 +55,7 @@ impl Identity {
             name: self.lane_name.clone(),
             number: self.number,
             sponsor: self.lane,
+            inviter: None,
             at_ms: 0,
             succession: None,
         };

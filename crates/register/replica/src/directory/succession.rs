@@ -93,6 +93,7 @@ pub fn appoint_successor(
         name: old.lane_name.clone(),
         number: draw_number(random, &taken),
         sponsor: old.lane,
+        inviter: None,
         at_ms: clock.wall_ms(),
         succession: Some(cause),
     };

@@ -383,6 +383,7 @@ impl RpcHandlers {
             name: LaneRecord::admitted_name(&request.lane_name, number),
             number,
             sponsor: sponsor.lane,
+            inviter: Some(invitation.by),
             at_ms: now_ms,
             succession: None,
         };
