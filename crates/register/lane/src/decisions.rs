@@ -473,6 +473,11 @@ impl Decisions {
     ) {
         while reports.changed().await.is_ok() {
             let revoked = reports.borrow_and_update().clone();
+            // A retirement undoes what this lane has not seen, which could be weeks of genuine changes.
+            if self.store.core.replica.watch_custody().borrow().was_away {
+                continue;
+            }
+
             for record in lane_records(&self.store.core) {
                 if record.is_member()
                     && revoked.contains(&record.lane)
