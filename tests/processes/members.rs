@@ -270,6 +270,10 @@ async fn a_takeover_fetches_nothing_from_a_retired_lane() {
     store.lanes[1].stop();
     success(retire(&store.lanes[0], 2, MANAGER_PIN));
 
+    // A running lane cuts the retired one off only at its next review of the members, up to a second later.
+    store.lanes[0].reopen(&[]).await;
+    sell_and_replicate(&store.lanes[0], 1).await;
+
     store.lanes[1].restart().await;
     let member = &store.lanes[0];
     let stolen = &store.lanes[1];
