@@ -4,7 +4,9 @@
 //! settles the exception that reports the restore, anything that those lanes could have spent is *in doubt*.
 
 use i18n::exception;
-use model::{LaneId, LimitedResource, LocalTime, Posting, gift_card_key, points_key};
+use model::{
+    LaneId, LimitedResource, LocalTime, Posting, TICKET_PREFIX, gift_card_key, points_key,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
@@ -68,15 +70,22 @@ impl StoreView<'_> {
             LimitedResource::StoreCredit(number) => is_old(number.expose()),
             LimitedResource::Points(customer) => is_old(&points_key(customer)),
             LimitedResource::Voucher(_) => Ok(true),
-            LimitedResource::Refund(receipt) => {
-                let lane = receipt
-                    .split_once('-')
-                    .and_then(|(lane, _)| lane.parse::<u32>().ok());
-                // Every lane from before the restore has left the store.
-                Ok(!self.members()?.any(|it| Some(it.number) == lane))
+            LimitedResource::Refund(receipt) => self.is_from_before_restore(receipt),
+            LimitedResource::SuspendedSale(ticket) => {
+                // A sale without payments can be recalled twice at no cost.
+                let number = ticket.trim_start_matches(TICKET_PREFIX);
+                Ok(self.has_row(Table::Prepaid, ticket)? && self.is_from_before_restore(number)?)
             }
             _ => Ok(false),
         }
+    }
+
+    /// Whether a number such as `3-17` is not a member's. Every lane from before the restore has left the store.
+    fn is_from_before_restore(&self, number: &str) -> Result<bool> {
+        let lane = number
+            .split_once('-')
+            .and_then(|(lane, _)| lane.parse::<u32>().ok());
+        Ok(!self.members()?.any(|it| Some(it.number) == lane))
     }
 }
 

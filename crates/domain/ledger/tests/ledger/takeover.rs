@@ -1,11 +1,11 @@
 //! Tests for reconciling payments between the two lanes of a takeover.
 
 use ledger::ExceptionKind::{self, CardInDoubt, CardUnpaid, SoldOnClone};
-use ledger::{Fact, Outcome, Proposal};
+use ledger::{CLUSTER_VERSION, EpochCause, Fact, LaneRecord, Outcome, Proposal, Restoration};
 use model::{
     CardEvent, CardOperation, CardOutcome, CardRequest, CardResponse, Cart, CartId, CartPhase,
-    CashMovement, DrawerEvent, Event, InheritedCardRequest, Receipt, SaleEvent, TakeoverSource,
-    Tender,
+    CashMovement, DrawerEvent, Event, InheritedCardRequest, LimitedResource, Receipt, SaleEvent,
+    TakeoverSource, Tender,
 };
 use sale::StoreQueries;
 
@@ -469,6 +469,32 @@ fn a_ticket_that_a_clone_resumed_is_used_up_unless_it_only_shares_the_number() {
         let view = sale.store.view();
         assert_eq!(view.suspended_sale("S1-1").is_none(), is_used_up);
         assert_eq!(open_kinds(&sale.store), [ExceptionKind::UnpostedOnClone]);
+    }
+}
+
+#[test]
+fn after_a_restore_a_deposit_may_have_been_used() {
+    let mut sale = Sale::new();
+    sale.write(0, held("S1-1", cart(0, "$")));
+    sale.write(0, held("S1-2", cart(0, "")));
+
+    let store = &mut sale.store;
+    store.begin_epoch(EpochCause::Restore(Box::new(Restoration {
+        founder: LaneRecord::new(lane('r'), 9, "Lane 9", "peer-r", CLUSTER_VERSION),
+        lane_count: 9,
+        later_lanes: Vec::new(),
+        copied_at: fixed_time(),
+    })));
+    store.finish_replay(&[]);
+    store.ingest_event(&mut Journal::for_lane('r'), held("S9-1", cart(0, "$")));
+
+    for (ticket, is_in_doubt) in [("S1-1", true), ("S1-2", false), ("S9-1", false)] {
+        let resource = LimitedResource::SuspendedSale(ticket.to_owned());
+        assert_eq!(
+            store.view().may_be_spent(&resource),
+            is_in_doubt,
+            "{ticket}"
+        );
     }
 }
 
