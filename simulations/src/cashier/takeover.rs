@@ -16,9 +16,13 @@ use crate::customers::{StrandedCustomer, Visit};
 use crate::faults::links_between;
 use crate::store::CrashKind;
 
-/// How long an entry may take to reach a peer's disk.
+/// How long an entry may take to reach a peer's disk, on a fast network and in round trips. It waits for the batch
+/// that is in flight.
 const REPLICATION_DELAY: Duration = Duration::from_millis(50);
+const REPLICATION_ROUND_TRIPS: u32 = 2;
+/// How long a takeover may take, on a fast network and in round trips. It may have to wait for an election.
 const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(2);
+const TAKEOVER_ROUND_TRIPS: u32 = 16;
 const REPORT_TIMEOUT: Duration = Duration::from_secs(40);
 /// How long a recovered lane may take to drop its sale and rejoin the store.
 const REJOIN_TIMEOUT: Duration = Duration::from_secs(8);
@@ -116,7 +120,8 @@ impl SimCashier {
             }
         }
         let paid = self.open_cart().and_then(|cart| cart.amount_paid());
-        sleep(REPLICATION_DELAY).await;
+        let round_trip = self.store.scenario.network.round_trip_max();
+        sleep(REPLICATION_DELAY.max(round_trip * REPLICATION_ROUND_TRIPS)).await;
         paid.map_or(0, money::Money::minor)
     }
 
@@ -195,13 +200,15 @@ impl SimCashier {
         else {
             return;
         };
+        let round_trip = self.store.scenario.network.round_trip_max();
+        let timeout = TAKEOVER_TIMEOUT.max(round_trip * TAKEOVER_ROUND_TRIPS);
         let done = loop {
             match self
                 .send_command(Command::Cart(CartCommand::TakeOver { lane, cart: None }))
                 .await
             {
                 Ok(done) => break done,
-                Err(_) if since.elapsed() < TAKEOVER_TIMEOUT => sleep(REPLICATION_DELAY).await,
+                Err(_) if since.elapsed() < timeout => sleep(REPLICATION_DELAY).await,
                 Err(refusal) => {
                     return self.report_violation(
                         Check::CartSurvives,

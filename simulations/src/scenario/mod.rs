@@ -340,6 +340,17 @@ pub struct WifiSpec {
     pub spike_ms: Option<Range>,
 }
 
+impl NetworkSpec {
+    /// Returns the longest round trip between two lanes, not counting retransmissions.
+    pub(crate) fn round_trip_max(&self) -> Duration {
+        let one_way_ms = match self.wifi {
+            Some(wifi) => wifi.delay_ms.1 + wifi.spike_ms.map_or(0, |spike| spike.1),
+            None => self.delay_ms.1,
+        };
+        Duration::from_millis(2 * one_way_ms)
+    }
+}
+
 impl Default for NetworkSpec {
     fn default() -> NetworkSpec {
         NetworkSpec {
