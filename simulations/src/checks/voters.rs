@@ -26,12 +26,22 @@ pub fn voter_mismatch(store: &Store) -> Option<String> {
     }
     let voters = raft.voters.len();
     let lanes = raft.members.len();
-    // A store that has closed its day keeps one voter, so that the lanes can be switched off at the wall.
-    let is_day_over = leader.lane.store.view_committed(|view| view.is_day_over());
-    let wanted = if is_day_over.unwrap_or(false) {
-        1
-    } else {
-        planned_voter_count(lanes)
+
+    // A lane that has closed its day gives up its vote, so that it can be switched off at the wall.
+    let trading = leader.lane.store.view_committed(|view| {
+        let mut resting = 0;
+        for member in raft.members.values() {
+            resting += usize::from(view.is_resting(member.lane)?);
+        }
+        Ok(if view.is_day_over()? {
+            0
+        } else {
+            lanes - resting
+        })
+    });
+    let wanted = match trading {
+        Ok(trading) => planned_voter_count(trading),
+        Err(error) => return Some(format!("{} cannot read its state: {error}", slot.name)),
     };
     (voters != wanted)
         .then(|| format!("{voters} of {lanes} lanes are voters, but {wanted} should be"))
