@@ -24,6 +24,7 @@ pub use access::{BrowserSession, Credential, CredentialHolder, CredentialIssuer}
 pub use accounting::books::{DayBooks, Liabilities, StoreBooks, StoreLiabilities};
 pub use accounting::day::event_time;
 pub use accounting::day_total::{DayFigures, DayTotal, DayTotals, TotalError};
+pub use cluster::admission::draw_lane_number;
 pub use cluster::certificate::{Admission, Certificate, LaneKeys, SuccessionCause};
 pub use cluster::enrollment::StoreEnrollment;
 pub use cluster::epochs::{ClosingRecord, Epoch, EpochCause, short_lane_number};

@@ -3,7 +3,7 @@
 //! A lane whose sponsor had left the store is recorded as having left too. Its sales count, but it has no say.
 
 use i18n::exception;
-use model::{LaneId, LocalTime};
+use model::{LaneId, LocalTime, RECEIPT_SERIES};
 
 use crate::log::apply::{Rules, refused};
 use crate::state::overlay::Overlay;
@@ -18,8 +18,32 @@ use crate::{
 const REJOINED: &str = "rejoined";
 /// Higher lane numbers are drawn at random, and do not advance the counter.
 const COUNTED_NUMBER_MAX: u32 = 99_999;
+/// Lower short numbers are left to the lanes that the store counts.
+const SHORT_NUMBER_MIN: u32 = 128;
 /// The longest chain of replacements that is followed.
 const REPLACEMENTS_MAX: usize = 256;
+
+/// Derives a lane number from random bytes. Its short form differs from those of `taken`, unless all of them are in
+/// use.
+pub fn draw_lane_number(random: [u8; 16], taken: &[u32]) -> u32 {
+    let [a, b, c, d, ..] = random;
+    let first = u32::from_be_bytes([a, b, c, d]) as usize % (RECEIPT_SERIES.len() / 2);
+    let is_allowed = |number: &u32| short_lane_number(*number) >= SHORT_NUMBER_MIN;
+    let candidates = RECEIPT_SERIES.filter(is_allowed).cycle().skip(first);
+
+    let count_clashes = |number: &u32| {
+        let short = short_lane_number(*number);
+        taken
+            .iter()
+            .filter(|other| short_lane_number(**other) == short)
+            .count()
+    };
+    candidates
+        .filter(|number| !taken.contains(number))
+        .take(2 * SHORT_NUMBER_MIN as usize)
+        .min_by_key(count_clashes)
+        .expect("the candidates never end")
+}
 
 /// Returns the key of a departure that was applied before its lane's certificate.
 fn early_departure_key(lane: LaneId) -> Vec<u8> {
@@ -370,5 +394,24 @@ impl Rules<'_> {
             self.put_row(Table::Meta, STORE_KEY, &store)?;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_number_has_an_unused_short_form_for_as_long_as_there_is_one() {
+        let mut taken = vec![1, 2, 3];
+        for draw in 0..130 {
+            let number = draw_lane_number([draw % 3; 16], &taken);
+            assert!(RECEIPT_SERIES.contains(&number) && !taken.contains(&number));
+
+            let short = short_lane_number(number);
+            let is_unused = taken.iter().all(|other| short_lane_number(*other) != short);
+            assert_eq!(is_unused, draw < 128, "{draw}");
+            taken.push(number);
+        }
     }
 }

@@ -7,8 +7,7 @@ pub mod evidence;
 
 use std::time::Duration;
 
-use ledger::{Admission, LaneId, LaneRecord, LaneSigner, SuccessionCause, short_lane_number};
-use model::RECEIPT_SERIES;
+use ledger::{Admission, LaneId, LaneRecord, LaneSigner, SuccessionCause, draw_lane_number};
 use providers::{DiskError, PeerId, Random, SharedClock, SharedDisk};
 use storage::{StateDb, remove_checked, write_checked};
 
@@ -20,8 +19,6 @@ use crate::repair::END_FILE;
 use crate::services::custody::Custody;
 use crate::services::host::PRINT_QUEUE_FILE;
 
-/// Lower short numbers are left to the lanes that the store numbers itself.
-const SHORT_NUMBER_MIN: u32 = 128;
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 fn marker_file(lane: LaneId) -> String {
@@ -91,7 +88,7 @@ pub fn appoint_successor(
         lane: LaneId(random.next_id()),
         peer: new_peer.0.clone(),
         name: old.lane_name.clone(),
-        number: draw_number(random, &taken),
+        number: draw_lane_number(random.next_id(), &taken),
         sponsor: old.lane,
         inviter: None,
         at_ms: clock.wall_ms(),
@@ -125,27 +122,6 @@ fn read_lanes(disk: &SharedDisk) -> Result<Vec<LaneRecord>, LaneError> {
     Ok(state.reader.lanes()?)
 }
 
-/// Returns a random lane number. Its short form differs from those of `taken`, unless all of them are in use.
-pub fn draw_number(random: &dyn Random, taken: &[u32]) -> u32 {
-    let [a, b, c, d, ..] = random.next_id();
-    let first = u32::from_be_bytes([a, b, c, d]) as usize % (RECEIPT_SERIES.len() / 2);
-    let is_allowed = |number: &u32| short_lane_number(*number) >= SHORT_NUMBER_MIN;
-    let candidates = RECEIPT_SERIES.filter(is_allowed).cycle().skip(first);
-
-    let count_clashes = |number: &u32| {
-        let short = short_lane_number(*number);
-        taken
-            .iter()
-            .filter(|other| short_lane_number(**other) == short)
-            .count()
-    };
-    candidates
-        .filter(|number| !taken.contains(number))
-        .take(2 * SHORT_NUMBER_MIN as usize)
-        .min_by_key(count_clashes)
-        .expect("the candidates never end")
-}
-
 async fn wait_for_doubt(core: &Core) -> SuccessionCause {
     let mut fault = core.fault.subscribe();
     loop {
@@ -173,31 +149,4 @@ pub async fn restart_needed(core: &Core) -> String {
         core.clock.sleep(RETRY_DELAY).await;
     }
     LaneError::IdentityDoubted.to_string()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    struct Constant(u8);
-
-    impl Random for Constant {
-        fn fill(&self, bytes: &mut [u8]) {
-            bytes.fill(self.0);
-        }
-    }
-
-    #[test]
-    fn a_new_number_has_an_unused_short_form_for_as_long_as_there_is_one() {
-        let mut taken = vec![1, 2, 3];
-        for draw in 0..130 {
-            let number = draw_number(&Constant(draw % 3), &taken);
-            assert!(RECEIPT_SERIES.contains(&number) && !taken.contains(&number));
-
-            let short = short_lane_number(number);
-            let is_unused = taken.iter().all(|other| short_lane_number(*other) != short);
-            assert_eq!(is_unused, draw < 128, "{draw}");
-            taken.push(number);
-        }
-    }
 }

@@ -4,12 +4,13 @@
 //! anyone knowing.
 
 use consensus::Member;
-use ledger::{Epoch, EpochCause, LaneRecord, Outcome, Proposal, Restoration, TableError};
+use ledger::{
+    Epoch, EpochCause, LaneRecord, Outcome, Proposal, Restoration, TableError, draw_lane_number,
+};
 use model::RECEIPT_SERIES;
 
 use crate::base::error::LaneError;
 use crate::directory::restore::{Attempt, RestoreError};
-use crate::directory::succession::draw_number;
 
 const SKIPPED_NUMBERS_MIN: u32 = 5;
 /// A store starts at most one epoch on a normal day, so two are skipped for each day since the copy was made.
@@ -39,7 +40,7 @@ impl Attempt<'_> {
         let deps = self.deps;
         let state = &mut self.state;
         let taken = Vec::from_iter(self.lanes.values().map(|lane| lane.number));
-        let number = draw_number(deps.random.as_ref(), &taken);
+        let number = draw_lane_number(deps.random.next_id(), &taken);
 
         let now_ms = deps.clock.wall_ms();
         let copied_at = self.manifest.header.created_at;
