@@ -87,6 +87,12 @@ impl StoreView<'_> {
         Ok(self.book_head()?.retirements)
     }
 
+    /// Whether every manager who retired a lane had seen its entry `seq`. The lane has `left` the store.
+    pub(crate) fn was_seen(&self, left: &Departure, lane: LaneId, seq: Seq) -> Result<bool> {
+        let is_known = left.seen.get(&lane).is_some_and(|next| seq < *next);
+        Ok(is_known && !self.retirements()?.iter().any(|it| it.missed(lane, seq)))
+    }
+
     fn stored_retirements(&self) -> Result<Vec<(LaneId, Departure)>> {
         self.row_or_default(Table::Meta, RETIREMENTS_KEY)
     }

@@ -385,7 +385,7 @@ impl Rules<'_> {
                 self.return_shares_at_close(entry.lane, entry.seq)
             }
             Fact::Admitted(_) => self.report_admission(entry, lane),
-            Fact::Decided(decision) => self.apply_decision(lane, decision),
+            Fact::Decided(decision) => self.apply_decision(lane, entry.seq, decision),
             Fact::StockNews(news) => self.apply_stock_news(news),
             Fact::Worksheet(new) => self.apply_worksheet_row(entry, *hlc, new),
             Fact::StatusChanged { .. } | Fact::Audit { .. } | Fact::SellingResumed { .. } => Ok(()),

@@ -118,8 +118,13 @@ impl Rules<'_> {
         self.put_row(Table::Meta, UNJOURNALED_KEY, &all)
     }
 
-    /// Applies a decision from the journal of `author`.
-    pub fn apply_decision(&mut self, author: &mut LaneRecord, decision: &Decision) -> Result<()> {
+    /// Applies the decision at `seq` in the journal of `author`.
+    pub fn apply_decision(
+        &mut self,
+        author: &mut LaneRecord,
+        seq: Seq,
+        decision: &Decision,
+    ) -> Result<()> {
         // Exceptions and write-offs take effect only once they are committed.
         let is_about_exception = matches!(
             decision,
@@ -141,6 +146,8 @@ impl Rules<'_> {
         // A retired lane has no say in membership. Its transfers have moved money, so they still count.
         let has_say = match self.view().final_departure(author)? {
             None => true,
+            // A replay can apply the retirement before the entries that the manager had seen.
+            Some(left) if self.view().was_seen(&left, author.lane, seq)? => true,
             Some(left) if matches!(decision, Decision::Settled { .. }) => {
                 left.reason == DepartureReason::Lost
             }

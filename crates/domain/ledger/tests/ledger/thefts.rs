@@ -276,6 +276,19 @@ fn what_the_manager_had_seen_stands_in_any_order() {
 }
 
 #[test]
+fn a_retirement_stands_in_any_order_after_its_own_lane_was_retired() {
+    let before = before_theft();
+    let mut a = Machine::new('a', &before, 2_000);
+    a.retire('b');
+    let mut c = Machine::new('c', &a.store, 3_000);
+    c.retire('a');
+
+    for store in in_every_order(&before, &[&a.journal.entries, &c.journal.entries]) {
+        assert_eq!(members(&store), "c");
+    }
+}
+
+#[test]
 fn a_retirement_ends_the_lanes_that_a_thief_admitted() {
     let store = before_theft();
     let mut a = Machine::new('a', &store, 2_000);
