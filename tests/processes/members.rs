@@ -298,9 +298,10 @@ async fn two_registers_never_keep_the_same_number() {
     store.lanes[2].stop();
     store.lanes[0].stop();
 
-    // Lane 2 opens alone, and has never heard of lane 3.
+    // Lane 2 opens alone, and has never heard of lane 3. It counts on once a manager has said that lane 1 is off.
     store.lanes[1].restart().await;
     store.lanes[1].wait_replicated().await;
+    success(recover(&store.lanes[1], MANAGER_PIN));
     let dir = store.lane_dir(4);
     join(&store.lanes[1], &dir, &[]).await;
     add_lane(&mut store, &dir).await;

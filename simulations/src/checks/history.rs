@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use catalog::ItemId;
 use ledger::Epoch;
+use model::RECEIPT_SERIES;
 
 use super::PriceList;
 
@@ -59,7 +60,7 @@ impl History {
     }
 
     /// Describes each pair of admissions that is not linearizable. A later admission must get a higher lane
-    /// number. Admissions in different epochs are independent.
+    /// number, unless either was drawn at random. Admissions in different epochs are independent.
     pub fn check_admissions(&self) -> Vec<String> {
         let mut wrong = Vec::new();
         for (i, one) in self.admissions.iter().enumerate() {
@@ -69,8 +70,12 @@ impl History {
                 } else {
                     (one, other)
                 };
-                let is_reversed =
-                    first.responded_us < second.requested_us && first.number > second.number;
+                let are_counted = [one, other]
+                    .iter()
+                    .all(|it| !RECEIPT_SERIES.contains(&it.number));
+                let is_reversed = are_counted
+                    && first.responded_us < second.requested_us
+                    && first.number > second.number;
                 if one.epoch == other.epoch && (is_reversed || one.number == other.number) {
                     wrong.push(format!(
                         "admissions {first:?} and {second:?} are not linearizable"

@@ -29,7 +29,7 @@ fn a_lane_connects_although_its_only_peer_was_replaced_while_it_was_off() {
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
-fn a_number_that_two_epochs_gave_out_is_reported_once() {
+fn two_epochs_never_give_out_the_same_number() {
     let report = run(&[
         ("restart", 1, "lane = 2\nduration = '14s'"),
         ("join", 4, ""),
@@ -38,5 +38,8 @@ fn a_number_that_two_epochs_gave_out_is_reported_once() {
         ("join", 24, ""),
     ]);
 
-    assert_eq!(report["cost"]["exceptions"]["duplicate-number"], 1);
+    assert_eq!(
+        report["cost"]["exceptions"]["duplicate-number"],
+        Value::Null
+    );
 }

@@ -205,7 +205,8 @@ impl Rules<'_> {
         self.put_lane(&record)
     }
 
-    /// Admits a lane with the next number.
+    /// Admits a lane with the next number. While a lane is missing, another epoch may be giving out that number, so
+    /// one is drawn instead.
     pub fn admit(
         &mut self,
         lane: LaneId,
@@ -213,7 +214,12 @@ impl Rules<'_> {
         peer: &str,
         admitted_ms: u64,
     ) -> Result<Outcome> {
-        let number = u32::try_from(self.increment_counter(LANE_COUNT_KEY)?).unwrap_or(u32::MAX);
+        let number = if self.view().missing_lanes()?.is_empty() {
+            u32::try_from(self.increment_counter(LANE_COUNT_KEY)?).unwrap_or(u32::MAX)
+        } else {
+            let taken = Vec::from_iter(self.view().lanes()?.iter().map(|it| it.number));
+            draw_lane_number(lane.0, &taken)
+        };
         let number = failpoints::instead("lane-number-reused", number.min(2), number);
         let cluster_version = self.view().cluster_version()?;
         self.add_lane(&LaneRecord {

@@ -274,7 +274,8 @@ fn an_opening_is_provisional_until_every_member_or_the_vote_is_back() {
         );
         assert_eq!(store.missing(), lanes("bc"));
         store.ingest_fact(&mut b, Fact::Rejoined { epoch });
-        assert_eq!(join(&mut store, 9, 'd'), Outcome::Admitted { number: 4 });
+        let joined = join(&mut store, 9, 'd');
+        assert!(matches!(joined, Outcome::Admitted { .. }), "{joined:?}");
         assert_eq!(store.missing(), lanes("c"));
         assert_eq!(store.view().lineage().unwrap(), lineage);
 
@@ -457,6 +458,27 @@ fn opened_without_vote(has_head_office: bool) -> (TestStore, Epoch, u64) {
     });
     store.finish_replay(&[]);
     (store, epoch, closed_at)
+}
+
+#[test]
+fn epochs_that_cannot_know_of_each_other_give_out_different_numbers() {
+    let mut forced = TestStore::with_lanes("abc");
+    continue_without(&mut forced, "bc");
+    let (opened, ..) = opened_without_vote(false);
+
+    let sides = [
+        (TestStore::with_lanes("abc"), 'd'),
+        (forced, 'e'),
+        (opened, 'f'),
+    ];
+    let numbers = sides.map(|(mut store, letter)| {
+        join(&mut store, 77, letter);
+        lane_record(&store, letter).number
+    });
+
+    assert_eq!(numbers[0], 4);
+    let founders = BTreeSet::from(numbers.map(ledger::short_lane_number));
+    assert_eq!(founders.len(), 3, "{numbers:?}");
 }
 
 #[test]
