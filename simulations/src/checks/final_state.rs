@@ -657,7 +657,13 @@ impl FinalChecker<'_> {
         self.check_conflicts(snapshot);
         let asked = BTreeSet::from_iter(of_kind(ExceptionKind::LaneCloned).filter_map(|e| e.lane));
         let expected = self.store.replacement_questions();
-        self.require(Name::NothingQuarantined, who, asked == expected, || {
+        // A replay may learn that both lanes have left before it comes to the question.
+        let has_left = |lane: &LaneId| snapshot.members.iter().all(|(member, _)| member != lane);
+        let is_right = asked.iter().all(|lane| expected.values().contains(lane))
+            && expected
+                .iter()
+                .all(|(new, old)| asked.contains(old) || (has_left(new) && has_left(old)));
+        self.require(Name::NothingQuarantined, who, is_right, || {
             format!("it asked about {asked:?}, but the copied lanes are {expected:?}")
         });
         let missing = of_kind(ExceptionKind::LaneMissing)

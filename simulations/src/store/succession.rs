@@ -41,8 +41,8 @@ pub(super) struct Identities {
     forked: BTreeMap<LaneId, ForkedLane>,
     /// The machines of the new lanes whose question a manager has yet to answer.
     unanswered: BTreeMap<LaneId, String>,
-    /// The predecessors about which the store must ask a manager.
-    questions: BTreeSet<LaneId>,
+    /// The predecessors about which the store must ask a manager, by successor.
+    questions: BTreeMap<LaneId, LaneId>,
     /// The epochs in which two machines have held the same vote.
     split_epochs: BTreeSet<Epoch>,
 }
@@ -103,8 +103,8 @@ impl Store {
             .count()
     }
 
-    /// Returns the lanes about which the store must ask whether a computer replaces them.
-    pub fn replacement_questions(&self) -> BTreeSet<LaneId> {
+    /// Returns the lanes about which the store must ask whether a computer replaces them, by that computer's lane.
+    pub fn replacement_questions(&self) -> BTreeMap<LaneId, LaneId> {
         self.identities.lock().questions.clone()
     }
 
@@ -277,7 +277,9 @@ impl Store {
 
         if cause.is_some_and(|it| !it.replaces_predecessor()) {
             let mut identities = self.identities.lock();
-            identities.questions.insert(admission.sponsor);
+            identities
+                .questions
+                .insert(admission.lane, admission.sponsor);
             identities
                 .unanswered
                 .insert(admission.lane, slot.name.clone());
