@@ -637,7 +637,7 @@ pub const MUTANTS: &[Mutant] = &[
         "all-tenders",
         60,
         3,
-        "a card request reuses the previous request's number, so one charge pays twice",
+        "a card request reuses the previous request's id, so one charge pays twice",
     ),
     // Reservations and takeovers.
     mutant(

@@ -1,5 +1,5 @@
-//! A lane's simulated card terminal, which persists across lane restarts. Requests are idempotent: each has a
-//! number, is executed once, and gets the same response when repeated.
+//! A lane's simulated card terminal, which persists across lane restarts. Requests are idempotent: each has an
+//! id, is executed once, and gets the same response when repeated.
 //!
 //! A terminal reaches the acquirer through its lane's WAN. Without it, the terminal approves and stores payments,
 //! accepts reversals and declines refunds. It forwards the stored payments by itself, whether or not its lane runs.
@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
-use devices::nexo::{AcquirerResult, TerminalPreferences};
+use devices::nexo::{AcquirerResult, TerminalPreferences, payment_id};
 use futures::future::{BoxFuture, ready};
 use lane::{CardTerminal, DeliveryState};
 use model::{CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction};
@@ -51,8 +51,8 @@ pub struct SimTerminal {
     rng: SimRng,
     timeline: Arc<Timeline>,
     accounts: Arc<Accounts>,
-    /// Responses by request number.
-    responses: Mutex<BTreeMap<u64, CardResponse>>,
+    /// Responses by transaction.
+    responses: Mutex<BTreeMap<String, CardResponse>>,
 }
 
 impl SimTerminal {
@@ -78,8 +78,9 @@ impl SimTerminal {
         request: &CardRequest,
         delivery: DeliveryState,
     ) -> BoxFuture<'static, CardResponse> {
+        let id = transaction_id(&self.name, request);
         let mut responses = self.responses.lock();
-        if let Some(response) = responses.get(&request.number) {
+        if let Some(response) = responses.get(&id) {
             return Box::pin(ready(response.clone()));
         }
         let mut rng = self.rng.fork(&request.number.to_string());
@@ -89,7 +90,7 @@ impl SimTerminal {
             }
             DeliveryState::MaybeSent | DeliveryState::NotSent => self.execute(request, &mut rng),
         };
-        responses.insert(request.number, response.clone());
+        responses.insert(id, response.clone());
 
         // Delay the response, and sometimes lose it.
         let takes = rng.millis(RESPONSE_MS);
@@ -144,7 +145,7 @@ impl SimTerminal {
     /// Executes a request that has not been seen before.
     fn execute(&self, request: &CardRequest, rng: &mut SimRng) -> CardResponse {
         let transaction = CardTransaction {
-            id: format!("{}/{}", self.name, request.number),
+            id: transaction_id(&self.name, request),
             time: self.timeline.elapsed_ms().to_string(),
         };
         let mut approval = Box::new(approve(request, transaction));
@@ -214,6 +215,11 @@ impl SimTerminal {
     }
 }
 
+/// Returns the id of the transaction that a request starts at a terminal. It ends with the request's number.
+pub fn transaction_id(terminal: &str, request: &CardRequest) -> String {
+    format!("{terminal}/{}/{}", payment_id(request), request.number)
+}
+
 fn decline(reason: &str) -> CardResponse {
     CardResponse::Declined {
         reason: reason.to_owned(),
@@ -259,16 +265,15 @@ impl CardTerminal for SimTerminal {
         if let Some(first) = &request.inherited
             && let Some(there) = self.find(request.route.as_ref())
         {
-            let transaction = format!("{}/{}", there.name, first.number);
-            self.accounts
-                .with_charges(|it| it.irreversible.insert(transaction));
-            return there.respond(
-                &CardRequest {
-                    number: first.number,
-                    ..request.clone()
-                },
-                delivery,
-            );
+            let request = CardRequest {
+                number: first.number,
+                ..request.clone()
+            };
+            self.accounts.with_charges(|it| {
+                it.irreversible
+                    .insert(transaction_id(&there.name, &request))
+            });
+            return there.respond(&request, delivery);
         }
         self.respond(request, delivery)
     }
@@ -278,5 +283,5 @@ impl CardTerminal for SimTerminal {
     }
 
     /// Does nothing. Simulated customers respond quickly, so a request never needs to be canceled.
-    fn abort_request(&self, _number: u64) {}
+    fn abort_request(&self, _request: &CardRequest) {}
 }

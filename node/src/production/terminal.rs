@@ -156,10 +156,11 @@ impl CardTerminal for NexoTerminal {
         spawn_request(false, move || terminal.show_to_customer(&rows).is_ok())
     }
 
-    fn abort_request(&self, number: u64) {
+    fn abort_request(&self, request: &CardRequest) {
         let terminal = self.terminal.clone();
+        let request = request.clone();
         std::thread::spawn(move || {
-            if let Err(error) = terminal.cancel_request(number) {
+            if let Err(error) = terminal.cancel_request(&request) {
                 tracing::warn!(%error, "cannot send the abort request to the card terminal");
             }
         });

@@ -185,7 +185,8 @@ impl Charges {
     /// Marks the charges that an exception's message identifies, by transaction or by request.
     pub fn record_report(&mut self, message: &str) {
         for (transaction, charge) in &mut self.by_id {
-            let (terminal, request) = transaction.rsplit_once('/').unwrap_or_default();
+            let (terminal, _) = transaction.split_once('/').unwrap_or_default();
+            let (_, request) = transaction.rsplit_once('/').unwrap_or_default();
             charge.is_reported |= [
                 format!("transaction {transaction}"),
                 format!("request {request}"),

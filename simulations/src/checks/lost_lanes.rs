@@ -20,6 +20,7 @@ use super::final_state::{read_journal, receipt_of, sale_of};
 use super::sealed::applied_by_store;
 use super::{Check, Excuse};
 use crate::store::{AcknowledgedSale, ForkedLane, LaneSlot, Store};
+use crate::terminal::transaction_id;
 
 /// A lane whose disk was lost, or whose machine has become another lane.
 #[derive(Clone, Debug)]
@@ -150,7 +151,7 @@ impl LostLane {
         let lost = self.entries.iter().filter(|entry| entry.seq > kept);
         let ids = lost.filter_map(|entry| match entry.event()? {
             Event::Card(CardEvent::CardRequested { request }) if request.inherited.is_none() => {
-                Some(format!("{}/{}", request.terminal, request.number))
+                Some(transaction_id(&request.terminal, &request))
             }
             _ => None,
         });

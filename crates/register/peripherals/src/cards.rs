@@ -67,7 +67,7 @@ pub trait CardTerminal: Send + Sync {
     fn show_text(&self, rows: Vec<String>) -> BoxFuture<'static, bool>;
     /// Asks the terminal to abort a request, if it is not too late. Returns immediately. The outcome arrives
     /// as the response to the original request.
-    fn abort_request(&self, number: u64);
+    fn abort_request(&self, request: &CardRequest);
 }
 
 /// Runs an actor for the attached terminal, and starts a new one whenever the terminal is replaced. To the
@@ -323,7 +323,7 @@ impl CardTerminalActor {
             && open.request.number != self.last_aborted
         {
             self.last_aborted = open.request.number;
-            self.terminal.abort_request(open.request.number);
+            self.terminal.abort_request(&open.request);
         }
 
         if is_busy {

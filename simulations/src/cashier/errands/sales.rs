@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ledger::ExceptionKind;
-use model::{Command, PaymentMethod, Refusal};
+use model::{CardEvent, Command, Event, PaymentMethod, Refusal};
 use serde_json::json;
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
@@ -21,6 +21,7 @@ use crate::fixtures::{
     CONTESTED_ITEM, CUSTOMER_IDS, DELIVERED_ITEM, LIMITED_OFFERS, RARE_ITEM, SERIAL_ITEM,
     UNKNOWN_CODE,
 };
+use crate::terminal::transaction_id;
 
 /// How long a customer waits for another lane to take over their sale.
 const TAKEOVER_PATIENCE: Duration = Duration::from_secs(4);
@@ -195,8 +196,12 @@ impl SimCashier {
         }
         self.scan_eggs(1).await;
         if let Some(requested) = self.expect_ok(CARD).await {
-            let id = card_request_number(&requested)
-                .map(|number| format!("terminal-of-{}/{number}", self.slot.label()));
+            let id = requested.events.iter().find_map(|event| match event {
+                Event::Card(CardEvent::CardRequested { request }) => {
+                    Some(transaction_id(&request.terminal, request))
+                }
+                _ => None,
+            });
             self.store
                 .accounts
                 .with_charges(|it| it.bad_cards.extend(id));

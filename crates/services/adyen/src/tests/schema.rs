@@ -67,7 +67,9 @@ fn converse(simulator: &Simulator, terminal: &Terminal) -> Vec<Value> {
     };
     assert!(run(reject).is_some());
 
-    terminal.cancel_request(1).unwrap();
+    terminal
+        .cancel_request(&card_request(1, pay(None)))
+        .unwrap();
     assert!(terminal.check_ready(TIME, "1").is_err());
     // The lane shows no text on an Adyen terminal.
     drop(terminal.show_to_customer(&["TOTAL 10.99".to_owned()]));

@@ -10,6 +10,7 @@ mod response;
 mod simulator;
 mod terminal;
 
+pub use operations::payment_id;
 pub use simulator::{
     AcquirerResult, Charge, PaymentBehavior, PaymentScript, ResponseLossScript, ReversalBehavior,
     Simulator,

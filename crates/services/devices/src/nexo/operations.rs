@@ -20,9 +20,13 @@ enum NoResponse {
     InDoubt(String),
 }
 
-/// Returns the service id of a lane's payment request. Ids repeat after 10^10 requests.
-fn payment_id(number: u64) -> String {
-    format!("{:010}", number % 10_000_000_000)
+/// Returns the service id of a payment request, such as `0057QKXWMA` for request 57.
+///
+/// A lane that runs from an older copy of its disk repeats its numbers, and the terminal would answer with the approval
+/// of an earlier customer. The letters therefore come from the reference, which never repeats.
+pub fn payment_id(request: &CardRequest) -> String {
+    let reference = failpoints::instead("charge-pays-two-sales", "", &request.reference);
+    format!("{:04}{}", request.number % 10_000, derived_id(reference, 6))
 }
 
 fn sale_data(request: &CardRequest, time: &str) -> Value {
@@ -106,12 +110,12 @@ impl Terminal {
 
             // This request was taken over from another lane. The customer has left that lane's terminal, so
             // cancel the request there. If it is too late to cancel, the query below reports the outcome.
-            drop(remote.cancel_request(first.number));
             let request = CardRequest {
                 number: first.number,
                 inherited: None,
                 ..request.clone()
             };
+            drop(remote.cancel_request(&request));
             return remote.recover_outcome(&request, time, release);
         }
 
@@ -124,8 +128,8 @@ impl Terminal {
     }
 
     /// Asks the terminal to cancel a payment in progress. The outcome is reported in the response to the payment.
-    pub fn cancel_request(&self, number: u64) -> Result<(), TerminalError> {
-        let service_id = payment_id(number);
+    pub fn cancel_request(&self, request: &CardRequest) -> Result<(), TerminalError> {
+        let service_id = payment_id(request);
         let body = json!({
             "MessageReference": self.message_reference("Payment", &service_id),
             "AbortReason": "MerchantAbort",
@@ -159,11 +163,7 @@ impl Terminal {
     ) -> Result<CardResponse, NoResponse> {
         let language = self.language();
         let pay = |body: Value, total: Money| {
-            let response = self.transact(
-                "Payment",
-                payment_id(request.number),
-                is_new.then_some(body),
-            )?;
+            let response = self.transact("Payment", payment_id(request), is_new.then_some(body))?;
             Ok(payment_outcome(&response, total.currency(), language))
         };
         // Several lanes send reversals to one terminal under its own lane's sale id, so their request numbers

@@ -103,6 +103,22 @@ fn a_payment_has_one_outcome_even_if_its_response_is_lost() {
 }
 
 #[test]
+fn a_repeated_request_number_does_not_get_an_earlier_approval() {
+    let simulator = start_simulator(PaymentBehavior::Approve);
+    let terminal = terminal(&simulator);
+    approved(execute(&terminal, &payment(1)));
+
+    let from_older_copy = CardRequest {
+        reference: "R1-later".to_owned(),
+        ..payment(1)
+    };
+    assert_eq!(
+        describe(recover(&terminal, &from_older_copy)),
+        "declined: the terminal never received the payment"
+    );
+}
+
+#[test]
 fn an_unreachable_terminal_declines_only_what_it_cannot_have_received() {
     let simulator = start_simulator(PaymentBehavior::Approve);
     let terminal = Terminal::new(settings(&simulator, Duration::ZERO));
