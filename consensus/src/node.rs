@@ -425,6 +425,11 @@ impl Consensus {
         *self.inner.liveness.round_trip.lock() = round_trip;
     }
 
+    /// Returns the value last given to [`Consensus::set_round_trip`].
+    pub fn round_trip(&self) -> Duration {
+        *self.inner.liveness.round_trip.lock()
+    }
+
     /// Tells the autopilot which lanes had shut down cleanly as of the applied index `index`.
     pub fn set_closed_lanes(&self, index: u64, lanes: BTreeSet<NodeId>) {
         let mut closed = self.inner.control.closed.lock();

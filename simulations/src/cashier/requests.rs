@@ -282,8 +282,15 @@ impl SimCashier {
         }
         tracing::trace!("{} {:?} -> {response:?}", self.slot.name, request.command);
         let has_reserved = lane.store.reservation_wait_stats() != waits;
-        self.store
-            .check_latency(&self.slot, &request.command, sent_at, has_reserved);
+        let is_partial = response
+            .as_ref()
+            .is_ok_and(|done| done.events.iter().all(|event| event.receipt().is_none()));
+        self.store.check_latency(
+            &self.slot,
+            &request.command,
+            sent_at,
+            has_reserved || is_partial,
+        );
         if response.is_ok() {
             self.store
                 .work

@@ -120,9 +120,13 @@ impl SimCashier {
             }
         }
         let paid = self.open_cart().and_then(|cart| cart.amount_paid());
-        let round_trip = self.store.scenario.network.round_trip_max();
-        sleep(REPLICATION_DELAY.max(round_trip * REPLICATION_ROUND_TRIPS)).await;
-        paid.map_or(0, money::Money::minor)
+        let paid_minor = paid.map_or(0, money::Money::minor);
+        if paid_minor == 0 {
+            // A scan is answered before it has reached a peer, but a payment is not.
+            let round_trip = self.store.scenario.network.round_trip_max();
+            sleep(REPLICATION_DELAY.max(round_trip * REPLICATION_ROUND_TRIPS)).await;
+        }
+        paid_minor
     }
 
     /// Kills, freezes or partitions the lane, possibly during a card payment. Returns the index of the

@@ -23,7 +23,7 @@ impl Store {
         slot: &LaneSlot,
         command: &Command,
         sent_at: Instant,
-        has_reserved: bool,
+        needs_peer: bool,
     ) {
         let held = sent_at.elapsed();
         let mut counts = self.counters.lock();
@@ -34,7 +34,7 @@ impl Store {
         if !slot.was_stalled_since(sent_at) {
             let mut limit = Duration::from_millis(self.scenario.expect.latency_max.0);
             let is_cash = matches!(command, Command::Tender(TenderCommand::TenderCash { .. }));
-            if command.awaits_store() && (has_reserved || !is_cash) {
+            if command.awaits_store() && (needs_peer || !is_cash) {
                 limit = limit.max(TENDER_LATENCY_MAX);
             }
 

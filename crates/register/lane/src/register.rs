@@ -223,6 +223,19 @@ fn answer(reply: oneshot::Sender<Reply>, answer: CommandResult) {
     let _ = reply.send(Reply::Decided(answer));
 }
 
+/// Whether a command's events hold a payment that a peer must know of before the cashier does. A sale that ends
+/// without a card needs no peer, because its customer leaves.
+fn is_partial_or_card_payment(events: &[Event]) -> bool {
+    let is_complete = events.iter().any(|event| event.receipt().is_some());
+    events.iter().any(|event| match event {
+        Event::Card(CardEvent::CardResponded { response, late, .. }) => {
+            matches!(response, CardResponse::Approved { .. }) && !late
+        }
+        Event::Cart(CartEvent::Tendered { .. }) => !is_complete,
+        _ => false,
+    })
+}
+
 impl RegisterTask {
     /// Runs the register's loop, which waits for commands and passes them to [`RegisterTask::commit_group`].
     async fn run(
@@ -421,6 +434,9 @@ impl RegisterTask {
 
     async fn commit_group(&mut self, group: &mut Vec<Request>) {
         let before = self.current.clone();
+        let budgets = group.iter().map(|(request, _)| request.wait_budget);
+        let wait_budget = budgets.min().unwrap_or_default();
+
         let mut work = GroupCommit::default();
         if let Some(JournalFailure { reason, since_ms }) = self.stopped.clone() {
             work.entries
@@ -464,21 +480,16 @@ impl RegisterTask {
         self.outbox.facts.clear();
         self.stopped = None;
 
-        let is_approval = |event: &Event| {
-            matches!(
-                event,
-                Event::Card(CardEvent::CardResponded {
-                    response: CardResponse::Approved { .. },
-                    late: false,
-                    ..
-                })
-            )
-        };
-        let mut events = decided.iter().flat_map(|one| &one.done.events);
-        if events.any(is_approval) {
-            // Do not report a card charge until it is replicated. Otherwise, losing this lane would lose the
-            // only record of the charge.
-            self.parts.replicas.wait_for_replica(self.last_seq()).await;
+        // Otherwise, a lane that takes over the sale would ask for the money again.
+        if decided
+            .iter()
+            .any(|one| is_partial_or_card_payment(&one.done.events))
+        {
+            let seq = self.last_seq();
+            self.parts
+                .replicas
+                .wait_for_replica_within(seq, wait_budget)
+                .await;
         }
 
         self.set_display(display);

@@ -391,7 +391,7 @@ impl Replica {
         ReplicaWatch {
             progress: self.mirror.progress(),
             flush_signal: self.core.flush_signal.clone(),
-            clock: self.core.clock.clone(),
+            core: self.core.clone(),
         }
     }
 

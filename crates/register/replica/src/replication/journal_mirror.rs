@@ -41,8 +41,11 @@ pub fn has_majority_of_copies(progress: &MirrorProgress, voters: usize, end: Seq
         >= voters / 2
 }
 
-/// The maximum time that any caller waits for a replica.
-const REPLICA_TIMEOUT: Duration = Duration::from_millis(100);
+/// How long a caller waits for a replica: a fixed time for the peer's disk, and some round trips, because a batch may
+/// be in flight and Wi-Fi stalls. The maximum is short enough that no caller takes the wait for a frozen process.
+const REPLICA_DISK_TIME: Duration = Duration::from_millis(100);
+const REPLICA_ROUND_TRIPS: u32 = 4;
+const REPLICA_TIMEOUT_MAX: Duration = Duration::from_millis(950);
 
 /// Lets a caller wait until an entry is replicated before causing a side effect, such as charging a card. The
 /// entry then survives the loss of this lane.
@@ -50,24 +53,35 @@ const REPLICA_TIMEOUT: Duration = Duration::from_millis(100);
 pub struct ReplicaWatch {
     pub progress: MirrorProgress,
     pub flush_signal: FlushSignal,
-    pub clock: SharedClock,
+    pub(crate) core: Arc<Core>,
 }
 
 impl ReplicaWatch {
-    /// Waits until a peer holds this lane's journal up to `seq`, or until `REPLICA_TIMEOUT` elapses.
-    /// Returns immediately if no peer has ever been reached.
+    /// Waits until a peer holds this lane's journal up to `seq`, or for as long as that should take. Returns
+    /// immediately if no peer is connected.
     pub async fn wait_for_replica(&mut self, seq: Seq) {
-        if self.progress.borrow().is_empty() || failpoints::is("replica-not-awaited") {
+        self.wait_for_replica_within(seq, Duration::MAX).await;
+    }
+
+    /// Like [`ReplicaWatch::wait_for_replica`], for a caller that has only `budget` left.
+    pub async fn wait_for_replica_within(&mut self, seq: Seq, budget: Duration) {
+        let core = &self.core;
+        let is_alone =
+            self.progress.borrow().is_empty() || core.network.connected_peers().is_empty();
+        if is_alone || failpoints::is("replica-not-awaited") {
             return;
         }
+
         self.flush_signal.replicate_now(seq);
-        let held = async {
-            let has_it = |held: &BTreeMap<LaneId, Seq>| held.values().any(|next| *next > seq);
-            // This fails only if the lane is closing.
-            let _ = self.progress.wait_for(has_it).await;
-        };
-        // The timeout ensures that an unreachable peer cannot delay a sale for long.
-        timeout(self.clock.as_ref(), REPLICA_TIMEOUT, held).await;
+        let has_it = |held: &BTreeMap<LaneId, Seq>| held.values().any(|next| *next > seq);
+        // This fails only if the lane is closing.
+        let held = async { drop(self.progress.wait_for(has_it).await) };
+
+        let expected = REPLICA_DISK_TIME + core.consensus.round_trip() * REPLICA_ROUND_TRIPS;
+        let limit = expected
+            .min(REPLICA_TIMEOUT_MAX)
+            .min(budget.max(REPLICA_DISK_TIME));
+        timeout(core.clock.as_ref(), limit, held).await;
     }
 }
 
