@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use ledger::{Entry, LaneSigner, SuccessionCause};
+use ledger::{Entry, LaneSigner, Seq, SuccessionCause};
 use providers::{PeerId, timeout};
 use storage::Journal;
 use tokio::sync::watch;
@@ -27,6 +27,7 @@ use crate::services::host::ReplicaDeps;
 const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long head office gets to switch to this lane's branch, as it does if the peers have committed that branch.
 const FORK_TIMEOUT: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Returns the peers and head office of a lane that has not started yet.
 pub fn remote_sources(parts: &ReplicaDeps, dir: &DataDir) -> Result<Vec<Source>, LaneError> {
@@ -103,32 +104,56 @@ pub async fn is_overtaken(parts: &ReplicaDeps, dir: &mut DataDir) -> Result<bool
     }
 }
 
-/// Publishes a doubt if head office keeps counting another branch of this lane's journal.
+/// Publishes a doubt if head office counts another branch of this lane's journal.
 pub async fn watch_head_office(core: Core, hq_sync: watch::Receiver<Option<HqSync>>) {
-    let lane = core.identity.lane;
-    let fork_start = || hq_sync.borrow().as_ref()?.fork_start(lane);
+    // The start does not wait for a distant head office. This answer comes before the lane opens by itself.
+    if !core.timeouts.journal_check.is_zero() {
+        let started_at = core.own_head().next_seq - 1;
+        compare_with_head_office(&core, started_at.max(1)).await;
+    }
 
+    let mut forked_at = None;
+    let mut wakeups = core.wakeups();
     loop {
-        let was_forked = fork_start().is_some();
-        core.clock.sleep(FORK_TIMEOUT).await;
+        wakeups.next_turn(POLL_INTERVAL, forked_at.is_some()).await;
+        let fork_start = hq_sync
+            .borrow()
+            .as_ref()
+            .and_then(|hq| hq.fork_start(core.identity.lane));
+        let Some(from) = fork_start else {
+            forked_at = None;
+            continue;
+        };
 
-        // If the download or the comparison fails, the next round repeats it.
-        if was_forked
-            && let Some(from) = fork_start()
-            && let Some(source) = core.hq.link().map(Source::HeadOffice)
-            && let Some(page) = core.downloader().page(&source, lane, from).await
-            && let Ok(true) = holds_evidence(
-                &page,
-                &core.journal,
-                &core.identity,
-                &core.network.local_peer(),
-                core.key.as_ref(),
-            )
-        {
-            publish_fault(
-                &core.fault,
-                MembershipFault::Doubted(SuccessionCause::Overtaken),
-            );
+        // Only a peer can make head office switch to this lane's branch.
+        let now = core.clock.monotonic_time();
+        let has_waited = now >= *forked_at.get_or_insert(now) + FORK_TIMEOUT;
+        if has_waited || core.network.connected_peers().is_empty() {
+            compare_with_head_office(&core, from).await;
+            core.clock.sleep(FORK_TIMEOUT).await;
         }
+    }
+}
+
+/// Publishes a doubt if head office has other entries than this lane, starting at `from`. A failed download or
+/// comparison proves nothing.
+async fn compare_with_head_office(core: &Core, from: Seq) {
+    let Some(hq) = core.refresh_head_office() else {
+        return;
+    };
+
+    let source = Source::HeadOffice(hq.link);
+    let me = core.network.local_peer();
+    if let Some(page) = core
+        .downloader()
+        .page(&source, core.identity.lane, from)
+        .await
+        && let Ok(true) =
+            holds_evidence(&page, &core.journal, &core.identity, &me, core.key.as_ref())
+    {
+        publish_fault(
+            &core.fault,
+            MembershipFault::Doubted(SuccessionCause::Overtaken),
+        );
     }
 }
