@@ -30,6 +30,7 @@ impl RiskPolicy {
             RiskPolicy::Default => {}
             RiskPolicy::Refuse => {
                 let kinds = [
+                    Offer,
                     CustomerLimit,
                     Coupon,
                     Voucher,
