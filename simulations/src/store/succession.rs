@@ -176,6 +176,10 @@ impl Store {
         copy.state().connected_node = Some(0);
         copy.state().has_damaged_journal = original.state().has_damaged_journal;
         self.openings.inherit(&copy, original);
+        // The copy of a store's only lane must take itself for the replacement, and has nobody to wait for.
+        if is_visible && self.slots().len() == 2 {
+            self.openings.record_closed(&copy);
+        }
 
         let image = SimDevice::new(self.rng.fork("image"));
         image.clone_from_device(&original.device);
