@@ -69,6 +69,7 @@ impl OpeningHours {
             join_all(faults).await;
             let outage = self.maybe_cut_wan();
             self.close_store().await;
+            self.store.observe_expiring_print_jobs();
             self.restore_wan(outage);
             self.store
                 .switches

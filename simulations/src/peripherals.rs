@@ -37,6 +37,8 @@ pub struct SimPeripherals {
 struct Inner {
     rng: SimRng,
     printed: BTreeSet<String>,
+    /// Whether the last job failed.
+    is_failing: bool,
 }
 
 impl SimPeripherals {
@@ -44,6 +46,7 @@ impl SimPeripherals {
         let inner = Inner {
             rng: store.rng.fork(&format!("peripherals of {name}")),
             printed: BTreeSet::new(),
+            is_failing: false,
         };
         SimPeripherals {
             name: name.to_owned(),
@@ -96,6 +99,10 @@ impl SimPeripherals {
         Some(())
     }
 
+    pub fn is_failing(&self) -> bool {
+        self.inner.lock().is_failing
+    }
+
     /// Returns whether this lane has printed a receipt, which another lane may have redirected to it.
     pub fn has_printed(&self, receipt: &Receipt) -> bool {
         let barcode = receipt.barcode();
@@ -124,7 +131,8 @@ impl ReceiptPrinter for SimPeripherals {
                 progress,
             })
         };
-        if inner.rng.chance_permille(NO_PAPER_PERMILLE) {
+        inner.is_failing = inner.rng.chance_permille(NO_PAPER_PERMILLE);
+        if inner.is_failing {
             return Box::pin(ready(failed("no paper", PrintProgress::Nothing)));
         }
         let mut text = devices::render_text(&document);
@@ -143,7 +151,8 @@ impl ReceiptPrinter for SimPeripherals {
         }
         inner.printed.insert(text);
         let takes = inner.rng.millis(PRINT_MS);
-        let response = if inner.rng.chance_permille(LOST_RESPONSE_PERMILLE) {
+        inner.is_failing = inner.rng.chance_permille(LOST_RESPONSE_PERMILLE);
+        let response = if inner.is_failing {
             failed("no response", PrintProgress::Unknown)
         } else {
             Ok(None)

@@ -190,7 +190,7 @@ struct Observations {
     destroyed: BTreeSet<LaneId>,
     /// The receipt numbers that two machines may have printed.
     contested: BTreeSet<String>,
-    /// The print queues of the twins that became new lanes.
+    /// The print queues of the twins that became new lanes, and of the printers that were broken overnight.
     dropped_queues: Vec<String>,
 }
 
@@ -674,6 +674,17 @@ impl Store {
         self.scenario
             .peripherals
             .then(|| all.entry(slot.name.clone()).or_insert_with(new).clone())
+    }
+
+    /// Records the print jobs that expire overnight, because their customers left while the printer did not work.
+    pub fn observe_expiring_print_jobs(&self) {
+        for slot in self.slots() {
+            let printer = self.peripherals.lock().get(&slot.name).cloned();
+            if printer.is_some_and(|it| it.is_failing()) {
+                let queue = slot.device.read_text("print-queue.json");
+                self.observations().dropped_queues.extend(queue);
+            }
+        }
     }
 
     /// Describes a receipt that is still waiting to be printed, if there is one. Always returns
