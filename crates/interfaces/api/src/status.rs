@@ -42,7 +42,7 @@ pub struct PeerStatus {
     pub lane: LaneId,
     pub number: u32,
     pub name: String,
-    /// The lane that admitted this one to the store.
+    /// The lane that issued this one's invitation code, or else the one that admitted it or that its machine was before.
     pub sponsor: Option<LaneId>,
     pub this_lane: bool,
     pub reachable: bool,
