@@ -150,6 +150,10 @@ pub fn lane_badge(number: u32, name: &str) -> String {
     // Registers with the same name have their numbers appended.
     let name = name.trim_end_matches(&format!(" (#{number})"));
     let last_word = name.rsplit([' ', '-']).next().unwrap_or_default();
+    if last_word.parse() == Ok(number) {
+        // All random numbers start alike.
+        return format!("{:02}", number % 100);
+    }
     last_word.chars().take(2).collect()
 }
 
