@@ -143,6 +143,13 @@ impl Rules<'_> {
             return self.put_or_remove_row(Table::Meta, UNJOURNALED_KEY, &all, !all.is_empty());
         }
 
+        // A thief could otherwise retire the lane in advance, and have all that it writes later count as seen.
+        if let Decision::Departed { departure, .. } = decision
+            && departure.seen.get(&author.lane) > Some(&seq)
+        {
+            return Ok(());
+        }
+
         // A retired lane has no say in membership. Its transfers have moved money, so they still count.
         let has_say = match self.view().final_departure(author)? {
             None => true,

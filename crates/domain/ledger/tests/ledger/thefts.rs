@@ -337,6 +337,20 @@ fn a_thief_gains_nothing_by_retiring_the_lane_first() {
 }
 
 #[test]
+fn a_lane_cannot_claim_to_have_seen_its_own_future() {
+    let mut b = Machine::new('b', &before_theft(), 2_000);
+    let mut departure = b.store.view().retirement(OWNER, b.now_ms).unwrap();
+    departure.seen.insert(lane('b'), u64::MAX);
+    b.write(Fact::Decided(Decision::Departed {
+        lane: lane('b'),
+        departure,
+    }));
+
+    // The owner can still retire it, and so undo what it writes next.
+    assert_eq!(members(&b.store), "abc");
+}
+
+#[test]
 fn a_revocation_by_head_office_leaves_the_store_its_managers() {
     let store = before_theft();
     let mut a = Machine::new('a', &store, 2_000);
