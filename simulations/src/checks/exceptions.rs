@@ -179,8 +179,10 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
         ExceptionKind::CardUnpaid => offline_cards::is_unpaid(store, exception),
         ExceptionKind::CardOverLimit => offline_cards::is_over_limit(store, exception),
         ExceptionKind::ClockWrong => {
+            let clocks = &store.scenario.clocks;
+            let drift_ms = store.timeline.elapsed_ms() * clocks.drift_ppm_max / 1_000_000;
             faults.iter().any(|fault| fault.kind.contains("clock"))
-                || store.scenario.clocks.offset_ms_max > 120_000
+                || clocks.offset_ms_max + drift_ms > 120_000
         }
         // The `charged-once` check verifies that the charge was reversed and does not appear on any receipt.
         ExceptionKind::StrayCharge => had_fault("freeze") || had_fault("isolate"),
