@@ -83,6 +83,7 @@ pub fn expected_conflicts<'a>(
 ) -> (Vec<Conflict>, ExpectedBalances) {
     let mut found = Vec::new();
     let mut credits = ExpectedBalances::default();
+    let mut suspended = BTreeSet::new();
     let mut resumed = BTreeSet::new();
     let mut accounts = Accounts::default();
     let mut salvaged = Vec::new();
@@ -92,6 +93,12 @@ pub fn expected_conflicts<'a>(
     for entry in applied {
         let original = salvaged_entry(entry);
         if let Some(original) = &original {
+            if let Some(Event::Sale(SaleEvent::Resumed { ticket, open, .. })) = original.event()
+                && suspended.contains(&(ticket.clone(), open.id))
+            {
+                resumed.insert(ticket);
+            }
+
             let Some(receipt) = receipt_of(original) else {
                 continue;
             };
@@ -114,6 +121,9 @@ pub fn expected_conflicts<'a>(
         };
         let mut conflict = |kind| found.push((kind, source.lane, source.seq));
         match event {
+            Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => {
+                suspended.insert((ticket, open.id));
+            }
             Event::Sale(SaleEvent::Resumed { ticket, .. }) if !resumed.insert(ticket.clone()) => {
                 conflict(ExceptionKind::ResumedTwice);
             }
