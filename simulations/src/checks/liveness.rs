@@ -49,6 +49,8 @@ struct Obligations {
     model: QuorumModel,
     /// When the store opened. The lanes that were running by then count as healthy at once.
     opened_at: Option<Instant>,
+    /// When a cashier last closed the day, although customers still come.
+    day_closed_at: Option<Instant>,
     /// The last entry in each lane's journal when the store's health last changed.
     seq_at_change: BTreeMap<usize, u64>,
     /// Since when each lane has had to commit within [`COMMIT_MAX`].
@@ -111,8 +113,16 @@ impl Obligations {
             Instant::now()
         });
         let has_clone = slots.iter().any(|slot| slot.has_twin());
+        // End of day may have left the vote at head office, so that the store has to open without it.
+        let is_vote_out_of_reach = self
+            .day_closed_at
+            .is_some_and(|at| at.elapsed() < IMPAIRED_COMMIT_MAX)
+            && !store.scenario.standalone
+            && !was_hq_reachable_for(store, RECOVERY_TIME);
         let mut health = StoreHealth {
-            is_impaired: has_clone || store.fabric.was_degraded_within(RECOVERY_TIME),
+            is_impaired: has_clone
+                || is_vote_out_of_reach
+                || store.fabric.was_degraded_within(RECOVERY_TIME),
             ..StoreHealth::default()
         };
         // A lane gives up its vote after End of day, and the last one leaves it at head office.
@@ -211,7 +221,9 @@ impl Obligations {
 
 impl LivenessTracker {
     pub fn record_day_closed(&self) {
-        self.0.lock().model.forget_voter_count();
+        let mut obligations = self.0.lock();
+        obligations.model.forget_voter_count();
+        obligations.day_closed_at = Some(Instant::now());
     }
 
     /// Requires the lanes that are switched on next to commit among themselves.
