@@ -375,7 +375,15 @@ impl Rules<'_> {
         mut record: LaneRecord,
         departure: &Departure,
     ) -> Result<()> {
-        let lane = record.lane;
+        self.settle_about_departed(record.lane, departure)?;
+
+        record.departure = Some(departure.clone());
+        self.put_lane(&record)?;
+        self.raise_cluster_version()
+    }
+
+    /// Settles the exceptions that a lane's departure makes pointless.
+    pub fn settle_about_departed(&mut self, lane: LaneId, departure: &Departure) -> Result<()> {
         let at = LocalTime::utc(departure.at_ms);
         self.settle_matching(&Settlement::by_rule(at, "retired"), |raised| {
             let is_about_lane = raised.lane == Some(lane) || raised.subject == Subject::of(lane);
@@ -384,10 +392,7 @@ impl Rules<'_> {
                 ExceptionKind::LaneCloned | ExceptionKind::LaneMissing | ExceptionKind::ClockWrong
             ) && is_about_lane
         })?;
-
-        record.departure = Some(departure.clone());
-        self.put_lane(&record)?;
-        self.raise_cluster_version()
+        Ok(())
     }
 
     /// Raises the cluster version to the highest version that all members support.
