@@ -307,6 +307,10 @@ impl Rules<'_> {
             let note = exception::LaneMissing { number, name, by }.note();
             Some(self.raise_exception(ExceptionKind::LaneMissing, Some(lane), None, note)?)
         };
+        // A replay can apply the lane's retirement first.
+        if let Some(departure) = &record.departure {
+            self.settle_about_departed(lane, departure)?;
+        }
 
         absences.insert(lane, Absence { epoch, exception });
         self.put_row(Table::Meta, MISSING_KEY, &absences)

@@ -289,6 +289,23 @@ fn a_retirement_stands_in_any_order_after_its_own_lane_was_retired() {
 }
 
 #[test]
+fn a_retired_lane_is_not_missing_in_any_order() {
+    let before = before_theft();
+    let mut a = Machine::new('a', &before, 2_000);
+    a.write(Fact::Decided(Decision::ContinuedWithout {
+        epoch: ledger::Epoch::FIRST.next(1),
+        lanes: [lane('b')].into(),
+        by: OWNER.to_owned(),
+    }));
+    let mut c = Machine::new('c', &a.store, 3_000);
+    c.retire('b');
+
+    for store in in_every_order(&before, &[&a.journal.entries, &c.journal.entries]) {
+        assert_eq!(crate::common::open_count(&store), 0);
+    }
+}
+
+#[test]
 fn a_retirement_ends_the_lanes_that_a_thief_admitted() {
     let store = before_theft();
     let mut a = Machine::new('a', &store, 2_000);
