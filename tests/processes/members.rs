@@ -206,6 +206,33 @@ async fn a_retired_lane_is_told_so_by_a_lane_that_it_has_never_met() {
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
+async fn the_only_voter_passes_on_its_vote_when_it_is_retired() {
+    // The third lane is off, so the second cannot start an epoch by itself. The manager is at either of the others.
+    for at in [1, 0] {
+        let mut store = start_store(3, false).await;
+        store.lanes[2].stop();
+        let is_only_voter = |status: &LaneStatus, number| {
+            let voters = status.lanes.iter().filter(|lane| lane.voter);
+            voters.map(|lane| lane.number).eq([number])
+        };
+        store.lanes[1]
+            .wait_for_status("lane 1 has the only vote", |status| {
+                is_only_voter(status, 1)
+            })
+            .await;
+
+        success(retire(&store.lanes[at], 1, MANAGER_PIN));
+        store.lanes[1]
+            .wait_for_status("lane 2 has the vote", |status| {
+                is_only_voter(status, 2) && status.mode == Mode::Connected
+            })
+            .await;
+        sell_and_replicate(&store.lanes[1], 1).await;
+    }
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_retired_lane_that_opened_alone_stops_granting_once_it_meets_the_store() {
     let mut store = start_with_gift_cards(false).await;
     store.lanes[1].stop();

@@ -23,6 +23,8 @@ use crate::services::host::Application;
 
 /// How long to wait for a commit when admitting a lane.
 const ADMIT_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a retired leader has to pass on its vote. The limit is for one that a thief keeps from doing so.
+const HANDOVER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The reason given for a refused join. It is the same for wrong, used and expired codes, so that it reveals
 /// nothing to an attacker.
@@ -107,7 +109,10 @@ impl RpcHandlers {
         lane_request: LaneRequest,
     ) -> LaneResponse {
         // A lane that has left the store may do no more than any non-member.
-        if self.core.address_book.has_left(&peer) && class != StreamClass::Join {
+        if self.core.address_book.has_left(&peer)
+            && class != StreamClass::Join
+            && !self.is_handing_over(&peer, &lane_request)
+        {
             return refused("this lane has left the store");
         }
         match (class, lane_request) {
@@ -149,6 +154,19 @@ impl RpcHandlers {
                 }
             }
         }
+    }
+
+    /// Whether this is a Raft message from a leader that has just committed its own retirement. It may have the only
+    /// vote, and can pass that on only now.
+    fn is_handing_over(&self, peer: &PeerId, request: &LaneRequest) -> bool {
+        let left_for = self.core.address_book.left_for(peer);
+        matches!(request, LaneRequest::Raft(_))
+            && left_for.is_some_and(|time| time < HANDOVER_TIMEOUT)
+            && self
+                .core
+                .raft_status()
+                .leader
+                .is_some_and(|leader| leader.peer == peer.0)
     }
 
     async fn handle_peer_request(

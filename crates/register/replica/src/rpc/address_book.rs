@@ -2,10 +2,11 @@
 //! other again without multicast.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use ledger::{Certificate, LaneRecord};
 use parking_lot::Mutex;
-use providers::{PeerId, Providers, SharedDisk, SharedNetwork};
+use providers::{PeerId, Providers, SharedClock, SharedDisk, SharedNetwork};
 use wire::LaneContact;
 
 const CONTACTS_FILE: &str = "contacts.json";
@@ -23,8 +24,8 @@ struct Membership {
     introduced: BTreeMap<PeerId, Certificate>,
     /// The members when this lane joined or last ran. They stand in for the list until that includes this lane.
     remembered: BTreeSet<PeerId>,
-    /// The lanes that have left the store. This takes precedence.
-    left: BTreeSet<PeerId>,
+    /// The lanes that have left the store, and when this process learned of that. This takes precedence.
+    left: BTreeMap<PeerId, Duration>,
 }
 
 /// Each peer's addresses, and which peers are members.
@@ -34,6 +35,7 @@ pub struct AddressBook {
     /// Locked during a save, because two saves would share one temporary file.
     disk: Mutex<SharedDisk>,
     network: SharedNetwork,
+    clock: SharedClock,
     known: Mutex<BTreeMap<PeerId, Vec<String>>>,
     membership: Mutex<Membership>,
 }
@@ -54,6 +56,7 @@ impl AddressBook {
             membership: Mutex::default(),
             disk: Mutex::new(providers.disk.clone()),
             network: providers.network.clone(),
+            clock: providers.clock.clone(),
         };
         let saved = storage::read_checked(providers.disk.as_ref(), CONTACTS_FILE)
             .ok()
@@ -138,20 +141,34 @@ impl AddressBook {
         if is_admitted {
             membership.remembered.clear();
         }
-        membership.left = &peers(lanes, false) - &listed;
+
+        let left = &peers(lanes, false) - &listed;
+        membership.left.retain(|peer, _| left.contains(peer));
+        for peer in left {
+            membership
+                .left
+                .entry(peer)
+                .or_insert(self.clock.monotonic_time());
+        }
         membership.listed = listed;
     }
 
     /// Whether the peer's lane has left the store.
     pub fn has_left(&self, peer: &PeerId) -> bool {
-        self.membership.lock().left.contains(peer)
+        self.membership.lock().left.contains_key(peer)
+    }
+
+    /// Returns for how long this process has known that the peer's lane has left the store, if it has.
+    pub fn left_for(&self, peer: &PeerId) -> Option<Duration> {
+        let since = *self.membership.lock().left.get(peer)?;
+        Some(self.clock.monotonic_time().saturating_sub(since))
     }
 
     /// Returns the peers that may connect: all members and former members. Former members may connect so that
     /// they can be told that they have left the store.
     pub fn allowed_peers(&self) -> BTreeSet<PeerId> {
         let mut peers = self.members();
-        peers.extend(self.membership.lock().left.iter().cloned());
+        peers.extend(self.membership.lock().left.keys().cloned());
         peers
     }
 
@@ -176,7 +193,7 @@ impl AddressBook {
         let all = (membership.listed.iter())
             .chain(membership.introduced.keys())
             .chain(&membership.remembered);
-        all.filter(|peer| !membership.left.contains(peer))
+        all.filter(|peer| !membership.left.contains_key(peer))
             .cloned()
             .collect()
     }
