@@ -3,10 +3,13 @@
 use std::collections::VecDeque;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use devices::nexo::Simulator;
+use harness::processes::ProcessExit;
 use lane_http::LaneClient;
 use tokio::time::Instant;
 
@@ -14,7 +17,6 @@ use super::demo_dir::{DemoDir, find_free_port};
 use super::process::RestartableProcess;
 use super::wan::WanRelay;
 use crate::board::LaneState;
-use harness::processes::ProcessExit;
 
 /// The delay before a restart, which lets the user watch how the other lanes cope.
 const RESTART_AFTER: Duration = Duration::from_secs(10);
@@ -36,6 +38,8 @@ pub struct FleetMember {
     pub number: u32,
     /// The lane's card terminal. Like a real one, it keeps running when the lane restarts.
     pub terminal: Option<Simulator>,
+    /// Set while the story needs a card that the acquirer will pay.
+    pub is_card_good: Arc<AtomicBool>,
     /// The lane's checkout window, if it is open or about to open.
     window: Option<RestartableProcess>,
     died: Option<Instant>,
@@ -49,6 +53,7 @@ impl FleetMember {
             dir: PathBuf::new(),
             number: 0,
             terminal: None,
+            is_card_good: Arc::default(),
             window: None,
             died: None,
             failures: 0,
@@ -213,7 +218,8 @@ impl Fleet {
                 .args
                 .extend(["--unplug-file".into(), unplug_file(&dir).into()]);
 
-            let terminal = super::terminal::start();
+            let is_card_good = Arc::new(AtomicBool::new(false));
+            let terminal = super::terminal::start(is_card_good.clone());
             if let Some(terminal) = &terminal {
                 let at = format!("POI-{number}@{}", terminal.address());
                 process.args.extend(["--terminal".into(), at.into()]);
@@ -230,6 +236,7 @@ impl Fleet {
                 dir,
                 number,
                 terminal,
+                is_card_good,
                 ..FleetMember::new(process)
             }
         });

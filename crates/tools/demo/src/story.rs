@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
@@ -214,7 +215,11 @@ impl Story<'_, '_> {
             .run(supervisor.approve(order.into(), "Catering order"))
             .await?;
 
+        let is_card_good = self.demo.fleet.lanes[lane].is_card_good.clone();
+        is_card_good.store(true, Ordering::SeqCst);
         cashier.pay_by_card(BIG_PAYMENT).await?;
+        is_card_good.store(false, Ordering::SeqCst);
+
         let receipt = cashier.pay().await?;
         let payment = receipt.offline_card_payments().next();
         let payment = payment.context("the card was not approved offline")?;
