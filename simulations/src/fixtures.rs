@@ -439,7 +439,11 @@ pub fn initial_records(scenario: &Scenario) -> Vec<Record> {
         Record::Item(item(WEIGHED_ITEM, WEIGHED_CENTS, "none")),
     ];
     records.extend(UNIT_ITEMS.map(|(id, cents, tax)| Record::Item(item(id, cents, tax))));
-    records.push(Record::Promotions(promotions(scenario)));
+    records.extend(
+        Record::promotions(&promotions(scenario))
+            .into_iter()
+            .flatten(),
+    );
     records.extend(scenario.recorded.iter().flat_map(|it| it.items()));
     records.push(gift_card());
     if !scenario.errands.is_empty() {
@@ -490,18 +494,18 @@ pub fn random_prices(rng: &mut SimRng, number: usize) -> (Vec<Record>, BTreeMap<
     (records, prices)
 }
 
-/// Returns a price for an item that the store lacks. Head office cannot know that, so only the store rejects it.
-pub fn price_of_unknown_item() -> Record {
-    let cells = [("item_id", "UNKNOWN"), ("price", "7")];
-    Record::Row(Box::new(catalog::RowPatch {
-        kind: catalog::ImportKind::Items,
-        row: 1,
-        currency: currency(),
-        is_foreign: false,
-        cells: cells
-            .map(|(name, text)| (name.into(), text.to_owned()))
-            .into(),
-    }))
+/// Returns an item in another currency than the store's. A chain may have stores that use it, so only this store
+/// rejects it.
+pub fn foreign_item() -> Record {
+    let other = if currency() == money::Currency::EUR {
+        money::Currency::USD
+    } else {
+        money::Currency::EUR
+    };
+    Record::Item(Item {
+        price: Money::from_minor(700, other),
+        ..item("UNKNOWN", 700, UNIT_ITEMS[0].2)
+    })
 }
 
 /// Picks a random code to scan and a quantity. The quantity is `None` for a single unit. The weighed item is

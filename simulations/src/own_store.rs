@@ -199,7 +199,13 @@ impl OwnStore {
         let mut named: Map<String, Value> = serde_json::from_value(named)?;
         // The logo may be the name of a file, and no check looks at it.
         named.remove("receipt_logo");
-        (self.settings, _) = merge_settings(&self.settings, named)?;
+        let (write, _) = merge_settings(&self.settings, &toml::to_string(&named)?)
+            .map_err(|error| anyhow!(error))?;
+        if let Some(Record::Settings(merged)) =
+            write.apply(Some(&Record::Settings(self.settings.clone())))
+        {
+            self.settings = merged;
+        }
         Record::Settings(self.settings.clone())
             .validate()
             .map_err(|error| anyhow!("{error}"))?;

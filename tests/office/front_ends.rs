@@ -129,9 +129,9 @@ fn input(change: Change, code: &str) -> Input {
             let id = code.to_lowercase();
             let file = format!("schema = 1\n[[promotion]]\nid = '{id}'\nname = 'Offer'\n{keys}\n");
             Input {
-                command: WindowInput::Admin(AdminCommand::SaveRecords(vec![Record::Promotions(
-                    file.clone(),
-                )])),
+                command: WindowInput::Admin(AdminCommand::SaveRecords(
+                    Record::promotions(&file).unwrap(),
+                )),
                 path: "/promotions/file",
                 form: form(&[("text", &file)]),
                 kind: "promotions",

@@ -1,12 +1,11 @@
 //! The stores' data on head office's pages.
 
 use admin::Actor;
-use catalog::Record;
 use hq::PublishRequest;
 use hq_http::{HqConfig, RunningHq};
 
-use super::access::{send, session_cookie};
 use crate::common::*;
+use super::access::{send, session_cookie};
 
 /// A head office with its pages, in this process.
 struct Chain {
@@ -113,8 +112,9 @@ async fn head_office_shows_the_stores_exceptions_tiers_and_stock() {
         .expect("/v1/feed/exceptions", "customer-conflict")
         .await;
 
-    let tiers = Record::SettingsPatch("[tiers]\nsilver_minor = 1\ngold_minor = 2\n".to_owned());
-    hq.publish(PublishRequest::new("test", vec![tiers]), now_ms())
+    let tiers =
+        catalog::FilePart::Settings("[tiers]\nsilver_minor = 1\ngold_minor = 2\n".to_owned());
+    hq.publish(PublishRequest::of_files("test", vec![tiers]), now_ms())
         .await
         .unwrap();
     chain.expect("/customers/view?id=8000", "Gold").await;

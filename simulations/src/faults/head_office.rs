@@ -77,7 +77,7 @@ impl FaultDriver {
         let (mut records, prices) = fixtures::random_prices(&mut self.rng, number);
         let has_unusable_record = self.rng.chance_permille(250);
         if has_unusable_record {
-            records.insert(0, fixtures::price_of_unknown_item());
+            records.insert(0, fixtures::foreign_item());
         }
         let publish = PublishRequest::new(&number.to_string(), records);
         let fault_id = self.record_start(&[]);

@@ -121,8 +121,8 @@ impl FakeLaneState {
             employee: None,
             skipped: change.skipped,
         };
-        for changed in change.records {
-            match changed.record {
+        for record in change.records {
+            match record {
                 Record::Item(item) => {
                     let old = store.item(&item.id);
                     store

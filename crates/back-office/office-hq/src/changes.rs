@@ -12,6 +12,7 @@ pub(crate) fn submit(cx: &Cx, change: AdminRequest) -> OfficeResult<SavedChange>
         actor: actor(cx),
         scopes: vec![publish_scope(cx)],
         change,
+        files: Vec::new(),
         is_form: true,
         skips_unchanged: false,
         dry_run: false,

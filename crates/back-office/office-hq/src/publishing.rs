@@ -1,6 +1,6 @@
 //! The history of publications, their effect at each store, and the approval of large changes.
 
-use catalog::{Record, RowPatch};
+use catalog::Record;
 use hq::{
     DraftState, EffectStage, KeptValue, ListedPublication, PublicationDraft, PublicationPurpose,
     PublicationSummary, PublishScope, PublishedChange, ScopeStore,
@@ -254,24 +254,16 @@ fn history(cx: &Cx) -> PageResult {
 }
 
 /// Lists the values of a record that differ from those of another version.
-fn values(cx: &Cx, record: &Record, other: Option<&Record>) -> String {
-    let row = match (record, other) {
-        (Record::Promotion(promotion), _) => return promotion.text.clone(),
-        (Record::Settings(_), Some(other)) => {
-            let changed = record.compare_fields(other).into_iter().filter(|it| it.1);
-            return changed
-                .map(|(field, _)| format!("{field}: {:.500}", record.field_value(&field)))
-                .join(" · ");
-        }
-        (Record::Row(row), _) => Some(row.as_ref().clone()),
-        _ => RowPatch::between(other, record, cx.currency()),
-    };
+fn values(record: &Record, other: Option<&Record>) -> String {
+    if let Record::Promotion(promotion) = record {
+        return promotion.text.clone();
+    }
 
-    let mut cells = row.map(|row| row.cells).unwrap_or_default();
-    cells.retain(|field, text| !(field.ends_with("_id") || field == "pin" || text.is_empty()));
-    cells
-        .iter()
-        .map(|(field, text)| format!("{field}: {text}"))
+    let fields = other.unwrap_or(record).compare_fields(record).into_iter();
+    let fields =
+        fields.filter(|(field, differs)| (*differs || other.is_none()) && field != "pin_hash");
+    fields
+        .map(|(field, _)| format!("{field}: {:.500}", record.field_value(&field)))
         .join(" · ")
 }
 
@@ -284,7 +276,7 @@ fn changes_table(cx: &Cx, changes: &[PublishedChange]) -> Markup {
     for change in cx.current_page(changes) {
         let cell = |record: Option<&Record>, other: Option<&Record>| match record {
             Some(record) if cx.may(change.permit()) => {
-                let text = values(cx, record, other);
+                let text = values(record, other);
                 DataCell::new(html! { span.published-values { (text) } }, &text)
             }
             _ => DataCell::default(),

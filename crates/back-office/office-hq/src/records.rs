@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{ItemId, Record};
-use hq::{PublishScope, RecordKey, RecordSection, RecordsUpdate, RecordsVersion, UpcomingRecord};
+use catalog::{ItemId, Record, RecordKey, RecordSection};
+use hq::{PublishScope, RecordsUpdate, RecordsVersion, UpcomingRecord};
 use office::{OfficeResult, SiteRecords, UpcomingChange};
 use parking_lot::Mutex;
 

@@ -73,10 +73,10 @@ impl Permit {
 
     /// Returns the permit for changing a top-level setting.
     pub fn for_setting(name: &str) -> Permit {
-        match Settings::declaration(name).map(|it| it.protection) {
+        match Settings::declaration(Settings::name_of_field(name)).map(|it| it.protection) {
             Some(Protection::Ordinary) => Permit::Settings,
             Some(Protection::Security) => Permit::Security,
-            // Merging matches names loosely, so an unknown name may be another spelling of any setting.
+            // An unknown name needs the strongest permit, so that a mistake never weakens a check.
             Some(Protection::Staff) | None => Permit::Staff,
         }
     }

@@ -1,8 +1,8 @@
 //! The requests that front ends make.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use catalog::{DepartmentId, EmployeeId, ItemCode, ItemId, Record, Role, TaxId};
+use catalog::{DepartmentId, EmployeeId, ItemCode, ItemId, Record, RecordWrite, Role, TaxId};
 use model::Pin;
 use money::Unit;
 use serde::{Deserialize, Serialize};
@@ -57,12 +57,9 @@ pub enum AdminCommand {
     },
     /// Saves all of these records or none. Each states the fields that differ from the current record.
     SaveRecords(Vec<Record>),
-    /// Saves the records of a file. Each also states the fields in `stated`, which are the file's columns. An
-    /// item that breaks a rule is skipped, and the other records are saved.
-    ImportRecords {
-        records: Vec<Record>,
-        stated: BTreeSet<String>,
-    },
+    /// Saves the writes of a file, even those that change no value. An item that breaks a rule is skipped, and
+    /// the others are saved.
+    Import(Vec<RecordWrite>),
 }
 
 /// An item's fields as they were typed, with a point as the decimal separator. An empty text clears a field. An

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{ImportKind, PromotionRecord, Record, RecordField};
+use catalog::{PromotionRecord, Record, RecordKey, RecordSection, RecordWrite};
 
 use crate::{
-    Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, Change, ChangedRecord, Decision,
-    Permit, employees, items, products, review, validation,
+    Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, Change, Decision, DecisionSite,
+    ItemFields, Permit, employees, items, products, review, validation,
 };
 
 /// Decides on a request. The caller writes the change, and nothing else, in the actor's name.
@@ -23,56 +23,88 @@ fn try_decide(
     let permit = command_permit(&request.command);
     actor.require(permit.unwrap_or(Permit::Public))?;
 
-    let mut columns = None;
+    let is_file = matches!(request.command, AdminCommand::Import(_));
+    let restates_price = is_price_for_stores(&request.command, state);
     let mut inherited_costs = Vec::new();
-    let records = match request.command {
-        AdminCommand::SaveItem { item, fields } => items::save(item, &fields, state)?,
-        AdminCommand::SaveProduct(fields) => products::save(&fields, &mut inherited_costs, state)?,
-        AdminCommand::SaveEmployee(edit) => vec![employees::save(edit, state)?],
-        AdminCommand::SetTiles { page, codes } => vec![items::set_tiles(page, codes, state)?],
-        AdminCommand::SaveRecords(records) => records,
-        AdminCommand::ImportRecords { records, stated } => {
-            columns = Some(stated);
-            records
+    let whole = |records: Vec<Record>| Vec::from_iter(records.into_iter().map(RecordWrite::from));
+    let writes = match request.command {
+        AdminCommand::SaveItem { item, fields } => whole(items::save(item, &fields, state)?),
+        AdminCommand::SaveProduct(fields) => {
+            whole(products::save(&fields, &mut inherited_costs, state)?)
         }
+        AdminCommand::SaveEmployee(edit) => vec![employees::save(edit, state)?.into()],
+        AdminCommand::SetTiles { page, codes } => {
+            vec![items::set_tiles(page, codes, state)?.into()]
+        }
+        AdminCommand::SaveRecords(records) => whole(records),
+        AdminCommand::Import(writes) => writes,
     };
 
-    let promotions = current_promotions(&records, state);
+    let promotions = current_promotions(&writes, state);
     let mut change = Change {
-        records: Vec::with_capacity(records.len()),
+        writes: Vec::with_capacity(writes.len()),
+        records: Vec::with_capacity(writes.len()),
         starts: request.starts,
         skipped: Vec::new(),
     };
     let coupons = validation::Coupons::new(state);
+    let mut currency = state.settings().currency;
     let mut skipped_items = BTreeSet::new();
-    for record in records {
-        let before = match &record {
-            Record::Promotion(new) => promotions.get(&new.id).cloned().map(Record::Promotion),
-            other => current(other, state),
+
+    for write in writes {
+        let key = write.key();
+        let before = current(&key, &promotions, state);
+        let Some(record) = write.apply(before.as_ref()) else {
+            actor.require(Permit::View)?;
+            let unknown = i18n::admin::UnknownRecord {
+                name: model::truncate_text(&key.1),
+            };
+            change
+                .skipped
+                .push(unknown.localize(state.settings().locale()));
+            skipped_items.insert(key.1);
+            continue;
         };
-        let fields = stated_fields(before.as_ref(), &record, columns.as_ref());
+
+        // A form sends whole records, but writes only the fields that it changes.
+        let write = match &before {
+            Some(before) if !is_file => {
+                let mut fields = before.changed_fields(&record);
+                fields.extend(restates_price.then_some(Record::PRICE.into()));
+                (!fields.is_empty()).then(|| RecordWrite::select(&record, fields))
+            }
+            _ => Some(write),
+        };
+
         if permit.is_none() {
-            authorize(actor, &record, &fields)?;
+            authorize(actor, &record, write.as_ref(), before.as_ref())?;
         }
         if matches!(record, Record::Stock { cost: Some(_), .. }) {
             actor.require(Permit::Costs)?;
         }
+        if let Record::Settings(settings) = &record {
+            currency = settings.currency;
+        }
 
-        let checked = validation::check(before.as_ref(), &record, &coupons, state);
-        match (checked, record) {
-            (Ok(()), Record::Stock { item, .. }) if skipped_items.contains(&item) => {}
-            (Ok(()), record) => change.records.push(ChangedRecord { record, fields }),
-            (Err(refusal), Record::Item(item))
-                if columns.is_some() && !refusal.field().is_empty() =>
+        match validation::check(before.as_ref(), &record, currency, &coupons, state) {
+            Ok(()) if key.0 == RecordSection::Stock && skipped_items.contains(&key.1) => {}
+            Ok(()) => {
+                change.writes.extend(write);
+                change.records.push(record);
+            }
+            Err(refusal)
+                if is_file && key.0 == RecordSection::Items && !refusal.field().is_empty() =>
             {
                 let reason = refusal.localize(state.settings().locale());
-                change.skipped.push(format!("{}: {reason}", item.id));
-                skipped_items.insert(item.id);
+                change.skipped.push(format!("{}: {reason}", key.1));
+                skipped_items.insert(key.1);
             }
-            (Err(refusal), _) => return Err(refusal),
+            Err(refusal) => return Err(refusal),
         }
     }
-    let offers = validation::changed_promotions(&change, promotions, state)?;
+
+    validation::check_removed_departments(&change, state)?;
+    let offers = validation::changed_promotions(&change, promotions, currency)?;
     validation::check_new_coupons(&offers, &change, &coupons, state)?;
 
     if !request.is_confirmed {
@@ -83,11 +115,28 @@ fn try_decide(
     }
 
     // The actor may not be allowed to see these costs, so they need no permit and no question quotes them.
-    for record in inherited_costs {
-        let fields = stated_fields(None, &record, None);
-        change.records.push(ChangedRecord { record, fields });
-    }
+    change.writes.extend(whole(inherited_costs));
     Ok(Decision::Change(change))
+}
+
+/// Returns whether head office saves only an item's price. That publishes the price even if it is unchanged, which
+/// overrules the stores' own edits.
+fn is_price_for_stores(command: &AdminCommand, state: &dyn AdminState) -> bool {
+    let AdminCommand::SaveItem {
+        item: Some(_),
+        fields,
+    } = command
+    else {
+        return false;
+    };
+
+    let only_price = ItemFields {
+        price: fields.price.clone(),
+        ..ItemFields::default()
+    };
+    fields.price.is_some()
+        && **fields == only_price
+        && matches!(state.site(), DecisionSite::HeadOffice { .. })
 }
 
 /// Returns the permit that a command needs, or `None` if each of its records needs its own.
@@ -98,12 +147,17 @@ fn command_permit(command: &AdminCommand) -> Option<Permit> {
         | AdminCommand::SaveProduct(_)
         | AdminCommand::SetTiles { .. } => Some(Permit::Catalog),
         AdminCommand::SaveEmployee(_) => Some(Permit::Staff),
-        AdminCommand::SaveRecords(_) | AdminCommand::ImportRecords { .. } => None,
+        AdminCommand::SaveRecords(_) | AdminCommand::Import(_) => None,
     }
 }
 
-/// Checks that the actor may write these fields of a record.
-fn authorize(actor: &Actor, record: &Record, fields: &[RecordField]) -> Result<(), AdminRefusal> {
+/// Checks that the actor may make this write to a record.
+fn authorize(
+    actor: &Actor,
+    record: &Record,
+    write: Option<&RecordWrite>,
+    before: Option<&Record>,
+) -> Result<(), AdminRefusal> {
     let permit = match record {
         Record::Item(_)
         | Record::Department(_)
@@ -112,72 +166,62 @@ fn authorize(actor: &Actor, record: &Record, fields: &[RecordField]) -> Result<(
         | Record::Photo(_)
         | Record::Stock { .. } => Permit::Catalog,
         Record::Employee(_) => Permit::Staff,
-        Record::Customer(_) => Permit::CustomerTerms,
-        Record::Promotion(_) | Record::Promotions(_) => Permit::Promotions,
+        Record::Promotion(_) => Permit::Promotions,
+        Record::Customer(_) => {
+            actor.require(Permit::EditCustomers)?;
+            Permit::CustomerTerms
+        }
         Record::Settings(_) => {
-            for name in fields {
-                actor.require(Permit::for_setting(name))?;
+            // Whole settings also reset the fields that they omit.
+            let changed = before
+                .into_iter()
+                .flat_map(|before| before.changed_fields(record));
+            for field in write
+                .into_iter()
+                .flat_map(RecordWrite::fields)
+                .chain(changed)
+            {
+                actor.require(Permit::for_setting(&field))?;
             }
             Permit::Settings
         }
-        Record::SettingsPatch(_) => {
-            for name in record.stated_fields() {
-                actor.require(Permit::for_setting(&name))?;
-            }
-            Permit::Settings
-        }
-        Record::Row(row) => match row.kind {
-            ImportKind::Items
-            | ImportKind::Departments
-            | ImportKind::Taxes
-            | ImportKind::Recalls => Permit::Catalog,
-            ImportKind::Employees => Permit::Staff,
-            ImportKind::Customers | ImportKind::GiftCards => Permit::CustomerTerms,
-        },
     };
-
-    if permit == Permit::CustomerTerms {
-        actor.require(Permit::EditCustomers)?;
-    }
     actor.require(permit)
 }
 
 /// Returns the current version of a record. Kinds that are always written as they come have none.
-fn current(record: &Record, state: &dyn AdminState) -> Option<Record> {
-    match record {
-        Record::Item(new) => state.item(&new.id).map(Record::Item),
-        Record::Department(new) => state.department(&new.id).map(Record::Department),
-        Record::Tax(new) => state.tax(&new.id).map(Record::Tax),
-        Record::Employee(new) => state.employee(&new.id).map(Record::Employee),
-        Record::Settings(_) => Some(Record::Settings(state.settings().as_ref().clone())),
-        _ => None,
+fn current(
+    (section, id): &RecordKey,
+    promotions: &BTreeMap<String, PromotionRecord>,
+    state: &dyn AdminState,
+) -> Option<Record> {
+    let id = id.as_str();
+    match section {
+        RecordSection::Items => state.item(&id.into()).map(Record::Item),
+        RecordSection::Departments => state.department(&id.into()).map(Record::Department),
+        RecordSection::Taxes => state.tax(&id.into()).map(Record::Tax),
+        RecordSection::Employees => state.employee(&id.into()).map(Record::Employee),
+        RecordSection::Promotions => promotions.get(id).cloned().map(Record::Promotion),
+        RecordSection::Settings => Some(Record::Settings(state.settings().as_ref().clone())),
+        RecordSection::Photos
+        | RecordSection::Stock
+        | RecordSection::Recalls
+        | RecordSection::Customers => None,
     }
 }
 
-/// Returns the current promotion records by id, if any of `records` concerns them.
+/// Returns the current promotion records by id, if any of `writes` concerns them.
 fn current_promotions(
-    records: &[Record],
+    writes: &[RecordWrite],
     state: &dyn AdminState,
 ) -> BTreeMap<String, PromotionRecord> {
-    let is_promotion = |it: &Record| matches!(it, Record::Promotion(_) | Record::Promotions(_));
-    if !records.iter().any(is_promotion) {
+    if writes
+        .iter()
+        .all(|it| it.key().0 != RecordSection::Promotions)
+    {
         return BTreeMap::new();
     }
 
     let all = PromotionRecord::split(&state.promotions()).unwrap_or_default();
     all.into_iter().map(|it| (it.id.clone(), it)).collect()
-}
-
-fn stated_fields(
-    before: Option<&Record>,
-    record: &Record,
-    columns: Option<&BTreeSet<String>>,
-) -> Vec<RecordField> {
-    let is_column =
-        |field: &str| columns.is_some_and(|all| field == Record::WHOLE || all.contains(field));
-
-    let all = before.unwrap_or(record).compare_fields(record).into_iter();
-    all.filter(|(field, differs)| *differs || before.is_none() || is_column(field))
-        .map(|(field, _)| field)
-        .collect()
 }

@@ -1,6 +1,6 @@
 //! The outcomes of a request.
 
-use catalog::{Language, Locale, Record, RecordField};
+use catalog::{Language, Locale, Record, RecordWrite};
 use i18n::Note;
 use model::Refusal;
 use serde::{Deserialize, Serialize};
@@ -19,21 +19,14 @@ pub enum Decision {
 /// A permitted and valid change, ready to be journaled or published.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
-    /// The records, in the order in which they must be applied.
-    pub records: Vec<ChangedRecord>,
+    /// The writes, in the order in which they must be applied. A record of a form that is unchanged has none.
+    pub writes: Vec<RecordWrite>,
+    /// The complete records after the change.
+    pub records: Vec<Record>,
     /// See [`crate::AdminRequest::starts`].
     pub starts: Option<String>,
     /// The reason for each record of a file that was omitted.
     pub skipped: Vec<String>,
-}
-
-/// A record with the fields that a change writes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ChangedRecord {
-    pub record: Record,
-    /// Every field of a new record, and none of a record that is unchanged. A row, a settings patch and a
-    /// promotion file name their own fields, and have [`Record::WHOLE`] here.
-    pub fields: Vec<RecordField>,
 }
 
 /// A sentence that points out a likely mistake.

@@ -36,12 +36,8 @@ pub fn describe_with(
         Record::Promotion(one) if one.section() == PromotionSection::Promotion => {
             history::Promotion { name: one.name() }.localize(locale)
         }
-        Record::Promotion(_) | Record::Promotions(_) => {
-            history::PROMOTIONS.localize(locale).to_owned()
-        }
-        Record::Settings(_) | Record::SettingsPatch(_) => {
-            history::SETTINGS.localize(locale).to_owned()
-        }
+        Record::Promotion(_) => history::PROMOTIONS.localize(locale).to_owned(),
+        Record::Settings(_) => history::SETTINGS.localize(locale).to_owned(),
         Record::Recall(one) => history::Recall {
             name: item(&one.item),
         }
@@ -51,10 +47,6 @@ pub fn describe_with(
         }
         .localize(locale),
         Record::Stock { item: id, .. } => item(id),
-        Record::Row(row) => {
-            let id = row.columns().find(|it| it.ends_with("_id"));
-            row.get(id.unwrap_or("gtin")).to_owned()
-        }
     };
 
     let name = &name_of(after);
@@ -63,14 +55,9 @@ pub fn describe_with(
         before.is_some_and(is_removed) && matches!(after, Record::Item(_) | Record::Employee(_));
     let before = before.filter(|it| !is_removed(it) || is_removed(after));
     match (before, after) {
-        (
-            None,
-            Record::Row(_)
-            | Record::Stock { .. }
-            | Record::Promotions(_)
-            | Record::Settings(_)
-            | Record::SettingsPatch(_),
-        ) => history::Edited { name }.localize(locale),
+        (None, Record::Stock { .. } | Record::Settings(_)) => {
+            history::Edited { name }.localize(locale)
+        }
         _ if is_removed(after) && !before.is_some_and(is_removed) => {
             let name = name_of(before.unwrap_or(after));
             if matches!(after, Record::Item(_)) {
@@ -105,8 +92,12 @@ pub fn describe_with(
         }
         .localize(locale),
         (Some(old), _) => {
-            let fields = old.compare_fields(after).into_iter().filter(|it| it.1);
-            let fields = fields.filter_map(|(field, _)| names(Mention::Field(&field)));
+            let fields = old.changed_fields(after);
+            let fields = fields
+                .iter()
+                .map(|field| catalog::Settings::name_of_field(field))
+                .dedup();
+            let fields = fields.filter_map(|field| names(Mention::Field(field)));
             let fields = fields.take(FIELDS_NAMED_MAX).join(", ");
 
             let edited = history::Edited { name }.localize(locale);

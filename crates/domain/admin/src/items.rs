@@ -9,7 +9,7 @@ use catalog::{
 };
 use itertools::Itertools;
 use model::{LocalTime, Pin, Reason, Refusal, truncate_text};
-use money::{Currency, Money, Quantity, Unit, UnitCost, UnitPrice};
+use money::{Currency, Money, Quantity, UnitCost, UnitPrice};
 
 use crate::validation::Coupons;
 use crate::{AdminRefusal, AdminState, DecisionSite, ItemFields, ItemFlag};
@@ -34,23 +34,10 @@ impl ItemFlag {
 
 /// Returns an item that has the default of every field, and no number yet.
 pub fn blank_item(taxes: &[catalog::TaxCategory], currency: Currency) -> Item {
+    let tax = catalog::default_tax(taxes);
     Item {
-        id: "".into(),
-        description: String::new(),
-        department: DepartmentId::OTHER.into(),
-        brand: None,
-        sold_by: Unit::Each,
-        price: Money::zero(currency),
-        price_excess: 0,
-        tax: catalog::default_tax(taxes)
-            .as_deref()
-            .unwrap_or("none")
-            .into(),
-        age_min: None,
-        deposit: None,
-        codes: Vec::new(),
-        selling: SellingOptions::default(),
-        archived: false,
+        tax: tax.as_deref().unwrap_or("none").into(),
+        ..Item::blank("".into(), currency)
     }
 }
 

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use catalog::{ImportKind, Item, ItemFilter, Merger, Record, Settings};
+use catalog::{Item, ItemFilter, Record, Settings};
 use i18n::{Note, admin};
 use money::{Money, Rate, UnitCost};
 use promotions::{CheckItem, FindingKind, PromotionFile, UnknownNames};
 
-use crate::{Actor, AdminState, Change, DecisionSite, Permit, Question, validation};
+use crate::{Actor, AdminState, Change, DecisionSite, Permit, Question};
 
 /// A price that rises or falls by more than this is pointed out.
 const LARGE_CHANGE_PERCENT: i128 = 30;
@@ -31,8 +31,8 @@ pub(crate) fn review(
     offers: &PromotionFile,
     state: &dyn AdminState,
 ) -> Vec<Question> {
-    let records = Vec::from_iter(change.records.iter().map(|it| &it.record));
-    let mut notes = review_records(&records, &state.taxes(), actor, state);
+    let records = Vec::from_iter(&change.records);
+    let mut notes = review_records(&records, actor, state);
     notes.extend(review_promotions(offers, actor, state));
     notes.extend(review_new_product(&records, state));
     notes.dedup();
@@ -44,12 +44,7 @@ pub(crate) fn review(
     notes.into_iter().map(Question).collect()
 }
 
-fn review_records(
-    records: &[&Record],
-    taxes: &[catalog::TaxCategory],
-    actor: &Actor,
-    state: &dyn AdminState,
-) -> Vec<Note> {
+fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) -> Vec<Note> {
     let mut notes = Vec::new();
     // An item's cost follows the item.
     let mut latest: Option<&Item> = None;
@@ -85,27 +80,6 @@ fn review_records(
                 notes.extend(review_tax(&tax.name, tax.rate));
             }
             Record::Settings(settings) => notes.extend(review_settings(settings, state)),
-            Record::SettingsPatch(text) => {
-                let merged = validation::patched_settings(text, state);
-                notes.extend(merged.iter().flat_map(|it| review_settings(it, state)));
-            }
-            Record::Row(row) if matches!(row.kind, ImportKind::Items | ImportKind::Taxes) => {
-                let merge = |row| Merger::new(taxes.to_vec()).merge_row(row, Some(state));
-                let merged = merge((**row).clone()).or_else(|_| {
-                    // A tax that only the stores know must not hide a wrong price.
-                    let mut untaxed = (**row).clone();
-                    untaxed.cells.insert("tax".into(), "none".to_owned());
-                    merge(untaxed)
-                });
-                // A row that cannot be merged changes nothing, so there is nothing to review.
-                let merged = merged.unwrap_or_default();
-                notes.extend(review_records(
-                    &Vec::from_iter(&merged),
-                    taxes,
-                    actor,
-                    state,
-                ));
-            }
             _ => {}
         }
     }

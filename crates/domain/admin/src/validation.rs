@@ -7,18 +7,18 @@ use std::cell::{LazyCell, OnceCell};
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    Department, ImportKind, ItemCode, PromotionRecord, PromotionSection, Record, Settings,
-    fold_text,
+    Department, ItemCode, PromotionRecord, PromotionSection, Record, Settings, fold_text,
 };
 use model::Refusal;
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
 
-use crate::{AdminRefusal, AdminState, Change, DecisionSite, NO_PIN, items, settings_error};
+use crate::{AdminRefusal, AdminState, Change, NO_PIN, items, settings_error};
 
 pub(crate) fn check(
     before: Option<&Record>,
     record: &Record,
+    currency: Currency,
     coupons: &Coupons<'_>,
     state: &dyn AdminState,
 ) -> Result<(), AdminRefusal> {
@@ -28,13 +28,6 @@ pub(crate) fn check(
     refuse_unusable(card_data_error(record))?;
 
     match record {
-        // A lane journals only complete records.
-        Record::Row(_) | Record::SettingsPatch(_)
-            if matches!(state.site(), DecisionSite::Lane(_)) =>
-        {
-            let reason = "Only head office accepts partial records. Send the whole record, or import the file.";
-            return Err(AdminRefusal::Unusable(reason.to_owned()));
-        }
         Record::Item(item) => {
             // Nothing must prevent taking an item off sale.
             if !item.archived {
@@ -54,26 +47,6 @@ pub(crate) fn check(
                 }
             }
         }
-        // Head office needs a query for each code, so it does not look up a file's manufacturer barcodes.
-        Record::Row(row) => {
-            let mut codes = row
-                .get("codes")
-                .split(';')
-                .chain([row.get("gtin")])
-                .flat_map(ItemCode::parse);
-            let is_reserved = codes.any(
-                |it| matches!(it, ItemCode::Internal(text) if items::is_reserved(&text, state)),
-            );
-            let takes_coupon =
-                |text: &String| coupons.contains(text) && items::holder(text, state).is_none();
-            if is_reserved || item_codes(record).iter().any(takes_coupon) {
-                let reason = AdminRefusal::rule("codes", Refusal::NotAnItemCode);
-                return Err(AdminRefusal::Unusable(format!(
-                    "Line {}: {reason}",
-                    row.row
-                )));
-            }
-        }
         Record::Department(department) => check_department(department, before.is_some(), state)?,
         // A store whose only manager cannot sign in would be locked.
         Record::Employee(one) if one.is_active_manager() && one.pin_hash == NO_PIN => {
@@ -82,15 +55,11 @@ pub(crate) fn check(
                 i18n::admin::MANAGER_NEEDS_PIN.note(),
             ));
         }
-        Record::SettingsPatch(text) => {
-            let merged = patched_settings(text, state).map_err(AdminRefusal::Unusable)?;
-            check_settings(&merged)?;
-        }
         Record::Settings(settings) => check_settings(settings)?,
         _ => {}
     }
 
-    refuse_unusable(content_error(record, state.settings().currency))
+    refuse_unusable(content_error(record, currency))
 }
 
 fn check_settings(settings: &Settings) -> Result<(), AdminRefusal> {
@@ -143,11 +112,6 @@ fn item_codes(record: &Record) -> Vec<String> {
             let codes = item.codes.iter().map(ItemCode::key);
             codes.chain([item.id.0.clone()]).collect()
         }
-        Record::Row(row) if row.kind == ImportKind::Items => {
-            let cells = ["item_id", "other_id", "gtin", "plu", "codes"].map(|it| row.get(it));
-            let codes = cells.into_iter().flat_map(|cell| cell.split(';'));
-            codes.map(|code| code.trim().to_owned()).collect()
-        }
         _ => Vec::new(),
     }
 }
@@ -160,7 +124,7 @@ pub(crate) fn check_new_coupons(
     state: &dyn AdminState,
 ) -> Result<(), AdminRefusal> {
     let changed_items = LazyCell::new(|| {
-        let codes = change.records.iter().flat_map(|it| item_codes(&it.record));
+        let codes = change.records.iter().flat_map(item_codes);
         BTreeSet::from_iter(codes.map(|code| code_key(&code)))
     });
 
@@ -184,9 +148,6 @@ fn check_department(
 ) -> Result<(), AdminRefusal> {
     let refuse = |text: i18n::Text| Err(AdminRefusal::invalid("name", text.note()));
     if department.is_removed() {
-        if state.any_item(&mut |item| item.department == department.id) {
-            return refuse(i18n::admin::DEPARTMENT_USED);
-        }
         return Ok(());
     }
 
@@ -198,22 +159,45 @@ fn check_department(
     Ok(())
 }
 
-pub(crate) fn patched_settings(text: &str, state: &dyn AdminState) -> Result<Settings, String> {
-    let named = toml::from_str(text).map_err(|error| error.to_string())?;
-    let merged = catalog::merge_settings(&state.settings(), named);
-    Ok(merged.map_err(|error| error.to_string())?.0)
+/// Refuses to remove a department that still has items. Items that the change itself takes off sale do not count.
+pub(crate) fn check_removed_departments(
+    change: &Change,
+    state: &dyn AdminState,
+) -> Result<(), AdminRefusal> {
+    let removed = BTreeSet::from_iter(change.records.iter().filter_map(|record| match record {
+        Record::Department(one) if one.is_removed() => Some(&one.id),
+        _ => None,
+    }));
+    if removed.is_empty() {
+        return Ok(());
+    }
+
+    let changed = BTreeMap::from_iter(change.records.iter().filter_map(|record| match record {
+        Record::Item(item) => Some((&item.id, item)),
+        _ => None,
+    }));
+    let is_used = state.any_item(&mut |item| match changed.get(&item.id) {
+        Some(new) => !new.archived && removed.contains(&new.department),
+        None => removed.contains(&item.department),
+    });
+    if is_used {
+        return Err(AdminRefusal::invalid(
+            "name",
+            i18n::admin::DEPARTMENT_USED.note(),
+        ));
+    }
+    Ok(())
 }
 
 /// Returns the new and changed promotions of a change, after checking them against their groups.
 pub(crate) fn changed_promotions(
     change: &Change,
     mut current: BTreeMap<String, PromotionRecord>,
-    state: &dyn AdminState,
+    currency: Currency,
 ) -> Result<PromotionFile, AdminRefusal> {
-    let sections = change.records.iter().flat_map(|it| match &it.record {
-        Record::Promotion(one) => vec![one.clone()],
-        Record::Promotions(file) => PromotionRecord::split(file).unwrap_or_default(),
-        _ => Vec::new(),
+    let sections = change.records.iter().filter_map(|record| match record {
+        Record::Promotion(one) => Some(one.clone()),
+        _ => None,
     });
 
     let mut changed = Vec::new();
@@ -231,7 +215,7 @@ pub(crate) fn changed_promotions(
     current.retain(|_, it| it.section() == PromotionSection::Group);
     let groups = promotions::assemble(&Vec::from_iter(current.into_values()));
     let text = format!("{groups}\n{}", changed.join("\n\n"));
-    compile(&text, state.settings().currency).map_err(AdminRefusal::Unusable)
+    compile(&text, currency).map_err(AdminRefusal::Unusable)
 }
 
 fn compile(text: &str, currency: Currency) -> Result<PromotionFile, String> {
@@ -254,7 +238,6 @@ pub fn record_error(record: &Record, currency: Currency) -> Option<String> {
 
 fn content_error(record: &Record, currency: Currency) -> Option<String> {
     let error = match record {
-        Record::Promotions(text) => compile(text, currency).err(),
         Record::Promotion(one) => {
             compile(&promotions::assemble(std::slice::from_ref(one)), currency).err()
         }
@@ -284,4 +267,9 @@ pub fn card_data_error(record: &Record) -> Option<String> {
     Some(format!(
         "Something in {place} looks like a payment card number, which is never stored. Remove it and try again."
     ))
+}
+
+/// Returns a human-readable reason if a promotion file cannot be used as a whole.
+pub fn promotions_error(file: &str, currency: Currency) -> Option<String> {
+    compile(file, currency).err()
 }

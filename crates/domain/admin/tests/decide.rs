@@ -105,7 +105,7 @@ impl AdminState for Store {
 }
 
 /// Each row has a command in TOML, the permits that it needs, and a part of the decision. A lane decides it,
-/// unless a comment names head office.
+/// unless a comment names head office. A `file` stands for the import of its writes.
 const COMMANDS: &str = r#"
 save-item.fields = { description = "Jam", price = "3.49" } | AddItems | TaxId("vat")
 save-item.fields = { description = "Jam", price = "3.49", department = "Jars" } | AddItems | name: "Jars"
@@ -114,7 +114,7 @@ save-item.fields = { description = "Jam", price = "1", add_codes = ["4011"] } | 
 save-item.fields = { description = "Jam", price = "1", add_codes = ["G-77"] } | AddItems | refused codes
 save-item.fields = { description = "Jam", price = "1", number = "tea" } | AddItems | refused number
 save-item.fields = { description = "$25 Gift Card", price = "25" } | AddItems | loads no balance
-save-item = { item = "tea", fields.price = "2.99" } | Catalog | fields: ["price"]
+save-item = { item = "tea", fields.price = "2.99" } | Catalog | writes: [Item(ItemId("tea"), [Price(
 save-item = { item = "tea", fields.price = "0.28" } | Catalog | asked The price of Tea changes from 2.79 to 0.28
 save-item = { item = "tea", fields.floor = "3" } | Catalog | refused price
 save-item = { item = "tea", fields.tax = "luxury" } | Catalog | refused tax
@@ -124,40 +124,39 @@ save-product = { shared = { description = "Tea", price = "9" }, options = [["Siz
 save-product = { shared = { description = "Gift card", price = "9" }, options = [["Value", ["9"]]] } | Catalog | loads no balance
 save-product = { item = "tea", shared = {}, options = [["Size", ["S", "L"]]] } | Catalog | Stock { item: ItemId("9010001"), milli: None, cost: Some(
 save-product = { item = "tea", shared.cost = "30", options = [["Size", ["S", "L"]]] } | Costs Catalog | costs you 30.00
-set-tiles = { page = "favorites", codes = ["4011"] } | Catalog | fields: ["tiles"]
-save-employee = { id = "1", name = "Eve", role = "manager", is_active = true } | Staff | fields: ["name"]
+set-tiles = { page = "favorites", codes = ["4011"] } | Catalog | {"tiles.favorites"}
+save-employee = { id = "1", name = "Eve", role = "manager", is_active = true } | Staff | [Name("Eve")]
 save-employee = { id = "1", name = "Ada", role = "cashier", is_active = true } | Staff | refused role
 save-employee = { name = "Bo", role = "cashier", is_active = true, pin = "1234" } | Staff | refused pin
 save-records = [{ Employee = { id = "2", name = "Bo", role = "manager", pin_hash = "none" } }] | Staff | refused role
 save-records = [{ Department = { id = "other", name = "" } }] | Catalog | refused name
-save-records = [{ SettingsPatch = "time_zone = 'Mars'" }] # head office | Settings | is not a time zone
-save-records = [{ SettingsPatch = "day_starts_at_hour = 24" }] # head office | Settings | refused day_starts_at_hour
-save-records = [{ SettingsPatch = "permissions.add-item = 'cashier'" }] # head office | Settings Staff | saved
-save-records = [{ SettingsPatch = "drawer_per_cashier = true" }] # head office | Settings Security | saved
-save-records = [{ SettingsPatch = "Role-Limits = {}" }] # head office | Settings Staff | saved
-save-records = [{ SettingsPatch = "history_days = 30" }] # head office | Settings Security | saved
-save-records = [{ SettingsPatch = "working_days = 1" }] # head office | Settings Security | saved
-save-records = [{ Promotions = "schema = 1\n[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\namount_off = '50'" }] | Promotions | items free
-save-records = [{ SettingsPatch = "tiers = { silver_minor = 50, gold_minor = 15 }" }] # head office | Settings | Gold before Silver
-save-records = [{ SettingsPatch = "tips = true" }] | Settings | Only head office
-save-records = [{ Row = { kind = "items", row = 2, currency = "USD", is_foreign = false, cells = { item_id = "tea", price = "3" } } }] | Catalog | Only head office
+save-records = [{ Settings = { time_zone = 'Mars' } }] # head office | Settings | is not a time zone
+save-records = [{ Settings = { day_starts_at_hour = 24 } }] # head office | Settings | refused day_starts_at_hour
+save-records = [{ Settings = { permissions.add-item = 'cashier' } }] # head office | Settings Staff | saved
+save-records = [{ Settings = { drawer_per_cashier = true } }] # head office | Settings Security | saved
+save-records = [{ Settings = { history_days = 30 } }] # head office | Settings Security | saved
+save-records = [{ Settings = { working_days = 1 } }] # head office | Settings Security | saved
+save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\namount_off = '50'" } }] | Promotions | items free
+save-records = [{ Settings = { tiers = { silver_minor = 50, gold_minor = 15 } } }] # head office | Settings | Gold before Silver
 save-item = { item = "tea", fields.price = "2.10" } | Catalog | asked Tea costs you 2.40, but sells for 2.10
 save-item = { item = "tea", fields = { price = "2.10", cost = "1" } } | Costs Catalog | saved
-save-records = [{ Row = { kind = "items", row = 2, currency = "USD", is_foreign = false, cells = { item_id = "tea", price = "2.10" } } }] # head office | Catalog | asked Tea costs you 2.40
-save-records = [{ Promotions = "schema = 1\n[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\npercent_off = 20" }] | Promotions | below its cost of 2.40
-save-records = [{ Promotions = "schema = 1\n[[promotion]]\nid = 'a'\nname = 'A'\ntotal_amount_off = '50'" }] | Promotions | a small sale is free
+file = "item_id,price\ntea,2.10" # head office | Catalog | asked Tea costs you 2.40
+save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\npercent_off = 20" } }] | Promotions | below its cost of 2.40
+save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\ntotal_amount_off = '50'" } }] | Promotions | a small sale is free
 save-item.fields = { description = "Jam", price = "1", add_codes = ["fall5"] } | AddItems | refused codes
 save-item.fields = { description = "Jam", price = "1", number = "FALL5" } | AddItems | refused number
-save-records = [{ Row = { kind = "items", row = 2, currency = "USD", is_foreign = false, cells = { item_id = "tea", codes = "T-1;FALL5" } } }] # head office | Catalog | Line 2: That code belongs to a card, coupon
-save-records = [{ Row = { kind = "items", row = 2, currency = "USD", is_foreign = false, cells = { item_id = "FALL5", description = "Jam", price = "1" } } }] # head office | Catalog | Line 2: That code belongs to a card, coupon
-save-records = [{ Promotions = "schema = 1\n[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\npercent_off = 5\ncoupon = 'TEA'" }] | Promotions | refused coupon
-save-records = [{ Promotions = "schema = 1\n[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\npercent_off = 5\ncoupon = '4011'" }] | Promotions | refused coupon
-save-records = [{ Promotions = "schema = 1\n[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\npercent_off = 5\ncoupon = 'FALL6'" }] | Promotions | saved
-save-records = [{ Row = { kind = "taxes", row = 2, currency = "USD", is_foreign = false, cells = { tax_id = "city", name = "City", rate = "0.08" } } }] # head office | Catalog | asked The rate of City is unusually low
-save-records = [{ Row = { kind = "taxes", row = 2, currency = "USD", is_foreign = false, cells = { tax_id = "city", name = "City", rate = "0.25" } } }] # head office | Catalog | saved
-save-records = [{ Row = { kind = "taxes", row = 2, currency = "USD", is_foreign = false, cells = { tax_id = "city", name = "City", rate = "0" } } }] # head office | Catalog | saved
-save-records = [{ Row = { kind = "taxes", row = 2, currency = "USD", is_foreign = false, cells = { tax_id = "city", name = "City", rate = "80" } } }] # head office | Catalog | unusually high
-import-records = { records = [{ Settings = {} }], stated = ["time_zone"] } | Settings | saved
+file = "item_id,codes\ntea,T-1;FALL5" # head office | Catalog | That code belongs to a card, coupon
+file = "item_id,description,price\nFALL5,Jam,1" # head office | Catalog | That code belongs to a card, coupon
+save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\npercent_off = 5\ncoupon = 'TEA'" } }] | Promotions | refused coupon
+save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\npercent_off = 5\ncoupon = '4011'" } }] | Promotions | refused coupon
+save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\npercent_off = 5\ncoupon = 'FALL6'" } }] | Promotions | saved
+file = "tax_id,name,rate\ncity,City,0.08" # head office | Catalog | asked The rate of City is unusually low
+file = "tax_id,name,rate\ncity,City,0.25" # head office | Catalog | saved
+file = "tax_id,name,rate\ncity,City,0" # head office | Catalog | saved
+file = "tax_id,name,rate\ncity,City,80" # head office | Catalog | unusually high
+import = [{ Settings = [{}, ["time_zone"]] }] | Settings | {"time_zone"}
+import = [{ Settings = [{}, ["permissions.no-sale"]] }] | Settings Staff | saved
+import = [{ Item = ["jam", [{ brand = "Acme" }]] }] | View | No item or employee has the number jam
 "#;
 
 fn decide(actor: &Actor, command: &str) -> Decision {
@@ -166,11 +165,23 @@ fn decide(actor: &Actor, command: &str) -> Decision {
     } else {
         LANE
     };
-    admin::decide(
-        actor,
-        AdminRequest::new(toml::from_str(command).expect(command)),
-        &store,
-    )
+    let keys: toml::Table = command.parse().expect(command);
+    let command = match keys.get("file").and_then(toml::Value::as_str) {
+        Some(file) => {
+            let mut plan = catalog::ImportPlan::default();
+            catalog::Import::new(
+                file.as_bytes(),
+                None,
+                Currency::USD,
+                Box::new(str::to_owned),
+            )
+            .with_taxes(store.taxes())
+            .read_into(&mut plan, &store, usize::MAX);
+            AdminCommand::Import(plan.writes.into_values().flatten().collect())
+        }
+        None => toml::from_str(command).expect(command),
+    };
+    admin::decide(actor, AdminRequest::new(command), &store)
 }
 
 #[test]
@@ -214,6 +225,7 @@ fn every_command_has_a_row() {
     let rows = COMMANDS
         .trim()
         .lines()
-        .filter_map(|row| row.split([' ', '.']).next());
+        .filter_map(|row| row.split([' ', '.']).next())
+        .filter(|name| *name != "file");
     assert_eq!(known, BTreeSet::from_iter(rows));
 }

@@ -4,46 +4,173 @@
 //! because its values only make sense together.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::json;
+use money::{Money, Unit};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 use crate::{
-    Department, Employee, ImportKind, Item, ItemPhoto, PromotionRecord, Record, RowPatch,
-    SellingOptions,
+    Attributes, Department, DepartmentId, Employee, Item, ItemCode, ItemId, ItemPhoto, KitChoice,
+    KitPart, PromotionRecord, Record, Role, SellingOptions, Settings, TaxId, Variant,
 };
 
 /// The name of a field of a [`Record`].
 pub type RecordField = Cow<'static, str>;
 
-/// Defines the functions that compare, read and write the fields of a struct. The pattern is exhaustive, so a new
-/// member cannot be forgotten.
-macro_rules! fields {
-    ($type:ident, $compare:ident, $get:ident, $set:ident: $($field:ident $(+ $with:ident)*),*) => {
-        fn $compare(one: &$type, other: &$type) -> Vec<(RecordField, bool)> {
-            let $type { id: _, $($field, $($with,)*)* } = one;
-            vec![$((stringify!($field).into(), *$field != other.$field $(|| *$with != other.$with)*)),*]
+/// The settings that are tables. Each entry is a field of its own, such as `permissions.no-sale`.
+pub(crate) const SETTING_TABLES: [&str; 4] = ["permissions", "role_limits", "tenders", "tiles"];
+
+/// Defines an enum that holds the value of any one field of a struct. Each line has a variant, the field's name,
+/// and the members that belong to the field.
+macro_rules! values {
+    ($(#[$doc:meta])* $name:ident of $record:ident {
+        $($variant:ident($type:ty) $field:literal = $($($member:ident).+),+;)*
+    }) => {
+        $(#[$doc])*
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        pub enum $name {
+            $(#[serde(rename = $field)] $variant($type),)*
         }
 
-        fn $get(of: &$type, field: &str) -> String {
-            $(if field == stringify!($field) {
-                return json!((&of.$field, $(&of.$with,)*)).to_string();
-            })*
-            String::new()
-        }
+        #[allow(unused_parens, clippy::clone_on_copy, reason = "fields differ in their number and types of members")]
+        impl $name {
+            pub fn field(&self) -> &'static str {
+                match self {
+                    $(Self::$variant(_) => $field,)*
+                }
+            }
 
-        fn $set(to: &mut $type, field: &str, value: &str) {
-            $(if field == stringify!($field) && let Ok(($field, $($with,)*)) = serde_json::from_str(value) {
-                to.$field = $field;
-                $(to.$with = $with;)*
-            })*
+            pub(crate) fn read(of: &$record, field: &str) -> Option<Self> {
+                match field {
+                    $($field => Some(Self::$variant(($(of.$($member).+.clone()),+))),)*
+                    _ => None,
+                }
+            }
+
+            pub(crate) fn write(self, to: &mut $record) {
+                match self {
+                    $(Self::$variant(value) => ($(to.$($member).+),+) = value,)*
+                }
+            }
+
+            fn compare(one: &$record, other: &$record) -> Vec<(RecordField, bool)> {
+                vec![$(($field.into(), $(one.$($member).+ != other.$($member).+)||+)),*]
+            }
         }
     };
 }
 
-fields!(Item, compare_items, item_field, set_item_field:
-    description, department, brand, price + price_excess + sold_by, tax, age_min, deposit, codes, selling, archived);
-fields!(Employee, compare_employees, employee_field, set_employee_field: name, role, pin_hash, left);
+values! {
+    /// The value of one field of an [`Item`]. A price includes its excess and the unit that it refers to.
+    ItemValue of Item {
+        Description(String) "description" = description;
+        Department(DepartmentId) "department" = department;
+        Brand(Option<String>) "brand" = brand;
+        Price((Money, u8, Unit)) "price" = price, price_excess, sold_by;
+        Tax(TaxId) "tax" = tax;
+        AgeMin(Option<u8>) "age_min" = age_min;
+        Deposit(Option<Money>) "deposit" = deposit;
+        Codes(Vec<ItemCode>) "codes" = codes;
+        Archived(bool) "archived" = archived;
+        OpenPrice(bool) "open_price" = selling.open_price;
+        AskSerial(bool) "ask_serial" = selling.ask_serial;
+        NotReturnable(bool) "not_returnable" = selling.not_returnable;
+        Linked(Vec<ItemId>) "linked" = selling.linked;
+        Kit(Vec<KitPart>) "kit" = selling.kit;
+        Choices(Vec<KitChoice>) "choose" = selling.choices;
+        Tare(i64) "tare" = selling.tare_grams;
+        Floor(Option<Money>) "floor" = selling.floor;
+        GiftCard(bool) "gift_card" = selling.gift_card;
+        Attributes(Attributes) "attributes" = selling.attributes;
+        Fee(bool) "fee" = selling.fee;
+        IsDeposit(bool) "is_deposit" = selling.is_deposit;
+        ByLot(bool) "by_lot" = selling.by_lot;
+        MinStock(Option<i64>) "min_stock" = selling.min_stock_milli;
+        Variant(Option<Box<Variant>>) "variant" = selling.variant;
+    }
+}
+
+values! {
+    /// The value of one field of an [`Employee`].
+    EmployeeValue of Employee {
+        Name(String) "name" = name;
+        Role(Role) "role" = role;
+        PinHash(String) "pin_hash" = pin_hash;
+        Left(bool) "left" = left;
+    }
+}
+
+impl Item {
+    /// Returns an item with the default of every field. It lacks the name and the price that it needs to be sold.
+    pub fn blank(id: ItemId, currency: money::Currency) -> Item {
+        Item {
+            id,
+            description: String::new(),
+            department: DepartmentId::OTHER.into(),
+            brand: None,
+            sold_by: Unit::Each,
+            price: Money::zero(currency),
+            price_excess: 0,
+            tax: TaxId::STANDARD.into(),
+            age_min: None,
+            deposit: None,
+            codes: Vec::new(),
+            selling: SellingOptions::default(),
+            archived: false,
+        }
+    }
+}
+
+impl Settings {
+    /// Returns the setting that a field belongs to.
+    pub fn name_of_field(field: &str) -> &str {
+        field.split_once('.').map_or(field, |(name, _)| name)
+    }
+
+    /// Returns the value of each field. A field that has its default may be missing.
+    pub fn field_values(&self) -> BTreeMap<String, Value> {
+        let Value::Object(settings) = json!(self) else {
+            unreachable!("a struct is encoded as an object");
+        };
+
+        let mut fields = BTreeMap::new();
+        for (name, value) in settings {
+            match value {
+                Value::Object(table) if SETTING_TABLES.contains(&name.as_str()) => {
+                    fields.extend(
+                        table
+                            .into_iter()
+                            .map(|(key, value)| (format!("{name}.{key}"), value)),
+                    );
+                }
+                value => _ = fields.insert(name, value),
+            }
+        }
+        fields
+    }
+
+    /// Sets a field, or resets it to its default. A value that does not fit the field changes nothing.
+    fn set_field(&mut self, field: &str, value: Option<Value>) {
+        let mut all = json!(self);
+        let (parent, key) = match field.split_once('.') {
+            Some((table, key)) => (&mut all[table], key),
+            None => (&mut all, field),
+        };
+        if parent.is_null() {
+            *parent = json!({});
+        }
+        let Some(parent) = parent.as_object_mut() else {
+            return;
+        };
+
+        parent.remove(key);
+        parent.extend(value.map(|value| (key.to_owned(), value)));
+        if let Ok(changed) = serde_json::from_value(all) {
+            *self = changed;
+        }
+    }
+}
 
 impl Record {
     /// The only field of a record that is changed as a whole.
@@ -55,50 +182,52 @@ impl Record {
     /// The setting that holds the conflict rules.
     pub const CONFLICTS: &str = "conflicts";
 
-    /// Returns the field that an import column or a setting with this name belongs to.
-    pub fn field_of_column(column: &str) -> &str {
-        match column {
-            "price_per_kg" | "price_per_lb" | "local_price" => Record::PRICE,
-            "gtin" | "plu" => Record::CODES,
-            "pin" => "pin_hash",
-            "active" => "archived",
-            "tax_flag" | "taxable" => "tax",
-            "first_name" | "last_name" => "name",
-            same => same,
-        }
-    }
-
     /// Lists the fields of two versions of a record, each with whether its values differ.
     pub fn compare_fields(&self, other: &Record) -> Vec<(RecordField, bool)> {
         match (self, other) {
-            (Record::Item(one), Record::Item(other)) => compare_items(one, other),
-            (Record::Employee(one), Record::Employee(other)) => compare_employees(one, other),
+            (Record::Item(one), Record::Item(other)) => ItemValue::compare(one, other),
+            (Record::Employee(one), Record::Employee(other)) => EmployeeValue::compare(one, other),
             (Record::Settings(one), Record::Settings(other)) => {
-                let one = json!(one);
-                let other = json!(other);
-                let objects = [&one, &other].into_iter().filter_map(|all| all.as_object());
-                let names = BTreeSet::from_iter(objects.flat_map(|all| all.keys()));
-                let compare = |name: &String| (name.clone().into(), one[name] != other[name]);
+                let one = one.field_values();
+                let other = other.field_values();
+                let names = BTreeSet::from_iter(one.keys().chain(other.keys()));
+                let compare =
+                    |name: &String| (name.clone().into(), one.get(name) != other.get(name));
                 names.into_iter().map(compare).collect()
             }
             _ => vec![(Record::WHOLE.into(), self != other)],
         }
     }
 
+    /// Returns the fields in which two versions of a record differ.
+    pub fn changed_fields(&self, other: &Record) -> BTreeSet<RecordField> {
+        let compared = self.compare_fields(other).into_iter();
+        compared
+            .filter_map(|(field, differs)| differs.then_some(field))
+            .collect()
+    }
+
     /// Copies one field from another version of this record.
     pub fn copy_field(&mut self, from: &Record, field: &str) {
-        self.set_field_value(field, &from.field_value(field));
+        match (self, from) {
+            (Record::Item(item), Record::Item(from)) => {
+                if let Some(value) = ItemValue::read(from, field) {
+                    value.write(item);
+                }
+            }
+            (record, from) => record.set_field_value(field, &from.field_value(field)),
+        }
     }
 
     /// Returns a field's value as JSON. It may be empty for a setting that has its default.
     pub fn field_value(&self, field: &str) -> String {
         match self {
-            Record::Item(item) => item_field(item, field),
-            Record::Employee(employee) => employee_field(employee, field),
-            Record::Settings(all) => json!(all)
+            Record::Item(item) => json!(ItemValue::read(item, field)).to_string(),
+            Record::Employee(employee) => json!(EmployeeValue::read(employee, field)).to_string(),
+            Record::Settings(all) => all
+                .field_values()
                 .get(field)
-                .map(ToString::to_string)
-                .unwrap_or_default(),
+                .map_or_else(String::new, Value::to_string),
             whole => json!(whole).to_string(),
         }
     }
@@ -106,19 +235,18 @@ impl Record {
     /// Sets a field to the result of [`Record::field_value`].
     pub fn set_field_value(&mut self, field: &str, value: &str) {
         match self {
-            Record::Item(item) => set_item_field(item, field, value),
-            Record::Employee(employee) => set_employee_field(employee, field, value),
+            Record::Item(item) => {
+                if let Ok(value) = serde_json::from_str::<ItemValue>(value) {
+                    value.write(item);
+                }
+            }
+            Record::Employee(employee) => {
+                if let Ok(value) = serde_json::from_str::<EmployeeValue>(value) {
+                    value.write(employee);
+                }
+            }
             Record::Settings(settings) => {
-                let mut merged = json!(settings);
-                if let Some(all) = merged.as_object_mut() {
-                    all.remove(field);
-                    if let Ok(value) = serde_json::from_str(value) {
-                        all.insert(field.to_owned(), value);
-                    }
-                }
-                if let Ok(merged) = serde_json::from_value(merged) {
-                    *settings = merged;
-                }
+                settings.set_field(field, serde_json::from_str(value).ok())
             }
             whole => {
                 if let Ok(new) = serde_json::from_str(value) {
@@ -131,11 +259,16 @@ impl Record {
     /// Empties a field, unless it must have a value.
     pub fn clear_field(&mut self, field: &str) {
         match (self, field) {
-            (Record::Item(item), "brand") => item.brand = None,
-            (Record::Item(item), "age_min") => item.age_min = None,
-            (Record::Item(item), "deposit") => item.deposit = None,
-            (Record::Item(item), "selling") => item.selling = SellingOptions::default(),
-            (Record::Item(item), Record::CODES) => item.codes.clear(),
+            (
+                Record::Item(_),
+                "description" | "department" | Record::PRICE | "tax" | "archived",
+            ) => {}
+            (Record::Item(item), _) => {
+                let blank = Item::blank(item.id.clone(), item.price.currency());
+                if let Some(value) = ItemValue::read(&blank, field) {
+                    value.write(item);
+                }
+            }
             (whole, Record::WHOLE) => *whole = whole.clone().withdrawn(),
             _ => {}
         }
@@ -171,51 +304,22 @@ impl Record {
         }
         self
     }
-
-    /// Returns the fields that publishing this row, patch or complete record writes.
-    pub fn stated_fields(&self) -> BTreeSet<String> {
-        match self {
-            Record::Row(row) => {
-                let fields = row.columns().filter_map(|column| row.field_of(column));
-                fields.map(str::to_owned).collect()
-            }
-            Record::SettingsPatch(text) => {
-                // An unreadable patch is never applied, so it writes no field.
-                let named: toml::Table = toml::from_str(text).unwrap_or_default();
-                named.into_iter().map(|(name, _)| name).collect()
-            }
-            whole => {
-                let fields = whole.compare_fields(whole).into_iter();
-                fields.map(|(field, _)| field.into_owned()).collect()
-            }
-        }
-    }
 }
 
-impl RowPatch {
-    /// Returns the field of the record that one of this row's columns writes, if any.
-    pub fn field_of<'a>(&self, column: &'a str) -> Option<&'a str> {
-        if !matches!(self.kind, ImportKind::Items | ImportKind::Employees) {
-            return Some(Record::WHOLE);
-        }
-        // In a price list, a barcode may only serve to find the item.
-        if column == "gtin" && self.get("item_id").is_empty() && self.get("description").is_empty()
-        {
-            return None;
-        }
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-        match Record::field_of_column(column) {
-            field @ ("description" | "department" | "brand" | "price" | "tax" | "age_min"
-            | "deposit" | "codes" | "archived" | "name" | "role" | "pin_hash" | "left") => {
-                Some(field)
-            }
-            "product_type" if !self.is_foreign => Some("description"),
-            variant if variant.starts_with("variant_") => Some("selling"),
-            "sold_by" | "weighed" => Some(Record::PRICE),
-            "open_price" | "ask_serial" | "not_returnable" | "linked" | "kit" | "choose"
-            | "tare" | "min_stock" | "floor" | "gift_card" | "attributes" | "fee"
-            | "is_deposit" | "by_lot" => Some("selling"),
-            _ => None,
-        }
+    /// A member without a field could not be changed.
+    #[test]
+    fn every_member_of_an_item_belongs_to_a_field() {
+        let blank = Record::Item(Item::blank("1".into(), money::Currency::USD));
+        let members =
+            |schema: schemars::Schema| schema.as_value()["properties"].as_object().unwrap().len();
+        let all =
+            members(schemars::schema_for!(Item)) + members(schemars::schema_for!(SellingOptions));
+
+        let not_fields = ["id", "selling", "price_excess", "sold_by"];
+        assert_eq!(blank.compare_fields(&blank).len(), all - not_fields.len());
     }
 }

@@ -8,8 +8,9 @@
 //! The importer does not open or decompress files, and never includes a PIN in an `ImportProblem`.
 //!
 //! An import has two steps. First, a row is translated into a [`RowPatch`]. Then a [`Merger`] applies the
-//! patch to the store's data. The steps are separate so that head office can translate the rows and each
-//! store can merge them. The user guide is `node/docs/operations/importing.md`.
+//! patch to the store's data, which yields [writes](crate::RecordWrite). The steps are separate so that a client can
+//! translate the rows, and hash their PINs, before it sends them to head office.
+//! The user guide is `node/docs/operations/importing.md`.
 
 mod balances;
 mod contents;
@@ -38,15 +39,16 @@ use money::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{DepartmentId, Record, Reference, TaxCategory};
-pub use balances::{BalanceOwner, ImportedBalance, OPENING_BALANCE_MAX};
+use crate::{DepartmentId, Record, RecordSection, TaxCategory};
 use header::Header;
-pub use merge::{ImportSummary, Merger, default_tax, merge_settings};
-pub use patch::RowPatch;
 use patch::Translator;
-pub use plan::{ImportPlan, ImportReport};
 use rows::{Row, Rows};
 use text::PlainTextReader;
+
+pub use balances::{BalanceOwner, ImportedBalance, OPENING_BALANCE_MAX};
+pub use merge::{ImportSummary, Merger, default_tax, merge_settings};
+pub use patch::RowPatch;
+pub use plan::{FilePart, ImportPlan, ImportReport};
 pub use words::slugify;
 
 /// The maximum number of variants that can be postponed until their parent product has been read.
@@ -111,18 +113,18 @@ impl ImportKind {
         ImportKind::Departments,
     ];
 
-    /// Returns whether `record` is the main type of record for this kind of file. For example, importing an
-    /// item file also creates departments, but only the item records match.
-    pub fn matches(self, record: &Record) -> bool {
-        matches!(
-            (self, record),
-            (ImportKind::Items, Record::Item(_))
-                | (ImportKind::Departments, Record::Department(_))
-                | (ImportKind::Taxes, Record::Tax(_))
-                | (ImportKind::Employees, Record::Employee(_))
-                | (ImportKind::Customers, Record::Customer(_))
-                | (ImportKind::Recalls, Record::Recall(_))
-        )
+    /// Returns the kind of record that a row of this file describes. An item file also creates departments, for
+    /// example, but only in passing.
+    pub fn section(self) -> Option<RecordSection> {
+        match self {
+            ImportKind::Items => Some(RecordSection::Items),
+            ImportKind::Departments => Some(RecordSection::Departments),
+            ImportKind::Taxes => Some(RecordSection::Taxes),
+            ImportKind::Employees => Some(RecordSection::Employees),
+            ImportKind::Customers => Some(RecordSection::Customers),
+            ImportKind::Recalls => Some(RecordSection::Recalls),
+            ImportKind::GiftCards => None,
+        }
     }
 
     /// Returns the name used in messages and on the command line, such as `items`.
@@ -217,6 +219,8 @@ struct SeenKeys {
     rows: BTreeMap<u64, u64>,
     departments: BTreeSet<DepartmentId>,
     no_tax: bool,
+    /// Whether a row may repeat an id or a code, because each file has been checked by itself.
+    allows_repeats: bool,
     recalls: BTreeMap<String, crate::Recall>,
 }
 
@@ -236,6 +240,7 @@ pub struct Import<R: Read> {
     columns: Vec<ColumnMapping>,
     translator: Translator,
     merger: Merger,
+    /// The header's problem, or the rest of the results of the last row.
     pending: VecDeque<Result<Record, ImportProblem>>,
 }
 
@@ -352,46 +357,61 @@ impl<R: Read> Import<R> {
         std::mem::take(&mut self.merger.balances)
     }
 
-    /// Returns the next record, merged with the existing data in `store`.
-    pub fn next_merged_record(
-        &mut self,
-        store: &dyn Reference,
-    ) -> Option<Result<Record, ImportProblem>> {
-        self.next_with(|merger, patch| merger.merge_row(patch, Some(store)))
-    }
-
     /// Returns the line and the note for each unreadable optional field that was left out.
     pub fn into_omissions(self) -> Vec<(u64, String)> {
         self.merger.omissions
     }
 
-    /// Returns the next [`Record::Row`], validated as far as possible without a store's data. Rows that have a
-    /// `valid_from` come last.
-    pub fn next_row_record(&mut self) -> Option<Result<Record, ImportProblem>> {
-        loop {
-            match self.next_row_of_start_time() {
-                None => drop(self.next_start_time()?),
-                next => return next,
-            }
-        }
-    }
-
-    fn next_row_of_start_time(&mut self) -> Option<Result<Record, ImportProblem>> {
-        self.next_with(|merger, mut patch| {
+    /// Returns the next row, validated as far as possible without a store's data. Rows that have a `valid_from`
+    /// come last.
+    pub fn next_row(&mut self) -> Option<Result<RowPatch, Vec<ImportProblem>>> {
+        let check = |merger: &mut Merger, mut patch: RowPatch| {
             if patch.kind == ImportKind::GiftCards {
                 let hint =
                     "a balance must exist in only one store: import gift cards there instead";
                 return Err(vec![ImportProblem::for_row(patch.row, hint)]);
             }
+
             let balances = ["points", "balance"].map(|field| patch.cells.remove(field));
             if balances.iter().flatten().any(|text| !text.is_empty()) {
                 let note =
                     "Points and balances are not published: import this file in one store too";
                 merger.add_note(patch.row, note);
             }
+
             merger.validate(&patch)?;
-            Ok(vec![Record::Row(Box::new(patch))])
-        })
+            Ok(patch)
+        };
+
+        loop {
+            match self.next_with(check) {
+                None => drop(self.next_start_time()?),
+                next => return next,
+            }
+        }
+    }
+
+    /// Passes the next row of the current start time to `make`. Problems name their columns as the file does.
+    fn next_with<T>(
+        &mut self,
+        make: impl FnOnce(&mut Merger, RowPatch) -> Result<T, Vec<ImportProblem>>,
+    ) -> Option<Result<T, Vec<ImportProblem>>> {
+        if self.header.problem.is_some() {
+            return Some(Err(vec![self.pending.pop_front()?.err()?]));
+        }
+
+        let mut made = match self.next_patch()? {
+            Ok(patch) => make(&mut self.merger, patch),
+            Err(problem) => Err(vec![problem]),
+        };
+        for problem in made.as_mut().err().into_iter().flatten() {
+            if let Some(field) = &problem.column
+                && let Some(index) = self.header.column_index(field)
+            {
+                problem.column = Some(self.header.names[index].clone());
+            }
+        }
+        Some(made)
     }
 
     /// Returns the next row, combined with its continuation rows.
@@ -463,39 +483,19 @@ impl<R: Read> Import<R> {
             }
         }
     }
-
-    fn next_with(
-        &mut self,
-        make: impl Fn(&mut Merger, RowPatch) -> Result<Vec<Record>, Vec<ImportProblem>>,
-    ) -> Option<Result<Record, ImportProblem>> {
-        while self.pending.is_empty() && self.header.problem.is_none() {
-            let made = match self.next_patch()? {
-                Ok(patch) => make(&mut self.merger, patch),
-                Err(problem) => Err(vec![problem]),
-            };
-            match made {
-                Ok(records) => self.pending.extend(records.into_iter().map(Ok)),
-                Err(problems) => {
-                    for mut problem in problems {
-                        if let Some(field) = &problem.column
-                            && let Some(index) = self.header.column_index(field)
-                        {
-                            problem.column = Some(self.header.names[index].clone());
-                        }
-                        self.pending.push_back(Err(problem));
-                    }
-                }
-            }
-        }
-        self.pending.pop_front()
-    }
 }
 
 impl<R: Read> Iterator for Import<R> {
     type Item = Result<Record, ImportProblem>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        self.next_with(|merger, patch| merger.merge_row(patch, None))
+        while self.pending.is_empty() {
+            match self.next_with(|merger, patch| merger.merge_row(patch, None))? {
+                Ok(records) => self.pending.extend(records.into_iter().map(Ok)),
+                Err(problems) => self.pending.extend(problems.into_iter().map(Err)),
+            }
+        }
+        self.pending.pop_front()
     }
 }
 
@@ -519,7 +519,9 @@ impl SeenKeys {
         keys: &[(&str, String)],
     ) -> Result<(), ImportProblem> {
         for (field, key) in keys {
-            if let Some(earlier) = self.rows.get(&hash(key)) {
+            if let Some(earlier) = self.rows.get(&hash(key))
+                && !self.allows_repeats
+            {
                 return cells.refuse(
                     field,
                     format!("duplicate of line {earlier}: change one of the two"),

@@ -16,7 +16,7 @@ pub enum Layer {
     Store,
 }
 
-/// The effect of a published record on the slots of its [stated fields](crate::Record::stated_fields).
+/// The effect of a published record on the slots of its [fields](crate::RecordWrite::fields).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum SlotAction {
     /// Discards everything that earlier publications delivered for the slots, whether or not it has started. The

@@ -35,6 +35,7 @@ mod tender_kind;
 mod tender_rule;
 mod validation;
 mod variant;
+mod write;
 
 pub use accounting::{AccountKey, AccountMapping, Accounting, DEFAULT_ACCOUNTS};
 pub use attributes::Attributes;
@@ -48,12 +49,12 @@ pub use customer::{
     Customer, CustomerDetail, CustomerField, CustomerFieldError, CustomerId, Tier, TierThresholds,
     WITHHELD, is_email,
 };
-pub use fields::RecordField;
+pub use fields::{EmployeeValue, ItemValue, RecordField};
 pub use i18n::{CountryCode, Language, Locale};
 pub use import::{
-    BalanceOwner, ColumnMap, ColumnMapping, Import, ImportKind, ImportPlan, ImportProblem,
-    ImportReport, ImportSummary, ImportedBalance, Merger, OPENING_BALANCE_MAX, PinHasher, RowPatch,
-    START_TIMES_MAX, default_tax, merge_settings, slugify,
+    BalanceOwner, ColumnMap, ColumnMapping, FilePart, Import, ImportKind, ImportPlan,
+    ImportProblem, ImportReport, ImportSummary, ImportedBalance, Merger, OPENING_BALANCE_MAX,
+    PinHasher, RowPatch, START_TIMES_MAX, default_tax, merge_settings, slugify,
 };
 pub use item::{
     Department, DepartmentId, Item, ItemId, KitChoice, KitPart, SellingOptions, TaxCategory,
@@ -80,3 +81,5 @@ pub use settings::{
 pub use tender_kind::{TenderKind, TenderLocation, TenderProperties};
 pub use tender_rule::TenderRule;
 pub use variant::{ProductId, Variant};
+
+pub use write::{RecordKey, RecordSection, RecordWrite};

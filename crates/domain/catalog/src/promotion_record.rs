@@ -160,6 +160,14 @@ fn written_sections(file: &str) -> Option<BTreeMap<(&'static str, u32), &str>> {
     )
 }
 
+impl crate::Record {
+    /// Returns the records of a promotion file, or `None` if [`PromotionRecord::split`] cannot read it.
+    pub fn promotions(file: &str) -> Option<Vec<crate::Record>> {
+        let sections = PromotionRecord::split(file)?.into_iter();
+        Some(sections.map(crate::Record::Promotion).collect())
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -42,8 +42,6 @@ pub enum Record {
     /// A customer, who is written to the customer directory and never to a journal or a publication.
     Customer(Customer),
     Promotion(crate::PromotionRecord),
-    /// A promotion file. It is never stored: it becomes records that replace the promotions of its own layer.
-    Promotions(String),
     Settings(Settings),
     Recall(Recall),
     /// An item's imported stock and cost. The stock is applied like a count.
@@ -55,10 +53,6 @@ pub enum Record {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         cost: Option<money::UnitCost>,
     },
-    /// A row published by head office. Each store merges it with its own data and then journals the result.
-    Row(Box<crate::RowPatch>),
-    /// A partial settings file in TOML, published by head office. Each store merges it like a `Row`.
-    SettingsPatch(String),
     Photo(crate::ItemPhoto),
 }
 

@@ -38,7 +38,7 @@ impl Record {
             Record::Recall(Recall { item, .. }) => ("The recall of item", &item.0),
             Record::Stock { item, .. } => ("The stock of item", &item.0),
             Record::Photo(photo) => ("The photo of item", &photo.item.0),
-            _ => return "The file".to_owned(),
+            Record::Settings(_) => return "The file".to_owned(),
         };
         format!("{kind} {id:.60}")
     }
@@ -50,9 +50,9 @@ impl Record {
         InvalidData::unless(is_in_range, "an amount is negative or too large")?;
         let is_small = match self {
             // The lane that proposes a promotion file checks it, because the syntax depends on the release.
-            Record::Promotion(_) | Record::Promotions(_) => true,
+            Record::Promotion(_) => true,
             Record::Photo(photo) => photo.item.0.len() <= TEXT_BYTES_MAX,
-            Record::Settings(_) | Record::SettingsPatch(_) => found.size <= SETTINGS_BYTES_MAX,
+            Record::Settings(_) => found.size <= SETTINGS_BYTES_MAX,
             _ => found.longest_text <= TEXT_BYTES_MAX && found.size <= RECORD_BYTES_MAX,
         };
         InvalidData::unless(is_small, "a text or a list is too long")?;

@@ -1125,6 +1125,7 @@ admin-bad-options = Geben Sie die Werte mindestens eines Merkmals an, für höch
 admin-tiles-full = Es ist Platz für { $max } Kacheln. Entfernen Sie zuerst eine.
 admin-department-taken = Dieser Name ist nicht verfügbar. Wählen Sie einen anderen.
 admin-department-used = Verschieben Sie zuerst alle Artikel, auch archivierte, in eine andere Warengruppe.
+admin-unknown-record = Kein Artikel und kein Mitarbeiter hat die Nummer { $name }.
 admin-manager-needs-pin = Diese Rolle braucht eine PIN. Wählen Sie eine andere, bis in der Filiale eine PIN festgelegt wurde.
 admin-bad-barcode = Anfang, Artikel, Wert und dessen Prüfziffer müssen zusammen 12 Stellen haben.
 admin-bad-change = Rückgeld gibt es nur bei Bargeld, Gutscheinen und Schecks.

@@ -1156,6 +1156,7 @@ admin-bad-options = List the values of at least one option, for at most { $max }
 admin-tiles-full = There is room for { $max } tiles. Remove one first.
 admin-department-taken = This name is not available. Choose another one.
 admin-department-used = First move its items, including archived ones, to another department.
+admin-unknown-record = No item or employee has the number { $name }.
 admin-manager-needs-pin = A manager needs a PIN. Choose another role until a PIN has been set in the store.
 admin-bad-barcode = The first digits, the item, the value and any check digit of the value must add up to 12 digits.
 admin-bad-change = Only cash, vouchers and checks can give change.

@@ -1125,6 +1125,7 @@ admin-bad-options = Indique los valores de al menos una opción, para un máximo
 admin-tiles-full = Caben { $max } botones. Quite uno primero.
 admin-department-taken = Este nombre no está disponible. Elija otro.
 admin-department-used = Mueva primero sus artículos, incluidos los archivados, a otra sección.
+admin-unknown-record = Ningún artículo ni empleado tiene el número { $name }.
 admin-manager-needs-pin = Un gerente necesita un PIN. Elija otro rol hasta que se defina en la tienda.
 admin-bad-barcode = El prefijo, el artículo, el valor y su dígito de control deben sumar 12 dígitos.
 admin-bad-change = Solo el efectivo, los vales y los cheques dan cambio.

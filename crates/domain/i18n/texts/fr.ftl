@@ -1125,6 +1125,7 @@ admin-bad-options = Indiquez les valeurs d'au moins une option, pour { $max } co
 admin-tiles-full = Il y a de la place pour { $max } touches. Retirez-en une d'abord.
 admin-department-taken = Ce nom n'est pas disponible. Choisissez-en un autre.
 admin-department-used = Déplacez d'abord ses articles, même archivés, vers un autre rayon.
+admin-unknown-record = Aucun article ni employé ne porte le numéro { $name }.
 admin-manager-needs-pin = Un responsable doit avoir un PIN. Choisissez un autre rôle tant qu'il n'est pas défini en magasin.
 admin-bad-barcode = Le préfixe, l’article, la valeur et sa clé éventuelle doivent totaliser 12 chiffres.
 admin-bad-change = Seuls les espèces, bons et chèques permettent de rendre la monnaie.

@@ -165,11 +165,17 @@ impl StoreView<'_> {
 
     /// Ties the credentials of an edit to its author, with the PIN that the author has after the edit.
     pub fn name_issuer(&self, edit: &mut Edit) {
-        let edited = edit.records.iter().find_map(|record| match record {
-            Record::Employee(new) if new.id.0 == edit.author => Some(new.clone()),
+        let mut author = self
+            .employee(&edit.author.as_str().into())
+            .map(Record::Employee);
+        let key = (catalog::RecordSection::Employees, edit.author.clone());
+        for write in edit.writes.iter().filter(|it| it.key() == key) {
+            author = write.apply(author.as_ref());
+        }
+        let author = match author {
+            Some(Record::Employee(author)) => Some(author),
             _ => None,
-        });
-        let author = edited.or_else(|| self.employee(&edit.author.as_str().into()));
+        };
 
         for (holder, credential) in &mut edit.credentials {
             if let Some(credential) = credential

@@ -65,7 +65,9 @@ pub use log::settlements::ExceptionKey;
 pub use model::{CartId, LaneId, StoreId};
 pub use reference::book::{apply_edit, book_version, with_change_set};
 pub use reference::change_log::{AccessChange, AccessGrant, LoggedChangeSet};
-pub use reference::change_set::{ChangeSet, ChangeSource, Edit, RecordChange, Revision, Revisions};
+pub use reference::change_set::{
+    ChangeSet, ChangeSource, Edit, RecordChange, Revision, Revisions, missing_record,
+};
 pub use reference::publish::{PUBLICATIONS_KEPT, PublishedFields, StagedPublication};
 pub use reference::slots::PRICES_KEPT;
 pub use reference::undo::{FormOrigin, ReplacedRecord, UndoableChange};

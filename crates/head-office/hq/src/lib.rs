@@ -78,9 +78,8 @@ pub use publishing::{
     DraftState, EffectStage, KeptValue, ListedPublication, PUBLICATION_RECORDS_MAX,
     PUBLICATIONS_LOST_MAX, PreviewFinding, PublicationDraft, PublicationPreview,
     PublicationProgress, PublicationPurpose, PublicationSummary, PublishOutcome, PublishRequest,
-    PublishScope, PublishedChange, RecordKey, RecordSection, RecordsUpdate, RecordsVersion,
-    RowOutcome, RowResult, ScopeStore, StoreEffect, SubmittedKind, SubmittedRows, UpcomingRecord,
-    WithdrawalOutcome,
+    PublishScope, PublishedChange, RecordsUpdate, RecordsVersion, RowOutcome, RowResult,
+    ScopeStore, StoreEffect, SubmittedKind, SubmittedRows, UpcomingRecord, WithdrawalOutcome,
 };
 pub use sharing::settlement::{SettledBalance, StoreSettlement};
 pub use sharing::{GIFT_CARD_LOOKUPS_MAX, RECEIPT_LOOKUPS_MAX};

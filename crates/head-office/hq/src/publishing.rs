@@ -8,6 +8,7 @@
 mod delivery;
 mod drafts;
 mod effects;
+mod files;
 mod log;
 mod pilots;
 mod plan;
@@ -22,35 +23,33 @@ mod withdrawal;
 use std::collections::BTreeSet;
 
 use admin::{Access, Actor, AdminCommand, AdminRequest, Permit};
-use catalog::{ImportKind, LayerWrite, Record};
+use catalog::{FilePart, ImportKind, LayerWrite, Record, RecordWrite};
 use itertools::Itertools;
 use ledger::StoreId;
 use money::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub use delivery::PUBLICATIONS_LOST_MAX;
-use delivery::StorePosition;
-pub use drafts::{DraftState, PublicationDraft};
-pub use effects::{EffectStage, KeptValue, StoreEffect};
-use log::{PublicationLock, first_after, latest_number};
-pub use log::{PublicationPurpose, PublicationSummary};
-use plan::PublishPlan;
-pub(crate) use plan::records_of;
-pub use plan::{PreviewFinding, PublicationPreview, PublishedChange};
-pub use records::{RecordKey, RecordSection};
-pub(crate) use records::{indexable, key_of};
-pub use rows::{RowResult, SubmittedKind, SubmittedRows};
-pub use scopes::{PublishScope, ScopeStore};
-use scopes::{pack, unpack};
-pub(crate) use slots::OwnWrite;
-pub use views::{ListedPublication, RecordsUpdate, RecordsVersion, UpcomingRecord};
-pub use withdrawal::WithdrawalOutcome;
-
 use crate::access::{authorize, require_access};
 use crate::customers::PublishedCustomers;
 use crate::sql::{Tx, params};
 use crate::{HeadOffice, HqError, Paged, Result, bail};
+use delivery::StorePosition;
+use log::{PublicationLock, first_after, latest_number};
+use plan::PublishPlan;
+use scopes::{pack, unpack};
+
+pub use delivery::PUBLICATIONS_LOST_MAX;
+pub use drafts::{DraftState, PublicationDraft};
+pub use effects::{EffectStage, KeptValue, StoreEffect};
+pub use log::{PublicationPurpose, PublicationSummary};
+pub use plan::{PreviewFinding, PublicationPreview, PublishedChange};
+pub(crate) use records::{indexable, indexable_key};
+pub use rows::{RowResult, SubmittedKind, SubmittedRows};
+pub use scopes::{PublishScope, ScopeStore};
+pub(crate) use slots::OwnWrite;
+pub use views::{ListedPublication, RecordsUpdate, RecordsVersion, UpcomingRecord};
+pub use withdrawal::WithdrawalOutcome;
 
 /// The maximum number of records in one publication. Each counts once for every scope.
 pub const PUBLICATION_RECORDS_MAX: usize = 250_000;
@@ -71,8 +70,9 @@ pub struct PublishRequest {
     pub actor: Actor,
     pub scopes: Vec<PublishScope>,
     pub change: AdminRequest,
-    /// Whether the request comes from a page. It then publishes only the fields that differ from the scope's
-    /// records, and waits for approval if it needs any.
+    /// Files to publish together with `change`.
+    pub files: Vec<FilePart>,
+    /// Whether the request comes from a page. It then waits for approval if it needs any.
     pub is_form: bool,
     /// Whether to omit the records that the scopes already have with the same values.
     pub skips_unchanged: bool,
@@ -107,7 +107,7 @@ pub struct PublishOutcome {
     /// The stores that keep other values.
     pub differing: PreviewFinding,
     pub preview: PublicationPreview,
-    /// The outcome of each record in the request.
+    /// The outcome of each of the request's [`FilePart`]s.
     pub rows: Vec<RowOutcome>,
 }
 
@@ -131,11 +131,12 @@ fn is_name(text: &str) -> bool {
 impl PublishRequest {
     /// Creates a confirmed request with every permit, which publishes to the whole chain immediately.
     pub fn new(author: &str, records: Vec<Record>) -> PublishRequest {
-        let stated = BTreeSet::new();
+        let writes = records.into_iter().map(RecordWrite::from).collect();
         PublishRequest {
             actor: Actor::unrestricted(author),
             scopes: vec![PublishScope::Chain],
-            change: AdminRequest::new(AdminCommand::ImportRecords { records, stated }).confirmed(),
+            change: AdminRequest::new(AdminCommand::Import(writes)).confirmed(),
+            files: Vec::new(),
             is_form: false,
             skips_unchanged: false,
             dry_run: false,
@@ -143,29 +144,41 @@ impl PublishRequest {
         }
     }
 
-    fn problem(&mut self) -> Option<String> {
-        let records = records_of(&mut self.change.command);
-        let is_empty = records.as_ref().is_some_and(|it| it.is_empty());
-        let records = records.map_or(&[][..], |it| it.as_slice());
+    /// Like [`Self::new`], for files.
+    pub fn of_files(author: &str, files: Vec<FilePart>) -> PublishRequest {
+        PublishRequest {
+            files,
+            ..PublishRequest::new(author, Vec::new())
+        }
+    }
 
+    fn problem(&self) -> Option<String> {
+        let count = self.files.len()
+            + match &self.change.command {
+                AdminCommand::Import(writes) => writes.len(),
+                AdminCommand::SaveRecords(records) => records.len(),
+                _ => 1,
+            };
         let is_gift_card =
-            |it: &Record| matches!(it, Record::Row(row) if row.kind == ImportKind::GiftCards);
-        let is_too_large = |record: &Record| match record {
-            Record::Promotions(text) | Record::SettingsPatch(text) => text.len() > FILE_BYTES_MAX,
-            Record::Row(row) => row.cells.values().map(String::len).sum::<usize>() > FILE_BYTES_MAX,
-            _ => false,
+            |it: &FilePart| matches!(it, FilePart::Row(row) if row.kind == ImportKind::GiftCards);
+        let is_dated = |it: &FilePart| matches!(it, FilePart::Row(row) if !row.get(catalog::RowPatch::VALID_FROM).is_empty());
+        let is_too_large = |part: &FilePart| match part {
+            FilePart::Promotions(text) | FilePart::Settings(text) => text.len() > FILE_BYTES_MAX,
+            FilePart::Row(row) => {
+                row.cells.values().map(String::len).sum::<usize>() > FILE_BYTES_MAX
+            }
         };
         let key = self.idempotency.as_ref().map(|(key, _)| key);
-        let is_dated = |record: &Record| matches!(record, Record::Row(row) if !row.get(catalog::RowPatch::VALID_FROM).is_empty());
-        Some(if is_empty && !self.skips_unchanged && !self.is_form {
+
+        Some(if count == 0 && !self.skips_unchanged && !self.is_form {
             "there are no records".to_owned()
-        } else if records.len() * self.scopes.len() > PUBLICATION_RECORDS_MAX {
+        } else if count * self.scopes.len() > PUBLICATION_RECORDS_MAX {
             format!("there are more than {PUBLICATION_RECORDS_MAX} records: split them")
-        } else if records.iter().any(is_gift_card) {
+        } else if self.files.iter().any(is_gift_card) {
             "gift cards are imported in one store, not published".to_owned()
-        } else if records.iter().any(is_too_large) {
+        } else if self.files.iter().any(is_too_large) {
             format!("a record has more than {FILE_BYTES_MAX} bytes")
-        } else if self.change.starts.is_some() && records.iter().any(is_dated) {
+        } else if self.change.starts.is_some() && self.files.iter().any(is_dated) {
             "rows with valid_from cannot be scheduled as well: omit the start time".to_owned()
         } else if key.is_some_and(|key| !is_name(key)) {
             format!("an idempotency key must have 1 to {NAME_CHARS_MAX} characters")
@@ -258,7 +271,7 @@ impl PublishRequest {
         let tx = lock.tx;
         let author = &self.actor.name;
         let summary = PublicationSummary {
-            records: plan.changes.len() as u64,
+            records: plan.record_count(),
             starts_at: self.change.starts.clone(),
             approver: approver.map(|it| it.name.clone()),
             permits: plan.permits.clone(),
@@ -419,7 +432,7 @@ impl HeadOffice {
             // and the end of its own pilots.
             let [old, new] = [old, region.clone()].map(PublishScope::Region);
             let void = tx.decode(
-                "SELECT body FROM published_write WHERE scope IN ($1, $2, $3) AND number > 0
+                "SELECT body FROM published_write WHERE scope IN ($1, $2, $3)
                  ORDER BY number, place",
                 params![old, new, PublishScope::Store(store)],
             )?;

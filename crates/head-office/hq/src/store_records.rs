@@ -1,13 +1,13 @@
 //! Keeps the values that each store has written itself, as its journals show them.
 
-use catalog::Record;
+use catalog::{Record, RecordSection};
 use ledger::{ChangeSet, ChangeSource, Fact, LaneId, RecordChange, StoreId, short_digest};
 
+use crate::Result;
 use crate::ingest::NewEntry;
-use crate::publishing::{OwnWrite, indexable, key_of};
+use crate::publishing::{OwnWrite, indexable, indexable_key};
 use crate::segments::Branch;
 use crate::sql::{Cbor, Tx, params};
-use crate::{RecordSection, Result};
 
 /// The maximum size of a change set that is read. It is several times that of a large catalog.
 const CHANGE_SET_BYTES_MAX: usize = 256 * 1024 * 1024;
@@ -77,8 +77,8 @@ fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Res
         .cloned()
         .chain(read_parts(tx, Branch::main(store, lane), set)?)
     {
-        let (section, id) = key_of(&change.record);
-        if matches!(section, RecordSection::Stock | RecordSection::Accounts)
+        let (section, id) = indexable_key(change.record.key());
+        if matches!(section, RecordSection::Stock | RecordSection::Customers)
             || change.record.validate().is_err()
         {
             continue;

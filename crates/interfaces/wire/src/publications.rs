@@ -5,8 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{ImportKind, LayerWrite, Record, RowPatch};
-use money::Currency;
+use catalog::{ItemId, ItemValue, LayerWrite, RecordWrite};
 use serde::{Deserialize, Serialize};
 
 use crate::codec::unreadable;
@@ -40,47 +39,60 @@ pub struct HqChunk(#[serde(with = "serde_bytes")] pub Vec<u8>);
 enum ChunkSection {
     /// Applies to the records that follow it in the chunk.
     Write(LayerWrite),
-    /// A separately encoded record, so that a record from a later release can be skipped without losing the
+    /// A separately encoded [`RecordWrite`], so that one from a later release can be skipped without losing the
     /// others.
     Record(serde_bytes::ByteBuf),
-    /// Rows of one kind. They are stored by column, which compresses much better.
-    Rows {
-        format: (ImportKind, Currency, bool),
-        count: usize,
-        columns: BTreeMap<String, Vec<Option<String>>>,
-    },
+    /// Writes to items. They are stored by field, which compresses much better.
+    Items(ItemColumns),
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct ItemColumns {
+    ids: Vec<ItemId>,
+    /// For each field, the value that each item gets, if any.
+    columns: BTreeMap<String, Vec<Option<ItemValue>>>,
+}
+
+impl ItemColumns {
+    fn push(&mut self, id: &ItemId, values: &[ItemValue]) {
+        for value in values {
+            let column = self.columns.entry(value.field().to_owned()).or_default();
+            column.resize(self.ids.len(), None);
+            column.push(Some(value.clone()));
+        }
+        self.ids.push(id.clone());
+    }
+
+    fn into_writes(self) -> impl Iterator<Item = RecordWrite> {
+        let mut columns = Vec::from_iter(self.columns.into_values().map(Vec::into_iter));
+        self.ids.into_iter().map(move |id| {
+            let values = columns
+                .iter_mut()
+                .filter_map(|column| column.next().flatten());
+            RecordWrite::Item(id, values.collect())
+        })
+    }
 }
 
 impl HqChunk {
-    /// Packs at most [`HQ_CHUNK_RECORDS_MAX`] records. The line numbers of rows are not kept.
-    pub fn pack(records: &[(LayerWrite, Record)]) -> Result<HqChunk, WireError> {
+    /// Packs at most [`HQ_CHUNK_RECORDS_MAX`] writes.
+    pub fn pack(records: &[(LayerWrite, RecordWrite)]) -> Result<HqChunk, WireError> {
         let mut sections = Vec::new();
         let mut current = None;
-        for (write, record) in records {
-            if current.replace(write) != Some(write) {
-                sections.push(ChunkSection::Write(write.clone()));
+        for (layer, write) in records {
+            if current.replace(layer) != Some(layer) {
+                sections.push(ChunkSection::Write(layer.clone()));
             }
 
-            let Record::Row(row) = record else {
-                sections.push(ChunkSection::Record(encode(record)?.into()));
+            let RecordWrite::Item(id, values) = write else {
+                sections.push(ChunkSection::Record(encode(write)?.into()));
                 continue;
             };
-            let own = (row.kind, row.currency, row.is_foreign);
-            if !matches!(sections.last(), Some(ChunkSection::Rows { format, .. }) if *format == own)
-            {
-                sections.push(ChunkSection::Rows {
-                    format: own,
-                    count: 0,
-                    columns: BTreeMap::new(),
-                });
+            if !matches!(sections.last(), Some(ChunkSection::Items(_))) {
+                sections.push(ChunkSection::Items(ItemColumns::default()));
             }
-            if let Some(ChunkSection::Rows { count, columns, .. }) = sections.last_mut() {
-                for (name, text) in &row.cells {
-                    let column = columns.entry(name.to_string()).or_default();
-                    column.resize(*count, None);
-                    column.push(Some(text.clone()));
-                }
-                *count += 1;
+            if let Some(ChunkSection::Items(items)) = sections.last_mut() {
+                items.push(id, values);
             }
         }
         encode_compressed(&sections).map(HqChunk)
@@ -91,16 +103,15 @@ impl HqChunk {
     }
 
     /// Appends this chunk's records to `records`. A record that cannot be decoded becomes an error in its
-    /// place. Each row gets its position in `records` as its line number.
+    /// place.
     pub fn unpack_into(
         &self,
-        records: &mut Vec<Result<(LayerWrite, Record), WireError>>,
+        records: &mut Vec<Result<(LayerWrite, RecordWrite), WireError>>,
     ) -> Result<(), WireError> {
         let end = records.len() + HQ_CHUNK_RECORDS_MAX;
         let too_many = || unreadable("a chunk has too many records");
         let mut write = LayerWrite::default();
         for section in decode_compressed::<Vec<ChunkSection>>(&self.0)? {
-            let start = records.len();
             let room = end - records.len();
             match section {
                 ChunkSection::Write(next) => {
@@ -114,35 +125,16 @@ impl HqChunk {
                     write = next;
                 }
                 ChunkSection::Record(_) if room == 0 => return Err(too_many()),
-                ChunkSection::Rows { count, .. } if count > room => return Err(too_many()),
+                ChunkSection::Items(items)
+                    if items.ids.len() > room || items.columns.len() > COLUMNS_MAX =>
+                {
+                    return Err(too_many());
+                }
                 ChunkSection::Record(record) => {
                     records.push(decode(&record).map(|record| (write.clone(), record)))
                 }
-                ChunkSection::Rows {
-                    format: (kind, currency, is_foreign),
-                    count,
-                    columns,
-                } => {
-                    let mut rows = Vec::from_iter((1..=count).map(|place| RowPatch {
-                        kind,
-                        row: (start + place) as u64,
-                        currency,
-                        is_foreign,
-                        cells: BTreeMap::new(),
-                    }));
-                    for (name, column) in columns {
-                        if name.len() > COLUMN_NAME_BYTES_MAX {
-                            return Err(unreadable("a column's name is too long"));
-                        }
-                        for (row, text) in rows.iter_mut().zip(column) {
-                            row.cells
-                                .extend(text.map(|text| (name.clone().into(), text)));
-                        }
-                    }
-                    records.extend(
-                        rows.into_iter()
-                            .map(|row| Ok((write.clone(), Record::Row(Box::new(row))))),
-                    );
+                ChunkSection::Items(items) => {
+                    records.extend(items.into_writes().map(|it| Ok((write.clone(), it))))
                 }
             }
         }
@@ -150,9 +142,9 @@ impl HqChunk {
     }
 }
 
-/// Limits the memory that unpacking needs, because every row gets a copy of its columns' names.
-const COLUMN_NAME_BYTES_MAX: usize = 32;
-/// Every record also gets a copy of its start time.
+/// Limits the time that unpacking needs, because every item visits every column.
+const COLUMNS_MAX: usize = 256;
+/// Every record gets a copy of its start time.
 const START_BYTES_MAX: usize = 100;
 
 /// A chunk of a manifest.
@@ -186,7 +178,7 @@ pub struct HqPublication {
 
 impl HqPublication {
     /// Returns the records in order. Whatever cannot be decoded becomes an error in its place.
-    pub fn records(&self) -> Vec<Result<(LayerWrite, Record), WireError>> {
+    pub fn records(&self) -> Vec<Result<(LayerWrite, RecordWrite), WireError>> {
         let mut records = Vec::new();
         for chunk in &self.chunks {
             if let Err(error) = chunk.unpack_into(&mut records) {

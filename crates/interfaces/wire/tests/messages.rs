@@ -345,7 +345,8 @@ fn batch() -> HqBatch {
 }
 
 fn manifest() -> HqManifest {
-    let record = Record::Promotions("schema = 1".to_owned());
+    let record =
+        catalog::RecordWrite::from(Record::Promotion(catalog::PromotionRecord::removed("p")));
     let chunk = HqChunk::pack(&[(catalog::LayerWrite::default(), record)]).unwrap();
     HqManifest {
         number: 7,
@@ -598,7 +599,9 @@ fn ignores_fields_from_a_later_release() {
 fn an_unknown_record_does_not_affect_the_others() {
     let sections = [
         encode(&later::Record::Weather("rain".to_owned())),
-        encode(&Record::Promotions("schema = 1".to_owned())),
+        encode(&catalog::RecordWrite::from(Record::Promotion(
+            catalog::PromotionRecord::removed("p"),
+        ))),
     ];
     let sections = Vec::from(sections.map(|bytes| later::Section::Record(bytes.unwrap().into())));
     let publication = HqPublication {

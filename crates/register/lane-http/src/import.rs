@@ -11,20 +11,21 @@ use std::io::{self, Cursor, Read};
 use admin::{Actor, AdminCommand, AdminRefusal, AdminRequest, Decision, Permit};
 use api::{AdminReply, LaneProblem};
 use axum::body::Bytes;
-pub use catalog::ImportReport;
 use catalog::{
-    ColumnMap, Import, ImportKind, ImportPlan, ImportProblem, Record, Reference, Settings,
+    ColumnMap, EmployeeValue, FilePart, Import, ImportKind, ImportPlan, ImportProblem, ItemValue,
+    PromotionRecord, Record, RecordWrite, Reference, Settings,
 };
 use flate2::read::MultiGzDecoder;
 use futures::future::BoxFuture;
 use lane::{EditError, Lane, LaneError, validation};
-
 use model::Pin;
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
 use providers::SharedRandom;
 
 use crate::pins;
+
+pub use catalog::ImportReport;
 
 /// The kind of an acquirer's report, which holds the results of offline card payments.
 pub(crate) const CARD_RESULTS: &str = "card-results";
@@ -167,13 +168,7 @@ impl FileImport {
             Some("promotions") => {
                 self.require(Permit::Promotions)?;
                 let text = read_text(&self.source)?;
-                let mut plan = read_promotions(&text, settings.currency);
-                if plan.report.imported > 0 {
-                    plan.report.summary = self.lane.store.view_tentative(|store| {
-                        validation::summarize_promotion_changes(store, &text)
-                    })?;
-                }
-                Ok(plan)
+                self.replace_promotions(&text, settings.currency)
             }
             Some("settings") => {
                 self.require(Permit::Settings)?;
@@ -185,6 +180,36 @@ impl FileImport {
                 progress,
             ),
         }
+    }
+
+    /// Reads a promotion file, which replaces the store's own promotions.
+    fn replace_promotions(&self, text: &str, currency: Currency) -> Result<ImportPlan> {
+        let mut plan = ImportPlan {
+            report: check_promotions(text, currency),
+            ..ImportPlan::default()
+        };
+        if plan.report.imported == 0 {
+            return Ok(plan);
+        }
+
+        let (summary, own) = self.lane.store.view_tentative(|store| {
+            Ok((
+                validation::summarize_promotion_changes(store, text)?,
+                store.own_promotions()?,
+            ))
+        })?;
+        let records = PromotionRecord::expand(text, &own)
+            .ok_or_else(|| io::Error::other("it is not TOML"))?;
+
+        plan.report.summary = summary;
+        plan.writes.insert(
+            None,
+            records
+                .into_iter()
+                .map(|it| Record::Promotion(it).into())
+                .collect(),
+        );
+        Ok(plan)
     }
 
     fn read_rows(
@@ -221,7 +246,7 @@ impl FileImport {
         let mut is_complete = false;
         while !is_complete {
             is_complete = self.lane.store.view_tentative(|store| {
-                let is_complete = rows.read_into(&mut plan, Some(store), RECORDS_PER_BATCH);
+                let is_complete = rows.read_into(&mut plan, store, RECORDS_PER_BATCH);
                 store.check_read_errors().map(|()| is_complete)
             })?;
             progress(plan.report.imported);
@@ -229,20 +254,31 @@ impl FileImport {
 
         let typed_pins = BTreeMap::from_iter(hashed.try_iter());
         let mut characters = BTreeSet::new();
-        for record in plan.records.values_mut().flatten() {
-            if let Record::Item(item) = record {
-                characters.extend(item.description.chars().filter(|c| !c.is_ascii()));
-            }
-            // A new hash of the same PIN would end the employee's sessions and tokens.
-            if let Record::Employee(new) = record
-                && let Some(pin) = typed_pins.get(&new.pin_hash)
-                && let Some(old) = self
-                    .lane
-                    .store
-                    .view_tentative(|store| Ok(store.employee(&new.id)))?
-                && pins::verify_pin(&old, pin)
-            {
-                new.pin_hash = old.pin_hash;
+        for write in plan.writes.values_mut().flatten() {
+            match write {
+                RecordWrite::Item(_, values) => {
+                    for value in values {
+                        if let ItemValue::Description(name) = value {
+                            characters.extend(name.chars().filter(|c| !c.is_ascii()));
+                        }
+                    }
+                }
+                RecordWrite::Employee(id, values) => {
+                    let old = self
+                        .lane
+                        .store
+                        .view_tentative(|store| Ok(store.employee(id)))?;
+                    for value in values {
+                        // A new hash of the same PIN would end the employee's sessions and tokens.
+                        if let EmployeeValue::PinHash(hash) = value
+                            && let Some((old, pin)) = old.as_ref().zip(typed_pins.get(hash))
+                            && pins::verify_pin(old, pin)
+                        {
+                            hash.clone_from(&old.pin_hash);
+                        }
+                    }
+                }
+                _ => {}
             }
         }
         plan.report.missing_characters =
@@ -253,11 +289,11 @@ impl FileImport {
     /// Decides on the whole file before any of it is saved, and lists the questions in the report.
     fn review(&self, plan: &mut ImportPlan) -> Result<()> {
         let locale = self.lane.store.locale();
-        for records in plan.records.values() {
+        for writes in plan.writes.values() {
             match self
                 .lane
                 .changes
-                .decide_change(&self.actor, request(records.clone(), &plan.stated))?
+                .decide_change(&self.actor, request(writes.clone()))?
             {
                 Decision::Refusal(refusal) => return Err(ImportError::Refused(refusal)),
                 Decision::Question(questions) => plan
@@ -311,7 +347,7 @@ impl FileImport {
         let first_ms = first_ms.transpose().map_err(ImportError::StartTime)?;
 
         let mut report = plan.report;
-        for (valid_from, mut records) in plan.records {
+        for (valid_from, writes) in plan.writes {
             let mut starts = self.source.starts_at.clone();
             if let Some(start) = valid_from {
                 let ms =
@@ -319,7 +355,10 @@ impl FileImport {
                 if ms > first_ms.unwrap_or(now_ms) {
                     starts = Some(start.clone());
                     let kind = parse_kind(&report.kind)?;
-                    let count = records.iter().filter(|it| kind.matches(it)).count();
+                    let count = writes
+                        .iter()
+                        .filter(|it| Some(it.key().0) == kind.section())
+                        .count();
                     report.scheduled += count as u64;
                     report.summary.notes.push(format!(
                         "Rows that take effect on {}: {count}.",
@@ -331,8 +370,8 @@ impl FileImport {
                 let unusable = self
                     .lane
                     .store
-                    .view_tentative(|store| store.remove_unusable(&mut records))?;
-                match unusable.into_iter().next() {
+                    .view_tentative(|store| store.refusal_of(writes))?;
+                match unusable {
                     Some(reason) => return Err(EditError::Refused(reason).into()),
                     None => continue,
                 }
@@ -341,7 +380,7 @@ impl FileImport {
             let is_immediate = starts.is_none();
             let confirmed = AdminRequest {
                 starts,
-                ..request(records, &plan.stated).confirmed()
+                ..request(writes).confirmed()
             };
             match self.lane.changes.administer(&self.actor, confirmed).await? {
                 AdminReply::Saved(saved) => {
@@ -358,9 +397,8 @@ impl FileImport {
     }
 }
 
-fn request(records: Vec<Record>, stated: &BTreeSet<String>) -> AdminRequest {
-    let stated = stated.clone();
-    AdminRequest::new(AdminCommand::ImportRecords { records, stated })
+fn request(writes: Vec<RecordWrite>) -> AdminRequest {
+    AdminRequest::new(AdminCommand::Import(writes))
 }
 
 /// A reader that fails when it reaches its size limit. A plain `Take` would silently stop in the middle of a
@@ -401,35 +439,32 @@ fn read_text(source: &ImportSource) -> Result<String> {
     }
 }
 
-/// Reads a promotion file, which is used only if it has no problems.
-fn read_promotions(text: &str, currency: Currency) -> ImportPlan {
-    let mut plan = ImportPlan {
-        report: ImportReport::new("promotions"),
-        ..ImportPlan::default()
-    };
+/// Checks a promotion file, which is used only if it has no problems.
+fn check_promotions(text: &str, currency: Currency) -> ImportReport {
+    let mut report = ImportReport::new("promotions");
     let checked =
         PromotionFile::parse(text).and_then(|file| CompiledBook::compile(&file, currency));
-    if let Err(problems) = checked {
-        for problem in problems {
-            plan.report.add_problem(ImportProblem {
-                row: u64::from(problem.line),
-                column: None,
-                value: String::new(),
-                message: format!("{}: {}", problem.message, problem.hint),
-            });
-        }
-    } else {
-        plan.report.imported = 1;
-        plan.records
-            .insert(None, vec![Record::Promotions(text.to_owned())]);
+    let Err(problems) = checked else {
+        report.imported = 1;
+        return report;
+    };
+
+    for problem in problems {
+        report.add_problem(ImportProblem {
+            row: u64::from(problem.line),
+            column: None,
+            value: String::new(),
+            message: format!("{}: {}", problem.message, problem.hint),
+        });
     }
-    plan
+    report
 }
 
 fn read_settings(old: &Settings, text: &str) -> Result<ImportPlan> {
-    let (settings, summary) =
-        validation::merged_settings(old, text).map_err(ImportError::Settings)?;
-    if let Some(wrong) = admin::settings_error(&settings) {
+    let (write, summary) = catalog::merge_settings(old, text).map_err(ImportError::Settings)?;
+    if let Some(Record::Settings(merged)) = write.apply(Some(&Record::Settings(old.clone())))
+        && let Some(wrong) = admin::settings_error(&merged)
+    {
         return Err(ImportError::Settings(wrong.to_string()));
     }
 
@@ -437,42 +472,47 @@ fn read_settings(old: &Settings, text: &str) -> Result<ImportPlan> {
     report.imported = 1;
     report.summary = summary;
     Ok(ImportPlan {
-        records: [(None, vec![Record::Settings(settings)])].into(),
-        stated: Record::SettingsPatch(text.to_owned()).stated_fields(),
+        writes: [(None, vec![write])].into(),
         balances: Vec::new(),
         report,
     })
 }
 
-/// Reads a whole file without a running lane, so that head office can publish it. Each store later merges the
-/// rows with its own data. In the returned report, `imported` is the number of rows read.
-pub fn read_records(
+/// Reads a whole file without a running lane, so that head office can publish it. In the returned report,
+/// `imported` is the number of rows read.
+pub fn read_parts(
     source: &ImportSource,
     currency: Currency,
     random: SharedRandom,
-) -> Result<(Vec<Record>, ImportReport)> {
-    let mut plan = ImportPlan::default();
-    match source.kind.as_deref() {
-        Some("promotions") => plan = read_promotions(&read_text(source)?, currency),
+) -> Result<(Vec<FilePart>, ImportReport)> {
+    let (parts, mut report) = match source.kind.as_deref() {
+        Some("promotions") => {
+            let text = read_text(source)?;
+            let report = check_promotions(&text, currency);
+            (
+                Vec::from_iter((report.imported > 0).then_some(FilePart::Promotions(text))),
+                report,
+            )
+        }
         Some("settings") => {
             let text = read_text(source)?;
-            plan = read_settings(&Settings::default(), &text)?;
-            plan.records.insert(None, vec![Record::SettingsPatch(text)]);
+            let report = read_settings(&Settings::default(), &text)?.report;
+            (vec![FilePart::Settings(text)], report)
         }
         kind => {
             let kind = kind.map(parse_kind).transpose()?;
             let hash_pin = Box::new(move |pin: &str| pins::hash(pin, random.as_ref()));
             Import::with_column_map(open(&source.bytes), kind, currency, hash_pin, &source.map)
-                .read_into(&mut plan, None, usize::MAX);
+                .into_parts()
         }
-    }
+    };
 
     // Only head office knows what the file changes.
-    plan.report.summary = catalog::ImportSummary {
-        notes: plan.report.summary.notes,
+    report.summary = catalog::ImportSummary {
+        notes: report.summary.notes,
         ..Default::default()
     };
-    Ok((plan.records.into_values().flatten().collect(), plan.report))
+    Ok((parts, report))
 }
 
 fn parse_kind(name: &str) -> Result<ImportKind> {

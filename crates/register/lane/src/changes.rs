@@ -11,8 +11,8 @@ mod staff;
 use std::sync::Arc;
 
 use admin::{
-    Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, ChangedRecord, Decision,
-    DecisionSite, EmployeeEdit,
+    Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, Decision, DecisionSite,
+    EmployeeEdit,
 };
 use api::{AdminReply, ChangeReply, LaneProblem, SavedRecords, request};
 use catalog::{
@@ -134,25 +134,22 @@ impl Changes {
 
     /// Decides on a request, and journals the change in the actor's name.
     pub async fn administer(&self, actor: &Actor, request: AdminRequest) -> Answer<AdminReply> {
-        self.administer_with(actor, request, |_| Ok(())).await
+        self.administer_with(actor, request, |_, _| Ok(())).await
     }
 
-    /// Like [`Self::administer`], but lets `amend` complete or stop the edit before it is journaled.
+    /// Like [`Self::administer`], but lets `amend` complete or stop the edit before it is journaled. It also
+    /// receives the records as they will be.
     pub(crate) async fn administer_with(
         &self,
         actor: &Actor,
         request: AdminRequest,
-        amend: impl FnOnce(&mut Edit) -> Answer<()>,
+        amend: impl FnOnce(&mut Edit, &[Record]) -> Answer<()>,
     ) -> Answer<AdminReply> {
         let unusable = |reason| AdminReply::Refusal(AdminRefusal::Unusable(reason));
 
         // Two requests must not be given the same unused id.
         let _turn = self.editing.lock().await;
         let mut edit = Edit::new(&actor.name, Vec::new());
-        edit.only_stated = matches!(request.command, AdminCommand::SaveItem { .. });
-        if let AdminCommand::ImportRecords { stated, .. } = &request.command {
-            edit.stated.clone_from(stated);
-        }
 
         let changes = self.clone();
         let author = actor.clone();
@@ -181,22 +178,17 @@ impl Changes {
             employee: None,
             skipped: change.skipped,
         });
-        for ChangedRecord { record, fields } in change.records {
-            match &record {
+        for record in &change.records {
+            match record {
                 Record::Item(item) if saved.item.is_none() => saved.item = Some(item.clone()),
                 Record::Employee(one) => saved.employee = Some(one.clone().into()),
                 _ => {}
             }
-            if edit.only_stated {
-                edit.stated.extend(fields.iter().map(ToString::to_string));
-            }
-            if !fields.is_empty() {
-                edit.records.push(record);
-            }
         }
 
-        amend(&mut edit)?;
-        if !edit.records.is_empty() || edit.form.is_some() {
+        edit.writes = change.writes;
+        amend(&mut edit, &change.records)?;
+        if !edit.writes.is_empty() || edit.form.is_some() {
             saved.version = match self.store.edit(edit).await {
                 Ok(version) => version,
                 Err(EditError::Refused(reason)) => return Ok(unusable(reason)),

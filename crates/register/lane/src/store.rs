@@ -143,7 +143,11 @@ impl Store {
     /// this returns, the change is durable and in effect on this lane, unless it has a start time.
     pub fn edit(&self, edit: Edit) -> BoxFuture<'_, Result<BookVersion, EditError>> {
         Box::pin(async move {
-            if let Some(reason) = edit.records.iter().find_map(validation::card_data_error) {
+            let mut records = edit
+                .writes
+                .iter()
+                .filter_map(catalog::RecordWrite::as_whole);
+            if let Some(reason) = records.find_map(validation::card_data_error) {
                 return Err(EditError::Refused(reason));
             }
 

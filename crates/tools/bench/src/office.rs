@@ -300,11 +300,9 @@ async fn publish_catalog(hq: &hq::HeadOffice, history: &PastSales) -> Result<()>
     print_stage("publishing the catalog");
     let file = history.item_file();
     let currency = history.items[0].price.currency();
-    let mut import = catalog::Import::new(&file[..], None, currency, Box::new(str::to_owned));
-    let rows = std::iter::from_fn(move || import.next_row_record())
-        .flatten()
-        .collect();
-    hq.publish(hq::PublishRequest::new("bench", rows), history.now_ms)
+    let (rows, _) =
+        catalog::Import::new(&file[..], None, currency, Box::new(str::to_owned)).into_parts();
+    hq.publish(hq::PublishRequest::of_files("bench", rows), history.now_ms)
         .await?;
     Ok(())
 }

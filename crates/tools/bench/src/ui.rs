@@ -171,7 +171,7 @@ async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> Result<Vec<String>> 
     for records in items.chunks(RECORDS_PER_CHANGE) {
         import(records.to_vec()).await?;
     }
-    import(vec![Record::Promotions(promotions)]).await?;
+    import(Record::promotions(&promotions).expect("the file is TOML")).await?;
     Transport::InProcess(lane)
         .execute(sign_in(CASHIER, PIN))
         .await?;

@@ -1,18 +1,18 @@
 //! `lanemesh hq publish`: distributes data from head office to its stores.
 //!
-//! Files are parsed locally, in the same way as by `lanemesh import`, and head office receives the resulting
-//! records as one publication.
+//! Files are parsed locally, in the same way as by `lanemesh import`, and head office merges their rows
+//! with its records into one publication.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use catalog::{Record, Settings};
+use catalog::{FilePart, RecordWrite, Settings};
 use clap::Args;
 use hq::{PreviewFinding, PublicationPreview, PublishScope};
 use hq_http::{PublicationUpload, PublishResponse};
-use lane_http::import::{ImportReport, ImportSource, read_records};
+use lane_http::import::{ImportReport, ImportSource, read_parts};
 use money::Currency;
 use reqwest::Method;
 use serde_json::json;
@@ -64,9 +64,10 @@ pub struct PublishArgs {
 
 pub fn publish(args: &PublishArgs) -> Result<Report> {
     let (records, files) = read(args)?;
-    if let Some(reason) = records.iter().find_map(lane::validation::card_data_error) {
-        anyhow::bail!(reason);
-    }
+    anyhow::ensure!(
+        !catalog::value_contains_card_data(&records),
+        "something in the files looks like a payment card number, which is never stored: remove it and try again"
+    );
     if records.is_empty() {
         return Ok(report(args, None, files));
     }
@@ -195,7 +196,7 @@ fn report(
 }
 
 /// Reads the records of each file, in order.
-fn read(args: &PublishArgs) -> Result<(Vec<Record>, Vec<ImportReport>)> {
+fn read(args: &PublishArgs) -> Result<(Vec<FilePart>, Vec<ImportReport>)> {
     let mut currency = args.currency.unwrap_or(Settings::default().currency);
     let mut records = Vec::new();
     let mut reports = Vec::new();
@@ -203,13 +204,12 @@ fn read(args: &PublishArgs) -> Result<(Vec<Record>, Vec<ImportReport>)> {
         let (found, report) = read_file(args, file, currency)
             .with_context(|| format!("nothing was published, because of {}", file.display()))?;
         for record in &found {
-            if let (Record::SettingsPatch(text), None) = (record, args.currency) {
-                let so_far = Settings {
-                    currency,
-                    ..Settings::default()
-                };
-                currency = lane::validation::merged_settings(&so_far, text)
-                    .map_or(currency, |(merged, _)| merged.currency);
+            if let (FilePart::Settings(text), None) = (record, args.currency)
+                && let Ok((write, _)) = catalog::merge_settings(&Settings::default(), text.as_str())
+                && write.states("currency")
+                && let RecordWrite::Settings(settings, _) = write
+            {
+                currency = settings.currency;
             }
         }
         records.extend(found);
@@ -222,7 +222,7 @@ fn read_file(
     args: &PublishArgs,
     file: &Path,
     currency: Currency,
-) -> Result<(Vec<Record>, ImportReport)> {
+) -> Result<(Vec<FilePart>, ImportReport)> {
     let bytes = read_import_file(file)?;
     let source = ImportSource {
         kind: args.kind.clone().or_else(|| infer_toml_kind(file)),
@@ -230,5 +230,5 @@ fn read_file(
         map: read_column_map(args.map.as_deref())?,
         ..ImportSource::default()
     };
-    Ok(read_records(&source, currency, Arc::new(SystemRandom))?)
+    Ok(read_parts(&source, currency, Arc::new(SystemRandom))?)
 }

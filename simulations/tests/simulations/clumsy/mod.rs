@@ -77,7 +77,11 @@ fn records() -> Vec<Record> {
     if let Record::Employee(employee) = &mut cashier {
         PIN.clone_into(&mut employee.pin_hash);
     }
-    Vec::from_iter(items.chain([Record::Promotions(PROMOTIONS.to_owned()), cashier]))
+    Vec::from_iter(
+        items
+            .chain(Record::promotions(PROMOTIONS).unwrap())
+            .chain([cashier]),
+    )
 }
 
 /// Something that a customer puts on the counter. Its label is its name followed by its answer.

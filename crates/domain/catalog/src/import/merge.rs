@@ -5,6 +5,7 @@ mod codes;
 mod named_taxes;
 mod repairs;
 mod tax_names;
+mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +21,9 @@ use super::text::unambiguous_price;
 use super::words::slugify;
 use super::{ImportKind, ImportProblem, Problems, RowPatch, SeenKeys, people, reference, variants};
 use crate::code::INTERNAL_CHARS_MAX;
-use crate::{CustomerField, Item, ItemCode, Record, Reference, Settings, TaxCategory};
+use crate::fields::SETTING_TABLES;
+use crate::{CustomerField, Item, ItemCode, Record, RecordWrite, Reference, Settings, TaxCategory};
+
 pub use tax_names::default_tax;
 
 /// The department for items that do not specify one.
@@ -59,6 +62,8 @@ pub struct Merger {
     inferred_codes: BTreeSet<u64>,
     /// The number of consecutive rows that matched no item.
     new_in_a_row: u32,
+    /// Whether each store may have taxes that `taxes` lacks.
+    has_unknown_taxes: bool,
     pub(super) omissions: Vec<(u64, String)>,
     pub(super) balances: Vec<ImportedBalance>,
 }
@@ -74,6 +79,16 @@ impl Merger {
             taxes,
             ..Merger::default()
         }
+    }
+
+    /// Creates a merger for rows that several stores will receive. All of them have `taxes`, and each may have
+    /// others. The rows may come from several files, so a later one may repeat a record.
+    pub fn for_publication(taxes: Vec<TaxCategory>) -> Merger {
+        let mut merger = Merger::new(taxes);
+        merger.default_tax = Some(crate::TaxId::STANDARD.to_owned());
+        merger.has_unknown_taxes = true;
+        merger.seen.allows_repeats = true;
+        merger
     }
 
     /// Summarizes the changes made by the rows so far.
@@ -128,7 +143,7 @@ impl Merger {
     }
 
     /// Returns the records for one row, in the order in which they must be applied.
-    pub fn merge_row(
+    pub(super) fn merge_row(
         &mut self,
         mut patch: RowPatch,
         store: Store<'_>,
@@ -147,14 +162,15 @@ impl Merger {
         }
         let before = old.as_ref().map(fields);
         let has_parts = patch.has_field("parts");
+        let has_tax = patch.has_field("tax");
         if let Some(before) = &before {
             keep_unstated_fields(&mut patch, before);
         }
         let made = match (patch.kind, &old) {
             (ImportKind::Items, Some(Record::Item(old))) => {
-                self.merge_item(&mut patch, Some(old), store)
+                self.merge_item(&mut patch, Some(old), has_tax, store)
             }
-            (ImportKind::Items, _) => self.merge_item(&mut patch, None, store),
+            (ImportKind::Items, _) => self.merge_item(&mut patch, None, has_tax, store),
             (ImportKind::Departments, _) => reference::department(&patch, &mut self.seen),
             (ImportKind::Taxes, Some(Record::Tax(old))) if !has_parts => {
                 self.tax_with_old_parts(&mut patch, old)
@@ -166,7 +182,10 @@ impl Merger {
             (ImportKind::Recalls, _) => self.merge_recall(&mut patch, store),
         };
         let records = made.map_err(|Problems(problems)| problems)?;
-        for record in records.iter().filter(|record| patch.kind.matches(record)) {
+        for record in records
+            .iter()
+            .filter(|record| patch.kind.section() == Some(record.key().0))
+        {
             self.note_code_conflicts(patch.row, record, store);
             match &before {
                 Some(before) => self.summary.count(before, &fields(record)),
@@ -339,6 +358,7 @@ impl Merger {
         &mut self,
         patch: &mut RowPatch,
         old: Option<&Item>,
+        has_tax: bool,
         store: Store<'_>,
     ) -> Result<Vec<Record>, Problems> {
         if !patch.has_field("description") && !patch.has_field("product_type") {
@@ -352,9 +372,10 @@ impl Merger {
             self.note_lookalike(patch, store);
         }
         let stock = self.stock_milli(patch);
-        let changed_taxes = match store {
-            Some(_) => self.resolve_tax(patch, old)?,
-            None => Vec::new(),
+        let changed_taxes = if store.is_some() && (has_tax || old.is_none()) {
+            self.resolve_tax(patch, old)?
+        } else {
+            Vec::new()
         };
         let mut records = reference::item(patch, &mut self.seen)?;
         if let Some(Record::Item(item)) = records.last_mut()
@@ -565,40 +586,6 @@ fn fields(record: &Record) -> Fields {
     }
 }
 
-impl RowPatch {
-    /// Returns the row that turns `old` into `new`. It has only the id and the fields that differ. Returns
-    /// `None` unless the record is an item, a department, a tax or an employee.
-    pub fn between(old: Option<&Record>, new: &Record, currency: Currency) -> Option<RowPatch> {
-        let (kind, id_field, id, currency) = match new {
-            Record::Item(item) => (
-                ImportKind::Items,
-                "item_id",
-                &item.id.0,
-                item.price.currency(),
-            ),
-            Record::Department(one) => (
-                ImportKind::Departments,
-                "department_id",
-                &one.id.0,
-                currency,
-            ),
-            Record::Tax(tax) => (ImportKind::Taxes, "tax_id", &tax.id.0, currency),
-            Record::Employee(one) => (ImportKind::Employees, "employee_id", &one.id.0, currency),
-            _ => return None,
-        };
-        let before = old.map(fields).unwrap_or_default();
-        let changed = fields(new).into_iter().filter(|it| !before.contains(it));
-        let cells = changed.chain([(id_field, id.clone())]);
-        Some(RowPatch {
-            kind,
-            row: 0,
-            currency,
-            is_foreign: false,
-            cells: cells.map(|(field, text)| (field.into(), text)).collect(),
-        })
-    }
-}
-
 fn format_milli(milli: i64) -> String {
     let number = format!("{}.{:03}", milli / 1000, milli % 1000);
     number
@@ -676,12 +663,9 @@ impl Item {
     }
 }
 
-/// Returns `old` updated with the settings in `named`. Tables are merged recursively, and an empty table is
-/// reset to its defaults.
-pub fn merge_settings(
-    old: &Settings,
-    mut named: serde_json::Map<String, Value>,
-) -> Result<(Settings, ImportSummary), serde_json::Error> {
+/// Returns the write that updates `old` with a settings file. Tables are merged recursively, and an empty table is
+/// reset to its defaults. The error is a human-readable reason.
+pub fn merge_settings(old: &Settings, file: &str) -> Result<(RecordWrite, ImportSummary), String> {
     fn merge(old: &mut Value, named: serde_json::Map<String, Value>) {
         for (name, value) in named {
             // Remove the old entry if it names the same card brand with a different spelling.
@@ -700,6 +684,10 @@ pub fn merge_settings(
         }
     }
 
+    // Parse the text as `Settings` first, so that errors include a line number.
+    let named = Settings::from_toml(file).and_then(|_| toml::from_str(file));
+    let mut named: serde_json::Map<String, Value> = named.map_err(|error| error.to_string())?;
+
     // An imported logo can have any size and colors, so convert it to the printable form before storing it.
     if let Some(Value::String(logo)) = named.get_mut("receipt_logo")
         && let Ok(picture) = crate::Bitmap::from_base64(logo)
@@ -709,9 +697,19 @@ pub fn merge_settings(
 
     let before = json!(old);
     let names = Vec::from_iter(named.keys().cloned());
+    let mut fields = BTreeSet::new();
+    for (name, value) in &named {
+        match value.as_object() {
+            Some(table) if SETTING_TABLES.contains(&name.as_str()) => {
+                fields.extend(table.keys().map(|key| format!("{name}.{key}").into()));
+            }
+            _ => _ = fields.insert(name.clone().into()),
+        }
+    }
+
     let mut merged = before.clone();
     merge(&mut merged, named);
-    let settings: Settings = serde_json::from_value(merged)?;
+    let settings: Settings = serde_json::from_value(merged).map_err(|error| error.to_string())?;
     let after = json!(settings);
 
     let mut summary = ImportSummary {
@@ -728,7 +726,10 @@ pub fn merge_settings(
             summary.changes.insert(name, 1);
         }
     }
-    Ok((settings, summary))
+
+    let settings = Record::Settings(settings);
+    fields.extend(settings.changed_fields(&Record::Settings(old.clone())));
+    Ok((RecordWrite::select(&settings, fields), summary))
 }
 
 /// Counts the rules that were removed from a list or table, such as a sales ban that the new list omits.

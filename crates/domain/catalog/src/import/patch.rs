@@ -69,6 +69,30 @@ impl RowPatch {
         cell.map_or("", |(_, text)| text)
     }
 
+    /// Returns the barcode by which a row without an item number finds its item.
+    pub fn barcode_key(&self) -> Option<crate::ItemCode> {
+        if self.kind != ImportKind::Items || self.has_value("item_id") {
+            return None;
+        }
+
+        let first = self.get("gtin").split(';').next()?;
+        let padded = crate::Gtin::parse(&format!("{first:0>13}")).map(crate::ItemCode::Gtin);
+        crate::ItemCode::parse(first)
+            .or(padded)
+            .ok()
+            .filter(|_| !first.is_empty())
+    }
+
+    /// Returns whether the row has the columns that a new record needs.
+    pub fn is_complete(&self) -> bool {
+        let has = |wanted: &str| self.columns().any(|column| column.starts_with(wanted));
+        match self.kind {
+            ImportKind::Items => has("price") && (has("description") || has("product_type")),
+            ImportKind::Employees => has("name") && has("role") && has("pin"),
+            _ => true,
+        }
+    }
+
     pub(super) fn has_field(&self, field: &str) -> bool {
         self.cells.contains_key(field)
     }

@@ -1,24 +1,34 @@
 //! Reads a whole file into the changes that it asks for. Every front end imports through this module.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::Read;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, ImportedBalance};
-use crate::{Record, Reference};
+use super::{
+    ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, ImportedBalance, RowPatch,
+};
+use crate::{RecordWrite, Reference};
 
 /// The maximum number of problems listed in a report. Further problems are only counted.
 const PROBLEMS_MAX: usize = 1000;
 
+/// A part of a file that has not been compared with any store's records yet. Head office turns it into writes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FilePart {
+    Row(RowPatch),
+    /// A settings file in TOML.
+    Settings(String),
+    /// A promotion file, which replaces the promotions of its scope.
+    Promotions(String),
+}
+
 /// The changes that a file asks for.
 #[derive(Default)]
 pub struct ImportPlan {
-    /// The records by their local start time. Those without one come first.
-    pub records: BTreeMap<Option<String>, Vec<Record>>,
-    /// The fields that the file sets explicitly.
-    pub stated: BTreeSet<String>,
+    /// The writes by their local start time. Those without one come first.
+    pub writes: BTreeMap<Option<String>, Vec<RecordWrite>>,
     pub balances: Vec<ImportedBalance>,
     pub report: ImportReport,
 }
@@ -65,6 +75,12 @@ impl ImportReport {
         }
     }
 
+    fn add_problems(&mut self, problems: Vec<ImportProblem>) {
+        for problem in problems {
+            self.add_problem(problem);
+        }
+    }
+
     /// Counts records that were read, but broke one of the store's rules, as skipped rows.
     pub fn skip(&mut self, reasons: Vec<String>) {
         for reason in reasons {
@@ -83,51 +99,58 @@ impl ImportReport {
 }
 
 impl<R: Read> Import<R> {
-    /// Adds up to `limit` records and problems to `plan`, and returns whether the plan is complete. Without a
-    /// `store`, the records are rows that have yet to be merged.
+    /// Adds up to `limit` rows to `plan`, and returns whether the plan is complete.
     pub fn read_into(
         &mut self,
         plan: &mut ImportPlan,
-        store: Option<&dyn Reference>,
+        store: &dyn Reference,
         limit: usize,
     ) -> bool {
         for _ in 0..limit {
-            let next = match store {
-                Some(store) => self.next_merged_record(store),
-                None => self.next_row_of_start_time(),
-            };
-            match next {
-                Some(Ok(record)) => {
+            match self.next_with(|merger, row| merger.write_row(row, store)) {
+                Some(Ok(writes)) => {
+                    let section = self.header.kind.section();
                     plan.report.imported +=
-                        u64::from(store.is_none() || self.header.kind.matches(&record));
-                    let start = plan.records.keys().next_back().cloned().flatten();
-                    plan.records.entry(start).or_default().push(record);
+                        u64::from(writes.iter().any(|it| Some(it.key().0) == section));
+
+                    let start = plan.writes.keys().next_back().cloned().flatten();
+                    plan.writes.entry(start).or_default().extend(writes);
                 }
-                Some(Err(problem)) => plan.report.add_problem(problem),
+                Some(Err(problems)) => plan.report.add_problems(problems),
                 None => {
                     let Some(start) = self.next_start_time() else {
-                        self.complete(plan);
+                        plan.balances = self.take_balances();
+                        plan.writes.retain(|_, writes| !writes.is_empty());
+                        self.complete(&mut plan.report);
                         return true;
                     };
-                    plan.records.insert(Some(start), Vec::new());
+                    plan.writes.insert(Some(start), Vec::new());
                 }
             }
         }
         false
     }
 
-    fn complete(&mut self, plan: &mut ImportPlan) {
-        let fields = self
-            .columns
-            .iter()
-            .map(|it| Record::field_of_column(&it.field));
-        plan.stated = fields.map(str::to_owned).collect();
-        plan.balances = self.take_balances();
-        plan.records.retain(|_, records| !records.is_empty());
+    /// Reads the whole file without a store's records.
+    pub fn into_parts(mut self) -> (Vec<FilePart>, ImportReport) {
+        let mut parts = Vec::new();
+        let mut report = ImportReport::default();
+        while let Some(next) = self.next_row() {
+            match next {
+                Ok(row) => parts.push(FilePart::Row(row)),
+                Err(problems) => report.add_problems(problems),
+            }
+        }
 
-        plan.report.kind = self.kind().map_or("unknown", ImportKind::name).to_owned();
-        plan.report.ignored_columns = self.ignored_columns();
-        plan.report.columns = self.columns.clone();
-        plan.report.summary = self.summary();
+        report.imported = parts.len() as u64;
+        self.complete(&mut report);
+        (parts, report)
+    }
+
+    fn complete(&self, report: &mut ImportReport) {
+        report.kind = self.kind().map_or("unknown", ImportKind::name).to_owned();
+        report.ignored_columns = self.ignored_columns();
+        report.columns = self.columns.clone();
+        report.summary = self.summary();
     }
 }

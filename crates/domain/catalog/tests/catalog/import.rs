@@ -661,14 +661,14 @@ fn imports_files_exported_by_spreadsheets() {
 /// Returns the rows of a file in euros as head office would publish them.
 fn cells(file: &str) -> Vec<String> {
     let mut rows = Import::new(file.as_bytes(), None, Currency::EUR, pin_hasher());
-    let rows = std::iter::from_fn(|| rows.next_row_record()).map(|row| match row {
-        Ok(Record::Row(row)) => {
+    let rows = std::iter::from_fn(|| rows.next_row()).map(|row| match row {
+        Ok(row) => {
             let cells = row.cells.iter().filter(|(_, text)| !text.is_empty());
             cells
                 .map(|(field, text)| format!("{field}={text}"))
                 .join(" ")
         }
-        other => render(other),
+        Err(problems) => problems.iter().join("; "),
     });
     rows.collect()
 }

@@ -443,8 +443,8 @@ impl StoreView<'_> {
         now_ms: u64,
     ) -> Result<Result<Vec<CustomerRecord>, String>> {
         let mut records = BTreeMap::new();
-        for record in &edit.records {
-            let Record::Customer(new) = record else {
+        for write in &edit.writes {
+            let Some(Record::Customer(new)) = write.as_whole() else {
                 continue;
             };
 
@@ -472,9 +472,7 @@ impl StoreView<'_> {
             let mut is_changed = known.is_none();
             for field in CustomerField::ALL {
                 let text = new.field_text(field);
-                let is_meant =
-                    known.is_none() || !edit.only_stated || edit.stated.contains(field.name());
-                if is_meant && text != old.field_text(field) {
+                if text != old.field_text(field) {
                     is_changed |= stored.write(field, &text, now_ms);
                 }
             }

@@ -9,13 +9,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Employee, EmployeeId, ItemCode, OwnSlot, PromotionRecord, Record, Reference};
+use catalog::{
+    Employee, EmployeeId, ItemCode, OwnSlot, Record, RecordField, RecordKey, RecordSection,
+    RecordWrite, Reference,
+};
 use i18n::Note;
 use model::LaneId;
 use money::Currency;
 use serde::{Deserialize, Serialize};
 
-use crate::reference::merge::record_key;
 use crate::reference::publish::{PublishedFields, rejection_note};
 use crate::reference::slots::Writer;
 use crate::state::store::encode;
@@ -142,15 +144,10 @@ pub enum ChangeSource {
 pub struct Edit {
     pub author: String,
     pub source: ChangeSource,
-    /// New or changed records. Only the fields that differ from the store's, or are `stated`, are written.
-    pub records: Vec<Record>,
-    /// The fields that the author set explicitly, such as the columns of a file.
-    pub stated: BTreeSet<String>,
+    /// The store's own writes. A whole item, employee or set of settings writes only the fields that differ.
+    pub writes: Vec<RecordWrite>,
     /// Writes to published slots, from a [`crate::StagedPublication`].
     pub published: Vec<RecordChange>,
-    /// Whether only the `stated` fields of existing records are written. This keeps the changes that others
-    /// made after the author read the records.
-    pub only_stated: bool,
     /// Badges and tokens to issue, or to revoke if the value is `None`.
     pub credentials: Vec<(CredentialHolder, Option<Credential>)>,
     /// The wall-clock time at which the edit takes effect, or `None` for immediately.
@@ -168,7 +165,7 @@ impl Edit {
     pub fn new(author: impl Into<String>, records: Vec<Record>) -> Edit {
         Edit {
             author: author.into(),
-            records,
+            writes: records.into_iter().map(RecordWrite::from).collect(),
             ..Edit::default()
         }
     }
@@ -254,21 +251,15 @@ impl RecordCheck {
                 ));
             }
             Record::Settings(settings) => self.currency = settings.currency,
-            Record::Item(_) | Record::Promotion(_) | Record::Promotions(_) => self.is_priced = true,
+            Record::Item(_) | Record::Promotion(_) => self.is_priced = true,
             _ => {}
         }
         None
     }
 }
 
-/// Keeps only the last version of each record, and drops those that a change set cannot hold.
-fn last_versions(mut records: Vec<Record>) -> Vec<Record> {
-    let mut seen = BTreeSet::new();
-    records.reverse();
-    records.retain(|record| record_key(record).is_some_and(|key| seen.insert(key)));
-    records.reverse();
-    records
-}
+/// The records after an edit, and the fields that the edit writes even if they keep their values.
+type Written = (Vec<Record>, BTreeMap<RecordKey, BTreeSet<RecordField>>);
 
 impl StoreView<'_> {
     /// Turns an edit into a change set for the lane with this number. The inner error is the reason for
@@ -279,11 +270,12 @@ impl StoreView<'_> {
         lane: u32,
         now_ms: u64,
     ) -> Result<Result<ChangeSet, String>> {
-        self.expand_promotion_files(&mut edit)?;
-
-        let total = edit.records.len() + edit.published.len() + edit.skipped.len();
-        let mut records = last_versions(std::mem::take(&mut edit.records));
-        edit.skipped.extend(self.remove_unusable(&mut records)?);
+        let total = edit.writes.len() + edit.published.len() + edit.skipped.len();
+        let (mut records, stated) = self.apply_writes(&mut edit)?;
+        // A publication was checked while it was staged, in the currency that it may itself have set.
+        if !matches!(edit.source, ChangeSource::Publication { .. }) {
+            edit.skipped.extend(self.remove_unusable(&mut records)?);
+        }
 
         let rejected = match (edit.source, edit.skipped.first()) {
             (_, None) => None,
@@ -305,7 +297,7 @@ impl StoreView<'_> {
         }
 
         let id = self.next_change_set_id(lane, now_ms, edit.starts_ms)?;
-        let (own, stock_import) = self.prepare_changes(records, &edit, id, now_ms)?;
+        let (own, stock_import) = self.prepare_changes((records, stated), &edit, id, now_ms)?;
         let mut changes = std::mem::take(&mut edit.published);
         changes.extend(own);
 
@@ -347,26 +339,52 @@ impl StoreView<'_> {
         Ok(Ok(set))
     }
 
-    /// Replaces each promotion file with its records, and with removals of the promotions that it lacks.
-    fn expand_promotion_files(&self, edit: &mut Edit) -> Result<()> {
-        for record in std::mem::take(&mut edit.records) {
-            let Record::Promotions(file) = &record else {
-                edit.records.push(record);
-                continue;
+    /// Takes an edit's writes, and applies them to copies of the store's records. Customers are left out, because
+    /// they are never journaled.
+    fn apply_writes(&self, edit: &mut Edit) -> Result<Written> {
+        let mut records: Vec<Record> = Vec::new();
+        let mut places: BTreeMap<RecordKey, usize> = BTreeMap::new();
+        let mut stated = BTreeMap::<_, BTreeSet<_>>::new();
+
+        for write in std::mem::take(&mut edit.writes) {
+            let key = write.key();
+            let place = places.get(&key).copied();
+            let record = match write {
+                _ if key.0 == RecordSection::Customers => continue,
+                RecordWrite::Whole(record) => *record,
+                RecordWrite::Implied(_) if place.is_some() || self.record(&key)?.is_some() => {
+                    continue;
+                }
+                write => {
+                    let before = match place {
+                        Some(place) => Some(records[place].clone()),
+                        None => self.record(&key)?,
+                    };
+                    let Some(record) = write.apply(before.as_ref()) else {
+                        edit.skipped.push(missing_record(&key));
+                        continue;
+                    };
+                    stated
+                        .entry(key.clone())
+                        .or_default()
+                        .extend(write.fields());
+                    record
+                }
             };
-            match PromotionRecord::expand(file, &self.own_promotions()?) {
-                Some(all) => edit.records.extend(all.into_iter().map(Record::Promotion)),
-                None => edit
-                    .skipped
-                    .push("The promotions cannot be read.".to_owned()),
+
+            if let Some(place) = place {
+                records[place] = record;
+            } else {
+                places.insert(key, records.len());
+                records.push(record);
             }
         }
-        Ok(())
+        Ok((records, stated))
     }
 
     fn prepare_changes(
         &self,
-        records: Vec<Record>,
+        (records, stated): Written,
         edit: &Edit,
         id: Revision,
         now_ms: u64,
@@ -396,14 +414,24 @@ impl StoreView<'_> {
             {
                 changes.push(self.prepare_stock_change(record, edit.source, import, id.lane)?);
             } else {
-                changes.extend(self.prepare_change(record, edit, revision)?);
+                let stated = stated.get(&record.key());
+                changes.extend(self.prepare_change(record, stated, edit, revision)?);
             }
         }
         Ok((changes, import))
     }
 
+    /// Returns the reason why the store would refuse these writes, if any.
+    pub fn refusal_of(&self, writes: Vec<RecordWrite>) -> Result<Option<String>> {
+        let (mut records, _) = self.apply_writes(&mut Edit {
+            writes,
+            ..Edit::default()
+        })?;
+        Ok(self.remove_unusable(&mut records)?.into_iter().next())
+    }
+
     /// Removes the records that this store cannot accept, and returns the reasons.
-    pub fn remove_unusable(&self, records: &mut Vec<Record>) -> Result<Vec<String>> {
+    fn remove_unusable(&self, records: &mut Vec<Record>) -> Result<Vec<String>> {
         let unusable = self.split_off_unusable(records)?.into_iter();
         Ok(unusable.map(|(_, reason)| reason).collect())
     }
@@ -496,6 +524,7 @@ impl StoreView<'_> {
     fn prepare_change(
         &self,
         mut record: Record,
+        stated: Option<&BTreeSet<RecordField>>,
         edit: &Edit,
         revision: Revision,
     ) -> Result<Option<RecordChange>> {
@@ -510,9 +539,9 @@ impl StoreView<'_> {
         match old {
             Some(old) if !history.is_withdrawn(&old) => {
                 for (field, differs) in old.compare_fields(&record) {
-                    let is_stated = field == Record::WHOLE || edit.stated.contains(&*field);
-                    let is_written = is_stated || (differs && !edit.only_stated);
-                    if !is_written {
+                    let is_stated =
+                        field == Record::WHOLE || stated.is_some_and(|all| all.contains(&field));
+                    if !is_stated && !differs {
                         continue;
                     }
 
@@ -543,4 +572,14 @@ impl StoreView<'_> {
             published: None,
         }))
     }
+}
+
+/// Returns the reason for refusing a write that changes a record which the store lacks.
+pub fn missing_record((section, id): &RecordKey) -> String {
+    let kind = if *section == RecordSection::Employees {
+        "employee"
+    } else {
+        "item"
+    };
+    format!("The store has no {kind} {id:.60}.")
 }

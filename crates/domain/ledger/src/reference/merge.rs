@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
     BookVersion, ConflictRule, Employee, EmployeeId, Item, ItemCode, ItemId, ItemPhoto,
-    PromotionRecord, Recall, Record, RecordKind, Reference, Role, Settings,
+    PromotionRecord, Recall, Record, RecordKey, RecordKind, RecordSection, Reference, Role,
+    Settings,
 };
 use i18n::exception;
 use money::UnitPrice;
@@ -26,8 +27,7 @@ pub(crate) const REMOVED_MANAGER_KEY: &[u8] = b"removed-manager";
 /// The items that claim a code, in ascending order of revision. The last one holds the code.
 type Claims = Vec<(Revision, ItemId)>;
 
-/// Returns a record's table and its key in that table. Patches have neither, because lanes convert them to
-/// complete records before journaling them. Customers have neither, because they are never journaled.
+/// Returns a record's table and its key in that table. Customers have neither, because they are never journaled.
 pub(crate) fn record_key(record: &Record) -> Option<(Table, Vec<u8>)> {
     let (table, id) = match record {
         Record::Item(item) => (Table::Item, item.id.0.as_bytes()),
@@ -39,9 +39,7 @@ pub(crate) fn record_key(record: &Record) -> Option<(Table, Vec<u8>)> {
         Record::Recall(recall) => (Table::Recall, recall.item.0.as_bytes()),
         Record::Photo(photo) => (Table::Photo, photo.item.0.as_bytes()),
         Record::Stock { item, .. } => (Table::Stock, item.0.as_bytes()),
-        Record::Customer(_) | Record::Row(_) | Record::SettingsPatch(_) | Record::Promotions(_) => {
-            return None;
-        }
+        Record::Customer(_) => return None,
     };
     Some((table, id.to_vec()))
 }
@@ -68,6 +66,28 @@ impl StoreView<'_> {
             Record::Recall(one) => Ok(self.row(Table::Recall, &one.item.0)?.map(Record::Recall)),
             other => self.merged_record(other),
         }
+    }
+
+    /// Returns the record with this key that is in effect. Stock and customers are not stored as records.
+    pub fn record(&self, (section, id): &RecordKey) -> Result<Option<Record>> {
+        let table = match section {
+            RecordSection::Settings => {
+                return Ok(Some(Record::Settings(Settings::clone(&self.settings()))));
+            }
+            RecordSection::Employees => {
+                return Ok(self
+                    .employee_in_effect(&id.as_str().into())?
+                    .map(Record::Employee));
+            }
+            RecordSection::Stock | RecordSection::Customers => return Ok(None),
+            RecordSection::Taxes => Table::Tax,
+            RecordSection::Departments => Table::Department,
+            RecordSection::Items => Table::Item,
+            RecordSection::Photos => Table::Photo,
+            RecordSection::Recalls => Table::Recall,
+            RecordSection::Promotions => Table::Promotions,
+        };
+        self.record_at(table, id.as_bytes())
     }
 
     /// Returns the result of a record's history, even for a lifted recall or a manager who has to stay in office.
@@ -391,11 +411,7 @@ impl Rules<'_> {
             Record::Photo(photo) => self.put_row(table, &key, photo),
             // A removed promotion keeps its row, because an open cart may pin an earlier version.
             Record::Promotion(promotion) => self.put_row(table, &key, promotion),
-            Record::Promotions(_)
-            | Record::Stock { .. }
-            | Record::Customer(_)
-            | Record::Row(_)
-            | Record::SettingsPatch(_) => Ok(()),
+            Record::Stock { .. } | Record::Customer(_) => Ok(()),
         }
     }
 

@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Layer, PublishedSlot, Record, SlotAction};
+use catalog::{Layer, PublishedSlot, Record, RecordField, SlotAction};
 use i18n::{Note, exception};
 use serde::{Deserialize, Serialize};
 
@@ -131,7 +131,7 @@ impl<'a> StagedPublication<'a> {
     pub fn add(
         &mut self,
         slot: PublishedSlot,
-        group: Vec<(Record, BTreeSet<String>)>,
+        group: Vec<(Record, BTreeSet<RecordField>)>,
         now_ms: u64,
     ) -> Result<()> {
         let AppliedPublication { number, after } = self.publication;
@@ -173,7 +173,7 @@ impl<'a> StagedPublication<'a> {
                 // The earliest publication supplies the defaults.
                 revisions.0.publication = u64::MAX - slot.origin;
             }
-            let fields = Vec::from_iter(fields);
+            let fields = Vec::from_iter(fields.into_iter().map(String::from));
             let published = Some(PublishedFields {
                 number,
                 slot,
@@ -197,7 +197,7 @@ impl<'a> StagedPublication<'a> {
             edit = self.scheduled.entry(slot.ms).or_insert(empty);
         }
         edit.published.append(&mut changes);
-        edit.records.append(&mut stock);
+        edit.writes.extend(stock.into_iter().map(Into::into));
         Ok(())
     }
 
@@ -205,31 +205,30 @@ impl<'a> StagedPublication<'a> {
     fn usable(
         &mut self,
         slot: PublishedSlot,
-        group: Vec<(Record, BTreeSet<String>)>,
-    ) -> Result<Vec<(Record, BTreeSet<String>)>> {
+        group: Vec<(Record, BTreeSet<RecordField>)>,
+    ) -> Result<Vec<(Record, BTreeSet<RecordField>)>> {
         let is_set = slot.action == SlotAction::Set;
         let view = self.view(slot.layer)?;
 
-        let mut stated: BTreeMap<_, BTreeSet<String>> = BTreeMap::new();
+        let mut stated: BTreeMap<_, BTreeSet<RecordField>> = BTreeMap::new();
         let mut records = Vec::new();
         for (mut record, mut fields) in group {
             match view.stored_record(&record)? {
-                // A column can also affect another field, as a price ends an open price.
-                Some(old) if is_set && matches!(old, Record::Item(_)) => {
-                    let compared = view.in_layer(old).compare_fields(&record);
-                    fields.extend(
-                        compared
-                            .into_iter()
-                            .filter(|it| it.1)
-                            .map(|it| it.0.into_owned()),
-                    );
+                // Editing a sample item also removes its marker.
+                Some(old @ Record::Item(_)) if is_set => {
+                    fields.extend(view.in_layer(old).changed_fields(&record))
                 }
                 Some(_) if is_set => {}
                 // This may become the item's defaults, which must not keep it off sale.
                 Some(old @ Record::Item(_)) => record = view.in_layer(old),
                 Some(old) => record = old,
                 None if slot.action == SlotAction::Reset => continue,
-                None => fields.extend(record.required_fields().iter().map(|it| (*it).to_owned())),
+                None => fields.extend(
+                    record
+                        .required_fields()
+                        .iter()
+                        .map(|it| RecordField::from(*it)),
+                ),
             }
             if let Some(key) = record_key(&record) {
                 stated.entry(key).or_default().append(&mut fields);
@@ -250,7 +249,7 @@ impl<'a> StagedPublication<'a> {
         let with_fields = records.into_iter().enumerate().map(|(index, record)| {
             let fields = match record_key(&record) {
                 Some(key) if index < count => stated[&key].clone(),
-                _ => [Record::CODES.to_owned()].into(),
+                _ => [Record::CODES.into()].into(),
             };
             (record, fields)
         });

@@ -136,12 +136,12 @@ fn the_newer_edit_of_a_field_wins_and_other_fields_survive() {
     assert_eq!(price(&b, "milk"), 90);
     // A price that a file states wins over an older edit, even if it is not new to its own lane.
     a.change(30, vec![priced("milk", 130)]);
-    let stated = [Record::PRICE.to_owned()].into();
+    let stated = catalog::RecordWrite::select(&priced("milk", 90), [Record::PRICE.into()].into());
     b.edit(
         40,
         Edit {
-            stated,
-            ..Edit::new("101", vec![priced("milk", 90)])
+            writes: vec![stated],
+            ..Edit::new("101", Vec::new())
         },
     );
     merge(&mut a, &mut b);
@@ -161,8 +161,9 @@ fn disconnected_edits_of_different_promotions_both_survive() {
     assert_eq!(promotion_names(&b.view(), pinned), "jam tea2");
 
     // An imported file replaces the store's own promotions.
-    let file = "[[promotion]]\nid = 'tea'".to_owned();
-    a.change(30, vec![Record::Promotions(file)]);
+    let own = a.view().own_promotions().unwrap();
+    let file = PromotionRecord::expand("[[promotion]]\nid = 'tea'", &own).unwrap();
+    a.change(30, file.into_iter().map(Record::Promotion).collect());
     merge(&mut a, &mut b);
     assert_eq!(names(&b), "tea");
 }
@@ -445,7 +446,9 @@ fn some_edit(kind: u8, n: u8, store: &TestStore) -> Edit {
                 origin: after + 1,
                 action: actions[after as usize % 4],
             };
-            return to_slot(store, slot, after, some_edit(kind % 6, n, store).records);
+            let writes = some_edit(kind % 6, n, store).writes;
+            let records = writes.iter().filter_map(|it| it.as_whole().cloned());
+            return to_slot(store, slot, after, records.collect());
         }
     };
     Edit::new("101", vec![record])

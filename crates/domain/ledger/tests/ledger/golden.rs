@@ -4,8 +4,8 @@
 //! existing lines must not change (see `cluster_version`).
 
 use catalog::{
-    Attributes, Customer, CustomerDetail, Department, Import, ItemPhoto, KitChoice, KitPart,
-    Recall, Record, SellingOptions, Settings, TaxCategory, TaxHoliday, TaxPart, TaxThreshold, Tier,
+    Attributes, Customer, CustomerDetail, Department, ItemPhoto, KitChoice, KitPart, Recall,
+    Record, SellingOptions, Settings, TaxCategory, TaxHoliday, TaxPart, TaxThreshold, Tier,
     Variant,
 };
 use expect_test::expect_file;
@@ -216,7 +216,6 @@ pub fn records() -> Vec<Record> {
         Record::Employee(employee("101")),
         Record::Customer(grace),
         crate::reference::promotion("p", "Sale"),
-        Record::Promotions("schema = 1".to_owned()),
         Record::Settings(Settings {
             store_name: "Lanemesh store".to_owned(),
             store_number: "12".to_owned(),
@@ -229,16 +228,6 @@ pub fn records() -> Vec<Record> {
             milli: Some(2_500),
             cost: Some(crate::stock::cost("0.85")),
         },
-        Record::SettingsPatch("tips = true".to_owned()),
-        Import::new(
-            &b"item_id,price\n4011,0.79"[..],
-            None,
-            money::Currency::USD,
-            Box::new(str::to_owned),
-        )
-        .next_row_record()
-        .unwrap()
-        .unwrap(),
         Record::Recall(Recall {
             item: "1".into(),
             all_lots: false,

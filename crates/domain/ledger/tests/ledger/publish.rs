@@ -37,7 +37,9 @@ pub fn to_slot(store: &TestStore, slot: PublishedSlot, after: u64, records: Vec<
         after,
     };
     let mut staged = StagedPublication::new(&view, "hq".to_owned(), position, slot.ms).unwrap();
-    let group = records.iter().map(|it| (it.clone(), it.stated_fields()));
+    let group = records
+        .iter()
+        .map(|it| (it.clone(), catalog::RecordWrite::from(it.clone()).fields()));
     staged.add(slot, group.collect(), 0).unwrap();
     staged.into_edits().unwrap().remove(0)
 }

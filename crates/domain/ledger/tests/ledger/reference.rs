@@ -187,9 +187,11 @@ fn a_promotion_file_applies_until_it_is_replaced() {
     let mut fixture = fixture();
     let files = [None, Some("first"), None, Some("second")];
     let versions = files.map(|file| {
-        fixture.change_records(Vec::from_iter(
-            file.map(|text| Record::Promotions(format!("[[promotion]]\nid = '{text}'"))),
-        ))
+        let own = fixture.view().own_promotions().unwrap();
+        let file = file.and_then(|id| {
+            catalog::PromotionRecord::expand(&format!("[[promotion]]\nid = '{id}'"), &own)
+        });
+        fixture.change_records(file.into_iter().flatten().map(Record::Promotion).collect())
     });
     let found = versions.map(|version| promotion_names(&fixture.view(), version));
     assert_eq!(found, ["", "first", "first", "second"]);

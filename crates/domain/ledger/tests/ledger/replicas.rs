@@ -88,7 +88,7 @@ fn detects_a_replica_that_missed_a_command() {
 /// if that is intended.
 #[test]
 fn the_state_hash_of_a_fixed_log_is_stable() {
-    expect!["99a415e3a3df010cd0a99cabb2bd3bbe676bb3de4e8257e98e9c797a1ffb9213"]
+    expect!["d0aec7bd754aed8338effb70db285dc4165d8b554ac99384ec8cd9e21c375ec5"]
         .assert_eq(&final_hash());
 }
 

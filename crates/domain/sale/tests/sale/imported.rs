@@ -17,16 +17,29 @@ fn lane_with(settings: &str, files: &[&str]) -> Lane {
     lane.then("in 103 7391")
 }
 
+/// Returns the records that a plan's writes make of the store's.
+fn records(plan: ImportPlan, store: &dyn catalog::Reference) -> Vec<Record> {
+    let apply = |write: catalog::RecordWrite| {
+        let before = match &write {
+            catalog::RecordWrite::Item(id, _) => store.item(id).map(Record::Item),
+            _ => None,
+        };
+        write.apply(before.as_ref()).unwrap()
+    };
+    plan.writes.into_values().flatten().map(apply).collect()
+}
+
 fn import(lane: &mut Lane, file: &str) {
     let currency = lane.reference.settings.currency;
     let taxes = lane.reference.taxes.clone();
-    let mut rows =
-        Import::new(file.as_bytes(), None, currency, Box::new(str::to_owned)).with_taxes(taxes);
-    let records = Vec::from_iter(std::iter::from_fn(|| {
-        rows.next_merged_record(&lane.reference)
-    }));
-    for record in records {
-        match record.unwrap() {
+    let mut plan = ImportPlan::default();
+    Import::new(file.as_bytes(), None, currency, Box::new(str::to_owned))
+        .with_taxes(taxes)
+        .read_into(&mut plan, &lane.reference, usize::MAX);
+    assert_eq!(plan.report.problems, []);
+
+    for record in records(plan, &lane.reference) {
+        match record {
             Record::Tax(tax) => {
                 lane.reference.taxes.retain(|old| old.id != tax.id);
                 lane.reference.taxes.push(tax);
@@ -292,10 +305,10 @@ fn real_files_are_understood() {
             Box::new(str::to_owned),
         )
         .with_taxes(store.taxes.clone())
-        .read_into(&mut plan, Some(&*store), usize::MAX);
+        .read_into(&mut plan, &*store, usize::MAX);
 
         let mut found = format!("{:?}", plan.report.problems);
-        for record in plan.records.into_values().flatten() {
+        for record in records(plan, &*store) {
             match record {
                 Record::Tax(tax) => store.taxes.push(tax),
                 Record::Customer(customer) => found += &format!("|{}", customer.name),

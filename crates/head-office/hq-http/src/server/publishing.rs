@@ -4,7 +4,7 @@ use axum::Json;
 use axum::body::Bytes;
 use axum::extract::{FromRequest, Path, Query, Request};
 use axum::routing::get;
-use catalog::{LayerWrite, Record};
+use catalog::FilePart;
 use hq::{
     HqError, PUBLICATION_RECORDS_MAX, Paged, PreviewFinding, PublicationPreview,
     PublicationProgress, PublicationSummary, PublishRequest, PublishScope, RowResult, StoreEffect,
@@ -26,7 +26,7 @@ use super::{
 /// The number of records in each chunk of a [`PublicationUpload`].
 const UPLOAD_CHUNK_RECORDS: usize = 4096;
 /// The memory that the records of one upload may need. This allows for about a million cells.
-const UPLOAD_UNPACKED_BYTES_MAX: usize = 128 * 1024 * 1024;
+const UPLOAD_UNPACKED_BYTES_MAX: usize = 192 * 1024 * 1024;
 const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
 
 pub(crate) fn routes(routes: &mut Routes) {
@@ -95,17 +95,16 @@ pub struct PublicationUpload {
     pub scopes: Vec<PublishScope>,
     pub starts_at: Option<String>,
     pub dry_run: bool,
+    /// Lists of [`FilePart`]s, each compressed by itself.
     chunks: Vec<HqChunk>,
 }
 
 impl PublicationUpload {
     /// Creates a confirmed request that publishes to the whole chain immediately.
-    pub fn new(records: &[Record]) -> Result<PublicationUpload, WireError> {
-        let chunks = records.chunks(UPLOAD_CHUNK_RECORDS).map(|records| {
-            HqChunk::pack(&Vec::from_iter(
-                records.iter().map(|it| (LayerWrite::default(), it.clone())),
-            ))
-        });
+    pub fn new(parts: &[FilePart]) -> Result<PublicationUpload, WireError> {
+        let chunks = parts
+            .chunks(UPLOAD_CHUNK_RECORDS)
+            .map(|parts| wire::encode_compressed(&parts).map(HqChunk));
         Ok(PublicationUpload {
             is_confirmed: true,
             scopes: vec![PublishScope::Chain],
@@ -206,7 +205,7 @@ async fn in_background<T: Send + 'static>(
     result.map_err(|_| HqError::Closed)?
 }
 
-fn unpack(chunks: &[HqChunk]) -> Result<Vec<Record>, HqError> {
+fn unpack(chunks: &[HqChunk]) -> Result<Vec<FilePart>, HqError> {
     if chunks.len() > PUBLICATION_RECORDS_MAX.div_ceil(UPLOAD_CHUNK_RECORDS) {
         let reason = format!("there are more than {PUBLICATION_RECORDS_MAX} records: split them");
         return Err(HqError::BadPublication(reason));
@@ -226,14 +225,11 @@ fn unpack(chunks: &[HqChunk]) -> Result<Vec<Record>, HqError> {
             return Err(HqError::BadPublication(reason.to_owned()));
         }
     }
-    let mut records = Vec::new();
+    let mut parts = Vec::new();
     for chunk in chunks {
-        chunk.unpack_into(&mut records).map_err(unreadable)?;
+        parts.extend(wire::decode_compressed::<Vec<FilePart>>(&chunk.0).map_err(unreadable)?);
     }
-    records
-        .into_iter()
-        .map(|it| it.map(|(_, record)| record).map_err(unreadable))
-        .collect()
+    Ok(parts)
 }
 
 async fn publish(caller: Caller, body: Bytes) -> JsonResult<PublishResponse> {
@@ -243,7 +239,7 @@ async fn publish(caller: Caller, body: Bytes) -> JsonResult<PublishResponse> {
         actor: caller.actor,
         scopes: upload.scopes,
         dry_run: upload.dry_run,
-        ..PublishRequest::new("", records)
+        ..PublishRequest::of_files("", records)
     };
     request.change.starts = upload.starts_at;
     request.change.is_confirmed = upload.is_confirmed;
@@ -375,7 +371,7 @@ async fn put(
         skips_unchanged: true,
         dry_run: query.dry_run == Some(true),
         idempotency: body.idempotency,
-        ..PublishRequest::new("", std::mem::take(&mut rows.records))
+        ..PublishRequest::of_files("", std::mem::take(&mut rows.records))
     };
     request.change.starts = query.starts_at;
     request.change.is_confirmed = query.confirm == Some(true);

@@ -63,7 +63,8 @@ impl<'de> Visitor<'de> for SizeVisitor {
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<usize, A::Error> {
         let mut total = VALUE_BYTES;
         while let Some((UnpackedSize(key), UnpackedSize(value))) = entries.next_entry()? {
-            total += key + value;
+            // The overhead of a key is part of its value's.
+            total += key.saturating_sub(STRING_OVERHEAD_BYTES) + value;
         }
         Ok(total)
     }

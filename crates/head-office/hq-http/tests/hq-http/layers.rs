@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
 
 use admin::{Actor, AdminCommand};
-use catalog::{ConflictRule, Item, Record, RecordKind, Reference, Settings};
+use catalog::{ConflictRule, FilePart, Item, Record, RecordKind, Reference, Settings};
 use fastrand::Rng;
 use futures::FutureExt;
 use hq::{EffectStage, HeadOffice, PublishRequest, PublishScope};
@@ -78,7 +78,7 @@ async fn assert_derives_from_chain(hq: &HeadOffice, scope: PublishScope, now_ms:
             .records
             .into_iter()
             .map(|(key, record, _)| (key, record));
-        BTreeMap::from_iter(records.filter(|(key, _)| key.0 == hq::RecordSection::Items))
+        BTreeMap::from_iter(records.filter(|(key, _)| key.0 == catalog::RecordSection::Items))
     };
 
     let chain = read(PublishScope::Chain, None).await.unwrap();
@@ -296,18 +296,20 @@ impl Run {
             "milk" => format!("item_id,price\nmilk,{dollars}.00"),
             _ => format!("item_id,description,price\njam,Jam {dollars},{dollars}.00"),
         };
-        let mut request = PublishRequest::new("Ada", rows(&csv));
+        let mut request = PublishRequest::of_files("Ada", rows(&csv));
         let is_scheduled = self.rng.u8(..3) == 0;
         let local_ms = is_scheduled.then(|| (self.now_ms / HOUR_MS + self.rng.u64(1..4)) * HOUR_MS);
         request.scopes = vec![scope.clone()];
         request.change.starts = local_ms.map(local_time);
-        let number = self
-            .hq
-            .publish(request, self.now_ms)
-            .await
-            .unwrap()
-            .number
-            .unwrap();
+        let outcome = self.hq.publish(request, self.now_ms).await.unwrap();
+
+        // Head office refuses a price for an item that no store in the scope has told it of.
+        let has_told = |shop: &Shop| shop.uploaded > 0 && shop.scopes().contains(&scope);
+        let is_known = ITEMS[item] == "jam" || self.shops.iter().any(has_told);
+        assert_eq!(outcome.preview.skipped.count, u64::from(!is_known));
+        let Some(number) = outcome.number else {
+            return assert!(!is_known);
+        };
 
         let write = Write {
             number,
@@ -596,7 +598,7 @@ const CASES: [(&str, &str); 9] = [
     ("later 9", "9 InEffect, 9 InEffect, 7 Scheduled"),
 ];
 
-fn case_record(what: &str) -> Record {
+fn case_file(what: &str) -> FilePart {
     let csv = match what.parse::<u8>() {
         Ok(dollars) => format!("item_id,price\nmilk,{dollars}"),
         Err(_) if what == "jam" => "item_id,description,price\njam,Jam,2".to_owned(),
@@ -608,7 +610,7 @@ fn case_record(what: &str) -> Record {
                     "[[promotion]]\nid = '{id}'\nname = 'Offer'\npercent_off = {percent}\nitems = ['milk']\n"
                 )
             };
-            return Record::Promotions(format!(
+            return FilePart::Promotions(format!(
                 "schema = 1\n{}",
                 String::from_iter(what.split(' ').map(section))
             ));
@@ -622,6 +624,7 @@ async fn enroll_shops(hq: &HeadOffice, now_ms: u64) -> [Shop; 3] {
     for (index, shop) in shops.iter_mut().enumerate() {
         shop.enroll(hq, &format!("Shop {index}"), REGIONS[index], now_ms)
             .await;
+        shop.sync(hq, &[], now_ms).await;
     }
     shops
 }
@@ -634,7 +637,7 @@ async fn run_case(hq: &HeadOffice, steps: &str) -> String {
     for step in steps.split("; ") {
         now_ms += 1000;
         let (how, what) = step.split_once(' ').unwrap();
-        let mut request = PublishRequest::new("Ada", vec![case_record(what)]);
+        let mut request = PublishRequest::of_files("Ada", vec![case_file(what)]);
         match how {
             "North" => request.scopes = vec![PublishScope::Region(how.to_owned())],
             "first" => request.scopes = vec![PublishScope::Store(shops[0].uploads.store)],
@@ -643,7 +646,12 @@ async fn run_case(hq: &HeadOffice, steps: &str) -> String {
             _ => {}
         }
         match how {
-            "own" => shops[2].save(vec![case_record(what)], now_ms),
+            "own" => {
+                let FilePart::Promotions(file) = case_file(what) else {
+                    panic!("{step}")
+                };
+                shops[2].save(Record::promotions(&file).unwrap(), now_ms);
+            }
             "withdraw" => {
                 _ = hq
                     .withdraw(what.parse().unwrap(), &request.actor, now_ms)
@@ -703,7 +711,10 @@ async fn a_withdrawal_keeps_an_added_tax_and_restores_a_changed_one() {
     for records in [
         vec![tax("city", 2)],
         vec![tax("city", 3)],
-        vec![tax("county", 4), case_record("jam")],
+        vec![
+            tax("county", 4),
+            Record::Item(journals::item("jam", 200, &[])),
+        ],
     ] {
         let request = PublishRequest::new("Ada", records);
         hq.publish(request, now_ms).await.unwrap();

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use catalog::{Import, Record, SlotAction};
+use catalog::{FilePart, Import, ItemValue, Record, RecordWrite, SlotAction};
 use hq::{
     AccessScope, PublicationProgress, PublicationSummary, PublishRequest, PublishScope, RowOutcome,
     WithdrawalOutcome,
@@ -25,9 +25,11 @@ const THREE: StoreId = StoreId([3; 16]);
 const LATE: StoreId = StoreId([4; 16]);
 const JAM: &str = "item_id,description,price\njam,Jam,2.00";
 
-pub fn rows(csv: &str) -> Vec<Record> {
-    let mut import = Import::new(csv.as_bytes(), None, Currency::USD, Box::new(str::to_owned));
-    std::iter::from_fn(|| Some(import.next_row_record()?.unwrap())).collect()
+pub fn rows(csv: &str) -> Vec<FilePart> {
+    let (rows, report) =
+        Import::new(csv.as_bytes(), None, Currency::USD, Box::new(str::to_owned)).into_parts();
+    assert_eq!(report.problems, []);
+    rows
 }
 
 /// Starts head office with [`ONE`] and [`TWO`] in the region North, and [`THREE`] in none.
@@ -53,7 +55,7 @@ async fn send(
         .await
 }
 
-async fn publish_records(office: &TestHq, scope: &str, records: &[Record]) -> u64 {
+async fn publish_records(office: &TestHq, scope: &str, records: &[FilePart]) -> u64 {
     let mut upload = PublicationUpload::new(records).unwrap();
     upload.scopes = vec![scope.parse().unwrap()];
     send(office, &upload).await.unwrap().number.unwrap()
@@ -113,20 +115,39 @@ async fn download(office: &TestHq, store: StoreId, after: u64) -> Option<HqPubli
     })
 }
 
+/// Lists the id and the values of a write.
+fn describe(write: &RecordWrite) -> String {
+    match (write, write.as_whole()) {
+        (RecordWrite::Item(id, values), _) => {
+            let values = values.iter().map(|value| match value {
+                ItemValue::Description(text) | ItemValue::Brand(Some(text)) => text.clone(),
+                ItemValue::Price((price, ..)) => price.to_string(),
+                ItemValue::Tax(tax) => tax.to_string(),
+                other => other.field().to_owned(),
+            });
+            format!("{id} {}", values.sorted().format(","))
+        }
+        (RecordWrite::Settings(_, fields), _) => fields
+            .iter()
+            .map(|it| format!("{it}={}", write.field_value(it).unwrap()))
+            .join(","),
+        (_, Some(Record::Stock { item, milli, .. })) => format!("{item} counted {milli:?}"),
+        _ => write.key().1,
+    }
+}
+
 /// Describes each publication after number `after` as its number, followed by its records' values.
 async fn received(office: &TestHq, store: StoreId, mut after: u64) -> Vec<String> {
     let mut all = Vec::new();
     while let Some(next) = download(office, store, after).await {
-        let records = next.records().into_iter().map(|record| {
-            let (write, record) = record.unwrap();
+        let mut records = Vec::from_iter(next.records().into_iter().map(Result::unwrap));
+        records.retain(|(_, record)| !matches!(record, RecordWrite::Implied(_)));
+        let records = records.into_iter().map(|(write, record)| {
             let values = match record {
                 _ if write.action != SlotAction::Set => {
                     format!("{:?} {:?}", write.action, write.layer)
                 }
-                Record::Row(row) => row.cells.values().join(","),
-                Record::SettingsPatch(text) => text,
-                Record::Promotion(promotion) => promotion.id,
-                other => panic!("{other:?}"),
+                write => describe(&write),
             };
             match write.starts {
                 Some(starts) => format!("{values} from {starts}"),
@@ -142,7 +163,7 @@ async fn received(office: &TestHq, store: StoreId, mut after: u64) -> Vec<String
 #[tokio::test]
 async fn a_new_store_receives_the_current_state_in_one_step() {
     let office = open().await;
-    let settings = |text: &str| [Record::SettingsPatch(text.to_owned())];
+    let settings = |text: &str| [FilePart::Settings(text.to_owned())];
     publish(
         &office,
         "chain",
@@ -167,13 +188,13 @@ async fn a_new_store_receives_the_current_state_in_one_step() {
     publish_records(&office, "chain", &settings("lock_after_minutes = 5")).await;
     publish_records(&office, "region:North", &settings("lock_after_minutes = 7")).await;
     office.enroll_in("North", "Late", LATE, now_ms() + 1).await;
-    let state = "7: lock_after_minutes = 5 | lock_after_minutes = 7 | Ham,96385074,ham,9 | ham,8 | \
-                 Jam,96385074,jam,2 | jam,2.1";
+    let state = "7: lock_after_minutes=5 | lock_after_minutes=7 | ham 9.00,Ham,codes | ham 8.00 | \
+                 jam 2.00,Jam,codes | jam 2.10";
     assert_eq!(received(&office, LATE, 0).await, [state]);
 
     // Withdrawing the jam gives the barcode back to the ham.
     withdraw(&office, 3).await.unwrap();
-    let restored = "8: Reset Chain | Reset Chain | Ham,96385074,ham,9 | ham,8 | jam,2.1";
+    let restored = "8: Reset Chain | Reset Chain | ham 9.00,Ham,codes | ham 8.00 | jam 2.10";
     assert_eq!(received(&office, LATE, 7).await, [restored]);
 }
 
@@ -222,10 +243,12 @@ async fn a_new_promotion_ends_the_pilots_of_the_same_offer() {
         let number = offer(&office, scope, id, terms).await;
 
         let sent = download(&office, TWO, 0).await.unwrap().records();
-        let ids = sent.into_iter().filter_map(|it| match it.unwrap() {
-            (write, Record::Promotion(it)) if write.action == SlotAction::Set => {
-                Some(it.keys()?["id"].as_str()?.to_owned())
-            }
+        let set = sent
+            .iter()
+            .flatten()
+            .filter(|it| it.0.action == SlotAction::Set);
+        let ids = set.filter_map(|(_, write)| match write.as_whole()? {
+            Record::Promotion(it) => Some(it.keys()?["id"].as_str()?.to_owned()),
             _ => None,
         });
         assert_eq!(Vec::from_iter(ids), [expected], "{scope} {id} {terms}");
@@ -264,7 +287,13 @@ async fn a_catalog_is_one_small_publication() {
     let bytes: usize = catalog.chunks.iter().map(|chunk| chunk.0.len()).sum();
     assert!(catalog.chunks.len() > 1);
     assert!(bytes <= 2_000_000 * ITEMS / 68_222, "{bytes}");
-    assert_eq!(catalog.records().iter().flatten().count(), ITEMS);
+    let records = catalog.records().into_iter().flatten();
+    assert_eq!(
+        records
+            .filter(|it| matches!(it.1, RecordWrite::Item(..)))
+            .count(),
+        ITEMS
+    );
     assert_eq!(download(&office, ONE, 1).await, None);
 }
 
@@ -292,7 +321,7 @@ async fn a_store_that_was_offline_never_receives_a_withdrawn_price() {
     publish(&office, "chain", "item_id,price\njam,0.20").await;
     assert_eq!(withdraw(&office, 2).await.unwrap().number, 3);
 
-    let offline = ["1: Jam,jam,2", "2: ", "3: Reset Chain | Jam,jam,2"];
+    let offline = ["1: jam 2.00,Jam", "2: ", "3: Reset Chain | jam 2.00,Jam"];
     assert_eq!(received(&office, THREE, 0).await, offline);
     for (number, status) in [(2, 409), (3, 409), (99, 404)] {
         assert_status(withdraw(&office, number).await, status);
@@ -315,7 +344,7 @@ async fn one_staff_change_needs_a_second_person_who_may_manage_staff() {
         .await
         .unwrap();
 
-    let mut request = PublishRequest::new(
+    let mut request = PublishRequest::of_files(
         &ada.name,
         rows("employee_id,name,role,pin\n7,Eve,manager,4827"),
     );
@@ -343,7 +372,7 @@ async fn a_form_publishes_and_rereads_only_what_it_changes() {
     publish_records(
         &office,
         "chain",
-        &[Record::SettingsPatch("country = 'US'".to_owned())],
+        &[FilePart::Settings("country = 'US'".to_owned())],
     )
     .await;
     let read = |since| hq.records_update(PublishScope::Chain, since, now_ms());
@@ -357,19 +386,14 @@ async fn a_form_publishes_and_rereads_only_what_it_changes() {
     jam.price = testkit::journals::usd(225);
     let mut settings = catalog::Settings::clone(&first.settings);
     settings.country = None;
-    let mut request = PublishRequest::new(
-        "Ada",
-        vec![
-            Record::Item(jam.clone()),
-            Record::Settings(settings.clone()),
-        ],
-    );
+    let mut request = PublishRequest::new("Ada", Vec::new());
+    request.change.command = admin::AdminCommand::SaveRecords(vec![
+        Record::Item(jam.clone()),
+        Record::Settings(settings.clone()),
+    ]);
     request.is_form = true;
     hq.publish(request, now_ms()).await.unwrap();
-    assert_eq!(
-        received(&office, ONE, 0).await[2],
-        "3: [country]\n | jam,2.25"
-    );
+    assert_eq!(received(&office, ONE, 0).await[2], "3: country= | jam 2.25");
 
     let update = read(Some(first.version)).await.unwrap().unwrap();
     let items = update
@@ -416,11 +440,11 @@ async fn a_store_that_is_ahead_of_a_restored_head_office_misses_nothing() {
         publish(&office, "chain", "item_id,brand\njam,Acme").await,
         7
     );
-    assert_eq!(received(&office, ONE, 5).await, ["7: Acme,jam"]);
+    assert_eq!(received(&office, ONE, 5).await, ["7: jam Acme"]);
     // This store is further ahead, so the numbers 6 and 7 mean something else to it.
     assert_eq!(
         received(&office, TWO, 9).await,
-        ["10: Reset Chain | Reset Store | Jam,jam,2 | jam,2.1 | Acme,jam"]
+        ["10: Reset Chain | Reset Store | jam 2.00,Jam | jam 2.10 | jam Acme"]
     );
 }
 
@@ -551,7 +575,7 @@ async fn put_reports_each_row_and_publishes_only_what_changed() {
     )
     .await
     .unwrap();
-    let all = ["1: Jam,jam,2 | Tea,tea,3", "2: jam,2.5", "3: p"];
+    let all = ["1: jam 2.00,Jam | tea 3.00,Tea", "2: jam 2.50", "3: p"];
     assert_eq!(received(&office, ONE, 0).await, all);
 }
 
@@ -590,7 +614,10 @@ async fn put_sends_a_changed_row_in_full_except_for_an_unchanged_stock_count() {
         let csv = format!("item_id,description,price,tax,stock\njam,Jam,2,{tax},5");
         put(&office, "/v1/items", tax, &csv).await.unwrap();
     }
-    let all = ["1: Jam,jam,2,5,typo", "2: Jam,jam,2,vat"];
+    let all = [
+        "1: jam 2.00,Jam,typo | jam counted Some(5000)",
+        "2: jam 2.00,Jam,vat",
+    ];
     assert_eq!(received(&office, ONE, 0).await, all);
 }
 
@@ -619,7 +646,7 @@ async fn rows_that_name_an_item_in_different_ways_change_one_record() {
 #[tokio::test]
 async fn a_small_upload_that_unpacks_to_too_much_is_refused() {
     let office = open().await;
-    let records = vec![Record::Promotions(" ".repeat(1_000_000)); 2];
+    let records = vec![FilePart::Promotions(" ".repeat(1_000_000)); 2];
     let mut upload = json!(PublicationUpload::new(&records).unwrap());
     upload["chunks"] = json!(vec![upload["chunks"][0].clone(); 3]);
     let upload = serde_json::from_value(upload).unwrap();
@@ -651,7 +678,10 @@ async fn a_restore_skips_lost_numbers() {
     let office = TestHq::open_in(dir).await;
     assert_eq!(download(&office, ONE, 50_000).await, None);
     publish(&office, "chain", JAM).await;
-    assert_eq!(received(&office, ONE, 50_000).await, ["1000001: Jam,jam,2"]);
+    assert_eq!(
+        received(&office, ONE, 50_000).await,
+        ["1000001: jam 2.00,Jam"]
+    );
 }
 
 #[tokio::test]
@@ -662,7 +692,7 @@ async fn a_dated_price_is_sent_at_once_even_to_a_new_store() {
     publish(&office, "chain", prices).await;
 
     office.enroll_in("", "Late", LATE, now_ms() + 1).await;
-    let state = "2: Jam,jam,2 | jam,3 | jam,4 from 2099-03-01T00:00";
+    let state = "2: jam 2.00,Jam | jam 3.00 | jam 4.00 from 2099-03-01T00:00";
     assert_eq!(received(&office, LATE, 0).await, [state]);
 }
 
@@ -674,7 +704,7 @@ async fn an_amount_in_the_settings_is_not_published_to_stores_with_different_cur
     let enrolled = office.hq().enroll_directly("Tokyo", "", profile, 1);
     enrolled.await.unwrap();
 
-    let amount = [Record::SettingsPatch("points.value_minor = 300".to_owned())];
+    let amount = [FilePart::Settings("points.value_minor = 300".to_owned())];
     let mut upload = PublicationUpload::new(&amount).unwrap();
     upload.scopes = vec![PublishScope::Chain];
     let refusal = send(&office, &upload).await.unwrap_err();
@@ -684,6 +714,6 @@ async fn an_amount_in_the_settings_is_not_published_to_stores_with_different_cur
     );
 
     publish_records(&office, "region:North", &amount).await;
-    let other = [Record::SettingsPatch("country = 'US'".to_owned())];
+    let other = [FilePart::Settings("country = 'US'".to_owned())];
     publish_records(&office, "chain", &other).await;
 }

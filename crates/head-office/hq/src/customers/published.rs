@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{CustomerField, CustomerId, ImportKind, Record};
+use admin::AdminCommand;
+use catalog::{CustomerField, CustomerId, FilePart, ImportKind, Record};
 use ledger::CustomerRecord;
 
 use super::{Directory, load};
@@ -11,28 +12,41 @@ use crate::sql::{Tx, params};
 use crate::{PublishOutcome, PublishRequest, PublishScope, Result, RowOutcome, bail};
 
 struct CustomerRow {
-    /// The position among the request's records.
-    place: usize,
+    /// The position among the parts of the request's files, if the customer is one of them.
+    place: Option<usize>,
     id: CustomerId,
     fields: BTreeMap<CustomerField, String>,
 }
 
 impl CustomerRow {
-    fn from_record(place: usize, record: &Record) -> Option<CustomerRow> {
-        let all = CustomerField::ALL.into_iter();
-        let (id, fields) = match record {
-            Record::Customer(one) => {
-                let fields = all.map(|field| (field, one.field_text(field)));
-                (one.id.clone(), fields.collect())
-            }
-            Record::Row(row) if row.kind == ImportKind::Customers => {
-                let stated = all.filter(|field| row.columns().any(|name| name == field.name()));
-                let fields = stated.map(|field| (field, row.get(field.name()).to_owned()));
-                (row.get("customer_id").into(), fields.collect())
-            }
-            _ => return None,
+    fn from_record(record: &Record) -> Option<CustomerRow> {
+        let Record::Customer(one) = record else {
+            return None;
         };
-        Some(CustomerRow { place, id, fields })
+
+        let fields = CustomerField::ALL.map(|field| (field, one.field_text(field)));
+        Some(CustomerRow {
+            place: None,
+            id: one.id.clone(),
+            fields: fields.into(),
+        })
+    }
+
+    fn from_part(place: usize, part: &FilePart) -> Option<CustomerRow> {
+        let FilePart::Row(row) = part else {
+            return None;
+        };
+
+        let stated = CustomerField::ALL
+            .into_iter()
+            .filter(|field| row.columns().any(|name| name == field.name()));
+        (row.kind == ImportKind::Customers).then(|| CustomerRow {
+            place: Some(place),
+            id: row.get("customer_id").into(),
+            fields: stated
+                .map(|field| (field, row.get(field.name()).to_owned()))
+                .collect(),
+        })
     }
 
     /// Writes the fields that differ into `record` and returns them, or `None` if the row cannot be used.
@@ -59,16 +73,25 @@ impl PublishedCustomers {
     /// Removes the customers from a request.
     pub fn take(request: &mut PublishRequest) -> Result<PublishedCustomers> {
         let mut rows = Vec::new();
+        let mut keep = |row: Option<CustomerRow>| row.map(|row| rows.push(row)).is_none();
+
         let mut places = 0..;
-        let Some(records) = crate::publishing::records_of(&mut request.change.command) else {
-            return Ok(PublishedCustomers(rows));
-        };
-        records.retain(|record| {
-            let row = places
-                .next()
-                .and_then(|place| CustomerRow::from_record(place, record));
-            row.map(|row| rows.push(row)).is_none()
+        request.files.retain(|part| {
+            keep(
+                places
+                    .next()
+                    .and_then(|place| CustomerRow::from_part(place, part)),
+            )
         });
+        match &mut request.change.command {
+            AdminCommand::SaveRecords(records) => {
+                records.retain(|it| keep(CustomerRow::from_record(it)))
+            }
+            AdminCommand::Import(writes) => {
+                writes.retain(|it| keep(it.as_whole().and_then(CustomerRow::from_record)))
+            }
+            _ => {}
+        }
         let is_limited = request.change.starts.is_some() || request.scopes != [PublishScope::Chain];
         if is_limited && !rows.is_empty() {
             bail!(
@@ -118,7 +141,11 @@ impl PublishedCustomers {
         let mut others = std::mem::take(&mut outcome.rows).into_iter();
         let PublishOutcome { rows, preview, .. } = outcome;
         for row in &self.0 {
-            rows.extend(others.by_ref().take(row.place - rows.len()));
+            rows.extend(
+                others
+                    .by_ref()
+                    .take(row.place.map_or(usize::MAX, |place| place - rows.len())),
+            );
             let old = load(tx, &row.id)?;
             let digest = crate::store_records::digest(&row.fields);
             // A program that sends the same row every night must not undo the stores' edits.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Record, SlotAction};
+use catalog::SlotAction;
 use ledger::StoreId;
 use wire::{ChunkHash, HQ_CHUNK_RECORDS_MAX, HqChunk, HqChunkSource, HqManifest, HqTopic};
 
@@ -150,7 +150,7 @@ fn next_manifest(
             let [chain, region, own] = store.scopes();
             tx.decode(
                 "SELECT body FROM published_write WHERE scope IN ($1, $2, $3)
-                 AND replaced_by = 0 AND number > 0 ORDER BY number, place",
+                 AND replaced_by = 0 ORDER BY number, place",
                 params![chain, region, own],
             )
         })?
@@ -230,7 +230,7 @@ fn store_chunks(
     mut writes: Vec<ScopedWrite>,
     now_ms: u64,
 ) -> Result<Vec<HqChunkSource>> {
-    // A store applies resets first, and then the oldest writes. It cannot use a row before its record exists.
+    // A store applies resets first, and then the oldest writes. It cannot change a record before it exists.
     let mut created = BTreeMap::new();
     for it in &writes {
         if it.creates() {
@@ -253,10 +253,7 @@ fn store_chunks(
     let mut bytes = 0;
     let count = writes.len();
     for (it, place) in writes.into_iter().zip(1..) {
-        bytes += match &it.record {
-            Record::Row(row) => row.cells.values().map(|text| text.len() + 8).sum::<usize>(),
-            other => wire::encode(other).map_err(HqError::Unpackable)?.len(),
-        };
+        bytes += wire::encode(&it.record).map_err(HqError::Unpackable)?.len();
         records.push((it.write, it.record));
 
         // One key in 2,048 ends a chunk, so catalogs that differ in a few records share most chunks.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use admin::{Actor, AdminCommand, Permit, Question};
-use catalog::Record;
+use catalog::RecordWrite;
 use serde::{Deserialize, Serialize};
 
 use super::log::PublicationLock;
@@ -66,7 +66,7 @@ fn find(tx: &Tx<'_>, id: &str) -> Result<Option<PublicationDraft>> {
     tx.decode_opt(sql, params![id])
 }
 
-fn contents(tx: &Tx<'_>, id: &str) -> Result<(Vec<Record>, Vec<PublishedChange>)> {
+fn contents(tx: &Tx<'_>, id: &str) -> Result<(Vec<RecordWrite>, Vec<PublishedChange>)> {
     unpack(tx.fetch_one("SELECT contents FROM draft WHERE id = $1", params![id])?)
 }
 
@@ -84,7 +84,7 @@ pub(super) fn hold(
     let Some(limit) = approval_limit(tx)? else {
         return Ok(None);
     };
-    let records = (plan.changes.len() + customers) as u64;
+    let records = plan.record_count() + customers as u64;
     let is_sensitive = [Permit::Promotions, Permit::Security, Permit::Staff]
         .iter()
         .any(|permit| plan.permits.contains(permit));
@@ -125,7 +125,7 @@ pub(super) fn hold(
     tx.execute(
         "INSERT INTO draft (id, is_waiting, summary, contents) VALUES ($1, 1, $2, $3)
          ON CONFLICT DO NOTHING",
-        params![id, Cbor(&draft), pack(&(&plan.patches, &plan.changes))?],
+        params![id, Cbor(&draft), pack(&(&plan.decided, &plan.changes))?],
     )?;
     tx.audit(&request.actor.name, "draft.submit", id, now_ms)?;
     Ok(Some(draft.id))
@@ -167,7 +167,7 @@ impl HeadOffice {
                     is_form: true,
                     ..PublishRequest::new("", Vec::new())
                 };
-                request.change.command = AdminCommand::SaveRecords(contents(tx, &id)?.0);
+                request.change.command = AdminCommand::Import(contents(tx, &id)?.0);
                 request.change.starts.clone_from(&draft.starts_at);
 
                 let (plan, mut outcome) = request.plan(tx, lock.stamp(now_ms))?;

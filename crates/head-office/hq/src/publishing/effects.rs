@@ -1,14 +1,17 @@
 //! Reports whether a publication is in effect at each store, and names the values that take precedence over it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use catalog::{ConflictRule, Layer, Record};
+use catalog::{
+    ConflictRule, Layer, Record, RecordField, RecordKey, RecordSection, RecordWrite, Settings,
+};
 use ledger::StoreId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::log::{PublicationPurpose, PublicationSummary};
-use super::records::{MergeContext, RecordKey, RecordSection};
+use super::records::is_permanent;
 use super::scopes::{PublishScope, ScopeStore};
 use super::slots::{self, OwnWrite, ScopedWrite, Slots};
 use super::state::resolve_settings;
@@ -76,7 +79,7 @@ fn own_writes<'a>(
 
     let mut all = OwnWrites::new();
     for (store, Cbor(write)) in rows {
-        let key = super::key_of(&write.change.record);
+        let key = super::indexable_key(write.change.record.key());
         all.entry(store)
             .or_default()
             .entry(key)
@@ -90,7 +93,7 @@ fn own_writes<'a>(
 struct Recipient {
     target: ScopeStore,
     scopes: [PublishScope; 3],
-    context: MergeContext,
+    settings: Arc<Settings>,
     applied: u64,
     /// For each scope, whether it has a publication that the store has not applied.
     is_behind: [bool; 3],
@@ -119,7 +122,7 @@ impl Recipient {
         slots: &'a Slots,
         number: u64,
         now_ms: u64,
-    ) -> Vec<(&'a ScopedWrite, String)> {
+    ) -> Vec<(&'a ScopedWrite, RecordField)> {
         let mut current = Vec::new();
         for write in slots
             .published
@@ -127,17 +130,18 @@ impl Recipient {
             .filter(|it| it.write.origin == number)
         {
             // A write that ends a pilot has no value of its own, unlike one that removes a promotion.
-            let is_removal = matches!(&write.record, Record::Promotion(it) if it.is_removed());
+            let is_removal =
+                matches!(write.record.as_whole(), Some(Record::Promotion(it)) if it.is_removed());
             if !write.is_set() && !is_removal {
                 continue;
             }
 
             let start = (self.starts_ms(write), number);
-            let mut fields = write.record.stated_fields();
+            let mut fields = write.record.fields();
             for other in slots.published.iter().filter(|it| it.scope == write.scope) {
                 let ms = self.starts_ms(other);
                 if (ms, other.write.origin) > start && ms <= now_ms.max(start.0) {
-                    fields = &fields - &other.record.stated_fields();
+                    fields = &fields - &other.record.fields();
                 }
             }
             current.extend(fields.into_iter().map(|field| (write, field)));
@@ -149,41 +153,33 @@ impl Recipient {
         &self,
         slots: &Slots,
         write: &ScopedWrite,
-        field: String,
+        field: RecordField,
         now_ms: u64,
     ) -> Option<KeptValue> {
         let at_ms = now_ms.max(self.starts_ms(write));
         let winner = slots
-            .in_effect(&field, &self.context, at_ms)
+            .in_effect(&field, &self.settings, at_ms)
             .map(|place| &slots.published[place]);
         let kept = match winner {
-            Some(winner) => &winner.record,
-            None => slots.own_value(&field, at_ms)?.1,
+            Some(winner) => winner.record.clone(),
+            None => RecordWrite::select(slots.own_value(&field, at_ms)?.1, [field.clone()].into()),
         };
-        if !write.is_set() || self.context.agree(kept, &write.record, &field) {
+        if !write.is_set() || kept.agrees(&write.record, &field) {
             return None;
         }
 
-        let price = match kept {
-            Record::Item(item) if field == Record::PRICE => Some(item.exact_price().to_string()),
-            Record::Row(row) if field == Record::PRICE => {
-                money::UnitPrice::parse(row.get("price"), row.currency)
-                    .ok()
-                    .map(|it| it.to_string())
+        let (name, price) = match slots.resolve(&self.settings, at_ms) {
+            Some(Record::Item(item)) => {
+                let price = (field == Record::PRICE).then(|| item.exact_price().to_string());
+                (item.description, price)
             }
-            _ => None,
-        };
-        let name = match slots.resolve(&self.context, at_ms).as_ref().unwrap_or(kept) {
-            Record::Item(item) => item.description.clone(),
-            _ => match &write.record {
-                Record::Promotion(promotion) => promotion.name(),
-                Record::Settings(_) | Record::SettingsPatch(_) => field.clone(),
-                _ => write.key.1.clone(),
-            },
+            Some(Record::Promotion(promotion)) => (promotion.name(), None),
+            Some(Record::Settings(_)) => (field.to_string(), None),
+            _ => (write.key.1.clone(), None),
         };
         Some(KeptValue {
             record: name,
-            field,
+            field: field.into_owned(),
             price,
             scope: winner.map(|it| it.scope.clone()),
         })
@@ -198,7 +194,7 @@ impl Recipients {
         let key = (RecordSection::Settings, String::new());
         let mut standing = slots::standing(tx, [&key])?;
         for writes in standing.values_mut() {
-            writes.retain(|it| it.record.stated_fields().contains(Record::CONFLICTS));
+            writes.retain(|it| it.record.states(Record::CONFLICTS));
         }
         let own = own_writes(tx, [(key.0, Record::CONFLICTS.to_owned())].iter(), 0)?;
 
@@ -213,7 +209,7 @@ impl Recipients {
             let applied = applied.get(&target.store).copied().unwrap_or(0);
             let mut store = Recipient {
                 scopes: target.scopes(),
-                context: MergeContext::default(),
+                settings: Arc::default(),
                 applied,
                 is_behind: target
                     .scopes()
@@ -221,7 +217,7 @@ impl Recipients {
                 target,
             };
             let slots = store.slots(&key, &standing, &own);
-            store.context = resolve_settings(&slots, store.target.default_settings(), now_ms);
+            store.settings = resolve_settings(&slots, store.target.default_settings(), now_ms);
             all.push(store);
         }
         Ok(Recipients(all))
@@ -242,10 +238,7 @@ impl Recipients {
         standing.retain(|_, writes| writes.iter().any(|it| it.write.origin == number));
 
         // Under the other rules, an edit prevails only if it is later than this publication or than an override.
-        let mut rules = self
-            .0
-            .iter()
-            .flat_map(|it| it.context.settings.conflicts.values());
+        let mut rules = self.0.iter().flat_map(|it| it.settings.conflicts.values());
         let keeps_older = rules.any(|it| matches!(it, ConflictRule::Store | ConflictRule::Ask));
         let mut since_ms = if keeps_older { 0 } else { summary.published_ms };
 
@@ -333,8 +326,8 @@ pub(super) fn changed_keys(
 ) -> BTreeSet<RecordKey> {
     let is_new = |it: &ScopedWrite| {
         summary.purpose == PublicationPurpose::Change
-            && !it.key.0.is_permanent()
-            && !it.record.stated_fields().is_empty()
+            && !is_permanent(it.key.0)
+            && !it.record.fields().is_empty()
     };
     writes.into_iter().filter(is_new).map(|it| it.key).collect()
 }

@@ -1,11 +1,10 @@
 //! Recognizes a promotion that rolls out a pilot: it is new to its scope, and a narrower scope has the same offer.
 
-use catalog::{PromotionRecord, Record};
+use catalog::{PromotionRecord, Record, RecordKey, RecordSection, RecordWrite};
 use promotions::PromotionFile;
 use toml::Value;
 
 use super::plan::end_pilots;
-use super::records::{RecordKey, RecordSection};
 use super::slots::{self, ScopedWrite};
 use super::state::ScopeState;
 use crate::Result;
@@ -20,8 +19,8 @@ struct Offer {
 }
 
 impl Offer {
-    fn of(record: &Record) -> Option<Offer> {
-        let Record::Promotion(promotion) = record else {
+    fn of(write: &RecordWrite) -> Option<Offer> {
+        let Record::Promotion(promotion) = write.as_whole()? else {
             return None;
         };
 
@@ -51,7 +50,7 @@ fn is_new_promotion(key: &RecordKey, state: &ScopeState<'_>) -> bool {
 
 /// Returns whether `new` brings the offer of `old` to a scope that lacks it. Later edits do not, so that a store
 /// keeps the dates that it was given.
-pub(super) fn rolls_out(new: &ScopedWrite, old: &Record, state: &ScopeState<'_>) -> bool {
+pub(super) fn rolls_out(new: &ScopedWrite, old: &RecordWrite, state: &ScopeState<'_>) -> bool {
     let terms = |record| Offer::of(record).map(|it| it.terms);
     is_new_promotion(&new.key, state)
         && terms(old).is_some_and(|old| Some(old) == terms(&new.record))
@@ -115,8 +114,9 @@ pub(super) fn adopt(
 }
 
 /// Replaces a promotion's id with its pilot's. Returns `None` if a person chose the id.
-fn with_id_of(new: &Record, pilot: &Record) -> Option<Record> {
-    let (Record::Promotion(new), Record::Promotion(pilot)) = (new, pilot) else {
+fn with_id_of(new: &RecordWrite, pilot: &RecordWrite) -> Option<RecordWrite> {
+    let (Record::Promotion(new), Record::Promotion(pilot)) = (new.as_whole()?, pilot.as_whole()?)
+    else {
         return None;
     };
 
@@ -124,5 +124,5 @@ fn with_id_of(new: &Record, pilot: &Record) -> Option<Record> {
     let is_generated =
         new.id.starts_with(PromotionRecord::GENERATED_ID_PREFIX) && new.text.contains(&from);
     let renamed = PromotionRecord::new(&pilot.id, &new.text.replacen(&from, &to, 1));
-    is_generated.then_some(Record::Promotion(renamed))
+    is_generated.then(|| Record::Promotion(renamed).into())
 }

@@ -2,21 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::{AdminCommand, ChangedRecord, Decision, Permit, Question};
+use admin::{AdminCommand, AdminRequest, Decision, Permit, Question};
 use catalog::{
-    ImportKind, Layer, LayerWrite, PromotionRecord, Record, Reference, RowPatch, SlotAction, TaxId,
+    Layer, LayerWrite, Record, RecordKey, RecordSection, RecordWrite, Reference, SlotAction, TaxId,
 };
 use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::records::{
-    MergeContext, RecordKey, RecordSection, indexable, is_partial, key_of, placeholder, set_item_id,
-};
+use super::files::{FileWrites, combine};
+use super::records::{indexable, indexable_key, is_permanent};
 use super::slots::{self, ScopedWrite, Standing, start_range};
 use super::state::{LOOKUPS_MAX, ScopeState};
 use super::{PublishRequest, PublishScope, RowOutcome, pilots};
-use crate::sql::{Cbor, Tx, params};
+use crate::sql::{Tx, params};
 use crate::{HqError, Result, bail};
 
 /// The maximum number of examples in a finding.
@@ -56,7 +55,7 @@ pub struct PublicationPreview {
     pub skipped: PreviewFinding,
 }
 
-/// A record before and after a publication. `after` is a row if head office does not know the rest of it.
+/// A record before and after a publication.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct PublishedChange {
     pub before: Option<Record>,
@@ -66,20 +65,15 @@ pub struct PublishedChange {
 impl PublishedChange {
     /// Returns the permit that approving or withdrawing this change needs.
     pub fn permit(&self) -> Permit {
-        if let (Some(Record::Settings(old)), Record::Settings(new)) = (&self.before, &self.after) {
-            let [old, new] = [old, new].map(|it| serde_json::json!(it));
-            let names = [&old, &new]
-                .into_iter()
-                .filter_map(|it| it.as_object())
-                .flat_map(|it| it.keys());
-            let changed = names.filter(|name| old.get(name.as_str()) != new.get(name.as_str()));
+        if let (Some(before), Record::Settings(_)) = (&self.before, &self.after) {
             // Whoever has a later one of these permits also has the earlier ones.
+            let changed = before.changed_fields(&self.after).into_iter();
             return changed
-                .map(|name| Permit::for_setting(name))
+                .map(|field| Permit::for_setting(&field))
                 .fold(Permit::Settings, Ord::max);
         }
 
-        match key_of(&self.after).0 {
+        match self.after.key().0 {
             RecordSection::Employees => Permit::Staff,
             RecordSection::Promotions => Permit::Promotions,
             RecordSection::Settings => Permit::Settings,
@@ -98,26 +92,28 @@ pub(super) fn headline(changes: &[PublishedChange]) -> Option<&PublishedChange> 
 }
 
 impl PublicationPreview {
-    fn count(
-        &mut self,
-        PublishedChange { before, after }: &PublishedChange,
-        context: &MergeContext,
-    ) {
+    fn count(&mut self, PublishedChange { before, after }: &PublishedChange) {
         match before {
+            _ if matches!(after, Record::Stock { .. }) => {}
             None => self.new += 1,
             Some(before) if before == after => self.unchanged += 1,
             Some(before) => {
                 self.changed += 1;
-                let row = RowPatch::between(Some(before), after, context.settings.currency);
-                for (column, text) in row.into_iter().flat_map(|row| row.cells) {
-                    let counts = if text.is_empty() {
+                for field in before
+                    .changed_fields(after)
+                    .into_iter()
+                    .filter(|it| it != Record::WHOLE)
+                {
+                    let mut emptied = before.clone();
+                    emptied.clear_field(&field);
+
+                    let is_cleared = emptied.field_value(&field) == after.field_value(&field);
+                    let counts = if is_cleared {
                         &mut self.cleared
                     } else {
                         &mut self.changes
                     };
-                    if !column.ends_with("_id") {
-                        *counts.entry(column.into_owned()).or_default() += 1;
-                    }
+                    *counts.entry(field.into_owned()).or_default() += 1;
                 }
             }
         }
@@ -132,59 +128,25 @@ pub(super) struct PublishPlan {
     pub permits: BTreeSet<Permit>,
     pub questions: Vec<Question>,
     pub preview: PublicationPreview,
-    /// The outcome of each record in the request.
+    /// The outcome of each part of the request's files.
     pub rows: Vec<RowOutcome>,
-    /// The request as patches, which leave other changes intact if they are approved later.
-    pub patches: Vec<Record>,
+    /// The writes of a form, which leave other changes intact if they are approved later.
+    pub decided: Vec<RecordWrite>,
     standing: Standing,
-    implied: BTreeMap<(PublishScope, RecordKey), Record>,
     codes: BTreeSet<(String, String)>,
 }
 
-pub(crate) fn records_of(command: &mut AdminCommand) -> Option<&mut Vec<Record>> {
-    match command {
-        AdminCommand::SaveRecords(records) | AdminCommand::ImportRecords { records, .. } => {
-            Some(records)
-        }
-        _ => None,
-    }
-}
-
-/// Returns a record's key. A row without an `item_id` gets the key of the item that a store would choose.
-fn identify(record: &mut Record, state: &ScopeState<'_>) -> Result<RecordKey> {
-    let mut key = key_of(record);
-    if let Record::Row(row) = record
-        && key == (RecordSection::Items, String::new())
-        && let Some(Record::Item(item)) = state.context.apply(None, &placeholder(row))
-    {
-        let holder = item.codes.first().and_then(|code| state.item_by_code(code));
-        key.1 = indexable(&holder.as_ref().unwrap_or(&item).id.0);
-
-        // If the id came from head office, it stays right after the barcode has moved to another item.
-        if holder.is_some()
-            && state
-                .slots(&key)?
-                .published
-                .iter()
-                .any(|it| key_of(&it.record) == key)
-        {
-            set_item_id(row, &key.1);
-        }
-    }
-    Ok(key)
-}
-
 /// Returns the write that a scope's slot holds at the time when `new` starts in a time zone.
-fn held<'a>(
+pub(super) fn held<'a>(
     earlier: &'a [ScopedWrite],
     scope: &PublishScope,
     field: &str,
     new: &LayerWrite,
     zone: &str,
-) -> Option<&'a Record> {
+) -> Option<&'a RecordWrite> {
     let started = earlier
         .iter()
-        .filter(|it| it.scope == *scope && it.record.stated_fields().contains(field))
+        .filter(|it| it.scope == *scope && it.record.states(field))
         .map(|it| (it.write.in_zone(zone), &it.record))
         .filter(|(slot, _)| slot.ms <= new.in_zone(zone).ms);
     catalog::slot_in_effect(None, started, catalog::ConflictRule::HeadOffice)
@@ -193,32 +155,25 @@ fn held<'a>(
 
 /// Removes a stock count or a cost that the scope has published already, because repeating it would undo the
 /// movements since then. Returns whether the rest of the write is a repetition too.
-fn trim_repetition(new: &mut ScopedWrite, earlier: &[ScopedWrite], context: &MergeContext) -> bool {
-    let mut has_movement = new.key.0 == RecordSection::Stock;
-    if let Record::Row(row) = &mut new.record {
-        for column in ["stock", "cost"] {
-            let last = earlier.iter().rev().find_map(|it| match &it.record {
-                Record::Row(old) if it.scope == new.scope => old.cells.get(column),
-                _ => None,
-            });
-            if last == row.cells.get(column) {
-                row.cells.remove(column);
-            }
-            has_movement |= row.cells.contains_key(column);
-        }
+fn trim_repetition(new: &mut ScopedWrite, earlier: &[ScopedWrite], zone: &str) -> bool {
+    if let RecordWrite::Whole(record) = &mut new.record
+        && let Record::Stock { milli, cost, .. } = &mut **record
+    {
+        let published = earlier.iter().rev().filter(|it| it.scope == new.scope);
+        let published = published.filter_map(|it| match it.record.as_whole()? {
+            Record::Stock { milli, cost, .. } => Some((*milli, *cost)),
+            _ => None,
+        });
+
+        milli.take_if(|new| published.clone().find_map(|it| it.0) == Some(*new));
+        cost.take_if(|new| published.clone().find_map(|it| it.1) == Some(*new));
+        return milli.is_none() && cost.is_none();
     }
 
-    let is_held = |field: &String| {
-        let old = held(
-            earlier,
-            &new.scope,
-            field,
-            &new.write,
-            &context.settings.time_zone,
-        );
-        old.is_some_and(|old| context.agree(old, &new.record, field))
-    };
-    !has_movement && new.record.stated_fields().iter().all(is_held)
+    new.record.fields().iter().all(|field| {
+        let old = held(earlier, &new.scope, field, &new.write, zone);
+        old.is_some_and(|old| old.agrees(&new.record, field))
+    })
 }
 
 /// Returns the writes that end the pilots of a value, which are the narrower slots that hold it.
@@ -232,12 +187,12 @@ pub(super) fn end_pilots(
         let store = state.stores.iter().find(|it| it.scopes().contains(scope))?;
         let agrees = |scope: &PublishScope, field: &str| {
             let old = held(earlier, scope, field, &new.write, &store.time_zone)?;
-            Some(state.context.agree(old, &new.record, field) || pilots::rolls_out(new, old, state))
+            Some(old.agrees(&new.record, field) || pilots::rolls_out(new, old, state))
         };
 
         // Clearing a store's slot must not expose a different value of its region.
         let [_, region, _] = store.scopes();
-        let mut fields = new.record.stated_fields();
+        let mut fields = new.record.fields();
         fields.retain(|field| {
             agrees(scope, field) == Some(true)
                 && (new.write.layer == Layer::Region || agrees(&region, field) != Some(false))
@@ -254,113 +209,13 @@ pub(super) fn end_pilots(
                 action: SlotAction::Clear,
                 ..new.write.clone()
             },
-            record: state
-                .context
-                .select(&new.record, &|field| fields.contains(field))?,
+            record: new.record.restricted(&|field| fields.contains(field)),
         })
     };
     BTreeSet::from_iter(narrower.map(|it| &it.scope))
         .into_iter()
         .filter_map(clear)
         .collect()
-}
-
-/// Converts records to writes, with one row for each record and start time.
-fn to_writes(
-    records: Vec<Record>,
-    scope: &PublishScope,
-    stamp: &LayerWrite,
-    state: &ScopeState<'_>,
-) -> Result<Vec<ScopedWrite>> {
-    let mut writes = Vec::new();
-    for mut record in records {
-        let mut write = LayerWrite {
-            layer: scope.layer(),
-            ..stamp.clone()
-        };
-        let key = identify(&mut record, state)?;
-        if let Record::Row(row) = &mut record {
-            row.row = 0;
-            if let Some(start) = row.cells.remove(RowPatch::VALID_FROM) {
-                super::check_start(&start)?;
-                write.starts = Some(start);
-                row.cells.remove("stock");
-            }
-        }
-
-        let scope = scope.clone();
-        let Record::Promotions(file) = &record else {
-            writes.push(ScopedWrite {
-                scope,
-                key,
-                write,
-                record,
-            });
-            continue;
-        };
-
-        // A file replaces the promotions of its own scope only.
-        let mut promotions = BTreeMap::new();
-        for (key, slots) in state.all_slots(RecordSection::Promotions)? {
-            let zone = &state.context.settings.time_zone;
-            if held(&slots.published, &scope, Record::WHOLE, &write, zone).is_some() {
-                promotions.insert(
-                    key.1.clone(),
-                    (SlotAction::Clear, PromotionRecord::removed(key.1)),
-                );
-            }
-        }
-        let unreadable = || HqError::BadPublication("the promotion file is not TOML".to_owned());
-        for promotion in PromotionRecord::split(file).ok_or_else(unreadable)? {
-            promotions.insert(indexable(&promotion.id), (SlotAction::Set, promotion));
-        }
-        for (id, (action, promotion)) in promotions {
-            writes.push(ScopedWrite {
-                scope: scope.clone(),
-                key: (RecordSection::Promotions, id),
-                write: LayerWrite {
-                    action,
-                    ..write.clone()
-                },
-                record: Record::Promotion(promotion),
-            });
-        }
-    }
-
-    writes.sort_by(|one, other| {
-        (&one.key, &one.write.starts).cmp(&(&other.key, &other.write.starts))
-    });
-    for it in &mut writes {
-        if start_range(&it.write).1 <= stamp.at_ms {
-            it.write.starts = None;
-        }
-    }
-    writes.dedup_by(
-        |later, first| match (&mut first.record, &mut later.record) {
-            (Record::Row(row), Record::Row(more))
-                if first.key == later.key
-                    && first.write == later.write
-                    && row.kind != ImportKind::Recalls =>
-            {
-                if more.columns().any(|column| column.starts_with("price")) {
-                    row.cells.retain(|column, _| !column.starts_with("price"));
-                }
-                row.cells.append(&mut more.cells);
-                true
-            }
-            _ => false,
-        },
-    );
-
-    if BTreeSet::from_iter(writes.iter().flat_map(|it| &it.write.starts)).len()
-        > catalog::START_TIMES_MAX
-    {
-        bail!(
-            BadPublication,
-            "there are too many different dates in valid_from: split the records"
-        );
-    }
-    Ok(writes)
 }
 
 /// Refuses a record from a form that would take a code or the standard tax from one of the stores. The rules see
@@ -381,7 +236,7 @@ fn check_against_stores(record: &Record, state: &ScopeState<'_>) -> Result<()> {
             }
         }
         Record::Tax(tax) if tax.id.0 == TaxId::STANDARD && state.tax(&tax.id).is_none() => {
-            state.borrow_from_a_store(&key_of(record))?;
+            state.borrow_from_a_store(&record.key())?;
             if state.tax(&tax.id).is_some() {
                 bail!(
                     BadPublication,
@@ -405,54 +260,40 @@ fn require_one_currency(state: &ScopeState<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Reduces a complete record from a form to the fields that it states, or to `None` if there are none.
-fn to_patch(
-    ChangedRecord { record, fields }: ChangedRecord,
-    state: &ScopeState<'_>,
-) -> Result<Option<Record>> {
-    if matches!(
-        record,
-        Record::Row(_) | Record::SettingsPatch(_) | Record::Promotions(_) | Record::Stock { .. }
-    ) {
-        return Ok(Some(record));
-    }
+/// Checks a form's records against the single stores, and adds the taxes and departments that only some of them have.
+fn complete_form(change: &mut admin::Change, state: &ScopeState<'_>) -> Result<()> {
+    let written = BTreeSet::from_iter(change.writes.iter().map(RecordWrite::key));
+    for record in &change.records {
+        check_against_stores(record, state)?;
 
-    let key = key_of(&record);
-    let is_borrowed = state.stores.len() > 1
-        && matches!(key.0, RecordSection::Taxes | RecordSection::Departments)
-        && state.slots(&key)?.published.is_empty();
-    let old = if is_borrowed {
-        None
-    } else {
-        state.find(key.0, &key.1)
-    };
-    let is_item = key.0 == RecordSection::Items;
-    if old.as_ref() == Some(&record) && (fields.is_empty() || !is_item) {
-        return Ok(None);
+        let key = record.key();
+        let is_borrowed = state.stores.len() > 1
+            && matches!(key.0, RecordSection::Taxes | RecordSection::Departments)
+            && !state.is_published(key.0, &key.1);
+        if !written.contains(&key) {
+            change
+                .writes
+                .extend(is_borrowed.then(|| record.clone().into()));
+        } else if key.0 != RecordSection::Stock && matches!(record.validate(), Ok(Some(_))) {
+            require_one_currency(state)?;
+        }
     }
+    Ok(())
+}
 
-    if matches!(record.validate(), Ok(Some(_))) {
-        require_one_currency(state)?;
-    }
-
-    // A tax or a department is one field, so it is published as a whole.
-    if matches!(record, Record::Tax(_) | Record::Department(_)) {
-        return Ok(Some(record));
-    }
-    let Some(mut patch) = state.context.difference(old.as_ref(), &record) else {
-        return Ok(Some(record));
-    };
-
-    // A field may be stated with its current value, for example to overrule a store or to end a scheduled price.
-    let changed = patch.stated_fields();
-    let is_repeated = |field: &str| !changed.contains(field) && fields.iter().any(|it| it == field);
-    if is_item
-        && let Record::Row(row) = &mut patch
-        && let Some(Record::Row(more)) = state.context.select(&record, &is_repeated)
-    {
-        row.cells.extend(more.cells);
-    }
-    Ok(Some(patch))
+/// Sorts writes by record and start time. Two writes share both if a `valid_from` has passed, and then become one.
+fn without_overridden(mut writes: Vec<ScopedWrite>) -> Vec<ScopedWrite> {
+    writes.sort_by(|one, other| {
+        (&one.key, &one.write.starts).cmp(&(&other.key, &other.write.starts))
+    });
+    writes.dedup_by(|later, first| {
+        let is_same = first.key == later.key && first.write == later.write;
+        if is_same {
+            first.record = combine(first.record.clone(), later.record.clone());
+        }
+        is_same
+    });
+    writes
 }
 
 impl PublishPlan {
@@ -463,6 +304,15 @@ impl PublishPlan {
             plan.add_scope(tx, request, scope, stamp)?;
         }
         Ok(plan)
+    }
+
+    /// Returns the number of records that change. An item's stock and cost do not count separately.
+    pub fn record_count(&self) -> u64 {
+        let keys = self.changes.iter().map(|it| match it.after.key() {
+            (RecordSection::Stock, item) => (RecordSection::Items, item),
+            key => key,
+        });
+        BTreeSet::from_iter(keys).len() as u64
     }
 
     /// Adds the writes for one scope, and replaces the preview with that scope's.
@@ -478,77 +328,80 @@ impl PublishPlan {
         self.preview = PublicationPreview::default();
         self.changes.clear();
 
-        let (keys, decided) = self.decide(request, &state)?;
-        let mut records = Vec::new();
-        for changed in decided {
-            records.extend(if request.is_form {
-                check_against_stores(&changed.record, &state)?;
-                to_patch(changed, &state)?
-            } else {
-                Some(changed.record)
-            });
-        }
-        if request.is_form {
-            self.patches.clone_from(&records);
+        let files = FileWrites::read(&request.files, scope, stamp, &state)?;
+        let mut commands = vec![(None, request.change.command.clone())];
+        for (starts, writes) in files.writes {
+            commands.push((starts, AdminCommand::Import(writes.into_values().collect())));
         }
 
-        // Settings state their amounts in minor units, which each store reads in its own currency.
-        let has_amount =
-            |it: &Record| matches!(it, Record::SettingsPatch(text) if text.contains("_minor"));
-        if records.iter().any(has_amount) {
-            require_one_currency(&state)?;
-        }
+        let mut writes = Vec::new();
+        for (starts, command) in commands {
+            let mut write = LayerWrite {
+                layer: scope.layer(),
+                starts: starts.or_else(|| stamp.starts.clone()),
+                ..stamp.clone()
+            };
+            if start_range(&write).1 <= stamp.at_ms {
+                write.starts = None;
+            }
 
-        let mut writes = to_writes(records, scope, stamp, &state)?;
+            for record in self.decide(request, command, &state)? {
+                let key = indexable_key(record.key());
+                let mut write = write.clone();
+                if files.dropped.contains(&key) {
+                    write.action = SlotAction::Clear;
+                }
+                writes.push(ScopedWrite {
+                    scope: scope.clone(),
+                    key,
+                    write,
+                    record,
+                });
+            }
+        }
+        let mut writes = without_overridden(writes);
+
         self.writes
             .extend(pilots::adopt(tx, &mut writes, request.is_form, &state)?);
-
         let mut standing = slots::standing(tx, writes.iter().map(|it| &it.key))?;
-        let file = (RecordSection::Promotions, String::new());
-        let mut outcomes = BTreeMap::from([(file.clone(), RowOutcome::Unchanged)]);
-        for write in writes {
-            let key = write.key.clone();
-            let earlier = standing.get(&key).map_or(&[][..], Vec::as_slice);
-            let outcome = self.add_write(request, write, earlier, &mut state)?;
-
-            let key = if key.0 == RecordSection::Promotions {
-                file.clone()
-            } else {
-                key
-            };
-            let known = outcomes.entry(key).or_insert(outcome);
-            *known = outcome.min(*known);
-        }
+        let outcomes = self.add_writes(request, writes, &standing, &state)?;
         self.standing.append(&mut standing);
 
-        let outcome = |key| outcomes.get(key).copied().unwrap_or(RowOutcome::Rejected);
-        self.rows = keys.iter().map(outcome).collect();
+        self.rows.clear();
+        for part in files.parts {
+            if let Err(reason) = &part {
+                self.preview.skipped.add(reason);
+            }
+            let outcome = part.ok().and_then(|key| outcomes.get(&key).copied());
+            self.rows.push(outcome.unwrap_or(RowOutcome::Rejected));
+        }
         state.check()
     }
 
-    /// Returns the keys of the request's records, and the records that the rules make of the request.
+    /// Returns the writes that the rules make of a command.
     fn decide(
         &mut self,
         request: &PublishRequest,
+        command: AdminCommand,
         state: &ScopeState<'_>,
-    ) -> Result<(Vec<RecordKey>, Vec<ChangedRecord>)> {
-        let mut change = request.change.clone();
-        let mut keys = Vec::new();
-        if let Some(records) = records_of(&mut change.command) {
-            if records.len() > LOOKUPS_MAX {
-                state.load_catalog();
-            }
-            for record in records {
-                let key = identify(record, state)?;
-                if is_partial(record) {
-                    state.borrow_from_a_store(&key)?;
+    ) -> Result<Vec<RecordWrite>> {
+        match &command {
+            AdminCommand::Import(writes) => {
+                if writes.len() > LOOKUPS_MAX {
+                    state.load_catalog();
                 }
-                keys.push(key);
+                for write in writes.iter().filter(|it| !it.creates()) {
+                    state.borrow_from_a_store(&indexable_key(write.key()))?;
+                }
             }
+            AdminCommand::SaveRecords(records) if records.len() > LOOKUPS_MAX => {
+                state.load_catalog()
+            }
+            _ => {}
         }
 
         // The questions of all scopes are asked together, and approvers see them even once they are answered.
-        change.is_confirmed = false;
+        let change = AdminRequest::new(command);
         let mut decision = admin::decide(&request.actor, change.clone(), state);
         if let Decision::Question(questions) = &decision {
             self.questions.retain(|it| !questions.contains(it));
@@ -557,89 +410,124 @@ impl PublishPlan {
         }
         state.check()?;
 
-        match decision {
-            Decision::Refusal(refusal) => Err(HqError::Refused(Box::new(refusal))),
-            Decision::Question(questions) => Err(HqError::Question(questions)),
-            Decision::Change(mut change) => {
-                // Saving only a price publishes it even if it is unchanged, which overrules the stores' own edits.
-                if let AdminCommand::SaveItem { fields, .. } = &request.change.command
-                    && fields.price.is_some()
-                    && **fields
-                        == (admin::ItemFields {
-                            price: fields.price.clone(),
-                            ..Default::default()
-                        })
-                    && let [item] = &mut change.records[..]
-                {
-                    item.fields.push(Record::PRICE.into());
-                }
-
-                for reason in &change.skipped {
-                    self.preview.skipped.add(reason);
-                }
-                Ok((keys, change.records))
-            }
+        let mut change = match decision {
+            Decision::Refusal(refusal) => return Err(HqError::Refused(Box::new(refusal))),
+            Decision::Question(questions) => return Err(HqError::Question(questions)),
+            Decision::Change(change) => change,
+        };
+        for reason in &change.skipped {
+            self.preview.skipped.add(reason);
         }
+
+        if request.is_form {
+            complete_form(&mut change, state)?;
+            self.decided.clone_from(&change.writes);
+        }
+        if change
+            .writes
+            .iter()
+            .any(|it| it.currency_of_settings().is_some())
+        {
+            require_one_currency(state)?;
+        }
+        Ok(change.writes)
+    }
+
+    /// Adds the writes that change something, and returns the outcome for each record. All promotions share one.
+    fn add_writes(
+        &mut self,
+        request: &PublishRequest,
+        writes: Vec<ScopedWrite>,
+        standing: &Standing,
+        state: &ScopeState<'_>,
+    ) -> Result<BTreeMap<RecordKey, RowOutcome>> {
+        let file = (RecordSection::Promotions, String::new());
+        let mut outcomes = BTreeMap::from([(file.clone(), RowOutcome::Unchanged)]);
+        let mut implied = Vec::new();
+        let mut created = BTreeMap::new();
+
+        for write in writes {
+            if matches!(write.record, RecordWrite::Implied(_)) {
+                if !state.is_published(write.key.0, &write.key.1) {
+                    implied.push(write);
+                }
+                continue;
+            }
+
+            let key = write.key.clone();
+            let earlier = standing.get(&key).map_or(&[][..], Vec::as_slice);
+            let before = match key.0 {
+                RecordSection::Stock => None,
+                section => state
+                    .find(section, &key.1)
+                    .or_else(|| created.get(&key).cloned()),
+            };
+            if before.is_none() && key.0 == RecordSection::Items {
+                created.extend(write.record.apply(None).map(|item| (key.clone(), item)));
+            }
+
+            let mut outcome = self.add_write(request, write, before, earlier, state)?;
+            let key = match key {
+                (RecordSection::Promotions, _) => file.clone(),
+                (RecordSection::Stock, item) => {
+                    outcome = outcome.max(RowOutcome::Changed);
+                    (RecordSection::Items, item)
+                }
+                key => key,
+            };
+            let known = outcomes.entry(key).or_insert(outcome);
+            *known = outcome.min(*known);
+        }
+
+        if !self.changes.is_empty() {
+            self.writes.append(&mut implied);
+        }
+        Ok(outcomes)
     }
 
     fn add_write(
         &mut self,
         request: &PublishRequest,
         mut new: ScopedWrite,
+        before: Option<Record>,
         earlier: &[ScopedWrite],
-        state: &mut ScopeState<'_>,
+        state: &ScopeState<'_>,
     ) -> Result<RowOutcome> {
-        let is_stock = new.key.0 == RecordSection::Stock;
+        // A form repeats a promotion in order to overrule a store's own version of it.
         let may_skip =
             request.skips_unchanged || (request.is_form && new.key.0 == RecordSection::Promotions);
-        let before = if is_stock {
-            None
-        } else {
-            state.find(new.key.0, &new.key.1)
-        };
-
-        // A form repeats a promotion in order to overrule a store's own version of it.
         if may_skip
             && new.is_set()
-            && trim_repetition(&mut new, earlier, &state.context)
-            && (!request.is_form || before.as_ref() == Some(&new.record))
+            && trim_repetition(&mut new, earlier, &state.settings.time_zone)
+            && (!request.is_form || before.as_ref() == new.record.as_whole())
         {
-            self.preview.unchanged += 1;
+            self.preview.unchanged += u64::from(new.key.0 != RecordSection::Stock);
             return Ok(RowOutcome::Unchanged);
         }
 
-        // A stock count, or a copy of all settings, is right for only one store.
         if request.is_form
             && matches!(
-                new.record,
-                Record::Settings(_) | Record::Stock { milli: Some(_), .. }
+                new.record.as_whole(),
+                Some(Record::Stock { milli: Some(_), .. })
             )
         {
             let [only] = &state.stores[..] else {
                 bail!(
                     BadPublication,
-                    "stock counts and this setting apply to one store at a time: choose a store"
+                    "a stock count applies to one store at a time: choose a store"
                 );
             };
             new.scope = PublishScope::Store(only.store);
             new.write.layer = Layer::Store;
         }
 
-        let mut merged = state.context.merge(before.as_ref(), &new.record);
-        let after = merged.pop().unwrap_or_else(|| new.record.clone());
-        for record in merged {
-            self.implied
-                .entry((new.scope.clone(), key_of(&record)))
-                .or_insert(record);
-        }
-        match &after {
-            Record::Item(item) => {
-                let codes = item.codes.iter().map(|code| indexable(&code.key()));
-                self.codes
-                    .extend(codes.map(|code| (code, new.key.1.clone())));
-            }
-            Record::Tax(tax) if before.is_none() => state.context.taxes.push(tax.clone()),
-            _ => {}
+        let Some(after) = new.record.apply(before.as_ref()) else {
+            return Ok(RowOutcome::Rejected);
+        };
+        if let Record::Item(item) = &after {
+            let codes = item.codes.iter().map(|code| indexable(&code.key()));
+            self.codes
+                .extend(codes.map(|code| (code, new.key.1.clone())));
         }
 
         let outcome = if before.is_none() {
@@ -648,11 +536,11 @@ impl PublishPlan {
             RowOutcome::Changed
         };
         let change = PublishedChange { before, after };
-        self.preview.count(&change, &state.context);
+        self.preview.count(&change);
         self.permits.insert(change.permit());
         self.changes.push(change);
 
-        if new.is_set() && !new.key.0.is_permanent() {
+        if new.is_set() && !is_permanent(new.key.0) {
             self.writes.extend(end_pilots(&new, earlier, state));
         }
         self.writes.push(new);
@@ -664,23 +552,6 @@ impl PublishPlan {
         let mut writes = std::mem::take(&mut self.writes);
         slots::save(tx, &writes, &self.standing)?;
 
-        let implied =
-            std::mem::take(&mut self.implied)
-                .into_iter()
-                .map(|((scope, key), record)| {
-                    let it = ScopedWrite {
-                        scope,
-                        key,
-                        write: LayerWrite::default(),
-                        record,
-                    };
-                    params![it.key.0, it.key.1, it.scope, Cbor(&it)]
-                });
-        tx.execute_each(
-            "INSERT INTO published_write (section, id, scope, number, place, replaced_by, body)
-             VALUES ($1, $2, $3, 0, 0, 0, $4) ON CONFLICT DO NOTHING",
-            implied,
-        )?;
         tx.execute_each(
             "INSERT INTO published_code (code, item, number) VALUES ($1, $2, $3)
              ON CONFLICT (code, item) DO UPDATE SET number = excluded.number",
@@ -689,7 +560,7 @@ impl PublishPlan {
                 .map(|(code, item)| params![code, item, number]),
         )?;
 
-        // Stores have refused the rows for a record that they lacked until now.
+        // Stores have refused the writes to a record that they lacked until now.
         let mut refused = Vec::new();
         for new in writes.iter().filter(|it| it.creates()) {
             let mut earlier = self.standing.get(&new.key).into_iter().flatten();
@@ -699,7 +570,7 @@ impl PublishPlan {
                 refused.extend(self.standing.remove(&new.key).into_iter().flatten());
             }
         }
-        writes.extend(refused.into_iter().filter(|it| !it.key.0.is_permanent()));
+        writes.extend(refused.into_iter().filter(|it| !is_permanent(it.key.0)));
         Ok(writes)
     }
 }

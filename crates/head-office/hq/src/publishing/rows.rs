@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Import, ImportKind, Record};
+use catalog::{FilePart, Import, ImportKind};
 use itertools::Itertools;
 use money::Currency;
 use schemars::JsonSchema;
@@ -46,7 +46,7 @@ pub struct RowResult {
 /// The valid records of a request, and the problems in its rows.
 #[derive(Debug, Default)]
 pub struct SubmittedRows {
-    pub records: Vec<Record>,
+    pub records: Vec<FilePart>,
     /// The row of each record.
     rows: Vec<u64>,
     problems: BTreeMap<u64, Vec<String>>,
@@ -127,7 +127,7 @@ impl SubmittedRows {
         }
 
         Ok(SubmittedRows {
-            records: vec![Record::Promotions(text.to_owned())],
+            records: vec![FilePart::Promotions(text.to_owned())],
             rows: vec![1],
             problems: BTreeMap::new(),
         })
@@ -154,7 +154,7 @@ impl SubmittedRows {
             Box::new(|_| String::new()),
         );
         if import.kind().is_none() {
-            let problem = import.next_row_record().and_then(Result::err);
+            let problem = import.next_row().and_then(|it| it.err()?.pop());
             return Err(problem.map_or("the header is invalid".to_owned(), |it| it.message));
         }
         let is_allowed = |field: &str| match kind {
@@ -167,17 +167,18 @@ impl SubmittedRows {
                 unknown.column
             ));
         }
-        while let Some(next) = import.next_row_record() {
+        while let Some(next) = import.next_row() {
             match next {
-                Ok(Record::Row(row)) => {
+                Ok(row) => {
                     self.rows.push(row_of(row.row));
-                    self.records.push(Record::Row(row));
+                    self.records.push(FilePart::Row(row));
                 }
-                Ok(_) => {}
-                Err(problem) => {
-                    let column = problem.column.map(|name| format!("{name}: "));
-                    let reason = column.unwrap_or_default() + &problem.message;
-                    self.add_problem(row_of(problem.row), reason);
+                Err(problems) => {
+                    for problem in problems {
+                        let column = problem.column.map(|name| format!("{name}: "));
+                        let reason = column.unwrap_or_default() + &problem.message;
+                        self.add_problem(row_of(problem.row), reason);
+                    }
                 }
             }
             if self.rows.len() + self.problems.len() > PUBLICATION_RECORDS_MAX {
@@ -201,7 +202,9 @@ impl SubmittedRows {
         for (row, outcome) in self.rows.into_iter().zip(outcomes) {
             let mut problems = self.problems.remove(&row).unwrap_or_default();
             if outcome == RowOutcome::Rejected {
-                problems.push("the record is invalid, or the customer was erased or merged".into());
+                problems.push(
+                    "the record is unknown or invalid, or the customer was erased or merged".into(),
+                );
             }
             results.push(RowResult {
                 row,

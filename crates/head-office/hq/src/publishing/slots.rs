@@ -5,12 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{LayerWrite, Record, SlotAction, slot_in_effect};
+use catalog::{
+    LayerWrite, Record, RecordKey, RecordSection, RecordWrite, Settings, SlotAction, slot_in_effect,
+};
 use ledger::{RecordChange, Revision};
 use serde::{Deserialize, Serialize};
 
 use super::PublishScope;
-use super::records::{MergeContext, RecordKey, RecordSection, covers, is_partial};
+use super::records::covers;
 use crate::Result;
 use crate::sql::{Cbor, Tx, params};
 
@@ -22,9 +24,8 @@ const ZONE_OFFSET_MS_MAX: u64 = 14 * 3_600_000;
 pub(super) struct ScopedWrite {
     pub scope: PublishScope,
     pub key: RecordKey,
-    /// The origin is 0 for a department or a tax that an item row implies. Stores derive those themselves.
     pub write: LayerWrite,
-    pub record: Record,
+    pub record: RecordWrite,
 }
 
 impl ScopedWrite {
@@ -34,7 +35,7 @@ impl ScopedWrite {
 
     /// Returns whether a store can use this write even if it lacks the record.
     pub fn creates(&self) -> bool {
-        self.is_set() && !is_partial(&self.record)
+        self.is_set() && self.record.creates()
     }
 }
 
@@ -56,7 +57,7 @@ pub(super) fn standing<'a>(
     let keys = BTreeSet::from_iter(keys);
     let writes = tx.decode_each::<ScopedWrite>(
         "SELECT body FROM published_write
-         WHERE section = $1 AND id = $2 AND replaced_by = 0 AND number > 0 ORDER BY number, place",
+         WHERE section = $1 AND id = $2 AND replaced_by = 0 ORDER BY number, place",
         keys.iter().map(|key| params![key.0, key.1]),
     )?;
 
@@ -180,8 +181,7 @@ impl Slots {
     }
 
     /// Returns the position of the published write that is in effect for a field.
-    pub fn in_effect(&self, field: &str, context: &MergeContext, now_ms: u64) -> Option<usize> {
-        let settings = &context.settings;
+    pub fn in_effect(&self, field: &str, settings: &Settings, now_ms: u64) -> Option<usize> {
         let own = self.own_value(field, now_ms);
         let rule = own.map_or(catalog::ConflictRule::HeadOffice, |(_, record)| {
             settings.rule_for(record, field)
@@ -190,7 +190,7 @@ impl Slots {
         // A write without a start time counts at once, even if this process's clock is behind the publisher's.
         let writes = self.published.iter().zip(0..);
         let started = writes
-            .filter(|(it, _)| it.record.stated_fields().contains(field))
+            .filter(|(it, _)| it.record.states(field))
             .map(|(it, place)| (it.write.in_zone(&settings.time_zone), place))
             .filter(|(slot, place)| slot.ms <= now_ms.max(self.published[*place].write.at_ms));
         let own = own.and_then(|(revision, _)| revision.own_slot());
@@ -198,62 +198,54 @@ impl Slots {
     }
 
     /// Returns the complete record that is in effect, or `None` if the store has none.
-    pub fn resolve(&self, context: &MergeContext, now_ms: u64) -> Option<Record> {
+    pub fn resolve(&self, settings: &Settings, now_ms: u64) -> Option<Record> {
         let own = Vec::from_iter(self.own.iter().map(|it| &it.change.record));
-        let own_value = |field: &str| self.own_value(field, now_ms).map(|(_, record)| record);
-        let mut base = combine(context, &own, &own_value);
+        let published = Vec::from_iter(
+            self.published
+                .iter()
+                .filter(|it| it.is_set())
+                .map(|it| &it.record),
+        );
+        let mut record = match own.first() {
+            Some(own) => Record::clone(own),
+            None => published.iter().find_map(|it| it.apply(None))?,
+        };
+        if let Record::Settings(first) = &mut record {
+            first.clone_from(settings);
+        }
 
-        // A row that precedes the creation of its record can be merged only in the second pass.
-        let mut values = vec![None; self.published.len()];
-        for _ in 0..2 {
-            for (value, it) in values.iter_mut().zip(&self.published) {
-                if value.is_none() && it.is_set() && (base.is_some() || !is_partial(&it.record)) {
-                    *value = context.apply(base.as_ref(), &it.record);
-                    base = value.clone().or(base);
+        // Most records have been written only once, and then there is nothing to choose.
+        if own.len() + self.published.len() > 1 || matches!(record, Record::Settings(_)) {
+            let mut fields = BTreeSet::from_iter(published.iter().flat_map(|it| it.fields()));
+            fields.extend(own.iter().flat_map(|it| record.changed_fields(it)));
+
+            for field in fields {
+                if let Some(place) = self.in_effect(&field, settings, now_ms) {
+                    let write = self.published[place].record.restricted(&|it| it == field);
+                    record = write.apply(Some(&record))?;
+                } else if let Some((_, own)) = self.own_value(&field, now_ms) {
+                    record.copy_field(own, &field);
                 }
             }
         }
 
-        let value_of = |field: &str| {
-            let published = self.in_effect(field, context, now_ms);
-            published
-                .and_then(|place| values[place].as_ref())
-                .or_else(|| own_value(field))
-        };
-        let versions = Vec::from_iter(own.into_iter().chain(values.iter().flatten()));
-        let record = combine(context, &versions, &value_of)?;
-
         let required: &[&str] = match &record {
             Record::Department(department) if department.is_removed() => return None,
+            _ if published
+                .iter()
+                .any(|it| matches!(it, RecordWrite::Implied(_))) =>
+            {
+                &[]
+            }
             Record::Item(_) => &["description", Record::PRICE],
             Record::Employee(_) => &["name"],
             Record::Settings(_) => &[],
             _ => &[Record::WHOLE],
         };
-        required
-            .iter()
-            .all(|field| value_of(field).is_some())
-            .then_some(record)
+        let has_value = |field: &&str| {
+            self.in_effect(field, settings, now_ms).is_some()
+                || self.own_value(field, now_ms).is_some()
+        };
+        required.iter().all(has_value).then_some(record)
     }
-}
-
-/// Combines versions of a record. Each field in which they differ is taken from the version that `choose` returns.
-fn combine<'a>(
-    context: &MergeContext,
-    versions: &[&Record],
-    choose: &dyn Fn(&str) -> Option<&'a Record>,
-) -> Option<Record> {
-    let mut record = match *versions.first()? {
-        Record::Settings(_) => Record::Settings(context.settings.as_ref().clone()),
-        only if versions.len() == 1 => return Some(only.clone()),
-        first => first.clone(),
-    };
-
-    let fields = versions.iter().flat_map(|it| record.compare_fields(it));
-    for (field, _) in BTreeSet::from_iter(fields.filter(|(_, differs)| *differs)) {
-        if let Some(chosen) = choose(&field) {
-            record.copy_field(chosen, &field);
-        }
-    }
-    Some(record)
 }

@@ -9,13 +9,13 @@ use std::sync::Arc;
 
 use admin::{AdminState, DecisionSite};
 use catalog::{
-    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, Reference,
-    Settings, TaxCategory, TaxId,
+    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, RecordKey,
+    RecordSection, Reference, Settings, TaxCategory, TaxId,
 };
 use ledger::StoreId;
 use model::LocalTime;
 
-use super::records::{MergeContext, RecordKey, RecordSection, indexable, lookups};
+use super::records::indexable;
 use super::scopes::{PublishScope, ScopeStore};
 use super::slots::{OwnWrite, ScopedWrite, Slots};
 use crate::sql::{Cbor, Tx, params};
@@ -33,29 +33,52 @@ pub(super) struct ScopeState<'a> {
     pub lineage: [String; 3],
     /// The store whose own values are included or borrowed.
     pub sample: Option<StoreId>,
-    pub context: MergeContext,
+    pub settings: Arc<Settings>,
     pub seed: u64,
     known: RefCell<BTreeMap<RecordKey, Option<Record>>>,
     /// The sections of which `known` has every record.
     complete: RefCell<BTreeSet<RecordSection>>,
     codes: OnceCell<BTreeMap<ItemCode, ItemId>>,
+    published: RefCell<BTreeMap<RecordKey, bool>>,
     /// The first failure of a lookup that cannot return one.
     failure: OnceCell<HqError>,
 }
 
 /// Returns the settings in effect. Their own conflict rule and time zone decide that, so it takes two steps.
-pub(super) fn resolve_settings(slots: &Slots, defaults: Settings, now_ms: u64) -> MergeContext {
-    let mut context = MergeContext {
-        settings: Arc::new(defaults),
-        taxes: Vec::new(),
-    };
+pub(super) fn resolve_settings(slots: &Slots, defaults: Settings, now_ms: u64) -> Arc<Settings> {
+    let mut settings = defaults;
     for _ in 0..=usize::from(!slots.published.is_empty()) {
-        if let Some(Record::Settings(settings)) = slots.resolve(&context, now_ms) {
-            context.settings = Arc::new(settings);
+        if let Some(Record::Settings(resolved)) = slots.resolve(&settings, now_ms) {
+            settings = resolved;
         }
     }
-    context
+    Arc::new(settings)
 }
+
+/// Implements lookups of [`Reference`] by a method `find(section, id)`.
+macro_rules! lookups {
+    () => {
+        lookups!(item, ItemId, Items, Item, Item);
+        lookups!(
+            department,
+            DepartmentId,
+            Departments,
+            Department,
+            Department
+        );
+        lookups!(tax, TaxId, Taxes, Tax, TaxCategory);
+        lookups!(employee, EmployeeId, Employees, Employee, Employee);
+    };
+    ($name:ident, $id:ty, $section:ident, $variant:ident, $found:ty) => {
+        fn $name(&self, id: &$id) -> Option<$found> {
+            match self.find(RecordSection::$section, &id.0)? {
+                Record::$variant(found) => Some(found),
+                _ => None,
+            }
+        }
+    };
+}
+pub(super) use lookups;
 
 /// Collects the records of one variant.
 macro_rules! all {
@@ -91,26 +114,25 @@ impl<'a> ScopeState<'a> {
             lineage: std::array::from_fn(|_| scopes.next().unwrap_or_default()),
             sample: sample.map(|store| store.store),
             stores,
-            context: MergeContext::default(),
+            settings: Arc::default(),
             seed: now_ms,
             known: RefCell::default(),
             complete: RefCell::default(),
             codes: OnceCell::new(),
+            published: RefCell::default(),
             failure: OnceCell::new(),
         };
 
         let mut slots = state.slots(&(RecordSection::Settings, String::new()))?;
         if state.stores.len() > 1 {
-            let borrowed = resolve_settings(&slots, defaults.clone(), now_ms).settings;
+            let borrowed = resolve_settings(&slots, defaults.clone(), now_ms);
             defaults.currency = borrowed.currency;
             defaults.language = borrowed.language;
             defaults.country = borrowed.country;
             defaults.day_starts_at_hour = borrowed.day_starts_at_hour;
             slots.own.clear();
         }
-        state.context = resolve_settings(&slots, defaults, now_ms);
-        state.context.taxes = all!(state, Taxes, Tax);
-        state.check()?;
+        state.settings = resolve_settings(&slots, defaults, now_ms);
         Ok(state)
     }
 
@@ -177,12 +199,12 @@ impl<'a> ScopeState<'a> {
     }
 
     pub fn resolve(&self, slots: &Slots) -> Option<Record> {
-        slots.resolve(&self.context, self.now_ms)
+        slots.resolve(&self.settings, self.now_ms)
     }
 
     pub fn find(&self, section: RecordSection, id: &str) -> Option<Record> {
         if section == RecordSection::Settings {
-            return Some(Record::Settings(self.context.settings.as_ref().clone()));
+            return Some(Record::Settings(self.settings.as_ref().clone()));
         }
 
         let key = (section, indexable(id));
@@ -208,8 +230,63 @@ impl<'a> ScopeState<'a> {
         found.filter_map(|(_, record)| record.clone()).collect()
     }
 
+    /// Returns whether a record was published to all of the scope.
+    pub fn is_published(&self, section: RecordSection, id: &str) -> bool {
+        let key = (section, indexable(id));
+        let mut known = self.published.borrow_mut();
+        let load = |key: &RecordKey| !self.or_default(self.slots(key)).published.is_empty();
+        *known.entry(key).or_insert_with_key(load)
+    }
+
+    /// Returns the taxes that were published to the scope, and those in which all of its stores agree.
+    pub fn shared_taxes(&self) -> Result<Vec<TaxCategory>> {
+        let is_published = |tax: &TaxCategory| self.is_published(RecordSection::Taxes, &tax.id.0);
+        let mut taxes = self.taxes();
+
+        for store in &self.stores {
+            if taxes.iter().all(is_published) {
+                break;
+            }
+            let state = ScopeState::load(self.tx, &PublishScope::Store(store.store), self.now_ms)?;
+            let own = state.taxes();
+            state.check()?;
+
+            let is_own = |tax: &TaxCategory| {
+                own.iter()
+                    .any(|it| (&it.id, it.rate, it.included) == (&tax.id, tax.rate, tax.included))
+            };
+            taxes.retain(|tax| is_published(tax) || is_own(tax));
+        }
+        Ok(taxes)
+    }
+
+    /// Returns the items that have ever had each code in any store.
+    pub fn holders_in_stores(
+        &self,
+        codes: impl Iterator<Item = ItemCode>,
+    ) -> Result<BTreeMap<ItemCode, Vec<ItemId>>> {
+        let codes = BTreeMap::from_iter(codes.map(|code| (indexable(&code.key()), code)));
+        let sql = "SELECT DISTINCT code, item FROM store_code WHERE code = $1";
+        let found = self
+            .tx
+            .fetch_each::<(String, String)>(sql, codes.keys().map(|key| params![key]))?;
+
+        let mut holders = BTreeMap::<_, Vec<_>>::new();
+        for (key, item) in BTreeSet::from_iter(found) {
+            holders
+                .entry(codes[&key].clone())
+                .or_default()
+                .push(ItemId(item));
+        }
+        Ok(holders)
+    }
+
     /// Reads all items and their codes at once.
     pub fn load_catalog(&self) {
+        if self.codes.get().is_some() {
+            return;
+        }
+
         let mut codes = BTreeMap::new();
         for item in all!(self, Items, Item) {
             for code in item.codes {
@@ -225,10 +302,11 @@ impl<'a> ScopeState<'a> {
             return Ok(());
         }
 
-        let sql = "SELECT store, body FROM store_write WHERE section = $1 AND id = $2 ORDER BY ms DESC LIMIT 8";
+        let sql =
+            "SELECT store, body FROM store_write WHERE section = $1 AND id = $2 ORDER BY ms DESC";
         let found = self
             .tx
-            .fetch::<(StoreId, Cbor<OwnWrite>)>(sql, params![key.0, key.1])?;
+            .fetch::<(StoreId, Cbor<OwnWrite>)>(sql, params![key.0, indexable(&key.1)])?;
         let latest = found
             .into_iter()
             .find(|(store, _)| self.stores.iter().any(|it| it.store == *store));
@@ -284,6 +362,10 @@ impl<'a> ScopeState<'a> {
 impl Reference for ScopeState<'_> {
     lookups!();
 
+    fn settings(&self) -> Arc<Settings> {
+        self.settings.clone()
+    }
+
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
         let holders = self.or_default(self.past_holders(code)).into_iter();
         let mut holders = holders.filter_map(|id| self.item(&ItemId(id)));
@@ -301,7 +383,7 @@ impl AdminState for ScopeState<'_> {
 
     fn now(&self) -> LocalTime {
         let now = jiff::Timestamp::from_millisecond(self.now_ms.cast_signed()).unwrap_or_default();
-        let local = now.in_tz(&self.context.settings.time_zone);
+        let local = now.in_tz(&self.settings.time_zone);
         LocalTime {
             unix_ms: self.now_ms,
             offset_minutes: local.map_or(0, |it| it.offset().seconds() / 60),
@@ -313,7 +395,7 @@ impl AdminState for ScopeState<'_> {
     }
 
     fn taxes(&self) -> Vec<TaxCategory> {
-        self.context.taxes.clone()
+        all!(self, Taxes, Tax)
     }
 
     fn employees(&self) -> Vec<Employee> {
@@ -344,7 +426,7 @@ impl AdminState for ScopeState<'_> {
 
     fn is_reserved_code(&self, code: &str) -> bool {
         let number = &indexable(code);
-        let currency = self.context.settings.currency;
+        let currency = self.settings.currency;
         let card = ledger::ChainBalance::GiftCard {
             currency: currency.code(),
             number,

@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Item, ItemId, Record, Reference, Settings};
+use catalog::{Item, ItemId, Record, RecordKey, RecordSection, Reference, Settings};
 use ledger::StoreId;
 
 use super::effects::{Recipients, StoreEffect, changed_keys};
-use super::records::{RecordKey, RecordSection};
 use super::scopes::unpack;
 use super::slots::ScopedWrite;
 use super::state::{LOOKUPS_MAX, ScopeState};
@@ -33,8 +32,6 @@ pub struct ListedPublication {
 /// version is also a valid start for a region or a store.
 #[derive(Clone, PartialEq)]
 pub struct RecordsVersion {
-    /// A digest of the settings and taxes that every item depends on.
-    rules: u64,
     /// A digest of the stores and settings that decide which writes are in effect.
     basis: u64,
     /// Whether the items have only the values that were published to the whole chain.
@@ -119,13 +116,7 @@ fn read_update(
         &settings.conflicts,
         &settings.time_zone,
     );
-    let rules = (
-        &settings.embedded_codes,
-        settings.currency,
-        &state.context.taxes,
-    );
     let mut version = RecordsVersion {
-        rules: ledger::short_digest(format!("{rules:?}").as_bytes()),
         basis: ledger::short_digest(format!("{stores:?}").as_bytes()),
         is_shared: *scope == PublishScope::Chain && state.owner(Items).is_none(),
         timed: BTreeSet::new(),
@@ -139,7 +130,6 @@ fn read_update(
 
     let mut changed = None;
     if let Some(since) = since
-        && since.rules == version.rules
         && (since.basis == version.basis || since.is_shared)
         && now_ms < since.expires_ms
     {
@@ -186,7 +176,7 @@ fn read_update(
             version.timed.insert(key.1.clone());
             if starts_ms > now_ms && it.is_set() {
                 let number = it.write.origin;
-                let later = slots.resolve(&state.context, starts_ms);
+                let later = slots.resolve(&state.settings, starts_ms);
                 upcoming.extend(later.map(|record| UpcomingRecord {
                     number,
                     starts_ms,
@@ -255,8 +245,8 @@ impl HeadOffice {
         for it in writes.await? {
             let is_set = it.is_set();
             let key = (it.scope, it.key);
-            match it.record {
-                Record::Promotion(one) if is_set && one.keys().is_some() => {
+            match it.record.as_whole() {
+                Some(Record::Promotion(one)) if is_set && one.keys().is_some() => {
                     names.insert(key, one.name())
                 }
                 _ => names.remove(&key),

@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 
 use admin::{Actor, Permit};
-use catalog::{ImportKind, LayerWrite, Record, RowPatch};
+use catalog::{ItemValue, LayerWrite, Record, RecordSection, RecordWrite};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::log::{PublicationLock, PublicationPurpose, PublicationSummary};
+use super::records::is_permanent;
 use super::scopes::{ScopeStore, unpack};
 use super::slots::{self, ScopedWrite};
-use super::{PublishedChange, RecordSection, indexable};
+use super::{PublishedChange, indexable};
 use crate::access::authorize;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, Result, bail};
@@ -45,17 +46,7 @@ fn released_codes(tx: &Tx<'_>, summary: &PublicationSummary) -> Result<Vec<Scope
 
     let mut writes = Vec::new();
     for id in holders {
-        let row = RowPatch {
-            kind: ImportKind::Items,
-            row: 0,
-            currency: money::Currency::USD,
-            is_foreign: false,
-            cells: [
-                ("item_id".into(), id.clone()),
-                (Record::CODES.into(), String::new()),
-            ]
-            .into(),
-        };
+        let codes = RecordWrite::Item(id.as_str().into(), vec![ItemValue::Codes(Vec::new())]);
         writes.extend(summary.scopes.iter().map(|scope| ScopedWrite {
             scope: scope.clone(),
             key: (RecordSection::Items, id.clone()),
@@ -63,7 +54,7 @@ fn released_codes(tx: &Tx<'_>, summary: &PublicationSummary) -> Result<Vec<Scope
                 layer: scope.layer(),
                 ..LayerWrite::default()
             },
-            record: Record::Row(Box::new(row.clone())),
+            record: codes.clone(),
         }));
     }
     Ok(writes)
@@ -123,10 +114,11 @@ impl HeadOffice {
             let mut void = Vec::new();
             let mut added_taxes = Vec::new();
             for it in summary.writes(tx)? {
-                if it.write.origin != number || it.key.0.is_permanent() {
+                if it.write.origin != number || is_permanent(it.key.0) {
                     continue;
                 }
-                if has_added_tax(tx, &it, now_ms)? {
+                // Later items may rely on an implied record.
+                if matches!(it.record, RecordWrite::Implied(_)) || has_added_tax(tx, &it, now_ms)? {
                     added_taxes.push(it.key);
                 } else {
                     void.push(it);

@@ -3,7 +3,7 @@
 
 use admin::{AdminCommand, AdminRequest};
 use api::{AdminReply, ChangeProgress, ChangeReply, LaneProblem};
-use catalog::EmployeeId;
+use catalog::{EmployeeId, Record};
 use ledger::{Credential, CredentialHolder, Edit, Revision};
 
 use super::Changes;
@@ -94,13 +94,12 @@ impl Changes {
             is_approved = true;
         }
 
-        let amend = |edit: &mut Edit| {
+        let amend = |edit: &mut Edit, records: &[Record]| {
             edit.form = Some(caller.form_origin());
             if is_approved {
                 return Ok(());
             }
-            self.access
-                .require_approval_if_sensitive(caller, &edit.records)
+            self.access.require_approval_if_sensitive(caller, records)
         };
         let reply = self.administer_with(&caller.actor, request, amend).await?;
         Ok(Some(reply))

@@ -1,21 +1,18 @@
 //! Journals head office's publications as change sets. This needs no quorum, and it is harmless for several
 //! lanes to journal the same publication.
 
-use std::collections::BTreeSet;
-
 use async_trait::async_trait;
 use catalog::{
-    ImportKind, Layer, LayerWrite, Merger, PublishedSlot, Record, Reference, Settings, SlotAction,
-    TaxCategory,
+    ItemCode, Layer, LayerWrite, PublishedSlot, Record, RecordSection, RecordWrite, Reference,
+    SlotAction, TaxCategory, TaxId,
 };
-use itertools::Itertools;
 use ledger::{AppliedPublication, Edit, StagedPublication, StoreId, StoreView, TableError};
 use providers::run_on_worker;
 use sync::{CommittedStateError, PublicationSink};
 use wire::HqPublication;
 
 use crate::register::handle::RegisterHandle;
-use crate::store::sample_marker::adopt_edited_items;
+use crate::store::sample_marker::adopt_edited_item;
 use crate::store::{edits, validation};
 
 fn sink_error(error: impl ToString) -> CommittedStateError {
@@ -85,16 +82,16 @@ pub fn publication_edits(
     };
     let mut staged = StagedPublication::new(store, author, position, publication.at_ms)?;
 
-    // Each kind of record is merged like a file of its own, which may refer to the earlier ones.
-    let mut groups: Vec<(LayerWrite, Vec<Record>)> = Vec::new();
+    // Each kind of record is applied as a group, which may refer to the earlier ones.
+    let mut groups: Vec<(LayerWrite, Vec<RecordWrite>)> = Vec::new();
     for (record, place) in publication.records().into_iter().zip(1..) {
         match (record, groups.last_mut()) {
-            (Ok((write, record)), Some((last, group)))
-                if write == *last && is_same_kind(&group[0], &record) =>
+            (Ok((layer, write)), Some((last, group)))
+                if layer == *last && group[0].key().0 == write.key().0 =>
             {
-                group.push(record)
+                group.push(write)
             }
-            (Ok((write, record)), _) => groups.push((write, vec![record])),
+            (Ok((layer, write)), _) => groups.push((layer, vec![write])),
             (Err(error), _) => {
                 let reason = format!(
                     "Record {place} cannot be read ({error}): it is from a newer release, or \
@@ -105,65 +102,46 @@ pub fn publication_edits(
         }
     }
 
-    for (write, records) in groups {
-        add_group(&mut staged, &write, records, now_ms)?;
+    for (layer, writes) in groups {
+        add_group(&mut staged, &layer, writes, now_ms)?;
     }
     staged.into_edits()
 }
 
-fn is_same_kind(one: &Record, other: &Record) -> bool {
-    match (one, other) {
-        (Record::Row(one), Record::Row(other)) => one.kind == other.kind,
-        _ => std::mem::discriminant(one) == std::mem::discriminant(other),
-    }
-}
-
-/// Returns the id by which head office knows a record.
-fn published_id(record: &Record) -> &str {
-    match record {
-        Record::Row(row) => {
-            let columns = ["item_id", "tax_id", "department_id", "employee_id", "gtin"];
-            let mut ids = columns.into_iter().map(|column| row.get(column));
-            ids.find(|id| !id.is_empty()).unwrap_or_default()
-        }
-        Record::Item(item) => &item.id.0,
-        Record::Promotion(promotion) => &promotion.id,
-        _ => "",
-    }
-}
-
 fn add_group(
     staged: &mut StagedPublication<'_>,
-    write: &LayerWrite,
-    records: Vec<Record>,
+    layer: &LayerWrite,
+    writes: Vec<RecordWrite>,
     now_ms: u64,
 ) -> Result<(), TableError> {
-    let store = staged.view(write.layer)?;
-    let slot = write.in_zone(&store.settings().time_zone);
+    let store = staged.view(layer.layer)?;
+    let slot = layer.in_zone(&store.settings().time_zone);
+    let is_set = slot.action == SlotAction::Set;
     let taxes = store.taxes()?;
-    let mut merger = Merger::new(taxes.clone());
 
     let mut complete = Vec::new();
     let mut implied = Vec::new();
     let mut rejected = Vec::new();
-    for record in records {
-        let stated = record.stated_fields();
-        if slot.action != SlotAction::Set {
-            complete.extend(identify(&store, record, &taxes).map(|it| (it, stated)));
-            continue;
-        }
+    for mut write in writes {
+        find_recalled_item(&mut write, &store);
+        let key = write.key();
+        let before = store.record(&key)?.map(|record| store.in_layer(record));
 
-        let id = published_id(&record).to_owned();
-        let is_item_row = matches!(&record, Record::Row(row) if row.kind == ImportKind::Items);
-        let merged = merge(&store, record, &mut merger).unwrap_or_else(|reason| {
-            rejected.push((id, reason));
-            Vec::new()
-        });
-        for record in merged {
-            if is_item_row && matches!(record, Record::Department(_) | Record::Tax(_)) {
-                implied.push((record, BTreeSet::from([Record::WHOLE.to_owned()])));
-            } else {
-                complete.push((record, stated.clone()));
+        if let RecordWrite::Implied(record) = write {
+            if is_set && before.is_none() {
+                implied.push((*record, [Record::WHOLE.into()].into()));
+            }
+        } else if !is_set {
+            complete.extend(
+                write
+                    .apply(before.as_ref())
+                    .map(|record| (record, write.fields())),
+            );
+        } else if key.0 != RecordSection::Stock || store.item(&key.1.as_str().into()).is_some() {
+            adopt_edited_item(&mut write, &store);
+            match usable_record(&write, before.as_ref(), &taxes, &store) {
+                Ok(record) => complete.push((record, write.fields())),
+                Err(reason) => rejected.push((key.1, reason)),
             }
         }
     }
@@ -173,7 +151,7 @@ fn add_group(
         staged.reject(&id, reason);
     }
     if !implied.is_empty() {
-        // A department or tax that a row merely mentions must not hide one that is published later.
+        // A department or tax that an item merely mentions must not hide one that is published later.
         staged.add(
             PublishedSlot {
                 layer: Layer::Chain,
@@ -186,53 +164,62 @@ fn add_group(
     staged.add(slot, complete, now_ms)
 }
 
-/// Turns a published record into complete records that this release can use.
-fn merge(
-    store: &StoreView<'_>,
-    record: Record,
-    merger: &mut Merger,
-) -> Result<Vec<Record>, String> {
-    let settings = store.settings();
-    let mut records = match record {
-        Record::Row(row) => merger
-            .merge_row(*row, Some(store))
-            .map_err(|problems| problems.iter().join("; "))?,
-        Record::SettingsPatch(text) => {
-            let mut old = Settings::clone(&settings);
-            if let Record::Settings(own) = store.in_layer(Record::Settings(old.clone())) {
-                old = Settings {
-                    currency: old.currency,
-                    ..own
-                };
-            }
-            vec![Record::Settings(
-                validation::merged_settings(&old, &text)?.0,
-            )]
-        }
-        whole => vec![whole],
-    };
-    adopt_edited_items(&mut records, store);
-
-    let error = records
-        .iter()
-        .find_map(|it| validation::record_error(it, settings.currency));
-    error.map_or(Ok(records), Err)
+/// Lets a recall name its item by a barcode, which head office may not know.
+fn find_recalled_item(write: &mut RecordWrite, store: &StoreView<'_>) {
+    if let RecordWrite::Recall(recall) = write
+        && store.item(&recall.item).is_none()
+        && let Ok(code) = ItemCode::parse(&recall.item.0)
+        && let Some(item) = store.item_by_code(&code)
+    {
+        recall.item = item.id;
+    }
 }
 
-/// Returns some version of the record that a published one refers to, even if its values no longer fit.
-fn identify(store: &StoreView<'_>, record: Record, taxes: &[TaxCategory]) -> Option<Record> {
-    let row = match record {
-        Record::Row(row) => row,
-        Record::SettingsPatch(_) => return Some(Record::Settings(Settings::default())),
-        whole => return Some(whole),
-    };
+/// Applies a published write. The error is the reason why this store cannot use it.
+fn usable_record(
+    write: &RecordWrite,
+    before: Option<&Record>,
+    taxes: &[TaxCategory],
+    store: &StoreView<'_>,
+) -> Result<Record, String> {
+    let mut record = write
+        .apply(before)
+        .ok_or_else(|| ledger::missing_record(&write.key()))?;
 
-    let kind = row.kind;
-    if kind == ImportKind::Items
-        && let Some(item) = store.item(&row.get("item_id").into())
-    {
-        return Some(Record::Item(item));
+    let mut currency = store.settings().currency;
+    match &mut record {
+        Record::Item(item) if before.is_none() || write.states("tax") => {
+            item.tax = own_tax(&item.tax, taxes)
+        }
+        Record::Settings(settings) if write.states("currency") => currency = settings.currency,
+        Record::Settings(settings) => settings.currency = currency,
+        _ => {}
     }
-    let merged = Merger::new(taxes.to_vec()).merge_row(*row, Some(store));
-    merged.ok()?.into_iter().find(|it| kind.matches(it))
+
+    if let Some(other) = write.currency_of_settings().filter(|it| *it != currency) {
+        return Err(format!(
+            "The settings have amounts in {other}, and the store's currency is {currency}. Publish \
+             them to this store in {currency}."
+        ));
+    }
+    validation::record_error(&record, currency).map_or(Ok(record), Err)
+}
+
+/// Returns the store's tax for a published item. Rates differ between stores, so head office may name a tax that
+/// each store defines for itself.
+fn own_tax(published: &TaxId, taxes: &[TaxCategory]) -> TaxId {
+    if taxes.iter().any(|tax| tax.id == *published) {
+        return published.clone();
+    }
+
+    let named = taxes
+        .iter()
+        .find(|tax| catalog::slugify(&tax.name) == published.0);
+    match named {
+        Some(tax) => tax.id.clone(),
+        None if published.0 == TaxId::STANDARD => {
+            catalog::default_tax(taxes).map_or_else(|| published.clone(), TaxId)
+        }
+        None => published.clone(),
+    }
 }

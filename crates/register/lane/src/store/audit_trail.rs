@@ -113,7 +113,7 @@ pub(crate) fn record_changes(
                 });
                 diff.compare_values(&format!("item {} photo", new.item), &old, &now);
             }
-            Record::Row(_) | Record::SettingsPatch(_) | Record::Promotions(_) => {}
+
             Record::Settings(new) => {
                 diff.compare_values("setting", &json!(*store.settings()), &json!(new))
             }

@@ -12,7 +12,7 @@ use providers::run_on_worker;
 use replica::{LaneError, MANAGER_TIMEOUT};
 
 use super::audit_trail;
-use super::sample_marker::adopt_edited_items;
+use super::sample_marker::adopt_edited_item;
 use crate::register::handle::{RegisterHandle, audit_facts};
 use crate::shared::Core;
 
@@ -116,7 +116,9 @@ fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
         }
 
         store.name_issuer(&mut edit);
-        adopt_edited_items(&mut edit.records, &store);
+        for write in &mut edit.writes {
+            adopt_edited_item(write, &store);
+        }
         let customers = match store.records_for_edit(&edit, core.identity.store, now_ms)? {
             Ok(customers) => customers,
             Err(reason) => return Ok(Err(reason)),

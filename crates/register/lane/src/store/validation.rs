@@ -1,21 +1,10 @@
-//! Reads the parts of an imported or published file that need a lane: settings, promotions and start times.
+//! Reads the parts of an imported or published file that need a lane: promotions and start times.
 
 use std::collections::BTreeMap;
 
-pub use admin::{card_data_error, record_error};
-use catalog::Settings;
 use itertools::Itertools;
 
-/// Merges the settings in a file into the store's current settings.
-pub fn merged_settings(
-    old: &Settings,
-    text: &str,
-) -> Result<(Settings, catalog::ImportSummary), String> {
-    // Parse the text as `Settings` first, so that errors include a line number.
-    let named = Settings::from_toml(text).and_then(|_| toml::from_str(text));
-    let named: serde_json::Map<_, _> = named.map_err(|error| error.to_string())?;
-    catalog::merge_settings(old, named).map_err(|error| error.to_string())
-}
+pub use admin::{card_data_error, record_error};
 
 /// Summarizes the changes that a promotion file makes. The file replaces the store's own promotions.
 pub fn summarize_promotion_changes(

@@ -5,6 +5,7 @@
 use admin::AdminCommand;
 use catalog::{
     ColumnMap, ColumnMapping, Import, ImportKind, ImportPlan, ImportReport, Item, Record,
+    RecordWrite, Reference,
 };
 use maud::{Markup, html};
 
@@ -92,6 +93,8 @@ fn protect(column: &str, text: &str) -> String {
 
 /// The changes that a file would make.
 struct Preview {
+    writes: Vec<RecordWrite>,
+    /// The records that change, as they will be.
     records: Vec<Record>,
     is_too_large: bool,
     has_start_dates: bool,
@@ -106,28 +109,32 @@ impl Preview {
         let mut import =
             Import::with_column_map(&*csv, kind, known.settings.currency, no_pins, map)
                 .with_taxes(known.taxes.values().cloned().collect());
-        let is_known = |record: &Record| match record {
-            Record::Item(new) => known
-                .items
-                .get(&new.id)
-                .is_some_and(|old| **old == *new || old.import_cells() == new.import_cells()),
-            Record::Stock {
-                item,
-                milli: None,
-                cost,
-            } => stock.of(item).cost == *cost,
-            _ => false,
+        let changed = |write: &RecordWrite| {
+            let before = known.item(&write.key().1.as_str().into()).map(Record::Item);
+            match write.apply(before.as_ref().filter(|it| it.key() == write.key()))? {
+                Record::Stock {
+                    item,
+                    milli: None,
+                    cost,
+                } if stock.of(&item).cost == cost => None,
+                after => Some(after).filter(|after| Some(after) != before.as_ref()),
+            }
         };
 
         let mut plan = ImportPlan::default();
-        let is_complete = import.read_into(&mut plan, Some(known), RECORDS_MAX);
-        let mut records = plan.records.remove(&None).unwrap_or_default();
-        records.retain(|record| !is_known(record));
+        let is_complete = import.read_into(&mut plan, known, RECORDS_MAX);
+        let mut writes = plan.writes.remove(&None).unwrap_or_default();
+        let records = writes.iter().filter_map(changed).collect();
+        // A repeated value overrules a store's own edit, so only a repeated cost is left out.
+        writes.retain(|write| {
+            write.key().0 != catalog::RecordSection::Stock || changed(write).is_some()
+        });
         plan.report.problems.truncate(SHOWN_MAX);
         Preview {
+            writes,
             records,
             is_too_large: !is_complete,
-            has_start_dates: !plan.records.is_empty(),
+            has_start_dates: !plan.writes.is_empty(),
             report: plan.report,
         }
     }
@@ -138,10 +145,7 @@ impl Preview {
         cx: &Cx,
         starts: Option<model::BusinessDay>,
     ) -> OfficeResult<Option<SavedChange>> {
-        let command = AdminCommand::ImportRecords {
-            records: self.records.clone(),
-            stated: Default::default(),
-        };
+        let command = AdminCommand::Import(self.writes.clone());
         match cx.submit(command, starts) {
             Err(OfficeError::Question(questions)) => {
                 self.report.warnings = questions.iter().map(|it| it.localize(cx.locale)).collect();
@@ -171,7 +175,11 @@ impl Preview {
             (self.is_too_large, "items-import-too-large"),
             (self.has_start_dates, "items-import-dated"),
             (self.has_counts() && !can_count, "items-import-no-counts"),
-            (self.records.is_empty(), "items-no-changes"),
+            (
+                self.writes.is_empty()
+                    || (self.records.is_empty() && cx.is_one_store() && !cx.has("starts")),
+                "items-no-changes",
+            ),
         ];
         reasons
             .into_iter()
@@ -198,10 +206,6 @@ pub(super) fn import(cx: &Cx) -> PageResult {
         } else {
             None
         };
-        if starts.is_some() && plan.report.summary.unchanged > 0 {
-            let changed = std::collections::BTreeSet::from_iter(plan.items().map(|item| &item.id));
-            price::check_pending(cx, &records, &|item| !changed.contains(&item.id));
-        }
 
         if is_confirmed
             && !cx.has_errors()

@@ -179,7 +179,8 @@ impl Merger {
                 included,
                 parts,
             }),
-            None if old.is_some() && current.as_ref() != Some(&id) => {
+            None if self.has_unknown_taxes => None,
+ None if old.is_some() && current.as_ref() != Some(&id) => {
                 return patch.refuse(
                     "tax",
                     "the store has no such tax category: import it first, or write its rate",

@@ -44,7 +44,7 @@ pub fn records(country: Country, language: Language, taxes: &[TaxCategory]) -> V
     (departments(language).map(Record::Department))
         .chain(items.map(Record::Item))
         .chain(customers(language).map(Record::Customer))
-        .chain([Record::Promotions(promotions(language))])
+        .chain(Record::promotions(&promotions(language)).expect("the sample offers are TOML"))
         .collect()
 }
 
@@ -183,8 +183,8 @@ mod tests {
             assert!(record.validate().is_ok(), "{code}: {record:?}");
             match record {
                 Record::Item(item) => items.push(item),
-                Record::Promotions(text) => {
-                    let file = PromotionFile::parse(&text).unwrap();
+                Record::Promotion(offer) => {
+                    let file = PromotionFile::parse(&::promotions::assemble(&[offer])).unwrap();
                     CompiledBook::compile(&file, country.currency).unwrap();
                 }
                 _ => {}

@@ -118,10 +118,9 @@ impl Country {
         records.push(Record::Item(gift_card));
 
         let (id, off) = PROMOTED;
-        records.push(Record::Promotions(format!(
+        records.extend(Record::promotions(&format!(
             "schema = 1\n[[promotion]]\nid = '{id}'\nname = 'Sale'\namount_off = '{}'\nitems = ['{id}']",
-            usd(off)
-        )));
+            usd(off))).unwrap());
         Store::new(records)
     }
 }

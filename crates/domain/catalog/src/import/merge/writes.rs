@@ -1,0 +1,100 @@
+//! Reduces the records of a row to the fields that the row writes.
+
+use std::collections::BTreeSet;
+
+use super::Merger;
+use crate::import::{ImportKind, ImportProblem, RowPatch};
+use crate::{Item, Record, RecordField, RecordWrite, Reference};
+
+/// The fields that another column can change, as a price ends an open price and an id can be a barcode.
+const DERIVED_FIELDS: [&str; 5] = [
+    Record::PRICE,
+    Record::CODES,
+    "open_price",
+    "fee",
+    "archived",
+];
+
+impl RowPatch {
+    /// Returns the fields of an item or an employee that this row has columns for.
+    fn stated_fields(&self) -> BTreeSet<RecordField> {
+        // In a price list, a barcode may only serve to find the item.
+        let is_barcode_key = !self.has_value("item_id") && !self.has_value("description");
+
+        let fields = self.columns().filter_map(|column| {
+            Some(match column {
+                "gtin" if is_barcode_key => return None,
+                "gtin" | "plu" => Record::CODES,
+                "price_per_kg" | "price_per_lb" | "sold_by" | "weighed" => Record::PRICE,
+                "product_type" if !self.is_foreign => "description",
+                "pin" => "pin_hash",
+                variant if variant.starts_with("variant_") => "variant",
+                same => same,
+            })
+        });
+        fields.map(|field| field.to_owned().into()).collect()
+    }
+}
+
+impl Merger {
+    /// Returns the writes for one row, in the order in which they must be applied.
+    pub fn write_row(
+        &mut self,
+        row: RowPatch,
+        store: &dyn Reference,
+    ) -> Result<Vec<RecordWrite>, Vec<ImportProblem>> {
+        let is_item_row = row.kind == ImportKind::Items;
+        let stated = row.stated_fields();
+        let records = self.merge_row(row, Some(store))?;
+
+        let mut writes = Vec::new();
+        for record in records {
+            writes.push(match &record {
+                Record::Item(item) => {
+                    RecordWrite::select(&record, item_fields(item, &stated, store))
+                }
+                Record::Employee(_) => RecordWrite::select(&record, stated.clone()),
+                Record::Recall(recall) => RecordWrite::Recall(recall.clone()),
+                Record::Department(_) if is_item_row => RecordWrite::Implied(Box::new(record)),
+                Record::Tax(tax) if is_item_row && store.tax(&tax.id).is_none() => {
+                    RecordWrite::Implied(Box::new(record))
+                }
+                _ => record.into(),
+            });
+        }
+
+        // An item that stays in its department does not bring that department to other stores.
+        if let Some(item) = writes.iter().find(|it| matches!(it, RecordWrite::Item(..)))
+            && !item.creates()
+            && !item.states("department")
+        {
+            writes.retain(|write| match write {
+                RecordWrite::Implied(record) if let Record::Department(one) = &**record => {
+                    !self.seen.departments.remove(&one.id)
+                }
+                _ => true,
+            });
+        }
+        Ok(writes)
+    }
+}
+
+/// Returns the fields to write of a merged item.
+fn item_fields(
+    item: &Item,
+    stated: &BTreeSet<RecordField>,
+    store: &dyn Reference,
+) -> BTreeSet<RecordField> {
+    let old = store.item(&item.id);
+    let is_new = old.is_none();
+    let old = old.unwrap_or_else(|| Item::blank(item.id.clone(), item.price.currency()));
+
+    let mut fields = Record::Item(old).changed_fields(&Record::Item(item.clone()));
+    if is_new {
+        fields.extend(["description".into(), Record::PRICE.into()]);
+    } else {
+        fields.retain(|field| DERIVED_FIELDS.contains(&&**field));
+    }
+    fields.extend(stated.iter().cloned());
+    fields
+}

@@ -1,0 +1,350 @@
+//! Turns the files of a request into writes, by merging them with the records of one scope.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use catalog::{
+    Department, DepartmentId, Employee, EmployeeId, FilePart, ImportKind, Item, ItemCode, ItemId,
+    LayerWrite, Merger, PromotionRecord, Record, RecordKey, RecordSection, RecordWrite, Reference,
+    RowPatch, Settings, TaxCategory, TaxId,
+};
+use itertools::Itertools;
+
+use super::PublishScope;
+use super::plan::held;
+use super::records::indexable_key;
+use super::state::{LOOKUPS_MAX, ScopeState, lookups};
+use crate::{HqError, Result, bail};
+
+/// The writes that a request's files ask of a scope.
+#[derive(Default)]
+pub(super) struct FileWrites {
+    /// One write for each record, by the `valid_from` of its rows.
+    pub writes: BTreeMap<Option<String>, BTreeMap<RecordKey, RecordWrite>>,
+    /// The promotions that a file drops. Their slots are cleared, so that a wider scope's version applies again.
+    pub dropped: BTreeSet<RecordKey>,
+    /// For each part, the key of its record or the reason why it was left out.
+    pub parts: Vec<std::result::Result<RecordKey, String>>,
+}
+
+/// A scope's records, as the earlier rows leave them.
+struct Staged<'a, 't> {
+    state: &'a ScopeState<'t>,
+    settings: Arc<Settings>,
+    records: BTreeMap<RecordKey, Record>,
+    codes: BTreeMap<ItemCode, ItemId>,
+}
+
+impl Staged<'_, '_> {
+    fn find(&self, section: RecordSection, id: &str) -> Option<Record> {
+        match self.records.get(&(section, id.to_owned())) {
+            Some(staged) => Some(staged.clone()),
+            // Some of the stores may lack a department that head office has only borrowed from one of them.
+            None if section == RecordSection::Departments
+                && !self.state.is_published(section, id) =>
+            {
+                None
+            }
+            None => self.state.find(section, id),
+        }
+    }
+
+    fn stage(&mut self, key: &RecordKey, write: &RecordWrite) {
+        let before = match key.0 {
+            RecordSection::Settings => Some(Record::Settings(Settings::clone(&self.settings))),
+            RecordSection::Stock | RecordSection::Recalls => return,
+            section => self.find(section, &key.1),
+        };
+
+        match write.apply(before.as_ref()) {
+            Some(Record::Settings(settings)) => self.settings = Arc::new(settings),
+            Some(record) => {
+                if let Record::Item(item) = &record {
+                    self.codes.extend(
+                        item.codes
+                            .iter()
+                            .map(|code| (code.clone(), item.id.clone())),
+                    );
+                }
+                self.records.insert(key.clone(), record);
+            }
+            None => {}
+        }
+    }
+
+    /// Returns the items of single stores that a row refers to by a barcode that the scope lacks.
+    fn holders_in_stores(
+        &self,
+        row: &RowPatch,
+        in_stores: &BTreeMap<ItemCode, Vec<ItemId>>,
+    ) -> Result<Vec<ItemId>> {
+        let Some(code) = row
+            .barcode_key()
+            .filter(|code| self.item_by_code(code).is_none())
+        else {
+            return Ok(Vec::new());
+        };
+
+        let mut holders = Vec::new();
+        for id in in_stores.get(&code).into_iter().flatten() {
+            self.state
+                .borrow_from_a_store(&(RecordSection::Items, id.0.clone()))?;
+            if self.item(id).is_some_and(|item| item.codes.contains(&code)) {
+                holders.push(id.clone());
+            }
+        }
+
+        // A complete row would create each store's item in all the others.
+        if row.is_complete() && holders.len() > 1 {
+            holders.clear();
+        }
+        Ok(holders)
+    }
+}
+
+impl Reference for Staged<'_, '_> {
+    lookups!();
+
+    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
+        match self.codes.get(code) {
+            Some(id) => self.item(id),
+            None => self.state.item_by_code(code),
+        }
+    }
+
+    fn settings(&self) -> Arc<Settings> {
+        self.settings.clone()
+    }
+}
+
+/// Returns the order in which parts are read. Later kinds may refer to earlier ones.
+fn order(part: &FilePart) -> Option<RecordSection> {
+    match part {
+        FilePart::Settings(_) => Some(RecordSection::Settings),
+        FilePart::Promotions(_) => Some(RecordSection::Promotions),
+        FilePart::Row(row) => row.kind.section(),
+    }
+}
+
+/// Returns the write that has the effect of two successive writes to one record.
+pub(super) fn combine(earlier: RecordWrite, later: RecordWrite) -> RecordWrite {
+    match (earlier, later) {
+        (RecordWrite::Item(id, mut values), RecordWrite::Item(_, later)) => {
+            values.retain(|old| later.iter().all(|new| new.field() != old.field()));
+            RecordWrite::Item(id, [values, later].concat())
+        }
+        (RecordWrite::Employee(id, mut values), RecordWrite::Employee(_, later)) => {
+            values.retain(|old| later.iter().all(|new| new.field() != old.field()));
+            RecordWrite::Employee(id, [values, later].concat())
+        }
+        (RecordWrite::Settings(values, fields), later @ RecordWrite::Settings(..)) => {
+            let both = later.apply(Some(&Record::Settings(*values)));
+            RecordWrite::select(
+                &both.expect("settings always exist"),
+                &fields | &later.fields(),
+            )
+        }
+        (RecordWrite::Whole(earlier), RecordWrite::Whole(mut later)) => {
+            if let (
+                Record::Stock {
+                    milli: count,
+                    cost: price,
+                    ..
+                },
+                Record::Stock { milli, cost, .. },
+            ) = (*earlier, &mut *later)
+            {
+                *milli = milli.or(count);
+                *cost = cost.or(price);
+            }
+            RecordWrite::Whole(later)
+        }
+        (earlier, RecordWrite::Implied(_)) => earlier,
+        (_, later) => later,
+    }
+}
+
+impl FileWrites {
+    pub fn read(
+        parts: &[FilePart],
+        scope: &PublishScope,
+        stamp: &LayerWrite,
+        state: &ScopeState<'_>,
+    ) -> Result<FileWrites> {
+        let mut read = FileWrites {
+            parts: vec![Err(String::new()); parts.len()],
+            ..FileWrites::default()
+        };
+        if parts.len() > LOOKUPS_MAX {
+            state.load_catalog();
+        }
+
+        let rows = parts.iter().filter_map(|part| match part {
+            FilePart::Row(row) => Some(row),
+            _ => None,
+        });
+        let in_stores = state.holders_in_stores(rows.clone().filter_map(RowPatch::barcode_key))?;
+        let has_taxes = rows
+            .clone()
+            .any(|row| row.columns().any(|it| it.starts_with("tax")));
+        let mut taxes = if has_taxes {
+            state.shared_taxes()?
+        } else {
+            Vec::new()
+        };
+
+        let mut staged = Staged {
+            state,
+            settings: state.settings(),
+            records: BTreeMap::new(),
+            codes: BTreeMap::new(),
+        };
+        let sorted = parts
+            .iter()
+            .enumerate()
+            .sorted_by_key(|(_, part)| order(part));
+        for (_, same) in &sorted.chunk_by(|(_, part)| order(part)) {
+            let mut merger = Merger::for_publication(taxes.clone());
+            for (place, part) in same {
+                read.parts[place] = match part {
+                    FilePart::Row(row) => {
+                        read.add_row(row, &mut merger, &mut staged, &in_stores)?
+                    }
+                    FilePart::Settings(file) => {
+                        let (write, _) = catalog::merge_settings(&staged.settings, file)
+                            .map_err(HqError::BadPublication)?;
+                        Ok(read.add(None, write, &mut staged))
+                    }
+                    FilePart::Promotions(file) => {
+                        Ok(read.add_promotions(file, scope, stamp, &mut staged)?)
+                    }
+                };
+            }
+
+            for record in staged.records.values() {
+                if let Record::Tax(new) = record {
+                    taxes.retain(|tax| tax.id != new.id);
+                    taxes.push(new.clone());
+                }
+            }
+        }
+
+        if read.writes.keys().flatten().count() > catalog::START_TIMES_MAX {
+            bail!(
+                BadPublication,
+                "there are too many different dates in valid_from: split the records"
+            );
+        }
+        Ok(read)
+    }
+
+    fn add(
+        &mut self,
+        starts: Option<String>,
+        write: RecordWrite,
+        staged: &mut Staged<'_, '_>,
+    ) -> RecordKey {
+        let key = indexable_key(write.key());
+        // A department or a tax must exist when the first of its items does.
+        let starts = starts.filter(|_| !matches!(write, RecordWrite::Implied(_)));
+        if starts.is_none() {
+            staged.stage(&key, &write);
+        }
+
+        let writes = self.writes.entry(starts).or_default();
+        let write = match writes.remove(&key) {
+            Some(earlier) => combine(earlier, write),
+            None => write,
+        };
+        writes.insert(key.clone(), write);
+        key
+    }
+
+    /// Adds the writes of a row. The inner error is the reason why it was left out.
+    fn add_row(
+        &mut self,
+        row: &RowPatch,
+        merger: &mut Merger,
+        staged: &mut Staged<'_, '_>,
+        in_stores: &BTreeMap<ItemCode, Vec<ItemId>>,
+    ) -> Result<std::result::Result<RecordKey, String>> {
+        let starts = Some(row.get(RowPatch::VALID_FROM).to_owned()).filter(|it| !it.is_empty());
+        if let Some(start) = &starts {
+            super::check_start(start)?;
+        }
+
+        let is_archived = row.get("archived") == "yes";
+        match row.kind {
+            _ if row.is_complete() && !is_archived => {}
+            ImportKind::Employees => staged.state.borrow_from_a_store(&(
+                RecordSection::Employees,
+                row.get("employee_id").to_owned(),
+            ))?,
+            _ => staged
+                .state
+                .borrow_from_a_store(&(RecordSection::Items, row.get("item_id").to_owned()))?,
+        }
+
+        // Each store may have an item of its own with the row's barcode.
+        let holders = staged.holders_in_stores(row, in_stores)?;
+        let mut result = Err(format!(
+            "line {}: the row is archived, and no store sells its item",
+            row.row
+        ));
+        for place in 0..holders.len().max(1) {
+            let code = row.barcode_key().zip(holders.get(place).cloned());
+            staged.codes.extend(code);
+
+            match merger.write_row(row.clone(), staged) {
+                Err(problems) => result = Err(problems.iter().join("; ")),
+                Ok(writes) => {
+                    for write in writes {
+                        let key = self.add(starts.clone(), write, staged);
+                        if Some(key.0) == row.kind.section() {
+                            result = Ok(key);
+                        }
+                    }
+                }
+            }
+        }
+        Ok(result)
+    }
+
+    /// Adds a promotion file, which replaces the promotions of its own scope only. Returns a key without an id.
+    fn add_promotions(
+        &mut self,
+        file: &str,
+        scope: &PublishScope,
+        stamp: &LayerWrite,
+        staged: &mut Staged<'_, '_>,
+    ) -> Result<RecordKey> {
+        let unreadable = || HqError::BadPublication("the promotion file is not TOML".to_owned());
+        if let Some(reason) = admin::promotions_error(file, staged.settings.currency) {
+            return Err(HqError::Refused(Box::new(admin::AdminRefusal::Unusable(
+                reason,
+            ))));
+        }
+
+        for (key, slots) in staged.state.all_slots(RecordSection::Promotions)? {
+            if held(
+                &slots.published,
+                scope,
+                Record::WHOLE,
+                stamp,
+                &staged.settings.time_zone,
+            )
+            .is_some()
+            {
+                let removal = Record::Promotion(PromotionRecord::removed(key.1));
+                let key = self.add(None, removal.into(), staged);
+                self.dropped.insert(key);
+            }
+        }
+
+        for promotion in Record::promotions(file).ok_or_else(unreadable)? {
+            let key = self.add(None, promotion.into(), staged);
+            self.dropped.remove(&key);
+        }
+        Ok((RecordSection::Promotions, String::new()))
+    }
+}
