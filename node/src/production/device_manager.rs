@@ -17,7 +17,7 @@ use catalog::{Language, MailSecurity, MailServer, Record, Settings, is_email};
 use devices::scale::{ScaleAddress, ScaleError};
 use i18n::{Text, device, mail};
 use lane::{CardTerminal, Email, Identity, Lane, Mailer, ReceiptPrinter, Scale};
-use ledger::{AuditedChange, Edit};
+use ledger::AuditedChange;
 use model::Refusal;
 use providers::{DiskError, SharedDisk};
 use tokio::sync::Mutex;
@@ -372,8 +372,12 @@ async fn edit_settings(
     let mut after = before.clone();
     change(&mut after);
     if after != before {
-        let edit = Edit::new(author, vec![Record::Settings(after)]);
-        lane.store.edit(edit).await.map_err(not_saved)?;
+        let saved = lane
+            .changes
+            .save_records(author, vec![Record::Settings(after)]);
+        saved
+            .await
+            .map_err(|problem| not_saved(problem.message()))?;
     }
     Ok(())
 }

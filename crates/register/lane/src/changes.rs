@@ -137,6 +137,18 @@ impl Changes {
         self.administer_with(actor, request, |_, _| Ok(())).await
     }
 
+    /// Saves records that the lane has put together itself, for an author whom the caller has authorized.
+    pub async fn save_records(&self, author: &str, records: Vec<Record>) -> Answer<()> {
+        let request = AdminRequest::new(AdminCommand::SaveRecords(records)).confirmed();
+        match self
+            .administer(&Actor::unrestricted(author), request)
+            .await?
+        {
+            AdminReply::Refusal(refusal) => Err(self.store.admin_problem(refusal)),
+            AdminReply::Saved(_) | AdminReply::Question(_) => Ok(()),
+        }
+    }
+
     /// Like [`Self::administer`], but lets `amend` complete or stop the edit before it is journaled. It also
     /// receives the records as they will be.
     pub(crate) async fn administer_with(

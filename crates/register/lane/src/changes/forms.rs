@@ -2,14 +2,13 @@
 //! neither ever reaches a browser.
 
 use admin::{AdminCommand, AdminRequest};
-use api::{AdminReply, ChangeProgress, ChangeReply, LaneProblem};
+use api::{AdminReply, ChangeProgress, ChangeReply};
 use catalog::{EmployeeId, Record};
 use ledger::{Credential, CredentialHolder, Edit, Revision};
 
 use super::Changes;
 use crate::access::forms::OfficeCaller;
 use crate::shared::Answer;
-use crate::store::validation;
 
 /// Formats the id of a change set for [`api::request::Undo`].
 pub fn format_change_id(id: Revision) -> String {
@@ -130,21 +129,15 @@ impl Changes {
             form.undoes = Some(id);
         }
 
-        let currency = self.store.settings()?.currency;
-        if let Some(reason) = records
-            .iter()
-            .find_map(|it| validation::record_error(it, currency))
-        {
-            return Err(LaneProblem::conflict(reason));
-        }
-
-        self.access
-            .require_approval_if_sensitive(caller, &records)?;
-
-        let mut edit = Edit::new(&caller.actor.name, records);
-        edit.form = Some(form);
-        self.store.edit(edit).await?;
-        Ok(None)
+        // Returning to earlier values is not a likely mistake, however large the step is.
+        let request = AdminRequest::new(AdminCommand::SaveRecords(records)).confirmed();
+        let amend = |edit: &mut Edit, records: &[Record]| {
+            edit.form = Some(form);
+            self.access.require_approval_if_sensitive(caller, records)
+        };
+        Ok(Some(
+            self.administer_with(&caller.actor, request, amend).await?,
+        ))
     }
 
     /// Returns the state of the change that a form made, or `None` if it has not made one.

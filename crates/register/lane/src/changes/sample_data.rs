@@ -9,7 +9,7 @@ mod generate;
 use std::collections::BTreeSet;
 
 use catalog::{CustomerId, Department, Item, Language, Record, Reference};
-use ledger::{Edit, StoreView, TableError};
+use ledger::{StoreView, TableError};
 use model::{CustomerEvent, Event};
 
 use super::Changes;
@@ -95,8 +95,7 @@ impl Changes {
             let written = self.store.register.change_customers(erasures).await;
             written.map_err(|error| self.store.try_later(error))?;
         }
-        self.store.edit(Edit::new(manager.0, records)).await?;
-        Ok(())
+        self.save_records(&manager.0, records).await
     }
 }
 

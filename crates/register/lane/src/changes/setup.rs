@@ -1,13 +1,12 @@
 //! Sets up a new store.
 
-use api::{NewOwner, NewStore, SetupFault};
+use admin::{Actor, AdminCommand, AdminRefusal, AdminRequest};
+use api::{AdminReply, NewOwner, NewStore, SetupFault};
 use catalog::{Employee, Locale, Record, Role, Settings, TaxCategory, TaxId, TenderKind};
-use ledger::Edit;
 use money::Rate;
 
 use super::{Changes, sample_data};
 use crate::access::Authorization;
-use crate::store::edits::EditError;
 
 pub(crate) const NO_TAX: &str = "none";
 const GIFT_CARD_ID: &str = "GIFT";
@@ -69,12 +68,16 @@ impl Changes {
             left: false,
         }));
 
-        let edited = self.store.edit(Edit::new(OWNER_ID, records)).await;
-        edited.map_err(|error| match error {
+        let request = AdminRequest::new(AdminCommand::SaveRecords(records)).confirmed();
+        let reply = self
+            .administer(&Actor::unrestricted(OWNER_ID), request)
+            .await;
+        match reply.map_err(|problem| not_saved(problem.message()))? {
+            AdminReply::Saved(_) => {}
             // The input is valid, so only the rule that a store has one currency can refuse it.
-            EditError::Refused(_) => SetupFault::Currency,
-            EditError::Failed(_) => not_saved(error),
-        })?;
+            AdminReply::Refusal(AdminRefusal::Unusable(_)) => return Err(SetupFault::Currency),
+            other => return Err(not_saved(format!("{other:?}"))),
+        }
 
         // The store exists now, so setup has succeeded even without the key. A manager can see it later.
         Ok(NewOwner {

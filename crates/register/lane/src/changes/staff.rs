@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use api::{EmployeeSummary, IssuedToken, LaneProblem, RecoveryKeyText, request};
 use catalog::{Employee, EmployeeId, Record, TokenScope};
-use ledger::{Credential, CredentialHolder, Edit};
+use ledger::{Credential, CredentialHolder};
 use model::{Pin, Refusal};
 
 use super::Changes;
@@ -50,9 +50,8 @@ impl request::staff::Handler for Changes {
             pin_hash,
             ..self.store.find_employee(&employee)?
         };
-        let edit = Edit::new(employee.0, vec![Record::Employee(changed)]);
-        self.store.edit(edit).await?;
-        Ok(())
+        self.save_records(&employee.0, vec![Record::Employee(changed)])
+            .await
     }
 
     async fn print_recovery_key(&self, caller: &Caller) -> Answer<()> {
