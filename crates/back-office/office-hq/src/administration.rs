@@ -449,7 +449,18 @@ fn audit_log(cx: &Cx) -> PageResult {
         .column("admin-user")
         .column("admin-action");
     let records = wait(head_office(cx).audit_log(after, (last - after) as usize))?.items;
-    for record in records.into_iter().rev() {
+    for mut record in records.into_iter().rev() {
+        if let Some(Ok(number)) = record.detail.strip_prefix("publication ").map(str::parse) {
+            let hq = head_office(cx);
+            let headline = wait(hq.publication_headline(number))?;
+            let title = crate::publishing::title(
+                cx,
+                headline.as_ref(),
+                wait(hq.publication(number))?.records,
+            );
+            record.detail = format!("{}: {title}", record.detail);
+        }
+
         let action = DataCell::new(
             html! { (record.action) },
             format!("{}: {}", record.action, record.detail),

@@ -253,21 +253,8 @@ fn history(cx: &Cx) -> PageResult {
     )
 }
 
-/// Lists the values of a record that differ from those of another version.
-fn values(record: &Record, other: Option<&Record>) -> String {
-    if let Record::Promotion(promotion) = record {
-        return promotion.text.clone();
-    }
-
-    let fields = other.unwrap_or(record).compare_fields(record).into_iter();
-    let fields =
-        fields.filter(|(field, differs)| (*differs || other.is_none()) && field != "pin_hash");
-    fields
-        .map(|(field, _)| format!("{field}: {:.500}", record.field_value(&field)))
-        .join(" · ")
-}
-
-fn changes_table(cx: &Cx, changes: &[PublishedChange]) -> Markup {
+fn changes_table(cx: &Cx, changes: &[PublishedChange]) -> OfficeResult<Markup> {
+    let records = cx.records()?;
     let mut table = DataTable::new(cx, "changes", "publishing-changes")
         .paged()
         .column("publishing-change")
@@ -276,7 +263,7 @@ fn changes_table(cx: &Cx, changes: &[PublishedChange]) -> Markup {
     for change in cx.current_page(changes) {
         let cell = |record: Option<&Record>, other: Option<&Record>| match record {
             Some(record) if cx.may(change.permit()) => {
-                let text = values(record, other);
+                let text = cx.differing_values(&records, record, other);
                 DataCell::new(html! { span.published-values { (text) } }, &text)
             }
             _ => DataCell::default(),
@@ -290,7 +277,7 @@ fn changes_table(cx: &Cx, changes: &[PublishedChange]) -> Markup {
             cell(after, before),
         ]);
     }
-    table.render()
+    Ok(table.render())
 }
 
 fn effects_table(cx: &Cx, stores: &[ScopeStore], listed: &ListedPublication) -> Markup {
@@ -351,7 +338,7 @@ fn view(cx: &Cx) -> PageResult {
                 (cx.view_tab(("tab", "changes"), "publishing-changes", None, shows_changes))
             } }
             @if shows_changes {
-                (changes_table(cx, &wait(head_office(cx).publication_changes(number))?))
+                (changes_table(cx, &wait(head_office(cx).publication_changes(number))?)?)
             } @else {
                 (effects_table(cx, &stores, &listed))
             }
@@ -390,7 +377,7 @@ fn review(cx: &Cx) -> PageResult {
             @if let Some(start) = &draft.starts_at { " · " (t!(cx, "publishing-starts", time = start.replace('T', " "))) }
         }
         @for question in &draft.questions { (cx.notice(Tint::Warn, question.localize(cx.locale))) }
-        .card { (changes_table(cx, &changed)) }
+        .card { (changes_table(cx, &changed)?) }
     };
     let actions =
         html! { @if draft.state == DraftState::Waiting { (form::post_here(cx, decisions)) } };

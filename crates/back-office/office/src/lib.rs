@@ -16,6 +16,7 @@ mod reply;
 mod server;
 pub mod table;
 mod texts;
+mod values;
 pub mod widgets;
 
 pub use admin::{Access, Permit};

@@ -286,3 +286,36 @@ fn list(cx: &Cx) -> PageResult {
     };
     cx.page_with_actions("nav-promotions", actions, body)
 }
+
+/// Returns the name of a promotion that has not been removed.
+pub(crate) fn name_of(records: &SiteRecords, id: &str) -> Option<String> {
+    let offers = parsed(records);
+    offers
+        .records
+        .iter()
+        .find(|it| it.id == id)
+        .map(PromotionRecord::name)
+}
+
+/// States a promotion in a sentence. One that the form cannot express is shown as it was written.
+pub(crate) fn sentence(cx: &Cx, records: &SiteRecords, record: &PromotionRecord) -> String {
+    let in_words = || {
+        let mut keys = record.keys()?;
+        let draft = draft::Draft::open(keys.clone())?;
+
+        // The stacking group is another record.
+        keys.remove("group");
+        let file = PromotionFile::parse(&format!(
+            "schema = 1\npromotion = [{}]",
+            toml::Value::Table(keys)
+        ))
+        .ok()?;
+        Some(wording::sentence(
+            cx,
+            records,
+            file.promotions.first()?,
+            &draft,
+        ))
+    };
+    in_words().unwrap_or_else(|| record.text.clone())
+}

@@ -18,6 +18,7 @@ use crate::pages::stock::days_before;
 use crate::widgets::{Tint, icon_row};
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit, t};
 use schema::{Node, SETTINGS};
+pub(crate) use schema::{path_label, value_text};
 
 /// Returns a group's icon and the ids of its title and description, or `None` if it has no page.
 fn heading(group: Group) -> Option<(Icon, [&'static str; 2])> {

@@ -258,6 +258,13 @@ impl HeadOffice {
             .collect())
     }
 
+    /// Returns the change that names a publication.
+    pub async fn publication_headline(&self, number: u64) -> Result<Option<PublishedChange>> {
+        let sql = "SELECT headline FROM publication WHERE number = $1";
+        self.read(move |tx| unpack(tx.fetch_one(sql, params![number])?))
+            .await
+    }
+
     pub async fn publication_changes(&self, number: u64) -> Result<Vec<PublishedChange>> {
         let sql = "SELECT changes FROM publication WHERE number = $1";
         self.read(move |tx| unpack(tx.fetch_one(sql, params![number])?))

@@ -152,7 +152,7 @@ struct Diff(Vec<AuditedChange>);
 
 impl Diff {
     fn compare_item(&mut self, mut old: Item, new: &Item) {
-        // A price change is by far the most common change, so detect it without serializing the item.
+        // A price change is by far the most common change, so detect it without formatting the item.
         if old.exact_price() != new.exact_price() {
             let before = old.exact_price().to_string();
             let after = new.exact_price().to_string();
@@ -162,8 +162,24 @@ impl Diff {
                 Some(&after),
             ));
         }
+
         old.set_price(new.exact_price());
-        self.compare_record("item", &new.id.0, Some(old), new);
+        if old == *new {
+            return;
+        }
+
+        for ((field, before), (_, after)) in old.import_cells().into_iter().zip(new.import_cells())
+        {
+            if before != after {
+                let [before, after] =
+                    [&before, &after].map(|text| (!text.is_empty()).then_some(text.as_str()));
+                self.0.push(audited_change(
+                    format!("item {} {field}", new.id),
+                    before,
+                    after,
+                ));
+            }
+        }
     }
 
     fn list_new_records<T: Serialize + PartialEq>(&mut self, kind: &str, new: &[(&String, &T)]) {

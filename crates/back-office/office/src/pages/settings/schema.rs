@@ -423,3 +423,42 @@ fn section(cx: &Cx, path: &str, title: &str, is_open: bool, fields: Markup) -> M
         @else { fieldset.setting-group { legend { (title) } (body) } }
     }
 }
+
+fn label(cx: &Cx, parent: &str, name: &str) -> String {
+    find_label(parent, name).map_or_else(|| name.replace(['_', '-'], " "), |(_, id)| t!(cx, id))
+}
+
+/// Names a setting by its path, whose parts are separated by spaces or points.
+pub(crate) fn path_label(cx: &Cx, path: &str) -> String {
+    let names = chain([""], path.split([' ', '.']));
+    names
+        .tuple_windows()
+        .map(|(parent, name)| label(cx, parent, name))
+        .join(" › ")
+}
+
+/// States the value of a setting, or of a part of one, in the words and units of its form.
+pub(crate) fn value_text(cx: &Cx, name: &str, value: &Value) -> String {
+    let part = |(key, value): (&String, &Value)| {
+        let label = label(cx, name, key);
+        let text = value_text(cx, key, value);
+        if label.contains(BLANK) {
+            label.replace(BLANK, &text)
+        } else {
+            format!("{label}: {text}")
+        }
+    };
+
+    match value {
+        Value::Null => String::new(),
+        Value::Bool(is_on) => t!(cx, if *is_on { "staff-yes" } else { "staff-no" }),
+        Value::Number(number) => match number.as_i64() {
+            Some(minor) if name.ends_with("_minor") => cx.money(cx.amount(minor)),
+            _ => number.to_string(),
+        },
+        Value::String(_) if name == "receipt_logo" => t!(cx, "items-photo"),
+        Value::String(text) => choice_label(cx, text),
+        Value::Array(all) => all.iter().map(|one| value_text(cx, name, one)).join("; "),
+        Value::Object(parts) => parts.iter().map(part).join(", "),
+    }
+}

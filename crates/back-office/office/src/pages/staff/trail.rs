@@ -1,6 +1,5 @@
 //! The audit trail: who changed or approved what, and when.
 
-use itertools::Itertools;
 use maud::{Markup, Render, html};
 use reports::{ReportFilter, TrailCriteria, TrailRow};
 use serde_json::Value;
@@ -8,6 +7,7 @@ use serde_json::Value;
 use crate::form::{self, field};
 use crate::pages::items::picked;
 use crate::pages::reports::period::DaySpan;
+use crate::pages::{promotions, settings};
 use crate::table::{DataCell, DataTable};
 use crate::widgets::Tint;
 use crate::{Cx, OfficeResult, PageResult, SiteRecords, t};
@@ -35,22 +35,30 @@ pub(crate) fn field_label(cx: &Cx, name: &str) -> String {
     let label = match name {
         "item_id" => "items-number",
         "description" | "name" => "items-name",
-        "gtin" | "codes" => "items-codes",
+        "gtin" | "plu" | "codes" => "items-codes",
         "price" => "items-price",
         "sold_by" => "items-sold-by",
         "cost" => "items-cost",
         "stock" => "items-on-hand",
-        "min_stock" | "selling min_stock_milli" => "items-min-stock",
+        "min_stock" => "items-min-stock",
         "department" => "items-department",
         "tax" => "items-tax",
         "brand" => "items-brand",
         "option" | "option_name" | "variant_of" | "variant_group" | "variant_options"
         | "variant_order" => "items-variants",
         "age_min" => "items-age",
-        "deposit" | "deposit minor" => "items-deposit",
+        "deposit" => "items-deposit",
         "archived" => "items-archived",
         "photo" => "items-photo",
-        "selling" => "items-more-options",
+        "open_price" => "items-open-price",
+        "ask_serial" => "items-ask-serial",
+        "not_returnable" => "items-not-returnable",
+        "by_lot" => "items-by-lot",
+        "fee" => "items-fee",
+        "gift_card" => "items-gift-card",
+        "floor" => "items-floor",
+        "tare" => "items-tare",
+        "attributes" => "items-attributes",
         "id" => "staff-number",
         "role" => "staff-role",
         "pin_hash" => "staff-pin",
@@ -139,7 +147,7 @@ pub(crate) fn trail_table(
             ),
             DataCell::text(by),
             DataCell::new(subject(cx, &records, &row.what), &row.what),
-            change(cx, row),
+            change(cx, &records, row),
         ]);
     }
     Ok(table.render())
@@ -149,8 +157,20 @@ fn subject(cx: &Cx, records: &SiteRecords, what: &str) -> Markup {
     let (kind, rest) = what.split_once(' ').unwrap_or((what, ""));
     let (id, field) = rest.split_once(' ').unwrap_or((rest, ""));
     let name = match kind {
-        "item" => records.items.get(&id.into()).map(|it| &it.description),
-        "employee" => records.employees.get(&id.into()).map(|it| &it.name),
+        "item" => records
+            .items
+            .get(&id.into())
+            .map(|it| it.description.clone()),
+        "employee" => records.employees.get(&id.into()).map(|it| it.name.clone()),
+        "department" => records
+            .departments
+            .get(&id.into())
+            .map(|it| it.name.clone()),
+        "tax" => records.taxes.get(&id.into()).map(|it| it.name.clone()),
+        "promotion" => promotions::name_of(records, id),
+        "setting" => {
+            return html! { (t!(cx, "nav-settings")) small { (settings::path_label(cx, rest)) } };
+        }
         _ => None,
     };
     match (name, SUBJECTS.iter().find(|(key, _)| *key == kind)) {
@@ -165,34 +185,22 @@ fn subject(cx: &Cx, records: &SiteRecords, what: &str) -> Markup {
     }
 }
 
-/// Lists the options that are set. An item's first and last selling options are recorded as one JSON object.
-fn selling_options(cx: &Cx, json: &str) -> String {
-    let Ok(Value::Object(options)) = serde_json::from_str(json) else {
-        return json.to_owned();
-    };
-    let defaults = serde_json::json!(catalog::SellingOptions::default());
-    let set = options
-        .iter()
-        .filter(|(name, value)| defaults[name] != **value);
-    set.map(
-        |(name, value)| match (name.strip_suffix("_milli"), value.as_f64()) {
-            (Some(name), Some(milli)) => {
-                format!("{}: {}", field_label(cx, name), cx.number(milli / 1000.0))
-            }
-            _ => format!("{}: {value}", field_label(cx, name)),
-        },
-    )
-    .join(", ")
-}
-
-fn change(cx: &Cx, row: &TrailRow) -> DataCell {
+fn change(cx: &Cx, records: &SiteRecords, row: &TrailRow) -> DataCell {
+    let field = row.what.rsplit(' ').next().unwrap_or_default();
     let shown = |value: &str| match value.char_indices().nth(SHOWN_CHARS_MAX) {
-        _ if row.what.ends_with(" selling") => selling_options(cx, value),
+        _ if row.what.starts_with("item ") && !value.starts_with('{') => {
+            cx.item_value(records, field, value)
+        }
+        _ if row.what.starts_with("setting ") => {
+            let value = serde_json::from_str(value).unwrap_or_else(|_| Value::from(value));
+            format!(
+                "{:.SHOWN_CHARS_MAX$}",
+                settings::value_text(cx, field, &value)
+            )
+        }
         _ if value.starts_with('{') && row.before.is_none() => t!(cx, "staff-added"),
         _ if value == "true" => t!(cx, "staff-yes"),
         _ if value == "false" => t!(cx, "staff-no"),
-        _ if row.what.ends_with("_milli") => cx.number(value.parse().unwrap_or(0.0) / 1000.0),
-        _ if row.what.ends_with(" price") => cx.number(value),
         Some((end, _)) => format!("{}…", &value[..end]),
         None => value.to_owned(),
     };
