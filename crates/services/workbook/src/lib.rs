@@ -1,13 +1,20 @@
 //! Converts an Excel workbook to CSV, so that both formats follow the same rules.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
-use std::io::Cursor;
+use std::io::{self, Cursor, Read};
 
 use calamine::{Data, Reader, Xlsx};
 
-/// A workbook is compressed, so a small file may expand without bound.
-const TEXT_BYTES_MAX: usize = 128 * 1024 * 1024;
+/// The maximum size of the CSV text. Cells can share their texts, so a small file may expand without bound.
+const TEXT_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// The maximum unpacked size of all parts. Sheets are read as streams.
+const UNPACKED_BYTES_MAX: u64 = 128 * 1024 * 1024;
+/// The maximum unpacked size of the shared texts, which take up to five times as much memory.
+const SHARED_TEXT_BYTES_MAX: u64 = 24 * 1024 * 1024;
+/// The maximum unpacked size of any other XML part. Styles take a hundred times as much memory.
+const OTHER_XML_BYTES_MAX: u64 = 1024 * 1024;
+/// Excel allows 32,767 characters.
+const CELL_BYTES_MAX: usize = 128 * 1024;
 const ROWS_MAX: u32 = 1 << 20;
 const COLUMNS_MAX: u32 = 256;
 
@@ -15,33 +22,71 @@ const COLUMNS_MAX: u32 = 256;
 ///
 /// Any file that is not a readable workbook is returned unchanged, for the importer to read or refuse.
 pub fn to_csv(file: &[u8]) -> Cow<'_, [u8]> {
-    let Some(rows) = read_rows(file) else {
-        return Cow::Borrowed(file);
-    };
-
-    // A title above the table is not its header.
-    let table = rows.into_iter().skip_while(|(_, cells)| cells.len() < 2);
-    let mut csv = String::new();
-    let mut line = 0;
-    let mut header_width = None;
-    for (row, cells) in table {
-        csv.extend((line..row).map(|_| '\n'));
-        line = row;
-
-        let width = cells.keys().next_back().map_or(0, |last| last + 1);
-        let columns = 0..width.max(*header_width.get_or_insert(width));
-        let texts = columns.map(|column| cells.get(&column).map_or("", String::as_str));
-        csv += &Vec::from_iter(texts).join(",");
+    if file.starts_with(b"PK")
+        && fits_in_memory(file) == Some(true)
+        && let Some(csv) = read_sheet(file)
+    {
+        return Cow::Owned(csv.into_bytes());
     }
-    Cow::Owned(csv.into_bytes())
+    Cow::Borrowed(file)
 }
 
-/// Returns the quoted text of each filled cell, by row and column.
-fn read_rows(file: &[u8]) -> Option<BTreeMap<u32, BTreeMap<u32, String>>> {
-    if !file.starts_with(b"PK") {
-        return None;
-    }
+/// Unpacks each part without keeping it, because the sizes that an archive states may be false.
+fn fits_in_memory(file: &[u8]) -> Option<bool> {
+    let mut archive = zip::ZipArchive::new(Cursor::new(file)).ok()?;
+    let mut left = UNPACKED_BYTES_MAX;
 
+    for index in 0..archive.len() {
+        let part = archive.by_index(index).ok()?;
+        let path = String::from_utf8_lossy(part.name_raw()).to_lowercase();
+        let limit = match path.rsplit(['/', '\\']).next()? {
+            name if name.starts_with("sharedstrings") => SHARED_TEXT_BYTES_MAX,
+            name if name.ends_with(".rels") => OTHER_XML_BYTES_MAX,
+            name if ["styles", "workbook", "theme"]
+                .iter()
+                .any(|it| name.starts_with(it)) =>
+            {
+                OTHER_XML_BYTES_MAX
+            }
+            _ => left,
+        };
+
+        let limit = limit.min(left);
+        let size = io::copy(&mut part.take(limit + 1), &mut io::sink()).ok()?;
+        if size > limit {
+            return Some(false);
+        }
+        left -= size;
+    }
+    Some(true)
+}
+
+/// CSV text, which receives the rows of a sheet in order.
+#[derive(Default)]
+struct Table {
+    csv: String,
+    line: u32,
+    header_width: Option<usize>,
+}
+
+impl Table {
+    /// Appends a row of quoted cells.
+    fn push(&mut self, row: u32, mut cells: Vec<String>) {
+        // A title above the table is not its header.
+        let filled = cells.iter().filter(|it| !it.is_empty()).count();
+        if filled == 0 || (filled == 1 && self.header_width.is_none()) {
+            return;
+        }
+
+        let width = *self.header_width.get_or_insert(cells.len());
+        cells.resize(width.max(cells.len()), String::new());
+        self.csv.extend((self.line..row).map(|_| '\n'));
+        self.line = row;
+        self.csv += &cells.join(",");
+    }
+}
+
+fn read_sheet(file: &[u8]) -> Option<String> {
     let mut workbook = Xlsx::new(Cursor::new(file)).ok()?;
     let names = workbook.sheet_names();
     let items = names
@@ -51,8 +96,9 @@ fn read_rows(file: &[u8]) -> Option<BTreeMap<u32, BTreeMap<u32, String>>> {
         .worksheet_cells_reader(items.or(names.first())?)
         .ok()?;
 
-    let mut rows = BTreeMap::<u32, BTreeMap<u32, String>>::new();
-    let mut bytes = 0;
+    let mut table = Table::default();
+    let mut current = (0, Vec::<String>::new());
+
     while let Some((cell, style)) = cells.next_cell_with_style_id().ok()? {
         let (row, column) = cell.get_position();
         let format = cells
@@ -65,16 +111,23 @@ fn read_rows(file: &[u8]) -> Option<BTreeMap<u32, BTreeMap<u32, String>>> {
             continue;
         }
 
-        bytes += text.len() + size_of::<String>();
-        if bytes > TEXT_BYTES_MAX || row >= ROWS_MAX || column >= COLUMNS_MAX {
+        if row > current.0 {
+            table.push(current.0, std::mem::take(&mut current.1));
+            current.0 = row;
+        }
+        let is_too_large = table.csv.len() > TEXT_BYTES_MAX || text.len() > CELL_BYTES_MAX;
+        if is_too_large || row < current.0 || row >= ROWS_MAX || column >= COLUMNS_MAX {
             return None;
         }
+
         let text = text.replace('"', "\"\"").replace(char::is_control, " ");
-        rows.entry(row)
-            .or_default()
-            .insert(column, format!("\"{text}\""));
+        let cells = &mut current.1;
+        cells.resize(cells.len().max(column as usize + 1), String::new());
+        cells[column as usize] = format!("\"{text}\"");
     }
-    Some(rows)
+
+    table.push(current.0, current.1);
+    Some(table.csv)
 }
 
 /// Returns a cell's text. Of its number format, only a percent sign, cents and leading zeros matter.
@@ -123,5 +176,36 @@ mod tests {
                 r#""00123","Tea, ""green""","4006381333931","2.3","7%","#
             ]
         );
+    }
+}
+
+#[cfg(test)]
+mod limits {
+    use std::io::Write;
+
+    use super::*;
+
+    #[test]
+    fn a_part_that_unpacks_to_too_much_is_not_parsed() {
+        for (name, bytes, fits) in [
+            ("xl/styles.xml", 1 << 10, true),
+            ("xl/styles.xml", 2 << 20, false),
+            ("worksheets/Styles.xml", 2 << 20, false),
+            ("xl/worksheets/sheet1.xml", 2 << 20, true),
+            ("xl/sharedStrings.xml", 25 << 20, false),
+        ] {
+            let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
+            archive
+                .start_file(name, zip::write::SimpleFileOptions::default())
+                .unwrap();
+            archive.write_all(&vec![b' '; bytes]).unwrap();
+
+            let file = archive.finish().unwrap().into_inner();
+            assert_eq!(
+                fits_in_memory(&file),
+                Some(fits),
+                "{name} with {bytes} bytes"
+            );
+        }
     }
 }
