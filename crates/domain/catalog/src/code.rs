@@ -394,6 +394,16 @@ impl EmbeddedLayout {
             && self.prefix.len() + variable == Self::DIGIT_COUNT
     }
 
+    /// Returns the barcode that has the same item as a label of this layout, and a value of zero. Other systems
+    /// list a weighed item under that barcode.
+    pub fn blank_label(&self, label: &str) -> Option<Gtin> {
+        let label = format!("{label:0>13}");
+        let item = label.get(..self.prefix.len() + usize::from(self.item_digits))?;
+        let digits: u64 = format!("{item:0<12}").parse().ok()?;
+        item.starts_with(&self.prefix)
+            .then(|| Gtin(digits * 10 + u64::from(Gtin::check_digit(digits))))
+    }
+
     /// Splits the first twelve digits of a 13-digit code into its parts.
     pub(crate) fn split_code(&self, twelve: &str) -> Option<EmbeddedParts> {
         if !self.is_valid() {

@@ -103,6 +103,16 @@ pub fn truncation_candidates(text: &str) -> Vec<String> {
         format!("{number:014}"),
         format!("{number:013}{}", Gtin::check_digit(number)),
     ];
+    // A magazine's issue number, or a book's price, follows its barcode as an add-on of two or five digits.
+    let bodies = [2, 5]
+        .map(|digits| &text[..text.len() - digits])
+        .into_iter();
+    codes.extend(
+        bodies
+            .filter(|it| matches!(it.len(), 12 | 13) && Gtin::parse(it).is_ok())
+            .map(str::to_owned),
+    );
+
     match text.len() {
         // This may be a UPC-E. Its check digit depends on the expanded form, so try all ten digits.
         6 | 7 => {

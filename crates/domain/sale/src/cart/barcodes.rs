@@ -190,7 +190,15 @@ fn find_exact(code: &str, layouts: &[EmbeddedLayout], ctx: &Context<'_>) -> Resu
         ScannedCode::Coupon(coupon) => return Ok(CodeMatch::Coupon(Coupon::Standard(coupon))),
     };
 
-    let item = ctx.reference.item_by_code(&scanned.code);
+    // An item that was imported before its scale's layout was set still has the barcode from its file.
+    let by_blank_label = || {
+        let blank = layouts.iter().find_map(|layout| layout.blank_label(code))?;
+        ctx.reference.item_by_code(&ItemCode::Gtin(blank))
+    };
+    let mut item = ctx.reference.item_by_code(&scanned.code);
+    if item.is_none() && matches!(scanned.code, ItemCode::Embedded(_)) {
+        item = by_blank_label();
+    }
     let item = item.ok_or_else(|| Refusal::UnknownCode {
         scanned: display_code(code),
     })?;

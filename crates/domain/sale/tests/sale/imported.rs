@@ -388,3 +388,30 @@ fn invoice_rounding_groups_taxes_by_name_and_rate() {
         assert_eq!(lane.paid_minor(), expected, "{taxes}");
     }
 }
+
+#[test]
+fn a_label_and_an_issue_number_find_the_item_of_a_plain_barcode() {
+    let settings =
+        "[[embedded_codes]]\nprefix = '28'\nitem_digits = 5\nvalue_digits = 5\nembeds = 'price'";
+    let with_check = |digits: u64| digits * 10 + u64::from(catalog::Gtin::check_digit(digits));
+
+    for (barcode, scanned) in [
+        (
+            with_check(280_077_700_000),
+            with_check(280_077_700_450).to_string(),
+        ),
+        (36_000_291_452, "03600029145207".to_owned()),
+        (36_000_291_452, "03600029145251999".to_owned()),
+    ] {
+        let mut lane = lane_with(settings, &[SCREWS]);
+        let screw = lane
+            .reference
+            .items
+            .iter_mut()
+            .find(|it| it.id.0 == "screw")
+            .unwrap();
+        screw.codes.push(ItemCode::Gtin(catalog::Gtin(barcode)));
+
+        lane.then(&format!("scan {scanned}"));
+    }
+}
