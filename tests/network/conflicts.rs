@@ -94,8 +94,8 @@ async fn conflicting_changes_during_a_partition_are_resolved_and_reported() {
     let [one, _, other] = first_lanes(&store);
     store.cut_wan(&[0, 1, 2]);
     store.publish("prices.csv", "item_id,price\nkettle,12.00\n");
-    one.import("items", "item_id,price,stock\nkettle,8.00,1\n")
-        .await;
+    one.import("prices", "item_id,price\nkettle,8.00\n").await;
+    one.import("count", "item_id,stock\nkettle,1\n").await;
     store.isolate(2).await;
     one.complete_sale("edit customer 500002 phone=555-0001 name=Amir_King / scan kettle / cash")
         .await;

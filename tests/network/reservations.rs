@@ -183,7 +183,7 @@ async fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
 async fn ordered_and_serialized_items_are_sold_once() {
     let Some(store) = store().await else { return };
     let [one, other] = first_lanes(&store);
-    one.import("items", "item_id,stock\nkettle,3\n").await;
+    one.import("count", "item_id,stock\nkettle,3\n").await;
     let ticket = suspend(one, "scan kettle x 2 / customer 500002 / keep order").await;
     one.import("items", "item_id,ask_serial\ntv,yes\n").await;
     // By default, if the reservation for an item with a serial number arrives late, the lane sells the

@@ -49,7 +49,7 @@ fn draft_prices(browser: &Browser, store: &str) -> String {
         &format!("/items?q=4046&scope=store:{store}"),
         "Avocado, small",
     );
-    browser.open(&format!("/items/import?scope=store:{store}"));
+    browser.open(&format!("/items/import?purpose=prices&scope=store:{store}"));
     browser.upload("prices.csv", b"item_id,price\n10003,9.90\n10004,1.59\n");
     browser.click("Import these changes").expect("changes from");
     browser

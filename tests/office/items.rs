@@ -107,7 +107,7 @@ fn create_variants(browser: &Browser) {
 }
 
 fn import_and_export(browser: &Browser, charges: PriceProbe<'_>) {
-    browser.open("/items/import");
+    browser.open("/items/import?purpose=items");
     browser.upload("export.csv", browser.fetch("/items/export").1.as_bytes());
     browser.expect("Skipped rows 0");
     browser.expect("Nothing would change");
@@ -116,8 +116,8 @@ fn import_and_export(browser: &Browser, charges: PriceProbe<'_>) {
         b"sku,shelf,min_stock\n10003,1.19,12\n10001,cheap,\n",
     );
     browser.fill("2. shelf", "Price");
-    browser.expect("Price: 0.99 1.19");
-    browser.expect("line 3, shelf 'cheap'");
+    browser.expect("Price: 1.19");
+    browser.expect("The price is not understood");
     browser
         .click("Import these changes")
         .expect("0 new, 1 changed");

@@ -225,7 +225,7 @@ const FOREIGN_FILE_CASES: &[(&str, &str, &str)] = &[
     // the pound).
     ("SKU,Name,Barcode,Price,Tax\nG1,Gouda,2300077000001,10,none", "2300077004542", "10.01"),
     ("SKU,Name,Barcode,Price,Tax,Unit\nG2,Brie,2300078000000,10,none,each", "2300078004541", ""),
-    ("SKU,Name,Barcode,Price,Tax,Unit\nG3,Tea,2300079000009,1.29,none,100 g", "G3", ""),
+    ("SKU,Name,Barcode,Price,Tax,Unit\nG3,Tea,2300079000009,1.29,none,100 g", "G3", "1.29"),
     ("SKU,Name,Price,Tax,Unit,Stock\nG4,Water,\"2,-\",none,Flasche,n/a", "G4", "2.00"),
     // Taxes.
     ("tax_id,name,rate\nliquor,Liquor Tax,5", "A", "3.00"),

@@ -25,10 +25,13 @@ pub struct ImportArgs {
     dir: PathBuf,
     /// The file to import: CSV, gzipped CSV or .xlsx with a header row, or a promotions or settings file in TOML.
     file: PathBuf,
-    /// The kind of data in the file: items, departments, taxes, employees, customers, recalls, gift-cards,
+    /// What the file holds: items, prices, count, departments, taxes, employees, customers, recalls, gift-cards,
     /// card-results, promotions or settings [default: inferred from the content].
     #[arg(long)]
     kind: Option<String>,
+    /// Which of the file's locations is this store, or `all` to add up their quantities.
+    #[arg(long, value_name = "NAME")]
+    location: Option<String>,
     /// Show what would change, without changing anything.
     #[arg(long)]
     dry_run: bool,
@@ -71,6 +74,7 @@ pub fn run(args: &ImportArgs) -> Result<Report> {
             ("dry_run", if dry_run { "true" } else { "false" }),
         ];
         options.extend(kind.as_deref().map(|kind| ("kind", kind)));
+        options.extend(args.location.as_deref().map(|name| ("location", name)));
         options.extend(args.starts_at.as_deref().map(|time| ("starts_at", time)));
 
         // Progress is shown only on a terminal.

@@ -87,6 +87,14 @@
     whenReachable(resend, elt, request.triggeringEvent?.submitter);
   });
 
+  // An upload that waits for approval is sent again, because only its own page still has the file.
+  addEventListener("htmx:afterSettle", async () => {
+    const button = document.querySelector("[data-press-again]");
+    if (!button) return;
+    await pause(1500);
+    if (button.isConnected) button.click();
+  });
+
   // A form that waits for approval is repeated in the background. Once the answer changes, it is submitted
   // one last time to show the result. That is safe, because a form counts once.
   const repeat = async (form) => {

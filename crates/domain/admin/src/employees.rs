@@ -7,7 +7,7 @@ use crate::items::single_line;
 use crate::{AdminRefusal, AdminState, DecisionSite, EmployeeEdit};
 
 /// The PIN hash of an employee who has not chosen a PIN yet. No PIN matches it.
-pub const NO_PIN: &str = "none";
+pub const NO_PIN: &str = Employee::NO_PIN;
 const NAME_CHARS_MAX: usize = 60;
 
 pub(crate) fn save(edit: EmployeeEdit, state: &dyn AdminState) -> Result<Record, AdminRefusal> {

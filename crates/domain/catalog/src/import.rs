@@ -13,9 +13,11 @@
 //! The user guide is `node/docs/operations/importing.md`.
 
 mod balances;
+mod column_words;
 mod contents;
 mod header;
 mod languages;
+mod locations;
 mod merge;
 mod patch;
 mod people;
@@ -46,7 +48,9 @@ use rows::{Row, Rows};
 use text::PlainTextReader;
 
 pub use balances::{BalanceOwner, ImportedBalance, OPENING_BALANCE_MAX};
-pub use merge::{ImportSummary, Merger, default_tax, merge_settings};
+pub use header::HeaderFault;
+pub use locations::ALL_LOCATIONS;
+pub use merge::{ImportSummary, ImportedStock, Merger, default_tax, merge_settings};
 pub use patch::RowPatch;
 pub use plan::{FilePart, ImportPlan, ImportReport};
 pub use words::slugify;
@@ -59,6 +63,16 @@ pub const START_TIMES_MAX: usize = 100;
 /// Maps column names to field names. A column mapped to an empty name is ignored. If a column is not in the
 /// map, its field is guessed from its name.
 pub type ColumnMap = BTreeMap<String, String>;
+
+/// What a person has said about a file's columns.
+#[derive(Clone, Debug, Default)]
+pub struct FileLayout {
+    pub map: ColumnMap,
+    /// Which of several locations is this store, or [`ALL_LOCATIONS`] to add up their quantities.
+    pub location: Option<String>,
+    /// Whether to leave a column of PINs unread.
+    pub skips_pins: bool,
+}
 
 /// Describes how a column is interpreted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -74,7 +88,7 @@ pub struct ColumnMapping {
 /// this crate has no source of randomness for the salt.
 pub type PinHasher = Box<dyn FnMut(&str) -> String + Send>;
 
-/// The kind of records in a file.
+/// The purpose of a file, which decides the fields that it can change.
 #[derive(
     Clone,
     Copy,
@@ -91,7 +105,14 @@ pub type PinHasher = Box<dyn FnMut(&str) -> String + Send>;
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub enum ImportKind {
+    /// The catalog. Quantities count only for items that have no stock yet.
     Items,
+    /// The prices and costs of items that exist.
+    Prices,
+    /// The quantities on hand of items that exist.
+    Count,
+    /// The quantities and costs of items that have arrived. They produce only [`ImportPlan::stock`].
+    Delivery,
     Departments,
     Taxes,
     Employees,
@@ -103,7 +124,7 @@ pub enum ImportKind {
 
 impl ImportKind {
     /// All kinds, in the order in which they are matched against a header.
-    pub const ALL: [ImportKind; 7] = [
+    pub const ALL: [ImportKind; 10] = [
         ImportKind::Employees,
         ImportKind::GiftCards,
         ImportKind::Customers,
@@ -111,13 +132,25 @@ impl ImportKind {
         ImportKind::Recalls,
         ImportKind::Items,
         ImportKind::Departments,
+        ImportKind::Prices,
+        ImportKind::Count,
+        ImportKind::Delivery,
     ];
+
+    /// Returns whether each row is about an item.
+    pub fn is_about_items(self) -> bool {
+        matches!(
+            self,
+            ImportKind::Items | ImportKind::Prices | ImportKind::Count | ImportKind::Delivery
+        )
+    }
 
     /// Returns the kind of record that a row of this file describes. An item file also creates departments, for
     /// example, but only in passing.
     pub fn section(self) -> Option<RecordSection> {
         match self {
-            ImportKind::Items => Some(RecordSection::Items),
+            ImportKind::Items | ImportKind::Prices => Some(RecordSection::Items),
+            ImportKind::Count | ImportKind::Delivery => Some(RecordSection::Stock),
             ImportKind::Departments => Some(RecordSection::Departments),
             ImportKind::Taxes => Some(RecordSection::Taxes),
             ImportKind::Employees => Some(RecordSection::Employees),
@@ -219,7 +252,7 @@ struct SeenKeys {
     rows: BTreeMap<u64, u64>,
     departments: BTreeSet<DepartmentId>,
     no_tax: bool,
-    /// Whether a row may repeat an id or a code, because each file has been checked by itself.
+    /// Whether a row may repeat a record, because each file has been checked by itself.
     allows_repeats: bool,
     recalls: BTreeMap<String, crate::Recall>,
 }
@@ -238,6 +271,8 @@ pub struct Import<R: Read> {
     group: VecDeque<RowPatch>,
     header: Header,
     columns: Vec<ColumnMapping>,
+    /// For each column, whether any row so far had data in it.
+    is_filled: Vec<bool>,
     translator: Translator,
     merger: Merger,
     /// The header's problem, or the rest of the results of the last row.
@@ -253,19 +288,19 @@ impl<R: Read> Import<R> {
         currency: Currency,
         hash_pin: PinHasher,
     ) -> Import<R> {
-        Import::with_column_map(reader, kind, currency, hash_pin, &ColumnMap::new())
+        Import::with_layout(reader, kind, currency, hash_pin, &FileLayout::default())
     }
 
-    /// Like [`Import::new`], but with an explicit mapping from columns to fields.
-    pub fn with_column_map(
+    /// Like [`Import::new`], but with what a person has said about the columns.
+    pub fn with_layout(
         reader: R,
         kind: Option<ImportKind>,
         currency: Currency,
         hash_pin: PinHasher,
-        map: &ColumnMap,
+        layout: &FileLayout,
     ) -> Import<R> {
         let mut rows = Rows::new(PlainTextReader::new(reader));
-        let (header, ahead) = Header::read(&mut rows, kind, map);
+        let (header, ahead) = Header::read(&mut rows, kind, layout);
         let translator = Translator {
             currency,
             delimiter: rows.delimiter,
@@ -276,7 +311,7 @@ impl<R: Read> Import<R> {
         };
         let mut rows = ahead.into_iter().chain(rows).peekable();
         // Show example values only for item files, because a file of unknown kind may contain PINs.
-        let is_item_file = kind == Some(ImportKind::Items) || header.has("price");
+        let is_item_file = kind.is_some_and(ImportKind::is_about_items) || header.has("price");
         let first = match rows.peek() {
             Some(Ok(row)) if is_item_file => Some(row),
             _ => None,
@@ -304,6 +339,7 @@ impl<R: Read> Import<R> {
             postponed: VecDeque::new(),
             dated: BTreeMap::new(),
             group: VecDeque::new(),
+            is_filled: vec![false; header.names.len()],
             header,
             columns,
             translator,
@@ -326,13 +362,26 @@ impl<R: Read> Import<R> {
         &self.columns
     }
 
-    /// Returns the unrecognized columns, which are ignored.
+    /// Returns why the header cannot be used, if it cannot.
+    pub fn header_fault(&self) -> Option<&HeaderFault> {
+        self.header.fault.as_ref()
+    }
+
+    /// Returns the locations that the file has quantities for, if there are several.
+    pub fn locations(&self) -> &[String] {
+        &self.header.locations
+    }
+
+    /// Returns whether the columns are those of an invoice, whose prices are costs.
+    pub fn resembles_invoice(&self) -> bool {
+        self.header.resembles_invoice()
+    }
+
+    /// Returns the columns that are not used, although the rows read so far have data in them.
     pub fn ignored_columns(&self) -> Vec<String> {
-        self.columns
-            .iter()
-            .filter(|used| used.field.is_empty())
-            .map(|used| used.column.clone())
-            .collect()
+        let columns = self.columns.iter().zip(&self.is_filled);
+        let ignored = columns.filter(|(column, is_filled)| **is_filled && column.field.is_empty());
+        ignored.map(|(it, _)| it.column.clone()).collect()
     }
 
     /// Summarizes the changes made by the rows read so far.
@@ -371,6 +420,10 @@ impl<R: Read> Import<R> {
                     "a balance must exist in only one store: import gift cards there instead";
                 return Err(vec![ImportProblem::for_row(patch.row, hint)]);
             }
+            if patch.kind == ImportKind::Delivery {
+                let hint = "a delivery arrives at one store: upload it there, under Stock";
+                return Err(vec![ImportProblem::for_row(patch.row, hint)]);
+            }
 
             let balances = ["points", "balance"].map(|field| patch.cells.remove(field));
             if balances.iter().flatten().any(|text| !text.is_empty()) {
@@ -379,6 +432,7 @@ impl<R: Read> Import<R> {
                 merger.add_note(patch.row, note);
             }
 
+            merger.renumber(&mut patch, None);
             merger.validate(&patch)?;
             Ok(patch)
         };
@@ -419,9 +473,19 @@ impl<R: Read> Import<R> {
         loop {
             let mut row = match self.rows.next() {
                 Some(Ok(row)) => row,
-                Some(problem) => return Some(problem),
+                Some(Err(problem)) => return Some(Err(self.with_remains(problem))),
                 None => self.postponed.pop_front()?,
             };
+            for (is_filled, cell) in self.is_filled.iter_mut().zip(&row.cells) {
+                *is_filled |= !cell.trim_ascii().is_empty();
+            }
+
+            if self.header.is_other_location(&row) {
+                self.merger
+                    .add_note(row.line, "Skipped, because the row is for another location");
+                continue;
+            }
+
             if self.translator.is_missing_parent(&self.header, &row) {
                 if self.rows.peek().is_some() && self.postponed.len() < POSTPONED_MAX {
                     self.postponed.push_back(row);
@@ -450,6 +514,21 @@ impl<R: Read> Import<R> {
             }
             return Some(Ok(row));
         }
+    }
+
+    /// Skips the rest of a damaged row. The lines of its long texts would otherwise count as rows of their own.
+    fn with_remains(&mut self, mut problem: ImportProblem) -> ImportProblem {
+        let width = self.header.names.len();
+        let is_remains = |next: &Result<Row, ImportProblem>| {
+            next.as_ref().is_ok_and(|row| row.cells.len() != width)
+        };
+
+        let remains = std::iter::from_fn(|| self.rows.next_if(is_remains));
+        if let Some(last) = remains.flatten().last() {
+            problem.message +=
+                &format!(". The lines up to {} are taken to be part of it", last.line);
+        }
+        problem
     }
 
     /// Returns the next row of the current start time, and holds back the others.
@@ -518,9 +597,14 @@ impl SeenKeys {
         cells: &RowPatch,
         keys: &[(&str, String)],
     ) -> Result<(), ImportProblem> {
+        // A row that may repeat its record may also repeat that record's codes.
+        let first = keys
+            .first()
+            .and_then(|(_, id)| self.rows.get(&hash(id)))
+            .filter(|_| self.allows_repeats);
         for (field, key) in keys {
             if let Some(earlier) = self.rows.get(&hash(key))
-                && !self.allows_repeats
+                && Some(earlier) != first
             {
                 return cells.refuse(
                     field,

@@ -52,9 +52,10 @@ pub use customer::{
 pub use fields::{EmployeeValue, ItemValue, RecordField};
 pub use i18n::{CountryCode, Language, Locale};
 pub use import::{
-    BalanceOwner, ColumnMap, ColumnMapping, FilePart, Import, ImportKind, ImportPlan,
-    ImportProblem, ImportReport, ImportSummary, ImportedBalance, Merger, OPENING_BALANCE_MAX,
-    PinHasher, RowPatch, START_TIMES_MAX, default_tax, merge_settings, slugify,
+    ALL_LOCATIONS, BalanceOwner, ColumnMap, ColumnMapping, FileLayout, FilePart, HeaderFault,
+    Import, ImportKind, ImportPlan, ImportProblem, ImportReport, ImportSummary, ImportedBalance,
+    ImportedStock, Merger, OPENING_BALANCE_MAX, PinHasher, RowPatch, START_TIMES_MAX, default_tax,
+    merge_settings, slugify,
 };
 pub use item::{
     Department, DepartmentId, Item, ItemId, KitChoice, KitPart, SellingOptions, TaxCategory,

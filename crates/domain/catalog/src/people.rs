@@ -99,6 +99,9 @@ pub struct Employee {
 }
 
 impl Employee {
+    /// The PIN hash of an employee who has not chosen a PIN yet. No PIN matches it.
+    pub const NO_PIN: &str = "none";
+
     /// The allowed lengths of a PIN, in digits.
     const PIN_DIGITS: std::ops::RangeInclusive<usize> = 4..=8;
 

@@ -118,6 +118,11 @@ pub trait Reference {
         item.exact_price()
     }
 
+    /// Returns whether an item has ever been received or counted. The default is for data that has no stock.
+    fn has_stock(&self, _item: &ItemId) -> bool {
+        false
+    }
+
     /// Returns the tax of items that do not name one. See [`crate::default_tax`].
     fn default_tax(&self) -> Option<TaxId> {
         self.tax(&"standard".into()).map(|tax| tax.id)

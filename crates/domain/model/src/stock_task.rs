@@ -46,6 +46,12 @@ pub enum StockTask {
         kind: WorksheetKind,
         name: String,
     },
+    /// Starts a count or a delivery with the lines of a file.
+    Fill {
+        kind: WorksheetKind,
+        name: String,
+        lines: Vec<StockTaskLine>,
+    },
     /// Adds a line to a worksheet. `replaces` removes the earlier lines of the same item and lot.
     Add {
         sheet: String,

@@ -132,3 +132,13 @@ pub enum ApprovalStop {
     /// A PIN must be typed in the register's window, which the browser is covering.
     NeedsWindow,
 }
+
+/// The result of importing opening balances.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct OpenedBalances {
+    pub new: u64,
+    /// The number of balances that had already been imported with the same amount.
+    pub repeated: u64,
+    /// The balances that were skipped because they contradict the store's.
+    pub problems: Vec<catalog::ImportProblem>,
+}

@@ -30,7 +30,7 @@ pub use address::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 pub use admin::EmployeeEdit;
 pub use back_office::{
     ApprovalStop, BackOfficeReply, BackOfficeRequest, BackOfficeStatus, BrowserRequest,
-    ChangeProgress, ChangeReply, StockTaskReply,
+    ChangeProgress, ChangeReply, OpenedBalances, StockTaskReply,
 };
 pub use backups::{
     BackupDestination, BackupReply, BackupRequest, BackupStatus, DestinationStatus, RecoveryKeyText,

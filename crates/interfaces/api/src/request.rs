@@ -149,6 +149,8 @@ declare::requests! {
         fn undo: Undo { change: String } -> ChangeReply, Edit, [Page];
         /// Prints a new badge for an employee or revokes theirs, after approval at a register.
         fn print_badge: PrintBadge { employee: EmployeeId, revoke: bool } -> ChangeReply, Manage, [Page];
+        /// Imports the balances of a previous system, after approval at a register. A dry run needs none.
+        fn open_balances: OpenBalances { balances: Vec<catalog::ImportedBalance>, dry_run: bool } -> crate::OpenedBalances, Manage, [Page];
         /// Removes the sample data from setup, except for what the store has edited since.
         fn remove_sample_data: RemoveSampleData -> (), Manage, [Window, Form];
         /// Records the results from an acquirer's report, and returns how many offline payments got one.

@@ -12,7 +12,7 @@ use admin::{Actor, AdminCommand, AdminRefusal, AdminRequest, Decision, Permit};
 use api::{AdminReply, LaneProblem};
 use axum::body::Bytes;
 use catalog::{
-    ColumnMap, EmployeeValue, FilePart, Import, ImportKind, ImportPlan, ImportProblem, ItemValue,
+    EmployeeValue, FileLayout, FilePart, Import, ImportKind, ImportPlan, ImportProblem, ItemValue,
     PromotionRecord, Record, RecordWrite, Reference, Settings,
 };
 use flate2::read::MultiGzDecoder;
@@ -31,6 +31,8 @@ pub use catalog::ImportReport;
 pub(crate) const CARD_RESULTS: &str = "card-results";
 /// The number of records that are read between progress reports.
 const RECORDS_PER_BATCH: usize = 500;
+/// The maximum number of rows, which limits the memory that an import needs.
+const ROWS_MAX: u64 = 1_000_000;
 /// The maximum decompressed file size, which protects against gzip bombs.
 const UNPACKED_BYTES_MAX: u64 = 512 * 1024 * 1024;
 /// The maximum decompressed size of a settings or promotion file, which is read into memory whole.
@@ -39,12 +41,12 @@ const TEXT_BYTES_MAX: u64 = 8 * 1024 * 1024;
 /// A file to import.
 #[derive(Default)]
 pub struct ImportSource {
-    pub map: ColumnMap,
+    pub layout: FileLayout,
     /// If true, only reports what would change.
     pub dry_run: bool,
     /// When the import takes effect, or `None` for immediately. See [`validation::parse_start_time`].
     pub starts_at: Option<String>,
-    /// One of `items`, `departments`, `taxes`, `employees`, `customers`, `recalls`, `gift-cards`,
+    /// One of `items`, `prices`, `count`, `departments`, `taxes`, `employees`, `customers`, `recalls`, `gift-cards`,
     /// `card-results`, `promotions` or `settings`. If omitted, the kind is detected from the header row.
     pub kind: Option<String>,
     /// Whether to import the file even if it has likely mistakes.
@@ -56,10 +58,17 @@ pub struct ImportSource {
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
     #[error(
-        "'{0}' cannot be imported: choose items, departments, taxes, employees, customers, \
+        "'{0}' cannot be imported: choose items, prices, count, departments, taxes, employees, customers, \
          recalls, gift-cards, card-results, promotions or settings"
     )]
     UnknownKind(String),
+    #[error(
+        "the file is a supplier's invoice, so nothing was changed. Upload it in the back office, under \
+         Stock and Receive. If it is a catalog, add --kind items"
+    )]
+    Delivery,
+    #[error("the file has more than {ROWS_MAX} rows, so nothing was changed: split it")]
+    TooManyRows,
     #[error("the settings file cannot be used: {0}")]
     Settings(String),
     #[error("the file cannot be read: {0}")]
@@ -225,12 +234,12 @@ impl FileImport {
             let _ = sender.send((hash.clone(), Pin(pin.to_owned())));
             hash
         });
-        let mut rows = Import::with_column_map(
+        let mut rows = Import::with_layout(
             open(&self.source.bytes),
             kind,
             currency,
             hash_pin,
-            &self.source.map,
+            &self.source.layout,
         )
         .with_taxes(self.lane.store.view_tentative(|store| store.taxes())?);
         match rows.kind() {
@@ -238,7 +247,8 @@ impl FileImport {
             Some(ImportKind::Customers | ImportKind::GiftCards) => {
                 self.require(Permit::EditCustomers)?
             }
-            Some(ImportKind::Items) => self.require(Permit::View)?,
+            Some(ImportKind::Delivery) => return Err(ImportError::Delivery),
+            Some(kind) if kind.is_about_items() => self.require(Permit::View)?,
             _ => {}
         }
 
@@ -249,6 +259,9 @@ impl FileImport {
                 let is_complete = rows.read_into(&mut plan, store, RECORDS_PER_BATCH);
                 store.check_read_errors().map(|()| is_complete)
             })?;
+            if plan.report.imported + plan.report.rows_skipped > ROWS_MAX {
+                return Err(ImportError::TooManyRows);
+            }
             progress(plan.report.imported);
         }
 
@@ -473,8 +486,8 @@ fn read_settings(old: &Settings, text: &str) -> Result<ImportPlan> {
     report.summary = summary;
     Ok(ImportPlan {
         writes: [(None, vec![write])].into(),
-        balances: Vec::new(),
         report,
+        ..ImportPlan::default()
     })
 }
 
@@ -502,8 +515,14 @@ pub fn read_parts(
         kind => {
             let kind = kind.map(parse_kind).transpose()?;
             let hash_pin = Box::new(move |pin: &str| pins::hash(pin, random.as_ref()));
-            Import::with_column_map(open(&source.bytes), kind, currency, hash_pin, &source.map)
-                .into_parts()
+            Import::with_layout(
+                open(&source.bytes),
+                kind,
+                currency,
+                hash_pin,
+                &source.layout,
+            )
+            .into_parts()
         }
     };
 

@@ -670,6 +670,9 @@ struct ImportQuery {
     /// column.
     #[serde(default)]
     map: Option<String>,
+    /// Which of the file's locations is this store, or `all` to add up their quantities.
+    #[serde(default)]
+    location: Option<String>,
     /// The kind of data in the file. If omitted, it is detected from the header row.
     #[serde(default)]
     #[schemars(schema_with = "import_kinds")]
@@ -712,7 +715,11 @@ async fn import(
         LaneProblem::invalid(message)
     })?;
     let source = ImportSource {
-        map,
+        layout: catalog::FileLayout {
+            map,
+            location: query.location,
+            skips_pins: false,
+        },
         dry_run: query.dry_run,
         starts_at: query.starts_at,
         kind: query.kind,

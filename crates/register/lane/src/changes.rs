@@ -97,6 +97,22 @@ impl request::changes::Handler for Changes {
             .await
     }
 
+    async fn open_balances(
+        &self,
+        caller: &Caller,
+        balances: Vec<catalog::ImportedBalance>,
+        dry_run: bool,
+    ) -> Answer<api::OpenedBalances> {
+        let browser = caller.browser()?;
+        if !dry_run {
+            self.access
+                .require_office_approval(browser, &browser.summary, &balances)?;
+        }
+        Ok(self
+            .import_balances(&browser.actor, &balances, dry_run)
+            .await?)
+    }
+
     async fn remove_sample_data(&self, caller: &Caller) -> Answer<()> {
         self.remove_samples(caller.name().into()).await
     }

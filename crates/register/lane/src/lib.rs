@@ -55,7 +55,6 @@ pub use backups::{
     prepare_backup_destination, restore_store,
 };
 pub use changes::forms::format_change_id;
-pub use changes::opening_balances::OpenedBalances;
 pub use changes::setup::validate_new_store;
 pub use consensus::{ConsensusError, LogLimits};
 pub use decisions::DecisionError;

@@ -53,6 +53,9 @@ pub struct PublishArgs {
     /// A file that maps columns to fields, as for `lanemesh import`.
     #[arg(long, value_name = "FILE")]
     map: Option<PathBuf>,
+    /// The location whose columns count, as for `lanemesh import`.
+    #[arg(long, value_name = "NAME")]
+    location: Option<String>,
     /// Show the changes compared with earlier publications, without publishing anything.
     #[arg(long)]
     dry_run: bool,
@@ -227,7 +230,11 @@ fn read_file(
     let source = ImportSource {
         kind: args.kind.clone().or_else(|| infer_toml_kind(file)),
         bytes: bytes.into(),
-        map: read_column_map(args.map.as_deref())?,
+        layout: catalog::FileLayout {
+            map: read_column_map(args.map.as_deref())?,
+            location: args.location.clone(),
+            skips_pins: false,
+        },
         ..ImportSource::default()
     };
     Ok(read_parts(&source, currency, Arc::new(SystemRandom))?)

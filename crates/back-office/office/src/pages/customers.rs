@@ -149,6 +149,7 @@ fn list(cx: &Cx) -> PageResult {
     }
 
     let actions = html! {
+        @if cx.may(Permit::Catalog) { (cx.button(&cx.link_with("/items/import", "purpose", "customers"), Icon::Upload, "items-import")) }
         (cx.page_button("/customers/gift-card", Icon::Gift, "customers-gift-card"))
         @if cx.may(Permit::EditCustomers) { (cx.main_button("/customers/edit", Icon::Plus, "customers-new")) }
     };

@@ -5,6 +5,7 @@ mod departments;
 mod edit;
 mod files;
 mod find;
+mod import;
 mod labels;
 mod list;
 mod photos;
@@ -56,7 +57,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         ),
         PageRoute::post("/items/departments/remove", Catalog, departments::remove),
         PageRoute::form("/items/tiles", Catalog, tiles::page, tiles::save),
-        PageRoute::form("/items/import", Catalog, files::import, files::import),
+        PageRoute::form("/items/import", Catalog, import::page, import::page),
         PageRoute::get("/items/export", View, files::export),
     ]
 }

@@ -9,12 +9,12 @@ use catalog::{Employee, Reference, Role, fold_text};
 use itertools::Itertools;
 use maud::{Markup, html};
 
-pub(crate) use trail::{field_label, trail_table};
-
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
 use crate::widgets::{Tint, list_row, mark};
-use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, t};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
+
+pub(crate) use trail::{field_label, trail_table};
 
 const NAME_CHARS_MAX: usize = 60;
 const ROLES: [Role; 3] = [Role::Cashier, Role::Supervisor, Role::Manager];
@@ -114,7 +114,10 @@ fn list(cx: &Cx) -> PageResult {
         .card { .toolbar { (form::search(cx, "staff-search", &[])) } #results { (table) } }
         @if !cx.is_one_store() { (cx.hint("staff-chain-note")) }
     };
-    let add = cx.page_button("/staff/edit", Icon::Plus, "staff-add");
+    let add = html! {
+        @if cx.may(Permit::Catalog) { (cx.button(&cx.link_with("/items/import", "purpose", "employees"), Icon::Upload, "items-import")) }
+        (cx.page_button("/staff/edit", Icon::Plus, "staff-add"))
+    };
     cx.page_with_actions("nav-staff", add, body)
 }
 

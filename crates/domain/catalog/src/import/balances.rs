@@ -3,6 +3,7 @@
 use std::fmt;
 
 use money::Money;
+use serde::{Deserialize, Serialize};
 
 use super::{ImportProblem, Problems, RowPatch, SeenKeys, both};
 use crate::CustomerId;
@@ -13,7 +14,7 @@ pub const OPENING_BALANCE_MAX: i64 = 1_000_000_000_000;
 const NUMBER_CHARS_MAX: usize = 40;
 
 /// A balance that a file takes over from a previous system. It is never zero.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ImportedBalance {
     /// The 1-based line number in the file.
     pub row: u64,
@@ -23,7 +24,7 @@ pub struct ImportedBalance {
 }
 
 /// The account that an [`ImportedBalance`] belongs to.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum BalanceOwner {
     /// A gift card, by its number.
     GiftCard(String),

@@ -43,6 +43,7 @@ impl Header {
                 &["gtin", "sold_by", "price", "description"]
             }
             ImportKind::Items => &["gtin", "sold_by"],
+            ImportKind::Prices | ImportKind::Count | ImportKind::Delivery => &["gtin"],
             _ => &[],
         };
         for &field in wanted {

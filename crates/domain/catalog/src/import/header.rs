@@ -8,7 +8,7 @@ use itertools::Itertools;
 use super::contents::SAMPLE_ROWS;
 use super::rows::{Row, Rows};
 use super::text::decode_cell;
-use super::{ColumnMap, ImportKind, ImportProblem};
+use super::{ColumnMap, FileLayout, ImportKind, ImportProblem};
 
 /// The column names for item files. Each entry lists a field, followed by the aliases that other systems use
 /// for it, in order of preference. A trailing `*` matches any suffix. `node/docs/operations/importing.md`
@@ -76,6 +76,18 @@ const ITEM_COLUMNS: &[&str] = &[
     "is_deposit",
     "by_lot",
 ];
+const LOT_COLUMN: &str = "lot lot_number batch";
+
+/// On a supplier's invoice, a price is the store's cost.
+const DELIVERY_COLUMNS: &[&str] = &[
+    "stock qty_received received qty_shipped shipped ship_qty delivered qty quantity units",
+    "cost unit_cost cost unit_price net_price price price_each each wholesale amount",
+    "line_total extended ext_price extended_price ext_cost total",
+    // Whether a quantity counts cases cannot be told from its name, so only a person assigns this.
+    "case_size",
+    LOT_COLUMN,
+];
+
 const CUSTOMER_COLUMNS: &[&str] = &[
     "customer_id customer_number customer_no square_customer_id",
     "name customer_name full_name",
@@ -109,8 +121,52 @@ const TAX_WORDS: [&str; 14] = [
     "tva", "iva", "btw",
 ];
 
-fn columns(kind: ImportKind) -> &'static [&'static str] {
-    match kind {
+/// The fields by which a row finds an item that exists.
+const KEY_FIELDS: [&str; 6] = [
+    "item_id",
+    "gtin",
+    "description",
+    "other_id",
+    "group",
+    "option",
+];
+
+/// Returns the columns that a kind of file can use, in the form of [`ITEM_COLUMNS`].
+fn columns(kind: ImportKind) -> Vec<&'static str> {
+    let with_item_columns = |own: &[&'static str], fields: &[&str]| {
+        let is_used = |names: &&str| {
+            KEY_FIELDS
+                .iter()
+                .chain(fields)
+                .any(|it| names.split(' ').next() == Some(it))
+        };
+        own.iter()
+            .copied()
+            .chain(ITEM_COLUMNS.iter().copied().filter(is_used))
+            .collect()
+    };
+
+    let all: &[&str] = match kind {
+        ImportKind::Prices => {
+            let fields = [
+                "price",
+                "local_price",
+                "price_per_kg",
+                "price_per_lb",
+                "cost",
+                "valid_from",
+            ];
+            return with_item_columns(&["price new_price new_retail", "cost new_cost"], &fields);
+        }
+        ImportKind::Count => {
+            let own = [
+                "stock counted count counted_quantity quantity_counted",
+                LOT_COLUMN,
+                "location",
+            ];
+            return with_item_columns(&own, &["stock"]);
+        }
+        ImportKind::Delivery => return with_item_columns(DELIVERY_COLUMNS, &[]),
         ImportKind::Items => ITEM_COLUMNS,
         ImportKind::Departments => &["department_id", "name"],
         ImportKind::Taxes => &[
@@ -122,12 +178,12 @@ fn columns(kind: ImportKind) -> &'static [&'static str] {
             "valid_from effective_date",
         ],
         ImportKind::Employees => &[
-            "employee_id",
-            "name",
+            "employee_id employee_number employee_no staff_id team_member_id",
+            "name full_name",
             "first_name given_name",
             "last_name surname family_name",
-            "role",
-            "pin",
+            "role job_title position permissions",
+            "pin passcode",
             "left",
         ],
         ImportKind::GiftCards => &[
@@ -136,13 +192,33 @@ fn columns(kind: ImportKind) -> &'static [&'static str] {
         ],
         ImportKind::Customers => CUSTOMER_COLUMNS,
         ImportKind::Recalls => &["item_id product_id sku", "recalled_lots", "reason"],
-    }
+    };
+    all.to_vec()
 }
 
-fn fields(kind: ImportKind) -> impl Iterator<Item = &'static str> {
+pub(super) fn fields(kind: ImportKind) -> impl Iterator<Item = &'static str> {
     columns(kind)
-        .iter()
+        .into_iter()
         .filter_map(|names| names.split(' ').next())
+}
+
+/// The reason why a file's columns cannot be used.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum HeaderFault {
+    #[error("{0}")]
+    Unreadable(String),
+    #[error("the map refers to an unknown field {0}")]
+    UnknownField(String),
+    #[error("the columns are not understood: no column matches {0}")]
+    Missing(&'static str),
+    #[error("the column {0} appears twice")]
+    Twice(&'static str),
+    #[error("the column '{0}' may be a tax: map it to tax, or to nothing")]
+    MayBeTax(String),
+    #[error(
+        "the file has several locations ({0}): say which is this store with --location, or add them up with --location all"
+    )]
+    Locations(String),
 }
 
 pub(super) struct Header {
@@ -157,6 +233,12 @@ pub(super) struct Header {
     pub is_foreign: bool,
     /// The error that makes the header unusable, if any.
     pub problem: Option<ImportProblem>,
+    /// The cause of `problem`.
+    pub fault: Option<HeaderFault>,
+    /// The locations that the file has quantities for, if there are several.
+    pub locations: Vec<String>,
+    /// The location whose rows count, if each row names one.
+    pub row_location: Option<String>,
     /// A note for each column that was recognized by its contents.
     pub guesses: Vec<String>,
 }
@@ -167,7 +249,7 @@ impl Header {
     pub fn read<R: Read>(
         rows: &mut Rows<R>,
         kind: Option<ImportKind>,
-        map: &ColumnMap,
+        layout: &FileLayout,
     ) -> (Header, Vec<Result<Row, ImportProblem>>) {
         while rows
             .peek_line()
@@ -192,32 +274,99 @@ impl Header {
             .collect_vec();
         let ahead = Vec::from_iter(rows.by_ref().take(SAMPLE_ROWS));
         let sample = Vec::from_iter(ahead.iter().flatten());
-        let recognize = |kind| {
-            let mut header = Header::guess(kind, &names, map);
-            header.recognize_contents(&sample, map);
-            header
-        };
-
-        // Other files have contact details too, so customers without numbers are considered last.
-        let fitting = ImportKind::ALL.into_iter().find(|kind| {
-            let header = Header::guess(*kind, &names, map);
-            header.missing_field().is_none()
-                && (*kind != ImportKind::Customers || header.has("customer_id"))
-        });
-        let kind = kind.or(fitting).or_else(|| {
-            let has_pins = names.iter().any(|name| name.eq_ignore_ascii_case("pin"));
-            let has_contacts = recognize(ImportKind::Customers).missing_field().is_none();
-            (has_contacts && !has_pins).then_some(ImportKind::Customers)
-        });
+        let recognize = |kind| Header::recognize(kind, &names, &sample, layout);
+        let kind = kind.or_else(|| Header::infer_kind(&names, &layout.map, &recognize));
 
         let mut header = recognize(kind.unwrap_or(ImportKind::Items));
-        header.problem = match row {
-            Ok(row) => header
-                .find_error(map)
-                .map(|reason| header_problem(row.line, &reason, kind)),
-            Err(problem) => Some(problem),
-        };
+        match row {
+            Ok(row) => {
+                header.fault = header
+                    .fault
+                    .take()
+                    .or_else(|| header.find_fault(&layout.map));
+                header.problem = header.fault.as_ref().map(|fault| match fault {
+                    HeaderFault::Missing(_)
+                    | HeaderFault::UnknownField(_)
+                    | HeaderFault::Twice(_) => header_problem(row.line, &fault.to_string(), kind),
+                    _ => ImportProblem::for_row(row.line, fault.to_string()),
+                });
+            }
+            Err(problem) => {
+                header.fault = Some(HeaderFault::Unreadable(problem.message.clone()));
+                header.problem = Some(problem);
+            }
+        }
         (header, ahead)
+    }
+
+    /// Guesses the purpose of a file whose owner has not stated it.
+    fn infer_kind(
+        names: &[String],
+        map: &ColumnMap,
+        recognize: &dyn Fn(ImportKind) -> Header,
+    ) -> Option<ImportKind> {
+        // Other files have contact details too, so people without numbers are considered last.
+        let fitting = ImportKind::ALL.into_iter().find(|kind| {
+            let header = Header::guess(*kind, names, map);
+            header.missing_field().is_none()
+                && (*kind != ImportKind::Customers || header.has("customer_id"))
+                && (*kind != ImportKind::Employees || header.has("employee_id"))
+        });
+
+        if fitting.is_some_and(ImportKind::is_about_items) {
+            let header = recognize(ImportKind::Items);
+            let has_only_stock = header
+                .fields
+                .iter()
+                .flatten()
+                .all(|it| *it == "stock" || KEY_FIELDS.contains(it));
+            return Some(match header {
+                header if header.resembles_invoice() => ImportKind::Delivery,
+                header if header.has("stock") && has_only_stock => ImportKind::Count,
+                _ => ImportKind::Items,
+            });
+        }
+
+        fitting.or_else(|| {
+            let has_pins = names.iter().any(|name| name.eq_ignore_ascii_case("pin"));
+            let has_contacts = recognize(ImportKind::Customers).has_contacts();
+            (has_contacts && !has_pins).then_some(ImportKind::Customers)
+        })
+    }
+
+    /// Assigns fields to the columns by their names, then by the words in their names, and last by their contents.
+    fn recognize(
+        kind: ImportKind,
+        names: &[String],
+        sample: &[&Row],
+        layout: &FileLayout,
+    ) -> Header {
+        let mut header = Header::guess(kind, names, &layout.map);
+        let mut map = layout.map.clone();
+        let summed = header.choose_location(sample, layout.location.as_deref(), &mut map);
+
+        header.fields = Header::guess(kind, names, &map).fields;
+        for place in summed {
+            header.fields[place] = Some("stock");
+        }
+        header.recognize_words(sample, &map);
+        header.recognize_contents(sample, &map);
+
+        let has_name = header.has("description") && header.is_foreign;
+        let has_cost = header.has("cost");
+        for field in &mut header.fields {
+            field.take_if(|field| match *field {
+                "pin" => layout.skips_pins,
+                "product_type" | "package_size" => has_name,
+                "line_total" => has_cost,
+                _ => false,
+            });
+        }
+        header
+    }
+
+    fn has_contacts(&self) -> bool {
+        self.has("phone") || self.has("email")
     }
 
     fn guess(kind: ImportKind, names: &[String], map: &ColumnMap) -> Header {
@@ -281,6 +430,9 @@ impl Header {
             fields: Self::map_columns(kind, names, &meanings, map),
             is_foreign,
             problem: None,
+            fault: None,
+            locations: Vec::new(),
+            row_location: None,
             guesses: Vec::new(),
         }
     }
@@ -353,13 +505,26 @@ impl Header {
             }
             ImportKind::Items if has("gtin") || (has("description") && has("price")) => &[],
             ImportKind::Items => &["item_id"],
+            _ if self.kind.is_about_items() && !KEY_FIELDS[..4].iter().any(|it| has(it)) => {
+                &["item_id"]
+            }
+            ImportKind::Prices
+                if ["local_price", "price_per_kg", "price_per_lb", "cost"]
+                    .into_iter()
+                    .any(has) =>
+            {
+                &[]
+            }
+            ImportKind::Prices => &["price"],
+            ImportKind::Count | ImportKind::Delivery => &["stock"],
             ImportKind::Departments => &["department_id"],
             // An item export may also have a `tax_id` column. If there are unrecognized columns, require
             // `rate` too, so that such a file is not mistaken for a tax file.
             ImportKind::Taxes if self.fields.contains(&None) => &["tax_id", "rate"],
             ImportKind::Taxes => &["tax_id"],
+            ImportKind::Employees if has("name") || has("last_name") => &[],
             ImportKind::Employees => &["employee_id"],
-            ImportKind::Customers if has("phone") || has("email") => &[],
+            ImportKind::Customers if self.has_contacts() => &[],
             ImportKind::Customers => &["customer_id"],
             ImportKind::GiftCards => &["gift_card_number", "balance"],
             ImportKind::Recalls => &["item_id", "recalled_lots", "reason"],
@@ -367,40 +532,35 @@ impl Header {
         needed.iter().copied().find(|field| !has(field))
     }
 
-    fn find_error(&self, map: &ColumnMap) -> Option<String> {
+    fn find_fault(&self, map: &ColumnMap) -> Option<HeaderFault> {
         if let Some(field) = map
             .values()
             .find(|wanted| !wanted.is_empty() && !fields(self.kind).any(|field| field == *wanted))
         {
-            return Some(format!("the map refers to an unknown field {field}"));
+            return Some(HeaderFault::UnknownField(field.clone()));
         }
         if let Some(field) = self.missing_field() {
-            return Some(format!(
-                "the columns are not understood: no column matches {field}"
-            ));
+            return Some(HeaderFault::Missing(field));
         }
         let mapped = || self.fields.iter().flatten();
         let has_tax = mapped().any(|field| field.starts_with("tax"));
         let is_duplicate = |name: &String, field: &&str| {
             // A map may assign several columns to `tax`. Their rates are added up.
-            let may_repeat =
-                MULTI_COLUMN_FIELDS.contains(field) || (*field == "tax" && map.contains_key(name));
+            let may_repeat = MULTI_COLUMN_FIELDS.contains(field)
+                || (*field == "tax" && map.contains_key(name))
+                || (*field == "stock" && !self.locations.is_empty());
             !may_repeat
                 && (self.names.iter().filter(|other| *other == name).count() > 1
                     || mapped().filter(|other| *other == field).count() > 1)
         };
         let mut columns = self.names.iter().zip(&self.fields);
         columns.find_map(|(name, field)| match field {
-            Some(field) if is_duplicate(name, field) => {
-                Some(format!("the column {field} appears twice"))
-            }
+            Some(field) if is_duplicate(name, field) => Some(HeaderFault::Twice(field)),
             None if self.kind == ImportKind::Items
                 && !map.contains_key(name)
                 && may_be_tax(name, has_tax) =>
             {
-                Some(format!(
-                    "the column '{name}' may be a tax: map it to tax, or to nothing"
-                ))
+                Some(HeaderFault::MayBeTax(name.clone()))
             }
             _ => None,
         })
@@ -437,11 +597,14 @@ pub(super) fn normalize_column_name(name: &str) -> String {
 
 /// Builds the error for an unusable header, including the list of valid fields.
 fn header_problem(row: u64, reason: &str, kind: Option<ImportKind>) -> ImportProblem {
-    let kinds = ImportKind::ALL
-        .into_iter()
-        .filter(|of| kind.is_none_or(|kind| kind == *of));
+    let is_listed = |of: &ImportKind| {
+        kind.map_or(!of.is_about_items() || *of == ImportKind::Items, |kind| {
+            kind == *of
+        })
+    };
+    let kinds = ImportKind::ALL.into_iter().filter(is_listed);
     let known = kinds
-        .map(|kind| format!("for {kind}: {}", fields(kind).join(", ")))
+        .map(|kind| format!("for {kind}: {}", fields(kind).unique().join(", ")))
         .join("; ");
     ImportProblem::for_row(
         row,

@@ -1,7 +1,9 @@
 //! Merges a file's rows into the store's existing records. A missing column leaves a field unchanged; only an
 //! empty cell clears it.
 
+mod bad_cells;
 mod codes;
+mod known_items;
 mod named_taxes;
 mod repairs;
 mod tax_names;
@@ -24,6 +26,7 @@ use crate::code::INTERNAL_CHARS_MAX;
 use crate::fields::SETTING_TABLES;
 use crate::{CustomerField, Item, ItemCode, Record, RecordWrite, Reference, Settings, TaxCategory};
 
+pub use known_items::ImportedStock;
 pub use tax_names::default_tax;
 
 /// The department for items that do not specify one.
@@ -54,8 +57,16 @@ pub struct Merger {
     /// The store's standard (or only) tax category, as it was before this file added any.
     default_tax: Option<String>,
     summary: ImportSummary,
-    /// Each note, with the first line it applies to and the number of affected rows.
-    notes: BTreeMap<String, (u64, u64)>,
+    /// Each note, with the lines that it applies to.
+    notes: BTreeMap<String, NotedLines>,
+    /// Whether a bad cell is left out of its row. Otherwise the row is refused.
+    pub(super) is_lenient: bool,
+    /// The lines of a count or a delivery that have not been taken yet.
+    pub(super) stock: Vec<ImportedStock>,
+    /// The quantity of each item in a count so far.
+    counted: BTreeMap<crate::ItemId, i64>,
+    /// The hashes of each item number together with its name.
+    named_items: BTreeSet<u64>,
     /// Whether an earlier row of the file had a UPC without its check digit.
     lacks_check_digits: bool,
     /// The hashes of the barcodes that were inferred instead of written out.
@@ -66,6 +77,12 @@ pub struct Merger {
     has_unknown_taxes: bool,
     pub(super) omissions: Vec<(u64, String)>,
     pub(super) balances: Vec<ImportedBalance>,
+}
+
+struct NotedLines {
+    first: u64,
+    last: u64,
+    count: u64,
 }
 
 type Store<'a> = Option<&'a dyn Reference>;
@@ -87,15 +104,16 @@ impl Merger {
         let mut merger = Merger::new(taxes);
         merger.default_tax = Some(crate::TaxId::STANDARD.to_owned());
         merger.has_unknown_taxes = true;
+        merger.is_lenient = true;
         merger.seen.allows_repeats = true;
         merger
     }
 
     /// Summarizes the changes made by the rows so far.
     pub fn summary(&self) -> ImportSummary {
-        let notes = self.notes.iter().map(|(note, at)| match at {
-            (line, 1) => format!("{note} (line {line})."),
-            (line, rows) => format!("{note} ({rows} rows, from line {line})."),
+        let notes = self.notes.iter().map(|(note, lines)| match lines.count {
+            1 => format!("{note} (line {}).", lines.first),
+            rows => format!("{note} ({rows} rows, from line {}).", lines.first),
         });
         ImportSummary {
             notes: notes.collect(),
@@ -110,19 +128,46 @@ impl Merger {
         } else {
             "There are more notes: correct these and import again"
         };
-        self.notes.entry(note.to_owned()).or_insert((line, 0)).1 += 1;
+
+        // A row with a bad cell is read more than once.
+        let lines = self.notes.entry(note.to_owned()).or_insert(NotedLines {
+            first: line,
+            last: line,
+            count: 1,
+        });
+        lines.count += u64::from(lines.last != line);
+        lines.last = line;
     }
 
     /// Notes that a row is imported without one of its optional fields.
     pub(super) fn leave_out(&mut self, line: u64, field: &str, hint: &str) {
         let note = format!("The {field} is not understood and is left unchanged: {hint}");
         self.add_note(line, &note);
-        self.omissions.push((line, note));
+        let omission = (line, note);
+        if !self
+            .omissions
+            .iter()
+            .rev()
+            .take_while(|it| it.0 == line)
+            .contains(&omission)
+        {
+            self.omissions.push(omission);
+        }
+    }
+
+    /// Removes and returns the line and the note for each field that was left out.
+    pub fn take_omissions(&mut self) -> Vec<(u64, String)> {
+        std::mem::take(&mut self.omissions)
     }
 
     /// Validates the fields that are present in the row. Missing fields are not errors, because a store may
     /// already have values for them.
     pub(super) fn validate(&mut self, patch: &RowPatch) -> Result<(), Vec<ImportProblem>> {
+        // The cells that a store would do without are no reason to hold back the row.
+        if self.is_lenient && patch.kind == ImportKind::Employees {
+            return Ok(());
+        }
+
         let mut whole = patch.clone();
         whole.set("description", patch.get("description"));
         // Discard the notes from this check, because notes depend on the store's data.
@@ -148,10 +193,20 @@ impl Merger {
         mut patch: RowPatch,
         store: Store<'_>,
     ) -> Result<Vec<Record>, Vec<ImportProblem>> {
-        if patch.kind == ImportKind::Items {
-            self.repair(&mut patch, store);
-            self.normalize_barcodes(&mut patch, store);
-            assign_item_id(&mut patch, store);
+        match patch.kind {
+            ImportKind::Items => {
+                self.repair(&mut patch, store);
+                self.renumber(&mut patch, store);
+                self.normalize_barcodes(&mut patch, store);
+                assign_item_id(&mut patch, store);
+            }
+            ImportKind::Prices | ImportKind::Count | ImportKind::Delivery => {
+                let merged =
+                    store.map_or(Ok(Vec::new()), |store| self.merge_known_item(patch, store));
+                return merged.map_err(|Problems(problems)| problems);
+            }
+            ImportKind::Employees if self.is_lenient => self.complete_employee(&mut patch, store),
+            _ => {}
         }
         let old = store.and_then(|store| existing_record(&patch, store));
         if patch.kind == ImportKind::Items && patch.get("archived") == "yes" {
@@ -168,9 +223,12 @@ impl Merger {
         }
         let made = match (patch.kind, &old) {
             (ImportKind::Items, Some(Record::Item(old))) => {
-                self.merge_item(&mut patch, Some(old), has_tax, store)
+                self.merge_good_cells(&mut patch, Some(old), has_tax, store)
             }
-            (ImportKind::Items, _) => self.merge_item(&mut patch, None, has_tax, store),
+            (
+                ImportKind::Items | ImportKind::Prices | ImportKind::Count | ImportKind::Delivery,
+                _,
+            ) => self.merge_good_cells(&mut patch, None, has_tax, store),
             (ImportKind::Departments, _) => reference::department(&patch, &mut self.seen),
             (ImportKind::Taxes, Some(Record::Tax(old))) if !has_parts => {
                 self.tax_with_old_parts(&mut patch, old)
@@ -283,7 +341,7 @@ impl Merger {
     /// Returns the record that sets the item's stock and cost, if the row has either.
     fn stock_record(&mut self, patch: &RowPatch, milli: Option<i64>) -> Option<Record> {
         if milli.is_some() {
-            self.add_note(patch.row, "Stock on hand is set to the file's number");
+            self.add_note(patch.row, "The opening stock is set to the file's number");
         }
         let cost = money::UnitCost::parse(patch.get("cost"), patch.currency);
         if cost.is_none() && patch.has_value("cost") {
@@ -300,11 +358,14 @@ impl Merger {
         let text = patch.get("stock");
         // Square writes "No" for untracked stock, and WooCommerce writes "parent" when stock is tracked on
         // the parent product.
-        if matches!(text.to_lowercase().as_str(), "" | "no" | "parent") {
+        if text
+            .to_lowercase()
+            .split(';')
+            .all(|it| matches!(it, "" | "no" | "parent"))
+        {
             return None;
         }
-        let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
-        let milli = format!("{whole}{decimals:0<3.3}").parse().ok();
+        let milli = parse_quantities(text);
         if milli.is_none() {
             self.leave_out(patch.row, "stock", "write a number such as 12 or 2.5");
         }
@@ -313,6 +374,9 @@ impl Merger {
 
     /// Fills in defaults for an item row, and adds a note for each assumption.
     fn fill_defaults(&mut self, patch: &mut RowPatch) -> Result<(), ImportProblem> {
+        patch.parse_flag("archived")?;
+        patch.taxable()?;
+
         if !patch.has_value("department") {
             patch.set("department", OTHER_DEPARTMENT);
         }
@@ -371,7 +435,20 @@ impl Merger {
         if old.is_none() {
             self.note_lookalike(patch, store);
         }
-        let stock = self.stock_milli(patch);
+
+        let mut stock = self.stock_milli(patch);
+        if stock.is_some()
+            && store
+                .zip(old)
+                .is_some_and(|(store, old)| store.has_stock(&old.id))
+        {
+            stock = None;
+            self.add_note(
+                patch.row,
+                "The item has stock already, which stays as it is: import a count to change it",
+            );
+        }
+
         let changed_taxes = if store.is_some() && (has_tax || old.is_none()) {
             self.resolve_tax(patch, old)?
         } else {
@@ -537,7 +614,9 @@ fn assign_item_id(patch: &mut RowPatch, store: Store<'_>) {
 /// Returns the store's existing record for a row.
 fn existing_record(patch: &RowPatch, store: &dyn Reference) -> Option<Record> {
     match patch.kind {
-        ImportKind::Items => store.item(&patch.get("item_id").into()).map(Record::Item),
+        ImportKind::Items | ImportKind::Prices | ImportKind::Count | ImportKind::Delivery => {
+            store.item(&patch.get("item_id").into()).map(Record::Item)
+        }
         ImportKind::Departments => store
             .department(&slugify(patch.get("department_id")).as_str().into())
             .map(Record::Department),
@@ -749,4 +828,16 @@ fn count_removed_rules(before: &Value, after: &Value) -> u64 {
         _ => 0,
     };
     lost as u64
+}
+
+/// Parses a quantity into thousandths. The quantities of several locations are separated by `;`, and are added up.
+fn parse_quantities(text: &str) -> Option<i64> {
+    let tracked = text.split(';').filter(|it| !it.eq_ignore_ascii_case("no"));
+    let mut parsed = tracked.map(|text| {
+        let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
+        format!("{whole}{decimals:0<3.3}").parse::<i64>().ok()
+    });
+
+    let sum = parsed.try_fold(0_i64, |sum, milli| sum.checked_add(milli?))?;
+    (sum.abs() <= money::MILLI_MAX).then_some(sum)
 }

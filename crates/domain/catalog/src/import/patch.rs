@@ -69,9 +69,11 @@ impl RowPatch {
         cell.map_or("", |(_, text)| text)
     }
 
-    /// Returns the barcode by which a row without an item number finds its item.
+    /// Returns the barcode by which a row finds its item. In a catalog, an item number takes precedence.
     pub fn barcode_key(&self) -> Option<crate::ItemCode> {
-        if self.kind != ImportKind::Items || self.has_value("item_id") {
+        if !self.kind.is_about_items()
+            || (self.kind == ImportKind::Items && self.has_value("item_id"))
+        {
             return None;
         }
 
@@ -89,7 +91,7 @@ impl RowPatch {
         match self.kind {
             ImportKind::Items => has("price") && (has("description") || has("product_type")),
             ImportKind::Employees => has("name") && has("role") && has("pin"),
-            _ => true,
+            other => !other.is_about_items(),
         }
     }
 
@@ -128,6 +130,16 @@ impl RowPatch {
     /// Parses a yes/no field. An empty field means no.
     pub(super) fn parse_flag(&self, field: &str) -> Result<bool, ImportProblem> {
         parse_yes_no(self.get(field)).ok_or_else(|| self.field_problem(field, "write yes or no"))
+    }
+
+    /// Returns whether the row says that its item is taxed, if it says anything.
+    pub(super) fn taxable(&self) -> Result<Option<bool>, ImportProblem> {
+        Ok(match self.get("taxable") {
+            "" => None,
+            "taxable" => Some(true),
+            "none" | "shipping" => Some(false),
+            _ => Some(self.parse_flag("taxable")?),
+        })
     }
 
     /// Parses a list of at most `max` entries separated by `;`. `hint` is the error message if `read` fails.
@@ -240,7 +252,7 @@ impl Translator {
             all.push_str(&text);
         }
         normalize_start(&mut patch)?;
-        if header.kind != ImportKind::Items {
+        if !header.kind.is_about_items() {
             join_names(&mut patch);
             return Ok(Some(patch));
         }
@@ -255,14 +267,16 @@ impl Translator {
             return Ok(None);
         }
         let status = patch.cells.remove("active").unwrap_or_default();
-        if patch.has_field("archived") || !status.is_empty() {
-            let is_archived = patch.parse_flag("archived")? || is_inactive(&status);
+        if (patch.has_field("archived") || !status.is_empty())
+            && let Ok(is_archived) = patch.parse_flag("archived")
+        {
+            let is_archived = is_archived || is_inactive(&status);
             patch.set("archived", if is_archived { "yes" } else { "no" });
         }
         if header.has_several_authorities() {
             patch.set(BY_AUTHORITY, "yes");
         }
-        convert_foreign_fields(&mut patch)?;
+        convert_foreign_fields(&mut patch);
         Ok(Some(patch))
     }
 
@@ -284,7 +298,7 @@ impl Translator {
             "balance" | "deposit" | "floor" => {
                 normalize_amount(&text, self.currency, comma_is_decimal).unwrap_or(text)
             }
-            "cost" => {
+            "cost" | "line_total" => {
                 let text = normalize_price(text, self.currency, comma_is_decimal);
                 normalize_number(&text).unwrap_or(text)
             }
@@ -404,7 +418,7 @@ fn is_inactive(status: &str) -> bool {
 }
 
 /// Converts the fields that only other systems have into Lanemesh's fields.
-fn convert_foreign_fields(patch: &mut RowPatch) -> Result<(), ImportProblem> {
+fn convert_foreign_fields(patch: &mut RowPatch) {
     if patch.has_value("option") && patch.has_value("description") {
         patch.set(
             "description",
@@ -433,13 +447,8 @@ fn convert_foreign_fields(patch: &mut RowPatch) -> Result<(), ImportProblem> {
             flags.split(';').filter(|tax| *tax != "none").join(";"),
         );
     }
-    let taxable = match patch.get("taxable") {
-        "" => None,
-        "taxable" => Some(true),
-        "none" | "shipping" => Some(false),
-        _ => Some(patch.parse_flag("taxable")?),
-    };
-    match taxable {
+    // A cell that cannot be read is reported when the row is merged.
+    match patch.taxable().unwrap_or(None) {
         Some(false) => patch.set("tax", ""),
         Some(true) if !patch.has_value("tax") => patch.set("tax", "yes"),
         _ => {}
@@ -458,5 +467,4 @@ fn convert_foreign_fields(patch: &mut RowPatch) -> Result<(), ImportProblem> {
             .to_owned();
         patch.set("department", last);
     }
-    Ok(())
 }

@@ -7,7 +7,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, ImportedBalance, RowPatch,
+    ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, ImportedBalance,
+    ImportedStock, RowPatch,
 };
 use crate::{RecordWrite, Reference};
 
@@ -30,6 +31,8 @@ pub struct ImportPlan {
     /// The writes by their local start time. Those without one come first.
     pub writes: BTreeMap<Option<String>, Vec<RecordWrite>>,
     pub balances: Vec<ImportedBalance>,
+    /// The lines of a count or a delivery.
+    pub stock: Vec<ImportedStock>,
     pub report: ImportReport,
 }
 
@@ -50,6 +53,7 @@ pub struct ImportReport {
     /// The total number of problems, which can exceed the length of `problems`. A row can have several
     /// problems.
     pub problem_count: u64,
+    /// The columns that hold data, but were not used.
     pub ignored_columns: Vec<String>,
     /// How each column was interpreted.
     pub columns: Vec<ColumnMapping>,
@@ -99,19 +103,21 @@ impl ImportReport {
 }
 
 impl<R: Read> Import<R> {
-    /// Adds up to `limit` rows to `plan`, and returns whether the plan is complete.
+    /// Adds up to `limit` rows to `plan`, and returns whether the plan is complete. A bad cell of an item or an
+    /// employee is left out with a note, and the rest of its row counts.
     pub fn read_into(
         &mut self,
         plan: &mut ImportPlan,
         store: &dyn Reference,
         limit: usize,
     ) -> bool {
+        self.merger.is_lenient = true;
         for _ in 0..limit {
             match self.next_with(|merger, row| merger.write_row(row, store)) {
                 Some(Ok(writes)) => {
-                    let section = self.header.kind.section();
-                    plan.report.imported +=
-                        u64::from(writes.iter().any(|it| Some(it.key().0) == section));
+                    let has_line = !self.merger.stock.is_empty();
+                    plan.report.imported += u64::from(has_line || !writes.is_empty());
+                    plan.stock.append(&mut self.merger.stock);
 
                     let start = plan.writes.keys().next_back().cloned().flatten();
                     plan.writes.entry(start).or_default().extend(writes);
@@ -133,6 +139,8 @@ impl<R: Read> Import<R> {
 
     /// Reads the whole file without a store's records.
     pub fn into_parts(mut self) -> (Vec<FilePart>, ImportReport) {
+        self.merger.is_lenient = true;
+
         let mut parts = Vec::new();
         let mut report = ImportReport::default();
         while let Some(next) = self.next_row() {

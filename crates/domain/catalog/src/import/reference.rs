@@ -129,7 +129,7 @@ fn priced(cells: &RowPatch, open_price: bool) -> Result<PricedFields, Problems> 
     let (codes, ((field, price, sold_by), deposit)) = both(codes(cells), costs)?;
     let is_embedded = |(_, code): &(_, ItemCode)| matches!(code, ItemCode::Embedded(_));
     if price.ceiling.is_zero() && !open_price && !codes.iter().any(is_embedded) {
-        let hint = "a price of 0 would give it away; only items with an e: code or an open price may have it";
+        let hint = "a price of 0 would give it away: write a price, or variable to have the cashier enter one";
         return cells.refuse(field, hint);
     }
     if deposit.is_some() && sold_by.is_measured() {

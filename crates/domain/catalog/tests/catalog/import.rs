@@ -242,7 +242,7 @@ fn reports_an_invalid_row_and_keeps_the_others() {
     check("2,,,,B,x,,,,,", "line 3, price: there is no price");
     check(
         "2,,,,B,x,0,,,,",
-        "line 3, price '0': a price of 0 would give it away; only items with an e: code or an open price may have it",
+        "line 3, price '0': a price of 0 would give it away: write a price, or variable to have the cashier enter one",
     );
     check("2,,,,B,x,-1,,,,", "line 3, price '-1': it is below zero");
     check(
@@ -538,8 +538,10 @@ fn an_invalid_header_lists_the_valid_fields() {
 
 #[test]
 fn reports_the_file_kind_and_ignored_columns() {
-    let file = b"product_id,department,shelf,product_type,regular_price,age_mn\n";
-    let import = import(&file[..], None);
+    let file =
+        b"product_id,department,shelf,product_type,regular_price,age_mn,empty\n1,x,A3,Tea,2,18,\n";
+    let mut import = import(&file[..], None);
+    assert_eq!(import.by_ref().count(), 3);
     assert_eq!(import.kind(), Some(ImportKind::Items));
     assert_eq!(import.ignored_columns(), ["shelf", "age_mn"]);
 }

@@ -1,6 +1,7 @@
 //! Tests of scanning, imports, settings and the sample store.
 
 mod fuzzed;
+mod generated_files;
 mod import;
 mod sample;
 mod settings;

@@ -51,7 +51,7 @@ pub fn import(bytes: &[u8]) {
     let Some((kind, file)) = bytes.split_first() else {
         return;
     };
-    let kind = ImportKind::ALL.get(usize::from(kind % 8)).copied();
+    let kind = ImportKind::ALL.get(usize::from(kind % 11)).copied();
     let hash = Box::new(|pin: &str| format!("hash of {} digits", pin.len()));
     let results = Import::new(file, kind, Currency::USD, hash).count();
     // A valid row yields an item with its department, codes and tax. An invalid row yields at most one

@@ -374,6 +374,12 @@ impl<'a> StoreView<'a> {
 }
 
 impl Reference for StoreView<'_> {
+    fn has_stock(&self, item: &ItemId) -> bool {
+        self.defer_error(self.tracked_stock_milli(item))
+            .flatten()
+            .is_some()
+    }
+
     fn version(&self) -> BookVersion {
         if let Some(known) = self.version.get() {
             return *known;

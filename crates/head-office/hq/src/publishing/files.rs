@@ -23,6 +23,8 @@ pub(super) struct FileWrites {
     pub writes: BTreeMap<Option<String>, BTreeMap<RecordKey, RecordWrite>>,
     /// The promotions that a file drops. Their slots are cleared, so that a wider scope's version applies again.
     pub dropped: BTreeSet<RecordKey>,
+    /// A note for each cell that was left out.
+    pub omissions: Vec<String>,
     /// For each part, the key of its record or the reason why it was left out.
     pub parts: Vec<std::result::Result<RecordKey, String>>,
 }
@@ -221,6 +223,10 @@ impl FileWrites {
                 };
             }
 
+            let omissions = merger.take_omissions().into_iter();
+            read.omissions
+                .extend(omissions.map(|(line, note)| format!("line {line}: {note}")));
+
             for record in staged.records.values() {
                 if let Record::Tax(new) = record {
                     taxes.retain(|tax| tax.id != new.id);
@@ -300,8 +306,12 @@ impl FileWrites {
                 Ok(writes) => {
                     for write in writes {
                         let key = self.add(starts.clone(), write, staged);
-                        if Some(key.0) == row.kind.section() {
-                            result = Ok(key);
+                        match key {
+                            (RecordSection::Stock, item) => {
+                                result = Ok((RecordSection::Items, item))
+                            }
+                            key if Some(key.0) == row.kind.section() => result = Ok(key),
+                            _ => {}
                         }
                     }
                 }

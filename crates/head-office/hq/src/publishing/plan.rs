@@ -367,6 +367,9 @@ impl PublishPlan {
         let outcomes = self.add_writes(request, writes, &standing, &state)?;
         self.standing.append(&mut standing);
 
+        for note in &files.omissions {
+            self.preview.skipped.add(note);
+        }
         self.rows.clear();
         for part in files.parts {
             if let Err(reason) = &part {

@@ -1,5 +1,6 @@
 //! Journals imported opening balances. See `ledger`'s module of the same name for why only one lane may.
 
+use api::OpenedBalances;
 use catalog::{ImportProblem, ImportedBalance, Reference};
 use ledger::{AuditAction, StoreView, TableError};
 use model::{Account, DrawerEvent, Event, OpeningBalance};
@@ -9,16 +10,6 @@ use super::Changes;
 use crate::register::handle::{audit_facts, event_fact};
 use crate::store::audit_trail::audited_change;
 use crate::store::edits::{EditError, failed, wait_until_applied};
-
-/// The result of importing opening balances.
-#[derive(Debug, Default)]
-pub struct OpenedBalances {
-    pub new: u64,
-    /// The number of balances that had already been imported with the same amount.
-    pub repeated: u64,
-    /// The balances that were skipped because they contradict the store's.
-    pub problems: Vec<ImportProblem>,
-}
 
 fn refused<T>(reason: impl Into<String>) -> Result<T, EditError> {
     Err(EditError::Refused(reason.into()))

@@ -40,7 +40,9 @@ pub(super) async fn perform(
     match &task {
         // Movements are undone once, whoever asks.
         StockTask::Undo { lane, first, .. } => caller.form = format!("undo/{lane}/{first}"),
-        StockTask::Start { .. } => repeated = StockTaskReply::Started(caller.form.clone()),
+        StockTask::Start { .. } | StockTask::Fill { .. } => {
+            repeated = StockTaskReply::Started(caller.form.clone())
+        }
         _ => {}
     }
     let caller = &caller;
@@ -75,7 +77,8 @@ impl StockDesk<'_> {
                     .await?;
                 Ok(StockTaskReply::Done(Some(undo)))
             }
-            StockTask::Start { kind, name } => self.start(kind, &name).await,
+            StockTask::Start { kind, name } => self.start(kind, &name, Vec::new()).await,
+            StockTask::Fill { kind, name, lines } => self.start(kind, &name, lines).await,
             StockTask::Add {
                 sheet,
                 line,

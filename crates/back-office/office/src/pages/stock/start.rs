@@ -72,7 +72,18 @@ fn start_page(cx: &Cx, title: &'static str, permission: Permission, fields: Mark
         ]);
     }
 
-    let fields = html! { (fields) (form::buttons(cx, "stock-start", "")) };
+    let purpose = if permission == Permission::CountStock {
+        "count"
+    } else {
+        "delivery"
+    };
+    let fields = html! {
+        (fields)
+        .row.wrap {
+            (form::buttons(cx, "stock-start", ""))
+            @if cx.may(crate::Permit::Catalog) { (cx.button(&cx.link_with("/items/import", "purpose", purpose), Icon::Upload, "import-from-file")) }
+        }
+    };
     let body = html! {
         (open_sheets(cx, &records)?)
         .card.pad { (form::post(&cx.link(&cx.path), fields)) }

@@ -18,7 +18,15 @@ const DERIVED_FIELDS: [&str; 5] = [
 impl RowPatch {
     /// Returns the fields of an item or an employee that this row has columns for.
     fn stated_fields(&self) -> BTreeSet<RecordField> {
-        // In a price list, a barcode may only serve to find the item.
+        if self.kind == ImportKind::Prices {
+            let has_price = super::PRICE_FIELDS.iter().any(|it| self.has_value(it));
+            return has_price
+                .then_some(Record::PRICE.into())
+                .into_iter()
+                .collect();
+        }
+
+        // A barcode may only serve to find the item.
         let is_barcode_key = !self.has_value("item_id") && !self.has_value("description");
 
         let fields = self.columns().filter_map(|column| {
@@ -53,6 +61,10 @@ impl Merger {
                 Record::Item(item) => {
                     RecordWrite::select(&record, item_fields(item, &stated, store))
                 }
+                Record::Employee(one) if store.employee(&one.id).is_none() => RecordWrite::select(
+                    &record,
+                    &stated | &["name", "role", "pin_hash"].map(RecordField::from).into(),
+                ),
                 Record::Employee(_) => RecordWrite::select(&record, stated.clone()),
                 Record::Recall(recall) => RecordWrite::Recall(recall.clone()),
                 Record::Department(_) if is_item_row => RecordWrite::Implied(Box::new(record)),
@@ -63,11 +75,13 @@ impl Merger {
             });
         }
 
+        writes.retain(|write| !matches!(write, RecordWrite::Item(_, values) if values.is_empty()));
+
         // An item that stays in its department does not bring that department to other stores.
-        if let Some(item) = writes.iter().find(|it| matches!(it, RecordWrite::Item(..)))
-            && !item.creates()
-            && !item.states("department")
-        {
+        let has_department = |it: &RecordWrite| {
+            matches!(it, RecordWrite::Item(..)) && (it.creates() || it.states("department"))
+        };
+        if !writes.iter().any(has_department) {
             writes.retain(|write| match write {
                 RecordWrite::Implied(record) if let Record::Department(one) = &**record => {
                     !self.seen.departments.remove(&one.id)

@@ -76,7 +76,44 @@ impl StockDesk<'_> {
         self.decide(|clerk| clerk.transfer(action, &lines, serial))
     }
 
-    pub(super) async fn start(&self, kind: WorksheetKind, name: &str) -> TaskResult {
+    /// Returns a new line of the worksheet `id`, unless it could not be posted.
+    fn checked_line(
+        &self,
+        kind: &WorksheetKind,
+        id: &str,
+        number: usize,
+        line: StockTaskLine,
+    ) -> Answer<WorksheetLine> {
+        // Deciding the line now reports a mistake while the person is still holding the item.
+        let mut events = match kind {
+            WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => {
+                self.movement(&StockOperation::Count, &line)?
+            }
+            WorksheetKind::Delivery => {
+                self.movement(&StockOperation::Receive { reference: None }, &line)?
+            }
+            WorksheetKind::Transfer(action) => {
+                self.transfer(action, std::slice::from_ref(&line))?
+            }
+        };
+
+        let mut new = self.new_line(id, number, line);
+        if let Some(Event::Stock(StockEvent::StockCounted { lot, count, .. })) = events.pop() {
+            let taken = Some((self.store.identity().lane, self.now.unix_ms));
+            new.lot = lot;
+            new.count = ShelfCount { taken, ..count };
+            new.count.is_clock_in_doubt |= self.store.core.replica.is_time_unconfirmed();
+        }
+
+        Ok(new)
+    }
+
+    pub(super) async fn start(
+        &self,
+        kind: WorksheetKind,
+        name: &str,
+        lines: Vec<StockTaskLine>,
+    ) -> TaskResult {
         use StockTransferAction::{Fulfill, Receive};
         self.require(kind.permission())?;
         self.refuse_card_data(name)?;
@@ -99,6 +136,22 @@ impl StockDesk<'_> {
                 };
                 facts.push(line_fact(self.new_line(&id, number, line), false));
             }
+        }
+
+        // The lines precede their worksheet, which therefore appears complete or not at all.
+        let lines = lines
+            .into_iter()
+            .enumerate()
+            .map(|(number, line)| self.checked_line(&kind, &id, number, line));
+        let lines: Vec<_> = lines.collect::<Answer<_>>()?;
+        for batch in lines.chunks(BATCH_ROWS) {
+            self.append(
+                batch
+                    .iter()
+                    .map(|line| line_fact(line.clone(), false))
+                    .collect(),
+            )
+            .await?;
         }
 
         let zero = self.store.with_context(|_, context| ShelfCount {
@@ -136,26 +189,7 @@ impl StockDesk<'_> {
             return Ok(StockTaskReply::Gone);
         };
 
-        // Deciding the line now reports a mistake while the person is still holding the item.
-        let mut events = match &sheet.kind {
-            WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => {
-                self.movement(&StockOperation::Count, &line)?
-            }
-            WorksheetKind::Delivery => {
-                self.movement(&StockOperation::Receive { reference: None }, &line)?
-            }
-            WorksheetKind::Transfer(action) => {
-                self.transfer(action, std::slice::from_ref(&line))?
-            }
-        };
-
-        let mut new = self.new_line(id, 0, line);
-        if let Some(Event::Stock(StockEvent::StockCounted { lot, count, .. })) = events.pop() {
-            let taken = Some((self.store.identity().lane, self.now.unix_ms));
-            new.lot = lot;
-            new.count = ShelfCount { taken, ..count };
-            new.count.is_clock_in_doubt |= self.store.core.replica.is_time_unconfirmed();
-        }
+        let new = self.checked_line(&sheet.kind, id, 0, line)?;
 
         let mut facts = Vec::new();
         if replaces {

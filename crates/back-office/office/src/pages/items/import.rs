@@ -1,0 +1,446 @@
+//! Imports a file for the purpose that its owner states.
+//!
+//! The browser keeps the file and sends it again to confirm the preview, so any lane can finish an import.
+
+mod preview;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use admin::{Access, AdminCommand};
+use catalog::{
+    Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, FileLayout, HeaderFault,
+    Import, ImportKind, ImportPlan, Item, ItemCode, ItemId, Permission, Record, RecordWrite,
+    Reference, Settings, TaxCategory, TaxId,
+};
+use maud::html;
+use model::{StockTask, StockTaskLine, WorksheetKind};
+
+use super::price;
+use crate::form::{self, field};
+use crate::pages::stock::{self, SiteStock};
+use crate::{Cx, OfficeError, OfficeResult, PageReply, PageResult, Permit, SiteRecords, t};
+
+const ROWS_MAX: usize = 250_000;
+const CUSTOMERS_PER_PAGE: usize = 1000;
+/// The choice that leaves a column unread.
+const IGNORED: &str = "-";
+
+/// A purpose that the page offers.
+struct Purpose {
+    kind: ImportKind,
+    label: &'static str,
+    /// States which fields such a file can change.
+    about: &'static str,
+    /// The fields that a column can be assigned to by hand.
+    fields: &'static str,
+}
+
+const PURPOSES: [Purpose; 7] = [
+    Purpose {
+        kind: ImportKind::Items,
+        label: "nav-items",
+        about: "import-about-items",
+        fields: "item_id description option gtin price sold_by cost stock min_stock department tax brand age_min deposit",
+    },
+    Purpose {
+        kind: ImportKind::Prices,
+        label: "import-prices",
+        about: "import-about-prices",
+        fields: "item_id gtin description price cost",
+    },
+    Purpose {
+        kind: ImportKind::Count,
+        label: "stock-cause-count",
+        about: "import-about-count",
+        fields: "item_id gtin description stock lot",
+    },
+    Purpose {
+        kind: ImportKind::Delivery,
+        label: "stock-delivery",
+        about: "import-about-delivery",
+        fields: "item_id gtin description stock cost line_total case_size lot",
+    },
+    Purpose {
+        kind: ImportKind::Customers,
+        label: "nav-customers",
+        about: "import-about-customers",
+        fields: "customer_id name first_name last_name phone email points balance note",
+    },
+    Purpose {
+        kind: ImportKind::GiftCards,
+        label: "import-gift-cards",
+        about: "import-about-gift-cards",
+        fields: "gift_card_number balance",
+    },
+    Purpose {
+        kind: ImportKind::Employees,
+        label: "nav-staff",
+        about: "import-about-staff",
+        fields: "employee_id name first_name last_name role",
+    },
+];
+
+impl Purpose {
+    fn is_offered(&self, cx: &Cx, records: &SiteRecords) -> bool {
+        match self.kind {
+            ImportKind::Count => stock::may(cx, records, Permission::CountStock),
+            ImportKind::Delivery => stock::may(cx, records, Permission::ReceiveStock),
+            ImportKind::Customers => cx.may(Access::CUSTOMERS) && cx.may(Permit::CustomerTerms),
+            ImportKind::GiftCards => !cx.site.is_head_office && cx.may(Permit::Manage),
+            ImportKind::Employees => cx.may(Permit::Staff),
+            _ => true,
+        }
+    }
+
+    fn can_start_later(&self) -> bool {
+        matches!(self.kind, ImportKind::Items | ImportKind::Prices)
+    }
+}
+
+/// Everything that a file's rows are compared with.
+struct Known {
+    records: Arc<SiteRecords>,
+    stock: Arc<SiteStock>,
+    /// The customers that the file names.
+    customers: BTreeMap<CustomerId, Customer>,
+}
+
+impl Reference for Known {
+    fn item(&self, id: &ItemId) -> Option<Item> {
+        self.records.item(id)
+    }
+
+    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
+        self.records.item_by_code(code)
+    }
+
+    fn department(&self, id: &DepartmentId) -> Option<Department> {
+        self.records.department(id)
+    }
+
+    fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
+        self.records.tax(id)
+    }
+
+    fn employee(&self, id: &EmployeeId) -> Option<Employee> {
+        self.records.employee(id)
+    }
+
+    fn customer(&self, id: &CustomerId) -> Option<Customer> {
+        self.customers.get(id).cloned()
+    }
+
+    fn has_stock(&self, item: &ItemId) -> bool {
+        self.stock.of(item).milli.is_some()
+    }
+
+    fn settings(&self) -> Arc<Settings> {
+        self.records.settings()
+    }
+}
+
+/// A file that has been read, and the changes that it would make.
+struct Upload {
+    purpose: &'static Purpose,
+    known: Known,
+    plan: ImportPlan,
+    /// The writes that take effect at the chosen start.
+    writes: Vec<RecordWrite>,
+    fault: Option<HeaderFault>,
+    locations: Vec<String>,
+    is_too_large: bool,
+    /// The likely mistakes, which must be confirmed.
+    warnings: Vec<String>,
+}
+
+fn open<'a>(cx: &Cx, csv: &'a [u8], kind: ImportKind) -> Import<&'a [u8]> {
+    let chosen = cx.fields.iter().filter(|(_, field)| !field.is_empty());
+    let map = chosen.filter_map(|(name, field)| {
+        let column = name.strip_prefix(kind.name())?.strip_prefix(':')?;
+        Some((column.to_owned(), field.replace(IGNORED, "")))
+    });
+
+    // A PIN is typed at a register, and never passes through a browser.
+    let layout = FileLayout {
+        map: map.collect(),
+        location: cx.given("location"),
+        skips_pins: true,
+    };
+    Import::with_layout(
+        csv,
+        Some(kind),
+        cx.currency(),
+        Box::new(|_| String::new()),
+        &layout,
+    )
+}
+
+/// Returns the customers that a file has rows for, whose other fields must be kept.
+fn named_customers(
+    cx: &Cx,
+    mut import: Import<&[u8]>,
+) -> OfficeResult<BTreeMap<CustomerId, Customer>> {
+    let rows = std::iter::from_fn(|| import.next_row())
+        .take(ROWS_MAX)
+        .flatten();
+    let named = BTreeSet::from_iter(rows.map(|row| CustomerId::from(row.get("customer_id"))));
+
+    let mut found = BTreeMap::new();
+    let mut after = None;
+    loop {
+        let page = cx.customer_records(after.as_ref(), CUSTOMERS_PER_PAGE)?;
+        let Some(last) = page.last() else {
+            return Ok(found);
+        };
+
+        after = Some(last.id.clone());
+        let wanted = page.iter().filter(|it| named.contains(&it.id));
+        found.extend(wanted.filter_map(|it| Some((it.id.clone(), it.customer()?))));
+    }
+}
+
+impl Upload {
+    fn read(cx: &Cx, purpose: &'static Purpose, file: &[u8]) -> OfficeResult<Upload> {
+        let csv = workbook::to_csv(file);
+        let mut known = Known {
+            records: cx.records()?,
+            stock: cx.stock()?,
+            customers: BTreeMap::new(),
+        };
+        if purpose.kind == ImportKind::Customers {
+            known.customers = named_customers(cx, open(cx, &csv, purpose.kind))?;
+        }
+
+        let taxes = known.records.taxes.values().cloned().collect();
+        let mut import = open(cx, &csv, purpose.kind).with_taxes(taxes);
+        let mut plan = ImportPlan::default();
+        let is_too_large = !import.read_into(&mut plan, &known, ROWS_MAX);
+
+        let mut writes = plan.writes.remove(&None).unwrap_or_default();
+        writes.retain(|write| match write.as_whole() {
+            // A count goes through its worksheet.
+            Some(Record::Stock { .. }) if purpose.kind == ImportKind::Count => false,
+            Some(Record::Stock {
+                item,
+                milli: None,
+                cost,
+            }) => known.stock.of(item).cost != *cost,
+            _ => true,
+        });
+
+        let mut warnings = Vec::new();
+        if purpose.can_start_later() && import.resembles_invoice() {
+            warnings.push(t!(cx, "import-invoice"));
+        }
+        for line in &plan.stock {
+            let item = &known.records.items[&line.item];
+            let question = line.cost.and_then(|cost| admin::review_cost(item, cost));
+            warnings.extend(question.map(|it| it.localize(cx.locale)));
+        }
+
+        let fault = import.header_fault().cloned();
+        let locations = import.locations().to_vec();
+        let mut upload = Upload {
+            purpose,
+            known,
+            plan,
+            writes,
+            fault,
+            locations,
+            is_too_large,
+            warnings,
+        };
+        upload.check_balances(cx)?;
+        Ok(upload)
+    }
+
+    /// Has the lane say which of the balances are new. Only a store can take them over.
+    fn check_balances(&mut self, cx: &Cx) -> OfficeResult<()> {
+        if self.plan.balances.is_empty() {
+            return Ok(());
+        }
+        if cx.site.is_head_office {
+            self.plan.balances.clear();
+            self.warnings.push(t!(cx, "import-balances-in-store"));
+            return Ok(());
+        }
+
+        let request = api::request::OpenBalances {
+            balances: self.plan.balances.clone(),
+            dry_run: true,
+        };
+        if let Some(opened) = cx.attempt("", cx.send(request))?.flatten() {
+            let refused = BTreeSet::from_iter(opened.problems.iter().map(|it| it.row));
+            self.plan
+                .balances
+                .retain(|it| opened.new > 0 && !refused.contains(&it.row));
+            for problem in opened.problems {
+                self.plan.report.add_problem(problem);
+            }
+        }
+        Ok(())
+    }
+
+    fn has_opening_stock(&self) -> bool {
+        let mut records = self.writes.iter().filter_map(RecordWrite::as_whole);
+        records.any(|it| matches!(it, Record::Stock { milli: Some(_), .. }))
+    }
+
+    /// Returns the reason why the file cannot be imported as it is.
+    fn obstacle(&self, cx: &Cx) -> Option<String> {
+        let summary = &self.plan.report.summary;
+        let has_lines = !self.plan.stock.is_empty() || !self.plan.balances.is_empty();
+        let has_stock = self
+            .writes
+            .iter()
+            .any(|it| it.key().0 == catalog::RecordSection::Stock);
+        // A repeated value overrules a store's own edit, or ends a scheduled price.
+        let may_repeat = !cx.is_one_store() || cx.has("starts");
+        let has_changes = summary.new + summary.changed > 0
+            || has_stock
+            || (may_repeat && !self.writes.is_empty());
+
+        Some(match &self.fault {
+            Some(HeaderFault::Locations(_)) => t!(cx, "import-choose-location"),
+            Some(HeaderFault::MayBeTax(column)) => t!(cx, "import-may-be-tax", column = column),
+            Some(HeaderFault::Unreadable(_)) => t!(cx, "import-unreadable"),
+            Some(_) => t!(cx, "import-not-understood"),
+            None if self.is_too_large => t!(cx, "items-import-too-large"),
+            None if !self.plan.writes.is_empty() => t!(cx, "items-import-dated"),
+            None if self.has_opening_stock() && may_repeat => t!(cx, "items-import-no-counts"),
+            None if !has_lines && !has_changes => t!(cx, "items-no-changes"),
+            None => return None,
+        })
+    }
+
+    /// Carries out the import, and returns the redirect that follows it.
+    fn submit(&self, cx: &Cx, name: &str) -> OfficeResult<Option<PageReply>> {
+        if !self.plan.stock.is_empty() {
+            return self.fill_worksheet(cx, name).map(Some);
+        }
+
+        let starts = if self.purpose.can_start_later() {
+            price::read_start(cx)
+        } else {
+            None
+        };
+        if cx.has_errors() {
+            return Ok(None);
+        }
+
+        let balances = self.plan.balances.clone();
+        if !balances.is_empty() {
+            let summary = preview::describe_balances(cx, &balances);
+            cx.send_approved(
+                api::request::OpenBalances {
+                    balances,
+                    dry_run: false,
+                },
+                summary.clone(),
+            )?;
+            if self.writes.is_empty() {
+                return cx.done(&cx.link("/customers"), summary).map(Some);
+            }
+        }
+
+        let saved = cx.submit(AdminCommand::Import(self.writes.clone()), starts)?;
+        let summary = &self.plan.report.summary;
+        let message = t!(
+            cx,
+            "items-imported",
+            new = cx.number(summary.new),
+            changed = cx.number(summary.changed)
+        );
+        let next = match self.purpose.kind {
+            ImportKind::Customers => "/customers",
+            ImportKind::Employees => "/staff",
+            _ => "/items",
+        };
+        cx.saved(&cx.link(next), message, &saved).map(Some)
+    }
+
+    fn fill_worksheet(&self, cx: &Cx, name: &str) -> PageResult {
+        let is_count = self.purpose.kind == ImportKind::Count;
+        let lines = self.plan.stock.iter().cloned().map(|line| StockTaskLine {
+            item: line.item,
+            lot: line.lot,
+            milli: line.milli,
+            cost: line.cost,
+        });
+
+        let done = cx.perform(StockTask::Fill {
+            kind: if is_count {
+                WorksheetKind::ShelfCount
+            } else {
+                WorksheetKind::Delivery
+            },
+            name: format!(
+                "{:.60}",
+                name.rsplit_once('.').map_or(name, |(stem, _)| stem)
+            ),
+            lines: lines.collect(),
+        })?;
+        let sheet = done
+            .sheet
+            .ok_or_else(|| OfficeError::unavailable("no worksheet was started"))?;
+        cx.done(
+            &cx.link_to("/stock/sheet", &sheet),
+            "import-worksheet-filled",
+        )
+    }
+}
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let records = cx.records()?;
+    let offered = PURPOSES.iter().filter(|it| it.is_offered(cx, &records));
+    let purpose = offered
+        .clone()
+        .find(|it| it.kind.name() == cx.param("purpose"));
+
+    let mut shown =
+        purpose.map_or_else(|| cx.hint("import-choose-purpose"), |it| cx.hint(it.about));
+    if let Some((purpose, file)) = purpose.zip(cx.file("file")) {
+        let mut upload = Upload::read(cx, purpose, &file.bytes)?;
+        let mut approval = None;
+
+        // Questions and approvals appear in the preview, because only this page can send the file again.
+        let is_confirmed = cx.is_confirmed() || (cx.has("confirm") && upload.warnings.is_empty());
+        if is_confirmed && upload.obstacle(cx).is_none() && !cx.has_errors() {
+            match upload.submit(cx, &file.name) {
+                Err(OfficeError::Question(all)) => upload
+                    .warnings
+                    .extend(all.iter().map(|it| it.localize(cx.locale))),
+                Err(OfficeError::NeedsApproval { code, summary }) => {
+                    approval = Some((code, summary))
+                }
+                other => {
+                    if let Some(reply) = cx.attempt("", other)?.flatten() {
+                        return Ok(reply);
+                    }
+                }
+            }
+        }
+        shown = html! { (shown) (preview::render(cx, &upload, approval)) };
+    }
+    if cx.is_htmx() {
+        return Ok(PageReply::html(shown));
+    }
+
+    let url = cx.here(&[("purpose", "")]);
+    let purposes = offered.map(|it| (it.kind.name().to_owned(), t!(cx, it.label)));
+    let body = html! {
+        form.stack.item-import method="post" action=(url) enctype="multipart/form-data" novalidate
+            hx-post=(url) hx-trigger="change, submit" hx-target="#preview" hx-sync="this:queue last" {
+            (form::nonce())
+            .card.pad.stack {
+                (field(cx, "purpose", "import-purpose").choice(purposes.collect()).value(cx.param("purpose")))
+                (field(cx, "file", "items-import-file").kind("file").hint("items-import-hint"))
+                (price::start_fields(cx))
+                p.soft.working role="status" { (t!(cx, "items-import-working")) }
+            }
+            .stack #preview { (shown) }
+        }
+    };
+    cx.page("items-import-title", body)
+}

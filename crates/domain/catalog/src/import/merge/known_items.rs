@@ -1,0 +1,168 @@
+//! Reads price lists, counts and deliveries. Their rows only find items, and never create or rename one.
+
+use money::{Quantity, UnitCost};
+
+use super::{Merger, PRICE_FIELDS, assign_item_id, fields, keep_unstated_fields, parse_quantities};
+use crate::import::reference::parse_code;
+use crate::import::{ImportKind, Problems, RowPatch};
+use crate::{Item, ItemCode, ItemId, Record, Reference};
+
+/// The largest number of units in a case.
+const CASE_UNITS_MAX: i64 = 10_000;
+
+/// A line of a count or a delivery.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ImportedStock {
+    pub item: ItemId,
+    pub lot: Option<String>,
+    /// The quantity in thousandths of the item's unit.
+    pub milli: i64,
+    /// The cost of one unit. A count has none.
+    pub cost: Option<UnitCost>,
+}
+
+impl Merger {
+    pub(super) fn merge_known_item(
+        &mut self,
+        mut patch: RowPatch,
+        store: &dyn Reference,
+    ) -> Result<Vec<Record>, Problems> {
+        let item = self.find_item(&patch, store)?;
+        if patch.kind != ImportKind::Prices {
+            return self.stock_line(&patch, &item);
+        }
+
+        patch.cells.retain(|field, text| {
+            !text.is_empty()
+                && (PRICE_FIELDS.contains(&&**field) || matches!(&**field, "cost" | "open_price"))
+        });
+        if patch.cells.is_empty() {
+            return patch.refuse("price", "there is neither a price nor a cost");
+        }
+
+        let before = item.import_cells();
+        patch.set("item_id", &item.id.0);
+        keep_unstated_fields(&mut patch, &before);
+        let mut records = self.merge_item(&mut patch, Some(&item), false, Some(store))?;
+
+        records.retain(|record| matches!(record, Record::Item(_) | Record::Stock { .. }));
+        if let Some(new) = records.first() {
+            self.summary.count(&before, &fields(new));
+        }
+        Ok(records)
+    }
+
+    /// Finds a row's item. A barcode decides, because a supplier's number may equal the store's for another item.
+    fn find_item(&mut self, patch: &RowPatch, store: &dyn Reference) -> Result<Item, Problems> {
+        let mut keys = patch.clone();
+        keys.is_foreign = false;
+        self.repair(&mut keys, Some(store));
+        let id = keys.cells.remove("item_id").unwrap_or_default();
+        self.normalize_barcodes(&mut keys, Some(store));
+
+        let by_code = |text: &str| store.item_by_code(&parse_code(text).ok()?);
+        if let Some(item) = keys.get("gtin").split(';').find_map(by_code) {
+            return Ok(item);
+        }
+
+        let by_id = store
+            .item(&id.as_str().into())
+            .or_else(|| store.item_by_code(&ItemCode::internal(&id)));
+        if let Some(item) = by_id.or_else(|| by_code(&id)) {
+            if keys.has_value("gtin") && item.has_barcode() {
+                return patch.refuse(
+                    "gtin",
+                    format!(
+                        "the store's item {} has another barcode: is it the same item?",
+                        item.id
+                    ),
+                );
+            }
+            return Ok(item);
+        }
+
+        // An item that was imported without a number got it from the other columns.
+        assign_item_id(&mut keys, Some(store));
+        let derived = store
+            .item(&keys.get("item_id").into())
+            .filter(|_| id.is_empty() || keys.has_value("other_id"));
+        derived.map_or_else(
+            || {
+                let key = ["description", "item_id", "gtin", "other_id"]
+                    .into_iter()
+                    .find(|it| patch.has_value(it));
+                patch.refuse(
+                    key.unwrap_or("item_id"),
+                    "the store has no such item: add it first",
+                )
+            },
+            Ok,
+        )
+    }
+
+    /// Reads a line of a count or a delivery. A count also returns the item's total so far.
+    fn stock_line(&mut self, patch: &RowPatch, item: &Item) -> Result<Vec<Record>, Problems> {
+        let is_count = patch.kind == ImportKind::Count;
+        let how = &item.selling;
+        if how.fee || !how.choices.is_empty() || (is_count && how.is_kit()) {
+            return patch.refuse("stock", "the item has no stock of its own");
+        }
+
+        let units = match patch.get("case_size") {
+            "" => 1,
+            text if let Ok(units @ 1..=CASE_UNITS_MAX) = text.parse() => units,
+            _ => return patch.refuse("case_size", "write the number of units in a case"),
+        };
+        let milli = match parse_quantities(patch.required_text("stock")?).map(|it| it * units) {
+            Some(0) if !is_count => return patch.refuse("stock", "nothing was delivered"),
+            Some(milli @ 0..=money::MILLI_MAX)
+                if item.sold_by.is_measured() || milli % 1000 == 0 =>
+            {
+                milli
+            }
+            _ => {
+                let example = Quantity::from_milli(12_000, item.sold_by);
+                return patch.refuse("stock", format!("write a quantity such as {example}"));
+            }
+        };
+
+        let lot = Some(patch.text("lot")?.to_owned()).filter(|it| !it.is_empty());
+        if how.by_lot && lot.is_none() && !is_count {
+            return patch.refuse(
+                "lot",
+                "the item's stock is tracked by lot: add a column for that",
+            );
+        }
+
+        let (field, per) = if patch.has_field("cost") {
+            ("cost", units * 1000)
+        } else {
+            ("line_total", milli)
+        };
+        let cost = UnitCost::parse(patch.get(field), patch.currency)
+            .map(|cost| cost.mul_ratio(1000, per.into()));
+        let cost = cost.filter(|cost| cost.is_valid());
+        if cost.is_none() && patch.has_value(field) {
+            self.leave_out(patch.row, "cost", "write a number such as 0.85");
+        }
+
+        let item = item.id.clone();
+        self.stock.push(ImportedStock {
+            item: item.clone(),
+            lot,
+            milli,
+            cost,
+        });
+        if !is_count {
+            return Ok(Vec::new());
+        }
+
+        let total = self.counted.entry(item.clone()).or_default();
+        *total = total.saturating_add(milli);
+        Ok(vec![Record::Stock {
+            item,
+            milli: Some(*total),
+            cost: None,
+        }])
+    }
+}
