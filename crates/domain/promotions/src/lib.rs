@@ -15,6 +15,7 @@ mod cheapest;
 mod check;
 mod conditions;
 mod evaluate;
+mod example;
 mod explain;
 mod file;
 mod limits;
@@ -47,6 +48,7 @@ pub use check::{CheckItem, Finding, FindingKind, UnknownNames, check};
 pub use evaluate::{
     EVALUATION_WORK_MAX, changes_between, evaluate, evaluate_greedily, evaluate_with_work,
 };
+pub use example::ExampleBasket;
 pub use explain::{ExplainedPricing, explain, hints, refused_manual_discounts};
 pub use file::{PromotionFileProblem, json_schema, misspelled_tender};
 pub use limits::{exhausted_promotions, limited_promotions};
