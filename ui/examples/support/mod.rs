@@ -312,6 +312,10 @@ impl admin::AdminState for Store {
         None
     }
 
+    fn recent_sales(&self, _: usize) -> Vec<Vec<(catalog::ItemId, money::Quantity)>> {
+        Vec::new()
+    }
+
     fn is_reserved_code(&self, _: &str) -> bool {
         false
     }

@@ -78,18 +78,28 @@ impl StockRow {
         }
     }
 
-    /// Points out an implausible cost.
-    fn cost_warning(&self, model: &Model, values: &FieldValues) -> Option<PageBlock> {
+    /// Points out an implausible cost or quantity.
+    fn warnings(&self, model: &Model, values: &FieldValues) -> Vec<PageBlock> {
         let item = &self.found.item;
-        let cost = money::UnitCost::parse(
-            &values.amount(&self.cost_id(), model)?,
-            item.price.currency(),
-        )?;
-        let question = admin::review_cost(item, cost)?;
-        Some(PageBlock::note(
-            question.localize(model.locale()),
-            Tone::Warning,
-        ))
+        let cost = values.amount(&self.cost_id(), model);
+        let cost = cost.and_then(|text| money::UnitCost::parse(&text, item.price.currency()));
+        let before = admin::KnownStock {
+            milli: self.found.stock_milli,
+            cost: None,
+        };
+
+        let operation = model::StockOperation::Receive { reference: None };
+        let questions = admin::review_stock(
+            item,
+            &operation,
+            self.milli(values).unwrap_or(0),
+            cost,
+            before,
+        );
+        questions
+            .iter()
+            .map(|it| PageBlock::note(it.localize(model.locale()), Tone::Warning))
+            .collect()
     }
 
     fn needs_lot(&self) -> bool {
@@ -442,11 +452,7 @@ impl Sheet for StockSheet {
             let slip = model.text_field(NOTE, "stock-packing-slip");
             return page
                 .back(PREVIOUS)
-                .blocks(
-                    self.rows
-                        .iter()
-                        .filter_map(|row| row.cost_warning(model, values)),
-                )
+                .blocks(self.rows.iter().flat_map(|row| row.warnings(model, values)))
                 .blocks(self.transfer.is_none().then_some(slip))
                 .block(self.review_table(model, values))
                 .button(model.primary_button(COMMIT, "stock-commit"));

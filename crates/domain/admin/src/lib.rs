@@ -27,7 +27,7 @@ pub use employees::NO_PIN;
 pub use item_index::ItemIndex;
 pub use items::{FAVORITES, TILES_MAX, blank_item, check_item, look_up, parse_scan};
 pub use products::ProductFields;
-pub use review::review_cost;
+pub use review::{KnownStock, review_stock};
 pub use sale::customer_rules;
 pub use settings::{SettingsError, settings_error};
 pub use state::{AdminState, DecisionSite};

@@ -1,4 +1,9 @@
-//! Finds the likely mistakes in a valid change. It asks only about what the change itself introduces.
+//! Decides which questions to ask about a valid change. It asks only about what the change itself introduces.
+//!
+//! `effect` asks about its size. This module adds the mistakes that have no size, such as a name that matches nothing.
+
+mod effect;
+mod stock;
 
 use std::collections::BTreeSet;
 
@@ -8,11 +13,9 @@ use money::{Money, Rate, UnitCost};
 use promotions::{CheckItem, FindingKind, PromotionFile, UnknownNames};
 
 use crate::{Actor, AdminState, Change, DecisionSite, Permit, Question};
+use stock::review_margin;
+pub use stock::{KnownStock, review_stock};
 
-/// A price that rises or falls by more than this is pointed out.
-const LARGE_CHANGE_PERCENT: i128 = 30;
-/// A new item's price of this value or more may lack its decimal separator.
-const HIGH_PRICE_USD: i64 = 1000;
 /// No country's general sales tax or VAT is higher.
 const USUAL_TAX_PERCENT_MAX: u32 = 30;
 /// District taxes start at 0.25%. A lower rate is probably a fraction, such as 0.08 for 8%.
@@ -32,7 +35,8 @@ pub(crate) fn review(
     state: &dyn AdminState,
 ) -> Vec<Question> {
     let records = Vec::from_iter(&change.records);
-    let mut notes = review_records(&records, actor, state);
+    let mut notes = effect::review(&change.records, offers, state);
+    notes.extend(review_records(&records, actor, state));
     notes.extend(review_promotions(offers, actor, state));
     notes.extend(review_new_product(&records, state));
     notes.dedup();
@@ -51,7 +55,6 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
     for (place, &record) in records.iter().enumerate() {
         match record {
             Record::Item(item) => {
-                notes.extend(review_price(item, state));
                 notes.extend(review_gift_card(item, state));
                 latest = Some(item);
 
@@ -64,7 +67,7 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
                     && old.price != item.price
                 {
                     let cost = stored_cost(item, actor, state);
-                    notes.extend(cost.and_then(|cost| Some(review_cost(item, cost)?.0)));
+                    notes.extend(cost.and_then(|cost| review_margin(item, cost)));
                 }
             }
             Record::Stock {
@@ -74,7 +77,7 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
             } => {
                 let changed = latest.filter(|it| it.id == *item).cloned();
                 let item = changed.or_else(|| state.item(item));
-                notes.extend(item.and_then(|item| Some(review_cost(&item, *cost)?.0)));
+                notes.extend(item.and_then(|item| review_margin(&item, *cost)));
             }
             Record::Tax(tax) if state.tax(&tax.id).is_none_or(|old| old.rate != tax.rate) => {
                 notes.extend(review_tax(&tax.name, tax.rate));
@@ -102,7 +105,7 @@ fn stored_cost(item: &Item, actor: &Actor, state: &dyn AdminState) -> Option<Uni
     state.cost(&item.id)
 }
 
-fn cost_of_one(cost: UnitCost) -> Money {
+pub(crate) fn cost_of_one(cost: UnitCost) -> Money {
     Money::from_minor(cost.value_minor(1000), cost.currency)
 }
 
@@ -134,38 +137,11 @@ fn review_new_product(records: &[&Record], state: &dyn AdminState) -> Option<Not
     is_used.then(|| admin::DuplicateProduct { name }.note())
 }
 
-fn product_name(item: &Item) -> &str {
+pub(crate) fn product_name(item: &Item) -> &str {
     match &item.selling.variant {
         Some(variant) => &variant.name,
         None => &item.description,
     }
-}
-
-fn review_price(item: &Item, state: &dyn AdminState) -> Option<Note> {
-    let name = &item.description;
-    let product = product_name(item);
-    let new = item.price;
-    match state.item(&item.id).map(|old| old.price) {
-        Some(old) if !old.is_zero() => {
-            let step = i128::from(new.minor()) - i128::from(old.minor());
-            let is_large = step.abs() * 100 > i128::from(old.minor()) * LARGE_CHANGE_PERCENT;
-            is_large.then(|| admin::LargePriceChange { name, old, new }.note())
-        }
-        _ => (new.minor() >= new.currency().approx_minor_for_usd(HIGH_PRICE_USD))
-            .then(|| admin::HighPrice { name: product, new }.note()),
-    }
-}
-
-/// Asks about a unit cost, from a delivery or any other source, that is above the item's price.
-pub fn review_cost(item: &Item, cost: UnitCost) -> Option<Question> {
-    if !item.sells_below(cost) {
-        return None;
-    }
-
-    let cost = cost_of_one(cost);
-    let price = item.price;
-    let name = &item.description;
-    Some(Question(admin::CostAbovePrice { name, cost, price }.note()))
 }
 
 /// Returns whether the absence of a name means anything. Head office may leave the catalog to the stores.

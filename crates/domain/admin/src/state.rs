@@ -39,6 +39,23 @@ pub trait AdminState: Reference {
     /// Returns whether a code is the number of a gift card, a store credit, a customer or a receipt.
     fn is_reserved_code(&self, code: &str) -> bool;
 
+    /// Returns the number of stores that a change reaches.
+    fn store_count(&self) -> usize {
+        1
+    }
+
+    /// Returns the items and quantities of up to `limit` recent sales.
+    fn recent_sales(&self, limit: usize) -> Vec<Vec<(ItemId, money::Quantity)>>;
+
+    /// Returns the different sets of promotions that only some of the stores have, and that would keep running
+    /// beside `offers`.
+    fn narrower_promotions(
+        &self,
+        _offers: &[&catalog::PromotionRecord],
+    ) -> Vec<Vec<catalog::PromotionRecord>> {
+        Vec::new()
+    }
+
     /// Returns the hash of the PIN in the request. Hashing needs randomness, and only a lane does it.
     fn new_pin_hash(&self) -> Option<String> {
         None

@@ -99,6 +99,10 @@ impl AdminState for Store {
         self.item(item).and(UnitCost::parse("2.40", Currency::USD))
     }
 
+    fn recent_sales(&self, _: usize) -> Vec<Vec<(catalog::ItemId, money::Quantity)>> {
+        Vec::new()
+    }
+
     fn is_reserved_code(&self, code: &str) -> bool {
         code == "G-77"
     }

@@ -101,3 +101,15 @@ pub struct ReceiptDetail {
     #[serde(skip_serializing_if = "is_default")]
     pub training: bool,
 }
+
+impl Receipt {
+    /// Returns the item and the quantity of each line that was sold.
+    pub fn sold_quantities(&self) -> Vec<(catalog::ItemId, money::Quantity)> {
+        let sold = self
+            .lines
+            .iter()
+            .filter(|line| line.detail.returned.is_none());
+        sold.map(|line| (line.item.clone(), line.quantity))
+            .collect()
+    }
+}

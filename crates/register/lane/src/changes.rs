@@ -325,6 +325,17 @@ impl AdminState for LaneState<'_, '_> {
             .cost
     }
 
+    fn recent_sales(&self, limit: usize) -> Vec<Vec<(ItemId, money::Quantity)>> {
+        let receipts = self
+            .store
+            .defer_error(self.store.recent_receipts(None, None, limit));
+        receipts
+            .iter()
+            .flatten()
+            .map(model::Receipt::sold_quantities)
+            .collect()
+    }
+
     fn is_reserved_code(&self, code: &str) -> bool {
         sale::is_reserved_code(code, self.store, self.store)
     }

@@ -198,7 +198,6 @@ fn move_stock(cx: &Cx) -> PageResult {
     let Some(mut line) = entry::read(cx, &item, false) else {
         return page(cx);
     };
-    entry::review(cx, &item, &line)?;
 
     let described = entry::describe(cx, &item, &line);
     let (operation, message) = match cx.param("do") {
@@ -212,6 +211,8 @@ fn move_stock(cx: &Cx) -> PageResult {
         }
         _ => return Err(OfficeError::NotFound),
     };
+    entry::review(cx, &item, &operation, &line)?;
+
     match cx.attempt(
         entry::refused_field(cx),
         cx.perform(StockTask::Move(operation, line)),

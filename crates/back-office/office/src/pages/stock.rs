@@ -57,6 +57,13 @@ pub struct ItemStock {
 }
 
 impl ItemStock {
+    pub(crate) fn known(&self) -> admin::KnownStock {
+        admin::KnownStock {
+            milli: self.milli,
+            cost: self.cost,
+        }
+    }
+
     pub fn days_of_supply(&self) -> Option<i64> {
         self.milli?.max(0).checked_div(self.daily_milli)
     }

@@ -1,6 +1,9 @@
 //! Recognizes a promotion that rolls out a pilot: it is new to its scope, and a narrower scope has the same offer.
 
+use std::collections::BTreeMap;
+
 use catalog::{PromotionRecord, Record, RecordKey, RecordSection, RecordWrite};
+use itertools::Itertools;
 use promotions::PromotionFile;
 use toml::Value;
 
@@ -125,4 +128,50 @@ fn with_id_of(new: &RecordWrite, pilot: &RecordWrite) -> Option<RecordWrite> {
         new.id.starts_with(PromotionRecord::GENERATED_ID_PREFIX) && new.text.contains(&from);
     let renamed = PromotionRecord::new(&pilot.id, &new.text.replacen(&from, &to, 1));
     is_generated.then(|| Record::Promotion(renamed).into())
+}
+
+/// Returns the different sets of promotions that regions and single stores of a scope have been sent, without the
+/// pilots that `offers` roll out.
+pub(super) fn running_beside(
+    tx: &Tx<'_>,
+    offers: &[&PromotionRecord],
+    state: &ScopeState<'_>,
+) -> Result<Vec<Vec<PromotionRecord>>> {
+    let sql = "SELECT body FROM published_write WHERE section = $1 AND scope <> 'chain' AND replaced_by = 0
+               ORDER BY number, place";
+    let mut latest = BTreeMap::new();
+    for it in tx.decode::<ScopedWrite>(sql, params![RecordSection::Promotions])? {
+        latest.insert((it.scope.clone(), it.key.clone()), it);
+    }
+
+    let rolled_out = Vec::from_iter(offers.iter().map(|it| &it.id));
+    let new = Vec::from_iter(
+        offers
+            .iter()
+            .filter_map(|it| Some(Offer::of(&Record::Promotion((*it).clone()).into())?.terms)),
+    );
+    latest.retain(|(_, key), it| {
+        it.is_set()
+            && !rolled_out.contains(&&key.1)
+            && Offer::of(&it.record).is_some_and(|old| !new.contains(&old.terms))
+    });
+
+    let mut sets = Vec::new();
+    for store in &state.stores {
+        let scopes = store.scopes();
+        let own = latest
+            .values()
+            .filter(|it| scopes.contains(&it.scope))
+            .sorted_by_key(|it| it.write.layer);
+        let own = BTreeMap::from_iter(own.filter_map(|it| match it.record.as_whole()? {
+            Record::Promotion(one) => Some((&one.id, one.clone())),
+            _ => None,
+        }));
+
+        let set = Vec::from_iter(own.into_values());
+        if !set.is_empty() && !sets.contains(&set) {
+            sets.push(set);
+        }
+    }
+    Ok(sets)
 }

@@ -18,11 +18,16 @@ use model::LocalTime;
 use super::records::indexable;
 use super::scopes::{PublishScope, ScopeStore};
 use super::slots::{OwnWrite, ScopedWrite, Slots};
+use crate::segments::Branch;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HqError, Result};
 
 /// The number of records above which reading the whole catalog is faster than looking up each one.
 pub(super) const LOOKUPS_MAX: usize = 1000;
+
+/// The number of stores whose sales a review prices again, and how far back it looks for them.
+const SAMPLED_STORES_MAX: usize = 4;
+const RECENT_MS: u64 = 14 * 24 * 3_600_000;
 
 /// The records of a scope at one time.
 pub(super) struct ScopeState<'a> {
@@ -342,6 +347,36 @@ impl<'a> ScopeState<'a> {
         Ok(None)
     }
 
+    /// Returns the lines of a store's latest receipts.
+    fn sales_of(
+        &self,
+        store: StoreId,
+        limit: usize,
+    ) -> Result<Vec<Vec<(ItemId, money::Quantity)>>> {
+        let first = LocalTime::utc(self.now_ms.saturating_sub(RECENT_MS)).business_day();
+        let last = LocalTime::utc(self.now_ms).business_day().next();
+        let filter = reports::ReportFilter::new(&reports::ReportScope::Store(store), first, last);
+        let range = reports::RowRange::first(limit);
+        let hits = self
+            .tx
+            .reports(|db| reports::receipts(db, &filter, &Default::default(), range))?;
+
+        let mut sales = Vec::new();
+        for source in hits.into_iter().map(|hit| hit.source) {
+            for entry in
+                Branch::main(store, source.lane).read(self.tx, source.seq, 1, usize::MAX)?
+            {
+                sales.extend(
+                    entry
+                        .body()
+                        .ok()
+                        .and_then(|body| Some(body.receipt()?.sold_quantities())),
+                );
+            }
+        }
+        Ok(sales)
+    }
+
     /// Returns the items that have ever had a code.
     fn past_holders(&self, code: &ItemCode) -> Result<Vec<String>> {
         if let Some(codes) = self.codes.get() {
@@ -422,6 +457,25 @@ impl AdminState for ScopeState<'_> {
             Record::Stock { cost, .. } => cost,
             _ => None,
         }
+    }
+
+    fn store_count(&self) -> usize {
+        self.stores.len()
+    }
+
+    fn recent_sales(&self, limit: usize) -> Vec<Vec<(ItemId, money::Quantity)>> {
+        let stores = &self.stores[..self.stores.len().min(SAMPLED_STORES_MAX)];
+        let sales = stores
+            .iter()
+            .map(|it| self.or_default(self.sales_of(it.store, limit / stores.len())));
+        sales.flatten().collect()
+    }
+
+    fn narrower_promotions(
+        &self,
+        offers: &[&catalog::PromotionRecord],
+    ) -> Vec<Vec<catalog::PromotionRecord>> {
+        self.or_default(super::pilots::running_beside(self.tx, offers, self))
     }
 
     fn is_reserved_code(&self, code: &str) -> bool {

@@ -233,10 +233,21 @@ impl Upload {
         if purpose.can_start_later() && import.resembles_invoice() {
             warnings.push(t!(cx, "import-invoice"));
         }
-        for line in &plan.stock {
+        for line in plan
+            .stock
+            .iter()
+            .filter(|_| purpose.kind == ImportKind::Delivery)
+        {
             let item = &known.records.items[&line.item];
-            let question = line.cost.and_then(|cost| admin::review_cost(item, cost));
-            warnings.extend(question.map(|it| it.localize(cx.locale)));
+            let operation = model::StockOperation::Receive { reference: None };
+            let questions = admin::review_stock(
+                item,
+                &operation,
+                line.milli,
+                line.cost,
+                known.stock.of(&item.id).known(),
+            );
+            warnings.extend(questions.iter().map(|it| it.localize(cx.locale)));
         }
 
         let fault = import.header_fault().cloned();

@@ -2,7 +2,7 @@
 
 use catalog::Item;
 use maud::{Markup, html};
-use model::StockTaskLine;
+use model::{StockOperation, StockTaskLine};
 use money::{Quantity, UnitCost};
 
 use super::cost_text;
@@ -105,12 +105,24 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
     (!cx.has_errors() && !cx.has(crate::form::DECLINED)).then_some(line)
 }
 
-/// Asks about a cost that is probably a mistake, unless the user has confirmed it.
-pub(crate) fn review(cx: &Cx, item: &Item, line: &StockTaskLine) -> OfficeResult<()> {
-    match line.cost.and_then(|cost| admin::review_cost(item, cost)) {
-        Some(question) if !cx.is_confirmed() => Err(crate::OfficeError::Question(vec![question])),
-        _ => Ok(()),
+/// Asks about a line whose effect is large, unless the user has confirmed it.
+pub(crate) fn review(
+    cx: &Cx,
+    item: &Item,
+    operation: &StockOperation,
+    line: &StockTaskLine,
+) -> OfficeResult<()> {
+    let questions = admin::review_stock(
+        item,
+        operation,
+        line.milli,
+        line.cost,
+        cx.stock_of(item)?.known(),
+    );
+    if questions.is_empty() || cx.is_confirmed() {
+        return Ok(());
     }
+    Err(crate::OfficeError::Question(questions))
 }
 
 /// Returns the field at which to show the lane's refusal of a line.

@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use ledger::{Worksheet, WorksheetLine, WorksheetState};
 use maud::{Markup, html};
 use model::StockTransferAction::{Fulfill, Receive, ReceiveNote, Request, Ship};
-use model::{StockTask, WorksheetKind};
+use model::{StockOperation, StockTask, StockTaskLine, WorksheetKind};
 
 use super::{
     amount, amount_cell, confirm, cost_text, employee_name, entry, item_name, may, name_cell,
@@ -239,12 +239,37 @@ pub(super) fn add(cx: &Cx) -> PageResult {
     let Some(mut line) = entry::read(cx, &item, is_one) else {
         return page(cx);
     };
-    entry::review(cx, &item, &line)?;
+
+    // A count is blind, and is reviewed as a whole. A shipment takes its items out of the stock.
+    let (sheet, earlier) = load(cx, &*cx.records()?)?;
+    match sheet.kind {
+        WorksheetKind::Delivery => entry::review(
+            cx,
+            &item,
+            &StockOperation::Receive { reference: None },
+            &line,
+        )?,
+        WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => {
+            let taken = StockTaskLine {
+                milli: -line.milli,
+                ..line.clone()
+            };
+            entry::review(
+                cx,
+                &item,
+                &StockOperation::Adjust {
+                    reason: String::new(),
+                },
+                &taken,
+            )?;
+        }
+        _ => {}
+    }
 
     if cx.has("mode") && line.cost.is_none() {
         // Correcting a quantity keeps the cost that was entered before.
-        let earlier = load(cx, &*cx.records()?)?.1.into_iter();
         line.cost = earlier
+            .into_iter()
             .filter(|it| it.item == item.id)
             .find_map(|it| it.cost);
     }

@@ -1,0 +1,224 @@
+//! The review asks about a change in proportion to its effect.
+
+use std::sync::Arc;
+
+use admin::{Actor, AdminCommand, AdminRequest, AdminState, Decision, DecisionSite, KnownStock};
+use catalog::{
+    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, PromotionRecord,
+    Record, Reference, Settings, TaxCategory, TaxId,
+};
+use model::StockOperation;
+use money::{Currency, Money, Quantity, UnitCost};
+
+const ITEMS: usize = 100;
+
+/// A chain of three stores, one of which pilots an offer. Its customers buy only the first ten items.
+struct Chain {
+    sales: usize,
+}
+
+fn item(number: usize) -> Item {
+    Item {
+        description: format!("Item {number}"),
+        price: Money::from_minor(1000, Currency::USD),
+        age_min: Some(21),
+        ..Item::blank(ItemId(number.to_string()), Currency::USD)
+    }
+}
+
+fn offer(id: &str, terms: &str) -> PromotionRecord {
+    PromotionRecord::new(
+        id,
+        &format!("[[promotion]]\nid = '{id}'\nname = '{id}'\n{terms}"),
+    )
+}
+
+impl Reference for Chain {
+    fn item(&self, id: &ItemId) -> Option<Item> {
+        id.0.parse().ok().filter(|it| *it < ITEMS).map(item)
+    }
+
+    fn item_by_code(&self, _: &ItemCode) -> Option<Item> {
+        None
+    }
+
+    fn department(&self, _: &DepartmentId) -> Option<Department> {
+        None
+    }
+
+    fn tax(&self, _: &TaxId) -> Option<TaxCategory> {
+        None
+    }
+
+    fn employee(&self, _: &EmployeeId) -> Option<Employee> {
+        None
+    }
+
+    fn settings(&self) -> Arc<Settings> {
+        Arc::default()
+    }
+}
+
+impl AdminState for Chain {
+    fn site(&self) -> DecisionSite {
+        DecisionSite::HeadOffice { seed: 0 }
+    }
+
+    fn now(&self) -> model::LocalTime {
+        model::LocalTime::utc(1_800_000_000_000)
+    }
+
+    fn departments(&self) -> Vec<Department> {
+        Vec::new()
+    }
+
+    fn taxes(&self) -> Vec<TaxCategory> {
+        Vec::new()
+    }
+
+    fn employees(&self) -> Vec<Employee> {
+        Vec::new()
+    }
+
+    fn promotions(&self) -> String {
+        promotions::assemble(&[])
+    }
+
+    fn any_item(&self, is_wanted: &mut dyn FnMut(&Item) -> bool) -> bool {
+        (0..ITEMS).any(|number| is_wanted(&item(number)))
+    }
+
+    fn cost(&self, _: &ItemId) -> Option<UnitCost> {
+        None
+    }
+
+    fn store_count(&self) -> usize {
+        3
+    }
+
+    fn recent_sales(&self, _: usize) -> Vec<Vec<(ItemId, Quantity)>> {
+        (0..self.sales)
+            .map(|sale| vec![(item(sale % 10).id, Quantity::each(1))])
+            .collect()
+    }
+
+    fn narrower_promotions(&self, _: &[&PromotionRecord]) -> Vec<Vec<PromotionRecord>> {
+        vec![vec![offer("Pilot", "items = ['99']\npercent_off = 25")]]
+    }
+
+    fn is_reserved_code(&self, _: &str) -> bool {
+        false
+    }
+}
+
+fn check(sales: usize, records: Vec<Record>, expected: &str) {
+    let request = AdminRequest::new(AdminCommand::SaveRecords(records));
+    let asked = match admin::decide(&Actor::unrestricted("test"), request, &Chain { sales }) {
+        Decision::Question(all) => Vec::from_iter(all.iter().map(|it| it.0.to_string())).join(" "),
+        Decision::Change(_) => "nothing".to_owned(),
+        Decision::Refusal(why) => panic!("{why}"),
+    };
+    assert!(
+        asked.contains(expected),
+        "expected '{expected}', but asked {asked}"
+    );
+}
+
+fn edit(numbers: std::ops::Range<usize>, change: fn(&mut Item)) -> Vec<Record> {
+    let mut items = Vec::from_iter(numbers.map(item));
+    items.iter_mut().for_each(change);
+    items.into_iter().map(Record::Item).collect()
+}
+
+#[test]
+fn a_change_to_much_of_the_catalog_is_questioned() {
+    type Change = fn(&mut Item);
+    let changes: [(Change, &str); 4] = [
+        (
+            |it| it.archived = true,
+            "takes 30 items off sale (other 30). The change reaches 3 stores",
+        ),
+        (
+            |it| it.price = Money::from_minor(1050, Currency::USD),
+            "prices of 30 items",
+        ),
+        (|it| it.tax = "none".into(), "tax of 30 items"),
+        (|it| it.age_min = None, "minimum age of 30 items"),
+    ];
+
+    for (change, expected) in changes {
+        check(0, edit(0..30, change), expected);
+        check(0, edit(0..20, change), "nothing");
+    }
+    check(
+        0,
+        edit(0..ITEMS, |it| it.brand = Some("Acme".to_owned())),
+        "nothing",
+    );
+}
+
+#[test]
+fn a_change_is_measured_on_the_items_that_sell() {
+    let cheaper = |it: &mut Item| it.price = Money::from_minor(800, Currency::USD);
+    check(
+        50,
+        edit(0..10, cheaper),
+        "The last 50 sales would come to 400.00 instead of 500.00",
+    );
+    check(50, edit(10..20, cheaper), "nothing");
+
+    let promote = |terms| vec![Record::Promotion(offer("New", terms))];
+    check(
+        50,
+        promote("total_percent_off = 60"),
+        "200.00 instead of 500.00",
+    );
+    check(
+        0,
+        promote("total_percent_off = 60"),
+        "A sample of 100 items would sell for 400.00",
+    );
+    check(50, promote("total_percent_off = 10"), "nothing");
+    check(50, promote("items = ['50']\npercent_off = 50"), "nothing");
+}
+
+#[test]
+fn a_promotion_that_stacks_on_a_pilot_is_questioned() {
+    let terms = "items = ['99']\ntotal_percent_off = 20";
+    check(
+        50,
+        vec![Record::Promotion(offer("New", terms))],
+        "together with “Pilot”, so a purchase of 10.00 would cost 6.00",
+    );
+}
+
+#[test]
+fn a_stock_command_is_questioned_by_its_size() {
+    let receive = StockOperation::Receive { reference: None };
+    let adjust = StockOperation::Adjust {
+        reason: "damaged".to_owned(),
+    };
+    let cost = |text| UnitCost::parse(text, Currency::USD);
+    let before = KnownStock {
+        milli: Some(20_000),
+        cost: cost("6.00"),
+    };
+
+    for (operation, units, typed, expected) in [
+        (&receive, 12, "6.20", ""),
+        (&receive, 12, "0.06", "far from its last cost"),
+        (&receive, 12, "11", "but sells for 10.00"),
+        (&receive, 4011, "", "changes by 4011"),
+        (&adjust, -20, "", ""),
+        (&adjust, -1000, "", "the stock is only 20"),
+        (&StockOperation::Count, 0, "", ""),
+        (&StockOperation::Count, 200, "", "changes by 180"),
+    ] {
+        let questions = admin::review_stock(&item(1), operation, units * 1000, cost(typed), before);
+        let asked = String::from_iter(questions.iter().map(|it| it.0.to_string()));
+        assert!(
+            asked.contains(expected) && asked.is_empty() == expected.is_empty(),
+            "{units} at {typed}: {asked}"
+        );
+    }
+}
