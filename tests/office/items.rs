@@ -73,6 +73,13 @@ fn add_and_change_in_bulk(browser: &Browser, charges: PriceProbe<'_>) {
     browser.click("Change 1 item");
     charges(BARCODE, Some(399));
 
+    browser.open("/items/bulk?q=mark&change=sale&value=25");
+    browser.expect("only part of a word matches the search: 1");
+    browser.open("/items/bulk?q=marker&change=sale&value=25");
+    browser.expect("Pens 1 3.99 2.99");
+    browser.click("Change 1 item").expect("25% off");
+    browser.click("Undo");
+
     browser.open("/items/tiles");
     browser.fill("item", "<b>mark");
     browser.click("<b>Marker");

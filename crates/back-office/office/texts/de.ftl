@@ -202,6 +202,12 @@ items-bulk-scheduled =
        *[other] { $count } Artikel ändern sich { $from }.
     }
 items-bulk-set-price = Einheitspreis festlegen
+items-bulk-sale = Als Aktion um einen Prozentsatz reduzieren
+items-bulk-until = Letzter Aktionstag (optional)
+items-bulk-sale-size = Wählen Sie bis zu { $max } Artikel oder ganze Warengruppen.
+items-bulk-partial = Ausgelassene Artikel, bei denen nur ein Wortteil zur Suche passt: { $count }.
+items-bulk-average-before = Durchschnitt vorher
+items-bulk-average-after = Durchschnitt nachher
 items-bulk-skipped = Ausgelassene Artikel: { $count }. Geschenkkarten, Pfand, freie Preise, Cent-Bruchteile und zu niedrige Preise bleiben unverändert.
 items-bulk-tax = Steuer ändern
 items-by-lot = Bestand nach Charge führen

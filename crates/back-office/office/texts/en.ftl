@@ -202,6 +202,12 @@ items-bulk-scheduled =
        *[other] { $count } items will change { $from }.
     }
 items-bulk-set-price = Set one price
+items-bulk-sale = Put on sale, by a percentage
+items-bulk-until = Last day of the sale (optional)
+items-bulk-sale-size = Select up to { $max } items, or whole departments.
+items-bulk-partial = Items left out because only part of a word matches the search: { $count }.
+items-bulk-average-before = Average before
+items-bulk-average-after = Average after
 items-bulk-skipped = Items left out: { $count }. Gift cards, deposits, open or fractional prices, and prices that would be too low do not change.
 items-bulk-tax = Change the tax
 items-by-lot = Track stock by lot

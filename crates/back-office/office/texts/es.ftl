@@ -202,6 +202,12 @@ items-bulk-scheduled =
        *[other] { $count } artículos cambiarán { $from }.
     }
 items-bulk-set-price = Fijar un mismo precio
+items-bulk-sale = Poner en oferta con un porcentaje
+items-bulk-until = Último día de la oferta (opcional)
+items-bulk-sale-size = Seleccione hasta { $max } artículos o departamentos enteros.
+items-bulk-partial = Artículos omitidos porque solo parte de una palabra coincide con la búsqueda: { $count }.
+items-bulk-average-before = Media antes
+items-bulk-average-after = Media después
 items-bulk-skipped = Artículos excluidos: { $count }. No cambian las tarjetas regalo, los envases ni los precios libres, fraccionarios o demasiado bajos.
 items-bulk-tax = Cambiar el impuesto
 items-by-lot = Controlar el stock por lote

@@ -202,6 +202,12 @@ items-bulk-scheduled =
        *[other] { $count } articles changeront { $from }.
     }
 items-bulk-set-price = Définir un prix unique
+items-bulk-sale = Mettre en promotion, en pourcentage
+items-bulk-until = Dernier jour de la promotion (facultatif)
+items-bulk-sale-size = Sélectionnez jusqu’à { $max } articles, ou des rayons entiers.
+items-bulk-partial = Articles ignorés, car seule une partie d’un mot correspond à la recherche : { $count }.
+items-bulk-average-before = Moyenne avant
+items-bulk-average-after = Moyenne après
 items-bulk-skipped = Articles exclus : { $count }. Les cartes cadeaux, les consignes et les prix libres, fractionnaires ou trop bas ne changent pas.
 items-bulk-tax = Changer la taxe
 items-by-lot = Suivre le stock par lot

@@ -22,6 +22,7 @@ use crate::pages::reports::period::DaySpan;
 use crate::table::{DataCell, DataTable};
 use crate::{Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, SiteRecords, form, t};
 pub(crate) use draft::read_percent;
+pub(crate) use editor::create;
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     use Permit::{Promotions, Reports};

@@ -1,9 +1,10 @@
 //! Changes many items at once. The URL holds the selection and the change, so getting it shows a preview, and
 //! posting to it applies the change.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Item, Record};
+use itertools::Itertools;
 use maud::{Markup, Render, html};
 use money::{Money, Rate, Unit};
 
@@ -11,15 +12,17 @@ use super::list::{self, FILTERS, ListedItem};
 use super::price::{self, UnitMargin};
 use super::{department_options, read_option, tax_options};
 use crate::form::{self, field};
+use crate::pages::promotions;
 use crate::table::{DataCell, DataTable};
 use crate::widgets::Tint;
-use crate::{Cx, PageResult, Permit, SiteRecords, t};
+use crate::{Cx, OfficeResult, PageReply, PageResult, Permit, SiteRecords, t};
 
-const ACTIONS: [(&str, &str); 10] = [
+const ACTIONS: [(&str, &str); 11] = [
     ("percent-up", "items-bulk-percent-up"),
     ("percent-down", "items-bulk-percent-down"),
     ("price-up", "items-bulk-price-up"),
     ("price-down", "items-bulk-price-down"),
+    ("sale", "items-bulk-sale"),
     ("set-price", "items-bulk-set-price"),
     ("set-minimum", "items-bulk-minimum"),
     ("department", "items-bulk-department"),
@@ -27,6 +30,8 @@ const ACTIONS: [(&str, &str); 10] = [
     ("archive", "items-archive"),
     ("restore", "items-restore"),
 ];
+/// The maximum number of items that one sale lists. Every register reads the list whenever a promotion changes.
+const SALE_ITEMS_MAX: usize = 5000;
 /// The last digits that a price can be given.
 const ENDINGS: [&str; 6] = ["9", "0", "99", "95", "50", "00"];
 
@@ -47,7 +52,7 @@ impl BulkChange {
     fn read(cx: &Cx, records: &SiteRecords) -> Option<BulkChange> {
         let ending = ENDINGS
             .into_iter()
-            .find(|it| *it == cx.param("ending"))
+            .find(|it| *it == cx.param("ending") && cx.param("change") != "sale")
             .unwrap_or("");
         let price = |factor, minor| BulkChange::Price {
             factor,
@@ -66,7 +71,7 @@ impl BulkChange {
 
         Some(match cx.param("change") {
             "percent-up" => price(Rate::SCALE + rate()?, 0),
-            "percent-down" => price(Rate::SCALE - rate()?, 0),
+            "percent-down" | "sale" => price(Rate::SCALE - rate()?, 0),
             "price-up" => price(Rate::SCALE, amount()?),
             "price-down" => price(Rate::SCALE, -amount()?),
             "set-price" => BulkChange::Price {
@@ -163,7 +168,17 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let ids = BTreeSet::from_iter(cx.params("id"));
     let mut items = list::select(cx, &records, usize::MAX)?.items;
-    items.retain(|row| ids.is_empty() || ids.contains(&*row.item.id.0));
+    let found = items.len();
+    if ids.is_empty() {
+        items.retain(|row| has_whole_words(&records, &row.item, cx.param("q")));
+    } else {
+        items.retain(|row| ids.contains(&*row.item.id.0));
+    }
+    let partial = if ids.is_empty() {
+        found - items.len()
+    } else {
+        0
+    };
     let starts = price::read_start(cx);
 
     let mut preview = html! {};
@@ -175,7 +190,8 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             changed.extend(change.apply(cx, &row.item).map(|new| (row, new)));
         }
         let skipped = items.len() - changed.len();
-        if starts.is_some() {
+        let is_sale = cx.param("change") == "sale";
+        if starts.is_some() && !is_sale {
             price::check_pending(cx, &records, &|item| {
                 changed.iter().any(|(_, new)| new == item)
             });
@@ -184,7 +200,12 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         changed.retain(|(row, new)| *row.item != *new);
         let count = changed.len();
         let new = changed.iter().map(|(_, new)| Record::Item(new.clone()));
-        if cx.is_post
+        if is_sale && cx.is_post {
+            let items = Vec::from_iter(changed.iter().map(|(row, _)| &*row.item));
+            if let Some(reply) = start_sale(cx, &records, &items, starts)? {
+                return Ok(reply);
+            }
+        } else if cx.is_post
             && !cx.has_errors()
             && let Some(saved) = cx.attempt(
                 "",
@@ -208,6 +229,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         let apply = form::post_here(cx, buttons);
         preview = html! {
             @if skipped > 0 { (cx.notice(Tint::Warn, t!(cx, "items-bulk-skipped", count = skipped))) }
+            @if count > 0 { (cx.card("items-departments", by_department(cx, &records, &change, &changed))) }
             (cx.card_with_aside(
                 "items-preview",
                 html! { @if count > 0 { (apply) } },
@@ -216,9 +238,144 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         };
     }
 
-    let body =
-        html! { .bulk { (change_form(cx, &records, items.len())) .stack #preview { (preview) } } };
+    let body = html! { .bulk { (change_form(cx, &records, items.len())) .stack #preview {
+        @if partial > 0 { (cx.notice(Tint::Info, t!(cx, "items-bulk-partial", count = cx.number(partial)))) }
+        (preview)
+    } } };
     cx.page("items-bulk", body)
+}
+
+/// Returns whether each word of a search is a whole word of the item's name, brand or department, or one of its
+/// codes. A search also matches inside words, but a change to "ham" must not reach shampoo.
+fn has_whole_words(records: &SiteRecords, item: &Item, search: &str) -> bool {
+    let words = |text: &str| {
+        let folded = catalog::fold_text(text);
+        let words = folded
+            .split(|c: char| !c.is_alphanumeric())
+            .filter(|it| !it.is_empty());
+        Vec::from_iter(words.map(str::to_owned))
+    };
+    let typed = words(search);
+    if typed.is_empty() {
+        return true;
+    }
+
+    let brand = item.brand.as_deref().unwrap_or_default();
+    let codes = item
+        .codes
+        .iter()
+        .map(catalog::ItemCode::to_printed)
+        .join(" ");
+    let own = words(&format!(
+        "{} {brand} {} {} {codes}",
+        item.description,
+        super::department_name(records, item),
+        item.id
+    ));
+
+    let is_plural = |long: &str, short: &str| {
+        short.len() > 2 && matches!(long.strip_prefix(short), Some("s" | "es"))
+    };
+    let is_same = |one: &str, other: &str| {
+        one.trim_start_matches('0') == other.trim_start_matches('0')
+            || is_plural(one, other)
+            || is_plural(other, one)
+    };
+    typed
+        .iter()
+        .all(|word| own.iter().any(|it| is_same(it, word)))
+}
+
+/// Creates a promotion for the items. Returns `None` if the form has errors.
+fn start_sale(
+    cx: &Cx,
+    records: &SiteRecords,
+    items: &[&Item],
+    starts: Option<model::BusinessDay>,
+) -> OfficeResult<Option<PageReply>> {
+    let until = cx.if_given("until", Cx::read_day);
+    if until.is_some_and(|day| day < starts.unwrap_or(cx.site.today)) {
+        cx.reject("until", "items-bad-start");
+    }
+
+    // Whole departments also cover the items that are added to them later.
+    let (list, ids) = if ["q", "tab", "id"].iter().any(|it| cx.has(it)) {
+        (
+            "items",
+            items.iter().map(|it| it.id.0.clone()).collect_vec(),
+        )
+    } else {
+        (
+            "departments",
+            items
+                .iter()
+                .map(|it| it.department.0.clone())
+                .unique()
+                .collect_vec(),
+        )
+    };
+    if !(1..=SALE_ITEMS_MAX).contains(&ids.len()) {
+        cx.reject(
+            "",
+            t!(cx, "items-bulk-sale-size", max = cx.number(SALE_ITEMS_MAX)),
+        );
+    }
+
+    let Some(rate) = promotions::read_percent(cx, "value").filter(|_| !cx.has_errors()) else {
+        return Ok(None);
+    };
+    let mut keys = toml::Table::new();
+    keys.insert(list.to_owned(), ids.into());
+    keys.insert(
+        "percent_off".to_owned(),
+        rate.to_string().trim_end_matches('%').into(),
+    );
+    for (key, day) in [("from", starts), ("until", until)] {
+        keys.extend(day.map(|day| (key.to_owned(), day.to_string().into())));
+    }
+    promotions::create(cx, records, keys)
+}
+
+/// Sums up a change for each department, which shows a selection that is wider than intended.
+fn by_department<'a>(
+    cx: &'a Cx,
+    records: &SiteRecords,
+    change: &BulkChange,
+    changed: &[(&ListedItem, Item)],
+) -> DataTable<'a> {
+    let mut sums = BTreeMap::<&str, [i64; 3]>::new();
+    for (row, new) in changed {
+        let parts = [1, row.item.price.minor(), new.price.minor()];
+        for (sum, part) in sums
+            .entry(super::department_name(records, &row.item))
+            .or_default()
+            .iter_mut()
+            .zip(parts)
+        {
+            *sum = sum.saturating_add(part);
+        }
+    }
+
+    let has_prices = matches!(change, BulkChange::Price { .. });
+    let mut table = DataTable::new(cx, "bulk-departments", "items-departments")
+        .column("items-department")
+        .numeric("nav-items");
+    if has_prices {
+        table = table
+            .numeric("items-bulk-average-before")
+            .numeric("items-bulk-average-after");
+    }
+
+    for (name, [count, before, after]) in sums.into_iter().sorted_by_key(|(_, sums)| -sums[0]) {
+        let averages = [before, after].map(|sum| DataCell::money(cx, cx.amount(sum / count)));
+        let averages = has_prices.then_some(averages).into_iter().flatten();
+        table.row(
+            [DataCell::text(name), DataCell::number(cx, count)]
+                .into_iter()
+                .chain(averages),
+        );
+    }
+    table
 }
 
 fn change_form(cx: &Cx, records: &SiteRecords, count: usize) -> Markup {
@@ -250,6 +407,7 @@ fn change_form(cx: &Cx, records: &SiteRecords, count: usize) -> Markup {
             .for-department { (input("to", "items-department").select(department_options(records))) }
             .for-tax { (input("tax", "items-tax").select(tax_options(cx, records))) }
             (price::start_fields(cx))
+            .for-sale { (field(cx, "until", "items-bulk-until").date(cx.param("until"))) }
             div { button.btn.go[!cx.has("change")] { (t!(cx, "items-preview")) } }
         }
     }

@@ -10,7 +10,7 @@ use super::fields::OfferForm;
 use super::{Phase, compile, estimate, example, parsed, wording};
 use crate::form::{self, field, hidden};
 use crate::widgets::{self, Tint};
-use crate::{Cx, Icon, OfficeError, PageReply, PageResult, SiteRecords, t};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, SiteRecords, t};
 
 const WESTERNMOST_OFFSET_MINUTES: i32 = -12 * 60;
 const PROBLEMS_MAX: usize = 10;
@@ -159,13 +159,39 @@ fn read_text(cx: &Cx, records: &SiteRecords) -> Option<(PromotionRecord, Promoti
 }
 
 fn read_form(cx: &Cx, records: &SiteRecords) -> Option<(PromotionRecord, Promotion)> {
-    let mut keys = Draft::posted(cx, records).read(cx);
+    let keys = Draft::posted(cx, records).read(cx);
     if cx.has_errors() {
         return None;
     }
+    complete(cx, records, cx.given("id"), keys)
+}
 
+/// Saves a new promotion with these keys. Returns `None` if it is refused, with the reason as an error of the form.
+pub(crate) fn create(
+    cx: &Cx,
+    records: &SiteRecords,
+    keys: toml::Table,
+) -> OfficeResult<Option<PageReply>> {
+    let Some((record, promotion)) = complete(cx, records, None, keys) else {
+        return Ok(None);
+    };
+
+    let message = t!(cx, "promotions-saved", name = promotion.name);
+    cx.attempt(
+        "",
+        submit(cx, vec![record], message, Phase::of(cx, &promotion)),
+    )
+}
+
+/// Gives a promotion its id and its name, and checks it.
+fn complete(
+    cx: &Cx,
+    records: &SiteRecords,
+    id: Option<String>,
+    mut keys: toml::Table,
+) -> Option<(PromotionRecord, Promotion)> {
     // A new id is the same for a repeated form, and differs between disconnected lanes.
-    let id = cx.given("id").unwrap_or_else(|| {
+    let id = id.unwrap_or_else(|| {
         format!(
             "{}{:.8}",
             PromotionRecord::GENERATED_ID_PREFIX,
