@@ -4,8 +4,8 @@ use admin::Actor;
 use hq::PublishRequest;
 use hq_http::{HqConfig, RunningHq};
 
-use crate::common::*;
 use super::access::{send, session_cookie};
+use crate::common::*;
 
 /// A head office with its pages, in this process.
 struct Chain {

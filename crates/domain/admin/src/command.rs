@@ -46,6 +46,8 @@ pub enum AdminCommand {
         item: Option<ItemId>,
         fields: Box<ItemFields>,
     },
+    /// Changes several items at once, or none. A refusal's field starts with the item's id and a space.
+    SaveItems(Vec<(ItemId, ItemFields)>),
     /// Creates a product's variants, or adds to them.
     SaveProduct(Box<crate::ProductFields>),
     SaveEmployee(EmployeeEdit),

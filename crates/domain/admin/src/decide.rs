@@ -29,6 +29,7 @@ fn try_decide(
     let whole = |records: Vec<Record>| Vec::from_iter(records.into_iter().map(RecordWrite::from));
     let writes = match request.command {
         AdminCommand::SaveItem { item, fields } => whole(items::save(item, &fields, state)?),
+        AdminCommand::SaveItems(edits) => whole(items::save_all(&edits, state)?),
         AdminCommand::SaveProduct(fields) => {
             whole(products::save(&fields, &mut inherited_costs, state)?)
         }
@@ -144,6 +145,7 @@ fn command_permit(command: &AdminCommand) -> Option<Permit> {
     match command {
         AdminCommand::SaveItem { item: None, .. } => Some(Permit::AddItems),
         AdminCommand::SaveItem { .. }
+        | AdminCommand::SaveItems(_)
         | AdminCommand::SaveProduct(_)
         | AdminCommand::SetTiles { .. } => Some(Permit::Catalog),
         AdminCommand::SaveEmployee(_) => Some(Permit::Staff),

@@ -75,6 +75,14 @@ impl AdminRefusal {
         AdminRefusal::Invalid { field, reason }
     }
 
+    /// Says which of several items the field at fault belongs to.
+    pub(crate) fn in_item(mut self, id: &catalog::ItemId) -> AdminRefusal {
+        if let AdminRefusal::Rule { field, .. } | AdminRefusal::Invalid { field, .. } = &mut self {
+            *field = format!("{id} {field}");
+        }
+        self
+    }
+
     /// Returns the name of the field at fault, such as `price` or `codes`, or an empty string.
     pub fn field(&self) -> &str {
         match self {

@@ -3,6 +3,8 @@
 //! Adding never replaces an item: a new item gets an unused number, and a code that already means something is
 //! refused.
 
+use std::collections::BTreeMap;
+
 use catalog::{
     Attributes, CodeRules, Department, DepartmentId, Item, ItemCode, ItemId, Record, Reference,
     ScannedCode, ScannedItem, SellingOptions, Settings, fold_text,
@@ -125,6 +127,36 @@ pub(crate) fn save(
         records.push(Record::Settings(settings));
     }
     Ok(records)
+}
+
+/// Returns the records of several changed items, no two of which have the same code.
+pub(crate) fn save_all(
+    edits: &[(ItemId, ItemFields)],
+    state: &dyn AdminState,
+) -> Result<Vec<Record>, AdminRefusal> {
+    let mut holders = BTreeMap::<ItemCode, Item>::new();
+    let mut save_one = |id: &ItemId, fields| {
+        let records = save(Some(id.clone()), fields, state)?;
+        for record in &records {
+            let Record::Item(item) = record else { continue };
+            check_item(item)?;
+
+            for code in &item.codes {
+                if let Some(other) = holders.insert(code.clone(), item.clone()) {
+                    return Err(AdminRefusal::rule(
+                        "codes",
+                        in_use(&code.to_printed(), other),
+                    ));
+                }
+            }
+        }
+        Ok(records)
+    };
+
+    let saved = edits
+        .iter()
+        .map(|(id, fields)| save_one(id, fields).map_err(|refusal| refusal.in_item(id)));
+    saved.flatten_ok().collect()
 }
 
 pub(crate) fn cost_record(item: &ItemId, cost: UnitCost) -> Record {

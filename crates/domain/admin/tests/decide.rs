@@ -123,6 +123,9 @@ save-item = { item = "tea", fields.price = "0.28" } | Catalog | asked The price 
 save-item = { item = "tea", fields.floor = "3" } | Catalog | refused price
 save-item = { item = "tea", fields.tax = "luxury" } | Catalog | refused tax
 save-item = { item = "tea", fields.cost = "30" } | Costs Catalog | asked Tea costs you 30.00
+save-items = [["tea", { price = "2.99" }]] | Catalog | writes: [Item(ItemId("tea"), [Price(
+save-items = [["tea", { price = "0" }]] | Catalog | refused tea price
+save-items = [["tea", { add_codes = ["G-77"] }]] | Catalog | refused tea codes
 save-product = { shared = { description = "Cap", price = "9" }, options = [["Size", ["S", "L"]]] } | Catalog | Cap, L
 save-product = { shared = { description = "Tea", price = "9" }, options = [["Size", ["S"]]] } | Catalog | already has Tea
 save-product = { shared = { description = "Gift card", price = "9" }, options = [["Value", ["9"]]] } | Catalog | loads no balance
