@@ -93,7 +93,7 @@ fn add_and_change_in_bulk(browser: &Browser, charges: PriceProbe<'_>) {
     charges(BARCODE, Some(399));
 }
 
-fn create_variants(browser: &Browser) {
+fn create_variants(browser: &Browser, charges: PriceProbe<'_>) {
     browser.open("/items/product");
     browser.submit(
         &[
@@ -108,9 +108,37 @@ fn create_variants(browser: &Browser) {
 
     browser.click("css:.item a");
     browser.click("Add variant");
-    browser.fill("Values of option 2", "S, M, L");
+    browser.fill("Values of option 2", "S, M");
+    browser.click("Save").expect("Keep L in the list");
+    browser.fill("Values of option 2", "S, L, M");
     browser.click("Save").expect("Cardigan, Blue, M");
     browser.expect("of 6");
+
+    browser.click("css:.item a");
+    browser
+        .click("Edit all variants")
+        .expect("Red S M L Blue S M L");
+    browser.submit(&[("New price for all", "52"), ("M", "55")], "Save");
+    browser.expect("Saved Cardigan");
+
+    // A scanner's Enter moves from S to M.
+    browser.click("Barcodes");
+    browser.enter("S", "96385074");
+    browser.call("Input.insertText", json!({ "text": "96385074" }));
+    browser
+        .click("Save")
+        .expect("already belongs to Cardigan, Red, S");
+    browser.submit(&[("M", "55123457")], "Save");
+    charges("96385074", Some(5200));
+    charges("55123457", Some(5500));
+
+    browser.click("Names");
+    browser.submit(&[("Red", "blue")], "Save");
+    browser.expect("Two variants would be called");
+    browser.submit(&[("Red", "Wine")], "Save");
+    browser.expect("Saved Cardigan");
+    browser.expect_at("/items?q=96385074", "Cardigan, Wine, S");
+    browser.expect_at("/items?q=cardigan", "of 6");
 }
 
 fn import_and_export(browser: &Browser, charges: PriceProbe<'_>) {
@@ -175,7 +203,7 @@ fn manage_items(at_head_office: bool) {
     );
     edit_prices(&browser, &charges);
     add_and_change_in_bulk(&browser, &charges);
-    create_variants(&browser);
+    create_variants(&browser, &charges);
     import_and_export(&browser, &charges);
     edit_while_the_price_changes(&browser, &charges);
     add_photo(&browser);

@@ -121,6 +121,15 @@ document.addEventListener("click", (event) => {
 document.addEventListener("keydown", (event) => {
   if (event.key === "Escape") document.querySelector("[data-escape]")?.click();
 
+  // In a grid, Enter moves on, so that one tag after another can be scanned.
+  if (event.key === "Enter" && event.target.closest("[data-enter-advances]")) {
+    event.preventDefault();
+    const stops = [...event.target.form.querySelectorAll("input:not([type=hidden]), button")];
+    const next = stops[stops.indexOf(event.target) + 1];
+    next.focus();
+    next.select?.();
+  }
+
   // A scanner ends each code with Enter, which must not submit the form around a search field.
   if (event.key === "Enter" && event.target.closest("[data-no-submit]")) {
     event.preventDefault();

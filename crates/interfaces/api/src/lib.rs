@@ -62,5 +62,5 @@ pub use staff::{AccessNotice, EmployeeSummary, IssuedToken};
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus, lane_badge};
 pub use stock::{ListedStock, StockList, StockListKind};
 pub use tenders::{CardTerminalKind, PaymentTypes, TenderOptions};
-pub use variants::{VariantChoice, group_variants};
+pub use variants::{VariantChoice, group_variants, sort_naturally};
 pub use view::LaneView;

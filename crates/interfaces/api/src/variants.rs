@@ -116,7 +116,7 @@ fn values(variant: &Variant) -> Vec<String> {
 }
 
 /// Sorts sizes from small to large. Values that cannot be compared, such as colors, keep their order.
-fn sort_naturally<T>(list: &mut [T], value: impl Fn(&T) -> &str) {
+pub fn sort_naturally<T>(list: &mut [T], value: impl Fn(&T) -> &str) {
     let scales = Vec::from_iter(list.iter().map(|entry| parse_size(value(entry)).0));
     list.sort_by_cached_key(|entry| {
         let (scale, size) = parse_size(value(entry));

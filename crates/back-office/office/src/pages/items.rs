@@ -12,6 +12,7 @@ mod photos;
 mod price;
 mod product;
 mod tiles;
+mod variants;
 mod view;
 
 use std::sync::Arc;
@@ -39,6 +40,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         PageRoute::form("/items/new", AddItems, edit::page, edit::save),
         PageRoute::form("/items/edit", Catalog, edit::page, edit::save),
         PageRoute::form("/items/product", Catalog, product::page, product::save),
+        PageRoute::form("/items/variants", Catalog, variants::page, variants::save),
         PageRoute::form(
             "/items/labels",
             Permit::Settings,

@@ -90,7 +90,7 @@ fn decimal(cx: &Cx, number: Option<impl std::fmt::Display>) -> String {
 }
 
 /// Formats a code as it is printed, unless that would be read back as another kind of code.
-fn code_text(code: &ItemCode) -> String {
+pub(super) fn code_text(code: &ItemCode) -> String {
     Some(code.to_printed())
         .filter(|text| ItemCode::parse(text).is_ok_and(|it| it == *code))
         .unwrap_or_else(|| code.key())

@@ -1,7 +1,7 @@
 //! The form that creates all variants of a product, and the list of an item's variants.
 
 use admin::{AdminCommand, ItemFields, ProductFields};
-use catalog::{Item, Variant};
+use catalog::{Item, Variant, fold_text};
 use itertools::Itertools;
 use maud::{Markup, html};
 
@@ -12,20 +12,48 @@ use crate::{Cx, OfficeResult, PageResult, Permit, SiteRecords, t};
 
 const OPTION_NUMBERS: [usize; 3] = [1, 2, 3];
 
-/// Returns the variants on sale of the item's product, in order.
-fn variants<'a>(records: &'a SiteRecords, item: &Item) -> Vec<(&'a Item, &'a Variant)> {
-    let all = records
+/// Returns the variants on sale of the item's product, with sizes from small to large.
+pub(super) fn variants<'a>(records: &'a SiteRecords, item: &Item) -> Vec<(&'a Item, &'a Variant)> {
+    let Some(product) = item.product() else {
+        return Vec::new();
+    };
+    let mut variants = records
         .items
         .values()
-        .filter_map(|it| Some((&**it, it.selling.variant.as_deref()?)));
-    all.filter(|(it, _)| it.product() == item.product() && !it.archived)
+        .filter_map(|it| Some((&**it, it.selling.variant.as_deref()?)))
+        .filter(|(it, variant)| variant.product == *product && !it.archived)
         .sorted_by_key(|(_, variant)| variant.position)
-        .collect()
+        .collect_vec();
+
+    let orders = option_values(&variants);
+    variants.sort_by_cached_key(|(_, variant)| {
+        let places = variant.options.iter().zip(&orders);
+        Vec::from_iter(places.map(|((_, value), order)| order.iter().position(|it| it == value)))
+    });
+    variants
+}
+
+/// Returns the values of each option in their natural order.
+pub(super) fn option_values<'a>(variants: &[(&Item, &'a Variant)]) -> Vec<Vec<&'a str>> {
+    let count = variants.iter().map(|(_, it)| it.options.len()).max();
+    let values_at = |place: usize| {
+        let options = variants.iter().filter_map(|(_, it)| it.options.get(place));
+        let mut values = options
+            .map(|(_, value)| value.as_str())
+            .unique()
+            .collect_vec();
+        api::sort_naturally(&mut values, |value| *value);
+        values
+    };
+    (0..count.unwrap_or(0)).map(values_at).collect()
 }
 
 pub(super) fn variants_card(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup> {
     let stock = cx.stock()?;
     let add = html! { @if cx.may(Permit::Catalog) {
+        @if item.product().is_some() {
+            (cx.small_button(&cx.link_to("/items/variants", &item.id.0), "variants-edit"))
+        }
         (cx.small_button(&cx.link_to("/items/product", &item.id.0), "items-add-variant"))
     } };
     let rows = html! { .list { @for (it, variant) in variants(records, item) {
@@ -108,6 +136,10 @@ pub(super) fn save(cx: &Cx) -> PageResult {
             Vec::from_iter(values.map(str::to_owned)),
         )
     });
+    if cx.has("id") {
+        reject_omitted_values(cx, &options)?;
+    }
+
     let name = cx.param("description");
     let product = ProductFields {
         item: cx.given("id").map(catalog::ItemId),
@@ -125,4 +157,25 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     let command = AdminCommand::SaveProduct(Box::new(product));
     let message = t!(cx, "items-saved", name = name);
     cx.save_form(command, &cx.link_with("/items", "q", name), message, page)
+}
+
+/// Rejects a list that lacks an existing value. Nobody could tell whether it was renamed or is no longer sold.
+fn reject_omitted_values(cx: &Cx, options: &[(String, Vec<String>)]) -> OfficeResult<()> {
+    let records = cx.records()?;
+    let known = variants(&records, &*requested(cx, "id")?);
+    let typed = options.iter().flat_map(|(_, values)| values);
+    let typed = typed.map(|value| fold_text(value.trim())).collect_vec();
+
+    for (values, number) in option_values(&known).into_iter().zip(OPTION_NUMBERS) {
+        if let Some(value) = values
+            .into_iter()
+            .find(|it| !typed.contains(&fold_text(it)))
+        {
+            cx.reject(
+                &format!("values-{number}"),
+                t!(cx, "variants-value-omitted", value = value),
+            );
+        }
+    }
+    Ok(())
 }
