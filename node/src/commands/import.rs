@@ -268,7 +268,8 @@ pub fn describe_import(file: &Path, report: &ImportReport, outcome: &str) -> Str
     }
 
     match report.rows_skipped {
-        0 => {}
+        0 if report.problems.is_empty() => {}
+        0 => text += "\nThese cells were left out:",
         1 => text += "\n1 row was skipped:",
         rows => text += &format!("\n{rows} rows were skipped:"),
     }

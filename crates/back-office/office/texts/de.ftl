@@ -276,6 +276,7 @@ items-import-working = Datei wird gelesen …
 items-import-title = Datei importieren
 items-import-hint = Verwenden Sie einen Export aus Lanemesh, Square, Shopify oder Lightspeed, eine Lieferantendatei oder Ihre eigene Tabelle. Bis Sie die Vorschau bestätigen, ändert sich nichts.
 import-purpose = Was enthält die Datei?
+import-problems = Zu prüfende Zeilen
 import-choose-purpose = Wählen Sie, was die Datei enthält. Davon hängt ab, was sie ändern kann.
 import-prices = Preise
 import-gift-cards = Geschenkkarten

@@ -276,6 +276,7 @@ items-import-working = Reading the file…
 items-import-title = Import a file
 items-import-hint = Use an export from Lanemesh, Square, Shopify or Lightspeed, a supplier’s file, or your own spreadsheet. Nothing changes until you confirm the preview.
 import-purpose = What does the file hold?
+import-problems = Rows to check
 import-choose-purpose = Choose what the file holds. That decides what it can change.
 import-prices = Prices
 import-gift-cards = Gift cards

@@ -276,6 +276,7 @@ items-import-working = Leyendo el archivo…
 items-import-title = Importar un archivo
 items-import-hint = Use una exportación de Lanemesh, Square, Shopify o Lightspeed, un archivo de un proveedor o su propia hoja de cálculo. Nada cambia hasta que confirme la vista previa.
 import-purpose = ¿Qué contiene el archivo?
+import-problems = Filas por revisar
 import-choose-purpose = Elija qué contiene el archivo. Eso decide qué puede cambiar.
 import-prices = Precios
 import-gift-cards = Tarjetas regalo

@@ -276,6 +276,7 @@ items-import-working = Lecture du fichier…
 items-import-title = Importer un fichier
 items-import-hint = Utilisez un export de Lanemesh, Square, Shopify ou Lightspeed, un fichier de fournisseur ou votre propre tableur. Rien ne change avant que vous confirmiez l’aperçu.
 import-purpose = Que contient le fichier ?
+import-problems = Lignes à vérifier
 import-choose-purpose = Choisissez ce que contient le fichier. Cela détermine ce qu’il peut modifier.
 import-prices = Prix
 import-gift-cards = Cartes cadeaux

@@ -59,6 +59,8 @@ pub use words::slugify;
 const POSTPONED_MAX: usize = 10_000;
 /// The maximum number of different start times in one file. Each becomes a change set or a publication.
 pub const START_TIMES_MAX: usize = 100;
+/// The maximum number of rows with a start time in one file. They are kept in memory until the others are read.
+const DATED_ROWS_MAX: usize = 250_000;
 
 /// Maps column names to field names. A column mapped to an empty name is ignored. If a column is not in the
 /// map, its field is guessed from its name.
@@ -369,7 +371,10 @@ impl<R: Read> Import<R> {
 
     /// Returns the locations that the file has quantities for, if there are several.
     pub fn locations(&self) -> &[String] {
-        &self.header.locations
+        match &self.header.locations[..] {
+            [_] => &[],
+            several => several,
+        }
     }
 
     /// Returns whether the columns are those of an invoice, whose prices are costs.
@@ -432,7 +437,7 @@ impl<R: Read> Import<R> {
                 merger.add_note(patch.row, note);
             }
 
-            merger.renumber(&mut patch, None);
+            merger.separate_namesake(&mut patch);
             merger.validate(&patch)?;
             Ok(patch)
         };
@@ -459,13 +464,18 @@ impl<R: Read> Import<R> {
             Err(problem) => Err(vec![problem]),
         };
         for problem in made.as_mut().err().into_iter().flatten() {
-            if let Some(field) = &problem.column
-                && let Some(index) = self.header.column_index(field)
-            {
-                problem.column = Some(self.header.names[index].clone());
-            }
+            self.name_column(problem);
         }
         Some(made)
+    }
+
+    /// Replaces a problem's field with the name that the file has for it.
+    fn name_column(&self, problem: &mut ImportProblem) {
+        if let Some(field) = &problem.column
+            && let Some(index) = self.header.column_index(field)
+        {
+            problem.column = Some(self.header.names[index].clone());
+        }
     }
 
     /// Returns the next row, combined with its continuation rows.
@@ -480,6 +490,12 @@ impl<R: Read> Import<R> {
                 *is_filled |= !cell.trim_ascii().is_empty();
             }
 
+            self.header.note_location(&row);
+            if let Some(fault) = &self.header.fault {
+                let problem = ImportProblem::for_row(row.line, fault.to_string());
+                self.header.problem = Some(problem.clone());
+                return Some(Err(problem));
+            }
             if self.header.is_other_location(&row) {
                 self.merger
                     .add_note(row.line, "Skipped, because the row is for another location");
@@ -520,13 +536,23 @@ impl<R: Read> Import<R> {
     fn with_remains(&mut self, mut problem: ImportProblem) -> ImportProblem {
         let width = self.header.names.len();
         let is_remains = |next: &Result<Row, ImportProblem>| {
-            next.as_ref().is_ok_and(|row| row.cells.len() != width)
+            next.as_ref()
+                .is_ok_and(|row| row.cells.len() * 2 <= width || row.closes_quote())
         };
 
-        let remains = std::iter::from_fn(|| self.rows.next_if(is_remains));
-        if let Some(last) = remains.flatten().last() {
-            problem.message +=
-                &format!(". The lines up to {} are taken to be part of it", last.line);
+        let mut last = None;
+        for _ in 0..rows::ROW_LINES_MAX {
+            let Some(Ok(row)) = self.rows.next_if(is_remains) else {
+                break;
+            };
+            last = Some(row.line);
+            if row.closes_quote() {
+                break;
+            }
+        }
+
+        if let Some(last) = last {
+            problem.message += &format!(". The lines up to {last} are taken to be part of it");
         }
         problem
     }
@@ -546,6 +572,11 @@ impl<R: Read> Import<R> {
                     if self.dated.len() >= START_TIMES_MAX && !self.dated.contains_key(&start) {
                         let hint =
                             format!("a file may have {START_TIMES_MAX} different dates: split it");
+                        return Some(patch.refuse(RowPatch::VALID_FROM, hint));
+                    }
+                    if self.dated.values().map(VecDeque::len).sum::<usize>() >= DATED_ROWS_MAX {
+                        let hint =
+                            format!("a file may have {DATED_ROWS_MAX} rows with a date: split it");
                         return Some(patch.refuse(RowPatch::VALID_FROM, hint));
                     }
                     self.dated.entry(start).or_default().push_back(patch);
@@ -582,6 +613,13 @@ fn hash(key: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     key.hash(&mut hasher);
     hasher.finish()
+}
+
+/// Returns the 64-bit FNV-1a hash, which is the same in every release.
+fn stable_hash(text: &str) -> u64 {
+    text.bytes().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
+        (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
+    })
 }
 
 impl SeenKeys {

@@ -31,6 +31,9 @@ const OTHER_QUANTITIES: &str = "min minimum max maximum reorder order ordered al
 const OTHER_AMOUNTS: &str = "old previous prior last total ext extended case value min minimum type change date \
     account percent margin markup code currency";
 
+/// The words that make a customer's balance something that the store owes.
+const CREDIT_WORDS: &str = "credit gift card loyalty reward rewards store prepaid wallet deposit";
+
 const fn rule(field: &'static str, needs: &'static [&'static str], excludes: &'static str) -> Rule {
     Rule {
         field,
@@ -182,6 +185,10 @@ impl Header {
             fitting.retain(|&place| {
                 !NUMBER_FIELDS.contains(&rule.field) || holds_numbers(sample, place)
             });
+            // A customer's balance is a debt.
+            if self.kind == ImportKind::Customers && rule.field == "balance" {
+                fitting.retain(|&place| !has_any(&names[place], CREDIT_WORDS));
+            }
             if fitting.len() > 1 {
                 fitting.retain(|&place| has_any(&names[place], "new"));
             }

@@ -81,7 +81,7 @@ const LOT_COLUMN: &str = "lot lot_number batch";
 /// On a supplier's invoice, a price is the store's cost.
 const DELIVERY_COLUMNS: &[&str] = &[
     "stock qty_received received qty_shipped shipped ship_qty delivered qty quantity units",
-    "cost unit_cost cost unit_price net_price price price_each each wholesale amount",
+    "cost unit_cost net_cost wholesale rate unit_price net_price price price_each each amount",
     "line_total extended ext_price extended_price ext_cost total",
     // Whether a quantity counts cases cannot be told from its name, so only a person assigns this.
     "case_size",
@@ -237,7 +237,7 @@ pub(super) struct Header {
     pub fault: Option<HeaderFault>,
     /// The locations that the file has quantities for, if there are several.
     pub locations: Vec<String>,
-    /// The location whose rows count, if each row names one.
+    /// The normalized name of the location whose rows count, if each row names one and somebody has chosen.
     pub row_location: Option<String>,
     /// A note for each column that was recognized by its contents.
     pub guesses: Vec<String>,
@@ -354,6 +354,14 @@ impl Header {
 
         let has_name = header.has("description") && header.is_foreign;
         let has_cost = header.has("cost");
+        if let Some(place) = header.column_index("cost")
+            && normalize_column_name(&header.english[place]) == "amount"
+        {
+            let column = &header.names[place];
+            header.guesses.push(format!(
+                "The column {column} is read as the cost of one unit. Compare the total with the invoice."
+            ));
+        }
         for field in &mut header.fields {
             field.take_if(|field| match *field {
                 "pin" => layout.skips_pins,

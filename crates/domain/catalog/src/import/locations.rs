@@ -11,6 +11,9 @@ use super::{ColumnMap, ImportKind};
 /// The location that stands for the sum of all locations, such as a shop and its stockroom.
 pub const ALL_LOCATIONS: &str = "all";
 
+/// The maximum number of locations that are offered to choose from.
+const LOCATIONS_MAX: usize = 1000;
+
 impl Header {
     /// Makes `map` ignore the columns of other locations than the chosen one. Returns the columns that hold this
     /// store's quantities, if the file has several locations.
@@ -37,22 +40,26 @@ impl Header {
             .filter(|(_, location)| !location.is_empty())
             .collect_vec();
 
-        let by_row = self.column_index("location");
-        let locations = match by_row {
-            Some(place) => sample
-                .iter()
-                .filter_map(|row| Some(decode_cell(row.cells.get(place)?)))
-                .collect_vec(),
-            None => columns
-                .iter()
-                .map(|(_, location)| location.clone())
-                .collect_vec(),
-        };
-        let locations = locations
-            .into_iter()
-            .filter(|it| !it.is_empty())
+        if self.has("location") {
+            self.row_location = chosen.map(normalize_column_name);
+            for row in sample {
+                self.note_location(row);
+            }
+            return Vec::new();
+        }
+
+        let mut locations = columns
+            .iter()
+            .map(|(_, it)| it.clone())
             .unique()
             .collect_vec();
+        if locations.is_empty() && self.has("local_price") {
+            let named = self
+                .english
+                .iter()
+                .filter_map(|it| it.strip_prefix("Price "));
+            locations.extend(named.map(|it| it.trim_matches(['[', ']']).to_owned()));
+        }
         if locations.len() < 2 {
             return Vec::new();
         }
@@ -66,10 +73,6 @@ impl Header {
             self.fault = Some(HeaderFault::Locations(locations.join(", ")));
         }
         self.locations = locations;
-        if by_row.is_some() {
-            self.row_location = own;
-            return Vec::new();
-        }
 
         for (name, english) in self.names.iter().zip(&self.english) {
             if self
@@ -107,13 +110,27 @@ impl Header {
             .max_by_key(|it| it.len())
     }
 
+    fn location_of_row(&self, row: &Row) -> Option<String> {
+        let cell = row.cells.get(self.column_index("location")?)?;
+        Some(decode_cell(cell)).filter(|it| !it.is_empty())
+    }
+
+    /// Adds a row's location to the known ones. A second one is a fault, unless somebody has chosen.
+    pub(super) fn note_location(&mut self, row: &Row) {
+        let Some(location) = self.location_of_row(row) else {
+            return;
+        };
+        if self.locations.len() < LOCATIONS_MAX && !self.locations.contains(&location) {
+            self.locations.push(location);
+            if self.locations.len() > 1 && self.row_location.is_none() {
+                self.fault = Some(HeaderFault::Locations(self.locations.join(", ")));
+            }
+        }
+    }
+
     pub(super) fn is_other_location(&self, row: &Row) -> bool {
-        let cell = self
-            .column_index("location")
-            .and_then(|place| row.cells.get(place));
-        self.row_location
-            .as_ref()
-            .zip(cell)
-            .is_some_and(|(own, cell)| decode_cell(cell) != *own)
+        let own = self.row_location.as_ref().filter(|it| *it != ALL_LOCATIONS);
+        own.zip(self.location_of_row(row))
+            .is_some_and(|(own, location)| normalize_column_name(&location) != *own)
     }
 }

@@ -76,6 +76,10 @@ pub struct Merger {
     /// Whether each store may have taxes that `taxes` lacks.
     has_unknown_taxes: bool,
     pub(super) omissions: Vec<(u64, String)>,
+    /// The columns whose cells the current row does without.
+    dropped: BTreeSet<String>,
+    /// The dropped cells that decide how an item is sold, and that have not been taken yet.
+    bad_cells: Vec<ImportProblem>,
     pub(super) balances: Vec<ImportedBalance>,
 }
 
@@ -160,6 +164,11 @@ impl Merger {
         std::mem::take(&mut self.omissions)
     }
 
+    /// Removes and returns the problems of dropped cells that decide how an item is sold, such as its price.
+    pub fn take_bad_cells(&mut self) -> Vec<ImportProblem> {
+        std::mem::take(&mut self.bad_cells)
+    }
+
     /// Validates the fields that are present in the row. Missing fields are not errors, because a store may
     /// already have values for them.
     pub(super) fn validate(&mut self, patch: &RowPatch) -> Result<(), Vec<ImportProblem>> {
@@ -174,6 +183,7 @@ impl Merger {
         let notes = std::mem::take(&mut self.notes);
         let mut problems = self.merge_row(whole, None).err().unwrap_or_default();
         self.notes = notes;
+        self.bad_cells.clear();
         problems.retain(|problem| {
             problem
                 .column
@@ -196,9 +206,10 @@ impl Merger {
         match patch.kind {
             ImportKind::Items => {
                 self.repair(&mut patch, store);
-                self.renumber(&mut patch, store);
+                self.replace_damaged_number(&mut patch, store);
                 self.normalize_barcodes(&mut patch, store);
                 assign_item_id(&mut patch, store);
+                self.separate_namesake(&mut patch);
             }
             ImportKind::Prices | ImportKind::Count | ImportKind::Delivery => {
                 let merged =
@@ -832,6 +843,11 @@ fn count_removed_rules(before: &Value, after: &Value) -> u64 {
 
 /// Parses a quantity into thousandths. The quantities of several locations are separated by `;`, and are added up.
 fn parse_quantities(text: &str) -> Option<i64> {
+    // An item whose stock is not tracked has not been counted as zero.
+    if !text.contains(|c: char| c.is_ascii_digit()) {
+        return None;
+    }
+
     let tracked = text.split(';').filter(|it| !it.eq_ignore_ascii_case("no"));
     let mut parsed = tracked.map(|text| {
         let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));

@@ -57,11 +57,7 @@ pub(super) fn complete_customer(patch: &mut RowPatch, merger: &mut super::Merger
             .or(customer.phone_key())
             .unwrap_or_default();
         let identity = crate::fold_text(patch.get("name")) + &contact;
-        let hash = identity
-            .bytes()
-            .fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
-                (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
-            });
+        let hash = super::stable_hash(&identity);
         patch.set("customer_id", format!("C{:011}", hash % 100_000_000_000));
     }
 }

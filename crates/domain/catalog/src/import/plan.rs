@@ -47,6 +47,7 @@ pub struct ImportReport {
     pub scheduled: u64,
     /// The first price book version that includes the import, or 0 if the import has not taken effect.
     pub version: u64,
+    /// The reasons why rows were skipped, and why an imported item lacks its price, tax or other terms of sale.
     pub problems: Vec<ImportProblem>,
     /// The number of rows that were not imported.
     pub rows_skipped: u64,
@@ -73,6 +74,11 @@ impl ImportReport {
         if self.last_skipped_row.replace(problem.row) != Some(problem.row) {
             self.rows_skipped += 1;
         }
+        self.list(problem);
+    }
+
+    /// Lists a problem without counting its row as skipped.
+    fn list(&mut self, problem: ImportProblem) {
         self.problem_count += 1;
         if self.problems.len() < PROBLEMS_MAX {
             self.problems.push(problem);
@@ -118,6 +124,10 @@ impl<R: Read> Import<R> {
                     let has_line = !self.merger.stock.is_empty();
                     plan.report.imported += u64::from(has_line || !writes.is_empty());
                     plan.stock.append(&mut self.merger.stock);
+                    for mut problem in self.merger.take_bad_cells() {
+                        self.name_column(&mut problem);
+                        plan.report.list(problem);
+                    }
 
                     let start = plan.writes.keys().next_back().cloned().flatten();
                     plan.writes.entry(start).or_default().extend(writes);
@@ -127,6 +137,12 @@ impl<R: Read> Import<R> {
                     let Some(start) = self.next_start_time() else {
                         plan.balances = self.take_balances();
                         plan.writes.retain(|_, writes| !writes.is_empty());
+                        // A second location may turn up only after many rows.
+                        if self.header_fault().is_some() {
+                            plan.writes.clear();
+                            plan.stock.clear();
+                            plan.report.imported = 0;
+                        }
                         self.complete(&mut plan.report);
                         return true;
                     };
@@ -148,6 +164,10 @@ impl<R: Read> Import<R> {
                 Ok(row) => parts.push(FilePart::Row(row)),
                 Err(problems) => report.add_problems(problems),
             }
+        }
+
+        if self.header_fault().is_some() {
+            parts.clear();
         }
 
         report.imported = parts.len() as u64;

@@ -322,7 +322,8 @@ fn amount(cells: &RowPatch, field: &str) -> Result<Money, ImportProblem> {
 }
 
 fn age_min(cells: &RowPatch) -> Result<Option<u8>, ImportProblem> {
-    match cells.text("age_min")? {
+    let text = cells.text("age_min")?;
+    match text.strip_suffix('+').unwrap_or(text) {
         "" | "0" => Ok(None),
         text if let Ok(age @ 1..=99) = text.parse() => Ok(Some(age)),
         _ => cells.refuse("age_min", "write whole years from 1 to 99, or nothing"),

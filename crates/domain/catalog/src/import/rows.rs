@@ -14,7 +14,9 @@ use super::ImportProblem;
 /// The maximum length of a line, in bytes.
 const LINE_BYTES_MAX: usize = 64 * 1024;
 /// The maximum number of lines that a row with quoted line breaks may span.
-const ROW_LINES_MAX: usize = 500;
+pub(super) const ROW_LINES_MAX: usize = 500;
+/// The maximum number of cells in a row, not counting empty ones at its end.
+const CELLS_MAX: usize = 1000;
 
 /// A row of raw cells, which are not necessarily UTF-8.
 #[derive(Debug)]
@@ -31,6 +33,18 @@ impl Row {
             .iter()
             .positions(|cell| !cell.is_empty())
             .eq([index])
+    }
+
+    /// Returns whether a cell ends with a quote that was not opened in this row. A digit before it makes it an
+    /// inch mark.
+    pub fn closes_quote(&self) -> bool {
+        let closes = |cell: &Vec<u8>| match &cell[..] {
+            [text @ .., b'"'] => {
+                !text.contains(&b'"') && !text.last().is_some_and(u8::is_ascii_digit)
+            }
+            _ => false,
+        };
+        self.cells.iter().any(closes)
     }
 
     /// Returns whether a multi-line cell appears to contain other rows. This happens when a quote is left
@@ -138,7 +152,12 @@ impl<R: Read> Rows<R> {
         let mut taken = Vec::new();
         let reason = loop {
             match split(&text, self.delimiter) {
-                Ok(cells) => {
+                Ok(cells) if cells.iter().skip(CELLS_MAX).any(|cell| !cell.is_empty()) => {
+                    break "the row has more than 1,000 cells: is this a table?";
+                }
+                Ok(mut cells) => {
+                    cells.truncate(CELLS_MAX);
+                    cells.shrink_to_fit();
                     return Ok(Row {
                         line: number,
                         cells,

@@ -246,7 +246,11 @@ impl File {
     fn check_rows(&self, plan: &ImportPlan) {
         let report = &plan.report;
         let named = BTreeSet::from_iter(report.problems.iter().map(|it| it.row));
-        assert_eq!(report.imported + named.len() as u64, self.rows.len() as u64);
+        assert_eq!(
+            report.imported + report.rows_skipped,
+            self.rows.len() as u64
+        );
+        assert!(named.len() as u64 >= report.rows_skipped);
 
         let writes = BTreeMap::from_iter(plan.writes.values().flatten().map(|it| (it.key(), it)));
         for (row, line) in self.rows.iter().zip(2..) {
@@ -354,6 +358,7 @@ fn a_file_loses_nothing_silently_and_stays_within_its_purpose() {
 #[test]
 fn the_files_of_real_stores_do_what_their_owners_meant() {
     let known = format!("{:013}", barcode(1).0);
+    let late_location = format!("SKU,Location,Qty\n{}S1,Mill,5", "S1,Harbor,1\n".repeat(300));
     let cases: &[(Option<ImportKind>, &str, &[&str])] = &[
         (
             Some(ImportKind::Delivery),
@@ -386,7 +391,7 @@ fn the_files_of_real_stores_do_what_their_owners_meant() {
             "Token,Item Name,Variation Name,SKU,Price\nT1,Ornament,Red,036000291452,18.99\nT2,Ornament,Blue,036000291452,18.99",
             &[
                 "Ornament, Red 18.99 with 1 codes",
-                "T2 Ornament, Blue 18.99 with 0 codes",
+                "Ornament, Blue 18.99 with 0 codes",
             ],
         ),
         (
@@ -403,6 +408,56 @@ fn the_files_of_real_stores_do_what_their_owners_meant() {
             None,
             "SKU,Name,Price\nA,\"Tall 6\" vase\nhand made\nin Spain, boxed\",4\nB,Mug,2",
             &["1 skipped", "B Mug 2.00"],
+        ),
+        (
+            Some(ImportKind::Count),
+            &late_location,
+            &["several locations (Harbor, Mill)"],
+        ),
+        (
+            Some(ImportKind::Count),
+            "SKU,Qty\nS1,No\nS2,3",
+            &["1 skipped", "S2 gets 3000"],
+        ),
+        (
+            Some(ImportKind::Delivery),
+            "SKU,Qty,Rate,Amount\nS2,12,4.25,51.00",
+            &["S2 gets 12000 at 4.25"],
+        ),
+        (
+            Some(ImportKind::Prices),
+            "ID,SKU,Price\nS3,OTHER,1.00",
+            &["no such item"],
+        ),
+        (
+            None,
+            "SKU,Name,Price,age_min\nG,Gin,9,adults",
+            &["G Gin 9.00", "but archived", "line 2, age_min"],
+        ),
+        (
+            None,
+            "SKU,Name,Price\nS1,Jam,cheap",
+            &["S1 Jam 9.99", "0 skipped", "line 2, Price"],
+        ),
+        (
+            None,
+            "Name,Barcode,Price\nRed,036000291452,1\nBlue,036000291452,2",
+            &["Red 1.00 with 1", "Blue 2.00 with 0"],
+        ),
+        (
+            None,
+            "SKU,Name,Price\nA,\"Tall\" vase,4,\nB,Mug,2,\nC,Cup,3,",
+            &["1 skipped", "B Mug", "C Cup"],
+        ),
+        (
+            None,
+            "Token,Item Name,Price Storage,Price Main St\nT1,Mug,1,2",
+            &["several locations"],
+        ),
+        (
+            Some(ImportKind::Customers),
+            "Name,Email,Store Credit Balance\nAda,a@example.com,5",
+            &["ignores Store Credit Balance"],
         ),
         (
             Some(ImportKind::Employees),

@@ -25,6 +25,8 @@ const ROWS_MAX: usize = 250_000;
 const CUSTOMERS_PER_PAGE: usize = 1000;
 /// The choice that leaves a column unread.
 const IGNORED: &str = "-";
+/// The button that imports a file despite the warnings about it.
+const ACKNOWLEDGED: &str = "acknowledged";
 
 /// A purpose that the page offers.
 struct Purpose {
@@ -152,6 +154,8 @@ struct Upload {
     is_too_large: bool,
     /// The likely mistakes, which must be confirmed.
     warnings: Vec<String>,
+    /// Whether the warnings include the review's questions.
+    is_questioned: bool,
 }
 
 fn open<'a>(cx: &Cx, csv: &'a [u8], kind: ImportKind) -> Import<&'a [u8]> {
@@ -261,6 +265,7 @@ impl Upload {
             locations,
             is_too_large,
             warnings,
+            is_questioned: false,
         };
         upload.check_balances(cx)?;
         Ok(upload)
@@ -416,12 +421,17 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         let mut approval = None;
 
         // Questions and approvals appear in the preview, because only this page can send the file again.
-        let is_confirmed = cx.is_confirmed() || (cx.has("confirm") && upload.warnings.is_empty());
+        let is_confirmed = cx.is_confirmed()
+            || cx.has(ACKNOWLEDGED)
+            || (cx.has("confirm") && upload.warnings.is_empty());
         if is_confirmed && upload.obstacle(cx).is_none() && !cx.has_errors() {
             match upload.submit(cx, &file.name) {
-                Err(OfficeError::Question(all)) => upload
-                    .warnings
-                    .extend(all.iter().map(|it| it.localize(cx.locale))),
+                Err(OfficeError::Question(all)) => {
+                    upload
+                        .warnings
+                        .splice(0..0, all.iter().map(|it| it.localize(cx.locale)));
+                    upload.is_questioned = true;
+                }
                 Err(OfficeError::NeedsApproval { code, summary }) => {
                     approval = Some((code, summary))
                 }

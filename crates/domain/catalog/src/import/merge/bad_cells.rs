@@ -4,8 +4,20 @@ use std::collections::BTreeMap;
 
 use super::{Merger, PRICE_FIELDS, Store};
 use crate::import::reference::is_item_number;
-use crate::import::{ImportKind, ImportProblem, Problems, RowPatch, hash};
+use crate::import::{ImportKind, ImportProblem, Problems, RowPatch, hash, stable_hash};
 use crate::{Employee, Item, Record, Role};
+
+/// The columns that give the unit of a price.
+const UNIT_FIELDS: [&str; 2] = ["sold_by", "weighed"];
+/// The columns without which a new item might be sold unlawfully, or for the wrong amount.
+const SALE_TERMS: [&str; 6] = [
+    "age_min",
+    "tax",
+    "taxable",
+    "deposit",
+    "gift_card",
+    "archived",
+];
 
 impl Merger {
     /// Like `merge_item`, but tries again without each cell that it refuses.
@@ -44,39 +56,41 @@ impl Merger {
         problem: &ImportProblem,
         old: Option<&Item>,
     ) -> bool {
-        // A row that ends before its price is more likely a fragment than an item.
-        let is_price = PRICE_FIELDS.contains(&field);
-        let has_price = PRICE_FIELDS.iter().any(|it| patch.has_field(it));
-        if matches!(field, "" | "item_id") || count > 2 || (is_price && !has_price) {
+        if matches!(field, "" | "item_id") || count > 2 {
             return false;
         }
 
+        // A price means nothing without its unit, and must not fall below the item's current floor.
+        let concerns_price = PRICE_FIELDS.contains(&field)
+            || (UNIT_FIELDS.contains(&field) && old.is_some_and(|it| it.sold_by.is_measured()))
+            || (field == "floor" && count == 2 && old.is_some());
+        if concerns_price {
+            return match old {
+                Some(old) => self.keep_price(patch, problem, old),
+                None => self.ask_for_price(patch, problem),
+            };
+        }
+
         patch.cells.remove(field);
+        self.dropped.insert(field.to_owned());
         let current = old
             .filter(|_| count == 1)
             .map(Item::import_cells)
             .unwrap_or_default();
-        let has_other_price = PRICE_FIELDS.iter().any(|it| patch.has_value(it));
-        let wanted = if is_price { "price" } else { field };
+        if let Some((name, text)) = current.into_iter().find(|(name, _)| *name == field) {
+            patch.set(name, text);
+        }
 
-        match current.into_iter().find(|(name, _)| *name == wanted) {
-            _ if is_price && has_other_price => {}
-            Some((name, text)) => patch.set(name, text),
-            None if is_price && old.is_none() => {
-                patch.set("price", "0");
-                patch.set("open_price", "yes");
-                let note = match problem.value.as_str() {
-                    "" | "0" => "There is no price, so the cashier is asked for one".to_owned(),
-                    _ => format!(
-                        "The price is not understood, so the cashier is asked for one: {}",
-                        problem.message
-                    ),
-                };
+        if SALE_TERMS.contains(&field) {
+            self.bad_cells.push(problem.clone());
+            if old.is_none() {
+                patch.set("archived", "yes");
+                let note =
+                    format!("The {field} is not understood, so the item is added, but archived");
                 self.add_note(patch.row, &note);
                 self.omissions.push((patch.row, note));
                 return true;
             }
-            None => {}
         }
 
         let (name, hint) = match field {
@@ -91,36 +105,95 @@ impl Merger {
         true
     }
 
-    /// Gives an item another number if its own is unusable, or belongs to a different item earlier in the file.
-    pub(in crate::import) fn renumber(&mut self, patch: &mut RowPatch, store: Store<'_>) {
-        if !self.is_lenient || patch.kind != ImportKind::Items || !patch.has_value("description") {
+    /// Replaces a row's price and unit with the item's current ones.
+    fn keep_price(&mut self, patch: &mut RowPatch, problem: &ImportProblem, old: &Item) -> bool {
+        for field in PRICE_FIELDS
+            .into_iter()
+            .chain(UNIT_FIELDS)
+            .chain(["open_price"])
+        {
+            patch.cells.remove(field);
+            self.dropped.insert(field.to_owned());
+        }
+        for (name, text) in old.import_cells() {
+            if matches!(name, "price" | "sold_by" | "open_price") {
+                patch.set(name, text);
+            }
+        }
+
+        self.leave_out(patch.row, "price", &problem.message);
+        self.bad_cells.push(problem.clone());
+        true
+    }
+
+    /// Gives a new item an open price, unless the row cannot be meant that way.
+    fn ask_for_price(&mut self, patch: &mut RowPatch, problem: &ImportProblem) -> bool {
+        // A row that ends before its price is more likely a fragment than an item.
+        let is_fragment = !PRICE_FIELDS.iter().any(|it| patch.has_field(it));
+        let is_absent = problem.value.trim_matches(['0', '.']).is_empty();
+        // Our own format has a column for an open price. A publication would replace the stores' own prices.
+        let is_refused = if is_absent {
+            !patch.is_foreign
+        } else {
+            self.has_unknown_taxes
+        };
+        if is_fragment || is_refused {
+            return false;
+        }
+
+        for field in PRICE_FIELDS {
+            patch.cells.remove(field);
+        }
+        patch.set("price", "0");
+        patch.set("open_price", "yes");
+
+        let note = if is_absent {
+            "There is no price, so the cashier is asked for one"
+        } else {
+            self.bad_cells.push(problem.clone());
+            "The price is not understood, so the cashier is asked for one"
+        };
+        self.add_note(patch.row, note);
+        self.omissions.push((patch.row, note.to_owned()));
+        true
+    }
+
+    fn may_renumber(&self, patch: &RowPatch) -> bool {
+        self.is_lenient && patch.kind == ImportKind::Items && patch.has_value("description")
+    }
+
+    /// Finds an item by its other columns if its number is unusable.
+    pub(super) fn replace_damaged_number(&mut self, patch: &mut RowPatch, store: Store<'_>) {
+        let id = patch.get("item_id");
+        let is_damaged = patch.has_field("item_id")
+            && !is_item_number(id)
+            && (!id.is_empty() || !patch.is_foreign);
+        if !is_damaged || !self.may_renumber(patch) {
             return;
         }
 
-        let id = patch.get("item_id").to_owned();
-        let is_new_name = self
-            .named_items
-            .insert(hash(&format!("{id} {}", patch.get("description"))));
-        if patch.has_field("item_id")
-            && !is_item_number(&id)
-            && (!id.is_empty() || !patch.is_foreign)
-        {
-            patch.cells.remove("item_id");
-            super::assign_item_id(patch, store);
-            self.add_note(patch.row, "The item number is missing or damaged, so the item is found by its barcode or its name");
-        } else if is_new_name
-            && self.seen.has_item(&id)
+        patch.cells.remove("item_id");
+        super::assign_item_id(patch, store);
+        let note = "The item number is missing or damaged, so the item is found by its barcode or its name";
+        self.add_note(patch.row, note);
+    }
+
+    /// Gives an item another number if an earlier row has its number, but another name. The new number follows
+    /// from the name, so that the file can be imported again.
+    pub(in crate::import) fn separate_namesake(&mut self, patch: &mut RowPatch) {
+        let (id, name) = (patch.get("item_id"), patch.get("description"));
+        if !self.may_renumber(patch) || !is_item_number(id) {
+            return;
+        }
+
+        let is_new_name = self.named_items.insert(hash(&format!("{id} {name}")));
+        if is_new_name
+            && self.seen.has_item(id)
             && !self.seen.allows_repeats
             && patch.get("archived") != "yes"
         {
-            let numbered = (2..).map(|count| format!("{id:.40}-{count}"));
-            let mut candidates = std::iter::once(patch.get("other_id").to_owned()).chain(numbered);
-            let free = candidates.find(|it| is_item_number(it) && !self.seen.has_item(it));
-
-            patch.set(
-                "item_id",
-                free.expect("there are more candidates than rows"),
-            );
+            let number = format!("{id:.32}-{:08x}", stable_hash(name) >> 32);
+            patch.set("item_id", number);
             self.add_note(
                 patch.row,
                 "An earlier row has the same item number, so this item gets another",
@@ -151,6 +224,7 @@ impl Merger {
         let old = store.employee(&patch.get("employee_id").into());
 
         if patch.get("role").to_lowercase().parse::<Role>().is_err() {
+            self.dropped.insert("role".to_owned());
             if patch.cells.remove("role").is_some() {
                 self.leave_out(patch.row, "role", "write cashier, supervisor or manager");
             }
@@ -160,6 +234,7 @@ impl Merger {
         }
 
         if !patch.has_value("pin") {
+            self.dropped.insert("pin".to_owned());
             if patch.cells.remove("pin").is_some() {
                 self.leave_out(
                     patch.row,

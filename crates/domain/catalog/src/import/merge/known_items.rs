@@ -85,7 +85,8 @@ impl Merger {
         assign_item_id(&mut keys, Some(store));
         let derived = store
             .item(&keys.get("item_id").into())
-            .filter(|_| id.is_empty() || keys.has_value("other_id"));
+            .filter(|item| !(keys.has_value("gtin") && item.has_barcode()))
+            .filter(|item| id.is_empty() || item.description == keys.get("description"));
         derived.map_or_else(
             || {
                 let key = ["description", "item_id", "gtin", "other_id"]

@@ -16,8 +16,8 @@ const DERIVED_FIELDS: [&str; 5] = [
 ];
 
 impl RowPatch {
-    /// Returns the fields of an item or an employee that this row has columns for.
-    fn stated_fields(&self) -> BTreeSet<RecordField> {
+    /// Returns the fields of an item or an employee that this row has columns for, other than `dropped` ones.
+    fn stated_fields(&self, dropped: &BTreeSet<String>) -> BTreeSet<RecordField> {
         if self.kind == ImportKind::Prices {
             let has_price = super::PRICE_FIELDS.iter().any(|it| self.has_value(it));
             return has_price
@@ -25,21 +25,27 @@ impl RowPatch {
                 .into_iter()
                 .collect();
         }
+        if self.kind == ImportKind::Items && self.get("archived") == "yes" {
+            return ["archived".into()].into();
+        }
 
         // A barcode may only serve to find the item.
         let is_barcode_key = !self.has_value("item_id") && !self.has_value("description");
 
-        let fields = self.columns().filter_map(|column| {
-            Some(match column {
-                "gtin" if is_barcode_key => return None,
-                "gtin" | "plu" => Record::CODES,
-                "price_per_kg" | "price_per_lb" | "sold_by" | "weighed" => Record::PRICE,
-                "product_type" if !self.is_foreign => "description",
-                "pin" => "pin_hash",
-                variant if variant.starts_with("variant_") => "variant",
-                same => same,
-            })
-        });
+        let fields = self
+            .columns()
+            .filter(|it| !dropped.contains(*it))
+            .filter_map(|column| {
+                Some(match column {
+                    "gtin" if is_barcode_key => return None,
+                    "gtin" | "plu" => Record::CODES,
+                    "price_per_kg" | "price_per_lb" | "sold_by" | "weighed" => Record::PRICE,
+                    "product_type" if !self.is_foreign => "description",
+                    "pin" => "pin_hash",
+                    variant if variant.starts_with("variant_") => "variant",
+                    same => same,
+                })
+            });
         fields.map(|field| field.to_owned().into()).collect()
     }
 }
@@ -52,8 +58,10 @@ impl Merger {
         store: &dyn Reference,
     ) -> Result<Vec<RecordWrite>, Vec<ImportProblem>> {
         let is_item_row = row.kind == ImportKind::Items;
-        let stated = row.stated_fields();
-        let records = self.merge_row(row, Some(store))?;
+        self.dropped.clear();
+        self.bad_cells.clear();
+        let records = self.merge_row(row.clone(), Some(store))?;
+        let stated = row.stated_fields(&self.dropped);
 
         let mut writes = Vec::new();
         for record in records {

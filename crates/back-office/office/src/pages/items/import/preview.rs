@@ -78,10 +78,13 @@ fn summary(cx: &Cx, upload: &Upload, approval: Option<(String, String)>) -> Mark
     ]);
     locations.extend(upload.locations.iter().map(|it| (it.clone(), it.clone())));
     let ignored = report.ignored_columns.iter().take(COLUMNS_MAX).join(", ");
-    let button = if upload.warnings.is_empty() && !cx.is_confirmed() {
+    // Accepting a warning about the file does not answer the review's questions, which come after it.
+    let button = if upload.is_questioned || cx.is_confirmed() {
+        form::CONFIRMED
+    } else if upload.warnings.is_empty() {
         "confirm"
     } else {
-        form::CONFIRMED
+        super::ACKNOWLEDGED
     };
 
     let body = html! {
@@ -123,7 +126,7 @@ fn problems(cx: &Cx, upload: &Upload) -> Markup {
 
     html! {
         @if !problems.is_empty() && upload.fault.is_none() {
-            (cx.card_with_aside("items-import-skipped", first_only(cx, is_cut, problems.len()), list))
+            (cx.card_with_aside("import-problems", first_only(cx, is_cut, problems.len()), list))
         }
     }
 }
