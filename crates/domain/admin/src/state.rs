@@ -33,6 +33,15 @@ pub trait AdminState: Reference {
     /// catalog, so it is never used to decide on an item.
     fn any_item(&self, is_wanted: &mut dyn FnMut(&Item) -> bool) -> bool;
 
+    /// Returns whether more than `count` items are on sale.
+    fn has_more_items_than(&self, count: usize) -> bool {
+        let mut on_sale = 0;
+        self.any_item(&mut |item| {
+            on_sale += usize::from(!item.archived);
+            on_sale > count
+        })
+    }
+
     /// Returns the cost of one unit of an item, if it is known.
     fn cost(&self, item: &ItemId) -> Option<UnitCost>;
 

@@ -19,7 +19,19 @@ use crate::{
 pub type RecordField = Cow<'static, str>;
 
 /// The settings that are tables. Each entry is a field of its own, such as `permissions.no-sale`.
-pub(crate) const SETTING_TABLES: [&str; 4] = ["permissions", "role_limits", "tenders", "tiles"];
+pub(crate) const SETTING_TABLES: [&str; 11] = [
+    "accounting",
+    "mail",
+    "offline",
+    "offline_cards",
+    "permissions",
+    "points",
+    "role_limits",
+    "tenders",
+    "tiers",
+    "tiles",
+    "unreceipted_returns",
+];
 
 /// Defines an enum that holds the value of any one field of a struct. Each line has a variant, the field's name,
 /// and the members that belong to the field.
@@ -28,7 +40,7 @@ macro_rules! values {
         $($variant:ident($type:ty) $field:literal = $($($member:ident).+),+;)*
     }) => {
         $(#[$doc])*
-        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
         pub enum $name {
             $(#[serde(rename = $field)] $variant($type),)*
         }
@@ -63,6 +75,7 @@ macro_rules! values {
 
 values! {
     /// The value of one field of an [`Item`]. A price includes its excess and the unit that it refers to.
+    #[derive(Debug)]
     ItemValue of Item {
         Description(String) "description" = description;
         Department(DepartmentId) "department" = department;
@@ -98,6 +111,18 @@ values! {
         Role(Role) "role" = role;
         PinHash(String) "pin_hash" = pin_hash;
         Left(bool) "left" = left;
+    }
+}
+
+/// Leaves out a PIN's hash, so that it cannot end up in a log.
+impl std::fmt::Debug for EmployeeValue {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Name(name) => write!(f, "Name({name:?})"),
+            Self::Role(role) => write!(f, "Role({role:?})"),
+            Self::PinHash(_) => f.write_str("PinHash(..)"),
+            Self::Left(left) => write!(f, "Left({left})"),
+        }
     }
 }
 

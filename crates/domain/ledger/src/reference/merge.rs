@@ -87,7 +87,8 @@ impl StoreView<'_> {
             RecordSection::Recalls => Table::Recall,
             RecordSection::Promotions => Table::Promotions,
         };
-        self.record_at(table, id.as_bytes())
+        let record = self.record_at(table, id.as_bytes())?;
+        Ok(record.filter(|it| !matches!(it, Record::Department(one) if one.is_removed())))
     }
 
     /// Returns the result of a record's history, even for a lifted recall or a manager who has to stay in office.

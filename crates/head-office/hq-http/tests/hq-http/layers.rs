@@ -793,3 +793,55 @@ async fn a_form_takes_no_code_or_standard_tax_from_a_store() {
     assert_contains(refusal, "already have a tax");
     office.close().await;
 }
+
+#[tokio::test]
+async fn a_published_row_keeps_what_it_leaves_out() {
+    let office = TestHq::open().await;
+    let hq = office.hq();
+    let now_ms = TIME.unix_ms + 1000;
+    let [mut shop, ..] = enroll_shops(hq, now_ms).await;
+
+    let pears = Item {
+        tax: "none".into(),
+        sold_by: money::Unit::Kilogram,
+        age_min: Some(18),
+        ..journals::item("pears", 300, &[])
+    };
+    let eve = catalog::Employee {
+        id: "7".into(),
+        name: "Eve".to_owned(),
+        role: catalog::Role::Manager,
+        pin_hash: "$argon2id$v=19$m=19456,t=2,p=1$c2FsdA$aGFzaA".to_owned(),
+        left: false,
+    };
+    shop.save(
+        vec![Record::Item(pears), Record::Employee(eve.clone())],
+        now_ms,
+    );
+    shop.sync(hq, &[], now_ms).await;
+
+    let files = [
+        "item_id,description,price,age_min\npears,Pears,3.10,adults\njam,Jam,2,",
+        "item_id,price,valid_from\njam,2.20,2099-03-01",
+        "employee_id,name,role,pin\n7,Eve Adams,manager,",
+    ];
+    let later_ms = now_ms + 1000;
+    let request = PublishRequest::of_files("Ada", files.into_iter().flat_map(rows).collect());
+    hq.publish(request, later_ms).await.unwrap();
+    shop.sync(hq, &[], later_ms).await;
+
+    let pears = shop.view().item(&"pears".into()).unwrap();
+    assert_eq!(
+        (pears.price.minor(), pears.sold_by, pears.age_min),
+        (310, money::Unit::Kilogram, Some(18))
+    );
+    let renamed = catalog::Employee {
+        name: "Eve Adams".to_owned(),
+        ..eve
+    };
+    assert_eq!(shop.view().employee(&"7".into()), Some(renamed));
+
+    shop.start_due(4_100_000_000_000);
+    assert_eq!(shop.on_sale(1).unwrap().price.minor(), 220);
+    office.close().await;
+}

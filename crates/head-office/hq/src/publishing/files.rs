@@ -90,7 +90,7 @@ impl Staged<'_, '_> {
         let mut holders = Vec::new();
         for id in in_stores.get(&code).into_iter().flatten() {
             self.state
-                .borrow_from_a_store(&(RecordSection::Items, id.0.clone()))?;
+                .borrow_from_stores([(RecordSection::Items, id.0.clone())])?;
             if self.item(id).is_some_and(|item| item.codes.contains(&code)) {
                 holders.push(id.clone());
             }
@@ -186,6 +186,16 @@ impl FileWrites {
             _ => None,
         });
         let in_stores = state.holders_in_stores(rows.clone().filter_map(RowPatch::barcode_key))?;
+
+        // A row keeps what it leaves out, such as a unit or a PIN, even if only the stores have its record.
+        state.borrow_from_stores(rows.clone().filter_map(|row| {
+            let (section, id) = match row.kind {
+                ImportKind::Employees => (RecordSection::Employees, row.get("employee_id")),
+                _ => (RecordSection::Items, row.get("item_id")),
+            };
+            (!id.is_empty()).then(|| (section, id.to_owned()))
+        }))?;
+
         let has_taxes = rows
             .clone()
             .any(|row| row.columns().any(|it| it.starts_with("tax")));
@@ -253,7 +263,9 @@ impl FileWrites {
         let key = indexable_key(write.key());
         // A department or a tax must exist when the first of its items does.
         let starts = starts.filter(|_| !matches!(write, RecordWrite::Implied(_)));
-        if starts.is_none() {
+        if starts.is_none()
+            || (key.0 == RecordSection::Items && staged.find(key.0, &key.1).is_none())
+        {
             staged.stage(&key, &write);
         }
 
@@ -279,18 +291,6 @@ impl FileWrites {
             super::check_start(start)?;
         }
 
-        let is_archived = row.get("archived") == "yes";
-        match row.kind {
-            _ if row.is_complete() && !is_archived => {}
-            ImportKind::Employees => staged.state.borrow_from_a_store(&(
-                RecordSection::Employees,
-                row.get("employee_id").to_owned(),
-            ))?,
-            _ => staged
-                .state
-                .borrow_from_a_store(&(RecordSection::Items, row.get("item_id").to_owned()))?,
-        }
-
         // Each store may have an item of its own with the row's barcode.
         let holders = staged.holders_in_stores(row, in_stores)?;
         let mut result = Err(format!(
@@ -304,6 +304,11 @@ impl FileWrites {
             match merger.write_row(row.clone(), staged) {
                 Err(problems) => result = Err(problems.iter().join("; ")),
                 Ok(writes) => {
+                    let bad_cells = merger.take_bad_cells();
+                    if !bad_cells.is_empty() {
+                        result = Err(bad_cells.iter().join("; "));
+                    }
+
                     for write in writes {
                         let key = self.add(starts.clone(), write, staged);
                         match key {

@@ -236,7 +236,7 @@ fn check_against_stores(record: &Record, state: &ScopeState<'_>) -> Result<()> {
             }
         }
         Record::Tax(tax) if tax.id.0 == TaxId::STANDARD && state.tax(&tax.id).is_none() => {
-            state.borrow_from_a_store(&record.key())?;
+            state.borrow_from_stores([record.key()])?;
             if state.tax(&tax.id).is_some() {
                 bail!(
                     BadPublication,
@@ -335,6 +335,7 @@ impl PublishPlan {
         }
 
         let mut writes = Vec::new();
+        let mut created = Vec::new();
         for (starts, command) in commands {
             let mut write = LayerWrite {
                 layer: scope.layer(),
@@ -347,6 +348,12 @@ impl PublishPlan {
 
             for record in self.decide(request, command, &state)? {
                 let key = indexable_key(record.key());
+                // A row with a later start may refer to an item that this request creates.
+                if key.0 == RecordSection::Items && state.find(key.0, &key.1).is_none() {
+                    state.assume(key.clone(), record.apply(None));
+                    created.push(key.clone());
+                }
+
                 let mut write = write.clone();
                 if files.dropped.contains(&key) {
                     write.action = SlotAction::Clear;
@@ -358,6 +365,9 @@ impl PublishPlan {
                     record,
                 });
             }
+        }
+        for key in created {
+            state.assume(key, None);
         }
         let mut writes = without_overridden(writes);
 
@@ -393,9 +403,8 @@ impl PublishPlan {
                 if writes.len() > LOOKUPS_MAX {
                     state.load_catalog();
                 }
-                for write in writes.iter().filter(|it| !it.creates()) {
-                    state.borrow_from_a_store(&indexable_key(write.key()))?;
-                }
+                let partial = writes.iter().filter(|it| !it.creates());
+                state.borrow_from_stores(partial.map(RecordWrite::key))?;
             }
             AdminCommand::SaveRecords(records) if records.len() > LOOKUPS_MAX => {
                 state.load_catalog()
@@ -450,9 +459,13 @@ impl PublishPlan {
         let mut created = BTreeMap::new();
 
         for write in writes {
-            if matches!(write.record, RecordWrite::Implied(_)) {
+            if let RecordWrite::Implied(record) = &write.record {
                 if !state.is_published(write.key.0, &write.key.1) {
                     implied.push(write);
+                } else if state.find(write.key.0, &write.key.1).is_none() {
+                    // An implied write states no field, so it would not replace a published removal.
+                    let record = RecordWrite::Whole(record.clone());
+                    implied.push(ScopedWrite { record, ..write });
                 }
                 continue;
             }

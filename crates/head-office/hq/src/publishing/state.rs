@@ -15,7 +15,7 @@ use catalog::{
 use ledger::StoreId;
 use model::LocalTime;
 
-use super::records::indexable;
+use super::records::{indexable, indexable_key};
 use super::scopes::{PublishScope, ScopeStore};
 use super::slots::{OwnWrite, ScopedWrite, Slots};
 use crate::segments::Branch;
@@ -301,24 +301,29 @@ impl<'a> ScopeState<'a> {
         self.codes.get_or_init(|| codes);
     }
 
-    /// Takes a record that the scope lacks from one of its stores, so that a change to it can be reviewed.
-    pub fn borrow_from_a_store(&self, key: &RecordKey) -> Result<()> {
-        if self.find(key.0, &key.1).is_some() {
-            return Ok(());
-        }
+    /// Takes each record that the scope lacks from one of its stores, so that a change to it can be reviewed.
+    pub fn borrow_from_stores(&self, keys: impl IntoIterator<Item = RecordKey>) -> Result<()> {
+        let mut missing = BTreeSet::from_iter(keys.into_iter().map(indexable_key));
+        missing.retain(|(section, id)| self.find(*section, id).is_none());
 
         let sql =
             "SELECT store, body FROM store_write WHERE section = $1 AND id = $2 ORDER BY ms DESC";
-        let found = self
-            .tx
-            .fetch::<(StoreId, Cbor<OwnWrite>)>(sql, params![key.0, indexable(&key.1)])?;
-        let latest = found
-            .into_iter()
-            .find(|(store, _)| self.stores.iter().any(|it| it.store == *store));
-        self.known
-            .borrow_mut()
-            .insert(key.clone(), latest.map(|(_, Cbor(own))| own.change.record));
+        let each = missing.iter().map(|(section, id)| params![section, id]);
+        let found = self.tx.fetch_each::<(StoreId, Cbor<OwnWrite>)>(sql, each)?;
+
+        let stores = BTreeSet::from_iter(self.stores.iter().map(|it| it.store));
+        for (store, Cbor(own)) in found {
+            let key = indexable_key(own.change.record.key());
+            if stores.contains(&store) && missing.remove(&key) {
+                self.assume(key, Some(own.change.record));
+            }
+        }
         Ok(())
+    }
+
+    /// Makes lookups of a key return `record`.
+    pub fn assume(&self, key: RecordKey, record: Option<Record>) {
+        self.known.borrow_mut().insert(key, record);
     }
 
     /// Returns an item other than `item` that has a code in any one of the stores, even if the scope lacks it.
@@ -465,10 +470,41 @@ impl AdminState for ScopeState<'_> {
 
     fn recent_sales(&self, limit: usize) -> Vec<Vec<(ItemId, money::Quantity)>> {
         let stores = &self.stores[..self.stores.len().min(SAMPLED_STORES_MAX)];
-        let sales = stores
+        let mut sales = Vec::new();
+        for store in stores.iter().map(|it| it.store) {
+            // A damaged journal must not stop all publishing.
+            match self.sales_of(store, limit / stores.len()) {
+                Ok(more) => sales.extend(more),
+                Err(error) => {
+                    tracing::warn!(%store, %error, "cannot review a change against recent sales")
+                }
+            }
+        }
+
+        let sold = sales
             .iter()
-            .map(|it| self.or_default(self.sales_of(it.store, limit / stores.len())));
-        sales.flatten().collect()
+            .flatten()
+            .map(|(id, _)| (RecordSection::Items, id.0.clone()));
+        self.or_default(self.borrow_from_stores(sold));
+        sales
+    }
+
+    /// Also counts archived items, because telling them apart would read every item.
+    fn has_more_items_than(&self, count: usize) -> bool {
+        let [chain, region, store] = &self.lineage;
+        let (section, limit) = (RecordSection::Items, count as u64 + 1);
+
+        let sql = "SELECT DISTINCT id FROM published_write WHERE section = $1
+                   AND scope IN ($2, $3, $4) AND replaced_by = 0 LIMIT $5";
+        let mut ids = self.or_default(
+            self.tx
+                .fetch::<String>(sql, params![section, chain, region, store, limit]),
+        );
+
+        let sql = "SELECT DISTINCT id FROM store_write WHERE store = $1 AND section = $2 LIMIT $3";
+        let each = self.sample.map(|store| params![store, section, limit]);
+        ids.extend(self.or_default(self.tx.fetch_each::<String>(sql, each)));
+        BTreeSet::from_iter(ids).len() > count
     }
 
     fn narrower_promotions(

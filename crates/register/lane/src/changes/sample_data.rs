@@ -23,13 +23,6 @@ pub(crate) use generate::records;
 /// The reason that is recorded when a sample customer is erased.
 const ERASE_REASON: &str = "sample data";
 
-fn sample_items(store: &StoreView<'_>) -> Vec<Item> {
-    let items = generate::item_ids().filter_map(|id| store.item(&id));
-    items
-        .filter(|item| is_sample(item) && !item.archived)
-        .collect()
-}
-
 /// Returns the sample customers that nobody has edited. The store's language may have changed since setup.
 fn sample_customers(store: &StoreView<'_>) -> Vec<CustomerId> {
     let all = Language::ALL.into_iter().flat_map(generate::customers);
@@ -49,7 +42,8 @@ fn removal_records(store: &StoreView<'_>) -> Result<Vec<Record>, TableError> {
         let own = page.into_iter().filter(|item| !is_sample(item));
         used.extend(own.map(|item| item.department));
     }
-    let items = sample_items(store);
+    let items = generate::item_ids().filter_map(|id| store.item(&id));
+    let items = Vec::from_iter(items.filter(is_sample));
     let emptied = BTreeSet::from_iter(items.iter().map(|item| item.department.clone()));
     let departments = (Language::ALL.into_iter().flat_map(generate::departments))
         .filter(|sample| emptied.contains(&sample.id) && !used.contains(&sample.id))
