@@ -13,8 +13,8 @@ use money::{Money, Rate, UnitCost};
 use promotions::{CheckItem, FindingKind, PromotionFile, UnknownNames};
 
 use crate::{Actor, AdminState, Change, DecisionSite, Permit, Question};
-use stock::review_margin;
 pub use stock::{KnownStock, review_stock};
+use stock::{review_cost_jump, review_margin};
 
 /// No country's general sales tax or VAT is higher.
 const USUAL_TAX_PERCENT_MAX: u32 = 30;
@@ -76,8 +76,13 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
                 ..
             } => {
                 let changed = latest.filter(|it| it.id == *item).cloned();
-                let item = changed.or_else(|| state.item(item));
-                notes.extend(item.and_then(|item| review_margin(&item, *cost)));
+                let Some(item) = changed.or_else(|| state.item(item)) else {
+                    continue;
+                };
+                notes.extend(review_margin(&item, *cost));
+
+                let old = stored_cost(&item, actor, state);
+                notes.extend(old.and_then(|old| review_cost_jump(&item, *cost, old)));
             }
             Record::Tax(tax) if state.tax(&tax.id).is_none_or(|old| old.rate != tax.rate) => {
                 notes.extend(review_tax(&tax.name, tax.rate));

@@ -146,7 +146,8 @@ save-records = [{ Settings = { working_days = 1 } }] # head office | Settings Se
 save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\namount_off = '50'" } }] | Promotions | items free
 save-records = [{ Settings = { tiers = { silver_minor = 50, gold_minor = 15 } } }] # head office | Settings | Gold before Silver
 save-item = { item = "tea", fields.price = "2.10" } | Catalog | asked Tea costs you 2.40, but sells for 2.10
-save-item = { item = "tea", fields = { price = "2.10", cost = "1" } } | Costs Catalog | saved
+save-item = { item = "tea", fields = { price = "2.10", cost = "1.50" } } | Costs Catalog | saved
+save-item = { item = "tea", fields.cost = "0.02" } | Costs Catalog | asked
 file = "item_id,price\ntea,2.10" # head office | Catalog | asked Tea costs you 2.40
 save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\npercent_off = 20" } }] | Promotions | below its cost of 2.40
 save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\ntotal_amount_off = '50'" } }] | Promotions | a small sale is free

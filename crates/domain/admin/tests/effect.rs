@@ -103,7 +103,17 @@ impl AdminState for Chain {
     }
 
     fn narrower_promotions(&self, _: &[&PromotionRecord]) -> Vec<Vec<PromotionRecord>> {
-        vec![vec![offer("Pilot", "items = ['99']\npercent_off = 25")]]
+        vec![
+            vec![offer("Pilot", "items = ['99']\npercent_off = 25")],
+            vec![offer(
+                "Pilot",
+                "total_amount_off = '2'\nneeds = [{ items = ['98'], spend = '10' }]",
+            )],
+            vec![offer(
+                "Friday",
+                "items = ['97']\npercent_off = 25\nfrom = '2027-11-26'",
+            )],
+        ]
     }
 
     fn is_reserved_code(&self, _: &str) -> bool {
@@ -178,18 +188,33 @@ fn a_change_is_measured_on_the_items_that_sell() {
         promote("total_percent_off = 60"),
         "A sample of 100 items would sell for 400.00",
     );
+    check(
+        50,
+        promote("percent_off = 60\ndepartments = ['other']\ncoupon = 'VIP'"),
+        "30% off 100 items",
+    );
     check(50, promote("total_percent_off = 10"), "nothing");
     check(50, promote("items = ['50']\npercent_off = 50"), "nothing");
 }
 
 #[test]
 fn a_promotion_that_stacks_on_a_pilot_is_questioned() {
-    let terms = "items = ['99']\ntotal_percent_off = 20";
-    check(
-        50,
-        vec![Record::Promotion(offer("New", terms))],
-        "together with “Pilot”, so a purchase of 10.00 would cost 6.00",
-    );
+    for (terms, expected) in [
+        (
+            "items = ['99']\ntotal_percent_off = 20",
+            "“Pilot”, so a purchase of 10.00 would cost 6.00",
+        ),
+        (
+            "items = ['98']\namount_off = '3'\nneeds = [{ items = ['98'], units = 2 }]",
+            "“Pilot”, so a purchase of",
+        ),
+        (
+            "items = ['97']\ntotal_percent_off = 20\nfrom = '2027-11-26'",
+            "“Friday”, so a purchase of 10.00",
+        ),
+    ] {
+        check(50, vec![Record::Promotion(offer("New", terms))], expected);
+    }
 }
 
 #[test]

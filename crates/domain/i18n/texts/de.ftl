@@ -1117,6 +1117,7 @@ admin-many-prices = Damit ändern sich die Preise von { $count } Artikeln ({ $de
 admin-many-taxes = Damit ändert sich die Steuer von { $count } Artikeln ({ $departments }).
 admin-many-age-checks = Damit sinkt oder entfällt das Mindestalter von { $count } Artikeln ({ $departments }).
 admin-many-codes = Damit werden Barcodes von { $count } Artikeln entfernt ({ $departments }).
+admin-many-discounts = „{ $name }“ senkt die Preise von { $count } Artikeln um mehr als 30 % ({ $departments }).
 admin-many-stores = Die Änderung betrifft { $count } Filialen.
 admin-recent-sales = Die letzten { $count } Verkäufe ergäben { $new } statt { $old }.
 admin-sample-items = Eine Stichprobe von { $count } Artikeln würde { $new } statt { $old } kosten.

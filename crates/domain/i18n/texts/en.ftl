@@ -1148,6 +1148,7 @@ admin-many-prices = This changes the prices of { $count } items ({ $departments 
 admin-many-taxes = This changes the tax of { $count } items ({ $departments }).
 admin-many-age-checks = This lowers or removes the minimum age of { $count } items ({ $departments }).
 admin-many-codes = This removes barcodes from { $count } items ({ $departments }).
+admin-many-discounts = “{ $name }” takes more than 30% off { $count } items ({ $departments }).
 admin-many-stores = The change reaches { $count } stores.
 admin-recent-sales = The last { $count } sales would come to { $new } instead of { $old }.
 admin-sample-items = A sample of { $count } items would sell for { $new } instead of { $old }.

@@ -1117,6 +1117,7 @@ admin-many-prices = Esto cambia el precio de { $count } artículos ({ $departmen
 admin-many-taxes = Esto cambia el impuesto de { $count } artículos ({ $departments }).
 admin-many-age-checks = Esto reduce o elimina la edad mínima de { $count } artículos ({ $departments }).
 admin-many-codes = Esto quita códigos de barras de { $count } artículos ({ $departments }).
+admin-many-discounts = «{ $name }» rebaja más de un 30 % { $count } artículos ({ $departments }).
 admin-many-stores = El cambio afecta a { $count } tiendas.
 admin-recent-sales = Las últimas { $count } ventas sumarían { $new } en lugar de { $old }.
 admin-sample-items = Una muestra de { $count } artículos se vendería por { $new } en lugar de { $old }.

@@ -1117,6 +1117,7 @@ admin-many-prices = Cela modifie le prix de { $count } articles ({ $departments 
 admin-many-taxes = Cela modifie la taxe de { $count } articles ({ $departments }).
 admin-many-age-checks = Cela abaisse ou supprime l’âge minimum de { $count } articles ({ $departments }).
 admin-many-codes = Cela supprime des codes-barres de { $count } articles ({ $departments }).
+admin-many-discounts = « { $name } » baisse de plus de 30 % le prix de { $count } articles ({ $departments }).
 admin-many-stores = La modification concerne { $count } magasins.
 admin-recent-sales = Les { $count } dernières ventes totaliseraient { $new } au lieu de { $old }.
 admin-sample-items = Un échantillon de { $count } articles se vendrait { $new } au lieu de { $old }.

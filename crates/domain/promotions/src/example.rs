@@ -85,21 +85,22 @@ impl<'a> ExampleBasket<'a> {
         }
     }
 
-    /// Adds items until the selected ones cost more than an amount.
-    fn spend(&mut self, selector: &Selector, amount: &FileAmount) {
+    /// Adds items until the selected ones cost an amount or, with `is_over`, more than that.
+    fn spend(&mut self, selector: &Selector, amount: &FileAmount, is_over: bool) {
         let counted = self.lines.iter().filter(|it| selects(selector, it.0));
         let spent: i64 = counted
             .map(|(item, units)| item.price.minor() * units)
             .sum();
-        let missing = Money::parse(&amount.text, self.currency).map_or(0, |it| it.minor()) - spent;
+        let wanted = Money::parse(&amount.text, self.currency).map_or(0, |it| it.minor());
+        let missing = (wanted + i64::from(is_over)).max(1) - spent;
 
         // A few cheaper items overshoot less than one expensive item.
         let items = self.candidates(selector).into_iter();
-        if missing >= 0
+        if missing > 0
             && let Some(item) = items.min_by_key(|it| it.price.minor().abs_diff(missing / 5))
         {
             self.lines
-                .push((item, UNITS_MAX.min(missing / item.price.minor() + 1)));
+                .push((item, UNITS_MAX.min((missing - 1) / item.price.minor() + 1)));
         }
     }
 
@@ -134,14 +135,14 @@ impl<'a> ExampleBasket<'a> {
             BenefitKind::Total {
                 selector, steps, ..
             } => match &steps[0].0 {
-                Some(amount) => self.spend(selector, amount),
+                Some(amount) => self.spend(selector, amount, false),
                 None => self.add(selector, 1, 1),
             },
             BenefitKind::PointsPer {
                 selector,
                 every: PointsBasis::Spend(amount),
                 ..
-            } => self.spend(selector, amount),
+            } => self.spend(selector, amount, false),
             BenefitKind::Prices(prices) => {
                 let items = prices.keys().cloned().collect();
                 self.add(
@@ -160,7 +161,7 @@ impl<'a> ExampleBasket<'a> {
         for need in promotion.needs.iter().rev().chain(own) {
             match &need.measure {
                 Measure::Units(units) => self.add(&need.selector, 1, *units),
-                Measure::Spend { amount, .. } => self.spend(&need.selector, amount),
+                Measure::Spend { amount, over, .. } => self.spend(&need.selector, amount, *over),
                 Measure::Distinct(_) | Measure::Weight(_) => {}
             }
         }

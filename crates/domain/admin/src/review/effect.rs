@@ -9,8 +9,8 @@ use i18n::{Note, admin};
 use itertools::Itertools;
 use money::{Currency, Money, Quantity};
 use promotions::{
-    Basket, BasketLine, CompiledBook, Day, ExampleBasket, Pricing, Promotion, PromotionFile,
-    Shopper,
+    Basket, BasketLine, CompiledBook, Day, ExampleBasket, Instant, Pricing, Promotion,
+    PromotionFile, Shopper,
 };
 
 use super::product_name;
@@ -33,6 +33,7 @@ const BASKETS_MAX: usize = 200;
 /// The number of new promotions that are tried on an example basket.
 const EXAMPLES_MAX: usize = 5;
 const DEPARTMENTS_NAMED_MAX: usize = 3;
+const DAY_MS: u64 = 24 * 3_600_000;
 
 /// An item before and after a change.
 struct Edited<'a> {
@@ -132,6 +133,7 @@ fn review_reach(edited: &BTreeMap<&ItemId, Edited<'_>>, state: &dyn AdminState) 
         let items = edited
             .values()
             .filter(|it| applies(&it.old, it.new))
+            .map(|it| &it.old)
             .collect_vec();
         if is_much_of_catalog(items.len(), state) {
             notes.push(question(items.len(), name_departments(&items, state)));
@@ -150,18 +152,14 @@ fn is_much_of_catalog(count: usize, state: &dyn AdminState) -> bool {
         return count >= MANY_ITEMS;
     }
 
-    let mut on_sale = 0;
-    !state.any_item(&mut |item| {
-        on_sale += usize::from(!item.archived);
-        on_sale > count * CATALOG_SHARE
-    })
+    !state.has_more_items_than(count * CATALOG_SHARE)
 }
 
 /// Lists the departments with the most items, such as `Personal care 607, Meat 276`.
-fn name_departments(items: &[&Edited<'_>], state: &dyn AdminState) -> String {
+fn name_departments(items: &[&Item], state: &dyn AdminState) -> String {
     let mut counts = BTreeMap::<_, usize>::new();
     for item in items {
-        *counts.entry(&item.old.department).or_default() += 1;
+        *counts.entry(&item.department).or_default() += 1;
     }
 
     let more = (counts.len() > DEPARTMENTS_NAMED_MAX).then(|| "…".to_owned());
@@ -177,24 +175,21 @@ fn name_departments(items: &[&Edited<'_>], state: &dyn AdminState) -> String {
     named.chain(more).join(", ")
 }
 
-/// The promotions that apply together at a register.
-struct Book<'a> {
+/// The promotions that apply together at a register at one time.
+struct Book {
     compiled: CompiledBook,
-    state: &'a dyn AdminState,
+    at: Instant,
 }
 
-impl<'a> Book<'a> {
-    /// Adds `offers` to the promotions of `file` that are still running when they start. Returns `None` if they do
-    /// not compile together, which validation reports.
+impl Book {
+    /// Adds `offers` to the promotions of `file`. Returns `None` if they do not compile together, which validation
+    /// reports.
     fn new(
         mut file: PromotionFile,
         offers: &[Promotion],
-        state: &'a dyn AdminState,
-    ) -> Option<Book<'a>> {
-        let starts = offers.iter().map(|it| it.when.days().0).min().flatten();
-        file.promotions
-            .retain(|it| it.when.days().1.is_none_or(|last| Some(last) >= starts));
-
+        at: Instant,
+        currency: Currency,
+    ) -> Option<Book> {
         for offer in offers {
             file.promotions.retain(|it| it.id != offer.id);
             file.promotions.push(Promotion {
@@ -206,18 +201,13 @@ impl<'a> Book<'a> {
             });
         }
 
-        let compiled = CompiledBook::compile(&file, state.settings().currency).ok()?;
-        Some(Book { compiled, state })
+        let compiled = CompiledBook::compile(&file, currency).ok()?;
+        Some(Book { compiled, at })
     }
 
     /// Returns a basket's pricing, and its total in minor units.
     fn price(&self, basket: &Basket) -> (Pricing, i64) {
-        let pricing = promotions::evaluate(
-            &self.compiled,
-            basket,
-            &Shopper::default(),
-            self.state.now().into(),
-        );
+        let pricing = promotions::evaluate(&self.compiled, basket, &Shopper::default(), self.at);
         let total = regular_minor(basket) - pricing.total().minor();
         (pricing, total)
     }
@@ -245,14 +235,29 @@ fn review_baskets(
     let mut running = offers.promotions.clone();
     running.retain(|it| it.when.days().1.is_none_or(|last| last >= today));
 
+    // Everything is compared on the first day on which one of the offers runs.
+    let starts = running.iter().map(|it| it.when.days().0).min().flatten();
+    let mut at = Instant::from(state.now());
+    at.unix_ms += starts.map_or(0, |day| today.days_until(day).max(0).cast_unsigned()) * DAY_MS;
+    let book =
+        |file: &PromotionFile, offers: &[Promotion]| Book::new(file.clone(), offers, at, currency);
+
     // A register offers nothing from an unreadable file.
     let mut current = PromotionFile::parse(&state.promotions()).unwrap_or_default();
-    let before = Book::new(current.clone(), &[], state);
+    let before = book(&current, &[]);
+
+    let is_removed = |id: &str| {
+        let mut all = records.iter();
+        all.any(|it| matches!(it, Record::Promotion(one) if one.id == id && one.is_removed()))
+    };
+    current.promotions.retain(|old| {
+        !is_removed(&old.id.0) && offers.promotions.iter().all(|new| new.id != old.id)
+    });
     current
         .groups
         .retain(|old| offers.groups.iter().all(|new| new.id != old.id));
     current.groups.extend(offers.groups.iter().cloned());
-    let Some((before, after)) = before.zip(Book::new(current.clone(), &running, state)) else {
+    let Some((before, after)) = before.zip(book(&current, &running)) else {
         return Vec::new();
     };
 
@@ -265,14 +270,29 @@ fn review_baskets(
     }
 
     let mut notes = Vec::from_iter(review_sales(edited, &catalog, [&before, &after], state));
-    let items = catalog.iter().collect_vec();
+    if running.len() <= EXAMPLES_MAX {
+        for offer in &running {
+            let alone = PromotionFile {
+                promotions: Vec::new(),
+                ..current.clone()
+            };
+            let alone = book(&alone, &[offer.without_conditions()]);
+            notes.extend(alone.and_then(|alone| review_discounts(offer, &catalog, &alone, state)));
+        }
+    }
+
+    // A discount of a fixed amount is largest on the cheapest basket.
+    let items = catalog
+        .iter()
+        .sorted_by_key(|it| it.price.minor())
+        .collect_vec();
     let mut books = vec![after];
     for mut file in narrower_files(records, state) {
         file.promotions
             .retain(|it| current.promotions.iter().all(|other| other.id != it.id));
         let mut both = current.clone();
         both.promotions.extend(file.promotions);
-        books.extend(Book::new(both, &running, state));
+        books.extend(book(&both, &running));
     }
 
     for offer in running.iter().take(EXAMPLES_MAX) {
@@ -284,6 +304,34 @@ fn review_baskets(
         );
     }
     notes
+}
+
+/// Asks if a promotion by itself takes much off much of the catalog, for the customers who qualify.
+fn review_discounts(
+    offer: &Promotion,
+    catalog: &[Item],
+    alone: &Book,
+    state: &dyn AdminState,
+) -> Option<Note> {
+    let is_much_cheaper = |item: &&Item| {
+        let line = BasketLine::for_item(1, item, Quantity::from_milli(1000, item.sold_by));
+        let basket = Basket::new(item.price.currency(), vec![line]);
+        moves_by(
+            regular_minor(&basket),
+            alone.price(&basket).1,
+            LARGE_CHANGE_PERCENT,
+        )
+    };
+    let items = catalog.iter().filter(is_much_cheaper).collect_vec();
+
+    is_much_of_catalog(items.len(), state).then(|| {
+        let question = admin::ManyDiscounts {
+            name: &offer.name,
+            count: items.len(),
+            departments: name_departments(&items, state),
+        };
+        question.note()
+    })
 }
 
 /// Returns the promotions that each of some single stores would have in addition.
@@ -302,7 +350,7 @@ fn narrower_files(records: &[Record], state: &dyn AdminState) -> Vec<PromotionFi
 fn review_sales(
     edited: &BTreeMap<&ItemId, Edited<'_>>,
     catalog: &[Item],
-    [before, after]: [&Book<'_>; 2],
+    [before, after]: [&Book; 2],
     state: &dyn AdminState,
 ) -> Option<Note> {
     let currency = state.settings().currency;
@@ -361,7 +409,7 @@ fn review_sales(
 }
 
 /// Asks if a promotion combines with others into a large discount on a basket that just earns it.
-fn review_stacking(offer: &Promotion, basket: &Basket, book: &Book<'_>) -> Option<Note> {
+fn review_stacking(offer: &Promotion, basket: &Basket, book: &Book) -> Option<Note> {
     let regular = regular_minor(basket);
     let (pricing, total) = book.price(basket);
     let (own, others): (Vec<_>, Vec<_>) = pricing

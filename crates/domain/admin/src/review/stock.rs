@@ -3,7 +3,7 @@
 use catalog::Item;
 use i18n::{Note, admin};
 use model::StockOperation;
-use money::{Quantity, Rounding, UnitCost};
+use money::{Money, UnitCost};
 
 use super::cost_of_one;
 use crate::Question;
@@ -35,18 +35,10 @@ pub fn review_stock(
     let quantity = |milli: i64| model::format_milli(milli.saturating_abs());
     let mut notes = Vec::from_iter(cost.and_then(|cost| review_margin(item, cost)));
 
-    if let Some((new, old)) = cost.zip(before.cost)
-        && old.scaled > 0
-        && (new.scaled / COST_FACTOR >= old.scaled || new.scaled <= old.scaled / COST_FACTOR)
-    {
-        notes.push(
-            admin::CostFarFromLast {
-                name,
-                cost: cost_of_one(new),
-            }
-            .note(),
-        );
-    }
+    notes.extend(
+        cost.zip(before.cost)
+            .and_then(|(new, old)| review_cost_jump(item, new, old)),
+    );
 
     let (change, limit_usd) = match operation {
         // A first count only opens the stock.
@@ -57,8 +49,8 @@ pub fn review_stock(
         StockOperation::Adjust { .. } => (milli, LARGE_DIFFERENCE_USD),
         StockOperation::Receive { .. } => (milli, LARGE_DELIVERY_USD),
     };
-    let moved = Quantity::from_milli(change.saturating_abs().min(money::MILLI_MAX), item.sold_by);
-    let value = item.exact_price().for_quantity(moved, Rounding::HalfUp);
+    let minor = money::pro_rata(item.price.minor(), change.saturating_abs(), 1000);
+    let value = Money::from_minor(minor, item.price.currency());
 
     let on_hand = before
         .milli
@@ -83,6 +75,16 @@ pub fn review_stock(
         );
     }
     notes.into_iter().map(Question).collect()
+}
+
+/// Asks about a unit cost that is a multiple or a fraction of the last one.
+pub(super) fn review_cost_jump(item: &Item, new: UnitCost, old: UnitCost) -> Option<Note> {
+    let is_far = new.scaled / COST_FACTOR >= old.scaled || new.scaled <= old.scaled / COST_FACTOR;
+    let question = admin::CostFarFromLast {
+        name: &item.description,
+        cost: cost_of_one(new),
+    };
+    (old.scaled > 0 && is_far).then(|| question.note())
 }
 
 /// Asks about a unit cost that is above the item's price.

@@ -201,8 +201,14 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         let count = changed.len();
         let new = changed.iter().map(|(_, new)| Record::Item(new.clone()));
         if is_sale && cx.is_post {
+            let selected = &items;
             let items = Vec::from_iter(changed.iter().map(|(row, _)| &*row.item));
-            if let Some(reply) = start_sale(cx, &records, &items, starts)? {
+            let on_sale = BTreeSet::from_iter(items.iter().map(|it| &it.id));
+            let others = selected
+                .iter()
+                .map(|row| &*row.item)
+                .filter(|it| !on_sale.contains(&it.id));
+            if let Some(reply) = start_sale(cx, &records, &items, &others.collect_vec(), starts)? {
                 return Ok(reply);
             }
         } else if cx.is_post
@@ -286,11 +292,12 @@ fn has_whole_words(records: &SiteRecords, item: &Item, search: &str) -> bool {
         .all(|word| own.iter().any(|it| is_same(it, word)))
 }
 
-/// Creates a promotion for the items. Returns `None` if the form has errors.
+/// Creates a promotion for the items, which leaves out the `skipped` ones. Returns `None` if the form has errors.
 fn start_sale(
     cx: &Cx,
     records: &SiteRecords,
     items: &[&Item],
+    skipped: &[&Item],
     starts: Option<model::BusinessDay>,
 ) -> OfficeResult<Option<PageReply>> {
     let until = cx.if_given("until", Cx::read_day);
@@ -326,6 +333,11 @@ fn start_sale(
     };
     let mut keys = toml::Table::new();
     keys.insert(list.to_owned(), ids.into());
+    if list == "departments" && !skipped.is_empty() {
+        let ids = Vec::from_iter(skipped.iter().map(|it| it.id.0.clone()));
+        let except = toml::Table::from_iter([("items".to_owned(), ids.into())]);
+        keys.insert("except".to_owned(), except.into());
+    }
     keys.insert(
         "percent_off".to_owned(),
         rate.to_string().trim_end_matches('%').into(),

@@ -112,13 +112,13 @@ pub(crate) fn review(
     operation: &StockOperation,
     line: &StockTaskLine,
 ) -> OfficeResult<()> {
-    let questions = admin::review_stock(
-        item,
-        operation,
-        line.milli,
-        line.cost,
-        cx.stock_of(item)?.known(),
-    );
+    // One lot's count says nothing about the item's other lots.
+    let mut before = cx.stock_of(item)?.known();
+    before
+        .milli
+        .take_if(|_| line.lot.is_some() && *operation == StockOperation::Count);
+
+    let questions = admin::review_stock(item, operation, line.milli, line.cost, before);
     if questions.is_empty() || cx.is_confirmed() {
         return Ok(());
     }

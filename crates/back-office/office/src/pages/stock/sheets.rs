@@ -240,7 +240,7 @@ pub(super) fn add(cx: &Cx) -> PageResult {
         return page(cx);
     };
 
-    // A count is blind, and is reviewed as a whole. A shipment takes its items out of the stock.
+    // A count is blind, and is reviewed as a whole. A shipment is a delivery in reverse, and no loss.
     let (sheet, earlier) = load(cx, &*cx.records()?)?;
     match sheet.kind {
         WorksheetKind::Delivery => entry::review(
@@ -257,9 +257,7 @@ pub(super) fn add(cx: &Cx) -> PageResult {
             entry::review(
                 cx,
                 &item,
-                &StockOperation::Adjust {
-                    reason: String::new(),
-                },
+                &StockOperation::Receive { reference: None },
                 &taken,
             )?;
         }
