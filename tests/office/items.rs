@@ -145,7 +145,11 @@ fn import_and_export(browser: &Browser, charges: PriceProbe<'_>) {
     browser.open("/items/import?purpose=items");
     browser.upload("export.csv", browser.fetch("/items/export").1.as_bytes());
     browser.expect("Skipped rows 0");
-    browser.expect("Nothing would change");
+    browser.expect("Changed 0");
+    // Head office may repeat a value, in order to overrule a store's own edit.
+    if !browser.text().contains("All stores") {
+        browser.expect("Nothing would change");
+    }
     browser.upload(
         "prices.csv",
         b"sku,shelf,min_stock\n10003,1.19,12\n10001,cheap,\n",

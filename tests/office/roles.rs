@@ -113,6 +113,7 @@ const GRANTS: [Grant; 4] = [
             WA tokens
             WA office-link
             W kiosk-link
+            B open-balances {"balances":[],"dry_run":true}
             B export-customers
             B erase-customer {"customer":"x"}"#,
         paths: "POST:/attention /undo /changes POST:/lanes/view /lanes/add /customers/erase /customers/export

@@ -313,8 +313,9 @@ impl Header {
                 && (*kind != ImportKind::Employees || header.has("employee_id"))
         });
 
-        if fitting.is_some_and(ImportKind::is_about_items) {
-            let header = recognize(ImportKind::Items);
+        let header = recognize(ImportKind::Items);
+        let has_quantities = header.has("stock") && (header.has("item_id") || header.has("gtin"));
+        if fitting.map_or(has_quantities, ImportKind::is_about_items) {
             let has_only_stock = header
                 .fields
                 .iter()
@@ -409,6 +410,7 @@ impl Header {
                 _ if map.contains_key(original) => "",
                 // If there is also a name column, the description is long-form text for a web page.
                 "description" if has_name => "",
+                "item" if name.contains('#') => "item_code",
                 "item" if has("description") && !has_name && !is_lightspeed_r => "item_code",
                 option if !has_options && OPTION_COLUMNS.contains(&option) => "option",
                 "style" if name.contains('#') => style,

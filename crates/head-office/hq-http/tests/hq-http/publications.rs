@@ -646,9 +646,12 @@ async fn rows_that_name_an_item_in_different_ways_change_one_record() {
 #[tokio::test]
 async fn a_small_upload_that_unpacks_to_too_much_is_refused() {
     let office = open().await;
-    let records = vec![FilePart::Promotions(" ".repeat(1_000_000)); 2];
+    let records = rows(
+        "item_id,description,price,brand,department,age_min,deposit,floor,min_stock,attributes\njam,Jam,2,,,,,,,",
+    );
+    let records = vec![records[0].clone(); 4096];
     let mut upload = json!(PublicationUpload::new(&records).unwrap());
-    upload["chunks"] = json!(vec![upload["chunks"][0].clone(); 3]);
+    upload["chunks"] = json!(vec![upload["chunks"][0].clone(); 60]);
     let upload = serde_json::from_value(upload).unwrap();
     assert_contains(
         send(&office, &upload).await.unwrap_err(),

@@ -137,7 +137,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         Icon::Plus,
         "items-add-variant",
     );
-    cx.page_with_actions(&product.name.to_owned(), add, body)
+    cx.page_with_actions(product.name.to_owned(), add, body)
 }
 
 /// Renders one cell per variant. The last option, such as the size, runs along each row.

@@ -64,7 +64,15 @@ impl Merger {
         let stated = row.stated_fields(&self.dropped);
 
         let mut writes = Vec::new();
-        for record in records {
+        for mut record in records {
+            // A file has a column for each kind of code, so it cannot state their order.
+            if let Record::Item(item) = &mut record
+                && let Some(old) = store.item(&item.id)
+                && BTreeSet::from_iter(&old.codes) == BTreeSet::from_iter(&item.codes)
+            {
+                item.codes = old.codes;
+            }
+
             writes.push(match &record {
                 Record::Item(item) => {
                     RecordWrite::select(&record, item_fields(item, &stated, store))
