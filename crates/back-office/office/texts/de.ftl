@@ -691,6 +691,7 @@ reports-high = Hoch
 reports-hour = Stunde
 reports-hours = Stunden
 reports-item = Artikel
+reports-product = Produkt
 reports-item-number = Artikelnummer
 reports-lane = Kasse
 reports-lane-number = Kasse { $number }

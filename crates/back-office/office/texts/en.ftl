@@ -691,6 +691,7 @@ reports-high = High
 reports-hour = Hour
 reports-hours = Hours
 reports-item = Item
+reports-product = Product
 reports-item-number = Item number
 reports-lane = Register
 reports-lane-number = Register { $number }

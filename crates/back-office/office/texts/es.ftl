@@ -691,6 +691,7 @@ reports-high = Alto
 reports-hour = Hora
 reports-hours = Horas
 reports-item = Artículo
+reports-product = Producto
 reports-item-number = Referencia
 reports-lane = Caja
 reports-lane-number = Caja { $number }

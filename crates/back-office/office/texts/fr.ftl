@@ -691,6 +691,7 @@ reports-high = Élevé
 reports-hour = Heure
 reports-hours = Heures
 reports-item = Article
+reports-product = Produit
 reports-item-number = Référence
 reports-lane = Caisse
 reports-lane-number = Caisse { $number }

@@ -1,8 +1,12 @@
 //! Net sales over time, and by item, department, cashier, lane and store.
 
+use std::collections::BTreeMap;
+
+use catalog::Item;
+use itertools::Itertools;
 use maud::{Markup, html};
 use model::{BusinessDay, LocalTime};
-use money::{Quantity, Unit};
+use money::{Money, Quantity, Unit};
 use reports::{SalesGroup, SalesRanking, SalesRow};
 
 use super::period::DaySpan;
@@ -14,6 +18,16 @@ use crate::{Cx, Icon, OfficeResult, Permit, SiteRecords, t};
 
 /// The maximum number of days or weeks in a chart.
 const BARS_MAX: i32 = 400;
+
+/// Returns the key and the name of the group that an item's sales count toward. The catalog may lack the item.
+type GroupOf = fn(Option<&Item>, &SalesRow) -> (String, String);
+
+/// The ways to group best sellers: the value of the parameter `group`, its message, and its rule.
+const ITEM_GROUPS: [(&str, &str, Option<GroupOf>); 3] = [
+    ("", "reports-item", None),
+    ("product", "reports-product", Some(product_of)),
+    ("brand", "items-brand", Some(brand_of)),
+];
 
 impl Selection<'_> {
     /// Returns the rows and their total, from one snapshot.
@@ -437,6 +451,24 @@ pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
         .find(|it| it.0 == cx.param("sort"))
         .map_or(SalesRanking::Net, |it| it.2);
 
+    let group = ITEM_GROUPS.into_iter().find(|it| it.0 == cx.param("group"));
+    let (group, title, key) = group.unwrap_or(ITEM_GROUPS[0]);
+    let table = match key {
+        None => item_table(selection, order)?,
+        Some(key) => group_table(selection, order, title, key)?,
+    };
+
+    let tabs = html! {
+        .row.wrap {
+            .tabs { @for (name, label, _) in ITEM_GROUPS { (cx.view_tab(("group", name), label, None, name == group)) } }
+            .tabs { @for (name, label, it) in orders { (cx.view_tab(("sort", name), label, None, it == order)) } }
+        }
+    };
+    Ok(cx.card_with_aside("today-best-sellers", tabs, table))
+}
+
+fn item_table(selection: &Selection<'_>, order: SalesRanking) -> OfficeResult<Markup> {
+    let cx = selection.cx;
     let records = cx.records()?;
     let (rows, total) = selection.report(|db, filter| {
         let rows = reports::item_sales(db, filter, order, cx.row_range())?;
@@ -459,11 +491,99 @@ pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
         });
         sales.table.row(cells);
     }
+    Ok(html! { (sales.finish(None)) })
+}
 
-    let tabs = html! {
-        .tabs { @for (name, label, it) in orders { (cx.view_tab(("sort", name), label, None, it == order)) } }
-    };
-    Ok(cx.card_with_aside("today-best-sellers", tabs, sales.finish(None)))
+/// Sums up the items' sales by what the catalog says about them today.
+fn group_table(
+    selection: &Selection<'_>,
+    order: SalesRanking,
+    title: &'static str,
+    group_of: GroupOf,
+) -> OfficeResult<Markup> {
+    let cx = selection.cx;
+    let records = cx.records()?;
+    let (sold, total) = selection.report(|db, filter| {
+        let rows = reports::item_sales(db, filter, order, reports::RowRange::ALL)?;
+        Ok((rows, reports::sales_total(db, filter, selection.currency)?))
+    })?;
+
+    let mut groups = BTreeMap::<String, Vec<SalesRow>>::new();
+    for row in sold {
+        let item = records.items.get(&row.key.as_str().into());
+        let (key, name) = group_of(item.map(|it| &**it), &row);
+        groups
+            .entry(key)
+            .or_default()
+            .push(SalesRow { name, ..row });
+    }
+
+    let mut rows = Vec::from_iter(groups.values().map(|rows| {
+        // Pieces and weights have no sum.
+        let unit = rows
+            .iter()
+            .map(|row| quantity_sold(&records, row).unit())
+            .all_equal_value();
+        (sum_rows(selection, rows), unit.ok())
+    }));
+    rows.sort_by_key(|(row, unit)| {
+        std::cmp::Reverse(match order {
+            SalesRanking::Net => Some(row.net.minor()),
+            SalesRanking::Quantity => unit.map(|_| row.milli),
+            SalesRanking::Profit => row.profit().map(Money::minor),
+        })
+    });
+
+    let ranked = Vec::from_iter(rows.iter().map(|(row, _)| row.clone()));
+    let file = format!("sales-by-{}", cx.param("group"));
+    let mut sales = SalesTable::new(
+        selection,
+        &file,
+        [title, "reports-quantity"],
+        &total,
+        &ranked,
+    );
+    for (row, unit) in cx.current_page(&rows) {
+        let quantity =
+            unit.map(|unit| DataCell::quantity(cx, Quantity::from_milli(row.milli, unit)));
+        let cells = sales.cells(
+            vec![DataCell::text(&row.name), quantity.unwrap_or_default()],
+            row,
+        );
+        sales.table.row(cells);
+    }
+    Ok(html! { (sales.finish(None)) })
+}
+
+/// Adds up the rows of several items. The sum has the name of the first one.
+fn sum_rows(selection: &Selection<'_>, rows: &[SalesRow]) -> SalesRow {
+    let sum = |amount: fn(&SalesRow) -> Money| selection.sum(rows.iter().map(amount));
+    SalesRow {
+        milli: rows
+            .iter()
+            .map(|row| row.milli)
+            .fold(0, i64::saturating_add),
+        gross: sum(|row| row.gross),
+        discounts: sum(|row| row.discounts),
+        returns: sum(|row| row.returns),
+        net: sum(|row| row.net),
+        tax: sum(|row| row.tax),
+        cost: sum(|row| row.cost),
+        costed_net: sum(|row| row.costed_net),
+        ..rows[0].clone()
+    }
+}
+
+fn product_of(item: Option<&Item>, row: &SalesRow) -> (String, String) {
+    match item.and_then(|it| it.selling.variant.as_deref()) {
+        Some(variant) => (format!("product {}", variant.product), variant.name.clone()),
+        None => (format!("item {}", row.key), row.name.clone()),
+    }
+}
+
+fn brand_of(item: Option<&Item>, _: &SalesRow) -> (String, String) {
+    let brand = item.and_then(|it| it.brand.as_deref()).unwrap_or("–");
+    (catalog::fold_text(brand), brand.to_owned())
 }
 
 /// Renders a group's rows, largest first. `titles` are the messages for the card and for the first column.
