@@ -78,6 +78,18 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         (WorksheetState::Discarded, _) => cx.notice(Tint::Info, "stock-sheet-discarded"),
     };
 
+    // A delivered line without a cost will be received at the item's current one.
+    let mut lines = lines;
+    if sheet.kind == WorksheetKind::Delivery
+        && sheet.state == WorksheetState::Open
+        && cx.may(Permit::Costs)
+    {
+        let stock = cx.stock()?;
+        for line in &mut lines {
+            line.cost = line.cost.or(stock.of(&line.item).cost);
+        }
+    }
+
     let total = sum(lines
         .iter()
         .filter_map(|line| Some(visible_cost(cx, line)?.value_minor(line.count.milli))));
