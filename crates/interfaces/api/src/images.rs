@@ -167,8 +167,9 @@ pub fn image_for_item(name: &str, language: Language) -> Option<ItemImage> {
     let (noun, pair) = match language {
         Language::English | Language::German => {
             let words = words.split(is_link).next()?;
-            // These French and Spanish nouns are also English words.
-            if is_listed("pan pain the", words.last()?) {
+            // These French, Spanish and German nouns are also English words.
+            let is_tee = language == Language::English && is_listed("tee", words.last()?);
+            if is_tee || is_listed("pan pain the", words.last()?) {
                 return None;
             }
             (words.last()?, words.last_chunk::<2>())
@@ -227,6 +228,7 @@ mod tests {
         for (name, expected) in [
             ("Bananas, organic", "🍌"),
             ("Apples Fuji", "🍎"),
+            ("Crew tee", ""),
             ("Whole wheat bread 500 g", "🍞"),
             ("Hazy India Pale Ale, 16 oz", "🍺"),
             ("Snowmere 2% Milk, 1 gal", "🥛"),
