@@ -99,7 +99,10 @@ async fn report_health(lane: &Lane) {
             .store
             .view_tentative(|store| store.items_after(None, 1))
         {
-            let price = items.first().map(|item| lane.store.check_price(&item.id.0));
+            let price = items.first().map(|item| {
+                lane.store
+                    .check_price(&catalog::RecordId::exact_code(&item.id))
+            });
             if !matches!(price, Some(Err(LaneProblem::Internal { .. }))) {
                 send_heartbeat();
             }

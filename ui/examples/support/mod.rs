@@ -25,7 +25,7 @@ use api::{
 };
 use catalog::{
     BookVersion, Customer, CustomerField, CustomerId, Department, DepartmentId, Employee,
-    EmployeeId, Gtin, Item, ItemCode, ItemId, KitChoice, Language, Reference, Settings,
+    EmployeeId, Gtin, Item, ItemCode, ItemId, KitChoice, Language, RecordId, Reference, Settings,
     TaxCategory, TaxId, Tier,
 };
 use model::{
@@ -217,7 +217,10 @@ impl Reference for Store {
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
         let found = self.items.iter().find(|item| {
-            item.codes.contains(code) || *code == ItemCode::Internal(item.id.0.clone())
+            item.codes.contains(code)
+                || [item.id.0.clone(), item.id.exact_code()]
+                    .map(ItemCode::Internal)
+                    .contains(code)
         });
         found.cloned()
     }

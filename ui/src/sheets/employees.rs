@@ -2,7 +2,7 @@
 
 use admin::{AdminCommand, AdminRequest, EmployeeEdit};
 use api::{AdminReply, EmployeeSummary, LaneProblem, Query, QueryReply};
-use catalog::Role;
+use catalog::{RecordId, Role};
 use lucide_icons::Icon;
 use model::{Pin, Refusal};
 
@@ -35,7 +35,7 @@ impl Sheet for EmployeesSheet {
             TableRow::pickable(format!("employee-{}", one.id))
                 .cell(&one.name)
                 .cell(model.localize(role_label_id(one.role)))
-                .cell(one.id.to_string())
+                .cell(one.id.number().to_owned())
                 .cell(status)
         });
         let table = PageTable::new(model)
@@ -188,7 +188,7 @@ impl Sheet for EmployeeSheet {
                 } else {
                     "employee-added"
                 };
-                let message = t!(cx.model, id, name = saved.name, id = saved.id.0);
+                let message = t!(cx.model, id, name = saved.name, id = saved.id.number());
                 cx.announce(message);
                 cx.close();
             }

@@ -7,6 +7,7 @@
 use std::collections::VecDeque;
 
 use api::{ItemDetails, Query, QueryReply};
+use catalog::RecordId;
 use lucide_icons::Icon;
 use model::{
     Command, DeliveryNoteScans, EnteredStockLine, Refusal, StockCommand, StockOperation,
@@ -72,7 +73,7 @@ impl StockRow {
 
     fn to_line(&self, values: &FieldValues) -> EnteredStockLine {
         EnteredStockLine {
-            code: self.found.item.id.0.clone(),
+            code: self.found.item.id.exact_code(),
             quantity: format_milli(self.milli(values).unwrap_or(0)),
             lot: self.found.lot.clone().or(values.optional(&self.lot_id())),
         }
@@ -188,7 +189,7 @@ impl StockSheet {
         self.transfer = Some(format!("{} ({})", transfer.from.name, transfer.number));
         for line in transfer.lines() {
             let lookup = Lookup {
-                code: line.item.to_string(),
+                code: line.item.exact_code(),
                 lot: line.lot.clone(),
                 milli: Some(line.quantity.milli()),
             };

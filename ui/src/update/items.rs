@@ -1,5 +1,7 @@
 //! Opens the sheets for items, custom amounts and deliveries.
 
+use catalog::RecordId;
+
 use super::actions::take_argument;
 use super::{manager, open_sheet};
 use crate::commands::Action;
@@ -76,7 +78,7 @@ fn edit_item(model: &mut Model) {
             };
             ItemEditor::new_item(&line.code, Some(draft))
         }
-        (None, Some(line)) => ItemEditor::for_code(&line.item.0),
+        (None, Some(line)) => ItemEditor::for_code(&line.item.exact_code()),
         (None, None) => return open_sheet(model, ItemsSheet::default()),
     };
     open_sheet(model, editor);

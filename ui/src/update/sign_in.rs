@@ -1,7 +1,7 @@
 //! Choosing an employee and entering a PIN, signing in, and the register's lock.
 
 use api::{LaneProblem, LaneView, Query, QueryReply, RequestId};
-use catalog::{Employee, EmployeeId};
+use catalog::{Employee, EmployeeId, RecordId};
 use model::{Command, Pin, Refusal, SessionCommand};
 
 use super::{approvals, connection, enter};
@@ -48,7 +48,11 @@ fn submit(model: &mut Model) {
     let text = model.entry.text().trim().to_owned();
     let input = model.classify(&model.entry);
     let is_badge = matches!(input, Input::Badge(_));
-    let is_id = model.staff.employees.iter().any(|one| one.id.0 == text);
+    let is_id = model
+        .staff
+        .employees
+        .iter()
+        .any(|one| one.id.number() == text);
     let is_code = (input.is_scanned() || is_label(&text)) && !is_id;
     // The cashier may start scanning before the lane has confirmed the sign-in.
     if !is_badge && model.in_flight.iter().any(|sent| is_sign_in(&sent.command)) {
@@ -85,7 +89,19 @@ fn submit(model: &mut Model) {
             model.refuse(&refusal);
         }
         Some(employee) => use_pin(model, employee, Pin(text)),
-        None => choose(model, text),
+        None => {
+            // If several employees have the number, the PIN decides.
+            let numbered = model
+                .staff
+                .employees
+                .iter()
+                .filter(|one| one.id.number() == text);
+            let chosen = match Vec::from_iter(numbered)[..] {
+                [only] => only.id.0.clone(),
+                _ => text,
+            };
+            choose(model, chosen);
+        }
     }
 }
 

@@ -2,6 +2,8 @@
 //! scans a badge.
 
 use api::EmployeeSummary;
+use api::images::initials;
+use catalog::RecordId;
 use egui::{Align2, Rect, vec2};
 
 use super::canvas::{Button, ButtonKind, Canvas};
@@ -12,7 +14,6 @@ use crate::commands::{Action, command_info};
 use crate::message::Message;
 use crate::staff::{PinPrompt, role_label_id};
 use crate::theme::{self, SPACE_M, SPACE_S, SPACE_XL};
-use api::images::initials;
 
 const HEADING_HEIGHT: f32 = 76.0;
 const TILE_WIDTH_MIN: f32 = 280.0;
@@ -149,7 +150,7 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, person: &EmployeeSummary, is_chosen
         .model
         .demo_employees
         .iter()
-        .find(|demo| demo.id == person.id.0)
+        .find(|demo| demo.id == person.id.number())
     {
         text = format!("{text} · {} {}", c.localize("demo-pin"), demo.pin);
     }

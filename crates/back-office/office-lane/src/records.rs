@@ -99,6 +99,7 @@ impl RecordCache {
             .collect();
         records.promotions = store.promotions_at(version)?.unwrap_or_default();
         records.settings = store.settings();
+        records.tag = store.store_tag();
         records.scheduled.clear();
         for id in &scheduled {
             let Some(set) = store.scheduled_change_set(id)? else {

@@ -254,6 +254,8 @@ pub struct Site {
 /// The reference data of a scope.
 #[derive(Clone, Default)]
 pub struct SiteRecords {
+    /// The tag of the store's own records. Head office has none, even when it shows one store.
+    pub tag: Option<catalog::StoreTag>,
     pub items: BTreeMap<ItemId, Arc<Item>>,
     pub codes: BTreeMap<ItemCode, ItemId>,
     pub departments: BTreeMap<DepartmentId, Department>,

@@ -1,8 +1,12 @@
 //! The path of every change: a command becomes records, which are authorized, validated and reviewed.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{PromotionRecord, Record, RecordKey, RecordSection, RecordWrite};
+use catalog::{
+    ProductId, PromotionRecord, Record, RecordId, RecordKey, RecordSection, RecordWrite, Reference,
+    Relink,
+};
 
 use crate::{
     Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, Change, Decision, DecisionSite,
@@ -27,7 +31,7 @@ fn try_decide(
     let restates_price = is_price_for_stores(&request.command, state);
     let mut inherited_costs = Vec::new();
     let whole = |records: Vec<Record>| Vec::from_iter(records.into_iter().map(RecordWrite::from));
-    let writes = match request.command {
+    let mut writes = match request.command {
         AdminCommand::SaveItem { item, fields } => whole(items::save(item, &fields, state)?),
         AdminCommand::SaveItems(edits) => whole(items::save_all(&edits, state)?),
         AdminCommand::SaveProduct(fields) => {
@@ -40,6 +44,8 @@ fn try_decide(
         AdminCommand::SaveRecords(records) => whole(records),
         AdminCommand::Import(writes) => writes,
     };
+
+    resolve_numbers(&mut writes, is_file, state);
 
     let promotions = current_promotions(&writes, state);
     let mut change = Change {
@@ -58,7 +64,7 @@ fn try_decide(
         let Some(record) = write.apply(before.as_ref()) else {
             actor.require(Permit::View)?;
             let unknown = i18n::admin::UnknownRecord {
-                name: model::truncate_text(&key.1),
+                name: model::truncate_text(catalog::number_in(&key.1)),
             };
             change
                 .skipped
@@ -97,7 +103,9 @@ fn try_decide(
                 if is_file && key.0 == RecordSection::Items && !refusal.field().is_empty() =>
             {
                 let reason = refusal.localize(state.settings().locale());
-                change.skipped.push(format!("{}: {reason}", key.1));
+                change
+                    .skipped
+                    .push(format!("{}: {reason}", catalog::number_in(&key.1)));
                 skipped_items.insert(key.1);
             }
             Err(refusal) => return Err(refusal),
@@ -118,6 +126,49 @@ fn try_decide(
     // The actor may not be allowed to see these costs, so they need no permit and no question quotes them.
     change.writes.extend(whole(inherited_costs));
     Ok(Decision::Change(change))
+}
+
+/// Turns the item numbers and product names in promotions and settings into ids. A form mostly sends ids already,
+/// whereas a file always means numbers.
+fn resolve_numbers(writes: &mut [RecordWrite], is_file: bool, state: &dyn AdminState) {
+    let records: &dyn Reference = state;
+    let written = BTreeSet::from_iter(writes.iter().map(RecordWrite::key));
+    let products = LazyCell::new(|| {
+        let mut all = BTreeSet::new();
+        state.any_item(&mut |item| {
+            all.extend(item.product().cloned());
+            false
+        });
+        all
+    });
+
+    let relink = Relink {
+        item: &|id| {
+            let is_id = written.contains(&(RecordSection::Items, id.0.clone()))
+                || (!is_file && state.item(id).is_some());
+            if is_id {
+                id.clone()
+            } else {
+                records.item_id(&id.0)
+            }
+        },
+        product: &|id| {
+            let is_id = !is_file && products.contains(id);
+            if is_id {
+                id.clone()
+            } else {
+                ProductId::resolve(&id.0, state.store_tag(), |id| products.contains(id))
+            }
+        },
+    };
+    for write in writes {
+        if matches!(
+            write.key().0,
+            RecordSection::Promotions | RecordSection::Settings
+        ) {
+            relink.write(write);
+        }
+    }
 }
 
 /// Returns whether head office saves only an item's price. That publishes the price even if it is unchanged, which

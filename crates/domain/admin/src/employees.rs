@@ -1,6 +1,6 @@
 //! Adds and changes employees. They are never deleted, so their past actions stay attributed to them.
 
-use catalog::{Employee, EmployeeId, Record};
+use catalog::{Employee, Record, RecordId, Reference};
 use model::Refusal;
 
 use crate::items::single_line;
@@ -36,7 +36,9 @@ pub(crate) fn save(edit: EmployeeEdit, state: &dyn AdminState) -> Result<Record,
         (None, None) => Some(NO_PIN.to_owned()),
     };
     let employee = Employee {
-        id: edit.id.unwrap_or_else(|| unused_id(&all, state.site())),
+        id: edit.id.unwrap_or_else(|| {
+            (state as &dyn Reference).new_id(&unused_number(&all, state.site()))
+        }),
         name: name.chars().take(NAME_CHARS_MAX).collect(),
         role: edit.role,
         pin_hash: pin_hash.ok_or_else(|| AdminRefusal::rule("pin", Refusal::BadPin))?,
@@ -52,11 +54,11 @@ pub(crate) fn save(edit: EmployeeEdit, state: &dyn AdminState) -> Result<Record,
     Ok(Record::Employee(employee))
 }
 
-fn unused_id(all: &[Employee], site: DecisionSite) -> EmployeeId {
-    let mut ids = (1..=all.len() as u64 + 1).map(|count| match site {
+fn unused_number(all: &[Employee], site: DecisionSite) -> String {
+    let mut numbers = (1..=all.len() as u64 + 1).map(|count| match site {
         DecisionSite::Lane(lane) => format!("{lane}{count:02}"),
         DecisionSite::HeadOffice { seed } => (1_000_000 + seed % 8_000_000 + count).to_string(),
     });
-    let id = ids.find(|id| all.iter().all(|one| one.id.0 != *id));
-    EmployeeId(id.expect("there are more candidates than employees"))
+    let unused = numbers.find(|number| all.iter().all(|one| one.id.number() != number));
+    unused.expect("there are more candidates than employees")
 }

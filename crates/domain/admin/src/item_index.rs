@@ -12,7 +12,7 @@ mod ranking;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use catalog::{BookVersion, Item, ItemId, Language, ProductId, fold_text};
+use catalog::{BookVersion, Item, ItemId, Language, ProductId, RecordId, fold_text};
 use itertools::Itertools;
 
 use ranking::Subject;
@@ -115,7 +115,7 @@ impl ItemIndex {
             slices: vec![[0; _]; SIGNATURE_BITS],
         });
         let place = page.bounds.len() - 1;
-        let id = format!("\t{}\n", item.id);
+        let id = format!("\t{}\n", item.id.number());
         let lettered = [&codes, &id]
             .into_iter()
             .filter(|code| code.contains(char::is_alphabetic));
@@ -399,7 +399,7 @@ impl Row<'_> {
         let is_code = word.len() >= CODE_CHARS_MIN;
         matches(self.name, word)
             || self.department.starts_with(word)
-            || self.id.eq_ignore_ascii_case(word)
+            || catalog::number_in(self.id).eq_ignore_ascii_case(word)
             || (is_code && self.codes.contains(word))
     }
 }

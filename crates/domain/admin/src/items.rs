@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 
 use catalog::{
-    Attributes, CodeRules, Department, DepartmentId, Item, ItemCode, ItemId, Record, Reference,
-    ScannedCode, ScannedItem, SellingOptions, Settings, fold_text,
+    Attributes, CodeRules, Department, DepartmentId, Item, ItemCode, ItemId, Record, RecordId,
+    Reference, ScannedCode, ScannedItem, SellingOptions, Settings, fold_text,
 };
 use itertools::Itertools;
 use model::{LocalTime, Pin, Reason, Refusal, truncate_text};
@@ -56,7 +56,7 @@ pub(crate) fn unused_ids(state: &dyn AdminState) -> impl Iterator<Item = ItemId>
     numbers
         .filter(move |number| holder(number, state).is_none() && !state.is_reserved_code(number))
         .filter(move |number| !coupons.contains(number))
-        .map(ItemId)
+        .map(move |number| (state as &dyn Reference).new_id(&number))
 }
 
 /// Returns the changed or new item, preceded by any department or tax that it needs, and followed by its cost
@@ -171,9 +171,9 @@ fn new_id(fields: &ItemFields, state: &dyn AdminState) -> Result<ItemId, AdminRe
     let Some(number) = fields.number.as_ref().filter(|it| !it.0.is_empty()) else {
         return Ok(unused_ids(state).next().expect("a catalog is finite"));
     };
-    match holder(&number.0, state) {
+    match holder(number.number(), state) {
         Some(other) => Err(AdminRefusal::rule("number", in_use(&number.0, other))),
-        None => Ok(number.clone()),
+        None => Ok((state as &dyn Reference).new_id(number.number())),
     }
 }
 
@@ -352,8 +352,7 @@ pub fn look_up(
     records: &dyn Reference,
     now: LocalTime,
 ) -> Option<(Item, Option<ScannedItem>)> {
-    let internal = || records.item_by_code(&ItemCode::internal(text));
-    if let Some(item) = records.item(&text.into()).or_else(internal) {
+    if let Some(item) = records.item_by_code(&ItemCode::internal(text)) {
         return Some((item, None));
     }
 
@@ -433,7 +432,10 @@ pub(crate) fn set_tiles(
         }
         let ids = settings.tiles.entry(page).or_default();
         for code in &codes {
-            let item = holder(code, state).ok_or_else(|| unknown_code(code))?;
+            let item = state
+                .item(&code.as_str().into())
+                .or_else(|| holder(code, state));
+            let item = item.ok_or_else(|| unknown_code(code))?;
             if !ids.contains(&item.id) {
                 ids.push(item.id);
             }

@@ -7,7 +7,7 @@ use std::cell::{LazyCell, OnceCell};
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    Department, ItemCode, PromotionRecord, PromotionSection, Record, Settings, fold_text,
+    Department, ItemCode, PromotionRecord, PromotionSection, Record, RecordId, Settings, fold_text,
 };
 use model::Refusal;
 use money::Currency;
@@ -33,7 +33,7 @@ pub(crate) fn check(
             if !item.archived {
                 items::check_item(item)?;
             }
-            if before.is_none() && coupons.contains(&item.id.0) {
+            if before.is_none() && coupons.contains(item.id.number()) {
                 return Err(AdminRefusal::rule("number", Refusal::NotAnItemCode));
             }
             for code in &item.codes {
@@ -110,7 +110,7 @@ fn item_codes(record: &Record) -> Vec<String> {
     match record {
         Record::Item(item) => {
             let codes = item.codes.iter().map(ItemCode::key);
-            codes.chain([item.id.0.clone()]).collect()
+            codes.chain([item.id.number().to_owned()]).collect()
         }
         _ => Vec::new(),
     }

@@ -27,6 +27,7 @@ pub(crate) const CODE_FIELDS: &[&str] = &[
     "chosen",
     "item",
     "linked",
+    "replaced_by",
     "choices",
     "customer",
     "serial",

@@ -101,6 +101,7 @@ values! {
         ByLot(bool) "by_lot" = selling.by_lot;
         MinStock(Option<i64>) "min_stock" = selling.min_stock_milli;
         Variant(Option<Box<Variant>>) "variant" = selling.variant;
+        ReplacedBy(Option<ItemId>) "replaced_by" = selling.replaced_by;
     }
 }
 

@@ -27,7 +27,8 @@ macro_rules! text_id {
 pub(crate) use text_id;
 
 text_id!(
-    /// The store's own number for an item. It is never reused for another item.
+    /// Identifies an item in any chain, and is never reused. It starts with the item's number. See
+    /// [`crate::RecordId`].
     ItemId
 );
 text_id!(
@@ -219,6 +220,9 @@ pub struct SellingOptions {
     /// Set if the item is one of a product's variants.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub variant: Option<Box<crate::Variant>>,
+    /// The chain's item that a store's own was merged into. See [`Item::replacement`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replaced_by: Option<ItemId>,
 }
 
 impl SellingOptions {

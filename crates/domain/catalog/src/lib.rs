@@ -16,6 +16,7 @@ mod customer;
 mod dates;
 mod fields;
 mod gs1;
+mod identity;
 mod import;
 mod item;
 mod layers;
@@ -27,6 +28,7 @@ mod photo;
 pub mod pricing;
 mod promotion_record;
 mod record;
+mod references;
 mod restrictions;
 mod scan;
 mod scanner;
@@ -51,6 +53,7 @@ pub use customer::{
 };
 pub use fields::{EmployeeValue, ItemValue, RecordField};
 pub use i18n::{CountryCode, Language, Locale};
+pub use identity::{RecordId, StoreTag, employees_with_number, number_in};
 pub use import::{
     ALL_LOCATIONS, BalanceOwner, ColumnMap, ColumnMapping, FileLayout, FilePart, HeaderFault,
     Import, ImportKind, ImportPlan, ImportProblem, ImportReport, ImportSummary, ImportedBalance,
@@ -69,6 +72,7 @@ pub use people::{Employee, EmployeeId, Role, RoleLimits, TokenScope};
 pub use photo::ItemPhoto;
 pub use promotion_record::{PromotionRecord, PromotionSection};
 pub use record::{BookVersion, Recall, Record, Reference};
+pub use references::Relink;
 pub use restrictions::{ItemFilter, ReturnPeriod, SalesBan};
 pub use scan::{CodeRules, CouponCode, ScannedCode, ScannedItem, UnitDetails};
 pub use scanner::{

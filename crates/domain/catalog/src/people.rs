@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 use crate::item::text_id;
 
 text_id!(
-    /// The number that an employee types to sign in, such as `101`.
+    /// Identifies an employee in any chain. It starts with the number that they type to sign in, such as `101`.
+    /// See [`crate::RecordId`].
     EmployeeId
 );
 

@@ -102,11 +102,21 @@ pub trait Reference {
     fn version(&self) -> BookVersion {
         BookVersion::default()
     }
+    /// Returns the tag of the store whose records these are. Head office has none.
+    fn store_tag(&self) -> Option<crate::StoreTag> {
+        None
+    }
+
     fn item(&self, id: &ItemId) -> Option<Item>;
     fn item_by_code(&self, code: &ItemCode) -> Option<Item>;
     fn department(&self, id: &DepartmentId) -> Option<Department>;
     fn tax(&self, id: &TaxId) -> Option<TaxCategory>;
     fn employee(&self, id: &EmployeeId) -> Option<Employee>;
+    /// Returns the employees who can sign in with a number. Stores that have joined a chain may have several.
+    fn employees_with_number(&self, number: &str) -> Vec<Employee> {
+        Vec::from_iter(self.employee(&number.into()).filter(|one| !one.left))
+    }
+
     fn customer(&self, _id: &CustomerId) -> Option<Customer> {
         None
     }

@@ -40,7 +40,7 @@ impl Record {
             Record::Photo(photo) => ("The photo of item", &photo.item.0),
             Record::Settings(_) => return "The file".to_owned(),
         };
-        format!("{kind} {id:.60}")
+        format!("{kind} {:.60}", crate::number_in(id))
     }
 
     fn check(&self) -> Result<Option<Currency>, InvalidData> {

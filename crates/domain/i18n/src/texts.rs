@@ -145,9 +145,21 @@ impl PartialEq for Text {
 
 impl Eq for Text {}
 
+/// The length of the tag that ends the id of a store's own record.
+pub const STORE_TAG_CHARS: usize = 9;
+
 /// Converts a value to a string argument using `Display`.
 pub fn text(value: impl Display) -> FluentValue<'static> {
-    FluentValue::from(value.to_string())
+    let mut text = value.to_string();
+
+    // People know a record by its number, and not by the tag of the store that follows it in `1001~kqzmbdtrw`.
+    if let Some((number, tag)) = text.rsplit_once('~')
+        && tag.len() == STORE_TAG_CHARS
+        && tag.bytes().all(|it| it.is_ascii_lowercase())
+    {
+        text.truncate(number.len());
+    }
+    FluentValue::from(text)
 }
 
 /// Converts a value to a numeric argument, which can select a plural form.

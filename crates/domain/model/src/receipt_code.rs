@@ -31,6 +31,11 @@ const GIFT: char = 'G';
 pub(crate) const SECRET_CHARS: usize = 8;
 
 impl StoreId {
+    /// Returns the tag in the ids of the records that this store creates.
+    pub fn tag(&self) -> catalog::StoreTag {
+        catalog::StoreTag::new(u128::from_be_bytes(self.0))
+    }
+
     /// Returns the four-character mark that identifies this store on printed documents.
     pub fn mark(&self) -> String {
         let bits = u128::from_be_bytes(self.0);

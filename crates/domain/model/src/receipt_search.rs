@@ -7,7 +7,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog::{Customer, CustomerId, ItemCode, Locale, Reference, fold_text};
+use catalog::{Customer, CustomerId, ItemCode, Locale, RecordId, Reference, fold_text};
 use itertools::Itertools;
 use money::Money;
 
@@ -54,7 +54,7 @@ impl Receipt {
             ReceiptTerm::amount(self.totals.total),
             ReceiptTerm::code(&self.id),
             ReceiptTerm::code(&self.full_code()),
-            ReceiptTerm::code(&self.cashier.0),
+            ReceiptTerm::code(self.cashier.number()),
         ]);
         for tender in &self.tenders {
             let digits = tender
@@ -66,7 +66,7 @@ impl Receipt {
 
         let mut text = format!("{} {}", self.id, self.cashier_name);
         for line in &self.lines {
-            terms.extend([&line.item.0, &line.code].map(|code| ReceiptTerm::code(code)));
+            terms.extend([&line.item.0, line.item.number(), &line.code].map(ReceiptTerm::code));
             text.extend([" ", &line.description]);
         }
 

@@ -539,20 +539,32 @@ pub fn refusal_events(
             SessionCommand::SignIn { employee, .. }
             | SessionCommand::BeginManagerAccess { employee, .. }
             | SessionCommand::Approved { employee, .. },
-        ) => wrong_pin_events(employee, refusal, ctx),
+        ) => wrong_pin_events(register, employee, refusal, ctx),
         _ => Vec::new(),
     }
 }
 
 /// Returns the events that record a failed sign-in or approval.
-pub fn wrong_pin_events(employee: &EmployeeId, refusal: &Refusal, ctx: &Context<'_>) -> Vec<Event> {
-    match refusal {
-        Refusal::WrongPin => vec![Event::Session(SessionEvent::SignInFailed {
-            employee: employees::attempt_counter_id(employee, ctx),
-            at: ctx.now,
-        })],
-        _ => Vec::new(),
+pub fn wrong_pin_events(
+    register: &Register,
+    number: &EmployeeId,
+    refusal: &Refusal,
+    ctx: &Context<'_>,
+) -> Vec<Event> {
+    if *refusal != Refusal::WrongPin {
+        return Vec::new();
     }
+
+    // Only a badge is checked while the number has to wait, and a badge cannot be guessed.
+    let candidates = ctx.reference.employees_with_number(&number.0);
+    let counters = employees::attempt_counters(register, number, &candidates, ctx);
+    let failed = |employee| {
+        Event::Session(SessionEvent::SignInFailed {
+            employee,
+            at: ctx.now,
+        })
+    };
+    counters.into_iter().flatten().map(failed).collect()
 }
 
 /// An approval for one command.

@@ -13,6 +13,7 @@ use ledger::{CredentialHolder, StoreView};
 use model::{Pin, Refusal};
 use replica::{MANAGER_TIMEOUT, ProposeFailure};
 
+use crate::register::PinCheck;
 use crate::register::idle_lock::IdleLock;
 use crate::register::inputs::Input;
 use crate::shared::Answer;
@@ -90,6 +91,7 @@ pub struct AccessControl {
     pub(crate) store: Arc<Store>,
     pub(crate) idle_lock: Arc<IdleLock>,
     pub(crate) office: Arc<OfficeAccess>,
+    pub(crate) pin_check: PinCheck,
     /// Held while a form of the back office is carried out, so that a double click counts once.
     pub(crate) form_turn: tokio::sync::Mutex<()>,
 }
@@ -184,11 +186,19 @@ impl AccessControl {
             min_role,
         };
         self.store.register.submit(proof).await?;
-        let found = self.store.view_tentative(|store| {
-            Ok(store
-                .badge_holder(&pin.0)
-                .or_else(|| store.employee(employee)))
+        let (holder, candidates) = self.store.view_tentative(|store| {
+            Ok((
+                store.badge_holder(&pin.0),
+                store.employees_with_number(&employee.0),
+            ))
         })?;
+
+        // The register has checked the PIN, which is slow. It only remains to say whose it is.
+        let is_shared = candidates.len() > 1;
+        let has_pin = |one: &Employee| !is_shared || (self.pin_check)(one, pin);
+        let found = holder
+            .or_else(|| candidates.into_iter().find(has_pin))
+            .filter(|one| one.role >= min_role);
         let language = self.store.view.borrow().language;
         found.ok_or_else(|| LaneProblem::from_refusal(Refusal::WrongPin, language))
     }

@@ -246,6 +246,10 @@ struct LaneState<'a, 't> {
 }
 
 impl Reference for LaneState<'_, '_> {
+    fn store_tag(&self) -> Option<catalog::StoreTag> {
+        self.store.store_tag()
+    }
+
     fn item(&self, id: &ItemId) -> Option<Item> {
         self.store.item(id)
     }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use admin::ItemIndex;
 use api::{ItemDetails, ItemMatch, LaneProblem, format_unit_price, request};
-use catalog::{Item, ItemCode, ItemId, Reference};
+use catalog::{Item, ItemCode, ItemId, RecordId, Reference};
 use ledger::StoreView;
 use replica::LaneError;
 use tokio::sync::Mutex;
@@ -209,13 +209,27 @@ fn matching_items(
 
 /// Builds an item's search result, including the code that a cashier enters to sell the item.
 pub fn to_item_match(item: &Item, store: &StoreView<'_>) -> ItemMatch {
-    let plu = item.codes.iter().find_map(|code| match code {
-        ItemCode::Plu(plu) => Some(plu.to_string()),
-        _ => None,
-    });
+    let plus = item
+        .codes
+        .iter()
+        .filter(|code| matches!(code, ItemCode::Plu(_)));
+    let mut short_codes = plus
+        .map(ItemCode::to_printed)
+        .chain([item.id.number().to_owned()]);
+    let sells_item = |text: &String| {
+        let mut readings = [ItemCode::internal(text)]
+            .into_iter()
+            .chain(ItemCode::parse_plu(text));
+        readings
+            .find_map(|code| store.item_by_code(&code))
+            .is_some_and(|sold| sold.id == item.id)
+    };
+
     let department = store.department(&item.department);
     ItemMatch {
-        code: plu.unwrap_or_else(|| item.id.0.clone()),
+        code: short_codes
+            .find(sells_item)
+            .unwrap_or_else(|| item.id.exact_code()),
         description: item.description.clone(),
         department: department.map_or_else(|| item.department.0.clone(), |named| named.name),
         price: format_unit_price(item.exact_price(), item.sold_by, catalog::Locale::default()),

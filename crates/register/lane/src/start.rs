@@ -159,6 +159,7 @@ impl Lane {
             store: store.clone(),
             idle_lock: idle_lock.clone(),
             office,
+            pin_check: parts.pin_check,
             form_turn: Default::default(),
         });
         let checkout = Arc::new(Checkout {

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use admin::Actor;
 use api::LaneView;
-use catalog::{BookVersion, CustomerId, Employee, EmployeeId};
+use catalog::{BookVersion, CustomerId, Employee, EmployeeId, RecordId, Reference};
 use consensus::RaftStatus;
 use futures::future::BoxFuture;
 use ledger::{
@@ -234,10 +234,21 @@ impl Store {
         Ok(self.view_tentative(|store| store.employees())?)
     }
 
+    /// Returns the id of the employee whom a typed number means.
+    pub fn employee_id(&self, number: &EmployeeId) -> Answer<EmployeeId> {
+        Ok(self.view_tentative(|store| {
+            let current = store.employees_with_number(&number.0).into_iter().next();
+            Ok(current.map_or_else(
+                || (store as &dyn Reference).employee_id(&number.0),
+                |one| one.id,
+            ))
+        })?)
+    }
+
     /// Returns the employee with this id, even if they have left.
     pub fn find_employee(&self, id: &EmployeeId) -> Answer<Employee> {
         let found = self.employees()?.into_iter().find(|one| one.id == *id);
-        let employee = id.to_string();
+        let employee = id.number().to_owned();
         found.ok_or_else(|| self.refusal_problem(Refusal::UnknownEmployee { employee }))
     }
 

@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock};
 
 use catalog::{
     BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Import,
-    Item, ItemCode, ItemId, Recall, Record, Reference, Settings, TaxCategory, TaxId,
+    Item, ItemCode, ItemId, Recall, Record, RecordId, Reference, Settings, TaxCategory, TaxId,
 };
 use model::{
     BusinessDay, Cart, CartEvent, Command, CustomerEvent, DrawerEvent, Event, LaneAtClose, LaneId,
@@ -20,10 +20,11 @@ use sale::{
     handle_card_response, price_cart, price_check, refusal_events,
 };
 
-pub use crate::journals::usd;
 use crate::scenario::ScenarioTarget;
 use crate::syntax::{command, format_event, parse_terminal_response};
 use crate::totals::assert_receipt_balances;
+
+pub use crate::journals::usd;
 
 pub const LANE: LaneId = LaneId([0xa0; 16]);
 /// The id of the test store, chosen so that its receipt numbers end in the store mark `K7QF`.
@@ -166,8 +167,10 @@ impl Reference for TestCatalog {
     }
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
-        let found = self.items.iter().find(|item| item.codes.contains(code));
-        found.cloned()
+        let is_meant = |item: &&Item| {
+            item.codes.contains(code) || *code == ItemCode::Internal(item.id.exact_code())
+        };
+        self.items.iter().find(is_meant).cloned()
     }
 
     fn department_items(&self, id: &DepartmentId) -> Vec<Item> {

@@ -9,7 +9,7 @@
 use std::fmt::Display;
 use std::io::{self, Write};
 
-use catalog::{CustomerId, EmployeeId};
+use catalog::{CustomerId, EmployeeId, RecordId};
 use ledger::Seq;
 use model::{
     CashMovement, DrawerEvent, Event, Line, LineTotal, LocalTime, Receipt, SaleEvent, SessionEvent,
@@ -443,7 +443,7 @@ impl PosLog {
         self.open("POSIdentity");
         self.text("POSItemID", &line.code);
         self.close();
-        self.text("ItemID", &line.item.0);
+        self.text("ItemID", line.item.number());
         let department = [("Level", "Department")];
         self.text_with("MerchandiseHierarchy", &department, &line.department.0);
         self.optional_text("LotNumber", line.detail.marks.lot.as_ref());
@@ -570,7 +570,7 @@ impl PosLog {
             Some(_) => ("Return", "DepositRefund"),
         };
         self.open_as(name, "ItemType", kind);
-        self.text("ItemID", &line.item.0);
+        self.text("ItemID", line.item.number());
         self.text_with("Description", &[("TypeCode", "Short")], &line.description);
         self.amount("ExtendedAmount", total.deposit);
         self.text("ItemLink", line.number);

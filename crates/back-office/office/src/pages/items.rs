@@ -17,15 +17,15 @@ mod view;
 
 use std::sync::Arc;
 
-use catalog::{Item, ItemCode};
+use catalog::{Item, ItemCode, RecordId};
 use itertools::Itertools;
 use maud::{Markup, html};
+
+use crate::{Cx, OfficeError, OfficeResult, PageRoute, Permit, SiteRecords};
 
 pub use find::{look_up, picked, picker, search};
 pub use photos::picture;
 pub use price::price_form;
-
-use crate::{Cx, OfficeError, OfficeResult, PageRoute, Permit, SiteRecords};
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     use Permit::{AddItems, Catalog, View};
@@ -78,7 +78,7 @@ fn subtitle(records: &SiteRecords, item: &Item) -> String {
     let code = item
         .codes
         .first()
-        .map_or_else(|| item.id.0.clone(), ItemCode::to_printed);
+        .map_or_else(|| item.id.number().to_owned(), ItemCode::to_printed);
     format!("{code} · {}", department_name(records, item))
 }
 

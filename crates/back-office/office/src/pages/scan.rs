@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use catalog::{Item, Permission};
+use catalog::{Item, Permission, RecordId};
 use maud::{Markup, html};
 use model::{StockOperation, StockTask};
 
@@ -96,7 +96,7 @@ pub(crate) fn matches(cx: &Cx, records: &SiteRecords) -> Markup {
         @if !found.is_empty() {
             .card.list {
                 @for item in &found {
-                    (widgets::list_row(&cx.here(&[("code", &item.id.0)]), items::picture(cx, item), &item.description, &item.id.0, html! { (cx.number(item.price)) }))
+                    (widgets::list_row(&cx.here(&[("code", &item.id.exact_code())]), items::picture(cx, item), &item.description, item.id.number(), html! { (cx.number(item.price)) }))
                 }
             }
         }

@@ -5,7 +5,7 @@ mod trail;
 
 use admin::NO_PIN;
 use api::EmployeeEdit;
-use catalog::{Employee, Reference, Role, fold_text};
+use catalog::{Employee, RecordId, Reference, Role, fold_text};
 use itertools::Itertools;
 use maud::{Markup, html};
 
@@ -72,8 +72,9 @@ fn list(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let badges = cx.badge_holders()?.unwrap_or_default();
     let wanted = fold_text(cx.param("q"));
-    let matches =
-        |one: &&Employee| fold_text(&one.name).contains(&wanted) || one.id.0 == cx.param("q");
+    let matches = |one: &&Employee| {
+        fold_text(&one.name).contains(&wanted) || one.id.number() == cx.param("q")
+    };
     let employees = records
         .employees
         .values()
@@ -103,7 +104,7 @@ fn list(cx: &Cx) -> PageResult {
         };
         table.row([
             DataCell::new(name, &one.name),
-            DataCell::text(&one.id),
+            DataCell::text(one.id.number()),
             DataCell::text(role_name(cx, one.role)),
             DataCell::tag(tint, &t!(cx, status)),
         ]);
@@ -156,7 +157,7 @@ fn access(cx: &Cx, one: &Employee) -> OfficeResult<Markup> {
         |symbol, title: &str, end| list_row("", mark(Tint::Plain, symbol), &t!(cx, title), "", end);
     let rows = html! {
         .list.staff-access {
-            (row(Icon::Hash, "staff-number", html! { b { (one.id) } }))
+            (row(Icon::Hash, "staff-number", html! { b { (one.id.number()) } }))
             @let badges = if one.left { None } else { cx.badge_holders()? };
             @if let Some(badges) = badges {
                 (row(Icon::KeyRound, "staff-pin", action("/staff/edit", ("do", "pin"), "staff-set-pin")))
@@ -209,7 +210,7 @@ fn save(cx: &Cx) -> PageResult {
     let sets_pin = !cx.site.is_head_office && (old.is_none() || cx.param("do") == "pin");
 
     let who = old
-        .map(|one| format!("{} ({})", one.name, one.id))
+        .map(|one| format!("{} ({})", one.name, one.id.number()))
         .unwrap_or_default();
     let summary = t!(
         cx,

@@ -13,7 +13,7 @@ mod transfers;
 use std::collections::BTreeMap;
 
 use api::StockTaskReply;
-use catalog::{EmployeeId, Item, ItemId, Permission};
+use catalog::{EmployeeId, Item, ItemId, Permission, RecordId};
 use ledger::{StoreView, TableError};
 use maud::{Markup, html};
 use model::{BusinessDay, StockTask, StockTransfer};
@@ -285,7 +285,7 @@ fn item_name<'a>(records: &'a SiteRecords, id: &'a ItemId) -> &'a str {
     records
         .items
         .get(id)
-        .map_or(&id.0, |item| &item.description)
+        .map_or(id.number(), |item| &item.description)
 }
 
 fn name_cell(records: &SiteRecords, id: &ItemId, lot: Option<&str>) -> DataCell {

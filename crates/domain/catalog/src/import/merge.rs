@@ -5,6 +5,7 @@ mod bad_cells;
 mod codes;
 mod known_items;
 mod named_taxes;
+mod numbered;
 mod repairs;
 mod tax_names;
 mod writes;

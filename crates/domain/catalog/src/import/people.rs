@@ -94,7 +94,7 @@ pub(super) fn customer(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Reco
 /// Reads an id, which follows the rules for internal codes so that it is easy to type and fits on a card.
 fn id(cells: &RowPatch, field: &str) -> Result<String, ImportProblem> {
     let text = cells.required_text(field)?;
-    match ItemCode::parse_internal(text) {
+    match ItemCode::parse_internal(crate::number_in(text)) {
         Ok(_) => Ok(text.to_owned()),
         Err(_) => cells.refuse(field, "write at most 48 letters, digits and dashes"),
     }

@@ -89,7 +89,8 @@ pub(super) fn item(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>,
 /// Returns whether `text` is a valid item number. Any characters are allowed, because a scan is first looked
 /// up verbatim.
 pub(super) fn is_item_number(text: &str) -> bool {
-    (1..=crate::code::INTERNAL_CHARS_MAX).contains(&text.chars().count()) && !is_rounded(text)
+    (1..=crate::code::INTERNAL_CHARS_MAX).contains(&crate::number_in(text).chars().count())
+        && !is_rounded(text)
 }
 
 /// Returns whether a spreadsheet has turned a long number into something like `4.00638E+12`.

@@ -4,7 +4,7 @@
 //! If a rule holds back the published value, both versions are stored with the exception, so that a manager can
 //! still accept it.
 
-use catalog::{ConflictRule, Record, RecordKind, Settings};
+use catalog::{ConflictRule, Record, RecordId, RecordKind, Settings};
 use i18n::{Note, exception, record};
 use model::LocalTime;
 use serde::{Deserialize, Serialize};
@@ -38,7 +38,7 @@ impl Conflict {
         let name = match (&self.versions.theirs, &self.versions.ours) {
             (Record::Item(theirs), Record::Item(ours)) => {
                 return exception::PriceConflict {
-                    item: &theirs.id,
+                    item: theirs.id.number(),
                     description: &theirs.description,
                     theirs: theirs.exact_price().to_string(),
                     ours: ours.exact_price().to_string(),
@@ -49,8 +49,14 @@ impl Conflict {
             }
             (Record::Tax(tax), _) => record::Tax { name: &tax.name }.note(),
             (Record::Department(one), _) => record::Department { name: &one.name }.note(),
-            (Record::Employee(one), _) => record::Employee { number: &one.id }.note(),
-            (Record::Recall(one), _) => record::Recall { item: &one.item }.note(),
+            (Record::Employee(one), _) => record::Employee {
+                number: one.id.number(),
+            }
+            .note(),
+            (Record::Recall(one), _) => record::Recall {
+                item: one.item.number(),
+            }
+            .note(),
             (Record::Promotion(one), _) => record::Promotion { name: one.name() }.note(),
             _ => record::SETTINGS.note(),
         };

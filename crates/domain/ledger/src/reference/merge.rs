@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
     BookVersion, ConflictRule, Employee, EmployeeId, Item, ItemCode, ItemId, ItemPhoto,
-    PromotionRecord, Recall, Record, RecordKey, RecordKind, RecordSection, Reference, Role,
-    Settings,
+    PromotionRecord, Recall, Record, RecordId, RecordKey, RecordKind, RecordSection, Reference,
+    Role, Settings,
 };
 use i18n::exception;
 use money::UnitPrice;
@@ -169,8 +169,14 @@ impl StoreView<'_> {
         Ok(new.filter(|new| Some(new) != old.as_ref()))
     }
 
+    /// Returns the item that a code sells. The store's own labels keep their meaning whatever the chain sends.
     pub(crate) fn code_holder(&self, code: &ItemCode) -> Result<Option<ItemId>> {
         let mut claims: Claims = self.row_or_default(Table::Code, code.key())?;
+        if claims.len() > 1 {
+            claims.sort_by_cached_key(|(_, id)| {
+                self.is_own(id) && self.item(id).is_some_and(|it| !it.archived)
+            });
+        }
         Ok(claims.pop().map(|(_, item)| item))
     }
 
@@ -438,8 +444,8 @@ impl Rules<'_> {
             {
                 let moved = exception::CodeMoved {
                     code: &key,
-                    before,
-                    item,
+                    before: before.number(),
+                    item: item.number(),
                 }
                 .note();
                 self.raise_for_store(ExceptionKind::CodeMoved, moved)?;

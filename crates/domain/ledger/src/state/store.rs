@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use catalog::{
     BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
-    ItemCode, ItemId, Layer, Recall, Record, Reference, Settings, TaxCategory, TaxId,
+    ItemCode, ItemId, Layer, Recall, Record, RecordId, Reference, Settings, StoreTag, TaxCategory,
+    TaxId,
 };
 use model::{BusinessDay, Cart, LaneId, PurchaseHistory, Tally};
 use serde::Serialize;
@@ -76,6 +77,7 @@ pub struct StoreView<'a> {
     /// Cached, because the tables cannot change while this view borrows them.
     settings: OnceCell<Arc<Settings>>,
     version: OnceCell<BookVersion>,
+    tag: OnceCell<Option<StoreTag>>,
     /// If set, items and taxes are read without the layers that are more specific than this one.
     pub(crate) layer: Option<Layer>,
 }
@@ -92,6 +94,7 @@ impl<'a> StoreView<'a> {
             error: RefCell::new(None),
             settings: OnceCell::new(),
             version: OnceCell::new(),
+            tag: OnceCell::new(),
             layer: None,
         }
     }
@@ -371,6 +374,23 @@ impl<'a> StoreView<'a> {
         let from = after.map_or(Vec::new(), |item| key_after(&item.0));
         self.values_from(Table::Item, &from, limit)
     }
+
+    /// Returns the item with this number that another store has created, unless there are several.
+    fn other_stores_item(&self, number: &str) -> Result<Option<ItemId>> {
+        let rows = self
+            .tables
+            .scan(Table::Item, ItemId::prefix_for(number).as_bytes(), 3)?;
+        let ids = rows
+            .iter()
+            .map(|(key, _)| ItemId::from(&*String::from_utf8_lossy(key)));
+        let mut others = ids.filter(|id| id.number() == number && !self.is_own(id));
+        Ok(others.next().filter(|_| others.next().is_none()))
+    }
+
+    /// Returns whether this store created a record.
+    pub fn is_own(&self, id: &impl RecordId) -> bool {
+        self.store_tag().is_some_and(|tag| tag.owns(id))
+    }
 }
 
 impl Reference for StoreView<'_> {
@@ -407,14 +427,20 @@ impl Reference for StoreView<'_> {
             .then_some(item)
     }
 
+    fn store_tag(&self) -> Option<StoreTag> {
+        let read = || Some(self.defer_error(self.store())??.store.tag());
+        *self.tag.get_or_init(read)
+    }
+
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
-        // An item can always be looked up by its own id.
-        if let ItemCode::Internal(number) = code
-            && let Some(item) = self.item(&ItemId(number.clone()))
-        {
-            return Some(item);
-        }
-        self.item(&self.defer_error(self.code_holder(code))??)
+        let holder = |code: &ItemCode| self.defer_error(self.code_holder(code))?;
+        let in_other_store = |number: &str| self.defer_error(self.other_stores_item(number))?;
+        (self as &dyn Reference).find_by_code(code, holder, in_other_store)
+    }
+
+    fn employees_with_number(&self, number: &str) -> Vec<Employee> {
+        let all = self.defer_error(self.employees()).unwrap_or_default();
+        catalog::employees_with_number(all, number, self.store_tag())
     }
 
     fn department_items(&self, id: &DepartmentId) -> Vec<Item> {

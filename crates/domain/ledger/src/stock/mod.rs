@@ -14,7 +14,7 @@ mod worksheets;
 
 use std::collections::BTreeMap;
 
-use catalog::{ItemId, Record, Reference};
+use catalog::{ItemId, Record, RecordId, Reference};
 use i18n::{admin, exception};
 use model::{
     BusinessDay, Event, LaneId, Line, LocalTime, Receipt, ReceiptId, SaleEvent, StockBooking,
@@ -30,11 +30,12 @@ use crate::{
     Revisions, Rows, Seq, StoreView, Table,
 };
 use counts::Count;
+use position::{Movement, Place, Stamp};
+use value::{Books, Cause};
+
 pub use counts::{RECOUNT_WINDOW_MS, StockVariance};
 pub use position::StockLevel;
-use position::{Movement, Place, Stamp};
 pub use transfers::StockNews;
-use value::{Books, Cause};
 pub use worksheets::{Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
 
 /// The moment at which the stock in a change set counts.
@@ -407,7 +408,7 @@ impl Rules<'_> {
             {
                 self.clear_last_unit(moved.item)?;
                 let message = exception::LastOneTwice {
-                    item: moved.item,
+                    item: moved.item.number(),
                     description: &line.description,
                     first,
                     second: &receipt.id,

@@ -171,6 +171,7 @@ pub fn records() -> Vec<Record> {
             options: vec![("Cut".to_owned(), "Thin".to_owned())],
             position: 1,
         })),
+        replaced_by: Some("6".into()),
         floor: Some(usd(90)),
         gift_card: true,
         attributes: Attributes::parse("organic=yes").unwrap(),

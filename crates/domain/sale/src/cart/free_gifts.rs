@@ -90,7 +90,8 @@ fn earned_gift(
         ..ScanDetails::default()
     };
     let found = FoundItem::from_item(ctx.reference.item(item)?);
-    let mut events = scan::add_item(register, found, &item.0, &one, ctx).ok()?;
+    let mut events =
+        scan::add_item(register, found, &ctx.reference.item_code(item), &one, ctx).ok()?;
     let [Event::Cart(CartEvent::LineAdded { line, .. })] = events.as_mut_slice() else {
         return None;
     };

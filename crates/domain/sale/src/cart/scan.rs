@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Item, PastBestBefore, Recall, SellingOptions, possible_lots};
+use catalog::{Item, PastBestBefore, Recall, RecordId, SellingOptions, possible_lots};
 use model::{
     CART_LINES_MAX, Cart, Line, LineData, LineDetail, LineTax, Reason, Refusal, Register,
     is_suspend_ticket,
@@ -11,9 +11,9 @@ use money::{Quantity, Unit};
 
 use crate::cart::barcodes::{CodeMatch, Coupon, display_code, find_code, is_customer, normalize};
 use crate::cart::custom_amounts::untaxed;
-use crate::cart::items::{FoundItem, ScanDetails, linked_quantity};
+use crate::cart::items::{self, FoundItem, ScanDetails, linked_quantity};
+use crate::cart::kits;
 use crate::cart::open::{add_lines, next_line_number};
-use crate::cart::{items, kits};
 use crate::input::{check_line_cost, parse_quantity};
 use crate::returns::lookup::refine_refusal;
 use crate::{Context, Decider, Decision, Result};
@@ -345,7 +345,7 @@ pub(crate) fn linked(item: &Item, ctx: &Context<'_>) -> Result<Vec<FoundItem>> {
     let linked = item.selling.linked.iter().take(SellingOptions::PARTS_MAX);
     linked
         .map(|id| {
-            let found = ctx.reference.item(id);
+            let found = ctx.reference.current_item(id);
             let found = found.filter(|other| {
                 let how = &other.selling;
                 let plain = !how.open_price && !how.ask_serial && !how.gift_card;
@@ -353,7 +353,7 @@ pub(crate) fn linked(item: &Item, ctx: &Context<'_>) -> Result<Vec<FoundItem>> {
             });
             let item = found.ok_or_else(|| Refusal::LinkedMissing {
                 description: item.description.clone(),
-                item: id.to_string(),
+                item: id.number().to_owned(),
             })?;
             Ok(FoundItem::from_item(item))
         })
@@ -373,7 +373,7 @@ pub(crate) fn build_linked_line(
         found.marks.lot = None;
     }
 
-    let code = found.item.id.to_string();
+    let code = ctx.reference.item_code(&found.item.id);
     let mut line = build_line(found, &code, number, None, cart, ctx)?;
     line.detail.linked_to = Some(main.number);
     Ok(line)

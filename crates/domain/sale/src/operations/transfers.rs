@@ -1,11 +1,11 @@
 //! Requests, ships and receives transfers of stock between stores. No step needs head office to be reachable.
 
-use catalog::Permission;
-use model::StockTransferStage::{Received, Requested, Shipped};
+use catalog::{ItemId, Permission, RecordId};
+use model::StockTransferStage::{self, Received, Requested, Shipped};
 use model::{
     ChainStore, DeliveryNoteScans, EnteredStockLine, Event, Refusal, StockEvent, StockTransfer,
-    StockTransferAction, StockTransferLine, StockTransferStage, StockTransferStep, StockValue,
-    format_milli, truncate_text,
+    StockTransferAction, StockTransferLine, StockTransferStep, StockValue, format_milli,
+    truncate_text,
 };
 
 use super::costs::Costing;
@@ -143,7 +143,7 @@ fn read_note(codes: &[String], ctx: &Context<'_>) -> Result<StockTransfer> {
 
 fn as_entered(transfer: &StockTransfer) -> Vec<EnteredStockLine> {
     let lines = transfer.lines().iter().map(|line| EnteredStockLine {
-        code: line.item.to_string(),
+        code: line.item.exact_code(),
         quantity: format_milli(line.quantity.milli()),
         lot: line.lot.clone(),
     });
@@ -168,8 +168,10 @@ fn parse_lines(
     } in entered
     {
         // A shipped item can be received even if it is not in this store's catalog yet.
+        let is_meant =
+            |id: &ItemId| [&id.exact_code(), &id.0, id.number()].contains(&code.as_str());
         let mut shipped = transfer.shipped_lines().iter();
-        if let Some(line) = shipped.find(|line| line.item.0 == *code && line.lot == *lot) {
+        if let Some(line) = shipped.find(|line| is_meant(&line.item) && line.lot == *lot) {
             let quantity = parse_quantity(quantity, line.quantity.unit())?;
             lines.push(StockTransferLine {
                 quantity,

@@ -1,6 +1,6 @@
 //! Authorization: roles, approvals, reasons.
 
-use catalog::{Employee, EmployeeId, Permission, Role, RoleLimits};
+use catalog::{Employee, EmployeeId, Permission, RecordId, Role, RoleLimits};
 use model::{
     Approver, Cashier, Command, OverrideReason, Pin, Refusal, Register, placeholder_employee_id,
     truncate_text,
@@ -124,19 +124,21 @@ pub(crate) fn authenticate(
     let found = if pin.is_badge() {
         // A badge cannot be guessed, so it works even while its holder's PIN is rate-limited.
         let holder = ctx.reference.badge_holder(&pin.0);
-        holder.filter(|holder| employee.0.is_empty() || holder.id == *employee)
+        holder.filter(|holder| {
+            employee.0.is_empty() || holder.id == *employee || holder.id.number() == employee.0
+        })
     } else {
-        let seconds = register
-            .wrong_pins
-            .remaining_wait_s(&attempt_counter_id(employee, ctx), ctx.now);
-        if seconds > 0 {
-            return Err(Refusal::TooManyWrongPins { seconds });
-        }
+        let candidates = ctx.reference.employees_with_number(&employee.0);
+        let counters = attempt_counters(register, employee, &candidates, ctx)?;
 
-        let known = ctx.reference.employee(employee);
         // Check the PIN even for an unknown employee, so that timing does not reveal which numbers exist.
-        let matches = (ctx.pin_matches)(known.as_ref().unwrap_or(&dummy_employee()), pin);
-        if matches { known } else { None }
+        if candidates.is_empty() {
+            (ctx.pin_matches)(&dummy_employee(), pin);
+        }
+        let mut tried = candidates
+            .into_iter()
+            .filter(|one| counters.contains(&one.id));
+        tried.find(|one| (ctx.pin_matches)(one, pin))
     };
 
     let found = found.filter(|found| !found.left).ok_or(Refusal::WrongPin)?;
@@ -157,13 +159,32 @@ fn dummy_employee() -> Employee {
     }
 }
 
-/// Returns the id under which wrong PINs are journaled. An unknown employee number is replaced with a
-/// placeholder, because it could be a PIN or card data entered in the wrong field.
-pub(crate) fn attempt_counter_id(employee: &EmployeeId, ctx: &Context<'_>) -> EmployeeId {
-    match ctx.reference.employee(employee) {
-        Some(known) => known.id,
-        None => placeholder_employee_id((ctx.keyed_hash)(&format!("employee {employee}"))),
+/// Returns the ids under which a wrong PIN for a number is journaled, or refuses the attempt while all of them have
+/// to wait. Each of the `candidates` has a counter of their own, so none can reset another's by signing in.
+///
+/// An unknown number is replaced with a placeholder, because it could be a PIN or card data entered in the wrong field.
+pub(crate) fn attempt_counters(
+    register: &Register,
+    number: &EmployeeId,
+    candidates: &[Employee],
+    ctx: &Context<'_>,
+) -> Result<Vec<EmployeeId>> {
+    let mut counters = Vec::from_iter(candidates.iter().map(|one| one.id.clone()));
+    if counters.is_empty() {
+        let former = ctx
+            .reference
+            .employee(&ctx.reference.employee_id(&number.0));
+        let placeholder =
+            || placeholder_employee_id((ctx.keyed_hash)(&format!("employee {number}")));
+        counters.push(former.map_or_else(placeholder, |one| one.id));
     }
+
+    let wait_s = |id: &EmployeeId| register.wrong_pins.remaining_wait_s(id, ctx.now);
+    if let Some(seconds @ 1..) = counters.iter().map(wait_s).min() {
+        return Err(Refusal::TooManyWrongPins { seconds });
+    }
+    counters.retain(|id| wait_s(id) == 0);
+    Ok(counters)
 }
 
 /// Returns the reason for an approval: the command's own reason if it has one, and `reason` otherwise.

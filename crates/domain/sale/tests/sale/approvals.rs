@@ -127,12 +127,22 @@ fn approver_authenticates_at_their_own_lane() {
     assert_eq!(approve("101", "7391"), Err(Refusal::NotAllowed { needs }));
     assert_eq!(approve("102", "2222"), Err(Refusal::WrongPin));
     assert_eq!(approve("999", "7391"), Err(Refusal::WrongPin));
-    let noted = wrong_pin_events(&"102".into(), &Refusal::WrongPin, &lane.context());
+    let noted = wrong_pin_events(
+        &lane.register,
+        &"102".into(),
+        &Refusal::WrongPin,
+        &lane.context(),
+    );
     assert!(matches!(
         noted[..],
         [Event::Session(SessionEvent::SignInFailed { .. })]
     ));
-    let noted = wrong_pin_events(&"102".into(), &Refusal::NoSale, &lane.context());
+    let noted = wrong_pin_events(
+        &lane.register,
+        &"102".into(),
+        &Refusal::NoSale,
+        &lane.context(),
+    );
     assert!(noted.is_empty());
 }
 
@@ -177,6 +187,7 @@ fn any_other_change_withdraws_the_request() {
     );
     assert_eq!(wrong, Err(Refusal::WrongPin.into()));
     lane.append(wrong_pin_events(
+        &lane.register,
         &"102".into(),
         &Refusal::WrongPin,
         &lane.context(),

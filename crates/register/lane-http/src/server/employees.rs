@@ -66,7 +66,8 @@ async fn change_pin(
     save(
         &lane,
         caller,
-        lane.store.find_employee(&number)?,
+        lane.store
+            .find_employee(&lane.store.employee_id(&number)?)?,
         Some(body.new_pin),
     )
     .await
@@ -80,7 +81,9 @@ async fn leave(
     let manager = Requests::from_ref(&lane.0)
         .manager(&body.manager, body.pin)
         .await?;
-    let mut employee = lane.store.find_employee(&number)?;
+    let mut employee = lane
+        .store
+        .find_employee(&lane.store.employee_id(&number)?)?;
     employee.left = true;
     save(&lane, manager, employee, None).await
 }

@@ -42,7 +42,8 @@ fn removal_records(store: &StoreView<'_>) -> Result<Vec<Record>, TableError> {
         let own = page.into_iter().filter(|item| !is_sample(item));
         used.extend(own.map(|item| item.department));
     }
-    let items = generate::item_ids().filter_map(|id| store.item(&id));
+    let ids = store.store_tag().into_iter().flat_map(generate::item_ids);
+    let items = ids.filter_map(|id| store.item(&id));
     let items = Vec::from_iter(items.filter(is_sample));
     let emptied = BTreeSet::from_iter(items.iter().map(|item| item.department.clone()));
     let departments = (Language::ALL.into_iter().flat_map(generate::departments))

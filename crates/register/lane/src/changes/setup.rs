@@ -2,16 +2,19 @@
 
 use admin::{Actor, AdminCommand, AdminRefusal, AdminRequest};
 use api::{AdminReply, NewOwner, NewStore, SetupFault};
-use catalog::{Employee, Locale, Record, Role, Settings, TaxCategory, TaxId, TenderKind};
+use catalog::{
+    Employee, EmployeeId, Locale, Record, Role, Settings, TaxCategory, TaxId, TenderKind,
+};
 use money::Rate;
 
 use super::{Changes, sample_data};
 use crate::access::Authorization;
 
 pub(crate) const NO_TAX: &str = "none";
+/// All stores share this id, because loading a gift card is the same everywhere.
 const GIFT_CARD_ID: &str = "GIFT";
 /// The employee number of the person who sets up the store.
-const OWNER_ID: &str = "1";
+const OWNER_NUMBER: &str = "1";
 /// The countries where stores commonly accept checks.
 const CHECK_COUNTRIES: [&str; 2] = ["US", "FR"];
 
@@ -54,14 +57,16 @@ impl Changes {
         let settings = new_settings(&new, country, &current);
         let taxes = new_taxes(&new.tax_rates, new.tax_included, settings.locale());
 
+        let tag = self.store.identity().store.tag();
+        let owner: EmployeeId = tag.id(OWNER_NUMBER);
         let mut records = vec![Record::Settings(settings)];
         records.extend(taxes.iter().cloned().map(Record::Tax));
         records.extend(gift_card(country.currency, new.language));
         if new.with_sample_data {
-            records.extend(sample_data::records(country, new.language, &taxes));
+            records.extend(sample_data::records(tag, country, new.language, &taxes));
         }
         records.push(Record::Employee(Employee {
-            id: OWNER_ID.into(),
+            id: owner.clone(),
             name: new.owner_name,
             role: Role::Manager,
             pin_hash,
@@ -70,7 +75,7 @@ impl Changes {
 
         let request = AdminRequest::new(AdminCommand::SaveRecords(records)).confirmed();
         let reply = self
-            .administer(&Actor::unrestricted(OWNER_ID), request)
+            .administer(&Actor::unrestricted(&owner.0), request)
             .await;
         match reply.map_err(|problem| not_saved(problem.message()))? {
             AdminReply::Saved(_) => {}
@@ -81,8 +86,8 @@ impl Changes {
 
         // The store exists now, so setup has succeeded even without the key. A manager can see it later.
         Ok(NewOwner {
-            employee: OWNER_ID.into(),
-            recovery_key: self.backups.reveal_recovery_key(OWNER_ID).await.ok(),
+            recovery_key: self.backups.reveal_recovery_key(&owner.0).await.ok(),
+            employee: owner,
         })
     }
 }

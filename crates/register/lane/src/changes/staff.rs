@@ -37,6 +37,10 @@ impl request::staff::Handler for Changes {
         pin: Pin,
     ) -> Answer<()> {
         let pin_hash = self.hash_new_pin(&pin)?;
+        let employee = match self.store.find_employee(&employee) {
+            Ok(known) => known.id,
+            Err(_) => self.store.employee_id(&employee)?,
+        };
         let records = self.backups.service.records();
 
         // Journal the use of the key first, so that a crash cannot hide it.

@@ -87,7 +87,10 @@ impl LaneQueries<'_> {
     /// Whether an employee may be unknown only because this lane is still receiving the store. This is never so
     /// for a known employee, whose PIN could otherwise be guessed without limit.
     pub(crate) fn may_lack_employee(&self, employee: &EmployeeId) -> bool {
-        if self.store.employee(employee).is_some() {
+        let id = (&self.store as &dyn Reference).employee_id(&employee.0);
+        if self.store.employee(&id).is_some()
+            || !self.store.employees_with_number(&employee.0).is_empty()
+        {
             return false;
         }
 

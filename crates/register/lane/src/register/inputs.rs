@@ -180,7 +180,7 @@ impl Input {
             | Input::Approved {
                 by: ApprovedBy::Local { employee, .. },
                 ..
-            } => wrong_pin_events(employee, refusal, context),
+            } => wrong_pin_events(register, employee, refusal, context),
             Input::RecoverPin { .. } if *refusal == Refusal::WrongRecoveryCode => {
                 vec![Event::Session(model::SessionEvent::SignInFailed {
                     employee: model::recovery_attempt_id(),

@@ -5,7 +5,7 @@ mod worksheets;
 
 use admin::Permit;
 use api::{LaneProblem, StockTaskReply};
-use catalog::{Permission, Role};
+use catalog::{Permission, RecordId, Role};
 use ledger::{AuditAction, EntryBody, Fact, LaneId, Seq};
 use model::{
     EnteredStockLine, Event, LocalTime, Refusal, StockEvent, StockOperation, StockTask,
@@ -61,7 +61,7 @@ pub(super) async fn perform(
 
 fn entered(line: &StockTaskLine) -> EnteredStockLine {
     EnteredStockLine {
-        code: line.item.0.clone(),
+        code: line.item.exact_code(),
         quantity: format_milli(line.milli),
         lot: line.lot.clone(),
     }

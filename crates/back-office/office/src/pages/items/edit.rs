@@ -243,7 +243,7 @@ fn read_fields(cx: &Cx, item: &Item) -> ItemFields {
 
 /// Derives an item number from the form, so that a resubmitted form gets the same one, and registers need not
 /// agree on the next. It has nine digits, which no barcode or PLU code has.
-fn new_id(cx: &Cx) -> ItemId {
+fn new_number(cx: &Cx) -> ItemId {
     let seed = u64::from_str_radix(&cx.form_id()[..12], 16).unwrap_or_default();
     ItemId(format!("8{:08}", seed % 100_000_000))
 }
@@ -255,8 +255,9 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         return page(cx);
     }
     if is_new(cx) {
-        item.id = new_id(cx);
-        fields.number = Some(item.id.clone());
+        let number = new_number(cx);
+        item.id = (&*cx.records()? as &dyn catalog::Reference).new_id(&number.0);
+        fields.number = Some(number);
     }
 
     let command = AdminCommand::SaveItem {

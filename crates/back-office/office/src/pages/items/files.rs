@@ -7,9 +7,11 @@ use crate::pages::stock::SiteStock;
 use crate::{Cx, OfficeError, PageReply, PageResult, Permit};
 
 pub(super) fn export(cx: &Cx) -> PageResult {
-    let rows = list::select(cx, &*cx.records()?, usize::MAX)?.items;
+    let records = cx.records()?;
+    let rows = list::select(cx, &records, usize::MAX)?.items;
     let stock = cx.stock()?;
     let file = write_csv(
+        &*records,
         rows.iter().map(|row| &*row.item),
         cx.may(Permit::Costs).then_some(&stock),
     );
@@ -21,13 +23,15 @@ pub(super) fn export(cx: &Cx) -> PageResult {
 
 /// Writes the columns that the importer reads. Stock is left out, because importing it again would be a count.
 fn write_csv<'a>(
+    records: &dyn catalog::Reference,
     items: impl Iterator<Item = &'a Item>,
     costs: Option<&SiteStock>,
 ) -> csv::Result<Vec<u8>> {
     let mut out = csv::Writer::from_writer(Vec::from("\u{feff}"));
     for (index, item) in items.enumerate() {
-        let mut cells = vec![("item_id", item.id.0.clone())];
-        cells.extend(item.import_cells());
+        let numbered = records.with_numbers(item.clone());
+        let mut cells = vec![("item_id", numbered.id.0.clone())];
+        cells.extend(numbered.import_cells());
         if let Some(costs) = costs {
             cells.push((
                 "cost",
@@ -89,7 +93,7 @@ mod tests {
                 other => panic!("{other:?}"),
             }
         }
-        let file = write_csv(known.items.values().map(|it| &**it), Some(&stock)).unwrap();
+        let file = write_csv(&known, known.items.values().map(|it| &**it), Some(&stock)).unwrap();
         assert!(String::from_utf8_lossy(&file).contains("'=SUM"));
 
         let mut plan = catalog::ImportPlan::default();

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use admin::ItemIndex;
 use catalog::{
     BookVersion, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Language,
-    Reference, ScannedItem, Settings, TaxCategory, TaxId, fold_text,
+    RecordId, Reference, ScannedItem, Settings, StoreTag, TaxCategory, TaxId, fold_text,
 };
 use itertools::Itertools;
 use maud::{Markup, html};
@@ -134,12 +134,24 @@ pub(super) fn suggest(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     Ok(PageReply::html(html! {
         @for item in search(cx, &records, cx.param("q"), SUGGESTIONS_MAX) {
-            button.item type="button" data-pick={ (item.description) " · " (item.id) } {
+            button.item type="button" data-pick={ (item.description) " · " (records.code_of(&item.id)) } {
                 (super::picture(cx, &item))
                 span { (item.description) small { (super::subtitle(&records, &item)) } }
             }
         }
     }))
+}
+
+impl SiteRecords {
+    /// Returns the shortest text with which [`look_up`] finds an item.
+    pub fn code_of(&self, id: &ItemId) -> String {
+        let found = self.item_by_code(&ItemCode::internal(id.number()));
+        if found.is_some_and(|item| item.id == *id) {
+            id.number().to_owned()
+        } else {
+            id.exact_code()
+        }
+    }
 }
 
 /// Lets the importer merge rows with these records. They include no customers and have no version.
@@ -148,12 +160,28 @@ impl Reference for SiteRecords {
         self.items.get(id).map(|item| Item::clone(item))
     }
 
+    fn store_tag(&self) -> Option<StoreTag> {
+        self.tag
+    }
+
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
-        match (self.codes.get(code), code) {
-            (Some(id), _) => self.item(id),
-            (None, ItemCode::Internal(id)) => self.item(&id.as_str().into()),
-            (None, _) => None,
-        }
+        let in_other_store = |number: &str| {
+            let ids = self
+                .items
+                .range(ItemId(ItemId::prefix_for(number))..)
+                .map(|(id, _)| id);
+            let numbered = ids.take_while(|id| id.number() == number);
+            numbered
+                .filter(|id| !self.tag.is_some_and(|own| own.owns(*id)))
+                .exactly_one()
+                .ok()
+                .cloned()
+        };
+        (self as &dyn Reference).find_by_code(
+            code,
+            |code| self.codes.get(code).cloned(),
+            in_other_store,
+        )
     }
 
     fn department(&self, id: &DepartmentId) -> Option<Department> {

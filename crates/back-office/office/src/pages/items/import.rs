@@ -109,6 +109,10 @@ struct Known {
 }
 
 impl Reference for Known {
+    fn store_tag(&self) -> Option<catalog::StoreTag> {
+        self.records.tag
+    }
+
     fn item(&self, id: &ItemId) -> Option<Item> {
         self.records.item(id)
     }

@@ -1,6 +1,6 @@
 //! One item: its figures, scheduled changes, variants and history.
 
-use catalog::{Item, ItemCode, Record};
+use catalog::{Item, ItemCode, Record, RecordId};
 use itertools::Itertools;
 use maud::{Markup, html};
 use reports::{ReportFilter, TrailCriteria};
@@ -129,7 +129,7 @@ fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
 fn details(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
     let codes = item.codes.iter().map(ItemCode::to_printed).join(", ");
     let facts = [
-        ("items-number", Some(item.id.0.clone())),
+        ("items-number", Some(item.id.number().to_owned())),
         ("items-codes", Some(codes)),
         (
             "items-department",

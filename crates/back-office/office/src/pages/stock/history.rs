@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::ItemId;
+use catalog::{ItemId, RecordId};
 use itertools::chain;
 use maud::{Markup, html};
 use model::{BusinessDay, StockDayTotals, StoreId};
@@ -72,7 +72,7 @@ pub(super) fn movements(cx: &Cx) -> PageResult {
     let body = html! {
         section.card {
             @if let Some(item) = &item {
-                .head { h2 { (item_name(&records, item)) } a href=(cx.link_with("/scan", "code", &item.0)) { (t!(cx, "stock-open-item")) } }
+                .head { h2 { (item_name(&records, item)) } a href=(cx.link_with("/scan", "code", &item.exact_code())) { (t!(cx, "stock-open-item")) } }
                 (widgets::pruned_lines(cx, first)?)
             }
             .toolbar { (form::filters(cx, &["item"], fields)) }

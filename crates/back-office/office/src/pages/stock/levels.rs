@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use catalog::Item;
+use catalog::{Item, RecordId};
 use itertools::chain;
 use maud::{Markup, html};
 
@@ -92,7 +92,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     if cx.has("q") {
         let found = items::search(cx, &records, cx.param("q"), records.items.len());
         let found = BTreeSet::from_iter(found.iter().map(|item| &item.id));
-        rows.retain(|(item, _)| found.contains(&item.id) || item.id.0 == cx.param("q"));
+        rows.retain(|(item, _)| found.contains(&item.id) || item.id.number() == cx.param("q"));
     }
     if show == "dead" && cx.may(Permit::Costs) {
         rows.sort_by_cached_key(|(_, stock)| Reverse(stock.value_minor()));
@@ -166,7 +166,7 @@ fn table<'a>(cx: &'a Cx, records: &SiteRecords, rows: &[Level<'_>]) -> DataTable
         let unless_zero = |milli: i64| quantity((milli > 0).then_some(milli));
         let days = stock.days_of_supply();
 
-        let mut cells = Vec::from_iter(cx.has("csv").then(|| DataCell::text(&item.id)));
+        let mut cells = Vec::from_iter(cx.has("csv").then(|| DataCell::text(item.id.number())));
         cells.extend([
             if records.items.contains_key(&item.id) {
                 DataCell::new(items::item_cell(cx, records, item), &item.description)
@@ -199,7 +199,7 @@ fn on_hand_cell(cx: &Cx, item: &Item, stock: &ItemStock) -> DataCell {
     let shown = html! {
         @if stock.is_low(item) { (cx.tag(Tint::Warn, "stock-low-tag")) " " }
         @if cx.param("show") == "recount" {
-            (quantity) " " (cx.small_button(&cx.url("/scan", &[("code", &item.id.0), ("do", "count")]), "stock-count"))
+            (quantity) " " (cx.small_button(&cx.url("/scan", &[("code", &item.id.exact_code()), ("do", "count")]), "stock-count"))
         } @else if cx.may(Permit::Reports) {
             a.stock-level href=(cx.link_with("/stock/movements", "item", &item.id.0)) { (quantity) }
         } @else { (quantity) }

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use catalog::ItemId;
+use catalog::{ItemId, RecordId};
 use ledger::{Worksheet, WorksheetLine, WorksheetState};
 use maud::html;
 use model::WorksheetKind;
@@ -176,7 +176,11 @@ fn table<'a>(
         let quantity = |milli| quantity_cell(cx, records, &row.item, milli);
         let recount = cx.url(
             "/stock/sheet",
-            &[("id", cx.param("id")), ("code", &row.item.0), ("edit", "1")],
+            &[
+                ("id", cx.param("id")),
+                ("code", &row.item.exact_code()),
+                ("edit", "1"),
+            ],
         );
         table.row([
             name_cell(records, &row.item, row.lot.as_deref()).link(&recount),

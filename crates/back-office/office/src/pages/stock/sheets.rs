@@ -3,6 +3,7 @@
 
 use std::cmp::Reverse;
 
+use catalog::RecordId;
 use ledger::{Worksheet, WorksheetLine, WorksheetState};
 use maud::{Markup, html};
 use model::StockTransferAction::{Fulfill, Receive, ReceiveNote, Request, Ship};
@@ -213,7 +214,7 @@ fn table<'a>(
                 .row.sheet-line {
                     (form::post(&cx.url("/stock/remove", &[("id", &sheet.id), ("line", &line.id)]), remove))
                     .grow {
-                        a href=(cx.here(&[("code", &line.item.0), ("edit", "1")])) { (item_name(records, &line.item)) }
+                        a href=(cx.here(&[("code", &line.item.exact_code()), ("edit", "1")])) { (item_name(records, &line.item)) }
                         small { @if let Some(lot) = &line.lot { (lot) " · " } (employee_name(records, &line.by)) " · " (cx.when(line.at.unix_ms)) }
                     }
                 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::Merger;
+use super::numbered::Numbered;
 use crate::import::{ImportKind, ImportProblem, RowPatch};
 use crate::{Item, Record, RecordField, RecordWrite, Reference};
 
@@ -53,6 +54,24 @@ impl RowPatch {
 impl Merger {
     /// Returns the writes for one row, in the order in which they must be applied.
     pub fn write_row(
+        &mut self,
+        row: RowPatch,
+        store: &dyn Reference,
+    ) -> Result<Vec<RecordWrite>, Vec<ImportProblem>> {
+        let numbered = Numbered(store);
+        let earlier_lines = self.stock.len();
+        let mut writes = self.write_numbered_row(row, &numbered)?;
+
+        for write in &mut writes {
+            numbered.identify(write);
+        }
+        for line in &mut self.stock[earlier_lines..] {
+            line.item = store.item_id(&line.item.0);
+        }
+        Ok(writes)
+    }
+
+    fn write_numbered_row(
         &mut self,
         row: RowPatch,
         store: &dyn Reference,

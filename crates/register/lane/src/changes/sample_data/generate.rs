@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog::{
     Country, Customer, Department, DepartmentId, Item, ItemCode, Language, Record, SellingOptions,
-    TaxCategory, TaxId,
+    StoreTag, TaxCategory, TaxId,
 };
 use money::{Money, Rate, Unit};
 
@@ -38,9 +38,15 @@ const CUSTOMER_COUNT: u32 = 2;
 const GRAMS_PER_POUND: i64 = 454;
 
 /// Returns the sample departments, items, offers and customers. `taxes` are the store's tax categories.
-pub fn records(country: Country, language: Language, taxes: &[TaxCategory]) -> Vec<Record> {
+pub fn records(
+    tag: StoreTag,
+    country: Country,
+    language: Language,
+    taxes: &[TaxCategory],
+) -> Vec<Record> {
     let items = (1..).zip(rows(ITEMS));
-    let items = items.filter_map(|(number, row)| item(number, &row, country, language, taxes));
+    let items = items
+        .filter_map(|(number, row)| item(item_id(tag, number), &row, country, language, taxes));
     (departments(language).map(Record::Department))
         .chain(items.map(Record::Item))
         .chain(customers(language).map(Record::Customer))
@@ -63,12 +69,14 @@ pub fn customers(language: Language) -> impl Iterator<Item = Customer> {
 }
 
 /// Returns the ids that sample items can have.
-pub fn item_ids() -> impl Iterator<Item = catalog::ItemId> {
-    (1..).zip(rows(ITEMS)).map(|(number, _)| item_id(number))
+pub fn item_ids(tag: StoreTag) -> impl Iterator<Item = catalog::ItemId> {
+    (1..)
+        .zip(rows(ITEMS))
+        .map(move |(number, _)| item_id(tag, number))
 }
 
-fn item_id(number: u32) -> catalog::ItemId {
-    catalog::ItemId(format!("SAMPLE-{number:02}"))
+fn item_id(tag: StoreTag, number: u32) -> catalog::ItemId {
+    tag.id(&format!("SAMPLE-{number:02}"))
 }
 
 fn rows(table: &'static str) -> impl Iterator<Item = Vec<&'static str>> {
@@ -82,7 +90,7 @@ fn name(key: &str, language: Language) -> &'static str {
 
 /// Builds an item. Returns `None` for alcohol in a country whose age limits are unknown.
 fn item(
-    number: u32,
+    id: catalog::ItemId,
     row: &[&str],
     country: Country,
     language: Language,
@@ -106,7 +114,7 @@ fn item(
     };
 
     Some(Item {
-        id: item_id(number),
+        id,
         description: names[language as usize].to_owned(),
         department: DepartmentId::from_name(name(department, language)),
         brand: None,
@@ -179,7 +187,7 @@ mod tests {
             .map_or(vec![Rate::from_percent(8)], |vat| vat.rates);
         let taxes = new_taxes(&rates, true, language.into());
         let mut items = Vec::new();
-        for record in records(country, language, &taxes) {
+        for record in records(StoreTag::new(1), country, language, &taxes) {
             assert!(record.validate().is_ok(), "{code}: {record:?}");
             match record {
                 Record::Item(item) => items.push(item),
@@ -243,7 +251,7 @@ mod tests {
         for (country, language) in Country::all().zip(Language::ALL.into_iter().cycle()) {
             let (items, _) = sample(country.code, language);
             if country.drinking_ages().is_some() {
-                assert_eq!(items.len(), item_ids().count());
+                assert_eq!(items.len(), item_ids(StoreTag::new(1)).count());
             }
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use admin::Permit;
 use api::{LaneProblem, StockTaskReply};
-use catalog::Reference;
+use catalog::{RecordId, Reference};
 use ledger::{Fact, LaneId, Seq, Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
 use model::{
     COUNT_LANES_MAX, Event, ShelfCount, StockEvent, StockOperation, StockTask, StockTaskLine,
@@ -391,7 +391,7 @@ impl StockDesk<'_> {
                     .store
                     .view_tentative(|store| store.stock_level(&line.item))?;
                 let event = StockEvent::StockCounted {
-                    code: line.item.0.clone(),
+                    code: line.item.exact_code(),
                     item: line.item,
                     lot: line.lot,
                     count: line.count,

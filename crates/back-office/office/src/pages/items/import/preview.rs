@@ -1,7 +1,8 @@
 //! Shows what a file would change. Everything that it leaves out is named above the button that imports it.
 
 use catalog::{
-    ALL_LOCATIONS, BalanceOwner, ColumnMapping, ImportedBalance, Record, RecordWrite, Reference,
+    ALL_LOCATIONS, BalanceOwner, ColumnMapping, ImportedBalance, Record, RecordId, RecordWrite,
+    Reference,
 };
 use itertools::Itertools;
 use maud::{Markup, html};
@@ -193,7 +194,7 @@ fn changes(cx: &Cx, upload: &Upload) -> Markup {
             .cost
             .map(|cost| format!("{}: {}", t!(cx, "items-cost"), cx.number(cost)));
         [
-            DataCell::text(&item.description).note(&item.id.0),
+            DataCell::text(&item.description).note(item.id.number()),
             DataCell::text(cx.level_of(item, before)),
             DataCell::text(cx.quantity_of(item, after)).note(&cost.unwrap_or_default()),
         ]

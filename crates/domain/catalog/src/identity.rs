@@ -1,0 +1,310 @@
+//! The identities of records, and the numbers by which people refer to them.
+//!
+//! Stores choose their numbers without asking each other, so a number identifies nothing in a chain. An id is the
+//! number followed by the tag of the store that created the record, as in `1001~kqzmbdtrw`. Head office's ids have
+//! no tag. Lanes that import the same file while they are apart therefore create the same records, and two stores
+//! never do.
+//!
+//! Invariant: only ids are stored, journaled and published. A number is resolved where it enters, and means the
+//! store's own record before head office's. `1001~` means head office's in any store.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{Employee, EmployeeId, Gtin, Item, ItemCode, ItemId, ProductId, Reference, fold_text};
+
+const SEPARATOR: char = '~';
+/// Without vowels, a tag never spells a word.
+const TAG_LETTERS: &[u8] = b"bcdfghjklmnpqrstvwxyz";
+const TAG_CHARS: usize = i18n::STORE_TAG_CHARS;
+/// How many replacements of an item are followed.
+const REPLACEMENTS_MAX: usize = 4;
+
+/// Names a store in the ids of the records that it creates. It has 39 bits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoreTag([u8; TAG_CHARS]);
+
+impl StoreTag {
+    /// Derives the tag from a store's random id.
+    pub fn new(mut store: u128) -> StoreTag {
+        let base = TAG_LETTERS.len() as u128;
+        StoreTag(std::array::from_fn(|_| {
+            let letter = TAG_LETTERS[(store % base) as usize];
+            store /= base;
+            letter
+        }))
+    }
+
+    /// Returns the id of this store's record with a number.
+    pub fn id<T: RecordId>(self, number: &str) -> T {
+        let tag = String::from_iter(self.0.map(char::from));
+        T::from(&format!("{number}{SEPARATOR}{tag}"))
+    }
+
+    /// Returns whether this store created a record.
+    pub fn owns(self, id: &impl RecordId) -> bool {
+        split(id.text())
+            .1
+            .is_some_and(|tag| tag.as_bytes() == self.0)
+    }
+}
+
+/// Splits text into a number and the tag that follows it, which is empty in `1001~`.
+fn split(text: &str) -> (&str, Option<&str>) {
+    let is_tag = |tag: &str| {
+        matches!(tag.len(), 0 | TAG_CHARS) && tag.bytes().all(|it| TAG_LETTERS.contains(&it))
+    };
+    match text.rsplit_once(SEPARATOR) {
+        Some((number, tag)) if is_tag(tag) => (number, Some(tag)),
+        _ => (text, None),
+    }
+}
+
+/// Returns the number in an id. Any other text is returned as it is.
+pub fn number_in(id: &str) -> &str {
+    split(id).0
+}
+
+/// An id that is unique in any chain.
+pub trait RecordId: for<'a> From<&'a str> + Clone {
+    fn text(&self) -> &str;
+
+    /// Returns the number that people see and type.
+    fn number(&self) -> &str {
+        number_in(self.text())
+    }
+
+    /// Returns whether a store created the record, and not head office.
+    fn is_from_a_store(&self) -> bool {
+        split(self.text()).1.is_some()
+    }
+
+    /// Returns text that means this record in every store.
+    fn exact_code(&self) -> String {
+        if self.is_from_a_store() {
+            self.text().to_owned()
+        } else {
+            format!("{}{SEPARATOR}", self.text())
+        }
+    }
+
+    /// Returns the text with which the ids of all stores' records with a number start.
+    fn prefix_for(number: &str) -> String {
+        format!("{number}{SEPARATOR}")
+    }
+
+    /// Returns the id that a number or an exact code means in the store `own`, or at head office if that is `None`.
+    /// A number that is not in use yet means a new record of one's own.
+    fn resolve(text: &str, own: Option<StoreTag>, exists: impl Fn(&Self) -> bool) -> Self {
+        match (split(text), own) {
+            ((number, Some("")), _) | ((number, None), None) => number.into(),
+            ((_, Some(_)), _) => text.into(),
+            ((number, None), Some(own)) => {
+                let (own, chains) = (own.id(number), number.into());
+                if !exists(&own) && exists(&chains) {
+                    chains
+                } else {
+                    own
+                }
+            }
+        }
+    }
+
+    /// Returns the shortest text that [`RecordId::resolve`] turns into this id.
+    fn shortest_code(&self, own: Option<StoreTag>, exists: impl Fn(&Self) -> bool) -> String {
+        let is_enough = match own {
+            Some(own) if own.owns(self) => true,
+            _ if self.is_from_a_store() => false,
+            Some(own) => !exists(&own.id(self.number())),
+            None => true,
+        };
+        if is_enough {
+            self.number().to_owned()
+        } else {
+            self.exact_code()
+        }
+    }
+}
+
+macro_rules! record_ids {
+    ($($name:ty),*) => {$(
+        impl RecordId for $name {
+            fn text(&self) -> &str {
+                &self.0
+            }
+        }
+    )*};
+}
+
+record_ids!(ItemId, ProductId, EmployeeId);
+
+/// Turns numbers into ids and back, as one store or head office understands them.
+impl dyn Reference + '_ {
+    /// Returns the id of a new record with this number.
+    pub fn new_id<T: RecordId>(&self, number: &str) -> T {
+        T::resolve(number, self.store_tag(), |_| false)
+    }
+
+    /// Returns the id that an item number means, even if there is no such item yet.
+    pub fn item_id(&self, number: &str) -> ItemId {
+        let id = ItemId::resolve(number, self.store_tag(), |id| self.item(id).is_some());
+        self.current_item(&id).map_or(id, |item| item.id)
+    }
+
+    /// Returns the shortest text that means this item in a file or at a register.
+    pub fn item_code(&self, id: &ItemId) -> String {
+        id.shortest_code(self.store_tag(), |id| self.item(id).is_some())
+    }
+
+    /// Returns the id that an employee number means, even if there is no such employee yet.
+    pub fn employee_id(&self, number: &str) -> EmployeeId {
+        EmployeeId::resolve(number, self.store_tag(), |id| self.employee(id).is_some())
+    }
+
+    /// Returns an item, or the one that has replaced it.
+    pub fn current_item(&self, id: &ItemId) -> Option<Item> {
+        let replacements =
+            std::iter::successors(self.item(id), |item| self.item(item.replacement()?));
+        replacements.take(1 + REPLACEMENTS_MAX).last()
+    }
+
+    /// Implements [`Reference::item_by_code`]. `holder` looks up the items' codes, and `in_other_store` finds an
+    /// item that another store has created with a number.
+    ///
+    /// The labels in a store keep their meaning whatever the chain sends, so the store's own items come first.
+    pub fn find_by_code(
+        &self,
+        code: &ItemCode,
+        holder: impl Fn(&ItemCode) -> Option<ItemId>,
+        in_other_store: impl Fn(&str) -> Option<ItemId>,
+    ) -> Option<Item> {
+        let ItemCode::Internal(text) = code else {
+            return self.current_item(&holder(code)?);
+        };
+        let own = self.store_tag();
+        if split(text).1.is_some() {
+            return self.current_item(&ItemId::resolve(text, own, |_| false));
+        }
+
+        let own_item = own.and_then(|own| self.current_item(&own.id(text)));
+        if own_item.as_ref().is_some_and(|item| !item.archived) {
+            return own_item;
+        }
+
+        let Some(numbered) = self
+            .current_item(&text.as_str().into())
+            .or_else(|| self.current_item(&in_other_store(text)?))
+        else {
+            return self.current_item(&holder(code)?).or(own_item);
+        };
+
+        let plu = ItemCode::parse_plu(text).ok();
+        let holders = [code].into_iter().chain(&plu).filter_map(holder);
+        let mut own_holders = holders
+            .filter(|id| numbered.id.is_from_a_store() || own.is_some_and(|own| own.owns(id)))
+            .filter_map(|id| self.current_item(&id));
+        own_holders.find(|item| !item.archived).or(Some(numbered))
+    }
+}
+
+/// Returns the current employees whom a number or an id can mean, the store's own first.
+pub fn employees_with_number(
+    all: Vec<Employee>,
+    text: &str,
+    own: Option<StoreTag>,
+) -> Vec<Employee> {
+    let mut found = all;
+    found.retain(|one| !one.left && (one.id.0 == text || one.id.number() == text));
+    found.sort_by_key(|one| !own.is_some_and(|own| own.owns(&one.id)));
+    found
+}
+
+impl ItemCode {
+    /// Returns whether the code means the same product in every store. That holds for barcodes, except for the
+    /// prefixes of restricted circulation. Source: GS1 General Specifications, section 2.1.11.
+    pub fn is_universal(&self) -> bool {
+        match self {
+            ItemCode::Gtin(Gtin(ean_8 @ ..100_000_000)) => !matches!(ean_8 / 10_000_000, 0 | 2),
+            ItemCode::Gtin(Gtin(gtin)) => {
+                !matches!(gtin / 10_000_000_000 % 1000, 20..=29 | 40..=49 | 200..=299)
+            }
+            _ => false,
+        }
+    }
+}
+
+impl Item {
+    /// Returns the item that is sold in this one's place. Restoring this item ends that.
+    pub fn replacement(&self) -> Option<&ItemId> {
+        self.selling.replaced_by.as_ref().filter(|_| self.archived)
+    }
+
+    /// Returns whether another item is the same goods, so that the two can share their stock.
+    pub fn is_same_goods(&self, other: &Item) -> bool {
+        let is_plain =
+            |item: &Item| !(item.selling.is_kit() || item.selling.gift_card || item.selling.fee);
+        // Many PLU codes are left to the retailer, so the names must have a word in common as well.
+        let identifies = |code: &ItemCode| match code {
+            ItemCode::Plu(_) => !stems(&self.description).is_disjoint(&stems(&other.description)),
+            other => other.is_universal(),
+        };
+
+        let mut shared = self.codes.iter().filter(|code| other.codes.contains(code));
+        shared.any(identifies) && self.sold_by == other.sold_by && is_plain(self) && is_plain(other)
+    }
+}
+
+/// Returns the first letters of each long word in a name, which its singular and its plural have in common.
+fn stems(name: &str) -> BTreeSet<String> {
+    let name = fold_text(name);
+    let words = name.split(|c: char| !c.is_alphabetic());
+    words
+        .filter_map(|word| Some(word.get(..4)?.to_owned()))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn a_code_resolves_to_the_record_that_it_was_made_for(number in "[0-9a-c~]{0,3}[0-9]", existing in 1_u8..8) {
+            let [own, other] = [1, 2].map(StoreTag::new);
+            let all: [ItemId; 3] = [own.id(&number), other.id(&number), number.as_str().into()];
+            let exists = |id: &ItemId| all.iter().position(|it| it == id).is_some_and(|at| existing >> at & 1 == 1);
+
+            for id in all.iter().filter(|id| exists(id)) {
+                prop_assert_eq!(id.number(), &number);
+                for place in [Some(own), Some(other), None] {
+                    for code in [id.exact_code(), id.shortest_code(place, exists)] {
+                        prop_assert_eq!(&ItemId::resolve(&code, place, exists), id);
+                    }
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn only_barcodes_that_gs1_assigns_are_universal() {
+        for (code, is_universal) in [
+            ("036000291452", true),
+            ("4006381333931", true),
+            ("96385074", true),
+            ("2000000000015", false),
+            ("400000000015", false),
+            ("20000011", false),
+            ("3170", false),
+            ("SKU-1", false),
+        ] {
+            assert_eq!(
+                ItemCode::parse(code).unwrap().is_universal(),
+                is_universal,
+                "{code}"
+            );
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! Lets rows speak of items and employees by their numbers. See [`crate::RecordId`].
+
+use std::sync::Arc;
+
+use crate::{
+    Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId,
+    ItemValue, ProductId, Recall, Record, RecordId, RecordWrite, Reference, Relink, Settings,
+    TaxCategory, TaxId,
+};
+
+/// A store's records, with the shortest code of each in place of its id.
+pub(super) struct Numbered<'a>(pub &'a dyn Reference);
+
+impl dyn Reference + '_ {
+    /// Returns an item as a file states it, with numbers in place of ids.
+    pub fn with_numbers(&self, mut item: Item) -> Item {
+        let relink = Relink {
+            item: &|id| ItemId(self.item_code(id)),
+            product: &|id| ProductId(id.shortest_code(self.store_tag(), |_| false)),
+        };
+        relink.selling(&mut item.selling);
+        item.id = (relink.item)(&item.id);
+        item
+    }
+}
+
+impl Numbered<'_> {
+    /// Turns the numbers in a write into ids.
+    pub fn identify(&self, write: &mut RecordWrite) {
+        let store = self.0;
+        let mut product = None;
+        match write {
+            RecordWrite::Item(id, values) => {
+                *id = store.item_id(&id.0);
+                if values.iter().any(|it| matches!(it, ItemValue::Variant(_))) {
+                    product = store.item(id).and_then(|item| item.product().cloned());
+                }
+            }
+            RecordWrite::Employee(id, _) => *id = store.employee_id(&id.0),
+            RecordWrite::Recall(recall) => recall.item = store.item_id(&recall.item.0),
+            RecordWrite::Whole(record) => {
+                if let Record::Stock { item, .. } = &mut **record {
+                    *item = store.item_id(&item.0);
+                }
+            }
+            _ => {}
+        }
+
+        let relink = Relink {
+            item: &|number| store.item_id(&number.0),
+            product: &|name| {
+                ProductId::resolve(&name.0, store.store_tag(), |id| {
+                    Some(id) == product.as_ref()
+                })
+            },
+        };
+        relink.write(write);
+    }
+}
+
+impl Reference for Numbered<'_> {
+    fn item(&self, number: &ItemId) -> Option<Item> {
+        let item = self.0.item(&self.0.item_id(&number.0))?;
+        Some(Item {
+            id: number.clone(),
+            ..self.0.with_numbers(item)
+        })
+    }
+
+    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
+        Some(self.0.with_numbers(self.0.item_by_code(code)?))
+    }
+
+    fn employee(&self, number: &EmployeeId) -> Option<Employee> {
+        let employee = self.0.employee(&self.0.employee_id(&number.0))?;
+        Some(Employee {
+            id: number.clone(),
+            ..employee
+        })
+    }
+
+    fn has_stock(&self, number: &ItemId) -> bool {
+        self.0.has_stock(&self.0.item_id(&number.0))
+    }
+
+    fn recall(&self, number: &ItemId) -> Option<Recall> {
+        let recall = self.0.recall(&self.0.item_id(&number.0))?;
+        Some(Recall {
+            item: number.clone(),
+            ..recall
+        })
+    }
+
+    fn department(&self, id: &DepartmentId) -> Option<Department> {
+        self.0.department(id)
+    }
+
+    fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
+        self.0.tax(id)
+    }
+
+    fn customer(&self, id: &CustomerId) -> Option<Customer> {
+        self.0.customer(id)
+    }
+
+    fn settings(&self) -> Arc<Settings> {
+        self.0.settings()
+    }
+}
