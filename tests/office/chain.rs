@@ -151,7 +151,7 @@ async fn a_regional_manager_sees_one_region_and_needs_approval() {
         "/stores/new",
         &[("name", "Harbor Road"), ("region", "North")],
     );
-    lane.client.enroll(&secret(&browser)).await.unwrap();
+    lane.client.enroll(&secret(&browser), true).await.unwrap();
     let [north_id, south_id] = ["Harbor Road", "Test store"].map(|name| {
         browser.open("/stores");
         browser.click(name);

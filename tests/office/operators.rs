@@ -101,7 +101,7 @@ async fn head_office_shows_the_stores_exceptions_tiers_and_stock() {
             .await;
         assert_contains!(page, "setup-qr");
         let code = page.split(['<', '>']).find(|text| text.starts_with("hq1-"));
-        lane.client.enroll(code.unwrap()).await.unwrap();
+        lane.client.enroll(code.unwrap(), true).await.unwrap();
     }
 
     let id = hq.stores_in(hq::PublishScope::Chain).await.unwrap()[1].store;

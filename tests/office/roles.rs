@@ -98,7 +98,7 @@ const GRANTS: [Grant; 4] = [
             W devices {"request":"show"}
             W print-recovery-key
             WAB invite
-            WA enroll {"code":"hq1-"}
+            WA enroll {"code":"hq1-","is_confirmed":false}
             WB remove-sample-data
             B undo {"change":"x"}
             WAB settle {"number":99,"decision":"","accept_published":false}

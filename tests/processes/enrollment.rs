@@ -42,7 +42,7 @@ async fn assert_only_a_manager_enrolls(lane: &Lane, code: &str) {
     for authorization in [Authorization::None, cashier, Authorization::Token(token)] {
         let client = client_as(lane, authorization);
         assert_contains!(
-            client.enroll(code).await.expect_err("it is refused"),
+            client.enroll(code, true).await.expect_err("it is refused"),
             "manager"
         );
     }

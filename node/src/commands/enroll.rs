@@ -14,13 +14,19 @@ pub struct EnrollStoreArgs {
     dir: PathBuf,
     /// A code from `lanemesh hq enroll`. If the store is enrolled and head office has moved, its new URL.
     code: String,
+    /// Join even though the chain changes some of the store's items, promotions or settings.
+    #[arg(long)]
+    yes: bool,
     #[command(flatten)]
     auth: AuthArgs,
 }
 
 pub async fn run(args: &EnrollStoreArgs) -> anyhow::Result<Report> {
     let client = args.auth.authorized_client(&args.dir).await?;
-    let url = client.enroll(&args.code).await.map_err(into_user_error)?;
+    let url = client
+        .enroll(&args.code, args.yes)
+        .await
+        .map_err(into_user_error)?;
 
     let text = format!(
         "The store is enrolled with head office at {url}\nAll lanes start syncing now. Check with: \

@@ -626,7 +626,7 @@ impl FakeLaneState {
             }
             Query::BackOffice { request } => back_office::reply(request),
             Query::Backup { request } => backup::reply(request),
-            Query::Enroll { .. } => QueryReply::Enroll(String::new()),
+            Query::Enroll { .. } => QueryReply::Enroll(api::EnrollReply::Enrolled(String::new())),
             Query::Invite => QueryReply::Invite((setup::JOIN_CODE.to_owned(), 10)),
             Query::ContinueWithoutLanes { employee, pin } => {
                 self.continue_as(&employee, &pin.0).map_err(refused)?

@@ -1,6 +1,6 @@
 //! Connects the store to head office with an enrollment code, and shows whether it is syncing.
 
-use api::{Query, QueryReply};
+use api::{EnrollReply, Query, QueryReply};
 use lucide_icons::Icon;
 
 use crate::sheet::{FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, Tone};
@@ -9,11 +9,14 @@ use crate::status::head_office_text;
 
 const CODE: &str = "code";
 const CONNECT: &str = "connect";
+const JOIN: &str = "join";
 const DONE: &str = "done";
 
 #[derive(Clone, Default)]
 pub struct EnrollmentSheet {
-    is_enrolled: bool,
+    /// The code that was sent last, and the reply to it.
+    code: String,
+    reply: Option<EnrollReply>,
 }
 
 /// Returns head office's address and the state of the upload, or nothing if the store is not enrolled.
@@ -32,7 +35,18 @@ impl Sheet for EnrollmentSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
         let page = model.page("head-office");
         let connection = connection_blocks(model);
-        if self.is_enrolled {
+        if let Some(EnrollReply::Question(differences)) = &self.reply {
+            let differences = differences
+                .iter()
+                .map(|it| PageBlock::text(it.localize(model.locale())));
+            return page
+                .block(PageBlock::Heading(
+                    model.localize("enrollment-review").to_owned(),
+                ))
+                .blocks(differences)
+                .button(model.primary_button(JOIN, "enrollment-join"));
+        }
+        if self.reply.is_some() {
             return page
                 .block(model.hero(
                     Icon::CircleCheck,
@@ -58,11 +72,26 @@ impl Sheet for EnrollmentSheet {
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
         match event {
             SheetEvent::Pressed(CONNECT) => {
-                let code = cx.text(CODE).to_owned();
-                cx.request(CONNECT, Query::Enroll { code });
+                self.code = cx.text(CODE).to_owned();
+                cx.request(
+                    CONNECT,
+                    Query::Enroll {
+                        code: self.code.clone(),
+                        is_confirmed: false,
+                    },
+                );
             }
-            SheetEvent::Reply(_, QueryReply::Enroll(_)) => {
-                self.is_enrolled = true;
+            SheetEvent::Pressed(JOIN) => {
+                cx.request(
+                    JOIN,
+                    Query::Enroll {
+                        code: self.code.clone(),
+                        is_confirmed: true,
+                    },
+                );
+            }
+            SheetEvent::Reply(_, QueryReply::Enroll(reply)) => {
+                self.reply = Some(reply.clone());
                 cx.set_unsaved(false);
                 cx.clear_banner();
             }

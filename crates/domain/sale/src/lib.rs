@@ -31,6 +31,7 @@ pub use context::{Context, DecideError, Lookups, Need, Reservations, finish_deci
 pub use decide::{decide, decide_without_fetching, refusal_events, wrong_pin_events};
 pub use keys::keys;
 pub use operations::clerk::OfficeClerk;
+pub use operations::costs::move_merged_stock;
 pub use operations::customers as customer_rules;
 pub use operations::day::{day_to_close, write_off_card};
 pub use payment::card::handle_card_response;

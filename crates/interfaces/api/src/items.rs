@@ -104,3 +104,12 @@ pub struct DepartmentTiles {
     pub age_min: Option<u8>,
     pub tiles: Vec<ItemMatch>,
 }
+
+/// The result of entering an enrollment code.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum EnrollReply {
+    /// The store is enrolled with the head office at this URL.
+    Enrolled(String),
+    /// The chain would change some of the store's records, and nothing has happened yet.
+    Question(Vec<admin::Question>),
+}

@@ -40,7 +40,9 @@ pub use devices::{
     DeviceSecret, DeviceSetup, DiscoveredDevices, PrinterKind, PrinterSetup, ScaleSetup,
     TerminalSetup,
 };
-pub use items::{AdminReply, DepartmentTiles, ItemDetails, SavedRecords, StoreGoods, TileCatalog};
+pub use items::{
+    AdminReply, DepartmentTiles, EnrollReply, ItemDetails, SavedRecords, StoreGoods, TileCatalog,
+};
 pub use json::JsonMessage;
 pub use lane::{
     CommandOutput, CommandRequest, CommandResult, DemoStep, LanePort, LaneProblem, RequestId,

@@ -186,8 +186,8 @@ declare::requests! {
         /// manager's PIN or badge, whoever is signed in.
         fn continue_without: ContinueWithoutLanes { employee: EmployeeId, pin: Pin } -> Vec<u32>,
             Public, [Window, Api];
-        /// Enrolls the store with the head office that issued this code, and returns its URL.
-        fn enroll: Enroll { code: String } -> String, Manage, [Window, Api];
+        /// Enrolls the store with the head office that issued this code, unless that needs to be confirmed first.
+        fn enroll: Enroll { code: String, is_confirmed: bool } -> crate::EnrollReply, Manage, [Window, Api];
         /// Records a decision on an exception, which needs a quorum. `accept_published` applies head office's
         /// change, if the exception is blocking one.
         fn settle: Settle { number: u64, decision: String, accept_published: bool } -> (), Edit, [Window, Api, Form];

@@ -236,8 +236,11 @@ impl LaneClient {
     }
 
     /// Enrolls the store with a code, or moves head office to a new URL. Returns head office's URL.
-    pub fn enroll(&self, code: &str) -> Pending<String> {
-        fetch(self.post_request("/v1/enrollment", &json!({ "code": code })))
+    pub fn enroll(&self, code: &str, confirm: bool) -> Pending<String> {
+        fetch(self.post_request(
+            "/v1/enrollment",
+            &json!({ "code": code, "confirm": confirm }),
+        ))
     }
 
     pub fn backup_status(&self) -> Pending<api::BackupStatus> {

@@ -165,6 +165,21 @@ impl Changes {
         }
     }
 
+    /// Saves records again, so that they stay in effect when the chain's earlier publications arrive.
+    pub(crate) async fn keep_on_joining(&self, actor: &Actor, records: Vec<Record>) -> Answer<()> {
+        let writes = records.into_iter().map(Into::into).collect();
+        let request = AdminRequest::new(AdminCommand::Import(writes)).confirmed();
+        let overrule = |edit: &mut Edit, _: &[Record]| {
+            edit.overrules_publications = true;
+            Ok(())
+        };
+
+        match self.administer_with(actor, request, overrule).await? {
+            AdminReply::Refusal(refusal) => Err(self.store.admin_problem(refusal)),
+            AdminReply::Saved(_) | AdminReply::Question(_) => Ok(()),
+        }
+    }
+
     /// Like [`Self::administer`], but lets `amend` complete or stop the edit before it is journaled. It also
     /// receives the records as they will be.
     pub(crate) async fn administer_with(

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use api::{LaneProblem, request};
+use api::{EnrollReply, LaneProblem, request};
 use catalog::{EmployeeId, Role};
 use i18n::enroll;
 use ledger::{
@@ -14,6 +14,7 @@ use ledger::{
     StoreEnrollment, StoreView, TableError,
 };
 use model::{Pin, Refusal};
+use providers::run_on_worker;
 use replica::{
     EnrollAttempt, EnrollError, HqConnector, INVITATION_MINUTES, InvitationCode, LaneError,
     MANAGER_TIMEOUT, ProposeFailure,
@@ -23,7 +24,9 @@ use tokio::sync::watch;
 use wire::HqStoreProfile;
 
 use crate::access::{AccessControl, Caller, NO_MANAGER_AUTHOR, any_manager};
+use crate::changes::Changes;
 use crate::head_office::enrollment::{has_remote_lanes, lane_keys};
+use crate::head_office::joining::{self, JoinReview};
 use crate::head_office::upload::lane_records;
 use crate::shared::Answer;
 use crate::store::Store;
@@ -52,6 +55,7 @@ const HEAD_OFFICE: &str = "head office";
 pub struct Decisions {
     pub(crate) store: Arc<Store>,
     pub(crate) access: Arc<AccessControl>,
+    pub(crate) changes: Arc<Changes>,
     pub(crate) hq_connector: Arc<dyn HqConnector>,
 }
 
@@ -108,7 +112,12 @@ impl request::decisions::Handler for Decisions {
 
     /// `code` may also be the new URL of the store's head office. All lanes start syncing within a second. No
     /// program's token is sufficient, because head office can publish managers.
-    async fn enroll(&self, caller: &Caller, code: String) -> Answer<String> {
+    async fn enroll(
+        &self,
+        caller: &Caller,
+        code: String,
+        is_confirmed: bool,
+    ) -> Answer<EnrollReply> {
         let core = &self.store.core;
         // Do not spend the code if its result cannot be committed.
         if !core.replica.watch_custody().borrow().waiting_for.is_empty() {
@@ -133,13 +142,20 @@ impl request::decisions::Handler for Decisions {
         };
 
         let address = self.hq_connector.enroll(attempt).await;
-        let address = address.map_err(|error| {
-            let message = error.localize(self.store.locale());
-            match error {
-                EnrollError::Link(HqLinkError::Unreachable(_)) => LaneProblem::unavailable(message),
-                _ => LaneProblem::invalid(message),
+        let address = address.map_err(|error| self.enrollment_problem(&error))?;
+
+        if current.is_none() {
+            let review = self.review_joining(&address).await?;
+            let differences = review.differences();
+            if !is_confirmed && !differences.is_empty() {
+                return Ok(EnrollReply::Question(
+                    differences.into_iter().map(admin::Question).collect(),
+                ));
             }
-        })?;
+            self.changes
+                .keep_on_joining(caller.actor(), review.kept_taxes())
+                .await?;
+        }
 
         let enrollment = StoreEnrollment::after(current.as_ref(), address);
         let url = enrollment.url().to_owned();
@@ -150,7 +166,7 @@ impl request::decisions::Handler for Decisions {
 
         match self.store.propose(&Proposal::Enroll(enrollment)).await {
             Ok(Outcome::Refused { reason }) => Err(self.store.not_accepted(reason)),
-            Ok(_) => Ok(url),
+            Ok(_) => Ok(EnrollReply::Enrolled(url)),
             Err(_) => Err(LaneProblem::unavailable(
                 self.store.localize(enroll::NOT_COMMITTED),
             )),
@@ -487,5 +503,48 @@ impl Decisions {
                 }
             }
         }
+    }
+}
+
+impl Decisions {
+    fn enrollment_problem(&self, error: &EnrollError) -> LaneProblem {
+        let message = error.localize(self.store.locale());
+        match error {
+            EnrollError::Link(HqLinkError::Unreachable(_)) => LaneProblem::unavailable(message),
+            _ => LaneProblem::invalid(message),
+        }
+    }
+
+    /// Compares the store's records with those of the head office at `address`, which has accepted its code.
+    async fn review_joining(&self, address: &str) -> Answer<JoinReview> {
+        let core = &self.store.core;
+        // A restored store has been in the chain before.
+        if self
+            .store
+            .view_tentative(|store| store.applied_publications())?
+            .last
+            > 0
+        {
+            return Ok(JoinReview::default());
+        }
+
+        let download = async {
+            joining::first_publication(&*self.hq_connector.connect(address)?, core.identity.store)
+                .await
+        };
+        let first = download
+            .await
+            .map_err(|error| self.enrollment_problem(&error.into()))?;
+        let Some(first) = first else {
+            return Ok(JoinReview::default());
+        };
+
+        let tentative = core.tentative.clone();
+        let now_ms = core.clock.wall_ms();
+        let work = async move { tentative.view(|store| JoinReview::new(&first, store, now_ms)) };
+        let review = run_on_worker(&core.disk, "edit", work).await;
+        review
+            .map_err(LaneProblem::internal)?
+            .map_err(LaneProblem::internal)
     }
 }

@@ -4,6 +4,8 @@
 pub mod card_results;
 pub mod enrollment;
 pub mod health;
+pub mod joining;
+mod merging;
 pub mod publications;
 pub mod status;
 pub mod stock;

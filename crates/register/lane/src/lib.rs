@@ -58,6 +58,7 @@ pub use changes::forms::format_change_id;
 pub use changes::setup::validate_new_store;
 pub use consensus::{ConsensusError, LogLimits};
 pub use decisions::DecisionError;
+pub use head_office::joining::JoinReview;
 pub use head_office::publications::publication_edits;
 pub use peripherals::{
     CardTerminal, DeliveryState, Email, MailError, Mailer, PrintFailure, PrintHandle,

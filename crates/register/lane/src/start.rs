@@ -177,7 +177,16 @@ impl Lane {
             store: store.clone(),
             service: backups,
         });
+        let changes = Arc::new(Changes {
+            store: store.clone(),
+            access: access.clone(),
+            backups: backups.clone(),
+            receipts: receipts.clone(),
+            pin_hasher: parts.pin_hash,
+            editing: Default::default(),
+        });
         let decisions = Arc::new(Decisions {
+            changes: changes.clone(),
             store: store.clone(),
             access: access.clone(),
             hq_connector: parts.hq,
@@ -208,14 +217,7 @@ impl Lane {
                 access: access.clone(),
                 lookups: Default::default(),
             }),
-            changes: Arc::new(Changes {
-                store: store.clone(),
-                access: access.clone(),
-                backups: backups.clone(),
-                receipts: receipts.clone(),
-                pin_hasher: parts.pin_hash,
-                editing: Default::default(),
-            }),
+            changes,
             monitoring: Arc::new(Monitoring {
                 store: store.clone(),
                 backups: backups.clone(),

@@ -152,6 +152,8 @@ pub struct Edit {
     pub credentials: Vec<(CredentialHolder, Option<Credential>)>,
     /// The wall-clock time at which the edit takes effect, or `None` for immediately.
     pub starts_ms: Option<u64>,
+    /// Whether the edit also overrules what has been published but not received yet, as when a store joins a chain.
+    pub overrules_publications: bool,
     /// The reasons why records of a publication had to be omitted.
     pub skipped: Vec<String>,
     /// The ids of the first of those records.
@@ -398,7 +400,7 @@ impl StoreView<'_> {
 
         let revision = Revision {
             // A scheduled edit also replaces whatever is published before it starts.
-            publication: if edit.starts_ms.is_some() {
+            publication: if edit.starts_ms.is_some() || edit.overrules_publications {
                 u64::MAX
             } else {
                 self.applied_publications()?.last

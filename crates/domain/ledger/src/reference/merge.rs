@@ -13,6 +13,8 @@ use catalog::{
 use i18n::exception;
 use money::UnitPrice;
 
+use super::duplicates::{Counterpart, SHARED_CODE_PREFIX};
+use super::publish::summarize;
 use crate::log::apply::Rules;
 use crate::reference::conflicts::{Conflict, Contest};
 use crate::reference::slots::{RecordHistory, Writer};
@@ -25,7 +27,7 @@ use crate::{
 pub(crate) const REMOVED_MANAGER_KEY: &[u8] = b"removed-manager";
 
 /// The items that claim a code, in ascending order of revision. The last one holds the code.
-type Claims = Vec<(Revision, ItemId)>;
+pub(super) type Claims = Vec<(Revision, ItemId)>;
 
 /// Returns a record's table and its key in that table. Customers have neither, because they are never journaled.
 pub(crate) fn record_key(record: &Record) -> Option<(Table, Vec<u8>)> {
@@ -47,6 +49,11 @@ pub(crate) fn record_key(record: &Record) -> Option<(Table, Vec<u8>)> {
 fn history_key(record: &Record) -> Vec<u8> {
     let key = record_key(record).map(|(table, id)| [&[table as u8], id.as_slice()].concat());
     key.unwrap_or_default()
+}
+
+/// Returns whether several items have a code that can show them to be the same goods.
+fn is_shared(code: &ItemCode, claims: &Claims) -> bool {
+    claims.len() > 1 && (code.is_universal() || matches!(code, ItemCode::Plu(_)))
 }
 
 fn codes_revision(history: &RecordHistory) -> Revision {
@@ -306,6 +313,7 @@ impl Rules<'_> {
         changes: &[&RecordChange],
     ) -> Result<Vec<Conflict>> {
         let mut conflicts = Vec::new();
+        let mut counterparts = Vec::new();
         let mut new_items = 0;
         let mut settings = self.view().settings();
         let is_first_publication = matches!(source, ChangeSource::Publication { after: 0, .. });
@@ -333,10 +341,24 @@ impl Rules<'_> {
 
             if let Record::Item(item) = &new {
                 new_items += u64::from(old.is_none());
+
+                let has_new_codes =
+                    !matches!(&old, Some(Record::Item(old)) if old.codes == item.codes);
+                if has_new_codes && change.published.is_some() {
+                    // The manager has already seen the duplicates among the chain's first items.
+                    let is_news = |it: &Counterpart| {
+                        !is_first_publication || matches!(it, Counterpart::Namesake { .. })
+                    };
+                    counterparts.extend(
+                        store
+                            .counterpart(item)?
+                            .filter(is_news)
+                            .map(|it| it.describe(item)),
+                    );
+                }
+
                 let codes = codes_revision(&history);
-                if codes != old_codes
-                    || !matches!(&old, Some(Record::Item(old)) if old.codes == item.codes)
-                {
+                if codes != old_codes || has_new_codes {
                     self.claim_codes(old.as_ref(), item, codes)?;
                 }
             }
@@ -352,6 +374,10 @@ impl Rules<'_> {
                 self.apply_conflict_rules(&new)?;
                 settings = new.into();
             }
+        }
+
+        if let Some(message) = summarize(counterparts.into_iter()) {
+            self.raise_for_store(ExceptionKind::CodeMoved, message)?;
         }
 
         self.update_head(|head| {
@@ -433,6 +459,7 @@ impl Rules<'_> {
         for code in dropped.chain(&new.codes) {
             let key = code.key();
             let mut claims: Claims = self.row_or_default(Table::Code, &key)?;
+            let was_shared = is_shared(code, &claims);
             claims.retain(|(_, item)| *item != new.id);
             if new.codes.contains(code) {
                 claims.push((revision, new.id.clone()));
@@ -441,6 +468,7 @@ impl Rules<'_> {
 
             if let [.., (_, before), (_, item)] = claims.as_slice()
                 && !old.contains(code)
+                && self.view().is_own(before) == self.view().is_own(item)
             {
                 let moved = exception::CodeMoved {
                     code: &key,
@@ -452,6 +480,11 @@ impl Rules<'_> {
             }
 
             self.put_or_remove_row(Table::Code, &key, &claims, !claims.is_empty())?;
+
+            if is_shared(code, &claims) != was_shared {
+                let key = [SHARED_CODE_PREFIX, key.as_bytes()].concat();
+                self.put_or_remove_row(Table::Book, &key, &(), !was_shared)?;
+            }
         }
         Ok(())
     }

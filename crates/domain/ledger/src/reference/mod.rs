@@ -5,6 +5,7 @@ pub(crate) mod book;
 pub(crate) mod change_log;
 pub(crate) mod change_set;
 pub(crate) mod conflicts;
+pub(crate) mod duplicates;
 pub(crate) mod merge;
 pub(crate) mod publish;
 pub(crate) mod slots;

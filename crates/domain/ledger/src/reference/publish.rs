@@ -240,6 +240,14 @@ impl<'a> StagedPublication<'a> {
         let count = records.len();
         if is_set {
             view.release_moved_codes(&mut records)?;
+
+            // The store's own items keep their codes until they are merged.
+            for record in records.split_off(count) {
+                if !matches!(&record, Record::Item(item) if view.unadopted_item(&item.id)?.is_some())
+                {
+                    records.push(record);
+                }
+            }
             for (record, reason) in rejected {
                 let id = record_key(&record).map(|(_, id)| id).unwrap_or_default();
                 self.reject(&String::from_utf8_lossy(&id), reason);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::ItemId;
+use catalog::{ItemId, RecordId};
 use model::{
     Event, LaneId, Line, Receipt, ReceiptId, ReplayedStock, StockBooking, StockEvent,
     StockOperation, StockValue, UndoneDelivery,
@@ -13,6 +13,8 @@ use crate::Context;
 
 /// The reference or reason of a movement that undoes another.
 const UNDO: &str = "undo";
+/// The reason of the movements that pass an item's stock on to its replacement.
+const MERGED: &str = "merged";
 
 /// The store's stock, including the movements that are being decided.
 pub(crate) struct Costing<'a> {
@@ -330,4 +332,55 @@ impl<'a> Costing<'a> {
         }
         events
     }
+}
+
+/// Returns the movements that pass the stock of merged items on to their replacements, at its value. Each item comes
+/// with the stock of its lots, in thousandths.
+pub fn move_merged_stock(
+    merged: &[(ItemId, BTreeMap<String, i64>)],
+    by: &catalog::EmployeeId,
+    ctx: &Context<'_>,
+) -> Vec<Event> {
+    let mut costing = Costing::new(ctx);
+    let mut events = Vec::new();
+    for (from, lots) in merged {
+        let Some(into) = ctx.reference.current_item(from).filter(|it| it.id != *from) else {
+            continue;
+        };
+
+        let without_lot = lots
+            .values()
+            .fold(costing.stock(from).milli, |rest, milli| {
+                rest.saturating_sub(*milli)
+            });
+        let places = lots
+            .iter()
+            .map(|(lot, milli)| (Some(lot), *milli))
+            .chain([(None, without_lot)]);
+        for (lot, milli) in places.filter(|(_, milli)| *milli != 0) {
+            let out = costing.adjust(from, milli.saturating_neg(), None);
+            let taken_in = costing.adjust(&into.id, milli, Some(out.minor.saturating_neg()));
+
+            for (item, milli, booked) in [
+                (from, milli.saturating_neg(), out),
+                (&into.id, milli, taken_in),
+            ] {
+                events.push(Event::Stock(StockEvent::StockMoved {
+                    item: item.clone(),
+                    code: item.number().to_owned(),
+                    lot: lot.cloned(),
+                    operation: StockOperation::Adjust {
+                        reason: MERGED.to_owned(),
+                    },
+                    milli,
+                    before_milli: super::stock::on_hand_milli(item, lot.map(String::as_str), ctx),
+                    cost: None,
+                    booked: Some(Box::new(booked)),
+                    by: by.clone(),
+                    at: ctx.now,
+                }));
+            }
+        }
+    }
+    events
 }

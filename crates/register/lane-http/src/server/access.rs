@@ -130,6 +130,10 @@ async fn author(Author(author): Author) -> JsonResult<String> {
 struct EnrollStoreRequest {
     /// An enrollment code, or the new URL of the head office that the store is enrolled with.
     code: String,
+    /// Whether to join even though the chain changes some of the store's records. Without this, such a request is
+    /// refused with a list of the differences.
+    #[serde(default)]
+    confirm: bool,
 }
 
 /// Returns head office's URL.
@@ -138,10 +142,19 @@ async fn enroll(
     Author(author): Author,
     Json(request): Json<EnrollStoreRequest>,
 ) -> JsonResult<String> {
-    Ok(Json(
-        lane.ask_as(author, request::Enroll { code: request.code })
-            .await?,
-    ))
+    let request = request::Enroll {
+        code: request.code,
+        is_confirmed: request.confirm,
+    };
+    match lane.ask_as(author, request).await? {
+        api::EnrollReply::Enrolled(url) => Ok(Json(url)),
+        api::EnrollReply::Question(differences) => {
+            let locale = i18n::Language::English;
+            let mut lines = Vec::from_iter(differences.iter().map(|it| it.localize(locale)));
+            lines.push(i18n::enroll::UNCONFIRMED.localize(locale).to_owned());
+            Err(api::LaneProblem::invalid(lines.join("\n")).into())
+        }
+    }
 }
 
 async fn office_access(

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{ItemId, Reference};
+use catalog::{BookVersion, ItemId, Reference};
 use ledger::{Fact, Head, LaneId, StockNews, StoreView, TableError};
 use model::{BusinessDay, StockDayTotals};
 use recording::DAY_MS;
@@ -17,6 +17,7 @@ use wire::{
     HqStockResponse, HqTopic,
 };
 
+use super::merging;
 use crate::register::handle::RegisterHandle;
 use crate::shared::{Core, next_entry};
 
@@ -92,6 +93,8 @@ struct Reporter {
     tokens: [u64; 2],
     /// When to confirm the levels and fetch news, even if nothing has changed.
     confirm_at: Duration,
+    /// The price book version that was last searched for duplicates.
+    merged: Option<BookVersion>,
 }
 
 impl Reporter {
@@ -163,12 +166,19 @@ impl Reporter {
         let now_ms = core.clock.wall_ms();
 
         loop {
+            let mut merged = Vec::new();
             after = read(core, |store| {
                 let page = store.stock_after(after.as_ref(), HQ_STOCK_ROWS_MAX / 2)?;
                 for (item, level) in page.iter().filter(|(_, level)| level.milli.is_some()) {
                     let daily_milli = level.daily_sales_milli(now_ms);
                     if self.reported.levels.get(item) != Some(&(level.stock, daily_milli)) {
-                        levels.extend(store.item(item).map(|item| HqStockLevel {
+                        let known = store.item(item);
+                        if level.stock.milli != 0
+                            && known.as_ref().is_some_and(|it| it.replacement().is_some())
+                        {
+                            merged.push(item.clone());
+                        }
+                        levels.extend(known.map(|item| HqStockLevel {
                             item: item.id,
                             unit: item.sold_by,
                             stock: level.stock,
@@ -180,6 +190,9 @@ impl Reporter {
                     .get(HQ_STOCK_ROWS_MAX / 2 - 1)
                     .map(|(item, _)| item.clone()))
             })?;
+
+            // A return, a transfer or a register that was offline can still change a merged item's stock.
+            merging::move_stock(&self.register, &merged).await?;
 
             if levels.len() >= HQ_STOCK_ROWS_MAX / 2 || (after.is_none() && !levels.is_empty()) {
                 self.send(HqStockReport {
@@ -242,6 +255,10 @@ impl Reporter {
         let mut pages = 0;
         if self.reported.state != state {
             self.reported.state = state;
+            if self.merged != Some(read(core, |store| Ok(store.version()))?) {
+                self.merged = Some(merging::merge_duplicates(&self.register).await?);
+            }
+
             // Levels go first. An allocation in between then counts a shipment twice as gone, not as there.
             pages = self.report_levels(core).await?;
             self.report_documents(core).await?;
@@ -267,6 +284,7 @@ pub async fn run(register: RegisterHandle, link: Arc<dyn HqLink>, uploader: Uplo
         reported: Reported::default(),
         tokens: [0; 2],
         confirm_at: Duration::ZERO,
+        merged: None,
     };
     let clock = &core.clock;
     let mut topic = TopicWatch::new(&uploader.own_news, HqTopic::Stock);

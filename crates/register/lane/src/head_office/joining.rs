@@ -1,0 +1,236 @@
+//! Shows a store what its chain would change, before it joins.
+//!
+//! The review only reads. It stages the chain's first publication exactly as the store will apply it.
+
+use std::collections::BTreeMap;
+
+use catalog::{Item, PromotionSection, Record, Settings, TaxCategory};
+use i18n::{Note, enroll};
+use itertools::Itertools;
+use ledger::{Counterpart, StoreId, StoreView, TableError};
+use sync::{HqLink, HqLinkError};
+use wire::{HqChunkSource, HqPublication};
+
+use super::publications::publication_edits;
+
+/// The number of items that a review names for each kind of difference, and of other records.
+const EXAMPLES_MAX: usize = 5;
+const NAMES_MAX: usize = 20;
+
+/// The ways in which a chain's records meet a store's own.
+#[derive(Default)]
+pub struct JoinReview {
+    /// The store's items and the chain's that replace them.
+    duplicates: Vec<(Item, Item)>,
+    namesakes: Vec<Note>,
+    added_items: usize,
+    /// The store's taxes and the chain's other versions of them.
+    taxes: Vec<(TaxCategory, TaxCategory)>,
+    employees: Vec<String>,
+    promotions: Vec<String>,
+    settings: Vec<String>,
+    replaced: Vec<Note>,
+}
+
+/// Downloads everything that head office has published for a store that has applied nothing yet.
+pub(crate) async fn first_publication(
+    link: &dyn HqLink,
+    store: StoreId,
+) -> Result<Option<HqPublication>, HqLinkError> {
+    let Some(manifest) = link.next_publication(store, 0).await? else {
+        return Ok(None);
+    };
+
+    let mut chunks = Vec::new();
+    for source in manifest.chunks {
+        chunks.push(match source {
+            HqChunkSource::Inline(chunk) => chunk,
+            HqChunkSource::Stored(hash) => link.fetch_chunk(store, hash).await?,
+        });
+    }
+    Ok(Some(HqPublication {
+        number: manifest.number,
+        author: manifest.author,
+        at_ms: manifest.at_ms,
+        chunks,
+    }))
+}
+
+fn list(names: &[String]) -> String {
+    let more = (names.len() > NAMES_MAX).then_some("…");
+    names
+        .iter()
+        .map(String::as_str)
+        .take(NAMES_MAX)
+        .chain(more)
+        .join(", ")
+}
+
+impl JoinReview {
+    pub fn new(
+        first: &HqPublication,
+        store: &StoreView<'_>,
+        now_ms: u64,
+    ) -> Result<JoinReview, TableError> {
+        let edits = publication_edits(first, 0, store, now_ms)?;
+        let changes = Vec::from_iter(edits.into_iter().rev().flat_map(|edit| edit.published));
+        let records = store.preview_changes(&changes)?.into_iter();
+
+        let mut review = JoinReview::default();
+        for (key, new) in BTreeMap::from_iter(records.map(|it| (it.key(), it))) {
+            let old = store.record(&key)?;
+            if old.as_ref() != Some(&new) {
+                review.add(old, new, store)?;
+            }
+        }
+
+        let price_change =
+            |(own, chains): &(Item, Item)| own.price.minor().abs_diff(chains.price.minor());
+        review
+            .duplicates
+            .sort_by_key(|pair| std::cmp::Reverse(price_change(pair)));
+        Ok(review)
+    }
+
+    fn add(
+        &mut self,
+        old: Option<Record>,
+        new: Record,
+        store: &StoreView<'_>,
+    ) -> Result<(), TableError> {
+        let replaced = |ours: &str, theirs: &str| enroll::Replaced { ours, theirs }.note();
+
+        match (old, new) {
+            (Some(Record::Item(own)), Record::Item(chains)) => self.duplicates.push((own, chains)),
+            (None, Record::Item(chains)) => match store.counterpart(&chains)? {
+                Some(Counterpart::Duplicate(own)) => self.duplicates.push((own, chains)),
+                namesake => {
+                    self.added_items += 1;
+                    self.namesakes
+                        .extend(namesake.map(|it| it.describe(&chains)));
+                }
+            },
+            (Some(Record::Tax(own)), Record::Tax(chains)) => {
+                if (own.rate, own.included, &own.parts)
+                    != (chains.rate, chains.included, &chains.parts)
+                {
+                    self.taxes.push((own, chains));
+                }
+            }
+            (Some(Record::Employee(own)), Record::Employee(chains)) => {
+                self.replaced.push(replaced(&own.name, &chains.name))
+            }
+            (None, Record::Employee(chains)) if !chains.left => self.employees.push(chains.name),
+            (old, Record::Promotion(chains))
+                if chains.section() == PromotionSection::Promotion && !chains.is_removed() =>
+            {
+                match old {
+                    Some(Record::Promotion(own)) if !own.is_removed() => {
+                        self.replaced.push(replaced(&own.name(), &chains.name()))
+                    }
+                    _ => self.promotions.push(chains.name()),
+                }
+            }
+            (Some(own @ Record::Settings(_)), chains) => {
+                let fields = own.changed_fields(&chains);
+                let names = fields
+                    .iter()
+                    .map(|field| Settings::name_of_field(field).replace('_', " "));
+                self.settings.extend(names.dedup());
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Returns the store's taxes that the chain would replace.
+    pub fn kept_taxes(&self) -> Vec<Record> {
+        self.taxes
+            .iter()
+            .map(|(own, _)| Record::Tax(own.clone()))
+            .collect()
+    }
+
+    /// Returns one sentence for each difference. There are none if the chain touches nothing of the store's own.
+    pub fn differences(&self) -> Vec<Note> {
+        let mut notes = Vec::new();
+        if !self.duplicates.is_empty() {
+            let count_if = |differs: fn(&Item, &Item) -> bool| {
+                self.duplicates
+                    .iter()
+                    .filter(|(own, chains)| differs(own, chains))
+                    .count()
+            };
+            let summary = enroll::ItemsMerged {
+                count: self.duplicates.len(),
+                prices: count_if(|own, chains| own.exact_price() != chains.exact_price()),
+                terms: count_if(|own, chains| {
+                    (&own.tax, own.age_min, own.deposit)
+                        != (&chains.tax, chains.age_min, chains.deposit)
+                }),
+            };
+            notes.push(summary.note());
+
+            let examples = self.duplicates.iter().take(EXAMPLES_MAX);
+            notes.extend(
+                examples.map(|(own, chains)| Counterpart::Duplicate(own.clone()).describe(chains)),
+            );
+        }
+        if !self.namesakes.is_empty() {
+            notes.push(
+                enroll::CodesKept {
+                    count: self.namesakes.len(),
+                }
+                .note(),
+            );
+            notes.extend(self.namesakes.iter().take(EXAMPLES_MAX).cloned());
+        }
+        for (own, chains) in &self.taxes {
+            notes.push(
+                enroll::TaxKept {
+                    ours: own.rate.to_string(),
+                    theirs: chains.rate.to_string(),
+                }
+                .note(),
+            );
+        }
+        notes.extend(self.replaced.iter().take(NAMES_MAX).cloned());
+        if notes.is_empty() && self.settings.is_empty() && self.promotions.is_empty() {
+            return notes;
+        }
+
+        if !self.settings.is_empty() {
+            notes.push(
+                enroll::SettingsReplaced {
+                    names: list(&self.settings),
+                }
+                .note(),
+            );
+        }
+        if !self.promotions.is_empty() {
+            notes.push(
+                enroll::PromotionsAdded {
+                    names: list(&self.promotions),
+                }
+                .note(),
+            );
+        }
+        if !self.employees.is_empty() {
+            notes.push(
+                enroll::StaffAdded {
+                    names: list(&self.employees),
+                }
+                .note(),
+            );
+        }
+        if self.added_items > 0 {
+            notes.push(
+                enroll::ItemsAdded {
+                    count: self.added_items,
+                }
+                .note(),
+            );
+        }
+        notes
+    }
+}
