@@ -4,6 +4,7 @@
 //! once, and pages then show only the stores in it. All state is in the database. A process keeps only caches.
 
 mod administration;
+mod adoption;
 mod allocation;
 mod attention;
 mod changes;
@@ -122,6 +123,7 @@ fn actor(cx: &Cx) -> admin::Actor {
 pub fn routes() -> Vec<PageRoute> {
     [
         administration::routes(),
+        adoption::routes(),
         allocation::routes(),
         publishing::routes(),
         scope::routes(),
@@ -185,6 +187,14 @@ impl office::host::SiteHost for ChainOffice {
 
     fn local_promotions(&self, cx: &Cx) -> OfficeResult<maud::Markup> {
         publishing::local_promotions(cx)
+    }
+
+    fn added_in_stores(
+        &self,
+        cx: &Cx,
+        section: catalog::RecordSection,
+    ) -> OfficeResult<maud::Markup> {
+        adoption::list(cx, section)
     }
 
     fn forward(

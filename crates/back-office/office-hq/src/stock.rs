@@ -21,6 +21,9 @@ const SCOPES_KEPT: usize = 16;
 const LIFETIME_FACTOR: u32 = 30;
 const LIFETIME_MIN: Duration = Duration::from_secs(2);
 
+/// The number of stores' own items that are named. Any others are listed by their numbers.
+const ADDED_NAMES_MAX: usize = 200_000;
+
 /// The latest sums and the times at which they expire, oldest first.
 #[derive(Default)]
 pub(crate) struct StockCache(Mutex<Vec<(ReportScope, Instant, Arc<SiteStock>)>>);
@@ -42,6 +45,17 @@ impl ChainOffice {
         stock.add_incoming(&wait(self.hq.open_stock_transfers(scope.clone(), false))?);
         if let ReportScope::Store(_) = scope {
             cx.report(|db| stock.find_increases(db, scope, cx.site.today))?;
+        } else {
+            let added = self.hq.added_records(
+                crate::publish_scope(cx),
+                catalog::RecordSection::Items,
+                "",
+                ADDED_NAMES_MAX,
+            );
+            stock.added_names = wait(added)?
+                .into_iter()
+                .map(|it| (ItemId(it.id), it.name))
+                .collect();
         }
         Ok(stock)
     }

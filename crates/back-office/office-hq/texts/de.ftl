@@ -172,6 +172,11 @@ publishing-scheduled-for =
     }
 publishing-starts = Ab { $time }
 publishing-unchanged = Nichts geändert.
+adoption-title = In einer Filiale angelegt
+adoption-open = Öffnen
+adoption-adopt = Für alle Filialen übernehmen
+adoption-more = Es gibt weitere. Suchen Sie danach oder wählen Sie eine Filiale.
+adoption-done = Für alle Filialen übernommen.
 publishing-waiting = Wartet auf Freigabe
 publishing-withdraw = Zurückziehen
 publishing-withdrawal = Rücknahme: { $change }

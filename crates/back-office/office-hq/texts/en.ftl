@@ -172,6 +172,11 @@ publishing-scheduled-for =
     }
 publishing-starts = Starts { $time }
 publishing-unchanged = Nothing changed.
+adoption-title = Added in one store
+adoption-open = Open
+adoption-adopt = Add to all stores
+adoption-more = There are more. Search for them, or choose a store.
+adoption-done = Added to all stores.
 publishing-waiting = Waiting for approval
 publishing-withdraw = Withdraw
 publishing-withdrawal = Withdrawal: { $change }

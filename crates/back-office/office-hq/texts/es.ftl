@@ -172,6 +172,11 @@ publishing-scheduled-for =
     }
 publishing-starts = Empieza: { $time }
 publishing-unchanged = No hay cambios.
+adoption-title = Añadidos en una tienda
+adoption-open = Abrir
+adoption-adopt = Añadir a todas las tiendas
+adoption-more = Hay más. Búsquelos o elija una tienda.
+adoption-done = Añadido a todas las tiendas.
 publishing-waiting = Pendiente de aprobación
 publishing-withdraw = Retirar
 publishing-withdrawal = Retirada: { $change }

@@ -172,6 +172,11 @@ publishing-scheduled-for =
     }
 publishing-starts = Début : { $time }
 publishing-unchanged = Aucune modification.
+adoption-title = Ajoutés dans un magasin
+adoption-open = Ouvrir
+adoption-adopt = Ajouter à tous les magasins
+adoption-more = Il y en a d’autres. Recherchez-les ou choisissez un magasin.
+adoption-done = Ajouté à tous les magasins.
 publishing-waiting = En attente d’approbation
 publishing-withdraw = Retirer
 publishing-withdrawal = Retrait : { $change }

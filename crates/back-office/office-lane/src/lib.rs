@@ -274,6 +274,10 @@ impl office::host::SiteHost for LaneOffice {
         Ok(maud::html! {})
     }
 
+    fn added_in_stores(&self, _: &Cx, _: catalog::RecordSection) -> OfficeResult<maud::Markup> {
+        Ok(maud::html! {})
+    }
+
     fn submit_change(&self, cx: &Cx, request: admin::AdminRequest) -> OfficeResult<SavedChange> {
         let request = Box::new(request);
         self.change(cx, request::SubmitChange { request }, String::new(), false)

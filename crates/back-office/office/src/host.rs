@@ -61,6 +61,8 @@ requests! {
         fn photo(item: &ItemId) -> Vec<u8>, Permit::View;
         /// Lists the promotions that run in only a part of the scope.
         fn local_promotions() -> maud::Markup, Access::STORES;
+        /// Lists the items or employees that match the search, and that only one of the scope's stores has.
+        fn added_in_stores(section: catalog::RecordSection) -> maud::Markup, Permit::View;
         /// Decides on a request and applies it atomically, at most once for each [`Cx::form_id`]. Each record
         /// needs its own permit as well. Pages call [`Cx::submit`].
         fn submit_change(request: AdminRequest) -> SavedChange, Permit::View;

@@ -1118,6 +1118,7 @@ admin-forbidden = Sie dürfen diese Änderung nicht vornehmen.
 admin-bad-cost = Geben Sie den Einkaufspreis einer Einheit mit bis zu vier Nachkommastellen ein.
 admin-large-price-change = Der Preis von { $name } ändert sich von { $old } auf { $new }.
 admin-start-passed = In { $name } ist die Startzeit schon vorbei, daher gilt die Änderung dort sofort.
+admin-merges-store-items = Artikel, die Filialen selbst angelegt haben, tragen dieselben Barcodes und werden samt Bestand ersetzt: { $count }. Zum Beispiel wird { $ours } zu { $theirs }.
 admin-high-price = Der Preis von { $name } ist ungewöhnlich hoch: { $new }.
 admin-cost-above-price = { $name } kostet im Einkauf { $cost }, wird aber für { $price } verkauft.
 admin-cost-far-from-last = Der Einkaufspreis von { $name }, { $cost }, weicht stark vom letzten ab.

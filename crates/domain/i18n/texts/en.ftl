@@ -1149,6 +1149,7 @@ admin-forbidden = You are not allowed to make this change.
 admin-bad-cost = Enter the cost of one unit, with up to four decimal places.
 admin-large-price-change = The price of { $name } changes from { $old } to { $new }.
 admin-start-passed = The start time has already passed at { $name }, so the change takes effect there at once.
+admin-merges-store-items = Items that stores added themselves have the same barcodes, and will be replaced along with their stock: { $count }. For example, { $ours } becomes { $theirs }.
 admin-high-price = The price of { $name } is unusually high: { $new }.
 admin-cost-above-price = { $name } costs you { $cost }, but sells for { $price }.
 admin-cost-far-from-last = The cost of { $name }, { $cost }, is far from its last cost.

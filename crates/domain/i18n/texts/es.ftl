@@ -1118,6 +1118,7 @@ admin-forbidden = No tiene permiso para hacer este cambio.
 admin-bad-cost = Introduzca el coste de una unidad, con hasta cuatro decimales.
 admin-large-price-change = El precio de { $name } cambia de { $old } a { $new }.
 admin-start-passed = La hora de inicio ya ha pasado en { $name }, así que el cambio se aplica allí de inmediato.
+admin-merges-store-items = Artículos que las tiendas añadieron tienen los mismos códigos de barras y se sustituirán junto con sus existencias: { $count }. Por ejemplo, { $ours } pasa a ser { $theirs }.
 admin-high-price = El precio de { $name } es inusualmente alto: { $new }.
 admin-cost-above-price = { $name } le cuesta { $cost }, pero se vende a { $price }.
 admin-cost-far-from-last = El coste de { $name }, { $cost }, difiere mucho del último.

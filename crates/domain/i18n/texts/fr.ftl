@@ -1118,6 +1118,7 @@ admin-forbidden = Vous n’êtes pas autorisé à faire cette modification.
 admin-bad-cost = Saisissez le coût d’une unité, avec quatre décimales au plus.
 admin-large-price-change = Le prix de { $name } passe de { $old } à { $new }.
 admin-start-passed = L’heure de début est déjà passée à { $name }, le changement s’y applique donc immédiatement.
+admin-merges-store-items = Des articles ajoutés par les magasins ont les mêmes codes-barres et seront remplacés avec leur stock : { $count }. Par exemple, { $ours } devient { $theirs }.
 admin-high-price = Le prix de { $name } est inhabituellement élevé : { $new }.
 admin-cost-above-price = { $name } vous coûte { $cost }, mais se vend { $price }.
 admin-cost-far-from-last = Le coût de { $name }, { $cost }, est très différent du précédent.

@@ -45,6 +45,21 @@ CREATE TABLE store_code (
 );
 CREATE INDEX store_code_by_code ON store_code (code);
 
+-- The items and employees that each store has created, as of its latest change to them.
+-- distributed by store
+CREATE TABLE store_record (
+    store BYTEA NOT NULL,
+    section BIGINT NOT NULL,
+    id TEXT NOT NULL,
+    name TEXT NOT NULL,
+    -- The name, number and codes as they are searched, each after a space.
+    words TEXT NOT NULL,
+    is_active BIGINT NOT NULL,
+    ms BIGINT NOT NULL,
+    PRIMARY KEY (store, section, id)
+);
+CREATE INDEX store_record_by_time ON store_record (store, section, ms);
+
 -- The records that a store could not use when it went from publication `previous` to `number`.
 -- distributed by store
 CREATE TABLE store_rejection (

@@ -246,8 +246,13 @@ impl HeadOffice {
                 return Ok(response);
             }
         }
-        self.write(move |tx| save_report(tx, store, &report, now_ms))
-            .await
+        let transfers = report.transfers.clone();
+        let response = self
+            .write(move |tx| save_report(tx, store, &report, now_ms))
+            .await?;
+        self.introduce_transferred_items(store, &transfers, now_ms)
+            .await?;
+        Ok(response)
     }
 
     /// Returns the changes in the value of a store's stock on one day, or `None` if it has reported none.

@@ -1,13 +1,14 @@
 //! Keeps the values that each store has written itself, as its journals show them.
 
-use catalog::{Record, RecordSection};
+use catalog::{ItemCode, Record, RecordId, RecordSection, fold_text};
+use itertools::Itertools;
 use ledger::{ChangeSet, ChangeSource, Fact, LaneId, RecordChange, StoreId, short_digest};
 
-use crate::Result;
 use crate::ingest::NewEntry;
 use crate::publishing::{OwnWrite, indexable, indexable_key};
 use crate::segments::Branch;
 use crate::sql::{Cbor, Tx, params};
+use crate::{HeadOffice, PublishScope, Result, ScopeStore};
 
 /// The maximum size of a change set that is read. It is several times that of a large catalog.
 const CHANGE_SET_BYTES_MAX: usize = 256 * 1024 * 1024;
@@ -46,6 +47,26 @@ fn read_parts(tx: &Tx<'_>, journal: Branch, set: &ChangeSet) -> Result<Vec<Recor
     Ok(cbor4ii::serde::from_slice(&bytes).unwrap_or_default())
 }
 
+/// Returns the name and the search words of a record that `store` has created, and whether it is still in use.
+fn searchable(store: StoreId, record: &Record) -> Option<(&str, String, bool)> {
+    let tag = store.tag();
+    let (name, codes, is_active) = match record {
+        Record::Item(item) if tag.owns(&item.id) => {
+            let codes = item.codes.iter().map(ItemCode::to_printed).join(" ");
+            (
+                &item.description,
+                format!("{} {codes}", item.id.number()),
+                !item.archived,
+            )
+        }
+        Record::Employee(one) if tag.owns(&one.id) => {
+            (&one.name, one.id.number().to_owned(), !one.left)
+        }
+        _ => return None,
+    };
+    Some((name, fold_text(&format!(" {name} {codes}")), is_active))
+}
+
 fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Result<()> {
     let canceled = set.form.as_ref().and_then(|form| form.cancels);
     let version = next_version(tx, store, canceled.is_some())?;
@@ -71,6 +92,7 @@ fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Res
 
     let mut writes = Vec::new();
     let mut codes = Vec::new();
+    let mut created = Vec::new();
     for change in set
         .changes
         .iter()
@@ -92,6 +114,17 @@ fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Res
         let revisions = &change.revisions;
         let fields = digest(&Vec::from_iter(revisions.listed_fields()));
         let ms = revisions.latest().ms;
+        if let Some((name, words, is_active)) = searchable(store, &change.record) {
+            created.push(params![
+                store,
+                section,
+                id,
+                indexable(name),
+                indexable(&words),
+                is_active,
+                ms
+            ]);
+        }
 
         // Conflict rules are also stored apart, so that those of all stores can be read at once.
         let sets_rules = section == RecordSection::Settings
@@ -114,6 +147,13 @@ fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Res
          DO UPDATE SET ms = excluded.ms, version = excluded.version, body = excluded.body",
         writes,
     )?;
+    tx.execute_each(
+        "INSERT INTO store_record (store, section, id, name, words, is_active, ms) VALUES ($1, $2, $3, $4, $5, $6, $7)
+         ON CONFLICT (store, section, id) DO UPDATE SET name = excluded.name, words = excluded.words,
+         is_active = excluded.is_active, ms = excluded.ms WHERE excluded.ms >= store_record.ms",
+        created,
+    )?;
+
     let sql =
         "INSERT INTO store_code (store, code, item) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING";
     tx.run_each(sql, codes)
@@ -147,4 +187,47 @@ pub(crate) fn forget(tx: &Tx<'_>, store: StoreId, lane: LaneId) -> Result<()> {
         "DELETE FROM store_write WHERE store = $1 AND lane = $2",
         params![store, lane],
     )
+}
+
+/// An item or an employee that a store has created.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AddedRecord {
+    pub store: StoreId,
+    pub id: String,
+    pub name: String,
+}
+
+impl HeadOffice {
+    /// Returns up to `limit` of the records that a scope's stores have created and still use, latest change first.
+    /// Each contains all of `words`. Those that head office has adopted are included.
+    pub async fn added_records(
+        &self,
+        scope: PublishScope,
+        section: RecordSection,
+        words: &str,
+        limit: usize,
+    ) -> Result<Vec<AddedRecord>> {
+        let words = fold_text(&indexable(words)).replace(['%', '_', '\\'], " ");
+        let mut words = words.split_whitespace().map(|word| format!("%{word}%"));
+        let [first, second, third] =
+            std::array::from_fn(|_| words.next().unwrap_or_else(|| "%".to_owned()));
+
+        let sql = "SELECT ms, store, id, name FROM store_record WHERE store = $1 AND section = $2 AND is_active = 1
+                   AND words LIKE $3 AND words LIKE $4 AND words LIKE $5 ORDER BY ms DESC, id LIMIT $6";
+        self.read(move |tx| {
+            let stores = ScopeStore::within(tx, std::slice::from_ref(&scope))?;
+            let each = stores
+                .iter()
+                .map(|it| params![it.store, section, first, second, third, limit]);
+            let mut rows = tx.fetch_each::<(u64, StoreId, String, String)>(sql, each)?;
+
+            rows.sort_by_key(|(ms, ..)| std::cmp::Reverse(*ms));
+            Ok(rows
+                .into_iter()
+                .take(limit)
+                .map(|(_, store, id, name)| AddedRecord { store, id, name })
+                .collect())
+        })
+        .await
+    }
 }

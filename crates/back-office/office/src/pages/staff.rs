@@ -112,7 +112,7 @@ fn list(cx: &Cx) -> PageResult {
 
     let body = html! {
         (tabs(cx))
-        .card { .toolbar { (form::search(cx, "staff-search", &[])) } #results { (table) } }
+        .card { .toolbar { (form::search(cx, "staff-search", &[])) } #results { (table) (cx.added_in_stores(catalog::RecordSection::Employees)?) } }
         @if !cx.is_one_store() { (cx.hint("staff-chain-note")) }
     };
     let add = html! {

@@ -92,6 +92,8 @@ pub struct CostIncrease {
 pub struct SiteStock {
     pub items: BTreeMap<ItemId, ItemStock>,
     pub increases: BTreeMap<ItemId, CostIncrease>,
+    /// At head office, the names of the items that single stores have added.
+    pub added_names: BTreeMap<ItemId, String>,
 }
 
 impl SiteStock {

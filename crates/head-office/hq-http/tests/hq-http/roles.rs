@@ -35,7 +35,7 @@ const OPERATIONS: [(&str, &str); 6] = [
     (
         "publisher",
         "POST:/attention /undo /publishing/draft /settings /settings/edit /settings/preview /settings/tax
-         POST:/items POST:/items/photo /items/archive /items/bulk /items/edit /items/import /items/new
+         POST:/items POST:/items/photo /items/adopt /items/archive /items/bulk /items/edit /items/import /items/new
          /items/departments /items/departments/remove /items/price /items/price/effect /items/tiles /items/product /items/labels
          /items/variants
          /promotions/delete /promotions/edit /promotions/end /promotions/file /promotions/items
@@ -51,7 +51,7 @@ const OPERATIONS: [(&str, &str); 6] = [
         "/customers /customers/edit /customers/erase /customers/export /customers/gift-card
          /customers/merge /customers/statement /customers/undo /customers/view
          /receipts /receipts/view /stock/review
-         /staff /staff/audit /staff/edit /staff/permissions
+         /staff /staff/adopt /staff/audit /staff/edit /staff/permissions
          /stores/code /stores/new /stores/region /stores/revert /stores/revoke
          /v1/customers /v1/customers/{number} /v1/feed/{feed} /v1/lanes/{lane}/entries
          /v1/enrollment-codes /v1/repudiations /v1/revocations /v1/stores/{store}/region",

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminCommand, AdminRequest, Decision, Permit, Question};
 use catalog::{
-    Layer, LayerWrite, Record, RecordKey, RecordSection, RecordWrite, Reference, SlotAction, TaxId,
+    Layer, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite, Reference,
+    SlotAction, TaxId,
 };
 use itertools::Itertools;
 use schemars::JsonSchema;
@@ -14,7 +15,7 @@ use super::files::{FileWrites, combine};
 use super::records::{indexable, indexable_key, is_permanent};
 use super::slots::{self, ScopedWrite, Standing, start_range};
 use super::state::{LOOKUPS_MAX, ScopeState};
-use super::{PublishRequest, PublishScope, RowOutcome, pilots};
+use super::{PublishRequest, PublishScope, RowOutcome, adoption, pilots};
 use crate::sql::{Tx, params};
 use crate::{HqError, Result, bail};
 
@@ -225,7 +226,11 @@ fn check_against_stores(record: &Record, state: &ScopeState<'_>) -> Result<()> {
         Record::Item(item) => {
             let old_codes = state.item(&item.id).map(|it| it.codes).unwrap_or_default();
             for code in item.codes.iter().filter(|it| !old_codes.contains(it)) {
-                if let Some(holder) = state.holder_in_a_store(code, &item.id)? {
+                // The review asks about a store's own item that would be merged.
+                let holder = state.holder_in_a_store(code, &item.id)?;
+                if let Some(holder) =
+                    holder.filter(|it| !(it.id.is_from_a_store() && it.is_same_goods(item)))
+                {
                     let in_use = model::Refusal::CodeInUse {
                         scanned: code.to_printed(),
                         description: holder.description,
@@ -427,6 +432,9 @@ impl PublishPlan {
             Decision::Question(questions) => return Err(HqError::Question(questions)),
             Decision::Change(change) => change,
         };
+        let merges = adoption::review_merges(&change.records, state)?;
+        self.questions
+            .extend(merges.filter(|it| !self.questions.contains(it)));
         for reason in &change.skipped {
             self.preview.skipped.add(reason);
         }

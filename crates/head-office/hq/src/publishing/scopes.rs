@@ -128,7 +128,7 @@ impl ScopeStore {
     }
 
     /// Returns the stores in any of `scopes`. Fails if a region or a store does not exist.
-    pub(super) fn within(tx: &Tx<'_>, scopes: &[PublishScope]) -> Result<Vec<ScopeStore>> {
+    pub(crate) fn within(tx: &Tx<'_>, scopes: &[PublishScope]) -> Result<Vec<ScopeStore>> {
         let mut stores = ScopeStore::all(tx)?;
         let wanted = BTreeSet::from_iter(scopes);
         let known = BTreeSet::from_iter(stores.iter().flat_map(ScopeStore::scopes));

@@ -129,7 +129,14 @@ fn add_group(
 
         if let RecordWrite::Implied(record) = write {
             if is_set && before.is_none() {
-                implied.push((*record, [Record::WHOLE.into()].into()));
+                let is_item = matches!(*record, Record::Item(_));
+                implied.push((
+                    *record,
+                    (!is_item)
+                        .then_some(Record::WHOLE.into())
+                        .into_iter()
+                        .collect(),
+                ));
             }
         } else if !is_set {
             complete.extend(

@@ -216,6 +216,7 @@ fn show(cx: &Cx, editing: &str, toast: Markup) -> PageResult {
         #results {
             @if shown.is_empty() { (nothing_found(cx, &records)) }
             @else { (rows.table(shown)) (footer(cx, offset, &selection)) }
+            @if offset == 0 { (cx.added_in_stores(catalog::RecordSection::Items)?) }
             form #bulk action="/items/bulk" {
                 (form::kept(cx, &FILTERS))
             }

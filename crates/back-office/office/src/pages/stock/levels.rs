@@ -32,7 +32,11 @@ fn unpublished(cx: &Cx, records: &SiteRecords, stock: &SiteStock) -> Vec<Item> {
         .filter(|id| cx.site.is_head_office && !records.items.contains_key(id));
     let items = ids.map(|id| Item {
         id: id.clone(),
-        description: id.0.clone(),
+        description: stock
+            .added_names
+            .get(id)
+            .map_or(id.number(), String::as_str)
+            .to_owned(),
         department: "".into(),
         ..admin::blank_item(&[], cx.currency())
     });
@@ -171,7 +175,7 @@ fn table<'a>(cx: &'a Cx, records: &SiteRecords, rows: &[Level<'_>]) -> DataTable
             if records.items.contains_key(&item.id) {
                 DataCell::new(items::item_cell(cx, records, item), &item.description)
             } else {
-                DataCell::text(&item.id).note(&t!(cx, "stock-unpublished"))
+                DataCell::text(&item.description).note(&t!(cx, "stock-unpublished"))
             },
             on_hand_cell(cx, item, stock),
             days.map_or_else(DataCell::default, |days| DataCell::number(cx, days)),

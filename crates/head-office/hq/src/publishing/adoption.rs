@@ -1,0 +1,233 @@
+//! Brings the records that one store has created to others: to a whole scope when an operator adopts one, and to the
+//! receiver of a transfer.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use admin::Question;
+use catalog::{
+    Item, ItemId, Layer, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite,
+    Reference,
+};
+use ledger::StoreId;
+use model::StockTransfer;
+
+use super::log::{PublicationLock, PublicationPurpose};
+use super::plan::PublishedChange;
+use super::records::indexable_key;
+use super::scopes::PublishScope;
+use super::slots::{self, ScopedWrite, Standing};
+use super::state::ScopeState;
+use crate::sql::{Tx, params};
+use crate::{HeadOffice, HqError, Result};
+
+/// The author of the publications that accompany a transfer.
+const TRANSFER_AUTHOR: &str = "transfer";
+
+/// Returns the department and the tax without which a store cannot sell an item.
+fn prerequisites(item: &Item, source: &ScopeState<'_>) -> impl Iterator<Item = Record> {
+    let department = source.department(&item.department).map(Record::Department);
+    department
+        .into_iter()
+        .chain(source.tax(&item.tax).map(Record::Tax))
+}
+
+/// Returns the sender's own items that the receiver of a transfer lacks, with whatever they need.
+fn missing_records(
+    tx: &Tx<'_>,
+    transfer: &StockTransfer,
+    now_ms: u64,
+) -> Result<BTreeMap<RecordKey, Record>> {
+    let sender = ScopeState::load(tx, &PublishScope::Store(transfer.from.store), now_ms)?;
+    let receiver = ScopeState::load(tx, &PublishScope::Store(transfer.to.store), now_ms)?;
+
+    let shipped = Vec::from_iter(
+        transfer
+            .shipped_lines()
+            .iter()
+            .filter_map(|line| sender.item(&line.item)),
+    );
+    let linked = shipped
+        .iter()
+        .flat_map(|it| &it.selling.linked)
+        .filter_map(|id| sender.item(id));
+
+    let mut records = Vec::new();
+    for mut item in linked.chain(shipped.iter().cloned()) {
+        if !item.id.is_from_a_store() || receiver.item(&item.id).is_some() {
+            continue;
+        }
+
+        // The receiver keeps selling its own item, and adds the shipment to that one's stock.
+        let mut holders = item
+            .codes
+            .iter()
+            .filter_map(|code| receiver.item_by_code(code));
+        if let Some(same) = holders.find(|it| it.is_same_goods(&item)) {
+            item.archived = true;
+            item.selling.replaced_by = Some(same.id);
+            item.codes.clear();
+        }
+        item.codes
+            .retain(|code| receiver.item_by_code(code).is_none());
+
+        records.extend(prerequisites(&item, &sender));
+        records.push(Record::Item(item));
+    }
+    records.retain(|record| receiver.find(record.key().0, &record.key().1).is_none());
+
+    sender.check()?;
+    receiver.check()?;
+    Ok(records
+        .into_iter()
+        .map(|it| (indexable_key(it.key()), it))
+        .collect())
+}
+
+/// Sends the receiver of a transfer the items that it lacks. They give way to anything that is published later.
+fn introduce_items(tx: &Tx<'_>, transfer: &StockTransfer, now_ms: u64) -> Result<()> {
+    let mut lock = PublicationLock::acquire(tx)?;
+    let records = missing_records(tx, transfer, now_ms)?;
+    if records.is_empty() {
+        return Ok(());
+    }
+
+    let scope = PublishScope::Store(transfer.to.store);
+    let writes = Vec::from_iter(records.iter().map(|(key, record)| ScopedWrite {
+        scope: scope.clone(),
+        key: key.clone(),
+        write: LayerWrite {
+            layer: Layer::Chain,
+            ..lock.stamp(now_ms)
+        },
+        record: RecordWrite::Implied(Box::new(record.clone())),
+    }));
+    slots::save(tx, &writes, &Standing::new())?;
+
+    let changes = Vec::from_iter(records.into_values().map(|after| PublishedChange {
+        before: None,
+        after,
+    }));
+    let mut summary = lock.summary(
+        PublicationPurpose::Change,
+        TRANSFER_AUTHOR,
+        vec![scope],
+        now_ms,
+    );
+    summary.records = changes.len() as u64;
+    lock.append(&summary, &writes, &changes)
+}
+
+/// Asks about the stores' own items that would be merged into the items of a change.
+pub(super) fn review_merges(
+    records: &[Record],
+    state: &ScopeState<'_>,
+) -> Result<Option<Question>> {
+    let items = records.iter().filter_map(|record| match record {
+        Record::Item(item) if !item.archived => Some(item),
+        _ => None,
+    });
+    let holders = state.holders_in_stores(items.clone().flat_map(|it| it.codes.iter().cloned()))?;
+    let others = |item: &Item| {
+        let ids = item
+            .codes
+            .iter()
+            .filter_map(|code| holders.get(code))
+            .flatten();
+        BTreeSet::<ItemId>::from_iter(
+            ids.filter(|id| id.is_from_a_store() && **id != item.id)
+                .cloned(),
+        )
+    };
+    state.borrow_from_stores(
+        items
+            .clone()
+            .flat_map(others)
+            .map(|id| (RecordSection::Items, id.0)),
+    )?;
+
+    let mut merged = items.flat_map(|item| {
+        let own = others(item).into_iter().filter_map(|id| state.item(&id));
+        own.filter(|own| own.is_same_goods(item))
+            .map(move |own| (own, item))
+    });
+    Ok(merged.next().map(|(own, chains)| {
+        let question = i18n::admin::MergesStoreItems {
+            count: 1 + merged.count(),
+            ours: &own.description,
+            theirs: &chains.description,
+        };
+        Question(question.note())
+    }))
+}
+
+impl HeadOffice {
+    /// Returns the writes that give other stores an item or an employee as `store` has it.
+    pub async fn adoption(
+        &self,
+        store: StoreId,
+        (section, id): RecordKey,
+        now_ms: u64,
+    ) -> Result<Vec<RecordWrite>> {
+        self.read(move |tx| {
+            let source = ScopeState::load(tx, &PublishScope::Store(store), now_ms)?;
+            let record = source.find(section, &id);
+            source.check()?;
+
+            let mut writes = Vec::new();
+            match &record {
+                Some(Record::Item(item)) => {
+                    let parts = item
+                        .selling
+                        .kit
+                        .iter()
+                        .map(|it| &it.item)
+                        .chain(&item.selling.linked);
+                    let parts = parts
+                        .filter(|id| id.is_from_a_store())
+                        .filter_map(|id| source.item(id));
+                    writes.extend(parts.map(|part| Record::Item(part).into()));
+                    writes.extend(
+                        prerequisites(item, &source).map(|it| RecordWrite::Implied(Box::new(it))),
+                    );
+                }
+                Some(Record::Employee(_)) => {}
+                _ => return Err(HqError::NotFound("the store has no such record".to_owned())),
+            }
+            writes.extend(record.map(RecordWrite::from));
+            source.check().map(|()| writes)
+        })
+        .await
+    }
+
+    /// Sends the receivers of transfers the items that only their senders have. Both stores report each step, so an
+    /// item that head office does not know yet is sent with a later one.
+    pub(crate) async fn introduce_transferred_items(
+        &self,
+        store: StoreId,
+        transfers: &[StockTransfer],
+        now_ms: u64,
+    ) -> Result<()> {
+        for copy in transfers.iter().filter(|it| {
+            it.shipped_lines()
+                .iter()
+                .any(|line| line.item.is_from_a_store())
+        }) {
+            // Only head office's own copy shows what the sender has shipped.
+            let number = copy.number.clone();
+            let wanting = self.read(move |tx| {
+                let sql = "SELECT document FROM stock_transfer WHERE store = $1 AND number = $2";
+                match tx.decode_opt::<StockTransfer>(sql, params![store, number])? {
+                    Some(known) if !missing_records(tx, &known, now_ms)?.is_empty() => {
+                        Ok(Some(known))
+                    }
+                    _ => Ok(None),
+                }
+            });
+            if let Some(transfer) = wanting.await? {
+                self.write(move |tx| introduce_items(tx, &transfer, now_ms))
+                    .await?;
+            }
+        }
+        Ok(())
+    }
+}
