@@ -4,7 +4,7 @@ use api::{
     CustomerMatch, ItemMatch, LaneProblem, PurchaseSummary, QueryReply, RequestId,
     SuspendedSaleSummary,
 };
-use catalog::CustomerField;
+use catalog::{CustomerField, RecordId};
 use itertools::Itertools;
 use model::{CartCommand, Command, PriceCheck};
 
@@ -179,7 +179,7 @@ fn customer_row(model: &Model, found: CustomerMatch) -> ListRow {
     ListRow {
         title: found.field(CustomerField::Name).to_owned(),
         detail,
-        amount: found.customer.to_string(),
+        amount: found.customer.number().to_owned(),
         action: RowAction::Send(enter::set_customer(found.customer).into()),
     }
 }

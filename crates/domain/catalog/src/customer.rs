@@ -8,19 +8,21 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use strum::VariantArray;
 
+use crate::RecordId;
 use crate::dates::{is_date, parse_month_and_day};
 use crate::item::text_id;
 use crate::matching::{digits_of, fold_text, name_matches, phone_matches};
 
 text_id!(
-    /// A customer's number, as printed on the loyalty card.
+    /// Identifies a customer in any chain. It starts with the number on their loyalty card. See [`RecordId`].
     CustomerId
 );
 
 impl CustomerId {
     /// Returns whether a new customer may have this number.
     pub fn is_valid(&self) -> bool {
-        crate::ItemCode::parse_internal(&self.0).is_ok() && !crate::code_contains_card_data(&self.0)
+        crate::ItemCode::parse_internal(self.number()).is_ok()
+            && !crate::code_contains_card_data(&self.0)
     }
 
     /// Returns this number, followed by all numbers that were merged into it. `aliases_of` looks up one step.
@@ -348,7 +350,7 @@ impl Customer {
         }
         let phone = self.phone.as_deref().unwrap_or_default();
         let email = self.detail.email.as_deref().unwrap_or_default();
-        self.id.0.to_lowercase() == words
+        self.id.number().to_lowercase() == words
             || (is_phone(&words) && phone_matches(phone, &words))
             || (words.contains('@') && email.to_lowercase() == words)
             || name_matches(&self.name, &words)
@@ -377,14 +379,6 @@ impl Customer {
     pub fn is_likely_duplicate(&self, other: &Customer) -> bool {
         self.shares_contact_with(other)
             && !name_words(&self.name).is_disjoint(&name_words(&other.name))
-    }
-
-    /// Returns whether two customers with the same number can be one person: they share a phone number or an
-    /// email address, or one name is part of the other.
-    pub fn may_be_same_person(&self, other: &Customer) -> bool {
-        let own = name_words(&self.name);
-        let others = name_words(&other.name);
-        self.shares_contact_with(other) || own.is_subset(&others) || others.is_subset(&own)
     }
 
     /// Replaces the words of `text` that give away this customer's name, phone number or email address.

@@ -12,7 +12,9 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Employee, EmployeeId, Gtin, Item, ItemCode, ItemId, ProductId, Reference, fold_text};
+use crate::{
+    CustomerId, Employee, EmployeeId, Gtin, Item, ItemCode, ItemId, ProductId, Reference, fold_text,
+};
 
 const SEPARATOR: char = '~';
 /// Without vowels, a tag never spells a word.
@@ -137,7 +139,7 @@ macro_rules! record_ids {
     )*};
 }
 
-record_ids!(ItemId, ProductId, EmployeeId);
+record_ids!(ItemId, ProductId, EmployeeId, CustomerId);
 
 /// Turns numbers into ids and back, as one store or head office understands them.
 impl dyn Reference + '_ {
@@ -160,6 +162,16 @@ impl dyn Reference + '_ {
     /// Returns the id that an employee number means, even if there is no such employee yet.
     pub fn employee_id(&self, number: &str) -> EmployeeId {
         EmployeeId::resolve(number, self.store_tag(), |id| self.employee(id).is_some())
+    }
+
+    /// Returns the id that a card number means, even if there is no such customer yet.
+    pub fn customer_id(&self, number: &str) -> CustomerId {
+        // A lookup also follows merges, and falls back on other stores' customers with the number.
+        let exists = |id: &CustomerId| {
+            self.customer(id)
+                .is_some_and(|it| it.id == *id || it.id.number() != number)
+        };
+        CustomerId::resolve(number, self.store_tag(), exists)
     }
 
     /// Returns an item, or the one that has replaced it.

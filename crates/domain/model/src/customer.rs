@@ -55,8 +55,6 @@ impl Line {
 pub enum CustomerConcern {
     /// This other customer is probably the same person.
     DuplicateOf(CustomerId),
-    /// The rest of the chain uses the number for someone else, so the customer is valid only in this store.
-    NumberTaken,
 }
 
 /// Serializes a customer's fields without the personal details. Doing this here means that no code path can

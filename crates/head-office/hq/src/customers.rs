@@ -138,31 +138,24 @@ impl<'a> Directory<'a> {
         Ok(())
     }
 
-    /// Merges a store's record. Returns `false` if the chain uses its number for someone else.
+    /// Merges a store's record.
     fn receive(
         &mut self,
         sender: Sender,
         record: &CustomerRecord,
         counts: &mut BTreeMap<String, u64>,
         now_ms: u64,
-    ) -> Result<bool> {
+    ) -> Result<()> {
         let Some(old) = load(self.tx, &record.id)? else {
-            self.save(None, &record.clone().into_shared(record.origin))?;
-            return Ok(true);
+            return self.save(None, &record.clone().into_shared(record.origin));
         };
-        if record.is_separate_from(&old.record) {
-            let sql = "DELETE FROM customer_total WHERE customer = $1 AND store = $2";
-            if self.tx.execute(sql, params![record.id.0, sender.store])? > 0 {
-                self.announce(&record.id)?;
-            }
-            return Ok(false);
-        }
+
         let mut merged = record.clone().into_shared(old.record.origin);
         merged.merge(old.record.clone());
         if merged != old.record {
             self.save_change(sender, &old, &merged, counts, now_ms)?;
         }
-        Ok(true)
+        Ok(())
     }
 
     /// Makes all stores fetch a customer again.
@@ -172,12 +165,7 @@ impl<'a> Directory<'a> {
         self.tx.run(sql, params![id.0, number])
     }
 
-    fn sync(
-        &mut self,
-        sender: Sender,
-        request: &HqCustomerSync,
-        now_ms: u64,
-    ) -> Result<Vec<CustomerId>> {
+    fn sync(&mut self, sender: Sender, request: &HqCustomerSync, now_ms: u64) -> Result<()> {
         let store = sender.store;
         if is_rolled_back(self.tx, request.after, now_ms)? {
             tracing::warn!("store {store} has customer changes that this database has lost");
@@ -188,11 +176,8 @@ impl<'a> Directory<'a> {
         changes::expire(self.tx, now_ms)?;
         let earlier = changes::counts(self.tx, store, now_ms)?;
         let mut counts = earlier.clone();
-        let mut taken = Vec::new();
         for record in request.records.iter().filter(|it| it.is_valid(now_ms)) {
-            if !self.receive(sender, record, &mut counts, now_ms)? {
-                taken.push(record.id.clone());
-            }
+            self.receive(sender, record, &mut counts, now_ms)?;
         }
         if counts != earlier {
             changes::report(self.tx, sender, counts.values().sum(), now_ms)?;
@@ -200,7 +185,6 @@ impl<'a> Directory<'a> {
 
         for (id, history) in &request.totals {
             let is_wanted = CustomerRecord::new(id.clone(), None).is_valid(now_ms)
-                && !taken.contains(id)
                 && load(self.tx, id)?.is_none_or(|it| !it.record.is_erased());
             let sql =
                 "INSERT INTO customer_total (customer, store, applied_index, currency, history)
@@ -220,7 +204,7 @@ impl<'a> Directory<'a> {
                 self.announce(id)?;
             }
         }
-        Ok(taken)
+        Ok(())
     }
 }
 
@@ -271,7 +255,6 @@ fn read_page(
         cursor: CustomerCursor { generation, change },
         has_more: rows.len() == CUSTOMERS_PER_MESSAGE_MAX,
         records: Vec::new(),
-        taken: Vec::new(),
     };
     let mut bytes = 0;
     for (change, record) in rows {
@@ -333,21 +316,20 @@ impl HeadOffice {
         {
             return Ok(page);
         }
-        let taken = self
-            .write(move |tx| {
-                Directory::write(tx, now_ms, |it| {
-                    it.sync(Sender { store, lane }, &request, now_ms)
-                })
+        self.write(move |tx| {
+            Directory::write(tx, now_ms, |it| {
+                it.sync(Sender { store, lane }, &request, now_ms)
             })
-            .await?;
-        let page = self.read(read).await?.ok_or(HqError::Closed)?;
-        Ok(HqCustomerPage { taken, ..page })
+        })
+        .await?;
+        self.read(read).await?.ok_or(HqError::Closed)
     }
 
     /// Returns a customer's fields. Fails with [`HqError::NotFound`] if the number is unknown or erased.
     pub async fn customer(&self, id: CustomerId) -> Result<Customer> {
         self.read(move |tx| {
-            let found = load(tx, &id)?.and_then(|it| it.record.customer());
+            let found =
+                load(tx, &editing::with_number(tx, &id)?)?.and_then(|it| it.record.customer());
             found.ok_or_else(|| not_found(&id))
         })
         .await

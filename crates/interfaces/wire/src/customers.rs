@@ -52,8 +52,6 @@ pub struct HqCustomerPage {
     pub has_more: bool,
     /// The changed customers, each with their purchases in all other stores.
     pub records: Vec<CustomerRecord>,
-    /// The numbers in the request that the chain uses for someone else.
-    pub taken: Vec<CustomerId>,
 }
 
 /// A customer's purchase in another store. It lacks the receipt's barcode, which a refund needs.

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Locale, Settings, TaxId};
+use catalog::{Locale, RecordId, Settings, TaxId};
+use i18n::printout;
 use itertools::{Itertools, chain};
 use model::{
     CardApproval, CardPayment, Line, OverrideReason, Receipt, ReturnBasis, Returner, Row, Rows,
@@ -12,7 +13,6 @@ use money::{Money, Rate, Unit};
 
 use crate::document::Label;
 use crate::{Bitmap, Block, Document, DocumentTitle, Emphasis};
-use i18n::printout;
 
 /// Whether a receipt is the original or a reprint.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -147,7 +147,7 @@ impl ReceiptWriter {
         );
         if let Some(customer) = &receipt.customer {
             let label = printout::Customer { customer: "" }.localize(locale);
-            doc.push_pair(label.trim_end(), &customer.to_string());
+            doc.push_pair(label.trim_end(), customer.number());
         }
         if let Some(reference) = &receipt.reference {
             doc.push_pair(printout::REFERENCE, reference);

@@ -6,7 +6,7 @@
 mod documents;
 mod edit;
 
-use catalog::{Customer, CustomerField, CustomerId, Tier};
+use catalog::{Customer, CustomerField, CustomerId, RecordId, Tier};
 use itertools::Itertools;
 use ledger::CustomerRecord;
 use maud::{Markup, html};
@@ -141,7 +141,7 @@ fn list(cx: &Cx) -> PageResult {
         table.row([
             DataCell::text(&one.name)
                 .link(&view_url(cx, &one.id))
-                .note(&one.id.0),
+                .note(one.id.number()),
             cell(CustomerField::Phone),
             cell(CustomerField::Email),
             cell(CustomerField::Groups),

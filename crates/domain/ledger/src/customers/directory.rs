@@ -7,14 +7,13 @@
 //! - For each field, the last write wins.
 //! - An erasure removes all fields and wins over every write, even a later one. The number is never reused.
 //! - Stores may merge the same customers in different directions. They all settle on the same [`survivor`].
-//! - Stores may have used one number for different people before they met. Such records stay separate.
 //!
 //! A lane serves its directory as [`Table::Customer`] of the tentative state. The committed state has no such
 //! rows, so `apply` cannot depend on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Customer, CustomerField, CustomerId, Record, Reference};
+use catalog::{Customer, CustomerField, CustomerId, Record, RecordId, Reference};
 use model::{CustomerEvent, PurchaseHistory};
 use serde::{Deserialize, Serialize};
 
@@ -75,9 +74,6 @@ pub struct CustomerRecord {
     outlived: BTreeSet<CustomerId>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_erased: bool,
-    /// Whether the rest of the chain uses this number for someone else. The record then stays in this store.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_number_taken: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     chain: Option<ChainView>,
 }
@@ -134,7 +130,6 @@ impl CustomerRecord {
             merged_into: BTreeSet::new(),
             outlived: BTreeSet::new(),
             is_erased: false,
-            is_number_taken: false,
             chain: None,
         }
     }
@@ -261,7 +256,6 @@ impl CustomerRecord {
         }
 
         self.add_merges(other.merged_into, other.outlived);
-        self.is_number_taken |= other.is_number_taken;
 
         // Head office decides the origin.
         let rank = |chain: &Option<ChainView>, origin| (chain.as_ref().map(|view| view.at), origin);
@@ -275,19 +269,6 @@ impl CustomerRecord {
         }
     }
 
-    /// Returns whether this store's record is about another person than head office's record `shared`, which
-    /// has the same number.
-    pub fn is_separate_from(&self, shared: &CustomerRecord) -> bool {
-        let is_unrelated =
-            self.chain.is_none() && shared.origin.is_some() && shared.origin != self.origin;
-        self.is_number_taken
-            || (is_unrelated
-                && match (self.customer(), shared.customer()) {
-                    (Some(own), Some(other)) => !own.may_be_same_person(&other),
-                    (own, other) => own.is_some() || other.is_some(),
-                })
-    }
-
     /// Returns a digest of the parts that are the same in all stores.
     fn content_digest(&self) -> u64 {
         let merges = (&self.merged_into, &self.outlived);
@@ -297,7 +278,6 @@ impl CustomerRecord {
     /// Returns the generation of head office that has all of this record, or 0 if it has yet to be sent.
     pub fn sent_generation(&self) -> u64 {
         match &self.chain {
-            _ if self.is_number_taken => u64::MAX,
             Some(view) if view.digest == self.content_digest() => view.at.generation,
             _ => 0,
         }
@@ -308,7 +288,6 @@ impl CustomerRecord {
     pub fn into_shared(self, origin: Option<StoreId>) -> CustomerRecord {
         CustomerRecord {
             origin,
-            is_number_taken: false,
             chain: None,
             ..self
         }
@@ -344,9 +323,36 @@ impl StoreView<'_> {
         Ok(record)
     }
 
-    /// Looks up a customer by number, following merges. The tier includes upgrades by spend.
+    /// Returns an id as it is. Turns a mere number into the id of the store's own customer, or else of the only other
+    /// one who has it.
+    fn customer_with_number(&self, number: &CustomerId) -> Result<CustomerId> {
+        if number.is_from_a_store() || self.has_row(Table::Customer, &number.0)? {
+            return Ok(number.clone());
+        }
+
+        let own = (self as &dyn Reference).new_id::<CustomerId>(&number.0);
+        if self.has_row(Table::Customer, &own.0)? {
+            return Ok(own);
+        }
+
+        let following: Vec<CustomerRecord> = self.values_from(
+            Table::Customer,
+            CustomerId::prefix_for(&number.0).as_bytes(),
+            2,
+        )?;
+        let mut others = following
+            .into_iter()
+            .map(|it| it.id)
+            .filter(|id| id.number() == number.0);
+        Ok(others
+            .next()
+            .filter(|_| others.next().is_none())
+            .unwrap_or_else(|| number.clone()))
+    }
+
+    /// Looks up a customer by id or number, following merges. The tier includes upgrades by spend.
     pub fn resolve_customer(&self, number: &CustomerId) -> Result<Option<Customer>> {
-        let Some(id) = self.attributed_customer(number)? else {
+        let Some(id) = self.attributed_customer(&self.customer_with_number(number)?)? else {
             return Ok(None);
         };
         let Some(mut customer) = self.customer_record(&id)?.and_then(|it| it.customer()) else {
@@ -458,15 +464,6 @@ impl StoreView<'_> {
 
             let known = self.resolve_customer(&new.id)?;
             let mut stored = self.record_or_new(&new.id, own)?;
-            if stored.origin.is_some_and(|origin| origin != own)
-                && known.as_ref().is_some_and(|it| !it.may_be_same_person(new))
-            {
-                return Ok(Err(format!(
-                    "Customer {} is someone else, who was added in another store. Give this \
-                     customer another number, or change the name at a register.",
-                    new.id
-                )));
-            }
 
             let old = known.clone().unwrap_or(Customer::new(new.id.clone()));
             let mut is_changed = known.is_none();

@@ -175,7 +175,6 @@ impl Rules<'_> {
             CustomerConcern::DuplicateOf(other) => {
                 exception::CustomerDuplicate { customer, other }.note()
             }
-            CustomerConcern::NumberTaken => exception::CustomerNumberTaken { customer }.note(),
         }))
     }
 
@@ -256,7 +255,6 @@ impl Rules<'_> {
 fn flag_key(customer: &CustomerId, concern: &CustomerConcern) -> Vec<u8> {
     match concern {
         CustomerConcern::DuplicateOf(other) => encode(&(customer.min(other), customer.max(other))),
-        CustomerConcern::NumberTaken => encode(customer),
     }
 }
 
@@ -369,10 +367,9 @@ impl StoreView<'_> {
         Ok((!erased).then_some(id))
     }
 
-    /// Returns whether this number stands for the same customer in all stores, and is not an alias.
+    /// Returns whether this id is neither erased nor an alias, so that its balances can move between stores.
     pub fn is_chain_customer(&self, id: &CustomerId) -> Result<bool> {
-        Ok(self.attributed_customer(id)?.as_ref() == Some(id)
-            && !self.is_flagged(id, &CustomerConcern::NumberTaken)?)
+        Ok(self.attributed_customer(id)?.as_ref() == Some(id))
     }
 
     /// Returns whether this concern has raised an exception.

@@ -100,21 +100,6 @@ fn an_erasure_wins_over_later_edits() {
 }
 
 #[test]
-fn one_number_for_two_people_in_different_stores_stays_separate() {
-    let shared = person(A, "Ada King");
-    assert!(person(B, "Bo Lind").is_separate_from(&shared));
-    assert!(!person(B, "ada").is_separate_from(&shared));
-    assert!(!person(A, "Bo Lind").is_separate_from(&shared));
-    // A store that has received the customer may rename or erase them.
-    let mut received = shared.clone().for_store(cursor(1), spent(0));
-    received.write(Name, "Bo Lind", 20);
-    assert!(!received.is_separate_from(&shared));
-    let mut erased = person(B, "Bo Lind");
-    erased.erase();
-    assert!(erased.is_separate_from(&shared));
-}
-
-#[test]
 fn no_journal_entry_has_personal_details() {
     let fields =
         "name=Quillon phone=5550199 email=q@example.org birthday=04-27 note=Vegan tier=gold";

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Customer, CustomerField, CustomerId, Permission, code_contains_card_data};
+use catalog::{Customer, CustomerField, CustomerId, Permission, RecordId, code_contains_card_data};
 use model::{
     CartEvent, CartId, Command, CustomerCommand, CustomerEvent, CustomerSnapshot, Event, Line,
     Reason, Refusal, Returner,
@@ -75,8 +75,9 @@ impl Decider<'_> {
     fn create_customer(&self, number: Option<&CustomerId>, fields: &Fields) -> Decision {
         let known = |id: &CustomerId| self.queries.customer(self.reference, id).is_some();
         let is_used = |id: &CustomerId| known(id) || self.queries.is_customer_erased(id);
-        let id = match number {
-            Some(id) => id.0.trim().into(),
+        let id = match number.map(|it| CustomerId::from(it.0.trim())) {
+            Some(number) if is_used(&number) => number,
+            Some(number) => self.reference.new_id(number.number()),
             None => self.next_customer_number(&is_used),
         };
 

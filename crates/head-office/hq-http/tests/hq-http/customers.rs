@@ -128,22 +128,6 @@ async fn a_store_speaks_only_for_its_own_totals() {
 }
 
 #[tokio::test]
-async fn a_number_that_another_store_uses_for_someone_else_is_not_merged() {
-    let office = TestHq::open().await;
-    let a = Shop::enroll(&office, 1).await;
-    let b = Shop::enroll(&office, 2).await;
-    a.add("1", "Ada King").await;
-    b.sync(Vec::new(), Some((1, 500))).await;
-    let page = b.add("1", "Bo Lind").await;
-    assert_eq!(page.taken, ["1".into()]);
-    assert_eq!(
-        a.first_customer().await.customer().unwrap().name,
-        "Ada King"
-    );
-    assert_eq!(a.spent_elsewhere().await, 0);
-}
-
-#[tokio::test]
 async fn a_database_that_is_behind_a_store_starts_one_new_generation() {
     let office = TestHq::open().await;
     let shop = Shop::enroll(&office, 1).await;

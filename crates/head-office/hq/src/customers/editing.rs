@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use admin::{Access, Actor, AdminRefusal, customer_rules};
-use catalog::{Customer, CustomerField, CustomerId};
+use catalog::{Customer, CustomerField, CustomerId, RecordId};
+use itertools::Itertools;
 use ledger::CustomerRecord;
 use model::{PurchaseHistory, Refusal};
 use money::Currency;
@@ -30,8 +31,23 @@ pub struct ChainCustomer {
 /// Loads a customer, following merges. Returns `None` if the number is unknown or erased.
 fn resolve(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>> {
     let record_of = |number: &CustomerId| load(tx, number).map(|found| found.map(|it| it.record));
-    let found = load(tx, &ledger::survivor(id, record_of)?)?;
+    let found = load(tx, &ledger::survivor(&with_number(tx, id)?, record_of)?)?;
     Ok(found.filter(|it| !it.record.is_erased()))
+}
+
+/// Returns an id as it is, and turns a mere number into the id of the only store's customer who has it.
+pub(super) fn with_number(tx: &Tx<'_>, number: &CustomerId) -> Result<CustomerId> {
+    if number.is_from_a_store() || !number.is_valid() || load(tx, number)?.is_some() {
+        return Ok(number.clone());
+    }
+
+    let sql = "SELECT customer FROM customer WHERE customer LIKE $1";
+    let found = tx.fetch::<String>(sql, params![CustomerId::prefix_for(&number.0) + "%"])?;
+    let ids = found
+        .into_iter()
+        .map(CustomerId)
+        .filter(|id| id.number() == number.0);
+    Ok(ids.exactly_one().unwrap_or_else(|_| number.clone()))
 }
 
 /// Returns a customer's number, followed by the numbers that were merged into it.

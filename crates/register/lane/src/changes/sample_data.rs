@@ -25,7 +25,11 @@ const ERASE_REASON: &str = "sample data";
 
 /// Returns the sample customers that nobody has edited. The store's language may have changed since setup.
 fn sample_customers(store: &StoreView<'_>) -> Vec<CustomerId> {
-    let all = Language::ALL.into_iter().flat_map(generate::customers);
+    let all = store.store_tag().into_iter().flat_map(|tag| {
+        Language::ALL
+            .into_iter()
+            .flat_map(move |language| generate::customers(tag, language))
+    });
     let unchanged = all.filter(|sample| store.customer(&sample.id).as_ref() == Some(sample));
     unchanged.map(|customer| customer.id).collect()
 }

@@ -163,9 +163,7 @@ impl Exchange {
             let mut totals = Vec::new();
             for (position, history, id) in changed {
                 reported.position = position;
-                if db.get(&id.0)?.is_none_or(|record| !record.is_number_taken) {
-                    totals.push((id, history));
-                }
+                totals.push((id, history));
             }
 
             let request = HqCustomerSync {
@@ -182,20 +180,8 @@ impl Exchange {
     async fn store(&mut self, page: HqCustomerPage, position: Position) -> Result<(), LaneError> {
         let directory = &self.core.customers;
         let now_ms = self.core.clock.wall_ms();
-        let mut records = Vec::new();
-        for id in page.taken {
-            records.extend(directory.db.get(&id.0)?.map(|mut own| {
-                own.is_number_taken = true;
-                own
-            }));
-        }
-        for shared in page.records.into_iter().filter(|it| it.is_valid(now_ms)) {
-            let own = directory.db.get(&shared.id.0)?;
-            if !own.is_some_and(|own| own.is_separate_from(&shared)) {
-                records.push(shared);
-            }
-        }
-        directory.add(records).await?;
+        let records = page.records.into_iter().filter(|it| it.is_valid(now_ms));
+        directory.add(records.collect()).await?;
         if position != self.position {
             directory.save_position(POSITION_NOTE, &position).await?;
             self.position = position;
@@ -212,10 +198,6 @@ impl Core {
         id: &CustomerId,
     ) -> Result<Vec<PurchaseSummary>, SyncError> {
         let db = &self.customers.db;
-        // At head office, a number that is taken belongs to another customer.
-        if db.get(&id.0)?.is_some_and(|it| it.is_number_taken) {
-            return Ok(Vec::new());
-        }
         let Some(link) = self.hq.link() else {
             return Ok(Vec::new());
         };

@@ -147,25 +147,20 @@ fn findings(
         at,
     }));
 
-    if current == record.id && record.merged_into().is_empty() {
-        for concern in concerns(core, record)? {
-            if !store.is_flagged(&record.id, &concern)? {
-                let customer = customer();
-                events.push(CustomerEvent::CustomerFlagged { customer, concern });
-            }
-        }
+    if current == record.id
+        && record.merged_into().is_empty()
+        && let Some(concern) = concern(core, record)?
+        && !store.is_flagged(&record.id, &concern)?
+    {
+        let customer = customer();
+        events.push(CustomerEvent::CustomerFlagged { customer, concern });
     }
     Ok(events)
 }
 
-fn concerns(core: &Core, record: &CustomerRecord) -> Result<Vec<CustomerConcern>, LaneError> {
-    let mut concerns = Vec::from_iter(
-        record
-            .is_number_taken
-            .then_some(CustomerConcern::NumberTaken),
-    );
+fn concern(core: &Core, record: &CustomerRecord) -> Result<Option<CustomerConcern>, LaneError> {
     let Some(customer) = record.customer() else {
-        return Ok(concerns);
+        return Ok(None);
     };
     // Only the store that added the later customer reviews a pair. Two stores might merge it in opposite
     // directions.
@@ -182,8 +177,7 @@ fn concerns(core: &Core, record: &CustomerRecord) -> Result<Vec<CustomerConcern>
                 .customer()
                 .is_some_and(|it| it.is_likely_duplicate(&customer))
     });
-    concerns.extend(duplicate.map(|other| CustomerConcern::DuplicateOf(other.id)));
-    Ok(concerns)
+    Ok(duplicate.map(|other| CustomerConcern::DuplicateOf(other.id)))
 }
 
 /// Carries the committed merges and erasures after `position` into the directory.

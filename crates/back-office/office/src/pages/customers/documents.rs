@@ -1,6 +1,6 @@
 //! Account statements, and exports of customers' data.
 
-use catalog::CustomerField;
+use catalog::{CustomerField, RecordId};
 use itertools::chain;
 use maud::html;
 use model::Account;
@@ -76,7 +76,7 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
         (cx.missing_notices(first, last)?)
         .card {
             .pad.cols {
-                div { h2 { (file.customer.name) } small { (file.customer.id) } }
+                div { h2 { (file.customer.name) } small { (file.customer.id.number()) } }
                 div { b { (cx.site_name()) } @for line in cx.site.settings.receipt_header() { small { (line) } } }
             }
             .figures {
@@ -125,12 +125,13 @@ pub(super) fn export(cx: &Cx) -> PageResult {
 
     cx.authorize_customer_export(t!(cx, "customers-export-list"))?;
 
+    let tag = cx.records()?.tag;
     let mut out = csv::Writer::from_writer(Vec::from("\u{feff}"));
     let header = chain(["customer_id"], CustomerField::ALL.map(CustomerField::name));
     out.write_record(header).map_err(OfficeError::unavailable)?;
     for one in search(cx, cx.param("q"), (0, usize::MAX))? {
         let cells = chain(
-            [one.id.to_string()],
+            [one.id.shortest_code(tag, |_| false)],
             CustomerField::ALL.map(|it| one.field_text(it)),
         );
         out.write_record(cells.map(|it| escape_formula(&it)))

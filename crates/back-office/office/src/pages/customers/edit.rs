@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use api::request::{EraseCustomer, MergeCustomers, SaveCustomer};
-use catalog::{Customer, CustomerField, CustomerId, Tier};
+use catalog::{Customer, CustomerField, CustomerId, RecordId, Tier};
 use maud::{Markup, html};
 use parking_lot::Mutex;
 
@@ -224,7 +224,7 @@ fn merge(cx: &Cx) -> PageResult {
                 p.soft { (t!(cx, "customers-merge-hint", name = kept.name)) }
                 @for one in found {
                     @let contact = one.phone.or(one.detail.email).unwrap_or_default();
-                    (list_row(&cx.here(&[("from", &one.id.0), ("q", "")]), html! {}, &one.name, &format!("{} {contact}", one.id), html! {}))
+                    (list_row(&cx.here(&[("from", &one.id.0), ("q", "")]), html! {}, &one.name, &format!("{} {contact}", one.id.number()), html! {}))
                 }
             }
         }

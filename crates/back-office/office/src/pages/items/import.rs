@@ -10,8 +10,8 @@ use std::sync::Arc;
 use admin::{Access, AdminCommand};
 use catalog::{
     Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, FileLayout, HeaderFault,
-    Import, ImportKind, ImportPlan, Item, ItemCode, ItemId, Permission, Record, RecordWrite,
-    Reference, Settings, TaxCategory, TaxId,
+    Import, ImportKind, ImportPlan, Item, ItemCode, ItemId, Permission, Record, RecordId,
+    RecordWrite, Reference, Settings, TaxCategory, TaxId,
 };
 use maud::html;
 use model::{StockTask, StockTaskLine, WorksheetKind};
@@ -203,7 +203,9 @@ fn named_customers(
         };
 
         after = Some(last.id.clone());
-        let wanted = page.iter().filter(|it| named.contains(&it.id));
+        let wanted = page
+            .iter()
+            .filter(|it| named.contains(&it.id) || named.contains(&it.id.number().into()));
         found.extend(wanted.filter_map(|it| Some((it.id.clone(), it.customer()?))));
     }
 }

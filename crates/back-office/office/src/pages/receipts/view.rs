@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use catalog::RecordId;
 use devices::{Align, Block, Document, DocumentFormat, DocumentTitle, Emphasis, PrintKind};
 use maud::{Markup, html};
 use model::{Line, MaskCodes, Receipt, ReceiptCode, StoreId};
@@ -165,7 +166,7 @@ fn related(cx: &Cx, store: StoreId, receipt: &Receipt) -> Markup {
         .card.list {
             (row(shift, Icon::IdCard, &receipt.cashier_name, "receipts-same-day"))
             @if let (Some(customer), true) = (&receipt.customer, cx.may(admin::Access::CUSTOMERS)) {
-                (row(cx.link_to("/customers/view", &customer.0), Icon::User, &customer.0, "receipts-customer"))
+                (row(cx.link_to("/customers/view", &customer.0), Icon::User, customer.number(), "receipts-customer"))
             }
             @for id in originals { (row(view_url(cx, store, &id), Icon::ReceiptText, &id, "receipts-original")) }
             @if let Some(id) = &receipt.detail.voided_by { (row(view_url(cx, store, id), Icon::Ban, id, "receipts-void")) }

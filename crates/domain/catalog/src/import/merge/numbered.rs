@@ -1,4 +1,4 @@
-//! Lets rows speak of items and employees by their numbers. See [`crate::RecordId`].
+//! Lets rows speak of items and people by their numbers. See [`crate::RecordId`].
 
 use std::sync::Arc;
 
@@ -38,11 +38,11 @@ impl Numbered<'_> {
             }
             RecordWrite::Employee(id, _) => *id = store.employee_id(&id.0),
             RecordWrite::Recall(recall) => recall.item = store.item_id(&recall.item.0),
-            RecordWrite::Whole(record) => {
-                if let Record::Stock { item, .. } = &mut **record {
-                    *item = store.item_id(&item.0);
-                }
-            }
+            RecordWrite::Whole(record) => match &mut **record {
+                Record::Stock { item, .. } => *item = store.item_id(&item.0),
+                Record::Customer(customer) => customer.id = store.customer_id(&customer.id.0),
+                _ => {}
+            },
             _ => {}
         }
 
@@ -99,8 +99,8 @@ impl Reference for Numbered<'_> {
         self.0.tax(id)
     }
 
-    fn customer(&self, id: &CustomerId) -> Option<Customer> {
-        self.0.customer(id)
+    fn customer(&self, number: &CustomerId) -> Option<Customer> {
+        self.0.customer(&self.0.customer_id(&number.0))
     }
 
     fn settings(&self) -> Arc<Settings> {

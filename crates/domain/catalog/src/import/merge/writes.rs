@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::Merger;
 use super::numbered::Numbered;
 use crate::import::{ImportKind, ImportProblem, RowPatch};
-use crate::{Item, Record, RecordField, RecordWrite, Reference};
+use crate::{BalanceOwner, Item, Record, RecordField, RecordWrite, Reference};
 
 /// The fields that another column can change, as a price ends an open price and an id can be a barcode.
 const DERIVED_FIELDS: [&str; 5] = [
@@ -60,6 +60,7 @@ impl Merger {
     ) -> Result<Vec<RecordWrite>, Vec<ImportProblem>> {
         let numbered = Numbered(store);
         let earlier_lines = self.stock.len();
+        let earlier_balances = self.balances.len();
         let mut writes = self.write_numbered_row(row, &numbered)?;
 
         for write in &mut writes {
@@ -67,6 +68,11 @@ impl Merger {
         }
         for line in &mut self.stock[earlier_lines..] {
             line.item = store.item_id(&line.item.0);
+        }
+        for balance in &mut self.balances[earlier_balances..] {
+            if let BalanceOwner::Points(id) | BalanceOwner::Account(id) = &mut balance.of {
+                *id = store.customer_id(&id.0);
+            }
         }
         Ok(writes)
     }

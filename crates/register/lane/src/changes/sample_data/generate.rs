@@ -49,7 +49,7 @@ pub fn records(
         .filter_map(|(number, row)| item(item_id(tag, number), &row, country, language, taxes));
     (departments(language).map(Record::Department))
         .chain(items.map(Record::Item))
-        .chain(customers(language).map(Record::Customer))
+        .chain(customers(tag, language).map(Record::Customer))
         .chain(Record::promotions(&promotions(language)).expect("the sample offers are TOML"))
         .collect()
 }
@@ -61,10 +61,10 @@ pub fn departments(language: Language) -> impl Iterator<Item = Department> {
     })
 }
 
-pub fn customers(language: Language) -> impl Iterator<Item = Customer> {
+pub fn customers(tag: StoreTag, language: Language) -> impl Iterator<Item = Customer> {
     (1..=CUSTOMER_COUNT).map(move |number| Customer {
         name: name(&format!("customer-{number}"), language).to_owned(),
-        ..Customer::new(format!("SAMPLE-C{number}").as_str().into())
+        ..Customer::new(tag.id(&format!("SAMPLE-C{number}")))
     })
 }
 
