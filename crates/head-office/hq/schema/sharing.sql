@@ -89,6 +89,8 @@ CREATE TABLE balance_gain (
     store BYTEA NOT NULL,
     gained BIGINT NOT NULL,
     spent BIGINT NOT NULL DEFAULT 0,
+    -- The time of the first entry that changed the balance in this store.
+    first_ms BIGINT NOT NULL,
     PRIMARY KEY (balance, store)
 );
 

@@ -211,6 +211,12 @@ fn handle_reservations(
         }
         HqReservationRequest::LookUpBalance(_) | HqReservationRequest::RequestBalance(_)
             if !response.has_other_stores => {}
+        HqReservationRequest::LookUpBalance(balance)
+        | HqReservationRequest::RequestBalance(balance)
+            if balances::is_issued_twice(tx, balance)? =>
+        {
+            balances::count_request(tx, store, balance, now_ms)?
+        }
         HqReservationRequest::LookUpBalance(balance) => {
             balances::count_request(tx, store, balance, now_ms)?;
             response.posted_elsewhere = holdings::posted_elsewhere(tx, store, balance)?;

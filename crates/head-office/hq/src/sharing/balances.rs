@@ -34,11 +34,12 @@ const FAMILY_MAX: usize = 100;
 
 /// Records the balances that entries change and the customers that they merge. Returns the balances' names.
 pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<Vec<String>> {
-    let mut changes: BTreeMap<String, (i64, i64)> = BTreeMap::new();
+    let mut changes: BTreeMap<String, (i64, i64, u64)> = BTreeMap::new();
     for entry in entries {
         let postings = entry.event().and_then(Event::postings);
         for (balance, added) in postings.iter().flat_map(balance_changes) {
-            let (gained, spent) = changes.entry(balance).or_default();
+            let at_ms = entry.body.hlc.wall_ms.min(i64::MAX.cast_unsigned());
+            let (gained, spent, _) = changes.entry(balance).or_insert((0, 0, at_ms));
             let sum = if added > 0 { gained } else { spent };
             *sum = sum.saturating_add(added.saturating_abs()).min(AMOUNT_MAX);
         }
@@ -50,15 +51,45 @@ pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
     }
 
     changes.retain(|balance, _| is_storable(balance));
-    let rows = changes
-        .iter()
-        .map(|(balance, (gained, spent))| params![balance, store, gained, spent, AMOUNT_MAX]);
-    let sql = "INSERT INTO balance_gain (balance, store, gained, spent) VALUES ($1, $2, $3, $4)
+    let rows = changes.iter().map(|(balance, (gained, spent, first_ms))| {
+        params![balance, store, gained, spent, AMOUNT_MAX, first_ms]
+    });
+    let sql = "INSERT INTO balance_gain (balance, store, gained, spent, first_ms) VALUES ($1, $2, $3, $4, $6)
                ON CONFLICT (balance, store) DO UPDATE
-               SET gained = balance_gain.gained + excluded.gained, spent = balance_gain.spent + excluded.spent
+               SET gained = balance_gain.gained + excluded.gained, spent = balance_gain.spent + excluded.spent,
+                   first_ms = CASE WHEN balance_gain.first_ms < $6 THEN balance_gain.first_ms ELSE $6 END
                WHERE balance_gain.gained < $5 AND balance_gain.spent < $5";
     tx.execute_each(sql, rows)?;
     Ok(changes.into_keys().collect())
+}
+
+/// Returns whether several stores have issued a gift card with this number before they shared a chain. Those are
+/// different cards, so each stays in its store.
+pub(super) fn is_issued_twice(tx: &Tx<'_>, balance: &str) -> Result<bool> {
+    if !matches!(
+        ChainBalance::parse(balance),
+        Some(ChainBalance::GiftCard { .. })
+    ) {
+        return Ok(false);
+    }
+
+    let sql = "SELECT store, first_ms FROM balance_gain WHERE balance = $1 AND gained > 0 ORDER BY first_ms";
+    let issuers: Vec<(StoreId, u64)> = tx.fetch(sql, params![balance])?;
+    let [_, (_, second_ms), ..] = issuers[..] else {
+        return Ok(false);
+    };
+
+    // After head office has started over, all stores have enrolled later than the cards that they share.
+    let sql = "SELECT sender, receiver FROM transfer WHERE balance = $1 AND sent > 0";
+    let flows: Vec<(StoreId, StoreId)> = tx.fetch(sql, params![balance])?;
+    let has_shared = |store| flows.iter().any(|(from, to)| [from, to].contains(&store));
+
+    let sql = "SELECT enrolled_ms FROM store WHERE store = $1";
+    let enrolled = tx.fetch_each::<u64>(sql, issuers.iter().map(|(store, _)| params![store]))?;
+    let mut joined = issuers.iter().zip(enrolled);
+    Ok(joined.any(|((store, first_ms), enrolled_ms)| {
+        enrolled_ms > second_ms.max(*first_ms) && !has_shared(store)
+    }))
 }
 
 pub(super) fn valid(store: StoreId, transfers: &[Transfer]) -> impl Iterator<Item = &Transfer> {
