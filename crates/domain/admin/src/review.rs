@@ -3,7 +3,6 @@
 //! `effect` asks about its size. This module adds the mistakes that have no size, such as a name that matches nothing.
 
 mod effect;
-mod stock;
 
 use std::collections::BTreeSet;
 
@@ -11,10 +10,9 @@ use catalog::{Item, ItemFilter, Record, Settings};
 use i18n::{Note, admin};
 use money::{Money, Rate, UnitCost};
 use promotions::{CheckItem, FindingKind, PromotionFile, UnknownNames};
+use sale::stock_review::{KnownStock, cost_of_one, review_cost_jump, review_margin};
 
 use crate::{Actor, AdminState, Change, DecisionSite, Permit, Question};
-pub use stock::{KnownStock, review_stock};
-use stock::{review_cost_jump, review_margin};
 
 /// No country's general sales tax or VAT is higher.
 const USUAL_TAX_PERCENT_MAX: u32 = 30;
@@ -108,10 +106,6 @@ fn stored_cost(item: &Item, actor: &Actor, state: &dyn AdminState) -> Option<Uni
         return None;
     }
     state.cost(&item.id)
-}
-
-pub(crate) fn cost_of_one(cost: UnitCost) -> Money {
-    Money::from_minor(cost.value_minor(1000), cost.currency)
 }
 
 /// Asks about a new item that is named like a gift card, but would be taxed and load no balance.
@@ -256,4 +250,16 @@ fn review_settings(settings: &Settings, state: &dyn AdminState) -> Vec<Note> {
         notes.push(admin::TIERS_SWAPPED.note());
     }
     notes
+}
+
+/// Reviews a stock command before a page sends it. See [`sale::stock_review::review_stock`].
+pub fn review_stock(
+    item: &Item,
+    operation: &model::StockOperation,
+    milli: i64,
+    cost: Option<money::UnitCost>,
+    before: KnownStock,
+) -> Vec<Question> {
+    let notes = sale::stock_review::review_stock(item, operation, milli, cost, before);
+    notes.into_iter().map(Question).collect()
 }

@@ -7,4 +7,5 @@ pub mod customers;
 pub(crate) mod day;
 pub(crate) mod drawer;
 pub(crate) mod stock;
+pub mod stock_review;
 pub(crate) mod transfers;

@@ -5,9 +5,6 @@ use i18n::{Note, admin};
 use model::StockOperation;
 use money::{Money, UnitCost};
 
-use super::cost_of_one;
-use crate::Question;
-
 /// A cost that is this many times higher or lower than the last one is pointed out.
 const COST_FACTOR: i64 = 2;
 /// The retail value from which a loss or a find is pointed out.
@@ -30,7 +27,7 @@ pub fn review_stock(
     milli: i64,
     cost: Option<UnitCost>,
     before: KnownStock,
-) -> Vec<Question> {
+) -> Vec<Note> {
     let name = &item.description;
     let quantity = |milli: i64| model::format_milli(milli.saturating_abs());
     let mut notes = Vec::from_iter(cost.and_then(|cost| review_margin(item, cost)));
@@ -74,11 +71,11 @@ pub fn review_stock(
             .note(),
         );
     }
-    notes.into_iter().map(Question).collect()
+    notes
 }
 
 /// Asks about a unit cost that is a multiple or a fraction of the last one.
-pub(super) fn review_cost_jump(item: &Item, new: UnitCost, old: UnitCost) -> Option<Note> {
+pub fn review_cost_jump(item: &Item, new: UnitCost, old: UnitCost) -> Option<Note> {
     let is_far = new.scaled / COST_FACTOR >= old.scaled || new.scaled <= old.scaled / COST_FACTOR;
     let question = admin::CostFarFromLast {
         name: &item.description,
@@ -88,11 +85,16 @@ pub(super) fn review_cost_jump(item: &Item, new: UnitCost, old: UnitCost) -> Opt
 }
 
 /// Asks about a unit cost that is above the item's price.
-pub(super) fn review_margin(item: &Item, cost: UnitCost) -> Option<Note> {
+pub fn review_margin(item: &Item, cost: UnitCost) -> Option<Note> {
     let question = admin::CostAbovePrice {
         name: &item.description,
         cost: cost_of_one(cost),
         price: item.price,
     };
     item.sells_below(cost).then(|| question.note())
+}
+
+/// Returns the cost of one unit, rounded for display.
+pub fn cost_of_one(cost: UnitCost) -> Money {
+    Money::from_minor(cost.value_minor(1000), cost.currency)
 }
