@@ -6,7 +6,7 @@
 
 use std::collections::VecDeque;
 
-use api::{ItemDetails, Query, QueryReply};
+use api::{ItemDetails, LaneProblem, Query, QueryReply};
 use catalog::RecordId;
 use lucide_icons::Icon;
 use model::{
@@ -18,8 +18,8 @@ use money::{Quantity, Unit};
 use super::item_search::{ItemFinder, SEARCH};
 use crate::message::Sound;
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    SheetField, TableCell, TableRow, Tone,
+    FieldValues, Page, PageTable, Sheet, SheetButton, SheetContext, SheetEvent, SheetField,
+    TableCell, TableRow, Tone,
 };
 use crate::state::{Model, NoticeKind};
 
@@ -56,7 +56,12 @@ struct StockRow {
     found: ItemDetails,
     /// The reason why the lane refused the row.
     problem: Option<String>,
+    /// The quantity and the cost that the lane has questioned. Recording them again confirms them.
+    questioned: Option<Entered>,
 }
+
+/// A row's quantity in thousandths, and its cost.
+type Entered = (Option<i64>, Option<String>);
 
 impl StockRow {
     fn quantity_id(&self) -> String {
@@ -79,28 +84,8 @@ impl StockRow {
         }
     }
 
-    /// Points out an implausible cost or quantity.
-    fn warnings(&self, model: &Model, values: &FieldValues) -> Vec<PageBlock> {
-        let item = &self.found.item;
-        let cost = values.amount(&self.cost_id(), model);
-        let cost = cost.and_then(|text| money::UnitCost::parse(&text, item.price.currency()));
-        let before = admin::KnownStock {
-            milli: self.found.stock_milli,
-            cost: None,
-        };
-
-        let operation = model::StockOperation::Receive { reference: None };
-        let questions = admin::review_stock(
-            item,
-            &operation,
-            self.milli(values).unwrap_or(0),
-            cost,
-            before,
-        );
-        questions
-            .iter()
-            .map(|it| PageBlock::note(it.localize(model.locale()), Tone::Warning))
-            .collect()
+    fn entered(&self, model: &Model, values: &FieldValues) -> Entered {
+        (self.milli(values), values.amount(&self.cost_id(), model))
     }
 
     fn needs_lot(&self) -> bool {
@@ -262,6 +247,7 @@ impl StockSheet {
                     serial: self.rows_added,
                     found,
                     problem: None,
+                    questioned: None,
                 }
             }
         };
@@ -310,6 +296,7 @@ impl StockSheet {
         };
         let cost = values.amount(&row.cost_id(), cx.model);
         let command = StockCommand::Stock {
+            is_confirmed: row.questioned == Some(row.entered(cx.model, values)),
             code,
             quantity,
             operation,
@@ -453,7 +440,6 @@ impl Sheet for StockSheet {
             let slip = model.text_field(NOTE, "stock-packing-slip");
             return page
                 .back(PREVIOUS)
-                .blocks(self.rows.iter().flat_map(|row| row.warnings(model, values)))
                 .blocks(self.transfer.is_none().then_some(slip))
                 .block(self.review_table(model, values))
                 .button(model.primary_button(COMMIT, "stock-commit"));
@@ -518,6 +504,15 @@ impl Sheet for StockSheet {
                     .find(|row| Some(row.serial) == self.sending)
                 {
                     row.problem = Some(problem.message().to_owned());
+                    if let LaneProblem::Refused {
+                        refusal: Refusal::StockUnconfirmed { .. },
+                        message,
+                        hint,
+                    } = problem
+                    {
+                        row.problem = Some(format!("{message} {hint}"));
+                        row.questioned = Some(row.entered(cx.model, cx.values()));
+                    }
                 }
                 self.send_next(cx);
             }

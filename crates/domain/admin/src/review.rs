@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use catalog::{Item, ItemFilter, Record, Settings};
 use i18n::{Note, admin};
-use money::{Money, Rate, UnitCost};
+use money::{Rate, UnitCost};
 use promotions::{CheckItem, FindingKind, PromotionFile, UnknownNames};
 use sale::stock_review::{KnownStock, cost_of_one, review_cost_jump, review_margin};
 

@@ -420,6 +420,10 @@ by_topic! {
                 /// The cost of one unit of a delivery, with up to four decimal places.
                 #[serde(default)]
                 cost: Option<String>,
+            /// Whether to record a quantity or a cost that looks like a mistake. Without this, the command is then
+            /// refused with `stock-unconfirmed`.
+            #[serde(default, rename = "confirm")]
+            is_confirmed: bool,
             },
             /// Requests, ships or receives a transfer of stock between two stores.
             Transfer {

@@ -88,6 +88,7 @@ pub fn move_stock(
     cost: Option<String>,
 ) -> Command {
     Command::Stock(StockCommand::Stock {
+        is_confirmed: true,
         code: item.to_owned(),
         quantity,
         operation,

@@ -195,6 +195,8 @@ worded! {
         TransferForOtherStore { number: String, store: String },
         BadDeliveryNote,
         BadCost,
+        /// Answer by sending the command again with `confirm`.
+        StockUnconfirmed { question: String },
         KitInvalid { description: String },
         KitSerials { description: String },
         InTraining,

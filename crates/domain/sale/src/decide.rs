@@ -234,6 +234,7 @@ impl Decider<'_> {
             Command::Line(command) => self.decide_line_command(command),
             Command::Customer(command) => self.decide_customer_command(command),
             Command::Stock(StockCommand::Stock {
+                is_confirmed,
                 code,
                 quantity,
                 operation,
@@ -241,6 +242,7 @@ impl Decider<'_> {
                 cost,
             }) => {
                 let request = stock::StockArgs {
+                    is_confirmed: *is_confirmed,
                     code,
                     quantity,
                     lot: lot.as_deref(),

@@ -333,6 +333,7 @@ fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command 
         other => panic!("unknown stock operation {other}"),
     };
     Command::Stock(StockCommand::Stock {
+        is_confirmed: true,
         code: code.to_owned(),
         quantity: quantity.to_owned(),
         operation,

@@ -179,5 +179,7 @@ fn a_manager_takes_back_an_expensive_item_without_a_receipt() {
 
 #[test]
 fn a_cost_above_the_price_is_pointed_out() {
-    as_supervisor("!Stock {10001} <Enter> [cost-1=30.00] [review]").assert_shows("30.00");
+    as_supervisor("!Stock {10001} <Enter> [cost-1=30.00] [review] [commit]")
+        .then("", "30.00")
+        .then("[review] [commit]", "1 item");
 }

@@ -331,8 +331,6 @@ pub enum ExceptionKind {
     StrayCharge,
     /// An item was sold again after its last unit in stock had been sold.
     StockBelowZero,
-    /// A delivery was entered at a cost above the item's price, and nobody confirmed it.
-    DeliveryCost,
     /// At least one count cannot be trusted. See [`crate::StoreView::recounts`].
     StockRecount,
     /// Another store has requested, shipped or declined a transfer of stock.

@@ -15,12 +15,12 @@ mod worksheets;
 use std::collections::BTreeMap;
 
 use catalog::{ItemId, Record, RecordId, Reference};
-use i18n::{admin, exception};
+use i18n::exception;
 use model::{
-    BusinessDay, Event, LaneId, Line, LocalTime, Receipt, ReceiptId, SaleEvent, StockBooking,
-    StockEvent, StockOperation,
+    BusinessDay, Event, LaneId, Line, LocalTime, Receipt, ReceiptId, SaleEvent, StockEvent,
+    StockOperation,
 };
-use money::{Money, UnitCost};
+use money::UnitCost;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
@@ -222,7 +222,7 @@ impl Rules<'_> {
                 {
                     self.move_entered(stamp, &duplicate, true, books)?;
                 }
-                self.review_cost(entry, item, booked)
+                Ok(())
             }
             StockEvent::StockCounted {
                 item, lot, count, ..
@@ -292,19 +292,6 @@ impl Rules<'_> {
 
         self.put_row(Table::Worksheet, &key, &copy)?;
         Ok(known)
-    }
-
-    /// Raises an exception if the lane has marked a delivery's cost as a likely mistake.
-    fn review_cost(&mut self, entry: &Entry, item: &ItemId, booked: &StockBooking) -> Result<()> {
-        let Some((cost, price)) = booked.cost.zip(booked.exceeded_price) else {
-            return Ok(());
-        };
-
-        let known = self.view().item(item);
-        let name = known.map_or_else(|| item.to_string(), |item| item.description);
-        let cost = Money::from_minor(cost.value_minor(1000), cost.currency);
-        let message = admin::CostAbovePrice { name, cost, price }.note();
-        self.raise_for_entry(ExceptionKind::DeliveryCost, entry, message)
     }
 
     /// Returns `None` for a cost that cannot be added to this store's other amounts.

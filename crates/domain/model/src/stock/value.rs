@@ -4,7 +4,7 @@
 //! add up those amounts, so they agree in any order. See `node/docs/owners/stock.md`.
 
 use catalog::DepartmentId;
-use money::{Money, UnitCost, pro_rata};
+use money::{UnitCost, pro_rata};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -99,9 +99,6 @@ pub struct StockBooking {
     pub document: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub undoes: Option<UndoneDelivery>,
-    /// The item's price, if the delivery's cost is above it and nobody has confirmed that.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub exceeded_price: Option<Money>,
 }
 
 /// The delivery that a movement takes back.

@@ -54,10 +54,10 @@ impl<'a> OfficeClerk<'a> {
             quantity: &line.quantity,
             lot: line.lot.as_deref(),
             cost,
+            // A page asks about a whole worksheet at once.
+            is_confirmed: true,
         };
-        let events = move_stock(&Operator::alone(&self.cashier), &args, operation, self.ctx)?;
-        // Booking again drops the request for a review. The page has already asked about an unusual cost.
-        Ok(Costing::new(self.ctx).book_events(events))
+        move_stock(&Operator::alone(&self.cashier), &args, operation, self.ctx)
     }
 
     /// Books the lines of a delivery together. They count once, however many lanes post the same `document`.

@@ -132,7 +132,6 @@ impl<'a> Costing<'a> {
             cost: stock.cost,
             document: None,
             undoes: None,
-            exceeded_price: None,
         }
     }
 

@@ -4,6 +4,7 @@
 //! together with the journal entries that this lane had seen, and the ledger works out its variance.
 
 use catalog::{Item, ItemId};
+use i18n::Note;
 use model::{
     COUNT_LANES_MAX, Event, Refusal, ShelfCount, StockEvent, StockOperation, format_milli,
     truncate_text,
@@ -11,9 +12,10 @@ use model::{
 use money::{MILLI_MAX, Quantity, QuantityError, UnitCost};
 
 use super::costs::Costing;
+use super::stock_review::{KnownStock, review_stock};
 use crate::cart::barcodes::find_item;
-use crate::cart::items::FoundItem;
-use crate::cart::{items, kits};
+use crate::cart::items::{self, FoundItem};
+use crate::cart::kits;
 use crate::input::parse_quantity;
 use crate::session::employees::{Operator, require_reason};
 use crate::{Context, Decision, Result};
@@ -23,6 +25,7 @@ pub(crate) struct StockArgs<'a> {
     pub quantity: &'a str,
     pub lot: Option<&'a str>,
     pub cost: Option<&'a str>,
+    pub is_confirmed: bool,
 }
 
 /// A quantity of an item that has stock of its own.
@@ -130,8 +133,66 @@ pub(super) fn on_hand_milli(item: &ItemId, lot: Option<&str>, ctx: &Context<'_>)
     }
 }
 
-/// Records a delivery, a count or an adjustment of a scanned item.
+/// Records a delivery, a count or an adjustment of a scanned item, unless it looks like a mistake.
 pub(crate) fn move_stock(
+    operator: &Operator<'_>,
+    args: &StockArgs<'_>,
+    operation: &StockOperation,
+    ctx: &Context<'_>,
+) -> Decision {
+    let events = decide_movement(operator, args, operation, ctx)?;
+    if args.is_confirmed {
+        return Ok(events);
+    }
+
+    match events
+        .iter()
+        .flat_map(|event| review(event, ctx))
+        .reduce(Note::followed_by)
+    {
+        Some(question) => Err(Refusal::StockUnconfirmed {
+            question: question.localize(ctx.locale()),
+        }),
+        None => Ok(events),
+    }
+}
+
+fn review(event: &Event, ctx: &Context<'_>) -> Vec<Note> {
+    let (id, operation, milli, cost, before_milli) = match event {
+        Event::Stock(StockEvent::StockMoved {
+            item,
+            operation,
+            milli,
+            cost,
+            before_milli,
+            ..
+        }) => (item, operation, *milli, *cost, before_milli),
+        Event::Stock(StockEvent::StockCounted {
+            item,
+            count,
+            before_milli,
+            ..
+        }) => (
+            item,
+            &StockOperation::Count,
+            count.milli,
+            None,
+            before_milli,
+        ),
+        _ => return Vec::new(),
+    };
+
+    let before = KnownStock {
+        milli: *before_milli,
+        cost: ctx.queries.stock_value(id).cost,
+    };
+    let item = ctx.reference.item(id);
+    item.map_or_else(Vec::new, |item| {
+        review_stock(&item, operation, milli, cost, before)
+    })
+}
+
+fn decide_movement(
     operator: &Operator<'_>,
     args: &StockArgs<'_>,
     operation: &StockOperation,
@@ -190,26 +251,7 @@ pub(crate) fn move_stock(
             at: ctx.now,
         })
     });
-    let mut events = Costing::new(ctx).book_events(events.collect());
-    for event in &mut events {
-        flag_high_cost(event, ctx);
-    }
-    Ok(events)
-}
-
-/// Marks a delivery for review if its cost is above the item's price.
-fn flag_high_cost(event: &mut Event, ctx: &Context<'_>) {
-    if let Event::Stock(StockEvent::StockMoved {
-        item,
-        cost: Some(cost),
-        booked: Some(booked),
-        ..
-    }) = event
-        && let Some(item) = ctx.reference.item(item)
-        && item.sells_below(*cost)
-    {
-        booked.exceeded_price = Some(item.price);
-    }
+    Ok(Costing::new(ctx).book_events(events.collect()))
 }
 
 fn count(

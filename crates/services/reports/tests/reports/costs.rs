@@ -1,7 +1,7 @@
 //! Runs stock work through the real register and ledger, and compares the reports with the accounting export.
 
 use catalog::{Record, Role};
-use ledger::{Edit, Entry, ExceptionKind, Fact, Hlc, StockNews, StoreId};
+use ledger::{Edit, Entry, Fact, Hlc, StockNews, StoreId};
 use model::{
     AccountClass, ChainStore, EnteredStockLine, Event, LocalTime, MaskCodes, Register,
     StockOperation, StockTransfer, StockTransferAction, StockTransferLine, StockTransferStep,
@@ -408,24 +408,6 @@ fn a_late_sale_turns_shrinkage_into_cost_of_sales() {
         "receive 100 1, split, b sell 10, count 87",
         [87, 8700, 1000, 300],
     );
-}
-
-#[test]
-fn an_unconfirmed_cost_above_the_price_needs_attention() {
-    let count = |steps| {
-        let exceptions = Shop::after(steps).sides[0].store.exceptions();
-        exceptions
-            .iter()
-            .filter(|(kind, _)| *kind == ExceptionKind::DeliveryCost)
-            .count()
-    };
-    let found = [
-        "stock receive lamp x 1 at 3000",
-        "stock receive lamp x 1 at 50",
-        "receive 1 3000",
-    ]
-    .map(count);
-    assert_eq!(found, [1, 0, 0]);
 }
 
 #[test]
