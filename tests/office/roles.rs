@@ -120,7 +120,7 @@ const GRANTS: [Grant; 4] = [
             /accounting /accounting/account /accounting/accounts /accounting/day /accounting/export
             /accounting/cards /accounting/liabilities /stock/value /stock/review
             POST:/items POST:/items/photo /items/archive /items/bulk /items/edit /items/import /items/labels
-            /items/departments /items/departments/remove /items/price /items/price/effect /items/product
+            /items/category /items/departments /items/departments/remove /items/price /items/price/effect /items/product
             /items/tiles /items/variants /promotions/delete /promotions/edit /promotions/end /promotions/file
             /promotions/items /promotions/new /settings /settings/edit /settings/preview /settings/tax
             /staff /staff/audit /staff/badge /staff/edit /staff/permissions

@@ -57,6 +57,8 @@ pub enum AdminCommand {
         page: DepartmentId,
         codes: Option<Vec<String>>,
     },
+    /// Replaces a category's defaults, and passes them on to its items.
+    SetCategoryDefaults(catalog::Category, catalog::CategoryDefaults),
     /// Saves all of these records or none. Each states the fields that differ from the current record.
     SaveRecords(Vec<Record>),
     /// Saves the writes of a file, even those that change no value. An item that breaks a rule is skipped, and
@@ -77,6 +79,10 @@ pub struct ItemFields {
     pub sold_by: Option<Unit>,
     /// The id of a department, or the name of a new one.
     pub department: Option<String>,
+    /// The levels below the department, such as `Tops > Shirts`.
+    pub subcategory: Option<String>,
+    /// The contents of one package, such as `750 ml`.
+    pub net_quantity: Option<String>,
     pub tax: Option<TaxId>,
     /// The buyer's minimum age in years, or 0 to remove the limit.
     pub age_min: Option<u8>,

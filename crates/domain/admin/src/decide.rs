@@ -10,7 +10,7 @@ use catalog::{
 
 use crate::{
     Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, Change, Decision, DecisionSite,
-    ItemFields, Permit, employees, items, products, review, validation,
+    ItemFields, Permit, categories, employees, items, products, review, validation,
 };
 
 /// Decides on a request. The caller writes the change, and nothing else, in the actor's name.
@@ -41,6 +41,9 @@ fn try_decide(
         AdminCommand::SetTiles { page, codes } => {
             vec![items::set_tiles(page, codes, state)?.into()]
         }
+        AdminCommand::SetCategoryDefaults(category, defaults) => {
+            whole(categories::set_defaults(category, defaults, state))
+        }
         AdminCommand::SaveRecords(records) => whole(records),
         AdminCommand::Import(writes) => writes,
     };
@@ -58,10 +61,10 @@ fn try_decide(
     let mut currency = state.settings().currency;
     let mut skipped_items = BTreeSet::new();
 
-    for write in writes {
+    for mut write in writes {
         let key = write.key();
         let before = current(&key, &promotions, state);
-        let Some(record) = write.apply(before.as_ref()) else {
+        let Some(mut record) = write.apply(before.as_ref()) else {
             actor.require(Permit::View)?;
             let unknown = i18n::admin::UnknownRecord {
                 name: model::truncate_text(catalog::number_in(&key.1)),
@@ -72,6 +75,19 @@ fn try_decide(
             skipped_items.insert(key.1);
             continue;
         };
+
+        if let (Some(Record::Item(old)), Record::Item(new)) = (&before, &mut record)
+            && old.category() != new.category()
+        {
+            let stated = Record::Item(new.clone());
+            let columns = if is_file {
+                write.fields()
+            } else {
+                BTreeSet::new()
+            };
+            categories::follow_move(old, new, &columns, &state.settings());
+            write = RecordWrite::select(&record, &write.fields() | &stated.changed_fields(&record));
+        }
 
         // A form sends whole records, but writes only the fields that it changes.
         let write = match &before {
@@ -199,6 +215,10 @@ fn command_permit(command: &AdminCommand) -> Option<Permit> {
         | AdminCommand::SaveItems(_)
         | AdminCommand::SaveProduct(_)
         | AdminCommand::SetTiles { .. } => Some(Permit::Catalog),
+        AdminCommand::SetCategoryDefaults(_, defaults) if defaults.ebt.is_some() => {
+            Some(Permit::for_setting("tenders"))
+        }
+        AdminCommand::SetCategoryDefaults(..) => Some(Permit::Catalog),
         AdminCommand::SaveEmployee(_) => Some(Permit::Staff),
         AdminCommand::SaveRecords(_) | AdminCommand::Import(_) => None,
     }

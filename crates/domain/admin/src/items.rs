@@ -6,8 +6,9 @@
 use std::collections::BTreeMap;
 
 use catalog::{
-    Attributes, CodeRules, Department, DepartmentId, Item, ItemCode, ItemId, Record, RecordId,
-    Reference, ScannedCode, ScannedItem, SellingOptions, Settings, fold_text,
+    Attributes, Category, CategoryDefaults, CodeRules, Department, DepartmentId, Item, ItemCode,
+    ItemId, NetQuantity, Record, RecordId, Reference, ScannedCode, ScannedItem, SellingOptions,
+    Settings, fold_text,
 };
 use itertools::Itertools;
 use model::{LocalTime, Pin, Reason, Refusal, truncate_text};
@@ -94,6 +95,17 @@ pub(crate) fn save(
         if state.department(&department.id).is_none() {
             records.push(Record::Department(department));
         }
+    }
+    if is_new {
+        let defaults = settings.defaults_of(&item.category());
+        let unstated = CategoryDefaults {
+            tax: defaults.tax.filter(|_| fields.tax.is_none()),
+            age_min: defaults.age_min.filter(|_| fields.age_min.is_none()),
+            ebt: defaults
+                .ebt
+                .filter(|_| CategoryDefaults::of(&item).ebt.is_none()),
+        };
+        unstated.apply(&mut item);
     }
     if (is_new || fields.tax.is_some()) && state.tax(&item.tax).is_none() {
         // Head office may name a tax that only the stores define.
@@ -202,6 +214,19 @@ fn set_fields(item: &mut Item, fields: &ItemFields) -> Result<(), AdminRefusal> 
     item.archived = fields.archived.unwrap_or(item.archived);
 
     let options = &mut item.selling;
+    if let Some(text) = &fields.subcategory {
+        options.subcategory =
+            single_line("subcategory", text)?.and_then(|it| Category::subcategory(&it));
+    }
+    if let Some(text) = &fields.net_quantity {
+        options.net_quantity = NetQuantity::parse(text);
+        if options.net_quantity.is_none() && !text.trim().is_empty() {
+            return Err(AdminRefusal::invalid(
+                "net_quantity",
+                i18n::admin::BAD_NET_QUANTITY.note(),
+            ));
+        }
+    }
     if let Some(text) = &fields.floor {
         options.floor = optional_amount("floor", text, currency)?;
     }

@@ -5,6 +5,7 @@
 //! clock or randomness.
 
 mod access;
+mod categories;
 mod command;
 mod decide;
 mod decision;

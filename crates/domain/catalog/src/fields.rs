@@ -19,8 +19,9 @@ use crate::{
 pub type RecordField = Cow<'static, str>;
 
 /// The settings that are tables. Each entry is a field of its own, such as `permissions.no-sale`.
-pub(crate) const SETTING_TABLES: [&str; 11] = [
+pub(crate) const SETTING_TABLES: [&str; 12] = [
     "accounting",
+    "categories",
     "mail",
     "offline",
     "offline_cards",
@@ -101,6 +102,8 @@ values! {
         ByLot(bool) "by_lot" = selling.by_lot;
         MinStock(Option<i64>) "min_stock" = selling.min_stock_milli;
         Variant(Option<Box<Variant>>) "variant" = selling.variant;
+        Subcategory(Option<String>) "subcategory" = selling.subcategory;
+        NetQuantity(Option<crate::NetQuantity>) "net_quantity" = selling.net_quantity;
         ReplacedBy(Option<ItemId>) "replaced_by" = selling.replaced_by;
     }
 }

@@ -220,6 +220,12 @@ pub struct SellingOptions {
     /// Set if the item is one of a product's variants.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub variant: Option<Box<crate::Variant>>,
+    /// The levels of the item's category below its department, such as `Tops > Shirts`. See [`crate::Category`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub subcategory: Option<String>,
+    /// The contents of one package.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub net_quantity: Option<crate::NetQuantity>,
     /// The chain's item that a store's own was merged into. See [`Item::replacement`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaced_by: Option<ItemId>,

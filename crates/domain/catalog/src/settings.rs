@@ -267,6 +267,10 @@ pub struct Settings {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
     pub tiles: BTreeMap<crate::DepartmentId, Vec<crate::ItemId>>,
+    /// The defaults for new items, by department id or by a category such as `clothing > Tops`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
+    pub categories: BTreeMap<crate::Category, crate::CategoryDefaults>,
 }
 
 /// The settings that the checkout window receives unchanged. They are part of every view of a lane, so they must be
@@ -615,6 +619,7 @@ impl Default for Settings {
             not_sold: Vec::new(),
             custom_amount_max_minor: None,
             tiles: BTreeMap::new(),
+            categories: BTreeMap::new(),
         }
     }
 }

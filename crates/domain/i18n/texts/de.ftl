@@ -1116,6 +1116,7 @@ printout-custom-amount = Freier Betrag
 admin-already-ended = Die Aktion „{ $name }“ endete am { $day } und wird nicht laufen.
 admin-forbidden = Sie dürfen diese Änderung nicht vornehmen.
 admin-bad-cost = Geben Sie den Einkaufspreis einer Einheit mit bis zu vier Nachkommastellen ein.
+admin-bad-net-quantity = Geben Sie eine Zahl und eine Einheit ein, zum Beispiel 750 ml, 1,5 kg oder 6 Stk.
 admin-large-price-change = Der Preis von { $name } ändert sich von { $old } auf { $new }.
 admin-start-passed = In { $name } ist die Startzeit schon vorbei, daher gilt die Änderung dort sofort.
 admin-merges-store-items = Artikel, die Filialen selbst angelegt haben, tragen dieselben Barcodes und werden samt Bestand ersetzt: { $count }. Zum Beispiel wird { $ours } zu { $theirs }.

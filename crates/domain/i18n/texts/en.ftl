@@ -1147,6 +1147,7 @@ printout-custom-amount = Custom amount
 admin-already-ended = The promotion “{ $name }” ended on { $day }, so it will not run.
 admin-forbidden = You are not allowed to make this change.
 admin-bad-cost = Enter the cost of one unit, with up to four decimal places.
+admin-bad-net-quantity = Enter a number and a unit, such as 750 ml, 1.5 kg, 12 oz or 6 ct.
 admin-large-price-change = The price of { $name } changes from { $old } to { $new }.
 admin-start-passed = The start time has already passed at { $name }, so the change takes effect there at once.
 admin-merges-store-items = Items that stores added themselves have the same barcodes, and will be replaced along with their stock: { $count }. For example, { $ours } becomes { $theirs }.

@@ -1116,6 +1116,7 @@ printout-custom-amount = Importe libre
 admin-already-ended = La promoción «{ $name }» terminó el { $day } y no se aplicará.
 admin-forbidden = No tiene permiso para hacer este cambio.
 admin-bad-cost = Introduzca el coste de una unidad, con hasta cuatro decimales.
+admin-bad-net-quantity = Introduzca un número y una unidad, como 750 ml o 1,5 kg.
 admin-large-price-change = El precio de { $name } cambia de { $old } a { $new }.
 admin-start-passed = La hora de inicio ya ha pasado en { $name }, así que el cambio se aplica allí de inmediato.
 admin-merges-store-items = Artículos que las tiendas añadieron tienen los mismos códigos de barras y se sustituirán junto con sus existencias: { $count }. Por ejemplo, { $ours } pasa a ser { $theirs }.

@@ -1116,6 +1116,7 @@ printout-custom-amount = Montant libre
 admin-already-ended = La promotion « { $name } » a pris fin le { $day } et ne s’appliquera pas.
 admin-forbidden = Vous n’êtes pas autorisé à faire cette modification.
 admin-bad-cost = Saisissez le coût d’une unité, avec quatre décimales au plus.
+admin-bad-net-quantity = Saisissez un nombre et une unité, par exemple 750 ml ou 1,5 kg.
 admin-large-price-change = Le prix de { $name } passe de { $old } à { $new }.
 admin-start-passed = L’heure de début est déjà passée à { $name }, le changement s’y applique donc immédiatement.
 admin-merges-store-items = Des articles ajoutés par les magasins ont les mêmes codes-barres et seront remplacés avec leur stock : { $count }. Par exemple, { $ours } devient { $theirs }.

@@ -1,6 +1,7 @@
 //! The Items pages, and the pictures, search and price form that other pages reuse.
 
 mod bulk;
+pub(crate) mod categories;
 mod departments;
 mod edit;
 mod files;
@@ -58,6 +59,12 @@ pub(crate) fn routes() -> Vec<PageRoute> {
             departments::save,
         ),
         PageRoute::post("/items/departments/remove", Catalog, departments::remove),
+        PageRoute::form(
+            categories::PATH,
+            Catalog,
+            categories::page,
+            categories::save,
+        ),
         PageRoute::form("/items/tiles", Catalog, tiles::page, tiles::save),
         PageRoute::form("/items/import", Catalog, import::page, import::page),
         PageRoute::get("/items/export", View, files::export),

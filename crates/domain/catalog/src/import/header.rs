@@ -58,6 +58,8 @@ const ITEM_COLUMNS: &[&str] = &[
     "codes",
     "product_type",
     "package_size",
+    "subcategory sub_category subdepartment sub_department",
+    "net_quantity net_content net_contents net_weight",
     "price_per_kg",
     "price_per_lb",
     "age_min",
@@ -422,6 +424,9 @@ impl Header {
                 "inventory_tracker" | "inventory_policy" => "",
                 _ if name.starts_with("Tax - ") => "tax_flag",
                 "department" if is_lightspeed_r && has("category") => "",
+                "category" | "product_category" if has("department") && !is_lightspeed_r => {
+                    "subcategory"
+                }
                 "tax" if is_lightspeed_r => "taxable",
                 // Square and Loyverse append the location to the name of the price column.
                 _ if (is_square || has("default_price")) && name.starts_with("Price ") => {

@@ -25,7 +25,10 @@ use super::words::slugify;
 use super::{ImportKind, ImportProblem, Problems, RowPatch, SeenKeys, people, reference, variants};
 use crate::code::INTERNAL_CHARS_MAX;
 use crate::fields::SETTING_TABLES;
-use crate::{CustomerField, Item, ItemCode, Record, RecordWrite, Reference, Settings, TaxCategory};
+use crate::{
+    Category, CategoryDefaults, CustomerField, Item, ItemCode, Record, RecordWrite, Reference,
+    Settings, TaxCategory,
+};
 
 pub use known_items::ImportedStock;
 pub use tax_names::default_tax;
@@ -444,8 +447,10 @@ impl Merger {
             );
         }
         self.fill_defaults(patch)?;
+        let mut defaults = CategoryDefaults::default();
         if old.is_none() {
             self.note_lookalike(patch, store);
+            defaults = store.map_or(defaults, |store| unstated_defaults(patch, has_tax, store));
         }
 
         let mut stock = self.stock_milli(patch);
@@ -467,6 +472,9 @@ impl Merger {
             Vec::new()
         };
         let mut records = reference::item(patch, &mut self.seen)?;
+        if let Some(Record::Item(item)) = records.last_mut() {
+            defaults.apply(item);
+        }
         if let Some(Record::Item(item)) = records.last_mut()
             && patch.get("archived") == "yes"
         {
@@ -553,6 +561,26 @@ impl ImportSummary {
                 *counts.entry(field.to_string()).or_default() += 1;
             }
         }
+    }
+}
+
+/// Returns the defaults of a new item's category for the terms that its row does not state.
+fn unstated_defaults(patch: &RowPatch, has_tax: bool, store: &dyn Reference) -> CategoryDefaults {
+    let department = crate::DepartmentId::from_name(patch.get("department"));
+    let category = Category::new(
+        &department,
+        Category::subcategory(patch.get("subcategory")).as_deref(),
+    );
+    let CategoryDefaults { tax, age_min, ebt } = store.settings().defaults_of(&category);
+
+    CategoryDefaults {
+        tax: tax.filter(|_| !has_tax && !patch.has_value("taxable")),
+        age_min: age_min.filter(|_| !patch.has_value("age_min")),
+        ebt: ebt.filter(|_| {
+            !patch
+                .get("attributes")
+                .contains(CategoryDefaults::EBT_ATTRIBUTE)
+        }),
     }
 }
 
@@ -719,7 +747,9 @@ impl Item {
         vec![
             ("description", self.description.clone()),
             ("department", self.department.0.clone()),
+            ("subcategory", cell(how.subcategory.as_ref())),
             ("brand", cell(self.brand.as_ref())),
+            ("net_quantity", cell(how.net_quantity)),
             ("price", unambiguous_price(self.exact_price().to_string())),
             (
                 "archived",

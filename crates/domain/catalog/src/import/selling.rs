@@ -11,7 +11,7 @@ use itertools::Itertools;
 use money::{Quantity, Unit};
 
 use super::{ImportProblem, Problems, RowPatch};
-use crate::{Attributes, ItemId, KitChoice, KitPart, SellingOptions};
+use crate::{Attributes, Category, ItemId, KitChoice, KitPart, NetQuantity, SellingOptions};
 
 const TARE_GRAMS_MAX: i64 = 100_000;
 
@@ -31,6 +31,9 @@ pub(super) fn selling(cells: &RowPatch) -> Result<SellingOptions, Problems> {
         is_deposit: problems.check(cells.parse_flag("is_deposit")),
         by_lot: problems.check(cells.parse_flag("by_lot")),
         variant: super::variants::read(cells),
+        subcategory: Category::subcategory(cells.get("subcategory")),
+        net_quantity: NetQuantity::parse(cells.get("net_quantity"))
+            .or_else(|| NetQuantity::parse(cells.get("package_size"))),
         ..SellingOptions::default()
     };
     problems.finish()?;

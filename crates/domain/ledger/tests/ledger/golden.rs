@@ -171,6 +171,8 @@ pub fn records() -> Vec<Record> {
             options: vec![("Cut".to_owned(), "Thin".to_owned())],
             position: 1,
         })),
+        subcategory: Some("Deli > Pork".to_owned()),
+        net_quantity: catalog::NetQuantity::parse("200 g"),
         replaced_by: Some("6".into()),
         floor: Some(usd(90)),
         gift_card: true,

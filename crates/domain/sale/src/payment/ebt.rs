@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use catalog::{ItemFilter, Reference, Settings, TenderRule};
+use catalog::{CategoryDefaults, ItemFilter, Reference, Settings, TenderRule};
 use model::{Cart, Line, Tender, TenderKind, Totals};
 use money::Money;
 
@@ -27,15 +27,28 @@ pub(crate) fn is_barred(kind: &TenderKind, line: &Line) -> bool {
 }
 
 /// Whether the rule allows paying for this line. A kit is excluded if any of its components is.
-pub(crate) fn allows(rule: &TenderRule, line: &Line, reference: &dyn Reference) -> bool {
+pub(crate) fn allows(
+    kind: &TenderKind,
+    rule: &TenderRule,
+    line: &Line,
+    reference: &dyn Reference,
+) -> bool {
     let is_excluded = |goods: &ItemFilter| {
         let mut parts = line.kit_components(reference);
         line.matches_filter(goods) || parts.any(|part| goods.matches_item(&part))
     };
-    rule.only
-        .as_ref()
-        .is_none_or(|goods| line.matches_filter(goods))
-        && !rule.except.as_ref().is_some_and(is_excluded)
+
+    // What an item says about EBT counts before the goods that the rule lists.
+    let is_included = match line.detail.attributes.get(CategoryDefaults::EBT_ATTRIBUTE) {
+        Some(answer) if kind.properties().needs_rule && (answer == "yes" || answer == "no") => {
+            answer == "yes"
+        }
+        _ => rule
+            .only
+            .as_ref()
+            .is_none_or(|goods| line.matches_filter(goods)),
+    };
+    is_included && !rule.except.as_ref().is_some_and(is_excluded)
 }
 
 /// Returns the most that a restricted tender can still pay, in minor units.
@@ -75,7 +88,7 @@ pub(crate) fn payable_minor(
     // A line that a tender may never pay for must not make room for it on an excluded item.
     let may_pay = |kind: &TenderKind, line: &Line| {
         !is_barred(kind, line)
-            && restriction(settings, kind).is_some_and(|rule| allows(rule, line, reference))
+            && restriction(settings, kind).is_some_and(|rule| allows(kind, rule, line, reference))
     };
 
     let left = |group: &Vec<&TenderKind>| {
@@ -99,7 +112,7 @@ pub(crate) fn ebt_tender(
 ) -> Tender {
     let mut eligible: Vec<_> = cart.live_lines().zip(&totals.lines).collect();
     eligible.retain(|(line, _)| {
-        allows(rule, line, reference)
+        allows(&TenderKind::Ebt, rule, line, reference)
             && !line.is_non_merchandise()
             && line.detail.returned.is_none()
     });

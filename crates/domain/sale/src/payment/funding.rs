@@ -109,7 +109,7 @@ fn may_pay(origin: &FundOrigin, line: &Line, reference: &dyn Reference) -> bool 
     let kind = origin.kind().rule_kind();
     let rule = ebt::restriction(&settings, &kind);
     rule.map_or(!kind.properties().needs_rule, |rule| {
-        ebt::allows(rule, line, reference)
+        ebt::allows(&kind, rule, line, reference)
     }) && !ebt::is_barred(&kind, line)
 }
 

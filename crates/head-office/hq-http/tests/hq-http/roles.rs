@@ -36,7 +36,7 @@ const OPERATIONS: [(&str, &str); 6] = [
         "publisher",
         "POST:/attention /undo /publishing/draft /settings /settings/edit /settings/preview /settings/tax
          POST:/items POST:/items/photo /items/adopt /items/archive /items/bulk /items/edit /items/import /items/new
-         /items/departments /items/departments/remove /items/price /items/price/effect /items/tiles /items/product /items/labels
+         /items/category /items/departments /items/departments/remove /items/price /items/price/effect /items/tiles /items/product /items/labels
          /items/variants
          /promotions/delete /promotions/edit /promotions/end /promotions/file /promotions/items
          /promotions/new

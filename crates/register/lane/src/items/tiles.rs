@@ -55,11 +55,15 @@ impl Items {
                 let arranged = settings.tiles.get(&department.id).cloned();
                 let ids = arranged
                     .unwrap_or_else(|| TileCatalog::default_tiles(survey.without_barcode.iter()));
+                let defaults = settings.defaults_of(&catalog::Category::new(&department.id, None));
                 let most_common = survey.taxes.into_iter().max_by_key(|(_, count)| *count);
                 DepartmentTiles {
                     tiles: to_tiles(&ids, store),
-                    tax: most_common.map(|(tax, _)| tax),
-                    age_min: sale::usual_age_min(survey.ages),
+                    tax: defaults.tax.or(most_common.map(|(tax, _)| tax)),
+                    age_min: defaults
+                        .age_min
+                        .or(sale::usual_age_min(survey.ages))
+                        .filter(|years| *years > 0),
                     id: department.id,
                     name: department.name,
                 }

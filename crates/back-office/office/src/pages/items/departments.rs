@@ -1,11 +1,9 @@
 //! Adds, renames and removes departments.
 
-use std::collections::BTreeMap;
-
-use catalog::{Department, DepartmentId, Record, Reference, fold_text};
+use catalog::{Category, Department, DepartmentId, Record, Reference, fold_text};
 use maud::html;
 
-use super::department_options;
+use super::{categories, department_options};
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
 use crate::{Cx, PageResult, t};
@@ -16,20 +14,26 @@ const NAME_CHARS_MAX: usize = 60;
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let title = "items-departments";
-    let mut counts = BTreeMap::<&str, usize>::new();
-    for item in records.items.values().filter(|item| !item.archived) {
-        *counts.entry(&item.department.0).or_default() += 1;
-    }
+    let counts = categories::counts(&records);
 
     let mut table = DataTable::new(cx, "departments", title)
         .column("items-department")
+        .column("category-defaults")
         .numeric("nav-items")
         .paged();
     for (id, name) in cx.current_page(&department_options(&records)) {
         let items = cx.link_with("/items", "department", id);
+        let category = Category::parse(id);
+        let defaults = categories::summary(cx, &records, &records.settings.defaults_of(&category));
         table.row([
             DataCell::text(name).link(&cx.link_to(PATH, id)),
-            DataCell::number(cx, counts.get(&**id).unwrap_or(&0)).link(&items),
+            DataCell::text(if defaults.is_empty() {
+                t!(cx, "category-open")
+            } else {
+                defaults
+            })
+            .link(&cx.link_to(categories::PATH, id)),
+            DataCell::number(cx, counts.get(&category).unwrap_or(&0)).link(&items),
         ]);
     }
 

@@ -38,6 +38,17 @@ fn is_new(cx: &Cx) -> bool {
     cx.path == "/items/new"
 }
 
+/// Returns whether the form offers to leave a new item's tax to its category.
+pub(super) fn leaves_tax_open(cx: &Cx) -> bool {
+    is_new(cx)
+        && cx
+            .site
+            .settings
+            .categories
+            .values()
+            .any(|it| it.tax.is_some())
+}
+
 /// Returns the item that the form starts with.
 fn initial(cx: &Cx, records: &SiteRecords) -> OfficeResult<Item> {
     if !is_new(cx) {
@@ -120,7 +131,25 @@ fn texts(cx: &Cx, item: &Item) -> OfficeResult<BTreeMap<&'static str, String>> {
         ("sold_by", item.sold_by.symbol().to_owned()),
         ("cost", decimal(cx, cost)),
         ("department", item.department.0.clone()),
-        ("tax", item.tax.0.clone()),
+        (
+            "subcategory",
+            options.subcategory.clone().unwrap_or_default(),
+        ),
+        (
+            "net_quantity",
+            options
+                .net_quantity
+                .map(|it| it.to_string())
+                .unwrap_or_default(),
+        ),
+        (
+            "tax",
+            if leaves_tax_open(cx) {
+                String::new()
+            } else {
+                item.tax.0.clone()
+            },
+        ),
         ("codes", item.codes.iter().map(code_text).join("\n")),
         ("min_stock", decimal(cx, min_stock)),
         ("brand", item.brand.clone().unwrap_or_default()),
@@ -145,7 +174,10 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let original = serde_json::to_string(&texts).map_err(OfficeError::unavailable)?;
 
     let input = |name: &str, label| field(cx, name, label).value(&texts[name]);
-    let [departments, taxes] = choices(cx, &records, &item);
+    let [departments, mut taxes] = choices(cx, &records, &item);
+    if leaves_tax_open(cx) {
+        taxes.insert(0, (String::new(), t!(cx, "category-tax")));
+    }
     let units = UNITS.map(|unit| match unit.symbol() {
         "" => (String::new(), t!(cx, "items-piece")),
         symbol => (symbol.to_owned(), symbol.to_owned()),
@@ -169,6 +201,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         }
         .cols {
             (input("department", "items-department").select(departments))
+            (input("subcategory", "items-subcategory").hint("items-subcategory-hint"))
             (input("tax", "items-tax").select(taxes))
         }
         (input("codes", "items-codes").lines(2).hint("items-codes-hint"))
@@ -178,6 +211,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             .stack {
                 .cols {
                     (input("brand", "items-brand"))
+                    (input("net_quantity", "items-net-quantity"))
                     (input("age", "items-age").integer())
                     (input("deposit", "items-deposit").decimal())
                     (input("floor", "items-floor").decimal())
@@ -225,6 +259,8 @@ fn read_fields(cx: &Cx, item: &Item) -> ItemFields {
         price: amount("price"),
         sold_by: text("sold_by").and_then(|it| UNITS.into_iter().find(|unit| unit.symbol() == it)),
         department: text("department"),
+        subcategory: text("subcategory"),
+        net_quantity: text("net_quantity"),
         tax: text("tax").map(catalog::TaxId),
         age_min: integer("age", 99).map(|years| years as u8),
         add_codes: added.map(ToString::to_string).collect(),

@@ -85,7 +85,9 @@ pub(super) fn select(cx: &Cx, records: &SiteRecords, limit: usize) -> OfficeResu
     let scanned = look_up(cx, records, cx.param("q")).map(|(item, _)| item.id.clone());
     let matches = matching_ids(cx, records, cx.param("q"), usize::MAX, true);
     let places: HashMap<&ItemId, i64> = matches.iter().zip(0..).collect();
-    let department = cx.param("department");
+    let category = cx
+        .has("department")
+        .then(|| catalog::Category::parse(cx.param("department")));
     let tab = TABS
         .iter()
         .find(|tab| tab.0 == cx.param("tab"))
@@ -106,7 +108,7 @@ pub(super) fn select(cx: &Cx, records: &SiteRecords, limit: usize) -> OfficeResu
             *count += usize::from(tab.holds(item, stock));
         }
         let is_listed =
-            tab.holds(item, stock) && (department.is_empty() || item.department.0 == department);
+            tab.holds(item, stock) && category.as_ref().is_none_or(|it| it.contains(item));
         let rank = if is_search {
             places.get(&item.id).copied()
         } else {
@@ -263,6 +265,7 @@ fn header(cx: &Cx, count: usize) -> Markup {
 fn toolbar(cx: &Cx, records: &SiteRecords, selection: &Selection) -> Markup {
     let current = cx.param("tab");
     let hint = t!(cx, "items-search");
+    let chosen = catalog::Category::parse(cx.param("department"));
 
     html! {
         form.toolbar.item-filters role="search" action="/items" hx-get="/items" hx-target="#results"
@@ -284,6 +287,11 @@ fn toolbar(cx: &Cx, records: &SiteRecords, selection: &Selection) -> Markup {
                 option value="" { (t!(cx, "items-all-departments")) }
                 @for (id, name) in super::department_options(records) {
                     option value=(id) selected[id == cx.param("department")] { (name) }
+                    @if chosen.department().0 == id {
+                        @for level in super::categories::counts(records).into_keys().filter(|it| it.department().0 == id).skip(1) {
+                            option value=(level) selected[level == chosen] { (super::categories::full_name(records, &level)) }
+                        }
+                    }
                 }
             }
         }

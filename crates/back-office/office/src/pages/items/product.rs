@@ -79,7 +79,12 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .variant
         .as_ref()
         .map_or(&item.description, |it| &it.name);
-    let [departments, taxes] = super::edit::choices(cx, &records, &item);
+    let [departments, mut taxes] = super::edit::choices(cx, &records, &item);
+    let mut tax = item.tax.0.as_str();
+    if super::edit::leaves_tax_open(cx) {
+        taxes.insert(0, (String::new(), t!(cx, "category-tax")));
+        tax = "";
+    }
     let known = variants(&records, &item);
 
     let fields = html! {
@@ -91,7 +96,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             }
             .cols {
                 (field(cx, "department", "items-department").select(departments).value(&item.department))
-                (field(cx, "tax", "items-tax").select(taxes).value(&item.tax))
+                (field(cx, "tax", "items-tax").select(taxes).value(tax))
             }
         }
         (cx.hint("items-options-hint"))

@@ -133,9 +133,13 @@ fn details(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
         ("items-codes", Some(codes)),
         (
             "items-department",
-            Some(super::department_name(records, item).to_owned()),
+            Some(super::categories::full_name(records, &item.category())),
         ),
         ("items-brand", item.brand.clone()),
+        (
+            "items-net-quantity",
+            item.selling.net_quantity.map(|it| it.to_string()),
+        ),
         ("items-tax", Some(super::tax_name(records, item).to_owned())),
         (
             "items-min-stock",

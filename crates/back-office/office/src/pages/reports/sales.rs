@@ -20,13 +20,14 @@ use crate::{Cx, Icon, OfficeResult, Permit, SiteRecords, t};
 const BARS_MAX: i32 = 400;
 
 /// Returns the key and the name of the group that an item's sales count toward. The catalog may lack the item.
-type GroupOf = fn(Option<&Item>, &SalesRow) -> (String, String);
+type GroupOf = fn(&SiteRecords, Option<&Item>, &SalesRow) -> (String, String);
 
 /// The ways to group best sellers: the value of the parameter `group`, its message, and its rule.
-const ITEM_GROUPS: [(&str, &str, Option<GroupOf>); 3] = [
+const ITEM_GROUPS: [(&str, &str, Option<GroupOf>); 4] = [
     ("", "reports-item", None),
     ("product", "reports-product", Some(product_of)),
     ("brand", "items-brand", Some(brand_of)),
+    ("category", "items-subcategory", Some(category_of)),
 ];
 
 impl Selection<'_> {
@@ -511,7 +512,7 @@ fn group_table(
     let mut groups = BTreeMap::<String, Vec<SalesRow>>::new();
     for row in sold {
         let item = records.items.get(&row.key.as_str().into());
-        let (key, name) = group_of(item.map(|it| &**it), &row);
+        let (key, name) = group_of(&records, item.map(|it| &**it), &row);
         groups
             .entry(key)
             .or_default()
@@ -574,14 +575,21 @@ fn sum_rows(selection: &Selection<'_>, rows: &[SalesRow]) -> SalesRow {
     }
 }
 
-fn product_of(item: Option<&Item>, row: &SalesRow) -> (String, String) {
+fn product_of(_: &SiteRecords, item: Option<&Item>, row: &SalesRow) -> (String, String) {
     match item.and_then(|it| it.selling.variant.as_deref()) {
         Some(variant) => (format!("product {}", variant.product), variant.name.clone()),
         None => (format!("item {}", row.key), row.name.clone()),
     }
 }
 
-fn brand_of(item: Option<&Item>, _: &SalesRow) -> (String, String) {
+fn category_of(records: &SiteRecords, item: Option<&Item>, _: &SalesRow) -> (String, String) {
+    let name = item.map_or("–".to_owned(), |it| {
+        crate::pages::items::categories::full_name(records, &it.category())
+    });
+    (name.clone(), name)
+}
+
+fn brand_of(_: &SiteRecords, item: Option<&Item>, _: &SalesRow) -> (String, String) {
     let brand = item.and_then(|it| it.brand.as_deref()).unwrap_or("–");
     (catalog::fold_text(brand), brand.to_owned())
 }

@@ -44,6 +44,8 @@ pub(crate) fn field_label(cx: &Cx, name: &str) -> String {
         "department" => "items-department",
         "tax" => "items-tax",
         "brand" => "items-brand",
+        "subcategory" => "items-subcategory",
+        "net_quantity" => "items-net-quantity",
         "option" | "option_name" | "variant_of" | "variant_group" | "variant_options"
         | "variant_order" => "items-variants",
         "age_min" => "items-age",

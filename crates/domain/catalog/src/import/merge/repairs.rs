@@ -5,7 +5,7 @@ use itertools::Itertools;
 use super::{Merger, RowPatch, Store, codes_text};
 use crate::import::reference::{ROUNDED_HINT, is_rounded};
 use crate::import::selling;
-use crate::{Gtin, Item, ItemCode, Reference};
+use crate::{Gtin, Item, ItemCode, NetQuantity, Reference};
 
 /// The longest item number to which leading zeros are restored.
 const PADDED_DIGITS_MAX: usize = 14;
@@ -39,6 +39,17 @@ impl Merger {
         if patch.get("gtin").split(';').any(is_rounded) {
             patch.cells.remove("gtin");
             self.leave_out(patch.row, "barcode", ROUNDED_HINT);
+        }
+        if patch.has_value("net_quantity")
+            && NetQuantity::parse(patch.get("net_quantity")).is_none()
+        {
+            patch.cells.remove("net_quantity");
+            self.dropped.insert("net_quantity".to_owned());
+            self.leave_out(
+                patch.row,
+                "net quantity",
+                "write a number and a unit, such as 750 ml",
+            );
         }
         if let Err(problem) = selling::min_stock_milli(patch) {
             patch.cells.remove("min_stock");

@@ -17,6 +17,16 @@ const DERIVED_FIELDS: [&str; 5] = [
 ];
 
 impl RowPatch {
+    /// Reads a path such as `Clothing > Tops`, with which other systems state all levels in one column.
+    fn split_category(&mut self) {
+        let path = self.get("department").to_owned();
+        if let Some((department, levels)) = path.split_once('>') {
+            let levels = format!("{levels}>{}", self.get("subcategory"));
+            self.set("department", department.trim());
+            self.set("subcategory", levels);
+        }
+    }
+
     /// Returns the fields of an item or an employee that this row has columns for, other than `dropped` ones.
     fn stated_fields(&self, dropped: &BTreeSet<String>) -> BTreeSet<RecordField> {
         if self.kind == ImportKind::Prices {
@@ -79,10 +89,14 @@ impl Merger {
 
     fn write_numbered_row(
         &mut self,
-        row: RowPatch,
+        mut row: RowPatch,
         store: &dyn Reference,
     ) -> Result<Vec<RecordWrite>, Vec<ImportProblem>> {
         let is_item_row = row.kind == ImportKind::Items;
+        if is_item_row {
+            row.split_category();
+        }
+
         self.dropped.clear();
         self.bad_cells.clear();
         let records = self.merge_row(row.clone(), Some(store))?;

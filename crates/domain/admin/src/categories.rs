@@ -1,0 +1,80 @@
+//! Gives items the defaults of their categories.
+//!
+//! Defaults are copied into each item, so that an item says everything about how it is sold.
+
+use std::collections::BTreeSet;
+
+use catalog::{Category, CategoryDefaults, Item, Record, RecordField, Settings};
+
+use crate::AdminState;
+
+/// Returns the settings with a category's new defaults, and the items that change with them. An item keeps a term in
+/// which it differed from the previous default.
+pub(crate) fn set_defaults(
+    category: Category,
+    defaults: CategoryDefaults,
+    state: &dyn AdminState,
+) -> Vec<Record> {
+    let before = state.settings();
+    let mut after = Settings::clone(&before);
+    if defaults.ebt == Some(true) {
+        after.accept_ebt();
+    }
+
+    // Each spelling would be a field of its own.
+    let key = Category::parse(&category.to_string().to_lowercase());
+    after.categories.insert(key, defaults);
+    after
+        .categories
+        .retain(|_, it| *it != CategoryDefaults::default());
+
+    let mut records = Vec::new();
+    state.any_item(&mut |item| {
+        if category.contains(item) {
+            let [old, new] = [&*before, &after].map(|it| it.defaults_of(&item.category()));
+            let mut changed = item.clone();
+            followed(&CategoryDefaults::of(item), &old, new).apply(&mut changed);
+            records.extend((changed != *item).then_some(Record::Item(changed)));
+        }
+        false
+    });
+    records.push(Record::Settings(after));
+    records
+}
+
+/// Returns those of the `new` defaults that an item with the terms `own` takes over.
+fn followed(
+    own: &CategoryDefaults,
+    old: &CategoryDefaults,
+    new: CategoryDefaults,
+) -> CategoryDefaults {
+    let age = |it: &CategoryDefaults| it.age_min.unwrap_or(0);
+    CategoryDefaults {
+        tax: new.tax.filter(|_| old.tax.is_none() || own.tax == old.tax),
+        age_min: new.age_min.filter(|_| age(own) == age(old)),
+        ebt: new.ebt.filter(|_| own.ebt.is_none() || own.ebt == old.ebt),
+    }
+}
+
+/// Gives an item that moves to another category its defaults, except for the terms that the same change sets.
+/// `columns` are the fields that a file states, even with their old values.
+pub(crate) fn follow_move(
+    before: &Item,
+    after: &mut Item,
+    columns: &BTreeSet<RecordField>,
+    settings: &Settings,
+) {
+    if settings.categories.is_empty() || before.category() == after.category() {
+        return;
+    }
+
+    let [old, new] = [before, &*after].map(|item| settings.defaults_of(&item.category()));
+    let [own, stated] = [before, &*after].map(CategoryDefaults::of);
+    let CategoryDefaults { tax, age_min, ebt } = followed(&own, &old, new);
+    let unstated = CategoryDefaults {
+        tax: tax.filter(|_| stated.tax == own.tax && !columns.contains("tax")),
+        age_min: age_min.filter(|_| stated.age_min == own.age_min && !columns.contains("age_min")),
+        ebt: ebt.filter(|_| stated.ebt == own.ebt && !columns.contains("attributes")),
+    };
+    unstated.apply(after);
+}
