@@ -1,7 +1,7 @@
 //! Replaces a manager's forgotten PIN with the store's recovery key.
 
 use api::{Query, RecoveryKeyText};
-use catalog::{EmployeeId, Role};
+use catalog::{EmployeeId, RecordId, Role};
 use model::Pin;
 
 use super::employees::{checked_new_pin, new_pin_fields};
@@ -59,6 +59,7 @@ impl Sheet for ForgotPinSheet {
                 if let Some(pin) = checked_new_pin(cx) {
                     let key = RecoveryKeyText(cx.text("key").to_owned());
                     self.pin = Some(pin.clone());
+                    let employee = EmployeeId(employee.exact_code());
                     cx.request("recover", Query::RecoverPin { key, employee, pin });
                 }
             }

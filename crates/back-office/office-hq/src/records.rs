@@ -67,6 +67,7 @@ impl Cached {
         let photos = Arc::make_mut(&mut self.records.photos);
         let site = Arc::make_mut(&mut self.records.site);
         site.settings = update.settings;
+        site.only_store_tag = update.only_store_tag;
         site.departments.clear();
         site.taxes.clear();
         site.employees.clear();

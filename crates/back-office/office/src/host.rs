@@ -258,6 +258,8 @@ pub struct Site {
 pub struct SiteRecords {
     /// The tag of the store's own records. Head office has none, even when it shows one store.
     pub tag: Option<catalog::StoreTag>,
+    /// See [`catalog::Reference::only_store_tag`].
+    pub only_store_tag: Option<catalog::StoreTag>,
     pub items: BTreeMap<ItemId, Arc<Item>>,
     pub codes: BTreeMap<ItemCode, ItemId>,
     pub departments: BTreeMap<DepartmentId, Department>,

@@ -151,7 +151,16 @@ impl dyn Reference + '_ {
     /// Returns the id that an item number means, even if there is no such item yet.
     pub fn item_id(&self, number: &str) -> ItemId {
         let id = ItemId::resolve(number, self.store_tag(), |id| self.item(id).is_some());
-        self.current_item(&id).map_or(id, |item| item.id)
+        let in_only_store = || {
+            self.current_item(&ItemId::resolve(
+                number,
+                Some(self.only_store_tag()?),
+                |_| false,
+            ))
+        };
+        self.current_item(&id)
+            .or_else(in_only_store)
+            .map_or(id, |item| item.id)
     }
 
     /// Returns the shortest text that means this item in a file or at a register.

@@ -107,6 +107,11 @@ pub trait Reference {
         None
     }
 
+    /// At head office, returns the tag of the only store in view, whose item numbers can then be used as well.
+    fn only_store_tag(&self) -> Option<crate::StoreTag> {
+        None
+    }
+
     fn item(&self, id: &ItemId) -> Option<Item>;
     fn item_by_code(&self, code: &ItemCode) -> Option<Item>;
     fn department(&self, id: &DepartmentId) -> Option<Department>;

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use admin::Actor;
-use api::LaneView;
+use api::{LaneProblem, LaneView};
 use catalog::{BookVersion, CustomerId, Employee, EmployeeId, RecordId, Reference};
 use consensus::RaftStatus;
 use futures::future::BoxFuture;
@@ -234,15 +234,30 @@ impl Store {
         Ok(self.view_tentative(|store| store.employees())?)
     }
 
-    /// Returns the id of the employee whom a typed number means.
+    /// Returns the id of the employee whom a number or an exact code means. A number that several have means nobody.
     pub fn employee_id(&self, number: &EmployeeId) -> Answer<EmployeeId> {
-        Ok(self.view_tentative(|store| {
-            let current = store.employees_with_number(&number.0).into_iter().next();
-            Ok(current.map_or_else(
-                || (store as &dyn Reference).employee_id(&number.0),
-                |one| one.id,
+        let (current, resolved) = self.view_tentative(|store| {
+            Ok((
+                store.employees_with_number(&number.0),
+                (store as &dyn Reference).employee_id(&number.0),
             ))
-        })?)
+        })?;
+
+        match &current[..] {
+            [] => Ok(resolved),
+            [only] => Ok(only.id.clone()),
+            several => {
+                let choices = Vec::from_iter(
+                    several
+                        .iter()
+                        .map(|one| format!("{} ({})", one.id.exact_code(), one.name)),
+                );
+                Err(LaneProblem::invalid(format!(
+                    "Several employees have this number. Use one of: {}.",
+                    choices.join(", ")
+                )))
+            }
+        }
     }
 
     /// Returns the employee with this id, even if they have left.

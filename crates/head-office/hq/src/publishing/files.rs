@@ -114,6 +114,10 @@ impl Reference for Staged<'_, '_> {
         }
     }
 
+    fn only_store_tag(&self) -> Option<catalog::StoreTag> {
+        self.state.only_store_tag()
+    }
+
     fn settings(&self) -> Arc<Settings> {
         self.settings.clone()
     }

@@ -402,6 +402,10 @@ impl<'a> ScopeState<'a> {
 impl Reference for ScopeState<'_> {
     lookups!();
 
+    fn only_store_tag(&self) -> Option<catalog::StoreTag> {
+        self.owner(RecordSection::Items).map(|store| store.tag())
+    }
+
     fn settings(&self) -> Arc<Settings> {
         self.settings.clone()
     }

@@ -58,6 +58,8 @@ pub struct RecordsUpdate {
     /// Whether this lists every item and photo. It always lists all records of the other kinds.
     pub is_complete: bool,
     pub settings: std::sync::Arc<Settings>,
+    /// See [`Reference::only_store_tag`].
+    pub only_store_tag: Option<catalog::StoreTag>,
     /// Each record as it is in effect, if it is, and its scheduled versions.
     pub records: Vec<(RecordKey, Option<Record>, Vec<UpcomingRecord>)>,
 }
@@ -193,6 +195,7 @@ fn read_update(
     Ok(Some(RecordsUpdate {
         version,
         is_complete: changed.is_none(),
+        only_store_tag: state.only_store_tag(),
         settings,
         records,
     }))

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::routing::Requests;
-use super::{ApiError, Json, JsonResult, Route, Sender, Shared};
+use super::{ApiError, Json, JsonResult, Route, Sender};
 use crate::client::{MANAGER_HEADER, PIN_HEADER, TOKEN_HEADER};
 
 const NAME_BYTES_MAX: usize = 40;
@@ -196,12 +196,10 @@ struct IssuedCredential {
 
 async fn badge(
     lane: Sender,
-    shared: Shared,
-    Path(number): Path<EmployeeId>,
+    Path(employee): Path<EmployeeId>,
     Json(request): Json<CredentialRequest>,
 ) -> JsonResult<IssuedCredential> {
     let manager = lane.manager(&request.manager.0, request.pin).await?;
-    let employee = shared.store.employee_id(&number)?;
     let secret = if request.revoke {
         lane.ask_as(manager, request::RevokeBadge { employee })
             .await?;

@@ -37,10 +37,7 @@ impl request::staff::Handler for Changes {
         pin: Pin,
     ) -> Answer<()> {
         let pin_hash = self.hash_new_pin(&pin)?;
-        let employee = match self.store.find_employee(&employee) {
-            Ok(known) => known.id,
-            Err(_) => self.store.employee_id(&employee)?,
-        };
+        let employee = self.store.employee_id(&employee)?;
         let records = self.backups.service.records();
 
         // Journal the use of the key first, so that a crash cannot hide it.
@@ -74,6 +71,7 @@ impl request::staff::Handler for Changes {
     }
 
     async fn issue_badge(&self, caller: &Caller, employee: EmployeeId) -> Answer<Pin> {
+        let employee = self.store.employee_id(&employee)?;
         let (_, badge) = self.new_badge(&employee)?;
         let holder = CredentialHolder::Employee(employee);
         self.issue_credential(caller.name(), holder, badge, [].into())
@@ -81,6 +79,7 @@ impl request::staff::Handler for Changes {
     }
 
     async fn revoke_badge(&self, caller: &Caller, employee: EmployeeId) -> Answer<()> {
+        let employee = self.store.employee_id(&employee)?;
         self.revoke_credential(caller.name(), CredentialHolder::Employee(employee))
             .await
     }

@@ -164,6 +164,10 @@ impl Reference for SiteRecords {
         self.tag
     }
 
+    fn only_store_tag(&self) -> Option<StoreTag> {
+        self.only_store_tag
+    }
+
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
         let in_other_store = |number: &str| {
             let ids = self

@@ -117,6 +117,10 @@ impl Reference for Known {
         self.records.item(id)
     }
 
+    fn only_store_tag(&self) -> Option<catalog::StoreTag> {
+        self.records.only_store_tag
+    }
+
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
         self.records.item_by_code(code)
     }

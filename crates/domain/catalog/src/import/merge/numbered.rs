@@ -9,7 +9,11 @@ use crate::{
 };
 
 /// A store's records, with the shortest code of each in place of its id.
-pub(super) struct Numbered<'a>(pub &'a dyn Reference);
+pub(super) struct Numbered<'a> {
+    pub store: &'a dyn Reference,
+    /// The row's description, if the row is enough to create an item.
+    pub description: Option<String>,
+}
 
 impl dyn Reference + '_ {
     /// Returns an item as a file states it, with numbers in place of ids.
@@ -25,21 +29,40 @@ impl dyn Reference + '_ {
 }
 
 impl Numbered<'_> {
+    /// Head office's catalog must not overwrite a store's other goods that happen to have one of its numbers.
+    fn item_id(&self, number: &str) -> ItemId {
+        let id = self.store.item_id(number);
+        let is_guess = self
+            .store
+            .only_store_tag()
+            .is_some_and(|tag| tag.id::<ItemId>(number) == id);
+        let is_other = |name: &String| {
+            self.store
+                .item(&id)
+                .is_some_and(|it| it.description != *name)
+        };
+        if is_guess && self.description.as_ref().is_some_and(is_other) {
+            number.into()
+        } else {
+            id
+        }
+    }
+
     /// Turns the numbers in a write into ids.
     pub fn identify(&self, write: &mut RecordWrite) {
-        let store = self.0;
+        let store = self.store;
         let mut product = None;
         match write {
             RecordWrite::Item(id, values) => {
-                *id = store.item_id(&id.0);
+                *id = self.item_id(&id.0);
                 if values.iter().any(|it| matches!(it, ItemValue::Variant(_))) {
                     product = store.item(id).and_then(|item| item.product().cloned());
                 }
             }
             RecordWrite::Employee(id, _) => *id = store.employee_id(&id.0),
-            RecordWrite::Recall(recall) => recall.item = store.item_id(&recall.item.0),
+            RecordWrite::Recall(recall) => recall.item = self.item_id(&recall.item.0),
             RecordWrite::Whole(record) => match &mut **record {
-                Record::Stock { item, .. } => *item = store.item_id(&item.0),
+                Record::Stock { item, .. } => *item = self.item_id(&item.0),
                 Record::Customer(customer) => customer.id = store.customer_id(&customer.id.0),
                 _ => {}
             },
@@ -47,7 +70,7 @@ impl Numbered<'_> {
         }
 
         let relink = Relink {
-            item: &|number| store.item_id(&number.0),
+            item: &|number| self.item_id(&number.0),
             product: &|name| {
                 ProductId::resolve(&name.0, store.store_tag(), |id| {
                     Some(id) == product.as_ref()
@@ -60,19 +83,19 @@ impl Numbered<'_> {
 
 impl Reference for Numbered<'_> {
     fn item(&self, number: &ItemId) -> Option<Item> {
-        let item = self.0.item(&self.0.item_id(&number.0))?;
+        let item = self.store.item(&self.item_id(&number.0))?;
         Some(Item {
             id: number.clone(),
-            ..self.0.with_numbers(item)
+            ..self.store.with_numbers(item)
         })
     }
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
-        Some(self.0.with_numbers(self.0.item_by_code(code)?))
+        Some(self.store.with_numbers(self.store.item_by_code(code)?))
     }
 
     fn employee(&self, number: &EmployeeId) -> Option<Employee> {
-        let employee = self.0.employee(&self.0.employee_id(&number.0))?;
+        let employee = self.store.employee(&self.store.employee_id(&number.0))?;
         Some(Employee {
             id: number.clone(),
             ..employee
@@ -80,11 +103,11 @@ impl Reference for Numbered<'_> {
     }
 
     fn has_stock(&self, number: &ItemId) -> bool {
-        self.0.has_stock(&self.0.item_id(&number.0))
+        self.store.has_stock(&self.item_id(&number.0))
     }
 
     fn recall(&self, number: &ItemId) -> Option<Recall> {
-        let recall = self.0.recall(&self.0.item_id(&number.0))?;
+        let recall = self.store.recall(&self.item_id(&number.0))?;
         Some(Recall {
             item: number.clone(),
             ..recall
@@ -92,18 +115,18 @@ impl Reference for Numbered<'_> {
     }
 
     fn department(&self, id: &DepartmentId) -> Option<Department> {
-        self.0.department(id)
+        self.store.department(id)
     }
 
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
-        self.0.tax(id)
+        self.store.tax(id)
     }
 
     fn customer(&self, number: &CustomerId) -> Option<Customer> {
-        self.0.customer(&self.0.customer_id(&number.0))
+        self.store.customer(&self.store.customer_id(&number.0))
     }
 
     fn settings(&self) -> Arc<Settings> {
-        self.0.settings()
+        self.store.settings()
     }
 }

@@ -68,7 +68,8 @@ impl Merger {
         row: RowPatch,
         store: &dyn Reference,
     ) -> Result<Vec<RecordWrite>, Vec<ImportProblem>> {
-        let numbered = Numbered(store);
+        let description = row.is_complete().then(|| row.get("description").to_owned());
+        let numbered = Numbered { store, description };
         let earlier_lines = self.stock.len();
         let earlier_balances = self.balances.len();
         let mut writes = self.write_numbered_row(row, &numbered)?;
