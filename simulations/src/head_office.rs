@@ -642,6 +642,16 @@ impl HqLink for SimHqLink {
         .await
     }
 
+    async fn exchange_photos(
+        &self,
+        _: StoreId,
+        request: wire::HqPhotoRequest,
+    ) -> LinkResult<wire::HqPhotoResponse> {
+        let bytes = encoded_len(&request);
+        self.request(bytes, async |db, _| db.exchange_photos(request).await)
+            .await
+    }
+
     async fn witness(
         &self,
         store: StoreId,

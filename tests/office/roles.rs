@@ -61,6 +61,7 @@ const GRANTS: [Grant; 4] = [
             W receipts {"search":{"text":"x"}}
             WA email {"receipt":"x","to":""}
             WA back-office {"request":{"type":"status"}}
+            B photo {"digest":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0]}
             B stock {"task":{"Post":{"sheet":"x","zeroes_uncounted":false}}}
             B save-customer {"customer":"x","is_new":false,"fields":{}}"#,
         paths: "/ /help /more /sign-out /kiosk/activity /devices /devices/revoke /devices/authority.crt /scan
@@ -101,6 +102,7 @@ const GRANTS: [Grant; 4] = [
             WA enroll {"code":"hq1-","is_confirmed":false}
             WB remove-sample-data
             B undo {"change":"x"}
+            B keep-photo {"file":[255,216,255,192,0,17,8,0,16,0,16,255,217]}
             WAB settle {"number":99,"decision":"","accept_published":false}
             WB review {"id":"x"}
             WB card-results {"results":[]}

@@ -25,6 +25,7 @@ mod today;
 use std::sync::Arc;
 
 use axum::extract::Request;
+use catalog::{PhotoDigest, PhotoFile};
 use hq::{HeadOffice, HqError};
 use hq_http::{HqPeer, HqServices, now_ms};
 use i18n::Texts;
@@ -35,6 +36,7 @@ use office::{
 };
 use reports::ReportDb;
 use tokio::runtime::Handle;
+use wire::HqPhotoRequest;
 
 use scope::{publish_scope, stores_in_scope};
 
@@ -180,9 +182,25 @@ impl office::host::SiteHost for ChainOffice {
         changes::submit(cx, change)
     }
 
-    fn photo(&self, cx: &Cx, item: &catalog::ItemId) -> OfficeResult<Vec<u8>> {
+    fn photo(&self, cx: &Cx, item: &catalog::ItemId) -> OfficeResult<Option<PhotoDigest>> {
         let photos = cx.once(|| Ok(self.records_of(publish_scope(cx))?.photos))?;
-        Ok(photos.get(item).cloned().unwrap_or_default())
+        Ok(photos.get(item).copied())
+    }
+
+    fn photo_file(&self, _: &Cx, digest: PhotoDigest) -> OfficeResult<Option<PhotoFile>> {
+        let request = HqPhotoRequest {
+            wanted: vec![digest],
+            ..HqPhotoRequest::default()
+        };
+        Ok(wait(self.hq.exchange_photos(request))?.files.pop())
+    }
+
+    fn keep_photo(&self, _: &Cx, file: PhotoFile) -> OfficeResult<()> {
+        let request = HqPhotoRequest {
+            files: vec![file],
+            ..HqPhotoRequest::default()
+        };
+        wait(self.hq.exchange_photos(request)).map(drop)
     }
 
     fn local_promotions(&self, cx: &Cx) -> OfficeResult<maud::Markup> {

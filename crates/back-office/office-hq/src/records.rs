@@ -22,7 +22,7 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(10);
 #[derive(Clone, Default)]
 pub(crate) struct ScopeRecords {
     pub site: Arc<SiteRecords>,
-    pub photos: Arc<BTreeMap<ItemId, Vec<u8>>>,
+    pub photos: Arc<BTreeMap<ItemId, catalog::PhotoDigest>>,
 }
 
 #[derive(Clone, Default)]
@@ -93,7 +93,9 @@ impl Cached {
                         .extend(item.codes.iter().map(|code| (code.clone(), id.clone())));
                     site.items.insert(id, Arc::new(item));
                 }
-                Some(Record::Photo(photo)) => _ = photos.insert(id, photo.jpeg),
+                Some(Record::Photo(photo)) => {
+                    photos.extend(photo.digest.map(|digest| (id, digest)))
+                }
                 Some(Record::Department(one)) => _ = site.departments.insert(one.id.clone(), one),
                 Some(Record::Tax(tax)) => _ = site.taxes.insert(tax.id.clone(), tax),
                 Some(Record::Employee(one)) => _ = site.employees.insert(one.id.clone(), one),

@@ -23,7 +23,7 @@ use std::sync::Arc;
 
 use api::link::LinkKey;
 use api::{LaneProblem, LaneView, Query, QueryReply, Request, request};
-use catalog::Reference;
+use catalog::{PhotoDigest, PhotoFile, Reference};
 use lane::BrowserForm;
 use ledger::{Entry, LaneId, Seq, StoreId, StoreView, TableError};
 use model::{BusinessDay, Refusal};
@@ -266,8 +266,16 @@ impl office::host::SiteHost for LaneOffice {
         self.current_records()
     }
 
-    fn photo(&self, _: &Cx, item: &catalog::ItemId) -> OfficeResult<Vec<u8>> {
-        Ok(self.read(|store| store.photo(item))?.jpeg)
+    fn photo(&self, _: &Cx, item: &catalog::ItemId) -> OfficeResult<Option<PhotoDigest>> {
+        Ok(self.read(|store| store.photo(item))?.digest)
+    }
+
+    fn photo_file(&self, cx: &Cx, digest: PhotoDigest) -> OfficeResult<Option<PhotoFile>> {
+        self.ask(cx, request::Photo { digest })
+    }
+
+    fn keep_photo(&self, cx: &Cx, file: PhotoFile) -> OfficeResult<()> {
+        self.ask(cx, request::KeepPhoto { file })
     }
 
     fn local_promotions(&self, _: &Cx) -> OfficeResult<maud::Markup> {

@@ -57,8 +57,12 @@ requests! {
         fn missing(first: BusinessDay, last: BusinessDay) -> Vec<String>, Permit::View;
         /// Returns the scope's current reference data. The same `Arc` is returned until the data changes.
         fn records() -> Arc<SiteRecords>, Permit::View;
-        /// Returns an item's photo as a JPEG file, which is empty if there is none. Lists call this for each row.
-        fn photo(item: &ItemId) -> Vec<u8>, Permit::View;
+        /// Returns the digest of an item's photo. Lists call this for each row.
+        fn photo(item: &ItemId) -> Option<catalog::PhotoDigest>, Permit::View;
+        /// Returns a photo, unless it has yet to arrive.
+        fn photo_file(digest: catalog::PhotoDigest) -> Option<catalog::PhotoFile>, Permit::View;
+        /// Stores a photo, so that a change can give it to an item.
+        fn keep_photo(file: catalog::PhotoFile) -> (), Permit::Catalog;
         /// Lists the promotions that run in only a part of the scope.
         fn local_promotions() -> maud::Markup, Access::STORES;
         /// Lists the items or employees that match the search, and that only one of the scope's stores has.

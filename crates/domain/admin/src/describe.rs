@@ -117,7 +117,7 @@ fn is_removed(record: &Record) -> bool {
         Record::Department(one) => one.is_removed(),
         Record::Promotion(one) => one.is_removed(),
         Record::Recall(one) => !one.all_lots && one.lots.is_empty(),
-        Record::Photo(one) => one.jpeg.is_empty(),
+        Record::Photo(one) => one.digest.is_none(),
         _ => false,
     }
 }

@@ -73,7 +73,7 @@ pub use matching::fold_text;
 pub use net_quantity::{NetQuantity, NetUnit};
 pub use offline_policy::{OfflinePolicy, OfflineRule, ResourceKind};
 pub use people::{Employee, EmployeeId, Role, RoleLimits, TokenScope};
-pub use photo::ItemPhoto;
+pub use photo::{ItemPhoto, PhotoDigest, PhotoFile};
 pub use promotion_record::{PromotionRecord, PromotionSection};
 pub use record::{BookVersion, Recall, Record, Reference};
 pub use references::Relink;

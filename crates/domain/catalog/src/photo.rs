@@ -1,35 +1,80 @@
-//! Photos of items. A photo is a record of its own, because every sale copies its items into the journal.
+//! Photos of items.
+//!
+//! Invariant: journals, publications and the Raft log hold only a photo's digest. Its file travels separately, so
+//! a register may know of a photo a little before it has it.
 
 use serde::{Deserialize, Serialize};
+use serde_bytes::ByteBuf;
 
 use crate::ItemId;
 
-/// A small photo of an item.
+/// The BLAKE3 hash of a [`PhotoFile`].
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, derive_more::Display,
+)]
+#[serde(transparent)]
+#[display("{}", blake3::Hash::from(self.0))]
+pub struct PhotoDigest(#[serde(with = "serde_bytes")] pub [u8; 32]);
+
+impl PhotoDigest {
+    /// Parses the hexadecimal form that `Display` produces.
+    pub fn parse(text: &str) -> Option<PhotoDigest> {
+        Some(PhotoDigest(blake3::Hash::from_hex(text).ok()?.into()))
+    }
+}
+
+/// Says which photo an item has. It is a record of its own, because every sale copies its items into the journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ItemPhoto {
     pub item: ItemId,
-    /// A JPEG file, or nothing to remove the photo.
-    #[serde(with = "serde_bytes")]
-    pub jpeg: Vec<u8>,
+    /// `None` removes the photo.
+    pub digest: Option<PhotoDigest>,
 }
 
 impl ItemPhoto {
+    /// Returns the record that removes an item's photo.
+    pub fn removed(item: ItemId) -> ItemPhoto {
+        ItemPhoto { item, digest: None }
+    }
+}
+
+/// A small JPEG file whose size and headers have been checked.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "ByteBuf")]
+pub struct PhotoFile(ByteBuf);
+
+impl PhotoFile {
     /// The maximum size of a file. Every lane holds every photo.
     pub const BYTES_MAX: usize = 16 * 1024;
     /// The maximum width and height, in pixels.
     pub const SIDE_MAX: u16 = 256;
 
-    /// Returns the record that removes an item's photo.
-    pub fn removed(item: ItemId) -> ItemPhoto {
-        let jpeg = Vec::new();
-        ItemPhoto { item, jpeg }
+    /// Returns `None` unless the bytes are a JPEG file within the limits.
+    pub fn new(jpeg: Vec<u8>) -> Option<PhotoFile> {
+        let fits = |sides: [u16; 2]| sides.iter().all(|side| (1..=Self::SIDE_MAX).contains(side));
+        (jpeg.len() <= Self::BYTES_MAX && dimensions(&jpeg).is_some_and(fits))
+            .then(|| PhotoFile(jpeg.into()))
     }
 
-    /// Checks the file's size and headers. Only browsers decode the image.
-    pub fn is_valid(&self) -> bool {
-        let fits = |sides: [u16; 2]| sides.iter().all(|side| (1..=Self::SIDE_MAX).contains(side));
-        self.jpeg.is_empty()
-            || (self.jpeg.len() <= Self::BYTES_MAX && dimensions(&self.jpeg).is_some_and(fits))
+    /// Like [`PhotoFile::new`], for a stored copy that may be damaged.
+    pub fn verified(jpeg: Vec<u8>, digest: PhotoDigest) -> Option<PhotoFile> {
+        PhotoFile::new(jpeg).filter(|file| file.digest() == digest)
+    }
+
+    pub fn digest(&self) -> PhotoDigest {
+        PhotoDigest(blake3::hash(&self.0).into())
+    }
+
+    pub fn bytes(&self) -> &[u8] {
+        &self.0
+    }
+}
+
+impl TryFrom<ByteBuf> for PhotoFile {
+    type Error = &'static str;
+
+    fn try_from(jpeg: ByteBuf) -> Result<PhotoFile, &'static str> {
+        PhotoFile::new(jpeg.into_vec()).ok_or("a photo is not a small JPEG file")
     }
 }
 
@@ -56,11 +101,7 @@ mod tests {
 
     #[test]
     fn only_a_small_jpeg_is_valid() {
-        let is_valid = |jpeg: &[u8]| {
-            let item = "1".into();
-            let jpeg = jpeg.to_vec();
-            ItemPhoto { item, jpeg }.is_valid()
-        };
+        let is_valid = |jpeg: &[u8]| PhotoFile::new(jpeg.to_vec()).is_some();
         let file = |width: u16, padding: usize| {
             let start = b"\xff\xd8\xff\xe0\x00\x02\xff\xc0\x00\x11\x08\x00\x10".as_slice();
             [start, &width.to_be_bytes(), &vec![0; padding], b"\xff\xd9"].concat()
@@ -68,7 +109,7 @@ mod tests {
         assert!(is_valid(&file(256, 100)));
         assert!(!is_valid(&file(256, 100)[..50]));
         assert!(!is_valid(&file(257, 100)));
-        assert!(!is_valid(&file(256, ItemPhoto::BYTES_MAX)));
+        assert!(!is_valid(&file(256, PhotoFile::BYTES_MAX)));
         assert!(!is_valid(b"<svg onload='alert(1)'/>"));
     }
 }

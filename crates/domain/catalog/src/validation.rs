@@ -51,7 +51,6 @@ impl Record {
         let is_small = match self {
             // The lane that proposes a promotion file checks it, because the syntax depends on the release.
             Record::Promotion(_) => true,
-            Record::Photo(photo) => photo.item.0.len() <= TEXT_BYTES_MAX,
             Record::Settings(_) => found.size <= SETTINGS_BYTES_MAX,
             _ => found.longest_text <= TEXT_BYTES_MAX && found.size <= RECORD_BYTES_MAX,
         };
@@ -70,7 +69,6 @@ impl Record {
                 )?;
                 InvalidData::unless(has_few_parts(&item.selling), "it has too many components")
             }
-            Record::Photo(photo) => InvalidData::unless(photo.is_valid(), "it is not a small JPEG"),
             Record::Promotion(promotion) => InvalidData::unless(
                 promotion.is_one_section(),
                 "its text is not one section with that id",

@@ -284,6 +284,15 @@ impl HqLink for HttpHqLink {
             .await
     }
 
+    async fn exchange_photos(
+        &self,
+        store: StoreId,
+        request: wire::HqPhotoRequest,
+    ) -> LinkResult<wire::HqPhotoResponse> {
+        self.post(&format!("v1/stores/{store}/photos"), &request)
+            .await
+    }
+
     async fn witness(
         &self,
         store: StoreId,

@@ -60,6 +60,13 @@ CREATE TABLE store_record (
 );
 CREATE INDEX store_record_by_time ON store_record (store, section, ms);
 
+-- The photos of items, whether a store or an operator added them.
+-- distributed by digest
+CREATE TABLE photo (
+    digest BYTEA PRIMARY KEY,
+    jpeg BYTEA NOT NULL
+);
+
 -- The records that a store could not use when it went from publication `previous` to `number`.
 -- distributed by store
 CREATE TABLE store_rejection (

@@ -32,6 +32,7 @@ mod office;
 mod offline;
 mod operators;
 mod paging;
+mod photos;
 mod publishing;
 mod reporting;
 mod segments;

@@ -43,6 +43,10 @@ declare::requests! {
         fn details: Item { code: String } -> Box<ItemDetails>, Public, [Window];
         /// Lists the departments and their tiles.
         fn tiles: Tiles -> TileCatalog, Public, [Window];
+        /// Returns a photo, unless this lane has yet to receive it.
+        fn photo: Photo { digest: catalog::PhotoDigest } -> Option<catalog::PhotoFile>, Permit::View, [Page];
+        /// Stores a photo, so that a change can give it to an item.
+        fn keep_photo: KeepPhoto { file: catalog::PhotoFile } -> (), Permit::Catalog, [Page];
         /// Lists the barcodes that were sold as custom amounts and have no item yet, most recent first.
         fn unknown_codes: UnknownCodes -> Vec<UnknownBarcode>, Permit::AddItems, [Window];
     }

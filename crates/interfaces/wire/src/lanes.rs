@@ -115,6 +115,8 @@ pub enum LaneRequest {
     OfficeAccess(ByteBuf),
     /// A request about backups or their keys, opaque here.
     Backups(ByteBuf),
+    /// Asks for up to [`crate::PHOTOS_PER_MESSAGE_MAX`] photos.
+    Photos(Vec<catalog::PhotoDigest>),
     /// Requests a part of the flight recording, opaque here.
     Recording(ByteBuf),
 }
@@ -212,6 +214,8 @@ pub enum LaneResponse {
     Customers(crate::CustomerOfferReply),
     OfficeAccess(ByteBuf),
     Backups(ByteBuf),
+    /// Those of the requested photos that the responder has.
+    Photos(Vec<catalog::PhotoFile>),
     Recording(ByteBuf),
 }
 

@@ -13,6 +13,7 @@ mod health;
 mod hq;
 mod lanes;
 mod packed;
+mod photos;
 mod poll;
 mod publications;
 mod stock;
@@ -38,6 +39,7 @@ pub use lanes::{
     StateDigest, TimeReport, peek_request_id,
 };
 pub use packed::PackedEntries;
+pub use photos::{HqPhotoRequest, HqPhotoResponse, PHOTO_OFFERS_MAX, PHOTOS_PER_MESSAGE_MAX};
 pub use poll::{HQ_HEARTBEAT_INTERVAL, HqNews, HqPoll, HqPollResponse, HqTopic, HqVersions};
 pub use publications::{
     ChunkHash, HQ_CHUNK_RECORDS_MAX, HqChunk, HqChunkSource, HqManifest, HqPublication,

@@ -132,6 +132,7 @@ fn requests() -> Vec<LaneRequest> {
         },
         LaneRequest::OfficeAccess(vec![1, 2].into()),
         LaneRequest::Backups(vec![1, 2].into()),
+        LaneRequest::Photos(vec![catalog::PhotoDigest([3; 32])]),
         LaneRequest::Recording(vec![1, 2].into()),
     ]
 }
@@ -261,6 +262,7 @@ fn responses() -> Vec<LaneResponse> {
         LaneResponse::Segment(PackedEntries::from_bytes(vec![1, 2])),
         LaneResponse::OfficeAccess(vec![1, 2].into()),
         LaneResponse::Backups(vec![1, 2].into()),
+        LaneResponse::Photos(Vec::new()),
         LaneResponse::Recording(vec![1, 2].into()),
     ];
     responses.extend(verdicts().into_iter().map(hello_response));

@@ -93,6 +93,12 @@ fn start_tasks(
         customers,
     ));
     tasks.spawn(stock::run(register.clone(), link.clone(), handle.clone()));
+    let publications = TopicWatch::new(news, HqTopic::Publications);
+    tasks.spawn(crate::photos::upload(
+        core.clone(),
+        link.clone(),
+        publications,
+    ));
     let results = TopicWatch::new(news, HqTopic::CardResults);
     tasks.spawn(card_results::follow(register.clone(), results));
     tasks.spawn(chain.clone().run_exchange(news.clone()));

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use admin::ItemIndex;
 use api::{ItemDetails, ItemMatch, LaneProblem, format_unit_price, request};
-use catalog::{Item, ItemCode, ItemId, RecordId, Reference};
+use catalog::{Item, ItemCode, ItemId, PhotoDigest, PhotoFile, RecordId, Reference};
 use ledger::StoreView;
 use replica::LaneError;
 use tokio::sync::Mutex;
@@ -41,6 +41,18 @@ impl request::items::Handler for Items {
 
     async fn search(&self, _: &Caller, text: String) -> Answer<Vec<ItemMatch>> {
         Ok(self.find_items(&text, false).await?)
+    }
+
+    async fn photo(&self, _: &Caller, digest: PhotoDigest) -> Answer<Option<PhotoFile>> {
+        Ok(self.store.core.read_photos(vec![digest]).await.pop())
+    }
+
+    async fn keep_photo(&self, _: &Caller, file: PhotoFile) -> Answer<()> {
+        self.store
+            .core
+            .keep_photos(vec![file])
+            .await
+            .map_err(LaneProblem::internal)
     }
 
     async fn search_products(&self, _: &Caller, text: String) -> Answer<Vec<ItemMatch>> {

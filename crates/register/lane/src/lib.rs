@@ -15,6 +15,7 @@ mod head_office;
 mod items;
 mod monitoring;
 mod peer_requests;
+mod photos;
 mod receipts;
 mod register;
 mod reports;

@@ -68,6 +68,9 @@ impl replica::Application for PeerRequests {
                 let answer = crate::backups::peers::answer(&self.core, &self.backups, lane, &call);
                 answer.await.unwrap_or_else(refused)
             }
+            LaneRequest::Photos(digests) => {
+                LaneResponse::Photos(self.core.read_photos(digests).await)
+            }
             LaneRequest::Recording(day) => {
                 let answer = recordings::answer(&self.core, &day).await;
                 answer.unwrap_or_else(|| refused("the recording cannot be read"))

@@ -25,17 +25,42 @@ impl Core {
     pub(crate) async fn read_photos(&self, mut digests: Vec<PhotoDigest>) -> Vec<PhotoFile> {
         digests.truncate(PHOTOS_PER_MESSAGE_MAX);
         let disk = self.disk.clone();
-        let work = async move { digests.into_iter().filter_map(|it| storage::read_photo(&*disk, it).ok()?).collect() };
-        run_on_worker(&self.disk, "photos", work).await.unwrap_or_default()
+        let wanted = digests.clone();
+        let work = async move {
+            wanted
+                .into_iter()
+                .filter_map(|it| storage::read_photo(&*disk, it).ok()?)
+                .collect()
+        };
+        let files: Vec<PhotoFile> = run_on_worker(&self.disk, "photos", work)
+            .await
+            .unwrap_or_default();
+
+        if files.len() < digests.len() {
+            let read = BTreeSet::from_iter(files.iter().map(PhotoFile::digest));
+            self.photos.send_if_modified(|held| {
+                let lost = digests
+                    .iter()
+                    .filter(|it| !read.contains(it) && held.remove(it));
+                lost.count() > 0
+            });
+        }
+        files
     }
 
     /// Stores photos durably.
     pub(crate) async fn keep_photos(&self, files: Vec<PhotoFile>) -> Result<(), String> {
         let digests = Vec::from_iter(files.iter().map(PhotoFile::digest));
         let disk = self.disk.clone();
-        let work = async move { files.iter().try_for_each(|it| storage::write_photo(&*disk, it)) };
+        let work = async move {
+            files
+                .iter()
+                .try_for_each(|it| storage::write_photo(&*disk, it))
+        };
         let written = run_on_worker(&self.disk, "photos", work).await;
-        written.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
+        written
+            .map_err(|error| error.to_string())?
+            .map_err(|error| error.to_string())?;
 
         self.photos.send_modify(|held| held.extend(digests));
         Ok(())
@@ -45,7 +70,8 @@ impl Core {
     async fn obtain_photos(&self, mut missing: BTreeSet<PhotoDigest>) {
         for file in self.read_photos(missing.iter().copied().collect()).await {
             missing.remove(&file.digest());
-            self.photos.send_modify(|held| _ = held.insert(file.digest()));
+            self.photos
+                .send_modify(|held| _ = held.insert(file.digest()));
         }
 
         let mut found = Vec::new();
@@ -55,19 +81,41 @@ impl Core {
             }
 
             let request = LaneRequest::Photos(missing.iter().copied().collect());
-            if let Ok(LaneResponse::Photos(files)) = self.rpc.call(&peer, StreamClass::Snapshot, request, REQUEST_TIMEOUT).await {
+            if let Ok(LaneResponse::Photos(files)) = self
+                .rpc
+                .call(&peer, StreamClass::Snapshot, request, REQUEST_TIMEOUT)
+                .await
+            {
                 found.extend(files.into_iter().filter(|it| missing.remove(&it.digest())));
             }
         }
 
-        if !missing.is_empty() && let Some(link) = self.hq.link() {
-            let request = HqPhotoRequest { wanted: missing.iter().copied().collect(), ..HqPhotoRequest::default() };
-            if let Some(Ok(response)) = self.timeout(REQUEST_TIMEOUT, link.exchange_photos(self.identity.store, request)).await {
-                found.extend(response.files.into_iter().filter(|it| missing.remove(&it.digest())));
+        if !missing.is_empty()
+            && let Some(link) = self.hq.link()
+        {
+            let request = HqPhotoRequest {
+                wanted: missing.iter().copied().collect(),
+                ..HqPhotoRequest::default()
+            };
+            if let Some(Ok(response)) = self
+                .timeout(
+                    REQUEST_TIMEOUT,
+                    link.exchange_photos(self.identity.store, request),
+                )
+                .await
+            {
+                found.extend(
+                    response
+                        .files
+                        .into_iter()
+                        .filter(|it| missing.remove(&it.digest())),
+                );
             }
         }
 
-        if !found.is_empty() && let Err(error) = self.keep_photos(found).await {
+        if !found.is_empty()
+            && let Err(error) = self.keep_photos(found).await
+        {
             tracing::debug!(error, "failed to store photos");
         }
     }
@@ -87,8 +135,14 @@ pub(crate) async fn fetch(core: Core) {
 
     loop {
         // A new peer may have what the others lacked.
-        let state = core.tentative.view(|store| Ok(store.version())).ok().zip(Some(core.connected_members()));
-        if state != searched && let Ok(digests) = core.tentative.view(|store| store.photo_digests()) {
+        let state = core
+            .tentative
+            .view(|store| Ok(store.version()))
+            .ok()
+            .zip(Some(core.connected_members()));
+        if state != searched
+            && let Ok(digests) = core.tentative.view(|store| store.photo_digests())
+        {
             named = digests;
             searched = state;
             retry_at = Duration::ZERO;
@@ -115,7 +169,12 @@ pub(crate) async fn upload(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWa
     let mut delivered = BTreeSet::new();
 
     while topic.connected().await {
-        let page = Vec::from_iter(held.borrow_and_update().difference(&delivered).copied().take(PHOTO_OFFERS_MAX));
+        let page = Vec::from_iter(
+            held.borrow_and_update()
+                .difference(&delivered)
+                .copied()
+                .take(PHOTO_OFFERS_MAX),
+        );
         if page.is_empty() {
             let _ = held.changed().await;
         } else if deliver(&core, &*link, &page).await.is_some() {
@@ -127,12 +186,30 @@ pub(crate) async fn upload(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWa
 }
 
 async fn deliver(core: &Core, link: &dyn HqLink, offered: &[PhotoDigest]) -> Option<()> {
-    let send = |request| core.timeout(REQUEST_TIMEOUT, link.exchange_photos(core.identity.store, request));
+    let send = |request| {
+        core.timeout(
+            REQUEST_TIMEOUT,
+            link.exchange_photos(core.identity.store, request),
+        )
+    };
 
-    let offer = HqPhotoRequest { offered: offered.to_vec(), ..HqPhotoRequest::default() };
-    for page in send(offer).await?.ok()?.missing.chunks(PHOTOS_PER_MESSAGE_MAX) {
+    let offer = HqPhotoRequest {
+        offered: offered.to_vec(),
+        ..HqPhotoRequest::default()
+    };
+    for page in send(offer)
+        .await?
+        .ok()?
+        .missing
+        .chunks(PHOTOS_PER_MESSAGE_MAX)
+    {
         let files = core.read_photos(page.to_vec()).await;
-        send(HqPhotoRequest { files, ..HqPhotoRequest::default() }).await?.ok()?;
+        send(HqPhotoRequest {
+            files,
+            ..HqPhotoRequest::default()
+        })
+        .await?
+        .ok()?;
     }
     Some(())
 }

@@ -43,6 +43,8 @@ pub(crate) struct Core {
     /// The committed state plus the local journal entries that are not yet committed.
     pub tentative: TentativeReader,
     pub customers: Arc<Directory>,
+    /// The photos that this process has seen intact on its disk.
+    pub photos: watch::Sender<BTreeSet<catalog::PhotoDigest>>,
     pub hybrid_clock: Arc<HybridClock>,
     pub rpc: Arc<RpcClient>,
     pub hq: Arc<HqSlot>,

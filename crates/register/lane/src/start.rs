@@ -264,6 +264,7 @@ fn new_core(parts: &LaneDeps, opened: &OpenedReplica) -> Core {
         journal: opened.journal.clone(),
         state: opened.state.clone(),
         tentative: opened.tentative.clone(),
+        photos: Default::default(),
         hybrid_clock: opened.hybrid_clock.clone(),
         rpc: opened.rpc.clone(),
         hq: opened.hq.clone(),
@@ -323,6 +324,7 @@ fn start_register_tasks(
     tasks.spawn(reservations.clone().void_duplicates(register.clone()));
     tasks.spawn(edits::start_scheduled(register.clone()));
     tasks.spawn(head_office::card_results::review(register.clone()));
+    tasks.spawn(crate::photos::fetch(core.clone()));
     crate::customers::start(core, register, tasks);
     approvals
 }

@@ -12,6 +12,7 @@ use futures::future::BoxFuture;
 use platform::files::{self, make_private, private_dir, private_file};
 use providers::{Disk, DiskError, SqliteLocation, WorkerHandle};
 
+use crate::photos::{PHOTO_SUFFIX, PHOTOS_FOLDER};
 use crate::reserve;
 use crate::segments::{SEGMENT_SUFFIX, SEGMENTS_FOLDER};
 
@@ -65,13 +66,8 @@ impl FileDisk {
         self.folder_of(file).join(file)
     }
 
-    /// Segments have a folder of their own, because there are thousands of them.
     fn folder_of(&self, file: &str) -> PathBuf {
-        if file.contains(SEGMENT_SUFFIX) {
-            self.dir.join(SEGMENTS_FOLDER)
-        } else {
-            self.dir.clone()
-        }
+        subfolder_of(file).map_or_else(|| self.dir.clone(), |folder| self.dir.join(folder))
     }
 
     /// Removes other users' access to the directory, its files and its logs.
@@ -97,11 +93,22 @@ impl FileDisk {
 
     /// Makes file creations and renames in the folder of `file` durable.
     fn sync_dir(&self, file: &str) -> io::Result<()> {
-        if file.contains(SEGMENT_SUFFIX) {
+        if subfolder_of(file).is_some() {
             files::sync_dir(&self.folder_of(file))?;
         }
         files::sync_dir(&self.dir)
     }
+}
+
+/// Segments and photos have folders of their own, because there are thousands of them.
+fn subfolder_of(file: &str) -> Option<&'static str> {
+    let kinds = [
+        (SEGMENT_SUFFIX, SEGMENTS_FOLDER),
+        (PHOTO_SUFFIX, PHOTOS_FOLDER),
+    ];
+    kinds
+        .into_iter()
+        .find_map(|(suffix, folder)| file.contains(suffix).then_some(folder))
 }
 
 fn error_mapper(action: &'static str, path: &Path) -> impl Fn(io::Error) -> DiskError + use<> {
@@ -139,7 +146,7 @@ impl Disk for FileDisk {
             new.write_all(bytes)?;
             new.sync_all()
         };
-        if file.contains(SEGMENT_SUFFIX) {
+        if subfolder_of(file).is_some() {
             // The reserve is for the small files that a lane needs in order to start.
             let created = private_dir().recursive(true).create(self.folder_of(file));
             let written = created.and_then(|()| write_temporary());

@@ -96,6 +96,13 @@ pub trait HqLink: SyncLink {
         request: wire::HqStockRequest,
     ) -> LinkResult<wire::HqStockResponse>;
 
+    /// Fetches photos, and gives head office those that it lacks. After an error it is safe to retry.
+    async fn exchange_photos(
+        &self,
+        store: StoreId,
+        request: wire::HqPhotoRequest,
+    ) -> LinkResult<wire::HqPhotoResponse>;
+
     /// Sends a request to the store's witness. After an error the outcome is unknown, and it is safe to retry.
     async fn witness(
         &self,

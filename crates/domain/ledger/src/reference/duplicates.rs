@@ -178,9 +178,7 @@ impl StoreView<'_> {
         }
 
         let photo = self.photo(&own.id)?;
-        if photo != ItemPhoto::removed(own.id.clone())
-            && self.photo(&item)? == ItemPhoto::removed(item.clone())
-        {
+        if photo.digest.is_some() && self.photo(&item)?.digest.is_none() {
             writes.push(Record::Photo(ItemPhoto { item, ..photo }).into());
         }
         Ok(writes)

@@ -139,6 +139,14 @@ impl StoreView<'_> {
         Ok(stored.unwrap_or_else(|| ItemPhoto::removed(item.clone())))
     }
 
+    /// Returns the digests of all items' photos.
+    pub fn photo_digests(&self) -> Result<BTreeSet<catalog::PhotoDigest>> {
+        let photos = Rows::new(self.tables, Table::Photo).map(|row| decode::<ItemPhoto>(&row?.1));
+        photos
+            .filter_map(|photo| photo.map(|it| it.digest).transpose())
+            .collect()
+    }
+
     /// Returns the records as they would be after applying `changes`.
     pub fn preview_changes(&self, changes: &[RecordChange]) -> Result<Vec<Record>> {
         let settings = self.settings();
@@ -440,7 +448,7 @@ impl Rules<'_> {
                 ..
             }) if lots.is_empty() => self.remove_row(table, &key),
             Record::Recall(recall) => self.put_row(table, &key, recall),
-            Record::Photo(photo) if photo.jpeg.is_empty() => self.remove_row(table, &key),
+            Record::Photo(photo) if photo.digest.is_none() => self.remove_row(table, &key),
             Record::Photo(photo) => self.put_row(table, &key, photo),
             // A removed promotion keeps its row, because an open cart may pin an earlier version.
             Record::Promotion(promotion) => self.put_row(table, &key, promotion),

@@ -1,4 +1,4 @@
-//! Routes for stock levels, transfers and allocation.
+//! Routes for stock levels, transfers, allocation and the photos of items.
 
 use admin::Access;
 use axum::Json;
@@ -17,6 +17,7 @@ use super::{
 
 pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/stock", post(exchange));
+    routes.lane("/v1/stores/{store}/photos", post(exchange_photos));
     routes.get(
         "/v1/stock/{item}",
         Access::STOCK,
@@ -51,6 +52,11 @@ async fn exchange(signed: SignedRequest) -> CborResult<HqStockResponse> {
             .handle_stock(signed.store, request, now_ms())
             .await?,
     ))
+}
+
+async fn exchange_photos(signed: SignedRequest) -> CborResult<wire::HqPhotoResponse> {
+    let request = decode_cbor(&signed.body)?;
+    Ok(Cbor(signed.hq.exchange_photos(request).await?))
 }
 
 async fn levels(

@@ -72,6 +72,7 @@ pub(super) struct CapturedState {
     rows: BackupChunker,
     settings: Arc<catalog::Settings>,
     segments: Vec<SegmentId>,
+    photos: std::collections::BTreeSet<catalog::PhotoDigest>,
     departed: Vec<LaneId>,
 }
 
@@ -110,6 +111,7 @@ impl CapturedState {
             applied_index,
             rows,
             settings: store.settings(),
+            photos: store.photo_digests().map_err(BackupError::failed)?,
             segments,
             departed,
         })
@@ -200,6 +202,16 @@ impl<S: Source> Job<'_, S> {
         let mut writer = BackupWriter::begin(vault, header, files, sections)?;
         if self.is_thorough {
             writer.check_all_segments();
+        }
+
+        // Like a segment, a photo is stored once for all generations. One that this lane lacks is left for the next.
+        for digest in &state.photos {
+            (self.progress)(0)?;
+            if !writer.reuse_segment(&digest.0)
+                && let Ok(Some(file)) = storage::read_photo(&**self.disk, *digest)
+            {
+                writer.write_segment(&digest.0, Some(file.bytes()))?;
+            }
         }
 
         let total = state.segments.len() + writer.chunks_left();

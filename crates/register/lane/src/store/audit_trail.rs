@@ -108,9 +108,8 @@ pub(crate) fn record_changes(
                 }
             }
             Record::Photo(new) => {
-                let [old, now] = [&store.photo(&new.item)?, new].map(|photo| {
-                    json!((!photo.jpeg.is_empty()).then(|| format!("{} B", photo.jpeg.len())))
-                });
+                let [old, now] = [&store.photo(&new.item)?, new]
+                    .map(|photo| json!(photo.digest.map(|it| format!("#{:.6}", it.to_string()))));
                 diff.compare_values(&format!("item {} photo", new.item), &old, &now);
             }
 

@@ -272,6 +272,14 @@ impl<'a> Attempt<'a> {
             return Err(BackupError::Newer.into());
         }
         CustomerDb::open(&self.deps.disk)?.0.merge(customers)?;
+        for digest in self.state.reader.view(|store| store.photo_digests())? {
+            if let Some(file) = vault
+                .segment(&digest.0)?
+                .and_then(|it| catalog::PhotoFile::verified(it, digest))
+            {
+                storage::write_photo(&*self.deps.disk, &file)?;
+            }
+        }
         let lanes = self.state.reader.view(|store| store.lanes())?;
         self.lanes
             .extend(lanes.into_iter().map(|record| (record.lane, record)));

@@ -160,6 +160,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
         &[
             "platform",
             "checksums",
+            "catalog",
             "model",
             "ledger",
             "wire",

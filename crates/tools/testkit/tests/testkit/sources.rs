@@ -156,6 +156,7 @@ fn lane_modules_import_only_from_lower_layers() {
         "flight",
         "guesses",
         "shared",
+        "photos",
         "register",
         "store",
         "access",

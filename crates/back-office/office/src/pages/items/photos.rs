@@ -1,7 +1,7 @@
 //! An item's picture: its photo, or else the image or initials that the checkout window shows.
 
 use api::images::{image_for_item, image_named, initials};
-use catalog::{Item, ItemPhoto, Record};
+use catalog::{Item, ItemPhoto, PhotoDigest, PhotoFile, Record};
 use maud::{Markup, html};
 
 use super::{requested, view_url};
@@ -10,10 +10,10 @@ use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, form, t,
 /// Renders an item's picture, which screen readers skip.
 pub fn picture(cx: &Cx, item: &Item) -> Markup {
     // A photo that cannot be read is no reason to fail a page.
-    let jpeg = cx.photo(&item.id).unwrap_or_default();
+    let digest = cx.photo(&item.id).unwrap_or_default();
     html! {
-        @if !jpeg.is_empty() {
-            img.picture.photo alt="" src=(cx.url("/items/photo", &[("id", &item.id.0), ("v", &version(&jpeg))]));
+        @if let Some(digest) = digest {
+            img.picture.photo alt="" src=(cx.url("/items/photo", &[("v", &digest.to_string()), ("scope", "")]));
         } @else if let Some(image) = image_for_item(&item.description, cx.site.settings.language) {
             img.picture alt="" src=(cx.url("/items/image", &[("name", image.name), ("scope", "")]));
         } @else {
@@ -22,34 +22,28 @@ pub fn picture(cx: &Cx, item: &Item) -> Markup {
     }
 }
 
-fn version(jpeg: &[u8]) -> String {
-    hex::encode(&blake3::hash(jpeg).as_bytes()[..6])
-}
-
 pub(super) fn image(cx: &Cx) -> PageResult {
     let image = image_named(cx.param("name")).ok_or(OfficeError::NotFound)?;
     Ok(PageReply::bytes("image/png", image.png).cached())
 }
 
 pub(super) fn photo(cx: &Cx) -> PageResult {
-    let jpeg = cx.photo(&cx.param("id").into())?;
-    if version(&jpeg) != cx.param("v") {
-        return Err(OfficeError::NotFound);
-    }
-    Ok(PageReply::bytes("image/jpeg", jpeg).cached())
+    let digest = PhotoDigest::parse(cx.param("v")).ok_or(OfficeError::NotFound)?;
+    let file = cx.photo_file(digest)?.ok_or(OfficeError::NotFound)?;
+    Ok(PageReply::bytes("image/jpeg", file.bytes().to_vec()).cached())
 }
 
 /// Renders the buttons that change a photo. The script scales the chosen file down and submits it.
 pub(super) fn buttons(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
     let url = |remove| cx.url("/items/photo", &[("id", &item.id.0), ("remove", remove)]);
-    let has_photo = !cx.photo(&item.id)?.is_empty();
+    let has_photo = cx.photo(&item.id)?.is_some();
     Ok(html! {
         (form::upload(&url(""), html! {
             label.btn.s.file-button {
                 (widgets::icon(Icon::Camera))
                 (t!(cx, if has_photo { "items-photo-change" } else { "items-photo-add" }))
                 input type="file" name="photo" accept="image/*"
-                    data-photo-side=(ItemPhoto::SIDE_MAX) data-photo-bytes=(ItemPhoto::BYTES_MAX);
+                    data-photo-side=(PhotoFile::SIDE_MAX) data-photo-bytes=(PhotoFile::BYTES_MAX);
             }
         }))
         @if has_photo { (cx.action_button(&url("yes"), "items-photo-remove")) }
@@ -59,16 +53,17 @@ pub(super) fn buttons(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
 
 pub(super) fn save(cx: &Cx) -> PageResult {
     let item = requested(cx, "id")?;
-    let jpeg = cx
+    let file = cx
         .file("photo")
-        .map(|file| file.bytes.clone())
-        .unwrap_or_default();
+        .and_then(|it| PhotoFile::new(it.bytes.clone()));
     let photo = ItemPhoto {
         item: item.id.clone(),
-        jpeg,
+        digest: file.as_ref().map(PhotoFile::digest),
     };
-    if !photo.is_valid() || photo.jpeg.is_empty() != cx.has("remove") {
-        cx.reject("photo", "items-photo-bad");
+    match file {
+        Some(file) => cx.keep_photo(file)?,
+        None if cx.has("remove") => {}
+        None => cx.reject("photo", "items-photo-bad"),
     }
 
     let message = t!(cx, "items-saved", name = item.description);
