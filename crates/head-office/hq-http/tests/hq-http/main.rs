@@ -10,6 +10,7 @@ mod feeds;
 mod forgeries;
 mod forks;
 mod health;
+mod identities;
 mod journals;
 mod layers;
 mod link;

@@ -1,0 +1,521 @@
+//! Runs random sequences in which stores and head office create, rename, adopt and transfer records under the same few
+//! numbers, before and after the stores enroll.
+//!
+//! The model knows only what each label and each PIN stood for when somebody made it. Set `LANEMESH_PUBLISHING_RUNS`
+//! to change the number of sequences, and `LANEMESH_SEED` to choose the first.
+
+use std::collections::BTreeMap;
+use std::panic::AssertUnwindSafe;
+
+use admin::AdminCommand;
+use catalog::{
+    Import, ImportPlan, Item, ItemCode, ItemId, Record, RecordId, RecordSection, RecordWrite,
+    Reference,
+};
+use fastrand::Rng;
+use futures::FutureExt;
+use hq::{HeadOffice, PublishRequest, PublishScope};
+use ledger::{Edit, Fact, MemoryTables, Proposal, StoreId, StoreView};
+use model::{ChainStore, StockTransfer, StockTransferLine, StockTransferStep};
+use money::{Currency, Quantity, Rate};
+use wire::{HqChunkSource, HqPublication, HqStockReport, HqStockRequest};
+
+use crate::office::{SIGNING_LANE, disk, open_database, store_profile, temp_dir};
+use crate::publications::rows;
+use crate::test_store::{TIME, TestStore};
+
+const RUNS_DEFAULT: u64 = 20;
+const STEPS: usize = 30;
+const NUMBERS: [&str; 4] = ["1", "2", "1001", "9010001"];
+/// The barcodes of the first things, which any store may sell.
+const BARCODES: [&str; 2] = ["4006381333931", "5901234123457"];
+/// A code that each store gives to something else.
+const IN_STORE_CODE: &str = "2000000000015";
+
+/// Returns what an item really is. Its name is `Thing 7`, followed by any number of renamings.
+fn thing_of(item: &Item) -> usize {
+    item.description.split(' ').nth(1).unwrap().parse().unwrap()
+}
+
+fn sales_tax(percent: u8) -> Record {
+    Record::Tax(testkit::journals::tax(
+        "standard",
+        "Sales tax",
+        Rate::from_percent(percent.into()),
+    ))
+}
+
+struct Shop {
+    tables: MemoryTables,
+    journal: TestStore,
+    uploaded: usize,
+    is_enrolled: bool,
+    tax_percent: u8,
+    /// The thing that each of the store's own numbers and codes stands for.
+    labels: BTreeMap<String, usize>,
+    /// The number and the PIN of each of the store's own hires.
+    staff: Vec<(String, String)>,
+    /// The items that have been shipped to the store, and what they are.
+    shipments: Vec<(ItemId, usize)>,
+}
+
+impl Shop {
+    fn open(id: u8) -> Shop {
+        let journal = TestStore::new(id, 1);
+        let create = Proposal::CreateStore {
+            store: journal.store,
+            name: format!("Shop {id}"),
+            lane: journal.lane(0),
+            lane_name: "Lane 1".to_owned(),
+            peer: journal.lanes[0].0.peer.clone(),
+            supports: ledger::CLUSTER_VERSION,
+        };
+        let mut tables = MemoryTables::default();
+        ledger::apply(&mut tables, 1, &create).unwrap();
+
+        let mut shop = Shop {
+            tables,
+            journal,
+            uploaded: 0,
+            is_enrolled: false,
+            tax_percent: 4 + id,
+            labels: BTreeMap::new(),
+            staff: Vec::new(),
+            shipments: Vec::new(),
+        };
+        shop.edit(
+            Edit::new("owner", vec![sales_tax(shop.tax_percent)]),
+            TIME.unix_ms,
+        );
+        shop
+    }
+
+    fn id(&self) -> StoreId {
+        self.journal.store
+    }
+
+    fn view(&self) -> StoreView<'_> {
+        StoreView::new(&self.tables)
+    }
+
+    fn edit(&mut self, edit: Edit, now_ms: u64) {
+        assert_eq!(edit.skipped, [""; 0]);
+        let set = self
+            .view()
+            .prepare_change_set(edit, 1, now_ms)
+            .unwrap()
+            .unwrap();
+        self.journal
+            .commit_at(0, 1, now_ms, Fact::ChangeSet(Box::new(set)));
+
+        let entries = Vec::from_iter(self.journal.committed.last().cloned());
+        let index = self.journal.committed.len() as u64 + 1;
+        ledger::apply(&mut self.tables, index, &Proposal::Ingest { entries }).unwrap();
+    }
+
+    fn write(&mut self, writes: Vec<RecordWrite>, now_ms: u64) {
+        self.edit(
+            Edit {
+                writes,
+                ..Edit::new("owner", Vec::new())
+            },
+            now_ms,
+        );
+    }
+
+    fn import(&mut self, csv: &str, now_ms: u64) {
+        let mut plan = ImportPlan::default();
+        let import = Import::new(csv.as_bytes(), None, Currency::USD, Box::new(str::to_owned));
+        import.with_taxes(self.view().taxes().unwrap()).read_into(
+            &mut plan,
+            &self.view(),
+            usize::MAX,
+        );
+
+        assert_eq!(plan.report.problems, [], "{csv}");
+        self.write(plan.writes.into_values().flatten().collect(), now_ms);
+    }
+
+    /// Looks up a label as a register does.
+    fn scan(&self, label: &str) -> Option<Item> {
+        let view = self.view();
+        view.item_by_code(&ItemCode::internal(label))
+            .or_else(|| view.item_by_code(&ItemCode::parse(label).ok()?))
+    }
+
+    fn items(&self) -> Vec<Item> {
+        self.view().items_after(None, 1000).unwrap()
+    }
+
+    async fn next_publication(&self, hq: &HeadOffice, now_ms: u64) -> Option<(u64, HqPublication)> {
+        let after = self.view().applied_publications().unwrap().last;
+        let manifest = hq
+            .next_publication(self.id(), after, now_ms)
+            .await
+            .unwrap()?;
+        let chunks = manifest.chunks.into_iter().map(|source| match source {
+            HqChunkSource::Inline(chunk) => chunk,
+            HqChunkSource::Stored(_) => panic!("the publication is small"),
+        });
+
+        let publication = HqPublication {
+            number: manifest.number,
+            author: manifest.author,
+            at_ms: manifest.at_ms,
+            chunks: chunks.collect(),
+        };
+        Some((after, publication))
+    }
+
+    async fn enroll(&mut self, hq: &HeadOffice, now_ms: u64) {
+        let profile = store_profile(self.id(), &[SIGNING_LANE]);
+        hq.enroll_directly(&self.id().to_string(), "", profile, now_ms)
+            .await
+            .unwrap();
+        self.is_enrolled = true;
+
+        if let Some((_, first)) = self.next_publication(hq, now_ms).await {
+            let review = lane::JoinReview::new(&first, &self.view(), now_ms).unwrap();
+            let kept = Edit::new("owner", review.kept_taxes());
+            self.edit(
+                Edit {
+                    overrules_publications: true,
+                    ..kept
+                },
+                now_ms,
+            );
+        }
+    }
+
+    async fn sync(&mut self, hq: &HeadOffice, now_ms: u64) {
+        while let Some((after, publication)) = self.next_publication(hq, now_ms).await {
+            for edit in lane::publication_edits(&publication, after, &self.view(), now_ms).unwrap()
+            {
+                self.edit(edit, now_ms);
+            }
+            self.check();
+        }
+
+        let merges = self.view().merge_duplicates().unwrap();
+        self.write(merges, now_ms);
+        assert_eq!(self.view().merge_duplicates().unwrap(), []);
+
+        hq.ingest(
+            self.journal.batch(self.uploaded as u64 + 1, u64::MAX),
+            now_ms,
+        )
+        .await
+        .unwrap();
+        self.uploaded = self.journal.committed.len();
+
+        for (id, thing) in &self.shipments {
+            assert_eq!(
+                self.scan(&id.exact_code()).as_ref().map(thing_of),
+                Some(*thing),
+                "the shipment of {id}"
+            );
+        }
+        for barcode in BARCODES.map(|it| ItemCode::parse(it).unwrap()) {
+            let own = self
+                .items()
+                .into_iter()
+                .filter(|it| it.codes.contains(&barcode) && !it.archived);
+            assert!(own.count() <= 1, "{barcode:?} has several items");
+        }
+    }
+
+    fn check(&self) {
+        let view = self.view();
+        for (label, thing) in &self.labels {
+            let sold = self.scan(label).filter(|it| !it.archived);
+            assert_eq!(
+                sold.as_ref().map(thing_of),
+                Some(*thing),
+                "label {label} in {}",
+                self.id()
+            );
+        }
+        for (number, pin) in &self.staff {
+            assert!(
+                view.employees_with_number(number)
+                    .iter()
+                    .any(|one| one.pin_hash == *pin),
+                "{number} is locked out"
+            );
+        }
+        assert_eq!(
+            view.tax(&"standard".into()).map(Record::Tax),
+            Some(sales_tax(self.tax_percent))
+        );
+    }
+}
+
+struct Run {
+    hq: HeadOffice,
+    rng: Rng,
+    shops: [Shop; 3],
+    /// The thing that each of head office's numbers stands for.
+    published: BTreeMap<&'static str, usize>,
+    /// What each id has stood for in any store.
+    meanings: BTreeMap<ItemId, usize>,
+    next_thing: usize,
+    now_ms: u64,
+    trace: Vec<String>,
+}
+
+impl Drop for Run {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            eprintln!("{}", self.trace.join("\n"));
+        }
+    }
+}
+
+impl Run {
+    /// Returns a thing and its code.
+    fn pick_thing(&mut self) -> (usize, &'static str) {
+        self.next_thing += 1;
+        match self.rng.usize(..5) {
+            known if known < BARCODES.len() => (known, BARCODES[known]),
+            2 => (self.next_thing, IN_STORE_CODE),
+            _ => (self.next_thing, ""),
+        }
+    }
+
+    async fn publish(&mut self, csv: String) {
+        self.trace.push(format!("head office imports {csv:?}"));
+        let outcome = self
+            .hq
+            .publish(PublishRequest::of_files("Ada", rows(&csv)), self.now_ms)
+            .await;
+        assert_eq!(outcome.unwrap().preview.skipped.examples, [""; 0]);
+    }
+
+    async fn create_at_head_office(&mut self, number: &'static str) {
+        let (thing, code) = self.pick_thing();
+        let has_barcode = |(_, known): (&&str, &usize)| *known == thing;
+        let is_adopted = self
+            .trace
+            .iter()
+            .any(|it| *it == format!("adopts thing {thing}"));
+        if self.published.contains_key(number)
+            || self.published.iter().any(has_barcode)
+            || is_adopted
+        {
+            return;
+        }
+
+        self.published.insert(number, thing);
+        self.publish(format!(
+            "item_id,description,price,gtin\n{number},Thing {thing} of the chain,2.00,{code}"
+        ))
+        .await;
+    }
+
+    async fn transfer(&mut self, from: usize, to: usize, item: Item) {
+        let party = |index: usize| ChainStore {
+            store: self.shops[index].id(),
+            name: String::new(),
+        };
+        let line = StockTransferLine {
+            item: item.id.clone(),
+            lot: None,
+            quantity: Quantity::each(5),
+            cost: None,
+        };
+        let transfer = StockTransfer {
+            shipped: Some(StockTransferStep {
+                at_ms: self.now_ms,
+                lines: vec![line],
+            }),
+            ..StockTransfer::new(format!("T-{}", self.now_ms), party(from), party(to))
+        };
+
+        self.trace
+            .push(format!("store {from} ships {} to store {to}", item.id));
+        let report = HqStockRequest::Report(HqStockReport {
+            transfers: vec![transfer],
+            ..HqStockReport::default()
+        });
+        self.hq
+            .handle_stock(self.shops[from].id(), report, self.now_ms)
+            .await
+            .unwrap();
+        self.shops[to]
+            .shipments
+            .push((item.id.clone(), thing_of(&item)));
+    }
+
+    async fn adopt(&mut self, index: usize, item: Item) {
+        let thing = thing_of(&item);
+        if self.published.values().any(|it| *it == thing)
+            || self.trace.contains(&format!("adopts thing {thing}"))
+        {
+            return;
+        }
+
+        self.trace.push(format!("adopts thing {thing}"));
+        let writes = self
+            .hq
+            .adoption(
+                self.shops[index].id(),
+                (RecordSection::Items, item.id.0),
+                self.now_ms,
+            )
+            .await;
+        let mut request = PublishRequest::new("Ada", Vec::new());
+        request.scopes = vec![PublishScope::Chain];
+        request.change.command = AdminCommand::Import(writes.unwrap());
+        self.hq.publish(request, self.now_ms).await.unwrap();
+    }
+
+    async fn step(&mut self) {
+        self.now_ms += 60_000;
+        let now_ms = self.now_ms;
+        let index = self.rng.usize(..3);
+        let other = (index + self.rng.usize(1..3)) % 3;
+        let number = NUMBERS[self.rng.usize(..NUMBERS.len())];
+        let (thing, code) = self.pick_thing();
+        let action = self.rng.u8(..12);
+        self.trace.push(format!(
+            "store {index}: action {action}, number {number}, thing {thing}, code {code}"
+        ));
+
+        let is_connected = self.shops[index].is_enrolled && self.shops[other].is_enrolled;
+        let shop = &mut self.shops[index];
+        match action {
+            0..3 if shop.scan(number).is_none() && shop.scan(code).is_none() => {
+                shop.import(
+                    &format!("item_id,description,price,gtin\n{number},Thing {thing},1.00,{code}"),
+                    now_ms,
+                );
+                shop.labels.extend(
+                    [number, code]
+                        .into_iter()
+                        .filter(|it| !it.is_empty())
+                        .map(|it| (it.to_owned(), thing)),
+                );
+            }
+            3 if let Some(known) = shop.labels.get(number) => {
+                shop.import(
+                    &format!("item_id,description\n{number},Thing {known} renamed {now_ms}"),
+                    now_ms,
+                );
+            }
+            4 if shop.view().employees_with_number(number).is_empty() => {
+                let pin = format!("73{:02}9", self.next_thing % 100);
+                shop.import(
+                    &format!("employee_id,name,role,pin\n{number},Bea,manager,{pin}"),
+                    now_ms,
+                );
+                shop.staff.push((number.to_owned(), pin));
+            }
+            5 => self.create_at_head_office(number).await,
+            6 => {
+                self.publish(format!(
+                    "employee_id,name,role,pin\n{number},Ada,manager,5820"
+                ))
+                .await
+            }
+            7 if let Some(known) = self.published.get(number) => {
+                self.publish(format!(
+                    "item_id,description\n{number},Thing {known} renamed {now_ms}"
+                ))
+                .await;
+            }
+            _ if !shop.is_enrolled => shop.enroll(&self.hq, now_ms).await,
+            8 | 9 => {
+                shop.sync(&self.hq, now_ms).await;
+                match shop
+                    .scan(number)
+                    .filter(|it| it.id.is_from_a_store() && !it.archived)
+                {
+                    Some(item) if action == 8 && is_connected => {
+                        self.transfer(index, other, item).await
+                    }
+                    Some(item) => self.adopt(index, item).await,
+                    None => {}
+                }
+            }
+            _ => shop.sync(&self.hq, now_ms).await,
+        }
+        self.check();
+    }
+
+    fn check(&mut self) {
+        for shop in &self.shops {
+            shop.check();
+            for item in shop.items() {
+                let thing = thing_of(&item);
+                assert_eq!(
+                    *self.meanings.entry(item.id.clone()).or_insert(thing),
+                    thing,
+                    "{} became another thing",
+                    item.id
+                );
+            }
+        }
+    }
+}
+
+async fn run_sequence(seed: u64) {
+    let dir = temp_dir();
+    let opened = open_database(dir.path(), disk(dir.path())).await;
+    opened
+        .hq
+        .publish(
+            PublishRequest::new("Ada", vec![sales_tax(9)]),
+            TIME.unix_ms + 1000,
+        )
+        .await
+        .unwrap();
+
+    let mut run = Run {
+        hq: opened.hq,
+        rng: Rng::with_seed(seed),
+        shops: [1, 2, 3].map(Shop::open),
+        published: BTreeMap::new(),
+        meanings: BTreeMap::new(),
+        next_thing: BARCODES.len(),
+        now_ms: TIME.unix_ms + 2000,
+        trace: vec![format!("seed {seed}")],
+    };
+    for _ in 0..STEPS {
+        run.step().await;
+    }
+
+    for shop in run.shops.iter_mut().filter(|it| it.is_enrolled) {
+        shop.sync(&run.hq, run.now_ms + 1000).await;
+        for (number, thing) in &run.published {
+            let sold = shop.scan(&ItemId::from(*number).exact_code());
+            assert_eq!(
+                sold.as_ref().map(thing_of),
+                Some(*thing),
+                "the chain's item {number}"
+            );
+        }
+    }
+    run.check();
+
+    drop(run);
+    opened.closed.wait().await;
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn no_two_things_become_one_and_nobody_is_locked_out() {
+    let setting = |name, default| std::env::var(name).map_or(default, |text| text.parse().unwrap());
+    let first = setting("LANEMESH_SEED", 1);
+
+    let mut failed = Vec::new();
+    for seed in first..first + setting("LANEMESH_PUBLISHING_RUNS", RUNS_DEFAULT) {
+        if AssertUnwindSafe(Box::pin(run_sequence(seed)))
+            .catch_unwind()
+            .await
+            .is_err()
+        {
+            failed.push(seed);
+        }
+    }
+    assert!(failed.is_empty(), "these seeds failed: {failed:?}");
+}
