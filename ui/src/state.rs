@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use api::{CustomerProfile, LaneView, Mode, Query, RequestId};
-use catalog::Language;
+use catalog::{Language, RecordId};
 use devices::{PrintKind, ReceiptStyle, receipt_document, render_text};
 use model::{
     ApprovalRequest, Cart, CartPhase, Command, ItemCommand, Line, LocalTime, PendingCardRequest,
@@ -366,7 +366,7 @@ impl Model {
             .view
             .as_ref()
             .and_then(|view| view.customer_name.clone());
-        let number = self.customer_id().map(|id| id.to_string());
+        let number = self.customer_id().map(|id| id.number().to_owned());
         name.or(number).unwrap_or_default()
     }
 

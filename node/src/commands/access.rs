@@ -142,7 +142,9 @@ pub async fn token(args: &TokenArgs) -> Result<Report> {
     for token in tokens.as_array().into_iter().flatten() {
         text += &format!(
             "\n  {} {}, issued by {}",
-            token["name"], token["scopes"], token["issued_by"]
+            token["name"],
+            token["scopes"],
+            i18n::without_store_tags(&token["issued_by"].to_string())
         );
     }
     Ok(Report::ok(

@@ -95,7 +95,7 @@ fn describe_changes(changes: &[LoggedChangeSet]) -> String {
         let at = LocalTime::utc(set.at_ms);
         text += &format!(
             "\n  {at} UTC, by {}: {}",
-            set.author,
+            i18n::without_store_tags(&set.author),
             set.changed.join(", ")
         );
         if set.more > 0 {

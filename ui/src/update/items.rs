@@ -78,7 +78,7 @@ fn edit_item(model: &mut Model) {
             };
             ItemEditor::new_item(&line.code, Some(draft))
         }
-        (None, Some(line)) => ItemEditor::for_code(&line.item.exact_code()),
+        (None, Some(line)) => ItemEditor::for_code(line.item.exact_code()),
         (None, None) => return open_sheet(model, ItemsSheet::default()),
     };
     open_sheet(model, editor);

@@ -145,7 +145,11 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, person: &EmployeeSummary, is_chosen
         p.text,
         1,
     );
-    let mut text = format!("{} · {}", c.localize(role_label_id(person.role)), person.id);
+    let mut text = format!(
+        "{} · {}",
+        c.localize(role_label_id(person.role)),
+        person.id.number()
+    );
     if let Some(demo) = c
         .model
         .demo_employees

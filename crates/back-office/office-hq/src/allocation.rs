@@ -1,5 +1,6 @@
 //! Divides a warehouse's stock among the scope's stores, after a preview of the transfers.
 
+use catalog::RecordId;
 use hq::{AllocationRequest, PublishScope};
 use maud::{Markup, html};
 use model::StockTransfer;
@@ -64,7 +65,7 @@ fn preview(cx: &Cx, transfers: &[StockTransfer]) -> OfficeResult<Markup> {
         let item = records.items.get(&line.item);
         table.row([
             DataCell::text(store),
-            DataCell::text(item.map_or(&line.item.0, |it| &it.description)),
+            DataCell::text(item.map_or(line.item.number(), |it| &it.description)),
             DataCell::quantity(cx, line.quantity),
         ]);
     }

@@ -1,5 +1,6 @@
 //! A store's exceptions with their decisions, and the incidents of its lanes.
 
+use catalog::RecordId;
 use hq::{AlertCause, ScopeStore};
 use ledger::{ExceptionRecord, Settlement};
 use maud::{Markup, html};
@@ -29,7 +30,7 @@ pub(crate) fn problems_card(cx: &Cx, store: &ScopeStore) -> OfficeResult<Markup>
         let item = describe(cx, store, &record);
         let decision = match record.settled {
             Some(Settlement { by, at, decision }) => {
-                DataCell::text(decision).note(&format!("{by} · {}", cx.when(at.unix_ms)))
+                DataCell::text(decision).note(&format!("{} · {}", by.number(), cx.when(at.unix_ms)))
             }
             None => DataCell::label(cx, "stores-problem-open"),
         };

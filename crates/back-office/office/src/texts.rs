@@ -58,7 +58,7 @@ impl Cx {
                     Ok(count) if name == "count" && count < 1000 => (name, i18n::number(count)),
                     // Fluent does not group digits. A string selects the default form, which is the plural.
                     Ok(count) if name == "count" => (name, self.number(count).into()),
-                    _ => (name, text.into()),
+                    _ => (name, i18n::text(text)),
                 }
             })
         };

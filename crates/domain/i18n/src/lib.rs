@@ -53,7 +53,7 @@ pub use fluent_bundle::types::FluentNumber as Number;
 pub use language::Language;
 pub use locale::{CountryCode, CountryCodeError, Locale, currency_symbol, parse_decimal};
 pub use note::Note;
-pub use texts::{STORE_TAG_CHARS, Text, Texts, number, text};
+pub use texts::{STORE_TAG_CHARS, Text, Texts, number, text, without_store_tags};
 
 /// The lane's messages: refusals, printed documents and API responses.
 pub static TEXTS: Texts = Texts::new([

@@ -150,16 +150,24 @@ pub const STORE_TAG_CHARS: usize = 9;
 
 /// Converts a value to a string argument using `Display`.
 pub fn text(value: impl Display) -> FluentValue<'static> {
-    let mut text = value.to_string();
+    FluentValue::from(without_store_tags(&value.to_string()))
+}
 
-    // People know a record by its number, and not by the tag of the store that follows it in `1001~kqzmbdtrw`.
-    if let Some((number, tag)) = text.rsplit_once('~')
-        && tag.len() == STORE_TAG_CHARS
-        && tag.bytes().all(|it| it.is_ascii_lowercase())
-    {
-        text.truncate(number.len());
+/// Returns text as people read it. They know a record by its number, and not by the tag of the store that follows
+/// the number in `1001~kqzmbdtrw`.
+pub fn without_store_tags(text: &str) -> String {
+    let mut pieces = text.split('~');
+    let mut shown = String::from_iter(pieces.next());
+
+    for piece in pieces {
+        let letters = piece.bytes().take_while(u8::is_ascii_lowercase).count();
+        if letters == STORE_TAG_CHARS {
+            shown.push_str(&piece[letters..]);
+        } else {
+            shown.extend(["~", piece]);
+        }
     }
-    FluentValue::from(text)
+    shown
 }
 
 /// Converts a value to a numeric argument, which can select a plural form.

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use admin::{Actor, Permit};
 use api::{LaneProblem, ListedStock, StockList, StockListKind, StockTaskReply, request};
-use catalog::{ItemId, Permission, Reference};
+use catalog::{ItemId, Permission, RecordId, Reference};
 use devices::Document;
 use ledger::{StoreView, TableError};
 use model::{PriceCheck, Refusal, StockInStore, StockTask};
@@ -90,7 +90,7 @@ fn listed(
     };
     Ok(ListedStock {
         min_milli: item.as_ref().and_then(|item| item.selling.min_stock_milli),
-        description: item.map_or_else(|| id.to_string(), |item| item.description),
+        description: item.map_or_else(|| id.number().to_owned(), |item| item.description),
         item: id,
         lot,
         milli,
@@ -226,7 +226,7 @@ impl Stock {
             let describe = |id: &ItemId| {
                 store
                     .item(id)
-                    .map_or_else(|| id.to_string(), |it| it.description)
+                    .map_or_else(|| id.number().to_owned(), |it| it.description)
             };
             let shipped = store
                 .stock_transfer(number)?

@@ -148,8 +148,8 @@ impl ReportWriter<'_> {
             printout::CASHIERS,
             &tally.cashiers,
             &|id| match names.cashiers.get(id) {
-                Some(name) => format!("{id} {name}"),
-                None => id.to_owned(),
+                Some(name) => format!("{} {name}", catalog::number_in(id)),
+                None => catalog::number_in(id).to_owned(),
             },
         );
         self.write_activity_counts(tally);

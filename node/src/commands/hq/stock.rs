@@ -2,7 +2,7 @@
 
 use ::hq::AllocationRequest;
 use anyhow::Result;
-use catalog::ItemId;
+use catalog::{ItemId, RecordId};
 use clap::Args;
 use model::{StockInStore, StockTransfer, StockTransferStage, format_milli};
 use serde_json::json;
@@ -89,14 +89,15 @@ fn describe(transfer: &StockTransfer) -> String {
         });
         lines.push(format!(
             "  {} of item {}{lot}{cost}",
-            line.quantity, line.item
+            line.quantity,
+            line.item.number()
         ));
     }
     for one in transfer.differences() {
         let [shipped, received] = [one.shipped_milli, one.received_milli].map(format_milli);
         lines.push(format!(
             "  Item {}: {shipped} shipped, but {received} received",
-            one.item
+            one.item.number()
         ));
     }
     lines.join("\n")

@@ -89,7 +89,7 @@ async fn enter_code(
             needs_pin,
         } => (format!("{summary} (requested by {author})"), *needs_pin),
     };
-    let what = what.replace(char::is_control, " ");
+    let what = i18n::without_store_tags(&what).replace(char::is_control, " ");
     if is_interactive() && !is_confirmed(&what, "Approve?")? {
         ask(client, BackOfficeRequest::Decline { code }).await?;
         bail!("the request was declined");

@@ -148,7 +148,7 @@ impl PosLog {
     fn open_control(&mut self, head: Header<'_>, amount: Option<&Money>) {
         self.open("Transaction");
         self.write_header(head, None);
-        self.optional_text("OperatorID", head.by);
+        self.optional_text("OperatorID", head.by.map(RecordId::number));
         self.optional_text("CurrencyCode", amount.map(|amount| amount.currency()));
         self.text("BeginDateTime", head.at.to_iso_string());
         self.open(match amount {
@@ -222,7 +222,7 @@ impl PosLog {
         let cart = unpaid.cart;
         self.open_as("Transaction", "TypeCode", "SaleTransaction");
         self.write_header(head, unpaid.ticket);
-        self.optional_text("OperatorID", head.by);
+        self.optional_text("OperatorID", head.by.map(RecordId::number));
         if let Some(line) = cart.lines.first() {
             self.text("CurrencyCode", line.unit_price.currency());
         }
@@ -252,7 +252,7 @@ impl PosLog {
 
     fn customer(&mut self, customer: &CustomerId) {
         self.open("Customer");
-        self.text("CustomerID", customer);
+        self.text("CustomerID", customer.number());
         self.close()
     }
 
@@ -277,7 +277,7 @@ impl PosLog {
             ("OperatorName", receipt.cashier_name.as_str()),
             ("OperatorType", "Cashier"),
         ];
-        self.text_with("OperatorID", &operator, &receipt.cashier);
+        self.text_with("OperatorID", &operator, receipt.cashier.number());
         self.text("CurrencyCode", receipt.totals.total.currency());
         self.text("ReceiptDateTime", receipt.priced_at.to_iso_string());
         self.text("ReceiptNumber", &receipt.id);
@@ -644,7 +644,7 @@ impl PosLog {
             }
             Tender::Account { customer, .. } | Tender::Points { customer, .. } => {
                 self.open("StoreAccount");
-                self.text("AccountID", customer);
+                self.text("AccountID", customer.number());
                 self.close();
             }
             Tender::Custom { kind, .. } => {

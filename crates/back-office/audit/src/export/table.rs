@@ -9,7 +9,7 @@
 
 use std::io::{self, Write};
 
-use catalog::CustomerId;
+use catalog::{CustomerId, RecordId};
 use itertools::{Itertools, chain};
 use model::{DrawerEvent, Event, Line, LineTotal, Receipt, TenderKind};
 use money::{Currency, Money};
@@ -104,8 +104,8 @@ impl<'r, W: Write> RowWriter<'r, W> {
                 event.lane.to_string(),
                 optional_cell(event.business_day()),
                 optional_cell(at.map(|at| at.to_iso_string())),
-                optional_cell(by.flatten()),
-                optional_cell(customer),
+                optional_cell(by.flatten().map(RecordId::number)),
+                optional_cell(customer.map(RecordId::number)),
             ],
             currency: None,
         }
@@ -208,7 +208,7 @@ fn line_cells(line: &Line, total: Option<&LineTotal>) -> [String; 15] {
     let amount = |of: fn(&LineTotal) -> Money| optional_cell(total.map(of));
     [
         line.number.to_string(),
-        line.item.to_string(),
+        line.item.number().to_owned(),
         line.code.clone(),
         line.description.clone(),
         line.department.to_string(),

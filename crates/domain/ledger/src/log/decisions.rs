@@ -84,7 +84,8 @@ impl StoreView<'_> {
                     None => None,
                     Some(first) if first == *settlement => Some(Outcome::Done),
                     Some(Settlement { by, decision, .. }) => Some(refused(format!(
-                        "Employee {by} has already settled exception {}: {decision}",
+                        "Employee {} has already settled exception {}: {decision}",
+                        catalog::number_in(&by),
                         exception.number
                     ))?),
                 }

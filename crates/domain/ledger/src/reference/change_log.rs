@@ -5,7 +5,7 @@
 //! The lane of a change is the one whose signed journal holds it. The author and the time are only that lane's
 //! claims, so neither can hide a change from a manager at another lane.
 
-use catalog::{Employee, EmployeeId, Record};
+use catalog::{Employee, EmployeeId, Record, RecordId};
 use model::{LaneId, truncate_text};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -105,7 +105,7 @@ fn token_ended(holder: &CredentialHolder) -> Option<AccessGrant> {
 fn label(record: &Record) -> String {
     match record {
         Record::Settings(_) => "Settings".to_owned(),
-        Record::Employee(one) => format!("Employee {:.60} ({:.60})", one.id.0, one.name),
+        Record::Employee(one) => format!("Employee {:.60} ({:.60})", one.id.number(), one.name),
         other => other.label(),
     }
 }
@@ -116,10 +116,13 @@ fn summarize(set: &ChangeSet, changes: &[&RecordChange]) -> LoggedChangeSet {
         records.partition(|record| matches!(record, Record::Employee(_)));
 
     let credentials = set.credentials.iter().map(|(holder, ..)| match holder {
-        CredentialHolder::Employee(id) => format!("The badge of employee {:.60}", id.0),
+        CredentialHolder::Employee(id) => format!("The badge of employee {:.60}", id.number()),
         CredentialHolder::Program(name) => format!("The token {name:.60}"),
         CredentialHolder::Browser(session) => {
-            format!("Back office session of employee {}", session.employee)
+            format!(
+                "Back office session of employee {}",
+                session.employee.number()
+            )
         }
         CredentialHolder::PhoneAccess => "Phone access".to_owned(),
         CredentialHolder::OfficeCertificates => "The back office's certificates".to_owned(),

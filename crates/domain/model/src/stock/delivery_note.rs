@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::ItemId;
+use catalog::{ItemId, RecordId};
 use money::{Quantity, Unit, UnitCost};
 
 use super::transfer::{ChainStore, StockTransfer, StockTransferLine, StockTransferStep};
@@ -98,7 +98,14 @@ impl StockTransfer {
         out.number(shipped.lines.len() as u64);
         for line in &shipped.lines {
             let unit = UNITS.iter().position(|unit| *unit == line.quantity.unit());
-            out.text(&line.item.0);
+            // The sender's tag follows from its id, and would double the size of each line.
+            let is_own = self.from.store.tag().owns(&line.item);
+            out.number(is_own.into());
+            out.text(if is_own {
+                line.item.number()
+            } else {
+                &line.item.0
+            });
             out.text(line.lot.as_deref().unwrap_or_default());
             out.number(unit.unwrap_or_default() as u64);
             out.number(line.quantity.milli().unsigned_abs());
@@ -199,7 +206,13 @@ impl Reader<'_> {
         let at_ms: u64 = self.number()?;
         let count: usize = self.number()?;
         let lines = (0..count).map(|_| {
-            let item = ItemId(self.text()?);
+            let is_own = self.number::<u8>()? == 1;
+            let item = self.text()?;
+            let item = if is_own {
+                transfer.from.store.tag().id(&item)
+            } else {
+                ItemId(item)
+            };
             let lot = self.text()?;
             let unit = *UNITS.get(self.number::<usize>()?)?;
             let quantity = Quantity::from_milli(self.number()?, unit);

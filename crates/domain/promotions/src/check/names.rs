@@ -51,6 +51,7 @@ impl<'f> UnknownNames<'f> {
         for promotion in &self.file.promotions {
             for (kind, name) in names(promotion) {
                 if self.unmatched.contains(&key((kind, name.clone()))) {
+                    let name = catalog::number_in(&name);
                     let message = format!("the {kind} '{name}' is not in the catalog");
                     findings.push(Finding::new(promotion, FindingKind::Impossible, message));
                 }

@@ -83,9 +83,8 @@ impl Listing {
                 .get(&lane)
                 .and_then(|number| number.parse().ok())
                 .unwrap_or(0);
-            source
-                .by_name
-                .clone_from(names.get(&author).unwrap_or(&source.by));
+            let name = names.get(&author).map(String::as_str);
+            source.by_name = name.unwrap_or(catalog::number_in(&source.by)).to_owned();
         }
         Ok(rows)
     }

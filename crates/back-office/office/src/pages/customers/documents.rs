@@ -1,5 +1,7 @@
 //! Account statements, and exports of customers' data.
 
+use std::collections::BTreeSet;
+
 use catalog::{CustomerField, RecordId};
 use itertools::chain;
 use maud::html;
@@ -103,12 +105,12 @@ fn export_one(cx: &Cx) -> PageResult {
         json!({ "day": it.day, "receipt": it.receipt, "amount": cx.amount(it.amount).to_string() })
     });
     let data = json!({
-        "numbers": file.numbers, "details": api::CustomerMatch::from(file.customer).fields, "points": file.points,
+        "numbers": Vec::from_iter(file.numbers.iter().map(RecordId::number)), "details": api::CustomerMatch::from(file.customer).fields, "points": file.points,
         "currency": cx.currency(), "spent": file.spent.to_string(), "owed": file.owed.to_string(),
         "receipts": Vec::from_iter(receipts), "account": Vec::from_iter(account),
     });
     Ok(PageReply::download(
-        &format!("customer-{id}.json"),
+        &format!("customer-{}.json", catalog::number_in(id)),
         "application/json",
         format!("{data:#}\n"),
     ))
@@ -129,9 +131,13 @@ pub(super) fn export(cx: &Cx) -> PageResult {
     let mut out = csv::Writer::from_writer(Vec::from("\u{feff}"));
     let header = chain(["customer_id"], CustomerField::ALL.map(CustomerField::name));
     out.write_record(header).map_err(OfficeError::unavailable)?;
-    for one in search(cx, cx.param("q"), (0, usize::MAX))? {
+
+    let customers = search(cx, cx.param("q"), (0, usize::MAX))?;
+    let ids = BTreeSet::from_iter(customers.iter().map(|one| &one.id));
+    for one in &customers {
         let cells = chain(
-            [one.id.shortest_code(tag, |_| false)],
+            [one.id
+                .shortest_code(tag, |id| cx.has("q") || ids.contains(id))],
             CustomerField::ALL.map(|it| one.field_text(it)),
         );
         out.write_record(cells.map(|it| escape_formula(&it)))

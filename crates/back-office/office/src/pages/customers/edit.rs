@@ -204,7 +204,7 @@ fn merge(cx: &Cx) -> PageResult {
         if cx.is_post && (from.id == kept.id || cx.attempt("", cx.send(request))?.is_some()) {
             return cx.done(&back, "customers-merged");
         }
-        let [from, into] = [from, kept].map(|it| format!("{} ({})", it.name, it.id));
+        let [from, into] = [from, kept].map(|it| format!("{} ({})", it.name, it.id.number()));
         return confirm(
             cx,
             title,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog::fold_text;
+use catalog::{RecordId, fold_text};
 use maud::{Markup, Render, html};
 
 use super::draft::{CONDITIONS, Draft, Field, Input, LISTS, REWARDS};
@@ -163,7 +163,7 @@ impl OfferForm<'_> {
             ("departments", _) => t!(self.cx, "items-department"),
             ("brands", _) => t!(self.cx, "items-brand"),
             ("products", _) => t!(self.cx, "promotions-variants"),
-            (_, Some(item)) => format!("{id} · {}", self.cx.money(item.price)),
+            (_, Some(item)) => format!("{} · {}", item.id.number(), self.cx.money(item.price)),
             (_, None) => String::new(),
         }
     }

@@ -186,7 +186,7 @@ fn active_filters(cx: &Cx, records: &SiteRecords) -> Markup {
         @for (name, label) in FILTERS.into_iter().filter(|it| cx.has(it.0)) {
             a.btn href=(cx.here(&[(name, "")])) {
                 span.soft { (t!(cx, label)) }
-                (describe(name, cx.param(name)).as_deref().unwrap_or(cx.param(name)))
+                (describe(name, cx.param(name)).as_deref().unwrap_or(catalog::number_in(cx.param(name))))
                 (icon(Icon::X)) span.sr { (t!(cx, "receipts-remove-filter")) }
             }
         }

@@ -484,7 +484,7 @@ fn item_table(selection: &Selection<'_>, order: SalesRanking) -> OfficeResult<Ma
         let name = selection.linked(DataCell::text(&row.name), &[("item", &row.key)]);
         let quantity = DataCell::quantity(cx, quantity_sold(&records, row));
         let mut cells = sales.cells(vec![name, quantity], row);
-        let number = DataCell::text(&row.key);
+        let number = DataCell::text(catalog::number_in(&row.key));
         cells.push(if records.items.contains_key(&row.key.as_str().into()) {
             number.link(&cx.link_to("/items/view", &row.key))
         } else {

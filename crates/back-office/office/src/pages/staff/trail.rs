@@ -1,5 +1,6 @@
 //! The audit trail: who changed or approved what, and when.
 
+use i18n::without_store_tags;
 use maud::{Markup, Render, html};
 use reports::{ReportFilter, TrailCriteria, TrailRow};
 use serde_json::Value;
@@ -159,7 +160,10 @@ pub(crate) fn trail_table(
                 cx.local(at_ms),
             ),
             DataCell::text(by),
-            DataCell::new(subject(cx, &records, &row.what), &row.what),
+            DataCell::new(
+                subject(cx, &records, &row.what),
+                without_store_tags(&row.what),
+            ),
             change(cx, &records, row),
         ]);
     }
@@ -192,9 +196,9 @@ fn subject(cx: &Cx, records: &SiteRecords, what: &str) -> Markup {
         }
         (Some(name), _) => html! { (name) small { (field_label(cx, field)) } },
         (None, Some((_, label))) => {
-            html! { (t!(cx, label)) small { (rest.replace(['_', '-'], " ")) } }
+            html! { (t!(cx, label)) small { (without_store_tags(rest).replace(['_', '-'], " ")) } }
         }
-        (None, None) => html! { (what) },
+        (None, None) => html! { (without_store_tags(what)) },
     }
 }
 
@@ -220,8 +224,8 @@ fn change(cx: &Cx, records: &SiteRecords, row: &TrailRow) -> DataCell {
 
     let markup = html! {
         .trail-change {
-            @if let Some(before) = &row.before { del.soft { (shown(before)) } " " }
-            @if let Some(after) = &row.after { (shown(after)) " " }
+            @if let Some(before) = &row.before { del.soft { (without_store_tags(&shown(before))) } " " }
+            @if let Some(after) = &row.after { (without_store_tags(&shown(after))) " " }
             @if row.is_unconfirmed { (cx.tag(Tint::Warn, "staff-unconfirmed")) }
         }
     };
@@ -233,5 +237,8 @@ fn change(cx: &Cx, records: &SiteRecords, row: &TrailRow) -> DataCell {
     } else {
         String::new()
     };
-    DataCell::new(markup, format!("{before} → {after} {note}").trim())
+    DataCell::new(
+        markup,
+        without_store_tags(format!("{before} → {after} {note}").trim()),
+    )
 }
