@@ -341,9 +341,10 @@ fn every_role_reaches_exactly_its_queries_routes_and_pages() {
     let link = lane_link(lane);
     let token = &issue_token(lane, &["catalog"]);
     let listed = run_as_manager(lane, "token", &["--list"]).1;
+    let manager: catalog::EmployeeId = block_on(lane.view()).store.tag().id("101");
     assert_eq!(
         listed["tokens"],
-        json!([{ "name": "erp", "scopes": ["catalog"], "issued_by": "101" }])
+        json!([{ "name": "erp", "scopes": ["catalog"], "issued_by": manager }])
     );
 
     let mut visit = Visit {

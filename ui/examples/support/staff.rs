@@ -208,6 +208,7 @@ impl FakeLaneState {
                 QueryReply::Employees(all.map(EmployeeSummary::from).collect())
             }
             Query::RecoverPin { key, employee, pin } => {
+                let employee = self.context().reference.employee_id(&employee.0);
                 let is_correct = key == super::backup::key();
                 sale::recover_pin(&self.register, &employee, is_correct, &self.context())?;
                 let all = self.staff().employees.iter_mut();

@@ -180,7 +180,7 @@ fn customer_row(model: &Model, found: CustomerMatch) -> ListRow {
         title: found.field(CustomerField::Name).to_owned(),
         detail,
         amount: found.customer.number().to_owned(),
-        action: RowAction::Send(enter::set_customer(found.customer).into()),
+        action: RowAction::Send(enter::set_customer(found.customer.exact_code().as_str()).into()),
     }
 }
 

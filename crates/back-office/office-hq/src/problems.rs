@@ -1,6 +1,5 @@
 //! A store's exceptions with their decisions, and the incidents of its lanes.
 
-use catalog::RecordId;
 use hq::{AlertCause, ScopeStore};
 use ledger::{ExceptionRecord, Settlement};
 use maud::{Markup, html};
@@ -29,9 +28,11 @@ pub(crate) fn problems_card(cx: &Cx, store: &ScopeStore) -> OfficeResult<Markup>
     for record in wait(head_office(cx).store_exceptions(store.store, offset, limit))? {
         let item = describe(cx, store, &record);
         let decision = match record.settled {
-            Some(Settlement { by, at, decision }) => {
-                DataCell::text(decision).note(&format!("{} · {}", by.number(), cx.when(at.unix_ms)))
-            }
+            Some(Settlement { by, at, decision }) => DataCell::text(decision).note(&format!(
+                "{} · {}",
+                catalog::number_in(&by),
+                cx.when(at.unix_ms)
+            )),
             None => DataCell::label(cx, "stores-problem-open"),
         };
         table.row([

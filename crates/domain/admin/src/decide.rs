@@ -158,6 +158,14 @@ fn resolve_numbers(writes: &mut [RecordWrite], is_file: bool, state: &dyn AdminS
         all
     });
 
+    // An edit must not make a promotion's customer another person with the same number.
+    let customers = LazyCell::new(|| {
+        let all = promotions::PromotionFile::parse(&state.promotions())
+            .into_iter()
+            .flat_map(|it| it.promotions);
+        BTreeSet::from_iter(all.flat_map(|it| it.audience.customers))
+    });
+
     let relink = Relink {
         item: &|id| {
             let is_id = written.contains(&(RecordSection::Items, id.0.clone()))
@@ -166,6 +174,13 @@ fn resolve_numbers(writes: &mut [RecordWrite], is_file: bool, state: &dyn AdminS
                 id.clone()
             } else {
                 records.item_id(&id.0)
+            }
+        },
+        customer: &|id| {
+            if customers.contains(id) {
+                id.clone()
+            } else {
+                records.customer_id(&id.0)
             }
         },
         product: &|id| {

@@ -70,7 +70,13 @@ pub(crate) fn save(
     let settings = state.settings();
     let is_new = id.is_none();
     let mut item = match id {
-        Some(id) => state.item(&id).ok_or_else(|| unknown_code(&id.0))?,
+        Some(id) => {
+            let numbered = || state.item(&(state as &dyn Reference).item_id(&id.0));
+            state
+                .item(&id)
+                .or_else(numbered)
+                .ok_or_else(|| unknown_code(&id.0))?
+        }
         None => Item {
             id: new_id(fields, state)?,
             ..blank_item(&state.taxes(), settings.currency)

@@ -33,7 +33,8 @@ impl Reference for Store {
     }
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
-        tea().codes.contains(code).then(tea)
+        let holder = |code: &ItemCode| tea().codes.contains(code).then(|| tea().id);
+        (self as &dyn Reference).find_by_code(code, holder, |_| None)
     }
 
     fn department(&self, id: &DepartmentId) -> Option<Department> {

@@ -1,4 +1,4 @@
-//! Rewrites the references that records make to items and products.
+//! Rewrites the references that records make to items, products and customers.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -6,14 +6,15 @@ use std::ops::Range;
 use toml_edit::{Document, Item as Node, TableLike, Value};
 
 use crate::{
-    ItemFilter, ItemId, ItemValue, ProductId, PromotionRecord, Record, RecordWrite, SellingOptions,
-    Settings,
+    CustomerId, ItemFilter, ItemId, ItemValue, ProductId, PromotionRecord, Record, RecordWrite,
+    SellingOptions, Settings,
 };
 
 /// Maps the references in a record to others.
 pub struct Relink<'a> {
     pub item: &'a dyn Fn(&ItemId) -> ItemId,
     pub product: &'a dyn Fn(&ProductId) -> ProductId,
+    pub customer: &'a dyn Fn(&CustomerId) -> CustomerId,
 }
 
 /// The new text of each span of a TOML file.
@@ -69,7 +70,7 @@ impl Relink<'_> {
         }
     }
 
-    fn settings(&self, settings: &mut Settings) {
+    pub fn settings(&self, settings: &mut Settings) {
         self.ids(settings.tiles.values_mut().flatten());
 
         let tenders = settings
@@ -84,7 +85,7 @@ impl Relink<'_> {
     }
 
     /// Keeps the comments and the layout. Text that is not TOML stays as it is, and is refused later.
-    fn promotion(&self, promotion: &mut PromotionRecord) {
+    pub fn promotion(&self, promotion: &mut PromotionRecord) {
         let mut replacements = Replacements::new();
         if let Ok(document) = Document::parse(promotion.text.as_str()) {
             self.table(document.as_table(), &mut replacements);
@@ -106,6 +107,7 @@ impl Relink<'_> {
             match key {
                 "items" | "exclude_items" => names(node, &item, found),
                 "products" => names(node, &product, found),
+                "customers" => names(node, &|text| (self.customer)(&text.into()).0, found),
                 "prices" if let Some(prices) = node.as_table_like() => {
                     for (old, _) in prices.iter().filter(|(old, _)| item(old) != *old) {
                         found.extend(
@@ -157,14 +159,14 @@ mod tests {
 
     #[test]
     fn every_reference_in_a_promotion_is_rewritten_in_place() {
-        let text = |[one, two, shirt]: [&str; 3]| {
+        let text = |[one, two, shirt, ann]: [&str; 4]| {
             format!(
-                "# Summer\n[[promotion]]\nid = '1'\nitems = [{one}, '3'] # two\nproducts = [{shirt}]\n\
+                "# Summer\n[[promotion]]\nid = '1'\nitems = [{one}, '3'] # two\nproducts = [{shirt}]\nwho.customers = [{ann}]\n\
                  needs = [{{ except = {{ items = [{two}] }}, attributes = {{ items = '1' }} }}]\n\
                  prices = {{ {one} = '1.99' }}\n[[promotion.benefit]]\nexclude_items = [{two}]"
             )
         };
-        let mut promotion = PromotionRecord::new("1", &text(["'1'", "2", "'shirt'"]));
+        let mut promotion = PromotionRecord::new("1", &text(["'1'", "2", "'shirt'", "7"]));
 
         let relink = Relink {
             item: &|id| {
@@ -175,9 +177,13 @@ mod tests {
                 }
             },
             product: &|id| ProductId(format!("{id}y")),
+            customer: &|id| CustomerId(format!("{id}z")),
         };
         relink.promotion(&mut promotion);
 
-        assert_eq!(promotion.text, text([r#""1x""#, r#""2x""#, r#""shirty""#]));
+        assert_eq!(
+            promotion.text,
+            text([r#""1x""#, r#""2x""#, r#""shirty""#, r#""7z""#])
+        );
     }
 }

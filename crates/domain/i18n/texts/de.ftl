@@ -682,7 +682,6 @@ enroll-staff-added = Ihr Personal bleibt. Diese Mitarbeiter der Kette können si
 enroll-promotions-added = Diese Aktionen der Kette gelten auch hier: { $names }.
 enroll-settings-replaced = Die Einstellungen der Kette ersetzen Ihre: { $names }.
 enroll-replaced = { $theirs } aus der Zentrale ersetzt { $ours }.
-enroll-unconfirmed = Nichts wurde geändert. Um der Kette so beizutreten, ergänzen Sie --yes oder in der API "confirm": true.
 hq-not-contacted = noch kein Kontakt zur Zentrale
 hq-unreachable = die Zentrale ist nicht erreichbar
 hq-refused = die Zentrale hat die Filiale abgewiesen

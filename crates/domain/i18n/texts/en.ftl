@@ -701,7 +701,6 @@ enroll-staff-added = Your staff stay. These employees of the chain can sign in h
 enroll-promotions-added = These promotions of the chain run here too: { $names }.
 enroll-settings-replaced = The chain's settings replace yours: { $names }.
 enroll-replaced = The chain's { $theirs } replaces your { $ours }.
-enroll-unconfirmed = Nothing was changed. To join the chain on these terms, add --yes, or "confirm": true in the API.
 hq-not-contacted = not in contact with head office yet
 hq-unreachable = head office cannot be reached
     .details = { $reason }

@@ -682,7 +682,6 @@ enroll-staff-added = Votre personnel reste. Ces employés de l’enseigne peuven
 enroll-promotions-added = Ces promotions de l’enseigne s’appliquent aussi ici : { $names }.
 enroll-settings-replaced = Les réglages de l’enseigne remplacent les vôtres : { $names }.
 enroll-replaced = { $theirs } de l’enseigne remplace { $ours }.
-enroll-unconfirmed = Rien n’a été modifié. Pour rejoindre l’enseigne à ces conditions, ajoutez --yes, ou "confirm": true dans l’API.
 hq-not-contacted = pas encore de contact avec le siège
 hq-unreachable = le siège est injoignable
 hq-refused = le siège a refusé le magasin

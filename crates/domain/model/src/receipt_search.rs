@@ -93,7 +93,10 @@ impl SearchWord {
         let may_name = text.trim().chars().count() >= NAME_CHARS_MIN;
         let parse = |word: &str| SearchWord {
             terms: terms_of(word, locale, reference),
-            customers: vec![word.into()],
+            customers: [word.into(), reference.customer_id(word)]
+                .into_iter()
+                .dedup()
+                .collect(),
             name: (may_name && word.contains(char::is_alphabetic)).then(|| word.to_owned()),
         };
 
@@ -114,10 +117,9 @@ impl SearchWord {
         let terms = receipt.search_terms();
         words.iter().all(|word| {
             let has_term = |wanted| terms.iter().any(|term| term.includes(wanted));
-            let has_number = receipt
-                .customer
-                .iter()
-                .any(|id| word.customers.contains(id));
+            let has_number = receipt.customer.iter().any(|id| {
+                word.customers.contains(id) || word.customers.contains(&id.number().into())
+            });
             word.terms.iter().any(has_term)
                 || customer.is_some_and(|it| has_number || word.names(it))
         })

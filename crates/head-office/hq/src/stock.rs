@@ -6,6 +6,8 @@
 mod allocation;
 mod summary;
 
+use catalog::{ItemId, RecordId, RecordSection};
+use itertools::Itertools;
 use ledger::StoreId;
 use model::{BusinessDay, ChainStore, StockDayTotals, StockInStore, StockTransfer};
 use wire::{
@@ -15,6 +17,7 @@ use wire::{
 
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, Paged, Result, bail};
+
 pub use allocation::AllocationRequest;
 pub use summary::SummedStock;
 
@@ -279,6 +282,7 @@ impl HeadOffice {
         let region = region.unwrap_or_default();
         let after = after.map_or(Vec::new(), |store| store.0.to_vec());
         let rows = self.read(move |tx| {
+            let item = item_with_number(tx, &item)?;
             tx.query(sql, params![item, after, limit + 1, region], |row| {
                 stock_in_store(row, now_ms)
             })
@@ -314,4 +318,24 @@ impl HeadOffice {
         }
         Ok(Paged::from_rows(rows, limit, |last| last.number.clone()))
     }
+}
+
+/// Returns an id as it is, and turns a mere number into the id of the only store's item that has it.
+fn item_with_number(tx: &Tx<'_>, number: &str) -> Result<String> {
+    if tx.exists(
+        "SELECT item FROM stock_level WHERE item = $1 LIMIT 1",
+        params![number],
+    )? {
+        return Ok(number.to_owned());
+    }
+
+    let sql = "SELECT id FROM store_record WHERE section = $1 AND id LIKE $2";
+    let found = tx.fetch::<String>(
+        sql,
+        params![RecordSection::Items, ItemId::prefix_for(number) + "%"],
+    )?;
+    let ids = found
+        .into_iter()
+        .filter(|id| catalog::number_in(id) == number);
+    Ok(ids.exactly_one().unwrap_or_else(|_| number.to_owned()))
 }

@@ -285,6 +285,10 @@ impl Reference for LaneState<'_, '_> {
         self.store.employee(id)
     }
 
+    fn customer(&self, id: &catalog::CustomerId) -> Option<catalog::Customer> {
+        self.store.customer(id)
+    }
+
     fn settings(&self) -> Arc<Settings> {
         self.store.settings()
     }

@@ -6,7 +6,7 @@
 use std::io::Read;
 use std::sync::LazyLock;
 
-use catalog::{Customer, Import, Item, Record, Role};
+use catalog::{Customer, Import, Item, Record, RecordId, Role};
 use flate2::read::MultiGzDecoder;
 use lane_http::Authorization;
 use model::{Command, Pin};
@@ -218,7 +218,7 @@ pub async fn unlock(client: lane_http::LaneClient) -> bool {
         && let Some(cashier) = view.register.cashier
         && let Some(person) = employees()
             .iter()
-            .find(|person| person.number == cashier.employee.0)
+            .find(|person| person.number == cashier.employee.number())
     {
         let command = person.sign_in();
         let request = api::CommandRequest { id: None, command };

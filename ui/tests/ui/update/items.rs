@@ -10,7 +10,7 @@ fn stock_commands(checkout: &TestCheckout) -> Vec<String> {
     let state = checkout.lane();
     let commands = state.executed.iter().filter_map(|command| match command {
         Command::Stock(StockCommand::Stock { code, quantity, .. }) => {
-            Some(format!("{code} {quantity}"))
+            Some(format!("{} {quantity}", catalog::number_in(code)))
         }
         _ => None,
     });

@@ -108,10 +108,16 @@ fn view_url(cx: &Cx, item: &Item) -> String {
     cx.link_to("/items/view", &item.id.0)
 }
 
-/// Returns the item whose id is in the parameter `name`.
+/// Returns the item whose id or number is in a parameter.
 fn requested(cx: &Cx, name: &str) -> OfficeResult<Arc<Item>> {
-    let item = cx.records()?.items.get(&cx.param(name).into()).cloned();
-    item.ok_or(OfficeError::NotFound)
+    let records = cx.records()?;
+    let numbered = || {
+        records
+            .items
+            .get(&(&*records as &dyn catalog::Reference).item_id(cx.param(name)))
+    };
+    let item = records.items.get(&cx.param(name).into()).or_else(numbered);
+    item.cloned().ok_or(OfficeError::NotFound)
 }
 
 fn department_options(records: &SiteRecords) -> Vec<(String, String)> {

@@ -131,6 +131,7 @@ impl StoreView<'_> {
         let relink = Relink {
             item: &|id| pairs.get(id).map_or(id, |(_, chains)| &chains.id).clone(),
             product: &Clone::clone,
+            customer: &Clone::clone,
         };
         let promotions = self.own_promotions()?.into_iter().map(Record::Promotion);
         let settings = Record::Settings(Settings::clone(&self.settings()));

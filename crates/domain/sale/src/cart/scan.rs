@@ -33,12 +33,7 @@ impl Decider<'_> {
                 .as_ref()
                 .and_then(|cart| cart.customer.as_ref());
             match find_code(code, self.ctx) {
-                Err(_) => {
-                    // The store's own cards come first, and a number that only another store has issued last.
-                    let id = self.reference.customer_id(code);
-                    let is_known = self.queries.customer(self.reference, &id).is_some();
-                    return self.set_customer(&if is_known { id } else { code.as_str().into() });
-                }
+                Err(_) => return self.set_customer(&code.as_str().into()),
                 Ok(CodeMatch::Item(found)) if current.is_none_or(|(id, _)| id.number() != code) => {
                     return Err(Refusal::ItemOrCustomer {
                         scanned: code.clone(),

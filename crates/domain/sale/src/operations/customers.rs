@@ -43,7 +43,11 @@ impl Decider<'_> {
     pub fn set_customer(&self, customer: &CustomerId) -> Decision {
         let next = next_cart_id(self.register, self.ctx);
         let cart = self.register.cart.as_ref().map_or(next, |cart| cart.id);
-        let event = set_customer_event(customer, cart, self.ctx)?;
+
+        // The store's own cards come first, and a number that only another store has issued last.
+        let id = self.reference.customer_id(&customer.0);
+        let is_known = self.queries.customer(self.reference, &id).is_some();
+        let event = set_customer_event(if is_known { &id } else { customer }, cart, self.ctx)?;
         self.with_cart(|_| event)
     }
 

@@ -69,8 +69,9 @@ impl Decider<'_> {
 
         let found = self
             .reference
-            .employee(employee)
-            .filter(|found| !found.left);
+            .employees_with_number(&employee.0)
+            .into_iter()
+            .next();
         let found = found.ok_or_else(|| Refusal::UnknownEmployee {
             employee: employee.to_string(),
         })?;

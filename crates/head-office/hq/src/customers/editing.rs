@@ -153,6 +153,11 @@ impl api::request::directory::Handler for HeadOffice {
         let RequestOrigin { actor, now_ms } = origin.clone();
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
+                let id = if is_new {
+                    id.clone()
+                } else {
+                    with_number(tx, &id)?
+                };
                 let old = load(tx, &id)?;
                 let known = old.as_ref().and_then(|it| it.record.customer());
                 let decided = if is_new {
@@ -222,6 +227,7 @@ impl api::request::directory::Handler for HeadOffice {
     async fn erase(&self, origin: &RequestOrigin, id: CustomerId) -> Result<()> {
         let RequestOrigin { actor, now_ms } = origin.clone();
         self.write(move |tx| {
+            let id = with_number(tx, &id)?;
             Directory::write(tx, now_ms, |directory| {
                 // A merged number keeps its own copy of the details.
                 let mut numbers = Vec::new();

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use admin::AdminCommand;
-use catalog::{CustomerField, CustomerId, FilePart, ImportKind, Record};
+use catalog::{CustomerField, CustomerId, FilePart, ImportKind, Record, fold_text};
 use ledger::CustomerRecord;
 
 use super::{Directory, load};
@@ -64,6 +64,20 @@ impl CustomerRow {
         (!new.name.is_empty() && record.merged_into().is_empty() && record.is_valid(now_ms))
             .then_some(changed)
     }
+}
+
+/// Returns the customer whom a row means. The chain's list must not overwrite another person whom a store happens to
+/// have given the same number.
+fn identify(tx: &Tx<'_>, row: &CustomerRow) -> Result<CustomerId> {
+    let id = super::editing::with_number(tx, &row.id)?;
+    if id == row.id {
+        return Ok(id);
+    }
+
+    let known = load(tx, &id)?.and_then(|it| it.record.customer());
+    let names = known.zip(row.fields.get(&CustomerField::Name));
+    let is_other = names.is_some_and(|(known, name)| fold_text(&known.name) != fold_text(name));
+    Ok(if is_other { row.id.clone() } else { id })
 }
 
 /// The customers that were taken out of a request.
@@ -146,7 +160,8 @@ impl PublishedCustomers {
                     .by_ref()
                     .take(row.place.map_or(usize::MAX, |place| place - rows.len())),
             );
-            let old = load(tx, &row.id)?;
+            let id = identify(tx, row)?;
+            let old = load(tx, &id)?;
             let digest = crate::store_records::digest(&row.fields);
             // A program that sends the same row every night must not undo the stores' edits.
             if request.skips_unchanged && old.as_ref().is_some_and(|old| old.published == digest) {
@@ -154,7 +169,7 @@ impl PublishedCustomers {
                 rows.push(RowOutcome::Unchanged);
                 continue;
             }
-            let new = || CustomerRecord::new(row.id.clone(), None);
+            let new = || CustomerRecord::new(id.clone(), None);
             let mut record = old.as_ref().map_or_else(new, |old| old.record.clone());
             let Some(changed) = row.apply(&mut record, now_ms) else {
                 // An invalid number could be a card number.
@@ -192,7 +207,7 @@ impl PublishedCustomers {
                     directory.save(old.as_ref(), &record)?;
                 }
                 let sql = "UPDATE customer SET published = $2 WHERE customer = $1";
-                tx.execute(sql, params![row.id.0, digest])?;
+                tx.execute(sql, params![id.0, digest])?;
             }
         }
         rows.extend(others);

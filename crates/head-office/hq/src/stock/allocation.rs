@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{Access, Actor};
-use catalog::ItemId;
+use catalog::{ItemId, RecordId};
 use ledger::StoreId;
 use model::{ChainStore, StockTransfer, StockTransferLine, StockTransferStage, StockTransferStep};
 use money::{MILLI_MAX, Quantity, Unit};
@@ -144,7 +144,13 @@ fn allocate(
         tx.query(sql, params![warehouse], |(item, Cbor(unit), milli)| {
             (ItemId(item), unit, milli)
         })?;
-    stocked.retain(|(item, ..)| request.items.is_empty() || request.items.contains(item));
+    let is_named = |item: &ItemId| {
+        request
+            .items
+            .iter()
+            .any(|it| it == item || it.0 == item.number())
+    };
+    stocked.retain(|(item, ..)| request.items.is_empty() || is_named(item));
 
     let mut lines = BTreeMap::<_, Vec<_>>::new();
     let mut count = 0;

@@ -149,9 +149,11 @@ async fn enroll(
     match lane.ask_as(author, request).await? {
         api::EnrollReply::Enrolled(url) => Ok(Json(url)),
         api::EnrollReply::Question(differences) => {
+            const UNCONFIRMED: &str = "Nothing was changed. To join the chain on these terms, add --yes, or \"confirm\": true in the API.";
+
             let locale = i18n::Language::English;
             let mut lines = Vec::from_iter(differences.iter().map(|it| it.localize(locale)));
-            lines.push(i18n::enroll::UNCONFIRMED.localize(locale).to_owned());
+            lines.push(UNCONFIRMED.to_owned());
             Err(api::LaneProblem::invalid(lines.join("\n")).into())
         }
     }

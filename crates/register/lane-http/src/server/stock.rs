@@ -137,7 +137,13 @@ async fn stock(lane: Shared, Query(query): Query<StockQuery>) -> JsonResult<Vec<
     let with_cost = lane.access.require_permit(SEE_COSTS).is_ok();
     let rows = lane.store.query(|queries| {
         let store = &queries.store;
-        let page = store.stock_after(query.after.as_ref(), limit)?.into_iter();
+        let records: &dyn catalog::Reference = store;
+        let after = query.after.as_ref().map(|id| {
+            records
+                .item(id)
+                .map_or_else(|| records.item_id(&id.0), |it| it.id)
+        });
+        let page = store.stock_after(after.as_ref(), limit)?.into_iter();
         let rows = page.map(|(id, level)| StockRow::new(store, id, Some(level), with_cost));
         Ok(rows.collect())
     })?;

@@ -46,20 +46,25 @@ impl PastStore {
         let state = OfflineState::open(founder)?;
         let mut tables = MemoryTables::default();
         copy_tables(state.tables(), &mut tables)?;
+        let identity = Identity::parse(std::fs::read(dir.join(lane::LANE_FILE))?)?;
+
         // Customers are kept outside the replicated state.
         for customer in sample::customers() {
-            let mut record = CustomerRecord::new(customer.id.clone(), None);
+            let mut record = CustomerRecord::new(identity.store.tag().id(&customer.id.0), None);
             for field in [CustomerField::Name, CustomerField::Tier] {
                 record.write(field, &customer.field_text(field), LocalTime::EARLIEST_MS);
             }
-            let key = customer.id.0.as_bytes();
+            let key = record.id.0.as_bytes();
             tables.set(Table::Customer, key, Some(&record.to_bytes()))?;
         }
 
-        let identity = Identity::parse(std::fs::read(dir.join(lane::LANE_FILE))?)?;
-        let book = PromotionFile::parse(sample::file_text("promotions"))
+        let store = StoreView::new(&tables);
+        let promotions = store
+            .promotions_at(store.version())?
+            .context("the store has no promotions")?;
+        let book = PromotionFile::parse(&promotions)
             .and_then(|file| CompiledBook::compile(&file, sample::CURRENCY));
-        let zone = TimeZone::get(&StoreView::new(&tables).settings().time_zone);
+        let zone = TimeZone::get(&store.settings().time_zone);
         Ok(PastStore {
             tables,
             index: state.applied_index()?,

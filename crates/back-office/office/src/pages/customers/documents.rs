@@ -110,7 +110,7 @@ fn export_one(cx: &Cx) -> PageResult {
         "receipts": Vec::from_iter(receipts), "account": Vec::from_iter(account),
     });
     Ok(PageReply::download(
-        &format!("customer-{}.json", catalog::number_in(id)),
+        &format!("customer-{}.json", id.number()),
         "application/json",
         format!("{data:#}\n"),
     ))

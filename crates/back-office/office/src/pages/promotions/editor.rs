@@ -1,7 +1,7 @@
 //! Creates, edits, ends and deletes promotions. Only the records that were edited are submitted.
 
 use admin::AdminCommand;
-use catalog::{PromotionRecord, PromotionSection, Record};
+use catalog::{ItemId, PromotionRecord, PromotionSection, Record, Reference, Relink};
 use maud::{Markup, html};
 use promotions::{Promotion, PromotionFile};
 
@@ -54,7 +54,7 @@ fn show(cx: &Cx, typed: Option<&Promotion>, estimate: Markup) -> PageResult {
         form.all(named.map_or("", |it| &it.name), &preview)
     } else {
         let text = record.as_ref().map_or(EXAMPLE, |it| &it.text);
-        html! { (hidden("kind", "text")) (text_field(cx, text, 12)) }
+        html! { (hidden("kind", "text")) (text_field(cx, &with_numbers(text, records), 12)) }
     };
     let fields = html! {
         (inputs)
@@ -136,7 +136,7 @@ fn check(cx: &Cx, context: &str, edited: &str) -> Option<PromotionFile> {
 }
 
 fn read_text(cx: &Cx, records: &SiteRecords) -> Option<(PromotionRecord, Promotion)> {
-    let text = cx.param("text").replace("\r\n", "\n");
+    let text = with_ids(cx.param("text"), records);
     let mut groups = parsed(records).records.clone();
     groups.retain(|it| it.section() == PromotionSection::Group);
     let promotion = check(cx, &promotions::assemble(&groups), &text)?
@@ -296,15 +296,18 @@ pub(super) fn delete(cx: &Cx) -> PageResult {
 
 /// Edits all promotions and their groups as one file.
 pub(super) fn whole_file(cx: &Cx) -> PageResult {
-    let offers = parsed(&*cx.records()?);
+    let records = cx.records()?;
+    let offers = parsed(&records);
     let shown = promotions::assemble(&offers.records);
     let version = blake3::hash(shown.as_bytes()).to_hex();
-    let text = cx.posted("text").unwrap_or_default().replace("\r\n", "\n");
+    let text = with_ids(cx.posted("text").unwrap_or_default(), &records);
 
     if cx.is_post && check(cx, "", &text).is_some() {
         // An untouched promotion may belong to another layer, and must not be copied into this one.
         let mut edited = PromotionRecord::expand(&text, &offers.records).unwrap_or_default();
-        edited.retain(|it| !offers.records.contains(it));
+        let retyped = with_ids(&with_numbers(&shown, &records), &records);
+        let untouched = PromotionRecord::expand(&retyped, &offers.records).unwrap_or_default();
+        edited.retain(|it| !offers.records.contains(it) && !untouched.contains(it));
 
         let message = "promotions-file-saved";
         if cx.param("version") != version.as_str() && !edited.is_empty() {
@@ -317,10 +320,41 @@ pub(super) fn whole_file(cx: &Cx) -> PageResult {
     }
 
     let fields = html! {
-        (hidden("version", &version)) (text_field(cx, &shown, 26))
+        (hidden("version", &version)) (text_field(cx, &with_numbers(&shown, &records), 26))
         (form::buttons(cx, "form-save", &cx.link("/promotions")))
     };
     cx.form_page("promotions-file", fields)
+}
+
+/// Returns promotions as people edit them, with numbers in place of ids.
+fn with_numbers(text: &str, records: &SiteRecords) -> String {
+    let store: &dyn Reference = records;
+    let relink = Relink {
+        item: &|id| ItemId(store.item_code(id)),
+        product: &Clone::clone,
+        customer: &Clone::clone,
+    };
+    relinked(text, &relink)
+}
+
+/// Turns the item numbers in typed promotions into ids.
+fn with_ids(text: &str, records: &SiteRecords) -> String {
+    let store: &dyn Reference = records;
+    let relink = Relink {
+        item: &|number| store.item_id(&number.0),
+        product: &Clone::clone,
+        customer: &Clone::clone,
+    };
+    relinked(&text.replace("\r\n", "\n"), &relink)
+}
+
+fn relinked(text: &str, relink: &Relink<'_>) -> String {
+    let mut record = PromotionRecord {
+        text: text.to_owned(),
+        ..PromotionRecord::default()
+    };
+    relink.promotion(&mut record);
+    record.text
 }
 
 #[cfg(test)]
