@@ -265,9 +265,13 @@ impl Item {
     pub fn is_same_goods(&self, other: &Item) -> bool {
         let is_plain =
             |item: &Item| !(item.selling.is_kit() || item.selling.gift_card || item.selling.fee);
-        // Many PLU codes are left to the retailer, so the names must have a word in common as well.
+        // Many PLU codes are left to the retailer, so one name must be part of the other as well.
+        let is_part = |one: &Item, other: &Item| {
+            let words = stems(&one.description);
+            !words.is_empty() && words.is_subset(&stems(&other.description))
+        };
         let identifies = |code: &ItemCode| match code {
-            ItemCode::Plu(_) => !stems(&self.description).is_disjoint(&stems(&other.description)),
+            ItemCode::Plu(_) => is_part(self, other) || is_part(other, self),
             other => other.is_universal(),
         };
 

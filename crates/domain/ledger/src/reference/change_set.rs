@@ -10,8 +10,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    Employee, EmployeeId, ItemCode, OwnSlot, Record, RecordField, RecordKey, RecordSection,
-    RecordWrite, Reference,
+    Employee, EmployeeId, OwnSlot, Record, RecordField, RecordKey, RecordSection, RecordWrite,
+    Reference,
 };
 use i18n::Note;
 use model::LaneId;
@@ -488,8 +488,11 @@ impl StoreView<'_> {
         let mut taken = BTreeSet::new();
         for record in records.iter_mut().rev() {
             if let Record::Item(item) = record {
-                item.codes.retain(|code| !taken.contains(&code.key()));
-                taken.extend(item.codes.iter().map(ItemCode::key));
+                for code in std::mem::take(&mut item.codes) {
+                    if self.shares_code(&item.id, &code)? || taken.insert(code.key()) {
+                        item.codes.push(code);
+                    }
+                }
             }
         }
 
@@ -499,7 +502,9 @@ impl StoreView<'_> {
                 continue;
             };
             for code in &item.codes {
-                if let Some(holder) = self.code_holder(code)?.filter(|holder| *holder != item.id) {
+                if let Some(holder) = self.code_holder(code)?.filter(|holder| *holder != item.id)
+                    && !self.shares_code(&item.id, code)?
+                {
                     released.entry(holder).or_default().push(code.clone());
                 }
             }

@@ -9,15 +9,14 @@
 use std::collections::BTreeMap;
 
 use catalog::{
-    ConflictRule, Item, ItemCode, ItemId, ItemPhoto, Recall, Record, RecordId, RecordWrite,
-    Reference, Relink, Settings,
+    Item, ItemCode, ItemId, ItemPhoto, Recall, Record, RecordId, RecordWrite, Reference, Relink,
+    Settings,
 };
 use i18n::{Note, exception};
 
 use super::merge::Claims;
-use super::slots::Writer;
 use crate::state::store::decode;
-use crate::{Result, Rows, StoreView, Table};
+use crate::{Edit, RecordChange, Result, Revision, Revisions, Rows, StoreView, Table};
 
 /// Starts the key of each barcode or PLU code that several items claim.
 pub(super) const SHARED_CODE_PREFIX: &[u8] = b"shared-code/";
@@ -29,6 +28,15 @@ pub enum Counterpart {
     Duplicate(Item),
     /// Other goods with the same number or code, which keeps selling them.
     Namesake { own: Item, code: String },
+}
+
+/// Of two items that are the same goods, the lesser is merged into the greater.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Precedence {
+    /// Another store's item that came with a transfer, or one that head office has withdrawn.
+    Stray,
+    Own,
+    Chain,
 }
 
 impl Counterpart {
@@ -54,26 +62,45 @@ impl Counterpart {
 }
 
 impl StoreView<'_> {
-    /// Returns an item if the store has created it, and head office has not adopted it.
+    /// Returns an item that is not the chain's: a store has created it, and head office has not adopted it, or it sells
+    /// on after head office has withdrawn it.
     pub(super) fn unadopted_item(&self, id: &ItemId) -> Result<Option<Item>> {
-        let Some(item) = self.is_own(id).then(|| self.item(id)).flatten() else {
+        let Some(item) = self.item(id) else {
             return Ok(None);
         };
 
         let history = self.record_history(&Record::Item(item.clone()))?;
-        let is_published = |field| {
-            matches!(
-                history.writer(field, ConflictRule::HeadOffice),
-                Some(Writer::Published(..))
-            )
+        let is_published = |field| history.published_writer(field).is_some();
+        let is_chains = if id.is_from_a_store() {
+            is_published("description") && is_published(Record::CODES)
+        } else {
+            is_published("description") || item.archived
         };
-        let is_adopted = is_published("description") && is_published(Record::CODES);
-        Ok((!is_adopted).then_some(item))
+        Ok((!is_chains).then_some(item))
+    }
+
+    fn precedence(&self, id: &ItemId) -> Result<(Precedence, ItemId)> {
+        let precedence = match self.unadopted_item(id)? {
+            None => Precedence::Chain,
+            Some(_) if self.is_own(id) => Precedence::Own,
+            Some(_) => Precedence::Stray,
+        };
+        Ok((precedence, id.clone()))
+    }
+
+    /// Returns whether an item has a code that the store and its chain both use. Only a merge settles that.
+    pub(super) fn shares_code(&self, item: &ItemId, code: &ItemCode) -> Result<bool> {
+        let claims: Claims = self.row_or_default(Table::Code, code.key())?;
+        let has_claim = claims.iter().any(|(_, id)| id == item);
+        Ok(has_claim
+            && claims
+                .iter()
+                .any(|(_, id)| self.is_own(id) != self.is_own(item)))
     }
 
     /// Returns the store's own item that has the number or one of the codes of an item from the chain.
     pub fn counterpart(&self, chains: &Item) -> Result<Option<Counterpart>> {
-        if chains.archived || self.is_own(&chains.id) {
+        if chains.archived {
             return Ok(None);
         }
 
@@ -81,11 +108,21 @@ impl StoreView<'_> {
         for code in &chains.codes {
             let claims: Claims = self.row_or_default(Table::Code, code.key())?;
             for (_, id) in claims {
+                let are_both_own = self.is_own(&id) && self.is_own(&chains.id);
+                if id == chains.id
+                    || are_both_own
+                    || self.precedence(&id)? > self.precedence(&chains.id)?
+                {
+                    continue;
+                }
+
                 match self.unadopted_item(&id)? {
                     Some(own) if own.is_same_goods(chains) => {
                         return Ok(Some(Counterpart::Duplicate(own)));
                     }
-                    Some(own) if !own.archived => namesake = Some((own, code.to_printed())),
+                    Some(own) if self.is_own(&id) && !own.archived => {
+                        namesake = Some((own, code.to_printed()))
+                    }
                     _ => {}
                 }
             }
@@ -94,7 +131,8 @@ impl StoreView<'_> {
         let number = chains.id.number();
         let numbered = || {
             let own = self.item_by_code(&ItemCode::internal(number))?;
-            (self.is_own(&own.id) && !own.archived).then(|| (own, number.to_owned()))
+            (self.is_own(&own.id) && !self.is_own(&chains.id) && !own.archived)
+                .then(|| (own, number.to_owned()))
         };
         Ok(namesake
             .or_else(numbered)
@@ -120,16 +158,24 @@ impl StoreView<'_> {
         Ok(pairs)
     }
 
-    /// Returns the writes that merge the store's duplicates into the chain's items, except for their stock. See
+    /// Returns the edit that merges the store's duplicates into the chain's items, except for their stock. See
     /// [`Item::replacement`].
-    pub fn merge_duplicates(&self) -> Result<Vec<RecordWrite>> {
+    pub fn merge_duplicates(&self, author: &str) -> Result<Option<Edit>> {
         let pairs = self.duplicates()?;
         if pairs.is_empty() {
-            return Ok(Vec::new());
+            return Ok(None);
         }
 
         let relink = Relink {
-            item: &|id| pairs.get(id).map_or(id, |(_, chains)| &chains.id).clone(),
+            // An item's replacement may be merged in its turn.
+            item: &|id| {
+                let replacements =
+                    std::iter::successors(pairs.get(id), |(_, chains)| pairs.get(&chains.id));
+                replacements
+                    .last()
+                    .map_or(id, |(_, chains)| &chains.id)
+                    .clone()
+            },
             product: &Clone::clone,
             customer: &Clone::clone,
         };
@@ -140,7 +186,9 @@ impl StoreView<'_> {
         let mut add_relinked = |old: Record| {
             let mut new = old.clone();
             relink.record(&mut new);
-            if new != old {
+
+            // A kit of two items that turn out to be one keeps its parts, which lead to their replacement.
+            if new != old && new.validate().is_ok() {
                 writes.push(RecordWrite::select(&new, old.changed_fields(&new)));
             }
         };
@@ -149,10 +197,18 @@ impl StoreView<'_> {
             add_relinked(Record::Item(decode(&row?.1)?));
         }
 
+        let mut published = Vec::new();
         for (own, chains) in pairs.values() {
             writes.extend(self.merge_item(own, chains)?);
+            if !own.archived && self.unadopted_item(&chains.id)?.is_none() {
+                published.push(fallback(own, chains, &relink));
+            }
         }
-        Ok(writes)
+        Ok(Some(Edit {
+            writes,
+            published,
+            ..Edit::new(author, Vec::new())
+        }))
     }
 
     fn merge_item(&self, own: &Item, chains: &Item) -> Result<Vec<RecordWrite>> {
@@ -183,5 +239,32 @@ impl StoreView<'_> {
             writes.push(Record::Photo(ItemPhoto { item, ..photo }).into());
         }
         Ok(writes)
+    }
+}
+
+/// Gives the chain's item the values of the store's, below everything that head office has published. The goods then
+/// keep any terms that the chain does not state, and stay on sale if the chain withdraws its item.
+fn fallback(own: &Item, chains: &Item, relink: &Relink<'_>) -> RecordChange {
+    let mut item = Item {
+        id: chains.id.clone(),
+        ..own.clone()
+    };
+    item.codes.retain(|code| chains.codes.contains(code));
+    let mut record = Record::Item(item);
+    relink.record(&mut record);
+
+    let fields = Record::Item(chains.clone()).compare_fields(&record);
+
+    let yielded = Revision {
+        ms: 1,
+        ..Revision::default()
+    };
+    let fields = fields
+        .into_iter()
+        .map(|(field, _)| (field.into_owned(), yielded));
+    RecordChange {
+        record,
+        revisions: Revisions(Revision::default(), fields.collect()),
+        published: None,
     }
 }

@@ -196,9 +196,15 @@ impl Shop {
             self.check();
         }
 
-        let merges = self.view().merge_duplicates().unwrap();
-        self.write(merges, now_ms);
-        assert_eq!(self.view().merge_duplicates().unwrap(), []);
+        if let Some(edit) = self.view().merge_duplicates("head office").unwrap() {
+            self.edit(edit, now_ms);
+        }
+        assert!(
+            self.view()
+                .merge_duplicates("head office")
+                .unwrap()
+                .is_none()
+        );
 
         hq.ingest(
             self.journal.batch(self.uploaded as u64 + 1, u64::MAX),
@@ -355,6 +361,12 @@ impl Run {
         }
 
         self.trace.push(format!("adopts thing {thing}"));
+
+        // The item's in-store code now belongs to the chain, which may give it to another item.
+        self.shops[index]
+            .labels
+            .retain(|label, it| label != IN_STORE_CODE || *it != thing);
+
         let writes = self
             .hq
             .adoption(

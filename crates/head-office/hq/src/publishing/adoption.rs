@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use admin::Question;
 use catalog::{
     Item, ItemId, Layer, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite,
-    Reference,
+    Reference, TaxId,
 };
 use ledger::StoreId;
 use model::StockTransfer;
@@ -23,12 +23,25 @@ use crate::{HeadOffice, HqError, Result};
 /// The author of the publications that accompany a transfer.
 const TRANSFER_AUTHOR: &str = "transfer";
 
-/// Returns the department and the tax without which a store cannot sell an item.
-fn prerequisites(item: &Item, source: &ScopeState<'_>) -> impl Iterator<Item = Record> {
+/// Returns the department and the tax without which a store cannot sell an item. The standard tax is each store's own.
+fn prerequisites(item: &Item, source: &ScopeState<'_>) -> impl Iterator<Item = Record> + use<> {
     let department = source.department(&item.department).map(Record::Department);
-    department
-        .into_iter()
-        .chain(source.tax(&item.tax).map(Record::Tax))
+    let tax = source
+        .tax(&item.tax)
+        .filter(|tax| tax.id.0 != TaxId::STANDARD);
+    department.into_iter().chain(tax.map(Record::Tax))
+}
+
+/// Returns the stores' own items that are sold with an item or as part of it.
+fn companions(item: &Item, source: &ScopeState<'_>) -> Vec<Item> {
+    let how = &item.selling;
+    let parts = how.kit.iter().map(|it| &it.item);
+    let choices = how.choices.iter().flat_map(|it| &it.of);
+    let ids = parts
+        .chain(choices)
+        .chain(&how.linked)
+        .filter(|id| id.is_from_a_store());
+    ids.filter_map(|id| source.item(id)).collect()
 }
 
 /// Returns the sender's own items that the receiver of a transfer lacks, with whatever they need.
@@ -37,6 +50,13 @@ fn missing_records(
     transfer: &StockTransfer,
     now_ms: u64,
 ) -> Result<BTreeMap<RecordKey, Record>> {
+    let sql = "SELECT store FROM store WHERE store = $1 AND revoked_ms = 0";
+    for party in [&transfer.from, &transfer.to] {
+        if !tx.exists(sql, params![party.store])? {
+            return Ok(BTreeMap::new());
+        }
+    }
+
     let sender = ScopeState::load(tx, &PublishScope::Store(transfer.from.store), now_ms)?;
     let receiver = ScopeState::load(tx, &PublishScope::Store(transfer.to.store), now_ms)?;
 
@@ -46,10 +66,7 @@ fn missing_records(
             .iter()
             .filter_map(|line| sender.item(&line.item)),
     );
-    let linked = shipped
-        .iter()
-        .flat_map(|it| &it.selling.linked)
-        .filter_map(|id| sender.item(id));
+    let linked = shipped.iter().flat_map(|it| companions(it, &sender));
 
     let mut records = Vec::new();
     for mut item in linked.chain(shipped.iter().cloned()) {
@@ -126,6 +143,14 @@ pub(super) fn review_merges(
         Record::Item(item) if !item.archived => Some(item),
         _ => None,
     });
+    let has_new_codes = |item: &&Item| {
+        item.id.is_from_a_store()
+            || state
+                .item(&item.id)
+                .is_none_or(|old| old.archived || old.codes != item.codes)
+    };
+    let items = Vec::from_iter(items.filter(has_new_codes)).into_iter();
+
     let holders = state.holders_in_stores(items.clone().flat_map(|it| it.codes.iter().cloned()))?;
     let others = |item: &Item| {
         let ids = item
@@ -176,24 +201,30 @@ impl HeadOffice {
             let mut writes = Vec::new();
             match &record {
                 Some(Record::Item(item)) => {
-                    let parts = item
-                        .selling
-                        .kit
+                    let companions = companions(item, &source);
+                    let needed = companions
                         .iter()
-                        .map(|it| &it.item)
-                        .chain(&item.selling.linked);
-                    let parts = parts
-                        .filter(|id| id.is_from_a_store())
-                        .filter_map(|id| source.item(id));
-                    writes.extend(parts.map(|part| Record::Item(part).into()));
+                        .chain([item])
+                        .flat_map(|it| prerequisites(it, &source));
+                    let needed = needed.chain(companions.iter().cloned().map(Record::Item));
+                    let needed = BTreeMap::from_iter(needed.map(|it| (it.key(), it)));
                     writes.extend(
-                        prerequisites(item, &source).map(|it| RecordWrite::Implied(Box::new(it))),
+                        needed
+                            .into_values()
+                            .map(|it| RecordWrite::Implied(Box::new(it))),
                     );
                 }
                 Some(Record::Employee(_)) => {}
                 _ => return Err(HqError::NotFound("the store has no such record".to_owned())),
             }
-            writes.extend(record.map(RecordWrite::from));
+            let photo =
+                (section == RecordSection::Items).then(|| source.find(RecordSection::Photos, &id));
+            writes.extend(
+                record
+                    .into_iter()
+                    .chain(photo.flatten())
+                    .map(RecordWrite::from),
+            );
             source.check().map(|()| writes)
         })
         .await

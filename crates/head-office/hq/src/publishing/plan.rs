@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminCommand, AdminRequest, Decision, Permit, Question};
 use catalog::{
-    Layer, LayerWrite, Record, RecordKey, RecordSection, RecordWrite, Reference, SlotAction, TaxId,
+    Layer, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite, Reference,
+    SlotAction, TaxId,
 };
 use itertools::Itertools;
 use schemars::JsonSchema;

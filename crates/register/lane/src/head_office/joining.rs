@@ -110,12 +110,11 @@ impl JoinReview {
                         .extend(namesake.map(|it| it.describe(&chains)));
                 }
             },
-            (Some(Record::Tax(own)), Record::Tax(chains)) => {
+            (Some(Record::Tax(own)), Record::Tax(chains))
                 if (own.rate, own.included, &own.parts)
-                    != (chains.rate, chains.included, &chains.parts)
-                {
-                    self.taxes.push((own, chains));
-                }
+                    != (chains.rate, chains.included, &chains.parts) =>
+            {
+                self.taxes.push((own, chains));
             }
             (Some(Record::Employee(own)), Record::Employee(chains)) => {
                 self.replaced.push(replaced(&own.name, &chains.name))
@@ -165,8 +164,13 @@ impl JoinReview {
                 count: self.duplicates.len(),
                 prices: count_if(|own, chains| own.exact_price() != chains.exact_price()),
                 terms: count_if(|own, chains| {
-                    (&own.tax, own.age_min, own.deposit)
-                        != (&chains.tax, chains.age_min, chains.deposit)
+                    (&own.department, &own.tax, own.age_min, own.deposit)
+                        != (
+                            &chains.department,
+                            &chains.tax,
+                            chains.age_min,
+                            chains.deposit,
+                        )
                 }),
             };
             notes.push(summary.note());

@@ -20,41 +20,35 @@ const AUTHOR: &str = "head office";
 const ITEMS_PER_WRITE: usize = 50;
 const LOTS_MAX: usize = 1000;
 
-/// Merges the duplicates, and returns the price book version that has none. Returns `None` if that failed.
-pub(super) async fn merge_duplicates(register: &RegisterHandle) -> Option<BookVersion> {
+/// Merges the duplicates. Returns the price book version that has none, and the items that were merged.
+pub(super) async fn merge_duplicates(
+    register: &RegisterHandle,
+) -> Option<(BookVersion, Vec<ItemId>)> {
     let core = &register.sources.core;
     let tentative = core.tentative.clone();
-    let work =
-        async move { tentative.view(|store| Ok((store.version(), store.merge_duplicates()?))) };
-    let (version, writes) = run_on_worker(&core.disk, "edit", work).await.ok()?.ok()?;
+    let work = async move {
+        tentative.view(|store| Ok((store.version(), store.merge_duplicates(AUTHOR)?)))
+    };
+    let (version, edit) = run_on_worker(&core.disk, "edit", work).await.ok()?.ok()?;
+    let Some(edit) = edit else {
+        return Some((version, Vec::new()));
+    };
 
-    let merged = writes.iter().filter_map(|write| match write {
-        RecordWrite::Item(id, values)
-            if values
-                .iter()
-                .any(|it| matches!(it, ItemValue::ReplacedBy(_))) =>
-        {
-            Some(id.clone())
-        }
+    let is_replaced = |value: &ItemValue| matches!(value, ItemValue::ReplacedBy(_));
+    let merged = edit.writes.iter().filter_map(|write| match write {
+        RecordWrite::Item(id, values) if values.iter().any(is_replaced) => Some(id.clone()),
         _ => None,
     });
     let merged = Vec::from_iter(merged);
 
-    if !merged.is_empty() {
-        let edit = Edit {
-            writes,
-            ..Edit::new(AUTHOR, Vec::new())
-        };
-        edits::submit(register, edit)
-            .await
-            .inspect_err(|error| tracing::warn!(%error, "cannot merge items"))
-            .ok()?;
-        move_stock(register, &merged).await?;
-    }
-    Some(version)
+    let submitted = edits::submit(register, edit).await;
+    submitted
+        .inspect_err(|error| tracing::warn!(%error, "cannot merge items"))
+        .ok()?;
+    Some((version, merged))
 }
 
-/// Returns the cost of a merged item, if its replacement has none yet.
+/// Returns the cost of a merged item or its replacement as that of the other, if only one of them has a cost.
 fn missing_cost(store: &StoreView<'_>, merged: &ItemId) -> Result<Option<Record>, TableError> {
     let Some(current) = (store as &dyn Reference).current_item(merged) else {
         return Ok(None);
@@ -62,14 +56,16 @@ fn missing_cost(store: &StoreView<'_>, merged: &ItemId) -> Result<Option<Record>
 
     let cost_of =
         |id| Ok::<_, TableError>(store.stock_level(id)?.and_then(|level| level.stock.cost));
-    let (cost, known) = (cost_of(merged)?, cost_of(&current.id)?);
-    Ok(
-        (cost.is_some() && known.is_none()).then_some(Record::Stock {
-            item: current.id,
-            milli: None,
-            cost,
-        }),
-    )
+    let (item, cost) = match (cost_of(merged)?, cost_of(&current.id)?) {
+        (cost @ Some(_), None) => (current.id, cost),
+        (None, cost @ Some(_)) => (merged.clone(), cost),
+        _ => return Ok(None),
+    };
+    Ok(Some(Record::Stock {
+        item,
+        milli: None,
+        cost,
+    }))
 }
 
 fn movements(register: &RegisterHandle, merged: &[ItemId]) -> Option<Vec<model::Event>> {
@@ -96,6 +92,19 @@ fn movements(register: &RegisterHandle, merged: &[ItemId]) -> Option<Vec<model::
 /// Moves the cost and the stock of merged items to their replacements. The stock keeps its value.
 pub(super) async fn move_stock(register: &RegisterHandle, merged: &[ItemId]) -> Option<()> {
     let core = &register.sources.core;
+
+    // What was sold of an item whose stock nobody tracks is no shortage.
+    let tracked = core.tentative.view(|store| {
+        let levels = merged.iter().map(|id| {
+            Ok(store
+                .stock_level(id)?
+                .and_then(|it| it.milli)
+                .map(|_| id.clone()))
+        });
+        levels.filter_map(Result::transpose).collect()
+    });
+    let tracked: Vec<ItemId> = tracked.ok()?;
+
     let costs = core.tentative.view(|store| {
         merged
             .iter()
@@ -109,7 +118,7 @@ pub(super) async fn move_stock(register: &RegisterHandle, merged: &[ItemId]) -> 
             .ok()?;
     }
 
-    for batch in merged.chunks(ITEMS_PER_WRITE) {
+    for batch in tracked.chunks(ITEMS_PER_WRITE) {
         let events = movements(register, batch)?;
 
         if !events.is_empty() {

@@ -127,7 +127,11 @@ fn add_group(
         let key = write.key();
         let before = store.record(&key)?.map(|record| store.in_layer(record));
 
-        if let RecordWrite::Implied(record) = write {
+        if let RecordWrite::Implied(mut record) = write {
+            if let Record::Item(item) = &mut *record {
+                item.tax = own_tax(&item.tax, &taxes);
+            }
+
             if is_set && before.is_none() {
                 let is_item = matches!(*record, Record::Item(_));
                 implied.push((

@@ -177,6 +177,7 @@ impl Reporter {
                             && known.as_ref().is_some_and(|it| it.replacement().is_some())
                         {
                             merged.push(item.clone());
+                            continue;
                         }
                         levels.extend(known.map(|item| HqStockLevel {
                             item: item.id,
@@ -192,7 +193,7 @@ impl Reporter {
             })?;
 
             // A return, a transfer or a register that was offline can still change a merged item's stock.
-            merging::move_stock(&self.register, &merged).await?;
+            merging::move_stock(&self.register, &merged).await;
 
             if levels.len() >= HQ_STOCK_ROWS_MAX / 2 || (after.is_none() && !levels.is_empty()) {
                 self.send(HqStockReport {
@@ -255,8 +256,16 @@ impl Reporter {
         let mut pages = 0;
         if self.reported.state != state {
             self.reported.state = state;
-            if self.merged != Some(read(core, |store| Ok(store.version()))?) {
-                self.merged = Some(merging::merge_duplicates(&self.register).await?);
+            if self.merged != Some(read(core, |store| Ok(store.version()))?)
+                && let Some((version, merged)) = merging::merge_duplicates(&self.register).await
+            {
+                self.merged = Some(version);
+
+                // Whatever stock cannot move now is found again with the levels.
+                for id in &merged {
+                    self.reported.levels.remove(id);
+                }
+                merging::move_stock(&self.register, &merged).await;
             }
 
             // Levels go first. An allocation in between then counts a shipment twice as gone, not as there.
