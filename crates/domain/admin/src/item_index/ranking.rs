@@ -80,14 +80,20 @@ pub(super) fn rank(name: &str, typed: &[String], language: Language) -> (i32, bo
     let mut score = 0;
     let mut names_noun = false;
     let mut length = 0;
+    // Each word of the name answers one typed word, so that "32 32" prefers a waist and a length of 32.
+    let mut unmatched = Vec::from_iter(words_of(name));
     for word in typed.iter().flat_map(|word| words_of(word)) {
         let best = [exact_penalty, loose_penalty]
             .into_iter()
             .find_map(|penalty| {
-                let best = words_of(name)
-                    .filter_map(|known| penalty(known, word, language))
+                let places = unmatched.iter().zip(0..);
+                let (best, place) = places
+                    .filter_map(|(known, place)| Some((penalty(known, word, language)?, place)))
                     .min()?;
-                names_noun |= penalty(subject.noun, word, language) == Some(best);
+                unmatched.remove(place);
+
+                names_noun |= penalty(subject.noun, word, language) == Some(best)
+                    || subject.noun.starts_with(word);
                 length = subject.words;
                 Some(best)
             });
