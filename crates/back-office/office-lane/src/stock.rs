@@ -16,6 +16,9 @@ use reports::ReportScope;
 
 use crate::LaneOffice;
 
+/// How long an item may stay unsold after its first delivery, before it counts as not selling.
+const NEW_STOCK_MS: u64 = 21 * 24 * 3_600_000;
+
 const PAGE_ROWS: usize = 1024;
 const TRANSFERS_MAX: usize = 500;
 /// After more new entries than this in one journal, reading all levels is faster.
@@ -47,6 +50,9 @@ impl Cached {
             .or_default();
         stock.milli = level.milli;
         stock.daily_milli = level.daily_sales_milli(now.unix_ms);
+        stock.is_new = level
+            .stocked_ms
+            .is_some_and(|ms| now.unix_ms.saturating_sub(ms) < NEW_STOCK_MS);
         stock.cost = level.stock.cost;
         stock.minor = level.stock.minor;
     }

@@ -44,6 +44,8 @@ pub struct ItemStock {
     pub milli: Option<i64>,
     /// The average daily sales over the last three to four weeks.
     pub daily_milli: i64,
+    /// Whether the item was first stocked too recently to tell how it sells. Head office does not know.
+    pub is_new: bool,
     /// The value of the stock on hand, in minor units.
     pub minor: i64,
     /// The cost of the latest delivery, or the supplier's price if that was entered later.
@@ -57,6 +59,10 @@ pub struct ItemStock {
 }
 
 impl ItemStock {
+    pub fn is_not_selling(&self) -> bool {
+        self.milli > Some(0) && self.daily_milli <= 0 && !self.is_new
+    }
+
     pub(crate) fn known(&self) -> admin::KnownStock {
         admin::KnownStock {
             milli: self.milli,

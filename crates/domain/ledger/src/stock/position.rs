@@ -295,6 +295,8 @@ pub struct StockLevel {
     /// The sum of [`model::Event::stock_moves`] over all applied entries.
     pub journaled_milli: i64,
     pub stock: StockValue,
+    /// When the item was first received or counted.
+    pub stocked_ms: Option<u64>,
     undone_ms: Vec<(u64, u64)>,
     sales: RecentSales,
 }
@@ -344,6 +346,7 @@ impl Position {
             milli: self.start.map(|_| self.milli()),
             journaled_milli: self.moved.saturating_sub(self.derived),
             stock: self.stock(),
+            stocked_ms: self.baseline.stocked_ms,
             undone_ms: self.undone_ms.clone(),
             sales: self.sales.clone(),
         }

@@ -55,7 +55,7 @@ const TABS: [ItemTab; 6] = [
         "not-selling",
         "items-tab-not-selling",
         Permit::Reports,
-        |_, stock| stock.milli > Some(0) && stock.daily_milli <= 0,
+        |_, stock| stock.is_not_selling(),
     ),
     ItemTab(ARCHIVED, "items-archived", Permit::View, |_, _| true),
 ];

@@ -20,7 +20,7 @@ const RECOUNTS_MAX: usize = 10_000;
 type Level<'a> = (&'a Item, ItemStock);
 
 fn is_dead((_, stock): &Level<'_>) -> bool {
-    stock.milli > Some(0) && stock.daily_milli == 0
+    stock.is_not_selling()
 }
 
 /// Stands in for the items that stores created themselves, which a chain's catalog lacks, so that totals
