@@ -4,7 +4,7 @@
 
 mod effect;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Item, ItemFilter, Record, Settings};
 use i18n::{Note, admin};
@@ -121,19 +121,41 @@ fn review_gift_card(item: &Item, state: &dyn AdminState) -> Option<Note> {
     Some(admin::NotAGiftCard { name }.note())
 }
 
-/// Asks about a new product whose name is already in use. A typed product has the id of its first variant.
+/// Asks about a new product whose name is already in use.
 fn review_new_product(records: &[&Record], state: &dyn AdminState) -> Option<Note> {
-    let name = records.iter().find_map(|record| {
-        let Record::Item(item) = record else {
-            return None;
-        };
-        let variant = item.selling.variant.as_ref()?;
-        (variant.product.0 == item.id.0 && state.item(&item.id).is_none()).then_some(&variant.name)
-    })?;
+    let items = records.iter().filter_map(|record| match record {
+        Record::Item(item) => Some(item),
+        _ => None,
+    });
 
-    let is_used =
-        state.any_item(&mut |item| !item.archived && product_name(item).eq_ignore_ascii_case(name));
-    is_used.then(|| admin::DuplicateProduct { name }.note())
+    let mut added = BTreeMap::new();
+    let mut extended = BTreeSet::new();
+    for (item, variant) in items.filter_map(|it| Some((it, it.selling.variant.as_ref()?))) {
+        if state.item(&item.id).is_none() {
+            added.insert(&variant.product, variant.name.as_str());
+        } else {
+            extended.insert(&variant.product);
+        }
+    }
+    added.retain(|product, _| !extended.contains(product));
+    if added.is_empty() {
+        return None;
+    }
+
+    let mut used = BTreeSet::new();
+    state.any_item(&mut |item| {
+        if let Some(product) = item.product() {
+            added.remove(product);
+        }
+        if !item.archived {
+            used.insert(product_name(item).to_lowercase());
+        }
+        false
+    });
+    let name = added
+        .into_values()
+        .find(|name| used.contains(&name.to_lowercase()))?;
+    Some(admin::DuplicateProduct { name }.note())
 }
 
 pub(crate) fn product_name(item: &Item) -> &str {
