@@ -267,16 +267,13 @@ impl TaxId {
     }
 }
 
-/// Returns the store's standard tax, or else the only tax that it had before a person added more.
+/// Returns the store's standard tax, or else the highest that it had before a person added more. Reduced rates are
+/// the exception wherever there are several.
 pub fn default_tax(taxes: &[TaxCategory]) -> Option<String> {
-    let mut levied = Vec::from_iter(taxes.iter().filter(|tax| tax.rate != Rate::ZERO));
-    if levied.len() > 1 {
-        levied.retain(|tax| !tax.id.0.starts_with(ADDED_PREFIX));
-    }
-
-    let only = levied.into_iter().exactly_one().ok();
+    let levied = taxes.iter().filter(|tax| tax.rate != Rate::ZERO);
+    let highest = levied.max_by_key(|tax| (!tax.id.0.starts_with(ADDED_PREFIX), tax.rate));
     let standard = taxes.iter().find(|tax| tax.id.0 == STANDARD);
-    standard.or(only).map(|tax| tax.id.0.clone())
+    standard.or(highest).map(|tax| tax.id.0.clone())
 }
 
 /// Returns whether a category levies exactly these taxes. Any category does if none are specified.
