@@ -256,6 +256,18 @@ async fn a_new_promotion_ends_the_pilots_of_the_same_offer() {
         pilots.retain(|it| matches!(it.0, PublishScope::Store(_)));
         assert_eq!(pilots.len(), remaining, "{scope} {id} {terms}");
 
+        if (id, terms) == ("offer-a", LATER) {
+            let sent = download(&office, ONE, number - 1).await.unwrap().records();
+            let mut ends = sent
+                .iter()
+                .flatten()
+                .filter(|it| it.0.action == SlotAction::Clear);
+            assert_eq!(
+                ends.next().unwrap().0.starts.as_deref(),
+                Some("2090-02-01T00:00")
+            );
+        }
+
         withdraw(&office, number).await.unwrap();
         assert_eq!(hq.local_promotions().await.unwrap().len(), 2);
     }

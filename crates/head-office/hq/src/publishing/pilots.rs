@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{PromotionRecord, Record, RecordKey, RecordSection, RecordWrite};
+use catalog::{LayerWrite, PromotionRecord, Record, RecordKey, RecordSection, RecordWrite};
 use itertools::Itertools;
 use promotions::PromotionFile;
 use toml::Value;
@@ -51,12 +51,45 @@ fn is_new_promotion(key: &RecordKey, state: &ScopeState<'_>) -> bool {
         && !matches!(state.find(key.0, &key.1), Some(Record::Promotion(it)) if !it.is_removed())
 }
 
+/// Returns whether a write moves a promotion's first day forward, to where its pilots may still be running.
+fn starts_earlier(new: &ScopedWrite, state: &ScopeState<'_>) -> bool {
+    let first_day = |write: &RecordWrite| {
+        Offer::of(write).map(
+            |Offer {
+                 days: [first, _], ..
+             }| first,
+        )
+    };
+    first_day(&new.record).is_some_and(|day| {
+        let old = state.find(new.key.0, &new.key.1);
+        old.and_then(|it| first_day(&it.into())) > Some(day)
+    })
+}
+
 /// Returns whether `new` brings the offer of `old` to a scope that lacks it. Later edits do not, so that a store
 /// keeps the dates that it was given.
 pub(super) fn rolls_out(new: &ScopedWrite, old: &RecordWrite, state: &ScopeState<'_>) -> bool {
     let terms = |record| Offer::of(record).map(|it| it.terms);
     is_new_promotion(&new.key, state)
         && terms(old).is_some_and(|old| Some(old) == terms(&new.record))
+}
+
+/// Returns the stamp with which `new` ends its pilots. They run until a promotion's first day.
+pub(super) fn takeover(new: &ScopedWrite) -> LayerWrite {
+    let first_day = Offer::of(&new.record).and_then(
+        |Offer {
+             days: [first, _], ..
+         }| first,
+    );
+    let starts = new
+        .write
+        .starts
+        .clone()
+        .max(first_day.map(|day| format!("{day}T00:00")));
+    LayerWrite {
+        starts,
+        ..new.write.clone()
+    }
 }
 
 /// Gives a new promotion from a form the id of its pilot. Returns the writes that end the pilots that
@@ -68,7 +101,9 @@ pub(super) fn adopt(
     state: &ScopeState<'_>,
 ) -> Result<Vec<ScopedWrite>> {
     let mut added = Vec::from_iter(writes);
-    added.retain(|it| it.is_set() && is_new_promotion(&it.key, state));
+    added.retain(|it| {
+        it.is_set() && (is_new_promotion(&it.key, state) || starts_earlier(it, state))
+    });
     if added.is_empty() {
         return Ok(Vec::new());
     }
@@ -98,10 +133,12 @@ pub(super) fn adopt(
             let widened = ScopedWrite {
                 key: pilot.key.clone(),
                 record: pilot.record.clone(),
-                ..new.clone()
+                write: takeover(new),
+                scope: new.scope.clone(),
             };
             let clears = end_pilots(&widened, &standing[&pilot.key], state);
             if is_form
+                && is_new_promotion(&new.key, state)
                 && !clears.is_empty()
                 && !ids.contains(&new.key.1)
                 && let Some(record) = with_id_of(&new.record, &pilot.record)

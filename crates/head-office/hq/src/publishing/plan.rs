@@ -208,7 +208,7 @@ pub(super) fn end_pilots(
             write: LayerWrite {
                 layer: scope.layer(),
                 action: SlotAction::Clear,
-                ..new.write.clone()
+                ..pilots::takeover(new)
             },
             record: new.record.restricted(&|field| fields.contains(field)),
         })
