@@ -264,6 +264,8 @@ struct Run {
     published: BTreeMap<&'static str, usize>,
     /// What each id has stood for in any store.
     meanings: BTreeMap<ItemId, usize>,
+    /// The publications that created head office's items.
+    creations: Vec<u64>,
     next_thing: usize,
     now_ms: u64,
     trace: Vec<String>,
@@ -288,13 +290,21 @@ impl Run {
         }
     }
 
-    async fn publish(&mut self, csv: String) {
+    async fn publish(&mut self, csv: String) -> Option<u64> {
         self.trace.push(format!("head office imports {csv:?}"));
-        let outcome = self
-            .hq
-            .publish(PublishRequest::of_files("Ada", rows(&csv)), self.now_ms)
-            .await;
-        assert_eq!(outcome.unwrap().preview.skipped.examples, [""; 0]);
+        let request = PublishRequest::of_files("Ada", rows(&csv));
+        let outcome = self.hq.publish(request, self.now_ms).await.unwrap();
+        assert_eq!(outcome.preview.skipped.examples, [""; 0]);
+        outcome.number
+    }
+
+    async fn withdraw(&mut self, number: u64) {
+        self.trace.push(format!("head office withdraws {number}"));
+        let actor = admin::Actor::unrestricted("Ada");
+        self.hq
+            .withdraw(number, &actor, self.now_ms + 2000)
+            .await
+            .unwrap();
     }
 
     async fn create_at_head_office(&mut self, number: &'static str) {
@@ -312,10 +322,12 @@ impl Run {
         }
 
         self.published.insert(number, thing);
-        self.publish(format!(
-            "item_id,description,price,gtin\n{number},Thing {thing} of the chain,2.00,{code}"
-        ))
-        .await;
+        let created = self
+            .publish(format!(
+                "item_id,description,price,gtin\n{number},Thing {thing} of the chain,2.00,{code}"
+            ))
+            .await;
+        self.creations.extend(created);
     }
 
     async fn transfer(&mut self, from: usize, to: usize, item: Item) {
@@ -388,7 +400,7 @@ impl Run {
         let other = (index + self.rng.usize(1..3)) % 3;
         let number = NUMBERS[self.rng.usize(..NUMBERS.len())];
         let (thing, code) = self.pick_thing();
-        let action = self.rng.u8(..12);
+        let action = self.rng.u8(..13);
         self.trace.push(format!(
             "store {index}: action {action}, number {number}, thing {thing}, code {code}"
         ));
@@ -427,13 +439,20 @@ impl Run {
                 self.publish(format!(
                     "employee_id,name,role,pin\n{number},Ada,manager,5820"
                 ))
-                .await
+                .await;
             }
             7 if let Some(known) = self.published.get(number) => {
                 self.publish(format!(
                     "item_id,description\n{number},Thing {known} renamed {now_ms}"
                 ))
                 .await;
+            }
+            12 if let Some(item) = shop.scan(&ItemId::from(number).exact_code()) => {
+                // The store's other goods must not lose a code that they share with the chain's.
+                shop.import(
+                    &format!("item_id,price\n{},2.10", item.id.exact_code()),
+                    now_ms,
+                );
             }
             _ if !shop.is_enrolled => shop.enroll(&self.hq, now_ms).await,
             8 | 9 => {
@@ -488,6 +507,7 @@ async fn run_sequence(seed: u64) {
         shops: [1, 2, 3].map(Shop::open),
         published: BTreeMap::new(),
         meanings: BTreeMap::new(),
+        creations: Vec::new(),
         next_thing: BARCODES.len(),
         now_ms: TIME.unix_ms + 2000,
         trace: vec![format!("seed {seed}")],
@@ -506,6 +526,16 @@ async fn run_sequence(seed: u64) {
                 "the chain's item {number}"
             );
         }
+    }
+    run.check();
+
+    // A store's goods stay on sale even if the chain withdraws the items that they were merged into.
+    for number in run.creations.clone() {
+        run.withdraw(number).await;
+    }
+    for shop in run.shops.iter_mut().filter(|it| it.is_enrolled) {
+        shop.shipments.clear();
+        shop.sync(&run.hq, run.now_ms + 3000).await;
     }
     run.check();
 
