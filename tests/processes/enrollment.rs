@@ -129,3 +129,54 @@ async fn a_lane_that_head_office_revokes_is_retired_and_its_tokens_end() {
     assert!(honest.client.invite().await.is_ok());
     assert!(!token_works(honest).await);
 }
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_store_that_joins_keeps_its_goods_its_stock_and_its_manager() {
+    const BARCODE: &str = "4006381333931";
+    let mut store = start_store(1, false).await;
+    let own = store.write(
+        "own.csv",
+        &format!("item_id,description,price,gtin\n77,Pen,1.00,{BARCODE}\n78,Jacket,90.00,\n"),
+    );
+    success(run_as_manager(&store.lanes[0], "import", &[&own]));
+    store.lanes[0].sign_in_as(Role::Manager).await;
+    store.lanes[0]
+        .run_commands("stock receive 77 x 10 at 0.40")
+        .await;
+
+    store.start_hq().await;
+    let (manager, _) = credentials(Role::Manager);
+    let items = store.write(
+        "items.csv",
+        &format!("item_id,description,price,gtin\n5,Pen,1.10,{BARCODE}\n78,Socks,4.00,\n"),
+    );
+    let staff = store.write(
+        "staff.csv",
+        &format!("employee_id,name,role\n{manager},Somebody Else,cashier\n"),
+    );
+    success(run_hq_command(
+        &store,
+        &["publish", &items, &staff, "--yes"],
+    ));
+    let code = store.enrollment_code(&[]).await;
+
+    let lane = &store.lanes[0];
+    assert_fails(enroll(lane, &code), "same barcode");
+    assert!(!lane.status().await.hq.configured);
+    success(run_as_manager(lane, "enroll", &[&code, "--yes"]));
+
+    let stock = lane
+        .wait_for_json("/v1/stock/5", |level| level["stock_milli"] == 10_000)
+        .await;
+    assert_eq!(stock["cost"]["scaled"], 4000, "{stock}");
+    for (code, minor) in [(BARCODE, 110), ("77", 110), ("78", 9000), ("78~", 400)] {
+        let item = lane.get_json(&format!("/v1/items/{code}")).await;
+        assert_eq!(item["price"]["minor"], minor, "{code}");
+    }
+
+    lane.run_commands("out").await;
+    lane.sign_in_as(Role::Manager).await;
+    lane.sell(BARCODE).await;
+    store.assert_complete().await;
+}

@@ -78,3 +78,42 @@ pub(crate) fn follow_move(
     };
     unstated.apply(after);
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_moved_item_takes_the_defaults_that_nobody_has_set_apart() {
+        let settings = "categories = { food.tax = 'low', wine = { tax = 'high', age_min = 21 }, 'wine > Free'.age_min = 0 }";
+        let settings: Settings = toml::from_str(settings).unwrap();
+
+        // Each case has the item's tax, its new subcategory, a file's column, and the resulting terms.
+        for (tax, subcategory, column, expected) in [
+            ("low", None, "price", ("high", Some(21))),
+            ("low", Some("Red"), "price", ("high", Some(21))),
+            ("low", Some("Free"), "price", ("high", None)),
+            ("own", None, "price", ("own", Some(21))),
+            ("low", None, "tax", ("low", Some(21))),
+        ] {
+            let before = Item {
+                department: "food".into(),
+                tax: tax.into(),
+                ..crate::blank_item(&[], settings.currency)
+            };
+            let mut after = Item {
+                department: "wine".into(),
+                ..before.clone()
+            };
+            after.selling.subcategory = subcategory.map(str::to_owned);
+
+            follow_move(&before, &mut after, &[column.into()].into(), &settings);
+
+            assert_eq!(
+                (after.tax.0.as_str(), after.age_min),
+                expected,
+                "{tax} {subcategory:?} {column}"
+            );
+        }
+    }
+}

@@ -105,3 +105,26 @@ pub(super) fn rank(name: &str, typed: &[String], language: Language) -> (i32, bo
     let starts_name = typed.first().is_some_and(|word| name.starts_with(word));
     (score, !starts_name, length)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_variant_whose_size_was_typed_comes_first() {
+        for (typed, wanted, other) in [
+            (
+                "linen white s",
+                "linen shirt, white, s",
+                "linen shirt, white, m",
+            ),
+            ("slim 32 32", "slim jeans, 32, 32", "slim jeans, 30, 32"),
+        ] {
+            let typed = Vec::from_iter(typed.split(' ').map(str::to_owned));
+            assert!(
+                rank(wanted, &typed, Language::English) < rank(other, &typed, Language::English),
+                "{wanted}"
+            );
+        }
+    }
+}

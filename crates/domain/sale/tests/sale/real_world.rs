@@ -1,5 +1,7 @@
 //! Tests of real-world problems: scanners, currencies, restricted items and wrong clocks.
 
+use std::collections::BTreeMap;
+
 use catalog::{Gtin, ItemCode, SalesBan};
 use money::{Money, Unit};
 
@@ -163,6 +165,22 @@ fn restricted_tenders_do_not_pay_for_the_same_items_twice() {
     refused(lane, "with voucher V-1 1.50", "left: 1.00");
     lane.run("with voucher V-1");
     refused(lane, "with ebt", "left: 0.00");
+}
+
+#[test]
+fn an_items_own_ebt_answer_counts_before_the_rule() {
+    for (item, answer, outcome) in [
+        ("yogurt", "no", false),
+        ("bread", "yes", true),
+        ("bread", "no", false),
+    ] {
+        let lane = &mut lane_with(SNAP);
+        lane.item_mut(item).selling.attributes =
+            BTreeMap::from([("snap".to_owned(), answer.to_owned())]).into();
+        lane.run(&format!("scan {item}"));
+
+        assert_eq!(lane.submit("with ebt").is_ok(), outcome, "{item} {answer}");
+    }
 }
 
 #[test]

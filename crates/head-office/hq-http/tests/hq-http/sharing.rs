@@ -460,6 +460,17 @@ async fn a_store_is_asked_for_an_overdrawn_gift_card_until_it_has_handed_it_over
 }
 
 #[tokio::test]
+async fn gift_cards_that_two_stores_issued_before_joining_stay_apart() {
+    let (_office, [mut a, mut b, _]) = three_branches().await;
+    a.sell_card("GC-1", 5_000).await;
+    b.sell_card("GC-1", 2_000).await;
+
+    assert!(!b.request(CARD).await);
+    assert_eq!(b.look_up_balance(CARD).await, None);
+    assert_eq!(a.outgoing(now_ms()).await, []);
+}
+
+#[tokio::test]
 async fn a_debt_moves_to_the_store_that_was_paid_or_refunded_it_in_either_order() {
     let (_office, [mut a, mut b, _]) = three_branches().await;
     for (customer, amounts) in [("1", [15_000, -100]), ("2", [-100, 15_000])] {
