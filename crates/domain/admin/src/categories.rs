@@ -4,7 +4,8 @@
 
 use std::collections::BTreeSet;
 
-use catalog::{Category, CategoryDefaults, Item, Record, RecordField, Settings};
+use catalog::{Category, CategoryDefaults, Item, Record, RecordField, Settings, TaxId};
+use itertools::Itertools;
 
 use crate::AdminState;
 
@@ -28,16 +29,25 @@ pub(crate) fn set_defaults(
         .categories
         .retain(|_, it| *it != CategoryDefaults::default());
 
-    let mut records = Vec::new();
+    let mut items = Vec::new();
     state.any_item(&mut |item| {
-        if category.contains(item) {
-            let [old, new] = [&*before, &after].map(|it| it.defaults_of(&item.category()));
-            let mut changed = item.clone();
-            followed(&CategoryDefaults::of(item), &old, new).apply(&mut changed);
-            records.extend((changed != *item).then_some(Record::Item(changed)));
-        }
+        items.extend(category.contains(item).then(|| item.clone()));
         false
     });
+
+    // Without an earlier default, the items that differ from the rest or from the store's tax were set apart.
+    let shared_tax = items.iter().map(|it| it.tax.clone()).all_equal_value().ok();
+    let usual_tax = shared_tax.or_else(|| catalog::default_tax(&state.taxes()).map(TaxId));
+
+    let mut records = Vec::new();
+    for item in items {
+        let [mut old, new] = [&*before, &after].map(|it| it.defaults_of(&item.category()));
+        old.tax = old.tax.or_else(|| usual_tax.clone());
+
+        let mut changed = item.clone();
+        followed(&CategoryDefaults::of(&item), &old, new).apply(&mut changed);
+        records.extend((changed != item).then_some(Record::Item(changed)));
+    }
     records.push(Record::Settings(after));
     records
 }
@@ -92,7 +102,7 @@ mod tests {
         for (tax, subcategory, column, expected) in [
             ("low", None, "price", ("high", Some(21))),
             ("low", Some("Red"), "price", ("high", Some(21))),
-            ("low", Some("Free"), "price", ("high", None)),
+            ("low", Some("FREE"), "price", ("high", None)),
             ("own", None, "price", ("own", Some(21))),
             ("low", None, "tax", ("low", Some(21))),
         ] {

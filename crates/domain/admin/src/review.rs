@@ -250,7 +250,11 @@ fn review_settings(settings: &Settings, state: &dyn AdminState) -> Vec<Note> {
             }
         }
 
-        for (name, value) in &filter.attributes {
+        // Categories give items the attribute for EBT.
+        let attributes = filter.attributes.iter();
+        for (name, value) in
+            attributes.filter(|(name, _)| *name != catalog::CategoryDefaults::EBT_ATTRIBUTE)
+        {
             if !state
                 .any_item(&mut |item| item.selling.attributes.get(name) == Some(value.as_str()))
             {

@@ -163,6 +163,7 @@ file = "tax_id,name,rate\ncity,City,0.08" # head office | Catalog | asked The ra
 file = "tax_id,name,rate\ncity,City,0.25" # head office | Catalog | saved
 file = "tax_id,name,rate\ncity,City,0" # head office | Catalog | saved
 file = "tax_id,name,rate\ncity,City,80" # head office | Catalog | unusually high
+set-category-defaults = ["other", { age_min = 21 }] | Catalog | AgeMin(Some(21))
 import = [{ Settings = [{}, ["time_zone"]] }] | Settings | {"time_zone"}
 import = [{ Settings = [{}, ["permissions.no-sale"]] }] | Settings Staff | saved
 import = [{ Item = ["jam", [{ brand = "Acme" }]] }] | View | No item or employee has the number jam

@@ -2,6 +2,7 @@
 //!
 //! A department is the top level. The levels below it exist only as the paths in its items.
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
@@ -12,21 +13,32 @@ use crate::{DepartmentId, Item, Settings, TaxId, TenderKind};
 
 const SEPARATOR: &str = " > ";
 
-/// A department's id, followed by the names of any levels below it: `clothing > Tops > Shirts`.
-#[derive(
-    Clone,
-    Debug,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Serialize,
-    Deserialize,
-    JsonSchema,
-    derive_more::Display,
-)]
+/// A department's id, followed by the names of any levels below it: `clothing > Tops > Shirts`. Case makes no
+/// difference.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, derive_more::Display)]
 #[serde(transparent)]
 pub struct Category(String);
+
+impl Ord for Category {
+    fn cmp(&self, other: &Category) -> Ordering {
+        let [own, other] = [self, other].map(|it| it.0.chars().flat_map(char::to_lowercase));
+        own.cmp(other)
+    }
+}
+
+impl PartialOrd for Category {
+    fn partial_cmp(&self, other: &Category) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for Category {
+    fn eq(&self, other: &Category) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
+impl Eq for Category {}
 
 impl Category {
     /// The maximum number of levels below a department.

@@ -366,7 +366,7 @@ mod tests {
         let elsewhere = all.filter(|name| listed().all(|it| it.name != *name));
         assert_eq!(
             elsewhere.sorted().join(" "),
-            "accounting currency permissions receipt_logo role_limits tiles"
+            "accounting categories currency permissions receipt_logo role_limits tiles"
         );
     }
 

@@ -454,17 +454,20 @@ fn convert_foreign_fields(patch: &mut RowPatch) {
         _ => {}
     }
     if patch.is_foreign && patch.has_field("department") {
-        // Use the last segment of a path such as `All / Drinks`.
-        let last = patch
-            .get("department")
-            .rsplit('>')
-            .next()
-            .and_then(|path| path.rsplit(" / ").next());
-        let last = last
-            .map(str::trim)
-            .filter(|name| !name.is_empty())
-            .unwrap_or(super::merge::OTHER_DEPARTMENT)
-            .to_owned();
-        patch.set("department", last);
+        // Odoo writes a path as `All / Drinks / Hot`.
+        let path = patch.get("department");
+        let path = path
+            .strip_prefix("All / ")
+            .unwrap_or(path)
+            .replace(" / ", ">");
+        let path = path.trim_matches([' ', '>']);
+        patch.set(
+            "department",
+            if path.is_empty() {
+                super::merge::OTHER_DEPARTMENT
+            } else {
+                path
+            },
+        );
     }
 }

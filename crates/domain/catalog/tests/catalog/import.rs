@@ -71,14 +71,18 @@ fn render(result: Result<Record, ImportProblem>) -> String {
         Err(problem) => problem.to_string(),
         Ok(Record::Item(item)) => {
             let codes = item.codes.iter().map(|code| code.key()).join(" ");
-            let selling =
-                (!item.selling.is_default()).then(|| render_selling_options(&item.selling));
+            let mut how = item.selling.clone();
+            let net_quantity = how.net_quantity.take();
+            let subcategory = how.subcategory.take();
+            let selling = (!how.is_default()).then(|| render_selling_options(&how));
             [
                 format!(
                     "item {} '{}' in {}, {} per {:?}, tax {}",
                     item.id, item.description, item.department, item.price, item.sold_by, item.tax
                 ),
+                labeled(", under", subcategory),
                 labeled(", brand", item.brand),
+                labeled(", holds", net_quantity),
                 labeled(", age", item.age_min),
                 labeled(", deposit", item.deposit),
                 labeled(", sold so:", selling),
@@ -172,7 +176,7 @@ fn generates_descriptions_for_items_from_another_system() {
         &[
             "tax none 'No tax' 0% false",
             "department drug-gm 'Drug GM'",
-            "item 25671 'Ice - Crushed/Cubed, National, 22 lb' in drug-gm, 3.49 per Each, tax none, brand National",
+            "item 25671 'Ice - Crushed/Cubed, National, 22 lb' in drug-gm, 3.49 per Each, tax none, brand National, holds 22 lb",
             "item 26093 'Drug GM 26093, Private' in drug-gm, 1.80 per Each, tax none, brand Private",
         ],
     );

@@ -83,6 +83,10 @@ fn defaults_form(cx: &Cx, records: &SiteRecords, category: &Category) -> Markup 
 
     let fields = html! {
         p.soft { (t!(cx, "category-defaults-hint")) }
+        @if let Some(parent) = category.lineage().nth(1) {
+            @let inherited = summary(cx, records, &records.settings.defaults_of(&parent));
+            @if !inherited.is_empty() { p.soft { (full_name(records, &parent)) ": " (inherited) } }
+        }
         (field(cx, "tax", "items-tax").select(taxes.collect()).value(text(own.tax.map(|it| it.0))))
         (field(cx, "age", "items-age").integer().value(text(own.age_min.map(|it| it.to_string()))))
         @if cx.currency() == money::Currency::USD {
