@@ -333,6 +333,9 @@ fn start_sale(
     };
     let mut keys = toml::Table::new();
     keys.insert(list.to_owned(), ids.into());
+    if list == "items" {
+        name_whole_products(&mut keys, records, items);
+    }
     if list == "departments" && !skipped.is_empty() {
         let ids = Vec::from_iter(skipped.iter().map(|it| it.id.0.clone()));
         let except = toml::Table::from_iter([("items".to_owned(), ids.into())]);
@@ -346,6 +349,29 @@ fn start_sale(
         keys.extend(day.map(|day| (key.to_owned(), day.to_string().into())));
     }
     promotions::create(cx, records, keys)
+}
+
+/// Names the products of which all variants are on sale, so that a size that is added later is on sale too.
+fn name_whole_products(keys: &mut toml::Table, records: &SiteRecords, items: &[&Item]) {
+    let chosen = BTreeSet::from_iter(items.iter().map(|it| &it.id));
+    let mut products = BTreeSet::from_iter(items.iter().filter_map(|it| it.product()));
+    let others = records
+        .items
+        .values()
+        .filter(|it| !it.archived && !chosen.contains(&it.id));
+    for product in others.filter_map(|it| it.product()) {
+        products.remove(product);
+    }
+
+    let single = items
+        .iter()
+        .filter(|it| it.product().is_none_or(|id| !products.contains(id)));
+    let single = single.map(|it| it.id.0.clone()).collect_vec();
+    let products = products.iter().map(|it| it.0.clone()).collect_vec();
+    for (list, ids) in [("items", single), ("products", products)] {
+        keys.remove(list);
+        keys.extend((!ids.is_empty()).then(|| (list.to_owned(), ids.into())));
+    }
 }
 
 /// Sums up a change for each department, which shows a selection that is wider than intended.
