@@ -276,7 +276,14 @@ impl Item {
         };
 
         let mut shared = self.codes.iter().filter(|code| other.codes.contains(code));
-        shared.any(identifies) && self.sold_by == other.sold_by && is_plain(self) && is_plain(other)
+        let has_barcode = |item: &Item| item.codes.iter().any(ItemCode::is_universal);
+        let is_copy = self.id.number() == other.id.number()
+            && fold_text(&self.description) == fold_text(&other.description)
+            && !(has_barcode(self) && has_barcode(other));
+        (is_copy || shared.any(identifies))
+            && self.sold_by == other.sold_by
+            && is_plain(self)
+            && is_plain(other)
     }
 }
 

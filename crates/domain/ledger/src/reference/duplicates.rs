@@ -1,12 +1,12 @@
 //! Reconciles the items that a store has created with those of its chain.
 //!
-//! Two items with one barcode are the same goods, and the store's is merged into the chain's: it is archived, and its
+//! Two items with one barcode, or with one number and name, are the same goods, and the store's is merged into the chain's: it is archived, and its
 //! codes, offers and stock pass on. Any other number or code that both have keeps its meaning in the store.
 //!
 //! Invariant: a publication never changes what a code of the store's own item sells. Only a merge does that, and it
 //! is one change set.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
     Item, ItemCode, ItemId, ItemPhoto, Recall, Record, RecordId, RecordWrite, Reference, Relink,
@@ -15,11 +15,16 @@ use catalog::{
 use i18n::{Note, exception};
 
 use super::merge::Claims;
+use crate::log::apply::Rules;
 use crate::state::store::decode;
 use crate::{Edit, RecordChange, Result, Revision, Revisions, Rows, StoreView, Table};
 
 /// Starts the key of each barcode or PLU code that several items claim.
 pub(super) const SHARED_CODE_PREFIX: &[u8] = b"shared-code/";
+
+/// Starts the key of each of the store's own items that has the number and the name of one of the chain's. The value
+/// is the id of the chain's.
+const COPY_PREFIX: &[u8] = b"copied-item/";
 
 /// An item of the store's own that an item of the chain meets.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -98,60 +103,69 @@ impl StoreView<'_> {
                 .any(|(_, id)| self.is_own(id) != self.is_own(item)))
     }
 
-    /// Returns the store's own item that has the number or one of the codes of an item from the chain.
-    pub fn counterpart(&self, chains: &Item) -> Result<Option<Counterpart>> {
+    /// Returns the store's own items that are the same goods as an item from the chain, and one that merely has its
+    /// number or one of its codes.
+    pub fn counterparts(&self, chains: &Item) -> Result<Vec<Counterpart>> {
         if chains.archived {
-            return Ok(None);
+            return Ok(Vec::new());
         }
 
-        let mut namesake = None;
+        let mut met = BTreeMap::new();
         for code in &chains.codes {
             let claims: Claims = self.row_or_default(Table::Code, code.key())?;
-            for (_, id) in claims {
-                let are_both_own = self.is_own(&id) && self.is_own(&chains.id);
-                if id == chains.id
-                    || are_both_own
-                    || self.precedence(&id)? > self.precedence(&chains.id)?
-                {
-                    continue;
-                }
+            met.extend(claims.into_iter().map(|(_, id)| (id, code.to_printed())));
+        }
+        let number = chains.id.number();
+        let numbered = self
+            .item_by_code(&ItemCode::internal(number))
+            .map(|it| it.id);
+        met.extend(
+            numbered
+                .filter(|id| self.is_own(id))
+                .map(|id| (id, number.to_owned())),
+        );
+        met.remove(&chains.id);
 
-                match self.unadopted_item(&id)? {
-                    Some(own) if own.is_same_goods(chains) => {
-                        return Ok(Some(Counterpart::Duplicate(own)));
-                    }
-                    Some(own) if self.is_own(&id) && !own.archived => {
-                        namesake = Some((own, code.to_printed()))
-                    }
-                    _ => {}
+        let mut found = Vec::new();
+        let mut namesake = None;
+        for (id, code) in met {
+            let are_both_own = self.is_own(&id) && self.is_own(&chains.id);
+            if are_both_own || self.precedence(&id)? > self.precedence(&chains.id)? {
+                continue;
+            }
+
+            match self.unadopted_item(&id)? {
+                Some(own) if own.is_same_goods(chains) => found.push(Counterpart::Duplicate(own)),
+                Some(own) if self.is_own(&id) && !own.archived => {
+                    namesake = Some(Counterpart::Namesake { own, code })
                 }
+                _ => {}
             }
         }
-
-        let number = chains.id.number();
-        let numbered = || {
-            let own = self.item_by_code(&ItemCode::internal(number))?;
-            (self.is_own(&own.id) && !self.is_own(&chains.id) && !own.archived)
-                .then(|| (own, number.to_owned()))
-        };
-        Ok(namesake
-            .or_else(numbered)
-            .map(|(own, code)| Counterpart::Namesake { own, code }))
+        found.extend(namesake);
+        Ok(found)
     }
 
     /// Returns each of the store's own items that waits to be merged, with the chain's item.
     fn duplicates(&self) -> Result<BTreeMap<ItemId, (Item, Item)>> {
-        let mut pairs = BTreeMap::new();
+        let mut candidates = BTreeSet::new();
         for row in Rows::with_prefix(self.tables, Table::Book, SHARED_CODE_PREFIX) {
             let (key, _) = row?;
             let claims: Claims =
                 self.row_or_default(Table::Code, &key[SHARED_CODE_PREFIX.len()..])?;
+            candidates.extend(claims.into_iter().map(|(_, id)| id));
+        }
+        for row in Rows::with_prefix(self.tables, Table::Book, COPY_PREFIX) {
+            candidates.insert(decode(&row?.1)?);
+        }
 
-            for chains in claims.iter().filter_map(|(_, id)| self.item(id)) {
-                if let Some(Counterpart::Duplicate(own)) = self.counterpart(&chains)?
+        let mut pairs = BTreeMap::new();
+        for chains in candidates.iter().filter_map(|id| self.item(id)) {
+            for counterpart in self.counterparts(&chains)? {
+                if let Counterpart::Duplicate(own) = counterpart
                     && own.replacement().is_none()
                 {
-                    pairs.insert(own.id.clone(), (own, chains));
+                    pairs.insert(own.id.clone(), (own, chains.clone()));
                 }
             }
         }
@@ -239,6 +253,35 @@ impl StoreView<'_> {
             writes.push(Record::Photo(ItemPhoto { item, ..photo }).into());
         }
         Ok(writes)
+    }
+}
+
+impl Rules<'_> {
+    /// Keeps track of the store's own items that are copies of the chain's, until they are merged.
+    pub(super) fn index_copy(&mut self, item: &Item) -> Result<()> {
+        let store = self.view();
+        let Some(own) = store
+            .store_tag()
+            .map(|tag| tag.id::<ItemId>(item.id.number()))
+        else {
+            return Ok(());
+        };
+        let key = [COPY_PREFIX, own.0.as_bytes()].concat();
+
+        if item.id == own {
+            return if item.replacement().is_some() {
+                self.remove_row(Table::Book, &key)
+            } else {
+                Ok(())
+            };
+        }
+        if store
+            .item(&own)
+            .is_some_and(|it| it.replacement().is_none() && it.is_same_goods(item))
+        {
+            self.put_row(Table::Book, &key, &item.id)?;
+        }
+        Ok(())
     }
 }
 

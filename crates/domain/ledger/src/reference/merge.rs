@@ -359,11 +359,14 @@ impl Rules<'_> {
                     };
                     counterparts.extend(
                         store
-                            .counterpart(item)?
+                            .counterparts(item)?
+                            .into_iter()
                             .filter(is_news)
                             .map(|it| it.describe(item)),
                     );
                 }
+
+                self.index_copy(item)?;
 
                 let codes = codes_revision(&history);
                 if codes != old_codes || has_new_codes {

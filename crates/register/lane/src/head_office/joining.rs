@@ -102,14 +102,16 @@ impl JoinReview {
 
         match (old, new) {
             (Some(Record::Item(own)), Record::Item(chains)) => self.duplicates.push((own, chains)),
-            (None, Record::Item(chains)) => match store.counterpart(&chains)? {
-                Some(Counterpart::Duplicate(own)) => self.duplicates.push((own, chains)),
-                namesake => {
-                    self.added_items += 1;
-                    self.namesakes
-                        .extend(namesake.map(|it| it.describe(&chains)));
+            (None, Record::Item(chains)) => {
+                let known = self.duplicates.len();
+                for counterpart in store.counterparts(&chains)? {
+                    match counterpart {
+                        Counterpart::Duplicate(own) => self.duplicates.push((own, chains.clone())),
+                        namesake => self.namesakes.push(namesake.describe(&chains)),
+                    }
                 }
-            },
+                self.added_items += usize::from(self.duplicates.len() == known);
+            }
             (Some(Record::Tax(own)), Record::Tax(chains))
                 if (own.rate, own.included, &own.parts)
                     != (chains.rate, chains.included, &chains.parts) =>
