@@ -5,7 +5,7 @@
 //! (`delivery`). Each store chooses among the layers and starts scheduled writes itself. Head office repeats that
 //! choice to show a scope's records (`state`) and the stores that differ (`effects`).
 
-mod adoption;
+pub(crate) mod adoption;
 mod delivery;
 mod drafts;
 mod effects;

@@ -254,13 +254,8 @@ impl HeadOffice {
             .write(move |tx| save_report(tx, store, &report, now_ms))
             .await?;
 
-        // The report is already stored. The next step of the transfer tries again.
-        if let Err(error) = self
-            .introduce_transferred_items(store, &transfers, now_ms)
-            .await
-        {
-            tracing::warn!(%error, "cannot send the items of a transfer");
-        }
+        self.introduce_transferred_items(store, &transfers, now_ms)
+            .await?;
         Ok(response)
     }
 

@@ -193,8 +193,18 @@ fn parse_lines(
             require_lots(&parts, code)?;
         }
 
+        // The sender may have its own item for the same goods.
+        let as_shipped = |own: ItemId| {
+            let mut shipped = transfer.shipped_lines().iter().map(|line| &line.item);
+            let same = shipped.find(|id| {
+                ctx.reference
+                    .current_item(id)
+                    .is_some_and(|it| it.id == own)
+            });
+            same.cloned().unwrap_or(own)
+        };
         lines.extend(parts.into_iter().map(|part| StockTransferLine {
-            item: part.item.id,
+            item: as_shipped(part.item.id),
             lot: part.lot,
             quantity: part.quantity,
             cost: None,

@@ -136,7 +136,19 @@ impl Decider<'_> {
             restock: args.restock,
             gift,
         };
-        Ok(build_return_line(source, number, quantity, origin))
+
+        // The goods go back into the stock of the item that is sold today. A serial number stays with the item
+        // that it was sold as.
+        let line = build_return_line(source, number, quantity, origin);
+        Ok(match self.ctx.reference.current_item(&source.item) {
+            Some(current) if current.id != source.item && source.detail.marks.serial.is_none() => {
+                Line::from(LineData {
+                    item: current.id,
+                    ..LineData::clone(&line)
+                })
+            }
+            _ => line,
+        })
     }
 }
 

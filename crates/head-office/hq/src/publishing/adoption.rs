@@ -32,7 +32,7 @@ fn prerequisites(item: &Item, source: &ScopeState<'_>) -> impl Iterator<Item = R
     department.into_iter().chain(tax.map(Record::Tax))
 }
 
-/// Returns the stores' own items that are sold with an item or as part of it.
+/// Returns the stores' own items that are sold with an item, as part of it or in its place.
 fn companions(item: &Item, source: &ScopeState<'_>) -> Vec<Item> {
     let how = &item.selling;
     let parts = how.kit.iter().map(|it| &it.item);
@@ -40,45 +40,75 @@ fn companions(item: &Item, source: &ScopeState<'_>) -> Vec<Item> {
     let ids = parts
         .chain(choices)
         .chain(&how.linked)
+        .chain(item.replacement())
         .filter(|id| id.is_from_a_store());
     ids.filter_map(|id| source.item(id)).collect()
 }
 
-/// Returns the sender's own items that the receiver of a transfer lacks, with whatever they need.
+/// Items that arrive in a store from another one.
+#[derive(Clone)]
+pub(crate) struct Arrival {
+    pub from: StoreId,
+    pub to: StoreId,
+    pub items: Vec<ItemId>,
+}
+
+impl Arrival {
+    /// Returns the items of a transfer's latest step. Those of a request go to the store that is asked.
+    fn of(transfer: &StockTransfer) -> Arrival {
+        let mut arrival = Arrival {
+            from: transfer.from.store,
+            to: transfer.to.store,
+            items: transfer
+                .shipped_lines()
+                .iter()
+                .map(|it| it.item.clone())
+                .collect(),
+        };
+        if transfer.shipped.is_none() {
+            std::mem::swap(&mut arrival.from, &mut arrival.to);
+            arrival
+                .items
+                .extend(transfer.lines().iter().map(|it| it.item.clone()));
+        }
+        arrival
+    }
+}
+
+/// Returns the sender's own items that the receiver lacks, with whatever they need.
 fn missing_records(
     tx: &Tx<'_>,
-    transfer: &StockTransfer,
+    arrival: &Arrival,
     now_ms: u64,
 ) -> Result<BTreeMap<RecordKey, Record>> {
     let sql = "SELECT store FROM store WHERE store = $1 AND revoked_ms = 0";
-    for party in [&transfer.from, &transfer.to] {
-        if !tx.exists(sql, params![party.store])? {
+    for store in [arrival.from, arrival.to] {
+        if !tx.exists(sql, params![store])? {
             return Ok(BTreeMap::new());
         }
     }
 
-    let sender = ScopeState::load(tx, &PublishScope::Store(transfer.from.store), now_ms)?;
-    let receiver = ScopeState::load(tx, &PublishScope::Store(transfer.to.store), now_ms)?;
+    let sender = ScopeState::load(tx, &PublishScope::Store(arrival.from), now_ms)?;
+    let receiver = ScopeState::load(tx, &PublishScope::Store(arrival.to), now_ms)?;
 
-    let shipped = Vec::from_iter(
-        transfer
-            .shipped_lines()
-            .iter()
-            .filter_map(|line| sender.item(&line.item)),
-    );
+    let shipped = Vec::from_iter(arrival.items.iter().filter_map(|id| sender.item(id)));
     let linked = shipped.iter().flat_map(|it| companions(it, &sender));
 
     let mut records = Vec::new();
     for mut item in linked.chain(shipped.iter().cloned()) {
-        if !item.id.is_from_a_store() || receiver.item(&item.id).is_some() {
+        // Only the receiver itself can create an item with its tag.
+        let is_foreign = item.id.is_from_a_store() && !arrival.to.tag().owns(&item.id);
+        if !is_foreign || receiver.item(&item.id).is_some() {
             continue;
         }
 
         // The receiver keeps selling its own item, and adds the shipment to that one's stock.
-        let mut holders = item
+        let copy = receiver.item(&arrival.to.tag().id(item.id.number()));
+        let holders = item
             .codes
             .iter()
             .filter_map(|code| receiver.item_by_code(code));
+        let mut holders = holders.chain(copy);
         if let Some(same) = holders.find(|it| it.is_same_goods(&item)) {
             item.archived = true;
             item.selling.replaced_by = Some(same.id);
@@ -100,15 +130,15 @@ fn missing_records(
         .collect())
 }
 
-/// Sends the receiver of a transfer the items that it lacks. They give way to anything that is published later.
-fn introduce_items(tx: &Tx<'_>, transfer: &StockTransfer, now_ms: u64) -> Result<()> {
+/// Sends the receiver the items that it lacks. They give way to anything that is published later.
+fn introduce_items(tx: &Tx<'_>, arrival: &Arrival, now_ms: u64) -> Result<()> {
     let mut lock = PublicationLock::acquire(tx)?;
-    let records = missing_records(tx, transfer, now_ms)?;
+    let records = missing_records(tx, arrival, now_ms)?;
     if records.is_empty() {
         return Ok(());
     }
 
-    let scope = PublishScope::Store(transfer.to.store);
+    let scope = PublishScope::Store(arrival.to);
     let writes = Vec::from_iter(records.iter().map(|(key, record)| ScopedWrite {
         scope: scope.clone(),
         key: key.clone(),
@@ -230,33 +260,48 @@ impl HeadOffice {
         .await
     }
 
-    /// Sends the receivers of transfers the items that only their senders have. Both stores report each step, so an
-    /// item that head office does not know yet is sent with a later one.
+    /// Sends a store the items that it lacks. A failure costs only that, because the goods move either way.
+    pub(crate) async fn introduce(&self, arrival: Arrival, now_ms: u64) {
+        if !arrival.items.iter().any(ItemId::is_from_a_store) {
+            return;
+        }
+
+        let introduce = async {
+            let copy = arrival.clone();
+            if self
+                .read(move |tx| missing_records(tx, &copy, now_ms))
+                .await?
+                .is_empty()
+            {
+                return Ok(());
+            }
+            self.write(move |tx| introduce_items(tx, &arrival, now_ms))
+                .await
+        };
+        if let Err(error) = introduce.await {
+            tracing::warn!(%error, "cannot send a store the items that it lacks");
+        }
+    }
+
+    /// Sends the parties of transfers the items that only the other has. Both stores report each step, so an item that
+    /// head office does not know yet is sent with a later one.
     pub(crate) async fn introduce_transferred_items(
         &self,
         store: StoreId,
         transfers: &[StockTransfer],
         now_ms: u64,
     ) -> Result<()> {
-        for copy in transfers.iter().filter(|it| {
-            it.shipped_lines()
-                .iter()
-                .any(|line| line.item.is_from_a_store())
-        }) {
-            // Only head office's own copy shows what the sender has shipped.
+        for copy in transfers
+            .iter()
+            .filter(|it| Arrival::of(it).items.iter().any(ItemId::is_from_a_store))
+        {
+            // Only head office's own copy shows what the other store has done.
             let number = copy.number.clone();
-            let wanting = self.read(move |tx| {
-                let sql = "SELECT document FROM stock_transfer WHERE store = $1 AND number = $2";
-                match tx.decode_opt::<StockTransfer>(sql, params![store, number])? {
-                    Some(known) if !missing_records(tx, &known, now_ms)?.is_empty() => {
-                        Ok(Some(known))
-                    }
-                    _ => Ok(None),
-                }
-            });
-            if let Some(transfer) = wanting.await? {
-                self.write(move |tx| introduce_items(tx, &transfer, now_ms))
-                    .await?;
+            let sql = "SELECT document FROM stock_transfer WHERE store = $1 AND number = $2";
+            let known =
+                self.read(move |tx| tx.decode_opt::<StockTransfer>(sql, params![store, number]));
+            if let Some(transfer) = known.await? {
+                self.introduce(Arrival::of(&transfer), now_ms).await;
             }
         }
         Ok(())

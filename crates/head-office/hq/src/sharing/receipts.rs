@@ -11,6 +11,7 @@ use wire::HqReceipt;
 
 use super::{Lookup, balances, count_lookup, is_storable, sales};
 use crate::ingest::NewEntry;
+use crate::publishing::adoption::Arrival;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, Result, journals};
 
@@ -281,10 +282,29 @@ impl HeadOffice {
         if is_own {
             return self.read(move |tx| find_receipt(tx, store, &code)).await;
         }
-        self.write(move |tx| {
+
+        let found = self.write(move |tx| {
             count_lookup(tx, store, Lookup::Receipt, &code, now_ms)?;
             find_receipt(tx, store, &code)
-        })
-        .await
+        });
+        let found = found.await?;
+
+        // The items are about to come back to this store.
+        if let Some(body) = found.as_ref().and_then(|it| it.entry.body().ok())
+            && let Fact::Register(event) = &body.fact
+            && let Some(receipt) = event.receipt()
+        {
+            let items = receipt.lines.iter().map(|line| line.item.clone()).collect();
+            self.introduce(
+                Arrival {
+                    from: body.store,
+                    to: store,
+                    items,
+                },
+                now_ms,
+            )
+            .await;
+        }
+        Ok(found)
     }
 }
