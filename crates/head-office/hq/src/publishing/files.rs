@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use catalog::{
     Department, DepartmentId, Employee, EmployeeId, FilePart, ImportKind, Item, ItemCode, ItemId,
-    LayerWrite, Merger, PromotionRecord, Record, RecordKey, RecordSection, RecordWrite, Reference,
-    RowPatch, Settings, TaxCategory, TaxId,
+    LayerWrite, Merger, PromotionRecord, Record, RecordId, RecordKey, RecordSection, RecordWrite,
+    Reference, RowPatch, Settings, TaxCategory, TaxId,
 };
 use itertools::Itertools;
 
@@ -123,6 +123,29 @@ impl Reference for Staged<'_, '_> {
     }
 }
 
+/// Explains why a row for one store is left out, if its number means both one of that store's items and the chain's.
+fn ambiguity(row: &RowPatch, scope: &PublishScope, records: &dyn Reference) -> Option<String> {
+    let PublishScope::Store(store) = scope else {
+        return None;
+    };
+
+    let number = row.get("item_id");
+    let own = records
+        .item(&store.tag().id(number))
+        .filter(|it| !it.archived)?;
+    let chains = records
+        .item(&number.into())
+        .filter(|it| !it.is_same_goods(&own) && it.description != row.get("description"))?;
+    Some(format!(
+        "line {}: {number} is both the chain's {} and the store's {}: write {} or {}",
+        row.row,
+        chains.description,
+        own.description,
+        chains.id.exact_code(),
+        own.id.exact_code()
+    ))
+}
+
 /// Returns the order in which parts are read. Later kinds may refer to earlier ones.
 fn order(part: &FilePart) -> Option<RecordSection> {
     match part {
@@ -223,6 +246,9 @@ impl FileWrites {
             let mut merger = Merger::for_publication(taxes.clone());
             for (place, part) in same {
                 read.parts[place] = match part {
+                    FilePart::Row(row) if let Some(reason) = ambiguity(row, scope, &staged) => {
+                        Err(reason)
+                    }
                     FilePart::Row(row) => {
                         read.add_row(row, &mut merger, &mut staged, &in_stores)?
                     }
