@@ -173,6 +173,19 @@ pub fn run_hq_command(store: &Store, arguments: &[&str]) -> (i32, Value) {
     run_json(&[&["hq"], arguments, &["--dir", path_str(&store.hq_dir())]].concat())
 }
 
+/// Returns a file with which head office makes [`ITEM`] the chain's.
+pub fn chain_item_file() -> String {
+    let rows = Vec::from_iter(sample::file_text("items").lines());
+    let row = rows.iter().find(|row| row.split(',').next() == Some(ITEM));
+    format!("{}\n{}\n", rows[0], row.expect("a sample item"))
+}
+
+/// Waits until a store has merged its own [`ITEM`] into the chain's.
+pub async fn wait_for_chain_item(lane: &Lane) {
+    lane.wait_for_json(&format!("/v1/items/{ITEM}"), |item| item["id"] == ITEM)
+        .await;
+}
+
 /// Appends the credentials of the sample store's first manager to `arguments`. `arguments[1]` must be a
 /// lane's data directory.
 pub fn with_manager_auth<'a>(arguments: &[&'a str]) -> Vec<&'a str> {
@@ -220,6 +233,11 @@ pub fn json_str(value: &Value) -> &str {
 }
 
 #[track_caller]
+/// Returns the number in a record's id, or nothing if the value is not text.
+pub fn json_number(id: &Value) -> &str {
+    catalog::number_in(id.as_str().unwrap_or_default())
+}
+
 pub fn json_items(value: &Value) -> std::slice::Iter<'_, Value> {
     value.as_array().expect("an array").iter()
 }

@@ -119,6 +119,21 @@ async fn head_office_shows_the_stores_exceptions_tiers_and_stock() {
         .unwrap();
     chain.expect("/customers/view?id=8000", "Gold").await;
 
+    // Each store has its own avocados until the chain has them too.
+    let file = chain_item_file();
+    let (rows, _) = catalog::Import::new(
+        file.as_bytes(),
+        None,
+        sample::CURRENCY,
+        Box::new(str::to_owned),
+    )
+    .into_parts();
+    hq.publish(PublishRequest::of_files("test", rows), now_ms())
+        .await
+        .unwrap();
+    wait_for_chain_item(harbor).await;
+    harbor.sell(ITEM).await;
+
     let allocation = "/stock/allocate?warehouse=Depot&days=10";
     chain.expect(allocation, "Request these transfers").await;
     chain.text("POST", allocation).await;

@@ -70,7 +70,7 @@ async fn a_customer_is_shared_by_the_chain_and_erased_from_every_file() {
     assert_eq!(elsewhere[0]["other_store"], "Test store");
     far.wait_for_text("/v1/exceptions", "8003").await;
     far.run_commands("merge 8003 into 8000 twice").await;
-    let merged = |it: &Value| it["customer"] == "8000" && it["receipts"] == 2;
+    let merged = |it: &Value| json_number(&it["customer"]) == "8000" && it["receipts"] == 2;
     home.lanes[1]
         .wait_for_json("/v1/customers/8003", merged)
         .await;
@@ -79,7 +79,7 @@ async fn a_customer_is_shared_by_the_chain_and_erased_from_every_file() {
     })
     .await;
     one.wait_for_json("/v1/customers?search=fay", |it| {
-        it[0]["customer"] == "8000" && it[1].is_null()
+        json_number(&it[0]["customer"]) == "8000" && it[1].is_null()
     })
     .await;
     assert!(!traces(&home, &branch).is_empty());

@@ -83,7 +83,7 @@ async fn a_lane_without_a_quorum_imports_prices_and_terminates_an_employee() {
     lane.sign_in().await;
     lane.run_commands("scan X299 / customer 800 / cash").await;
     assert_eq!(
-        lane.get_json("/v1/customers?search=5557191").await[0]["customer"],
+        json_number(&lane.get_json("/v1/customers?search=5557191").await[0]["customer"]),
         "800"
     );
     assert_eq!(lane.get_json("/v1/customers/800").await["receipts"], 1);

@@ -335,8 +335,9 @@ async fn a_debt_is_paid_once_after_two_stores_merge_in_opposite_directions() {
     store.start_hq().await;
 
     let home = &store.lanes[0];
-    let owes =
-        |minor: i64| move |it: &Value| it["customer"] == "901" && it["owed"]["minor"] == minor;
+    let owes = |minor: i64| {
+        move |it: &Value| json_number(&it["customer"]) == "901" && it["owed"]["minor"] == minor
+    };
     for lane in [home, branch] {
         lane.wait_for_json("/v1/customers/902", owes(4000)).await;
     }

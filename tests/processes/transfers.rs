@@ -19,7 +19,11 @@ async fn an_allocation_is_shipped_and_then_received_offline_from_its_delivery_no
     let branch = home.start_branch().await;
     let warehouse = &home.lanes[0];
     let shop = &branch.lanes[0];
+    let file = home.write("chain.csv", &chain_item_file());
+    success(run_hq_command(&home, &["publish", &file, "--yes"]));
+
     for (lane, quantity, cost) in [(warehouse, "100", "0.40"), (shop, "3", "0.80")] {
+        wait_for_chain_item(lane).await;
         lane.sign_in_as(Role::Manager).await;
         lane.run_commands(&format!("stock receive {ITEM} x {quantity} at {cost}"))
             .await;

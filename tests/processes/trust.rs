@@ -289,6 +289,6 @@ async fn an_exception_is_settled_once_and_records_the_manager() {
     assert_contains!(again["error"], "It was Nia");
     first.wait_for_exceptions(0).await;
     let (_, all) = run_as_manager(first, "exceptions", &["--all"]);
-    assert_eq!(all["exceptions"][0]["settled"]["by"], "101");
+    assert_eq!(json_number(&all["exceptions"][0]["settled"]["by"]), "101");
     assert_contains!(second.run_cli("export", &[]), "It was Nia");
 }

@@ -93,10 +93,7 @@ impl SearchWord {
         let may_name = text.trim().chars().count() >= NAME_CHARS_MIN;
         let parse = |word: &str| SearchWord {
             terms: terms_of(word, locale, reference),
-            customers: [word.into(), reference.customer_id(word)]
-                .into_iter()
-                .dedup()
-                .collect(),
+            customers: vec![word.into()],
             name: (may_name && word.contains(char::is_alphabetic)).then(|| word.to_owned()),
         };
 

@@ -290,9 +290,9 @@ impl HeadOffice {
         let found = found.await?;
 
         // The items are about to come back to this store.
-        if let Some(body) = found.as_ref().and_then(|it| it.entry.body().ok())
-            && let Fact::Register(event) = &body.fact
-            && let Some(receipt) = event.receipt()
+        if let Some(HqReceipt { entry, .. }) = &found
+            && let Ok(body) = entry.body()
+            && let Some(receipt) = entry.receipt()
         {
             let items = receipt.lines.iter().map(|line| line.item.clone()).collect();
             self.introduce(

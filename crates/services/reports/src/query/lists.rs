@@ -1,6 +1,6 @@
 //! Reports that list single entries, newest first.
 
-use catalog::{CustomerId, ItemId};
+use catalog::{CustomerId, ItemId, RecordId};
 use model::{ReceiptId, ReceiptTerm, SearchWord};
 use money::Money;
 
@@ -154,6 +154,11 @@ fn word_condition(args: &mut Bindings, word: &SearchWord) -> String {
 
     let customers = args.bind_all(word.customers.iter().map(|id| &id.0));
     let mut condition = format!("customer IN ({customers})");
+    if let Some(typed) = word.customers.first() {
+        let tagged = escape(&CustomerId::prefix_for(&typed.0)) + "%";
+        condition += &format!(" OR customer LIKE {} ESCAPE '!'", args.bind(tagged));
+    }
+
     for term in &word.terms {
         // SQLite's `LIKE` ignores case, which makes no difference, because terms are folded.
         let pattern = match term {

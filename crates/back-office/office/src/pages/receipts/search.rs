@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use catalog::{CustomerId, EmployeeId, ItemId, RecordId};
+use catalog::{CustomerId, EmployeeId, ItemId};
 use itertools::Itertools;
 use maud::{Markup, html};
 use model::{SearchWord, TenderKind, split_search_day};
@@ -100,15 +100,6 @@ fn add_customers(cx: &Cx, words: &mut [SearchWord]) -> OfficeResult<bool> {
         after = Some(last.id.clone());
 
         for record in &records {
-            // The customer may come from any store.
-            let number = CustomerId::from(record.id.number());
-            for word in words
-                .iter_mut()
-                .filter(|word| word.customers.contains(&number))
-            {
-                word.customers.push(record.id.clone());
-            }
-
             if let Some(kept) = record.merged_into().first() {
                 aliases
                     .entry(kept.clone())
