@@ -73,6 +73,7 @@ impl LanStore {
                 .await;
         }
         store.wait_settled().await;
+        store.wait_uploaded().await;
         Some(store)
     }
 

@@ -92,7 +92,7 @@ async fn a_partly_paid_sale_continues_at_another_lane_without_double_charging() 
     new_lane.wait_for_terminal().await;
     let receipt = new_lane.complete_sale("cash").await;
     assert_eq!(json!(receipt.totals), totals);
-    assert_eq!(receipt.customer, Some("500002".into()));
+    assert_eq!(json_number(&json!(receipt.customer)), "500002");
     assert_matches!(receipt.tenders[..], [Tender::Card { amount, .. }, Tender::Cash { .. }] if amount.minor() == 960);
     assert_eq!(reversals(dead), [true, false]);
     assert!(living.charges().is_empty());

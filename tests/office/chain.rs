@@ -111,7 +111,7 @@ fn publish_promotion(browser: &Browser, lane: &Lane, stores: [&str; 2]) {
         );
     }
     let file = "schema = 1\n[[promotion]]\nid = \"avocados\"\nname = \"Avocado week\"\n\
-                n_for = { units = 2, price = \"1.50\" }\nitems = [\"10003\"]\n";
+                n_for = { units = 2, price = \"1.50\" }\ndepartments = [\"produce\"]\n";
     submit(browser, "/promotions/file", &[("text", file)]);
     browser.expect("Published to 2 stores");
     browser.open(&lane_link(lane));

@@ -161,15 +161,22 @@ async fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
     let sales =
         "sell 20160 no GC-1 / cash / scan kettle x 30 / customer 900 / coupon LANTERN:7 / cash";
     run(home, sales).await;
-    // Both stores have imported this customer.
-    run(home, "scan kettle x 20 / customer 500002 / cash").await;
+    // Only this store has issued the card.
+    run(
+        home,
+        "new customer 7700 name=Ida / scan kettle x 20 / customer 7700 / cash",
+    )
+    .await;
     home.wait_uploaded().await;
 
     run(branch, "scan kettle x 4").await;
     execute_with_retry(branch, "with gift-card GC-1 10.00").await;
     run(branch, "cash / scan kettle / customer 900").await;
     execute_with_retry(branch, "with points 1.00").await;
-    run(branch, "cash / scan kettle / customer 500002").await;
+    branch
+        .wait_for_json("/v1/customers/7700", Value::is_object)
+        .await;
+    run(branch, "cash / scan kettle / customer 7700").await;
     execute_with_retry(branch, "with points 1.00").await;
     run(branch, "cash").await;
     // Head office may respond after the scan but before the payment.

@@ -182,7 +182,7 @@ async fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
     lane.sign_in().await;
     lane.get_json(&search).await;
     store.wait_uploaded().await;
-    let journal = lane.run_cli("export", &[]);
+    let journal = i18n::without_store_tags(&lane.run_cli("export", &[]));
     for words in [
         [
             "program: erp",
@@ -208,7 +208,8 @@ async fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
         );
     }
     assert_lacks!(journal, "argon2", &customer.name);
-    assert!(is_in_journals_at_hq(&store, "item X1 price"));
+    let item: catalog::ItemId = lane.view().await.store.tag().id("X1");
+    assert!(is_in_journals_at_hq(&store, &format!("item {item} price")));
     assert!(!is_stored(&store, token));
     assert!(!is_in_journals_at_hq(&store, token));
     store.assert_verified();

@@ -242,7 +242,7 @@ fn a_register_joins_a_store_at_its_window() {
 fn cart(view: &LaneView) -> Vec<String> {
     let lines = view.register.cart.iter().flat_map(|cart| cart.live_lines());
     lines
-        .map(|line| format!("{} {}", line.quantity, line.item))
+        .map(|line| format!("{} {}", line.quantity, catalog::number_in(&line.item.0)))
         .collect()
 }
 

@@ -120,6 +120,8 @@ async fn build(dir: &Path, data: &Dataset, days: u64, sales: usize) -> Result<()
             price,
             ..
         } = item;
+        // The generated history uses these ids, without the store's tag.
+        let id = catalog::RecordId::exact_code(id);
         file += &format!("{id},{description},\"{department}\",{price},standard,0.65,100000\n");
     }
     let lane = store::create_lane(dir, file.into_bytes()).await?;

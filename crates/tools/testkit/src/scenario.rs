@@ -17,6 +17,7 @@
 //! Every scenario must have at least one expectation.
 
 use catalog::Settings;
+use i18n::without_store_tags;
 use itertools::Itertools;
 use model::{
     CartEvent, DrawerCountTotals, Event, PriceCheck, Receipt, Refusal, Register, Tally, Tender,
@@ -161,8 +162,9 @@ pub fn commands(text: &str) -> impl Iterator<Item = &str> {
 }
 
 fn check_text(failures: &mut Vec<String>, key: &str, expected: &Option<String>, got: &str) {
+    let got = without_store_tags(got);
     if let Some(expected) = expected
-        && expected != got
+        && *expected != got
     {
         failures.push(format!(
             "{key}:\n      expected {expected}\n      got      {got}"
@@ -172,6 +174,7 @@ fn check_text(failures: &mut Vec<String>, key: &str, expected: &Option<String>, 
 
 /// Checks that each expected row is present, or absent if it starts with `!`.
 fn check_rows(failures: &mut Vec<String>, key: &str, expected: &[String], got: &[String]) {
+    let got = Vec::from_iter(got.iter().map(|row| without_store_tags(row)));
     let differs = |row: &&String| match row.strip_prefix('!') {
         Some(absent) => got.iter().any(|got| got == absent),
         None => !got.contains(row),

@@ -221,7 +221,7 @@ impl SimCashier {
         let operation = model::StockOperation::Adjust {
             reason: "broken".to_owned(),
         };
-        let fields = json!({ "code": SHIPPED_ITEM, "quantity": "-1", "operation": operation });
+        let fields = json!({ "code": SHIPPED_ITEM, "quantity": "-1", "operation": operation, "confirm": true });
         self.expect_ok(approved("stock", fields)).await;
     }
 

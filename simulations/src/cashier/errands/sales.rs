@@ -104,7 +104,7 @@ impl SimCashier {
         let units = self.rng.between(2, 5) as i64;
         let cost = format!("{}.00", self.rng.between(1, 9));
         let operation = model::StockOperation::Receive { reference: None };
-        let fields = json!({ "code": DELIVERED_ITEM, "quantity": units.to_string(), "operation": operation, "cost": cost });
+        let fields = json!({ "code": DELIVERED_ITEM, "quantity": units.to_string(), "operation": operation, "cost": cost, "confirm": true });
         let request = self.request_id(self.commands + 1);
         let store = self.store.clone();
         self.requested_at = tokio::time::Instant::now();

@@ -221,6 +221,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
         &[
             "platform",
             "money",
+            "i18n",
             "catalog",
             "model",
             "promotions",
