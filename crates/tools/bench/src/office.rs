@@ -3,6 +3,7 @@
 //! The lane is a real process with its own back office. Its year of receipts is derived straight into `reports.db`,
 //! without passing through its journal. Head office runs in this process, and ingests signed batches.
 
+mod catalog_pages;
 mod history;
 mod stocking;
 
@@ -26,6 +27,7 @@ use crate::head_office::{LANE, enroll};
 use crate::store::{self, CART_LINES, execute, print_stage, time, time_command};
 use history::PastSales;
 
+const FORM: &str = "application/x-www-form-urlencoded";
 const YEAR_DAYS: u64 = 365;
 const YEARLY_REPORTS: [&str; 10] = [
     "day",
@@ -70,6 +72,9 @@ pub struct BenchOfficeArgs {
     /// The number of scans with and without reports running.
     #[arg(long, default_value_t = 600)]
     pub scans: u32,
+    /// The number of items that get a photo. 0 skips this.
+    #[arg(long, default_value_t = 10_000)]
+    pub photos: usize,
 }
 
 pub async fn run(args: &BenchOfficeArgs) -> Result<Report> {
@@ -148,6 +153,19 @@ impl Session {
         Ok(response.text().await?)
     }
 
+    /// Posts a form that must be saved.
+    async fn post(&self, path: &str, media_type: &str, body: Vec<u8>) -> Result<()> {
+        let request = self
+            .client
+            .post(self.link.join(path)?)
+            .header("cookie", &self.cookie)
+            .header("origin", self.link.origin().ascii_serialization())
+            .header("content-type", media_type);
+        let status = request.body(body).send().await?.status();
+        ensure!(status == 303, "{path} returned {status}");
+        Ok(())
+    }
+
     /// Times requests, after one that warms the caches. `{n}` in the path is replaced with a changing number.
     async fn measure(&self, name: &str, path: &str, requests: usize) -> Result<Measurement> {
         let mut times = Vec::new();
@@ -197,7 +215,7 @@ async fn measure_store(
     history: &PastSales,
     args: &BenchOfficeArgs,
 ) -> Result<Vec<Measurement>> {
-    let (lane, rate) = start_lane(dir, history, args.receipts).await?;
+    let (mut lane, rate) = start_lane(dir, history, args.receipts).await?;
     let bytes = std::fs::metadata(dir.join("reports.db"))?.len() as f64 / args.receipts as f64;
     let session = Session::open(&lane.client.office_link().await?).await?;
     let [first, last] = [YEAR_DAYS - 1, 0].map(|ago| history.time(ago, 0).business_day());
@@ -223,6 +241,9 @@ async fn measure_store(
             )
             .await?,
     ];
+    all.push(catalog_pages::measure_product(&session, args.requests).await?);
+    all.push(measure_price_change(&session, "save a price", history, args.requests / 5).await?);
+
     let paths = YEARLY_REPORTS.map(|by| format!("/reports?by={by}&{year}"));
     for (by, path) in YEARLY_REPORTS.iter().zip(&paths) {
         all.push(
@@ -233,6 +254,12 @@ async fn measure_store(
     }
     print_stage("scans");
     all.extend(measure_scans(&lane, &session, &paths, args.scans).await?);
+
+    if args.photos > 0 {
+        print_stage("photos");
+        let items = &history.items[..args.photos.min(history.items.len())];
+        all.extend(Box::pin(catalog_pages::measure_photos(&mut lane, items, args.scans)).await?);
+    }
     Ok(all)
 }
 
@@ -307,9 +334,10 @@ async fn publish_catalog(hq: &hq::HeadOffice, history: &PastSales) -> Result<()>
     Ok(())
 }
 
-/// Times saving a price for all stores together with the return to Items.
+/// Times saving a price together with the return to Items.
 async fn measure_price_change(
     session: &Session,
+    name: &str,
     history: &PastSales,
     requests: usize,
 ) -> Result<Measurement> {
@@ -318,23 +346,14 @@ async fn measure_price_change(
     let mut times = Vec::new();
     for item in history.items.iter().take(requests.max(1)) {
         let started = Instant::now();
-        let response = session
-            .client
-            .post(session.link.join("/items/price")?)
-            .header("cookie", &session.cookie)
-            .header("origin", session.link.origin().ascii_serialization())
-            .body(format!("id={}&price=77.77&_confirmed=yes", item.id))
-            .send()
+        let form = format!("id={}&price=77.77&_confirmed=yes", item.id);
+        session
+            .post("/items/price", FORM, form.into_bytes())
             .await?;
-        ensure!(
-            response.status() == 303,
-            "saving a price returned {}",
-            response.status()
-        );
         session.get("/items").await?;
         times.push(started.elapsed());
     }
-    Ok(Measurement::from_durations("save a price for the chain", &times).against(session.baseline))
+    Ok(Measurement::from_durations(name, &times).against(session.baseline))
 }
 
 /// Times the first request for each page, and then repeated ones.
@@ -441,7 +460,13 @@ async fn measure_chain(
         all.extend([
             Measurement::from_durations("the chain's Today, first load", &[session.first_load])
                 .against(session.baseline),
-            measure_price_change(&session, history, args.requests / 5).await?,
+            measure_price_change(
+                &session,
+                "save a price for the chain",
+                history,
+                args.requests / 5,
+            )
+            .await?,
             session
                 .measure("the chain's Today", "/", args.requests)
                 .await?,

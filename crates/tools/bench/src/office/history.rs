@@ -90,6 +90,8 @@ impl PastSales {
             ..
         } in &self.items
         {
+            // The past sales use these ids, without a store's tag.
+            let id = catalog::RecordId::exact_code(id);
             file += &format!("{id},{description},\"{department}\",{price},standard\n");
         }
         file.into_bytes()
