@@ -767,6 +767,7 @@ async fn a_form_takes_no_code_or_standard_tax_from_a_store() {
     let [tea, rye, oats] = ["036000291452", "4006381333931", "5901234123457"];
     let last = shops.iter_mut().max_by_key(|it| it.uploads.store).unwrap();
     let own = Item {
+        id: last.uploads.store.tag().id("oats"),
         description: "Oats".to_owned(),
         tax: "standard".into(),
         codes: vec![catalog::ItemCode::parse(oats).unwrap()],
@@ -778,12 +779,19 @@ async fn a_form_takes_no_code_or_standard_tax_from_a_store() {
     submit(region("North"), new_item("Tea", tea)).await.unwrap();
     submit(store, new_item("Rye", rye)).await.unwrap();
 
-    for (name, code) in [("Tea", tea), ("Rye", rye), ("Oats", oats)] {
+    for (name, code) in [("Tea", tea), ("Rye", rye)] {
         let refusal = submit(PublishScope::Chain, new_item("Soap", code))
             .await
             .unwrap_err();
         assert_contains(refusal, name);
     }
+
+    // A store's own item would be merged, which needs a confirmation.
+    let mut request = PublishRequest::new("Ada", Vec::new());
+    request.change = admin::AdminRequest::new(new_item("Soap", oats));
+    request.is_form = true;
+    assert_contains(hq.publish(request, now_ms).await.unwrap_err(), "Oats");
+
     submit(region("South"), new_item("Soap", tea))
         .await
         .unwrap();

@@ -461,9 +461,16 @@ async fn a_store_is_asked_for_an_overdrawn_gift_card_until_it_has_handed_it_over
 
 #[tokio::test]
 async fn gift_cards_that_two_stores_issued_before_joining_stay_apart() {
-    let (_office, [mut a, mut b, _]) = three_branches().await;
+    const JOIN_LATER: &str = "UPDATE store SET enrolled_ms = 9000000000000";
+
+    let (office, [mut a, mut b, _]) = three_branches().await;
     a.sell_card("GC-1", 5_000).await;
     b.sell_card("GC-1", 2_000).await;
+    office
+        .hq()
+        .write(|tx| tx.connection().execute_script(JOIN_LATER))
+        .await
+        .unwrap();
 
     assert!(!b.request(CARD).await);
     assert_eq!(b.look_up_balance(CARD).await, None);
