@@ -131,11 +131,11 @@ fn ambiguity(row: &RowPatch, scope: &PublishScope, records: &dyn Reference) -> O
 
     let number = row.get("item_id");
     let own = records
-        .item(&store.tag().id(number))
+        .current_item(&store.tag().id(number))
         .filter(|it| !it.archived)?;
-    let chains = records
-        .item(&number.into())
-        .filter(|it| !it.is_same_goods(&own) && it.description != row.get("description"))?;
+    let chains = records.item(&number.into()).filter(|it| {
+        it.id != own.id && !it.is_same_goods(&own) && it.description != row.get("description")
+    })?;
     Some(format!(
         "line {}: {number} is both the chain's {} and the store's {}: write {} or {}",
         row.row,
