@@ -170,7 +170,10 @@ fn purchases(cx: &Cx, file: &CustomerFile, limit: usize) -> OfficeResult<Vec<Rec
 
 fn details(cx: &Cx, file: &CustomerFile) -> Markup {
     let customer = &file.customer;
-    let mut facts = vec![(t!(cx, "customers-number"), file.numbers.iter().join(", "))];
+    let mut facts = vec![(
+        t!(cx, "customers-number"),
+        file.numbers.iter().map(RecordId::number).join(", "),
+    )];
     for (field, label) in &FIELDS[1..] {
         let text = match (field, customer.field_text(*field)) {
             (CustomerField::Tier, _) => tier_name(cx, customer.tier),

@@ -172,7 +172,7 @@ fn describe(cx: &Cx, known: &Known, write: &RecordWrite) -> Option<[DataCell; 3]
         .as_ref()
         .map(|before| cx.differing_values(&known.records, before, Some(&after)));
     Some([
-        DataCell::text(name).note(id),
+        DataCell::text(name).note(catalog::number_in(id)),
         DataCell::text(old.unwrap_or_else(|| t!(cx, "items-import-new"))),
         DataCell::text(cx.differing_values(&known.records, &after, before.as_ref())),
     ])
