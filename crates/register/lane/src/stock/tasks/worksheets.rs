@@ -128,8 +128,12 @@ impl StockDesk<'_> {
                 return Ok(StockTaskReply::Gone);
             };
             for (number, line) in transfer.lines().iter().cloned().enumerate() {
+                // This store's labels lead to its own item for the same goods.
+                let current = self.store.view_tentative(|store| {
+                    Ok((store as &dyn catalog::Reference).current_item(&line.item))
+                })?;
                 let line = StockTaskLine {
-                    item: line.item,
+                    item: current.map_or(line.item, |it| it.id),
                     lot: line.lot,
                     milli: line.quantity.milli(),
                     cost: None,
