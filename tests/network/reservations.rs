@@ -201,7 +201,13 @@ async fn ordered_and_serialized_items_are_sold_once() {
     assert_eq!(
         refusal,
         Refusal::ReservedForOrder {
-            item: "kettle".to_owned(),
+            item: other
+                .view()
+                .await
+                .store
+                .tag()
+                .id::<catalog::ItemId>("kettle")
+                .0,
             slip: ticket.clone()
         }
     );

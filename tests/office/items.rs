@@ -222,7 +222,8 @@ fn manage_items(at_head_office: bool) {
         }
         assert!(started.elapsed() < TIMEOUT, "the photo does not load");
     }
-    browser.expect_at("/items?q=4046&edit=10003", "75.0%");
+    let id: catalog::ItemId = block_on(register.view()).store.tag().id("10003");
+    browser.expect_at(&format!("/items?q=4046&edit={id}"), "75.0%");
     browser.fill("New price", "2.50");
     browser.expect("80.0% was 75.0%");
 }

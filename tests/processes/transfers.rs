@@ -70,5 +70,14 @@ async fn an_allocation_is_shipped_and_then_received_offline_from_its_delivery_no
     // Two at 0.80 and seven at 0.40. The missing one is written off at the sender's cost.
     assert_eq!(row["cost"]["scaled"], 4889);
     wait_for_field(shop, &price, "/other_stores/0/milli", json!(100_000)).await;
-    shop.wait_for_exceptions(1).await;
+
+    // Both stores have imported the same people, who are reported as likely duplicates.
+    let is_about_stock = |it: &&Value| it["kind"] != "customer-conflict";
+    shop.wait_for_json("/v1/exceptions", |all| {
+        let all = all.as_array().into_iter().flatten();
+        all.filter(is_about_stock)
+            .map(|it| &it["kind"])
+            .eq([&json!("transfer-differs")])
+    })
+    .await;
 }

@@ -144,7 +144,7 @@ fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
     window.wait_for_role(Role::Manager);
     store.restart(2, &[]);
     window.wait_for_view("the exception", |view| view.status.exceptions > 0);
-    let journal = journal(&store);
+    let journal = i18n::without_store_tags(&journal(&store));
     assert_contains!(
         journal,
         "pin-recovered",
