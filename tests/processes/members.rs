@@ -261,7 +261,7 @@ async fn a_retired_lane_that_opened_alone_stops_granting_once_it_meets_the_store
     retired.restart().await;
     retired.wait_for_status("the lane has left", is_out).await;
     assert_matches!(
-        pay_with_card(retired, "GC-1").await,
+        pay_with_card(retired, "GC-2").await,
         Err(Refusal::RiskNeeded { .. })
     );
 }
