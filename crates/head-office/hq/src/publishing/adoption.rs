@@ -206,12 +206,7 @@ pub(super) fn review_merges(
             .map(move |own| (own, item))
     });
     Ok(merged.next().map(|(own, chains)| {
-        let question = i18n::admin::MergesStoreItems {
-            count: 1 + merged.count(),
-            ours: &own.description,
-            theirs: &chains.description,
-        };
-        Question(question.note())
+        Question::merges_store_items(1 + merged.count(), &own.description, &chains.description)
     }))
 }
 
