@@ -201,6 +201,13 @@ fn item(&(id, description, department, price): &Row) -> Item {
 }
 
 impl Reference for Store {
+    fn departments(&self) -> Vec<Department> {
+        self.items
+            .iter()
+            .filter_map(|item| self.department(&item.department))
+            .collect()
+    }
+
     fn version(&self) -> BookVersion {
         BookVersion(3 + self.edits)
     }
@@ -283,13 +290,6 @@ impl admin::AdminState for Store {
 
     fn now(&self) -> LocalTime {
         NOW
-    }
-
-    fn departments(&self) -> Vec<Department> {
-        self.items
-            .iter()
-            .filter_map(|item| self.department(&item.department))
-            .collect()
     }
 
     fn taxes(&self) -> Vec<TaxCategory> {

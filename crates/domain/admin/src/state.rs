@@ -1,6 +1,6 @@
 //! The data that a decision reads.
 
-use catalog::{Department, Employee, Item, ItemId, Reference, TaxCategory};
+use catalog::{Employee, Item, ItemId, Reference, TaxCategory};
 use model::LocalTime;
 use money::UnitCost;
 
@@ -18,8 +18,6 @@ pub trait AdminState: Reference {
     fn site(&self) -> DecisionSite;
 
     fn now(&self) -> LocalTime;
-
-    fn departments(&self) -> Vec<Department>;
 
     fn taxes(&self) -> Vec<TaxCategory>;
 

@@ -28,13 +28,20 @@ fn tea() -> Item {
 }
 
 impl Reference for Store {
+    fn departments(&self) -> Vec<Department> {
+        vec![Department {
+            id: "other".into(),
+            name: "Other".to_owned(),
+        }]
+    }
+
     fn item(&self, id: &ItemId) -> Option<Item> {
         (tea().id == *id).then(tea)
     }
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
         let holder = |code: &ItemCode| tea().codes.contains(code).then(|| tea().id);
-        (self as &dyn Reference).find_by_code(code, holder, |_| None)
+        (self as &dyn Reference).find_by_code(code, holder)
     }
 
     fn department(&self, id: &DepartmentId) -> Option<Department> {
@@ -61,13 +68,6 @@ impl AdminState for Store {
 
     fn now(&self) -> model::LocalTime {
         model::LocalTime::utc(1_800_000_000_000)
-    }
-
-    fn departments(&self) -> Vec<Department> {
-        vec![Department {
-            id: "other".into(),
-            name: "Other".to_owned(),
-        }]
     }
 
     fn taxes(&self) -> Vec<TaxCategory> {

@@ -68,10 +68,6 @@ impl AdminState for Chain {
         model::LocalTime::utc(1_800_000_000_000)
     }
 
-    fn departments(&self) -> Vec<Department> {
-        Vec::new()
-    }
-
     fn taxes(&self) -> Vec<TaxCategory> {
         Vec::new()
     }

@@ -190,15 +190,13 @@ impl dyn Reference + '_ {
         replacements.take(1 + REPLACEMENTS_MAX).last()
     }
 
-    /// Implements [`Reference::item_by_code`]. `holder` looks up the items' codes, and `in_other_store` finds an
-    /// item that another store has created with a number.
+    /// Implements [`Reference::item_by_code`]. `holder` looks up the items' codes.
     ///
     /// The labels in a store keep their meaning whatever the chain sends, so the store's own items come first.
     pub fn find_by_code(
         &self,
         code: &ItemCode,
         holder: impl Fn(&ItemCode) -> Option<ItemId>,
-        in_other_store: impl Fn(&str) -> Option<ItemId>,
     ) -> Option<Item> {
         let ItemCode::Internal(text) = code else {
             return self.current_item(&holder(code)?);
@@ -215,7 +213,7 @@ impl dyn Reference + '_ {
 
         let Some(numbered) = self
             .current_item(&text.as_str().into())
-            .or_else(|| self.current_item(&in_other_store(text)?))
+            .or_else(|| self.current_item(&self.other_stores_item(text)?))
         else {
             return self.current_item(&holder(code)?).or(own_item);
         };

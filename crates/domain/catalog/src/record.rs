@@ -115,6 +115,17 @@ pub trait Reference {
     fn item(&self, id: &ItemId) -> Option<Item>;
     fn item_by_code(&self, code: &ItemCode) -> Option<Item>;
     fn department(&self, id: &DepartmentId) -> Option<Department>;
+
+    /// Returns all departments. The default is for data that nobody edits.
+    fn departments(&self) -> Vec<Department> {
+        Vec::new()
+    }
+
+    /// Returns the item with this number that another store has created, unless there are several.
+    fn other_stores_item(&self, _number: &str) -> Option<ItemId> {
+        None
+    }
+
     fn tax(&self, id: &TaxId) -> Option<TaxCategory>;
     fn employee(&self, id: &EmployeeId) -> Option<Employee>;
     /// Returns the employees who can sign in with a number. Stores that have joined a chain may have several.

@@ -277,6 +277,14 @@ impl Reference for LaneState<'_, '_> {
         self.store.department(id)
     }
 
+    fn departments(&self) -> Vec<Department> {
+        Reference::departments(self.store)
+    }
+
+    fn other_stores_item(&self, number: &str) -> Option<ItemId> {
+        self.store.other_stores_item(number)
+    }
+
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
         self.store.tax(id)
     }
@@ -301,12 +309,6 @@ impl AdminState for LaneState<'_, '_> {
 
     fn now(&self) -> LocalTime {
         self.now
-    }
-
-    fn departments(&self) -> Vec<Department> {
-        self.store
-            .defer_error(self.store.departments())
-            .unwrap_or_default()
     }
 
     fn taxes(&self) -> Vec<TaxCategory> {

@@ -375,18 +375,6 @@ impl<'a> StoreView<'a> {
         self.values_from(Table::Item, &from, limit)
     }
 
-    /// Returns the item with this number that another store has created, unless there are several.
-    fn other_stores_item(&self, number: &str) -> Result<Option<ItemId>> {
-        let rows = self
-            .tables
-            .scan(Table::Item, ItemId::prefix_for(number).as_bytes(), 3)?;
-        let ids = rows
-            .iter()
-            .map(|(key, _)| ItemId::from(&*String::from_utf8_lossy(key)));
-        let mut others = ids.filter(|id| id.number() == number && !self.is_own(id));
-        Ok(others.next().filter(|_| others.next().is_none()))
-    }
-
     /// Returns whether this store created a record.
     pub fn is_own(&self, id: &impl RecordId) -> bool {
         self.store_tag().is_some_and(|tag| tag.owns(id))
@@ -434,8 +422,26 @@ impl Reference for StoreView<'_> {
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
         let holder = |code: &ItemCode| self.defer_error(self.code_holder(code))?;
-        let in_other_store = |number: &str| self.defer_error(self.other_stores_item(number))?;
-        (self as &dyn Reference).find_by_code(code, holder, in_other_store)
+
+        (self as &dyn Reference).find_by_code(code, holder)
+    }
+
+    fn other_stores_item(&self, number: &str) -> Option<ItemId> {
+        let rows = self
+            .tables
+            .scan(Table::Item, ItemId::prefix_for(number).as_bytes(), 3);
+        let rows = self.defer_error(rows)?;
+
+        let ids = rows
+            .iter()
+            .map(|(key, _)| ItemId::from(&*String::from_utf8_lossy(key)));
+        let mut others = ids.filter(|id| id.number() == number && !self.is_own(id));
+        others.next().filter(|_| others.next().is_none())
+    }
+
+    fn departments(&self) -> Vec<Department> {
+        self.defer_error(StoreView::departments(self))
+            .unwrap_or_default()
     }
 
     fn employees_with_number(&self, number: &str) -> Vec<Employee> {

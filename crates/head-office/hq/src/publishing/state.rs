@@ -400,6 +400,10 @@ impl<'a> ScopeState<'a> {
 }
 
 impl Reference for ScopeState<'_> {
+    fn departments(&self) -> Vec<Department> {
+        all!(self, Departments, Department)
+    }
+
     lookups!();
 
     fn only_store_tag(&self) -> Option<catalog::StoreTag> {
@@ -432,10 +436,6 @@ impl AdminState for ScopeState<'_> {
             unix_ms: self.now_ms,
             offset_minutes: local.map_or(0, |it| it.offset().seconds() / 60),
         }
-    }
-
-    fn departments(&self) -> Vec<Department> {
-        all!(self, Departments, Department)
     }
 
     fn taxes(&self) -> Vec<TaxCategory> {

@@ -169,23 +169,25 @@ impl Reference for SiteRecords {
     }
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
-        let in_other_store = |number: &str| {
-            let ids = self
-                .items
-                .range(ItemId(ItemId::prefix_for(number))..)
-                .map(|(id, _)| id);
-            let numbered = ids.take_while(|id| id.number() == number);
-            numbered
-                .filter(|id| !self.tag.is_some_and(|own| own.owns(*id)))
-                .exactly_one()
-                .ok()
-                .cloned()
-        };
-        (self as &dyn Reference).find_by_code(
-            code,
-            |code| self.codes.get(code).cloned(),
-            in_other_store,
-        )
+        (self as &dyn Reference).find_by_code(code, |code| self.codes.get(code).cloned())
+    }
+
+    fn other_stores_item(&self, number: &str) -> Option<ItemId> {
+        let ids = self
+            .items
+            .range(ItemId(ItemId::prefix_for(number))..)
+            .map(|(id, _)| id);
+        let numbered = ids.take_while(|id| id.number() == number);
+        let others = numbered.filter(|id| !self.tag.is_some_and(|own| own.owns(*id)));
+        others.exactly_one().ok().cloned()
+    }
+
+    fn departments(&self) -> Vec<Department> {
+        self.departments
+            .values()
+            .filter(|it| !it.is_removed())
+            .cloned()
+            .collect()
     }
 
     fn department(&self, id: &DepartmentId) -> Option<Department> {

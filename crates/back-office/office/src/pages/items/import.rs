@@ -129,6 +129,14 @@ impl Reference for Known {
         self.records.department(id)
     }
 
+    fn departments(&self) -> Vec<Department> {
+        self.records.departments()
+    }
+
+    fn other_stores_item(&self, number: &str) -> Option<ItemId> {
+        self.records.other_stores_item(number)
+    }
+
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
         self.records.tax(id)
     }

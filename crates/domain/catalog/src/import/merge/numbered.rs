@@ -120,6 +120,10 @@ impl Reference for Numbered<'_> {
         self.store.department(id)
     }
 
+    fn departments(&self) -> Vec<Department> {
+        self.store.departments()
+    }
+
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
         self.store.tax(id)
     }
