@@ -4,7 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use catalog::{Category, CategoryDefaults, Item, Record, RecordField, Settings, TaxId};
+use catalog::{
+    Category, CategoryDefaults, Item, Record, RecordField, Settings, StatedTerms, TaxId,
+};
 use itertools::Itertools;
 
 use crate::AdminState;
@@ -79,14 +81,13 @@ pub(crate) fn follow_move(
     }
 
     let [old, new] = [before, &*after].map(|item| settings.defaults_of(&item.category()));
-    let [own, stated] = [before, &*after].map(CategoryDefaults::of);
-    let CategoryDefaults { tax, age_min, ebt } = followed(&own, &old, new);
-    let unstated = CategoryDefaults {
-        tax: tax.filter(|_| stated.tax == own.tax && !columns.contains("tax")),
-        age_min: age_min.filter(|_| stated.age_min == own.age_min && !columns.contains("age_min")),
-        ebt: ebt.filter(|_| stated.ebt == own.ebt && !columns.contains("attributes")),
+    let [own, written] = [before, &*after].map(CategoryDefaults::of);
+    let stated = StatedTerms {
+        tax: written.tax != own.tax || columns.contains("tax"),
+        age_min: written.age_min != own.age_min || columns.contains("age_min"),
+        ebt: written.ebt != own.ebt || columns.contains("attributes"),
     };
-    unstated.apply(after);
+    followed(&own, &old, new).without(stated).apply(after);
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use catalog::{
     Attributes, Category, CategoryDefaults, CodeRules, Department, DepartmentId, Item, ItemCode,
     ItemId, NetQuantity, Record, RecordId, Reference, ScannedCode, ScannedItem, SellingOptions,
-    Settings, fold_text,
+    Settings, StatedTerms, fold_text,
 };
 use itertools::Itertools;
 use model::{LocalTime, Pin, Reason, Refusal, truncate_text};
@@ -103,15 +103,15 @@ pub(crate) fn save(
         }
     }
     if is_new {
-        let defaults = settings.defaults_of(&item.category());
-        let unstated = CategoryDefaults {
-            tax: defaults.tax.filter(|_| fields.tax.is_none()),
-            age_min: defaults.age_min.filter(|_| fields.age_min.is_none()),
-            ebt: defaults
-                .ebt
-                .filter(|_| CategoryDefaults::of(&item).ebt.is_none()),
+        let stated = StatedTerms {
+            tax: fields.tax.is_some(),
+            age_min: fields.age_min.is_some(),
+            ebt: CategoryDefaults::of(&item).ebt.is_some(),
         };
-        unstated.apply(&mut item);
+        settings
+            .defaults_of(&item.category())
+            .without(stated)
+            .apply(&mut item);
     }
     if (is_new || fields.tax.is_some()) && state.tax(&item.tax).is_none() {
         // Head office may name a tax that only the stores define.

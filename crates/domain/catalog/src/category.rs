@@ -112,6 +112,14 @@ pub struct CategoryDefaults {
     pub ebt: Option<bool>,
 }
 
+/// The terms that a form or a file sets itself, and that a category therefore leaves alone.
+#[derive(Clone, Copy, Debug)]
+pub struct StatedTerms {
+    pub tax: bool,
+    pub age_min: bool,
+    pub ebt: bool,
+}
+
 impl CategoryDefaults {
     /// The attribute that says whether EBT may pay for an item. Its value is `yes` or `no`.
     pub const EBT_ATTRIBUTE: &str = "snap";
@@ -126,6 +134,16 @@ impl CategoryDefaults {
                 .attributes
                 .get(Self::EBT_ATTRIBUTE)
                 .map(|it| it == "yes"),
+        }
+    }
+
+    /// Returns the terms that are not stated.
+    #[must_use]
+    pub fn without(self, stated: StatedTerms) -> CategoryDefaults {
+        CategoryDefaults {
+            tax: if stated.tax { None } else { self.tax },
+            age_min: if stated.age_min { None } else { self.age_min },
+            ebt: if stated.ebt { None } else { self.ebt },
         }
     }
 

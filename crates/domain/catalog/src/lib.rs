@@ -45,7 +45,7 @@ pub use accounting::{AccountKey, AccountMapping, Accounting, DEFAULT_ACCOUNTS};
 pub use attributes::Attributes;
 pub use bitmap::{BITMAP_HEIGHT_MAX, Bitmap, BitmapError, QR_BYTES_MAX};
 pub use card_data::{code_contains_card_data, contains_card_data, value_contains_card_data};
-pub use category::{Category, CategoryDefaults};
+pub use category::{Category, CategoryDefaults, StatedTerms};
 pub use code::{CodeError, EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode};
 pub use conflicts::{ConflictRule, RecordKind};
 pub use country::{Country, DrinkingAges, VatRates};

@@ -27,7 +27,7 @@ use crate::code::INTERNAL_CHARS_MAX;
 use crate::fields::SETTING_TABLES;
 use crate::{
     Category, CategoryDefaults, CustomerField, Item, ItemCode, Record, RecordWrite, Reference,
-    Settings, TaxCategory,
+    Settings, StatedTerms, TaxCategory,
 };
 
 pub use known_items::ImportedStock;
@@ -571,17 +571,17 @@ fn unstated_defaults(patch: &RowPatch, has_tax: bool, store: &dyn Reference) -> 
         &department,
         Category::subcategory(patch.get("subcategory")).as_deref(),
     );
-    let CategoryDefaults { tax, age_min, ebt } = store.settings().defaults_of(&category);
 
-    CategoryDefaults {
-        tax: tax.filter(|_| !has_tax && !patch.has_value("taxable")),
-        age_min: age_min.filter(|_| !patch.has_value("age_min")),
-        ebt: ebt.filter(|_| {
-            !patch
+    store
+        .settings()
+        .defaults_of(&category)
+        .without(StatedTerms {
+            tax: has_tax || patch.has_value("taxable"),
+            age_min: patch.has_value("age_min"),
+            ebt: patch
                 .get("attributes")
-                .contains(CategoryDefaults::EBT_ATTRIBUTE)
-        }),
-    }
+                .contains(CategoryDefaults::EBT_ATTRIBUTE),
+        })
 }
 
 /// Adds the fields of the existing record that the row neither states nor replaces.
