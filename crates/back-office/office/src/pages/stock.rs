@@ -238,6 +238,23 @@ pub(crate) fn confirm(
     cx.done_with_undo(url, message, &undo_url.unwrap_or_default())
 }
 
+/// Starts a worksheet with these lines, and redirects to it.
+pub(crate) fn fill_worksheet(
+    cx: &Cx,
+    kind: model::WorksheetKind,
+    name: &str,
+    lines: Vec<model::StockTaskLine>,
+) -> PageResult {
+    const NAME_CHARS_MAX: usize = 60;
+
+    let name = format!("{name:.NAME_CHARS_MAX$}");
+    let done = cx.perform(StockTask::Fill { kind, name, lines })?;
+    let sheet = done
+        .sheet
+        .ok_or_else(|| OfficeError::unavailable("no worksheet was started"))?;
+    cx.done(&sheets::url(cx, &sheet), "stock-worksheet-filled")
+}
+
 fn undo(cx: &Cx) -> PageResult {
     use StockTask::{SetDiscarded, SetRemoved, Undo};
     let Ok(task @ (Undo { .. } | SetRemoved { .. } | SetDiscarded { .. })) =

@@ -14,7 +14,7 @@ use catalog::{
     RecordWrite, Reference, Settings, TaxCategory, TaxId,
 };
 use maud::html;
-use model::{StockTask, StockTaskLine, WorksheetKind};
+use model::{StockTaskLine, WorksheetKind};
 
 use super::price;
 use crate::form::{self, field};
@@ -394,8 +394,15 @@ impl Upload {
         cx.saved(&cx.link(next), message, &saved).map(Some)
     }
 
-    fn fill_worksheet(&self, cx: &Cx, name: &str) -> PageResult {
-        let is_count = self.purpose.kind == ImportKind::Count;
+    fn fill_worksheet(&self, cx: &Cx, file_name: &str) -> PageResult {
+        let kind = if self.purpose.kind == ImportKind::Count {
+            WorksheetKind::ShelfCount
+        } else {
+            WorksheetKind::Delivery
+        };
+        let name = file_name
+            .rsplit_once('.')
+            .map_or(file_name, |(stem, _)| stem);
         let lines = self.plan.stock.iter().cloned().map(|line| StockTaskLine {
             item: line.item,
             lot: line.lot,
@@ -403,25 +410,7 @@ impl Upload {
             cost: line.cost,
         });
 
-        let done = cx.perform(StockTask::Fill {
-            kind: if is_count {
-                WorksheetKind::ShelfCount
-            } else {
-                WorksheetKind::Delivery
-            },
-            name: format!(
-                "{:.60}",
-                name.rsplit_once('.').map_or(name, |(stem, _)| stem)
-            ),
-            lines: lines.collect(),
-        })?;
-        let sheet = done
-            .sheet
-            .ok_or_else(|| OfficeError::unavailable("no worksheet was started"))?;
-        cx.done(
-            &cx.link_to("/stock/sheet", &sheet),
-            "import-worksheet-filled",
-        )
+        stock::fill_worksheet(cx, kind, name, lines.collect())
     }
 }
 

@@ -4,7 +4,7 @@ use admin::{AdminCommand, ItemFields};
 use catalog::{Item, ItemId, Permission, Record, Variant, fold_text};
 use itertools::Itertools;
 use maud::{Markup, html};
-use model::{StockOperation, StockTask, StockTaskLine, WorksheetKind};
+use model::{StockOperation, StockTaskLine, WorksheetKind};
 
 use super::edit::code_text;
 use super::product::{option_values, variants};
@@ -361,15 +361,6 @@ fn fill_worksheet(cx: &Cx, product: &Product<'_>) -> PageResult {
         return Err(OfficeError::Question(questions));
     }
 
-    let name = format!("{:.NAME_CHARS_MAX$}", product.name);
-    let Some(done) = cx.attempt("", cx.perform(StockTask::Fill { kind, name, lines }))? else {
-        return page(cx);
-    };
-    let sheet = done
-        .sheet
-        .ok_or_else(|| OfficeError::unavailable("no worksheet was started"))?;
-    cx.done(
-        &cx.link_to("/stock/sheet", &sheet),
-        "variants-worksheet-filled",
-    )
+    let filled = crate::pages::stock::fill_worksheet(cx, kind, product.name, lines);
+    cx.attempt("", filled)?.map_or_else(|| page(cx), Ok)
 }
