@@ -4,8 +4,8 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    ProductId, PromotionRecord, Record, RecordId, RecordKey, RecordSection, RecordWrite, Reference,
-    Relink,
+    DepartmentId, ProductId, PromotionRecord, Record, RecordId, RecordKey, RecordSection,
+    RecordWrite, Reference, Relink,
 };
 
 use crate::{
@@ -144,7 +144,7 @@ fn try_decide(
     Ok(Decision::Change(change))
 }
 
-/// Turns the item numbers and product names in promotions and settings into ids. A form mostly sends ids already,
+/// Turns the numbers and names in promotions and settings into ids. A form mostly sends ids already,
 /// whereas a file always means numbers.
 fn resolve_numbers(writes: &mut [RecordWrite], is_file: bool, state: &dyn AdminState) {
     let records: &dyn Reference = state;
@@ -175,6 +175,10 @@ fn resolve_numbers(writes: &mut [RecordWrite], is_file: bool, state: &dyn AdminS
             } else {
                 records.item_id(&id.0)
             }
+        },
+        department: &|name| match records.department_named(&name.0) {
+            Some(renamed) if renamed.id != DepartmentId::from_name(&name.0) => renamed.id,
+            _ => name.clone(),
         },
         customer: &|id| {
             if customers.contains(id) {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use catalog::{
     Attributes, Category, CategoryDefaults, CodeRules, Department, DepartmentId, Item, ItemCode,
     ItemId, NetQuantity, Record, RecordId, Reference, ScannedCode, ScannedItem, SellingOptions,
-    Settings, StatedTerms, fold_text,
+    Settings, StatedTerms,
 };
 use itertools::Itertools;
 use model::{LocalTime, Pin, Reason, Refusal, truncate_text};
@@ -342,10 +342,10 @@ fn find_department(text: &str, state: &dyn AdminState) -> Result<Department, Adm
         },
     };
 
-    let has_name = |known: &Department| fold_text(&known.name) == fold_text(&wanted.name);
-    let known = state
-        .department(&text.into())
-        .or_else(|| state.departments().into_iter().find(has_name))
+    let records: &dyn Reference = state;
+    let known = records
+        .department_named(text)
+        .or_else(|| records.department_named(&wanted.name))
         .or_else(|| state.department(&wanted.id));
     Ok(known.unwrap_or(wanted))
 }

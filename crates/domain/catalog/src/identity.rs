@@ -13,7 +13,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    CustomerId, Employee, EmployeeId, Gtin, Item, ItemCode, ItemId, ProductId, Reference, fold_text,
+    CustomerId, Department, DepartmentId, Employee, EmployeeId, Gtin, Item, ItemCode, ItemId,
+    ProductId, Reference, fold_text,
 };
 
 const SEPARATOR: char = '~';
@@ -181,6 +182,17 @@ impl dyn Reference + '_ {
                 .is_some_and(|it| it.id == *id || it.id.number() != number)
         };
         CustomerId::resolve(number, self.store_tag(), exists)
+    }
+
+    /// Returns the department that an id or a name means. A renamed department keeps its id.
+    pub fn department_named(&self, text: &str) -> Option<Department> {
+        let derived = DepartmentId::from_name(text);
+        let folded = fold_text(&derived.0);
+        let has_name = |it: &Department| fold_text(&DepartmentId::from_name(&it.name).0) == folded;
+
+        self.department(&text.into())
+            .or_else(|| self.departments().into_iter().find(has_name))
+            .or_else(|| self.department(&derived))
     }
 
     /// Returns an item, or the one that has replaced it.

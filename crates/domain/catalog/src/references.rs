@@ -1,4 +1,4 @@
-//! Rewrites the references that records make to items, products and customers.
+//! Rewrites the references that records make to items, products, departments and customers.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -6,14 +6,15 @@ use std::ops::Range;
 use toml_edit::{Document, Item as Node, TableLike, Value};
 
 use crate::{
-    CustomerId, ItemFilter, ItemId, ItemValue, ProductId, PromotionRecord, Record, RecordWrite,
-    SellingOptions, Settings,
+    CustomerId, DepartmentId, ItemFilter, ItemId, ItemValue, ProductId, PromotionRecord, Record,
+    RecordWrite, SellingOptions, Settings,
 };
 
 /// Maps the references in a record to others.
 pub struct Relink<'a> {
     pub item: &'a dyn Fn(&ItemId) -> ItemId,
     pub product: &'a dyn Fn(&ProductId) -> ProductId,
+    pub department: &'a dyn Fn(&DepartmentId) -> DepartmentId,
     pub customer: &'a dyn Fn(&CustomerId) -> CustomerId,
 }
 
@@ -79,8 +80,12 @@ impl Relink<'_> {
             .flat_map(|it| [&mut it.only, &mut it.except]);
         let periods = settings.return_periods.iter_mut().map(|it| &mut it.items);
         let bans = settings.not_sold.iter_mut().map(|it| &mut it.goods);
-        for ItemFilter { items, .. } in tenders.chain(periods).flatten().chain(bans) {
+        for ItemFilter {
+            items, departments, ..
+        } in tenders.chain(periods).flatten().chain(bans)
+        {
             *items = BTreeSet::from_iter(items.iter().map(self.item));
+            *departments = BTreeSet::from_iter(departments.iter().map(self.department));
         }
     }
 
@@ -107,6 +112,7 @@ impl Relink<'_> {
             match key {
                 "items" | "exclude_items" => names(node, &item, found),
                 "products" => names(node, &product, found),
+                "departments" => names(node, &|text| (self.department)(&text.into()).0, found),
                 "customers" => names(node, &|text| (self.customer)(&text.into()).0, found),
                 "prices" if let Some(prices) = node.as_table_like() => {
                     for (old, _) in prices.iter().filter(|(old, _)| item(old) != *old) {
@@ -177,6 +183,7 @@ mod tests {
                 }
             },
             product: &|id| ProductId(format!("{id}y")),
+            department: &Clone::clone,
             customer: &|id| CustomerId(format!("{id}z")),
         };
         relink.promotion(&mut promotion);

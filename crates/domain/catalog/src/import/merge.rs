@@ -69,6 +69,8 @@ pub struct Merger {
     pub(super) stock: Vec<ImportedStock>,
     /// The quantity of each item in a count so far.
     counted: BTreeMap<crate::ItemId, i64>,
+    /// The store's department for each name that the file has used.
+    departments: BTreeMap<String, Option<crate::DepartmentId>>,
     /// The hashes of each item number together with its name.
     named_items: BTreeSet<u64>,
     /// Whether an earlier row of the file had a UPC without its check digit.

@@ -191,6 +191,7 @@ impl StoreView<'_> {
                     .clone()
             },
             product: &Clone::clone,
+            department: &Clone::clone,
             customer: &Clone::clone,
         };
         let promotions = self.own_promotions()?.into_iter().map(Record::Promotion);

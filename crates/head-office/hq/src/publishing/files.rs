@@ -114,6 +114,12 @@ impl Reference for Staged<'_, '_> {
         }
     }
 
+    fn departments(&self) -> Vec<Department> {
+        let mut all = self.state.departments();
+        all.retain(|it| self.department(&it.id).is_some());
+        all
+    }
+
     fn only_store_tag(&self) -> Option<catalog::StoreTag> {
         self.state.only_store_tag()
     }

@@ -332,6 +332,7 @@ fn with_numbers(text: &str, records: &SiteRecords) -> String {
     let relink = Relink {
         item: &|id| ItemId(store.item_code(id)),
         product: &Clone::clone,
+        department: &Clone::clone,
         customer: &Clone::clone,
     };
     relinked(text, &relink)
@@ -343,6 +344,7 @@ fn with_ids(text: &str, records: &SiteRecords) -> String {
     let relink = Relink {
         item: &|number| store.item_id(&number.0),
         product: &Clone::clone,
+        department: &Clone::clone,
         customer: &Clone::clone,
     };
     relinked(&text.replace("\r\n", "\n"), &relink)

@@ -21,6 +21,7 @@ impl dyn Reference + '_ {
         let relink = Relink {
             item: &|id| ItemId(self.item_code(id)),
             product: &|id| ProductId(id.shortest_code(self.store_tag(), |_| false)),
+            department: &Clone::clone,
             customer: &Clone::clone,
         };
         relink.selling(&mut item.selling);
@@ -77,6 +78,7 @@ impl Numbered<'_> {
                     Some(id) == product.as_ref()
                 })
             },
+            department: &Clone::clone,
             customer: &|number| store.customer_id(&number.0),
         };
         relink.write(write);

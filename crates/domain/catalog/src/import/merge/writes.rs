@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::Merger;
 use super::numbered::Numbered;
 use crate::import::{ImportKind, ImportProblem, RowPatch};
-use crate::{BalanceOwner, Item, Record, RecordField, RecordWrite, Reference};
+use crate::{BalanceOwner, DepartmentId, Item, Record, RecordField, RecordWrite, Reference};
 
 /// The fields that another column can change, as a price ends an open price and an id can be a barcode.
 const DERIVED_FIELDS: [&str; 5] = [
@@ -88,6 +88,25 @@ impl Merger {
         Ok(writes)
     }
 
+    /// Replaces the name of a department that has been renamed with its id.
+    fn resolve_department(&mut self, row: &mut RowPatch, store: &dyn Reference) {
+        if !row.has_value("department") {
+            return;
+        }
+
+        let name = row.get("department").to_owned();
+        let derived = DepartmentId::from_name(&name);
+        let known = self
+            .departments
+            .entry(name)
+            .or_insert_with_key(|name| Some(store.department_named(name)?.id));
+        if let Some(id) = known
+            && *id != derived
+        {
+            row.set("department", id.0.clone());
+        }
+    }
+
     fn write_numbered_row(
         &mut self,
         mut row: RowPatch,
@@ -96,6 +115,7 @@ impl Merger {
         let is_item_row = row.kind == ImportKind::Items;
         if is_item_row {
             row.split_category();
+            self.resolve_department(&mut row, store);
         }
 
         self.dropped.clear();
