@@ -60,6 +60,10 @@ pub struct Merger {
     taxes: Vec<TaxCategory>,
     /// The store's standard (or only) tax category, as it was before this file added any.
     default_tax: Option<String>,
+    /// The most common tax in each department, as far as it was needed.
+    department_taxes: BTreeMap<crate::DepartmentId, Option<crate::TaxId>>,
+    /// The number of new items that got the default tax, although it is only one of several.
+    guessed_taxes: usize,
     summary: ImportSummary,
     /// Each note, with the lines that it applies to.
     notes: BTreeMap<String, NotedLines>,
@@ -468,8 +472,13 @@ impl Merger {
             );
         }
 
-        let changed_taxes = if store.is_some() && (has_tax || old.is_none()) {
-            self.resolve_tax(patch, old)?
+        if let Some(tax) = &defaults.tax {
+            patch.set("tax", tax.0.clone());
+        }
+        let changed_taxes = if let Some(store) = store
+            && (has_tax || old.is_none())
+        {
+            self.resolve_tax(patch, old, store)?
         } else {
             Vec::new()
         };

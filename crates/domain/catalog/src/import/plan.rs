@@ -143,6 +143,10 @@ impl<R: Read> Import<R> {
                             plan.stock.clear();
                             plan.report.imported = 0;
                         }
+                        let question = self.merger.tax_question();
+                        plan.report
+                            .warnings
+                            .extend(question.map(|it| it.localize(store.settings().locale())));
                         self.complete(&mut plan.report);
                         return true;
                     };

@@ -133,6 +133,15 @@ impl Reference for Known {
         self.records.departments()
     }
 
+    fn department_items(&self, id: &DepartmentId) -> Vec<Item> {
+        let items = self
+            .records
+            .items
+            .values()
+            .filter(|it| it.department == *id);
+        items.map(|item| Item::clone(item)).collect()
+    }
+
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {
         self.records.other_stores_item(number)
     }
@@ -251,7 +260,7 @@ impl Upload {
             _ => true,
         });
 
-        let mut warnings = Vec::new();
+        let mut warnings = std::mem::take(&mut plan.report.warnings);
         if purpose.can_start_later() && import.resembles_invoice() {
             warnings.push(t!(cx, "import-invoice"));
         }

@@ -126,6 +126,11 @@ impl Reference for Numbered<'_> {
         self.store.departments()
     }
 
+    fn department_items(&self, id: &DepartmentId) -> Vec<Item> {
+        let items = self.store.department_items(id).into_iter();
+        items.map(|item| self.store.with_numbers(item)).collect()
+    }
+
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
         self.store.tax(id)
     }

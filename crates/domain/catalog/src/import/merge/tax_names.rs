@@ -10,7 +10,7 @@ use crate::import::reference::NO_TAX;
 use crate::import::taxes;
 use crate::import::text::normalize_number;
 use crate::import::words::slugify;
-use crate::{ImportProblem, Item, Record, TaxCategory, TaxId, TaxPart};
+use crate::{DepartmentId, ImportProblem, Item, Record, Reference, TaxCategory, TaxId, TaxPart};
 
 const NO_TAX_NAMES: [&str; 12] = [
     "",
@@ -119,10 +119,11 @@ impl Merger {
         &mut self,
         patch: &mut RowPatch,
         old: Option<&Item>,
+        store: &dyn Reference,
     ) -> Result<Vec<TaxCategory>, ImportProblem> {
         if !patch.has_field("tax") {
             if !patch.parse_flag("gift_card")? {
-                self.assume_tax(patch);
+                self.assume_tax(patch, store);
             }
             return Ok(Vec::new());
         }
@@ -196,8 +197,31 @@ impl Merger {
         Ok(changed)
     }
 
-    fn assume_tax(&mut self, patch: &mut RowPatch) {
-        let usual = self.default_tax.clone();
+    /// Gives a new item the standard tax. Without one, it gets the tax of most items in its department.
+    fn assume_tax(&mut self, patch: &mut RowPatch, store: &dyn Reference) {
+        let levied = self
+            .taxes
+            .iter()
+            .filter(|tax| tax.rate != Rate::ZERO)
+            .count();
+        let is_guess = levied > 1 && self.default_tax.as_deref().is_some_and(|id| id != STANDARD);
+
+        let mut usual = self.default_tax.clone();
+        if is_guess {
+            let department = DepartmentId::from_name(patch.get("department"));
+            let common = self
+                .department_taxes
+                .entry(department)
+                .or_insert_with_key(|id| {
+                    let taxes = store.department_items(id).into_iter().map(|item| item.tax);
+                    Some(taxes.sorted().dedup_with_count().max()?.1)
+                });
+            match common {
+                Some(tax) => usual = Some(tax.0.clone()),
+                None => self.guessed_taxes += 1,
+            }
+        }
+
         let category = self
             .taxes
             .iter()
@@ -208,6 +232,22 @@ impl Merger {
         );
         self.add_note(patch.row, &note);
         patch.set("tax", usual.unwrap_or_default());
+    }
+
+    /// Returns the question about new items whose tax is a mere guess, if there are any.
+    pub(in crate::import) fn tax_question(&self) -> Option<i18n::Note> {
+        let tax = self
+            .taxes
+            .iter()
+            .find(|tax| Some(&tax.id.0) == self.default_tax.as_ref())?;
+        let count = self.guessed_taxes;
+        (count > 0).then(|| {
+            i18n::admin::GuessedTax {
+                count,
+                name: &tax.name,
+            }
+            .note()
+        })
     }
 
     /// Returns whether a new tax should be included in prices.
