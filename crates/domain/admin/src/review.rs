@@ -37,6 +37,7 @@ pub(crate) fn review(
     notes.extend(review_records(&records, actor, state));
     notes.extend(review_promotions(offers, actor, state));
     notes.extend(review_new_product(&records, state));
+    notes.extend(review_moves(&records, state));
     notes.dedup();
 
     if notes.len() > QUESTIONS_MAX {
@@ -119,6 +120,32 @@ fn review_gift_card(item: &Item, state: &dyn AdminState) -> Option<Note> {
         return None;
     }
     Some(admin::NotAGiftCard { name }.note())
+}
+
+/// Asks about items that move to a category without taking on its tax, its minimum age or its EBT term.
+fn review_moves(records: &[&Record], state: &dyn AdminState) -> Option<Note> {
+    let settings = state.settings();
+    if settings.categories.is_empty() {
+        return None;
+    }
+
+    let mut exceptions = records.iter().filter_map(|record| {
+        let Record::Item(item) = record else {
+            return None;
+        };
+        let mut usual = item.clone();
+        settings.defaults_of(&item.category()).apply(&mut usual);
+        (usual != *item && state.item(&item.id)?.category() != item.category()).then_some(item)
+    });
+
+    let name = &exceptions.next()?.description;
+    Some(
+        admin::KeptTerms {
+            count: 1 + exceptions.count(),
+            name,
+        }
+        .note(),
+    )
 }
 
 /// Asks about a new product whose name is already in use.
