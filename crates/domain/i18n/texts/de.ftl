@@ -1119,6 +1119,7 @@ admin-bad-net-quantity = Geben Sie eine Zahl und eine Einheit ein, zum Beispiel 
 admin-large-price-change = Der Preis von { $name } ändert sich von { $old } auf { $new }.
 admin-start-passed = In { $name } ist die Startzeit schon vorbei, daher gilt die Änderung dort sofort.
 admin-merges-store-items = Artikel, die Filialen selbst angelegt haben, tragen dieselben Barcodes und werden samt Bestand ersetzt: { $count }. Zum Beispiel wird { $ours } zu { $theirs }.
+admin-counted-since-entry = Artikel, die gezählt wurden, nachdem sie hier erfasst waren: { $count }, zum Beispiel { $name }. Der Abschluss ändert ihren Bestand zusätzlich zu dieser Zählung. Falls die Ware bei der Zählung schon bewegt war, zählen Sie sie danach erneut.
 admin-kept-terms = Artikel, die in eine andere Kategorie wechseln, ohne deren Steuer, Mindestalter oder EBT-Einstellung zu übernehmen: { $count }, zum Beispiel { $name }. Lassen Sie diese Spalten in einer Datei weg, damit die Kategorie gilt.
 admin-guessed-tax = Die Datei nennt für einige neue Artikel ({ $count }) keine Ihrer Steuern, daher erhalten sie { $name }. Falls das falsch ist, ergänzen Sie eine Spalte für die Steuer oder geben Sie zuerst der Warengruppe eine.
 admin-high-price = Der Preis von { $name } ist ungewöhnlich hoch: { $new }.

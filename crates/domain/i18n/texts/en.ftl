@@ -1150,6 +1150,7 @@ admin-bad-net-quantity = Enter a number and a unit, such as 750 ml, 1.5 kg, 12 o
 admin-large-price-change = The price of { $name } changes from { $old } to { $new }.
 admin-start-passed = The start time has already passed at { $name }, so the change takes effect there at once.
 admin-merges-store-items = Items that stores added themselves have the same barcodes, and will be replaced along with their stock: { $count }. For example, { $ours } becomes { $theirs }.
+admin-counted-since-entry = Items that were counted after they were entered here: { $count }, such as { $name }. Finishing changes their stock on top of that count. If the goods had already moved when they were counted, count them again afterward.
 admin-kept-terms = Items that move to another category without its tax, minimum age or EBT setting: { $count }, such as { $name }. To use the category's settings, leave those columns out of a file.
 admin-guessed-tax = The file does not say which of your taxes applies to some new items ({ $count }), so they get { $name }. If that is wrong, add a column for the tax, or give their department one first.
 admin-high-price = The price of { $name } is unusually high: { $new }.

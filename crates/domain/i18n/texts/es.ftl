@@ -1119,6 +1119,7 @@ admin-bad-net-quantity = Introduzca un número y una unidad, como 750 ml o 1,5 k
 admin-large-price-change = El precio de { $name } cambia de { $old } a { $new }.
 admin-start-passed = La hora de inicio ya ha pasado en { $name }, así que el cambio se aplica allí de inmediato.
 admin-merges-store-items = Artículos que las tiendas añadieron tienen los mismos códigos de barras y se sustituirán junto con sus existencias: { $count }. Por ejemplo, { $ours } pasa a ser { $theirs }.
+admin-counted-since-entry = Artículos que se contaron después de anotarlos aquí: { $count }, por ejemplo { $name }. Al finalizar, sus existencias cambian además de ese recuento. Si la mercancía ya se había movido al contarla, vuelva a contarla después.
 admin-kept-terms = Artículos que pasan a otra categoría sin su impuesto, edad mínima o ajuste de EBT: { $count }, por ejemplo { $name }. Para usar los ajustes de la categoría, omita esas columnas del archivo.
 admin-guessed-tax = El archivo no indica qué impuesto se aplica a algunos artículos nuevos ({ $count }), así que reciben { $name }. Si no es correcto, añada una columna para el impuesto o asigne antes uno a su sección.
 admin-high-price = El precio de { $name } es inusualmente alto: { $new }.

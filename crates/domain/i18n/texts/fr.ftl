@@ -1119,6 +1119,7 @@ admin-bad-net-quantity = Saisissez un nombre et une unité, par exemple 750 ml o
 admin-large-price-change = Le prix de { $name } passe de { $old } à { $new }.
 admin-start-passed = L’heure de début est déjà passée à { $name }, le changement s’y applique donc immédiatement.
 admin-merges-store-items = Des articles ajoutés par les magasins ont les mêmes codes-barres et seront remplacés avec leur stock : { $count }. Par exemple, { $ours } devient { $theirs }.
+admin-counted-since-entry = Articles comptés après leur saisie ici : { $count }, par exemple { $name }. Terminer modifie leur stock en plus de ce comptage. Si la marchandise avait déjà été déplacée lors du comptage, recomptez-la ensuite.
 admin-kept-terms = Articles qui changent de catégorie sans en reprendre la taxe, l’âge minimum ou le réglage EBT : { $count }, par exemple { $name }. Pour appliquer ceux de la catégorie, retirez ces colonnes du fichier.
 admin-guessed-tax = Le fichier n’indique pas quelle taxe s’applique à certains nouveaux articles ({ $count }), qui reçoivent donc { $name }. Si c’est faux, ajoutez une colonne pour la taxe, ou attribuez-en d’abord une à leur rayon.
 admin-high-price = Le prix de { $name } est inhabituellement élevé : { $new }.

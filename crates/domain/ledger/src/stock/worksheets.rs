@@ -4,6 +4,8 @@
 //! different lanes, and so that it survives the loss of a lane. The latest version of each row wins, in any
 //! order of arrival.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use catalog::{EmployeeId, ItemId};
 use model::{LocalTime, ShelfCount, WorksheetKind};
 use money::UnitCost;
@@ -96,6 +98,38 @@ impl StoreView<'_> {
     /// Returns a worksheet's lines, including the removed ones.
     pub fn worksheet_lines(&self, sheet: &str) -> Result<Vec<WorksheetLine>> {
         self.worksheet_rows(&format!("line/{sheet}/"))
+    }
+
+    /// Returns the items on a worksheet that have been counted since they were entered on it, even if that count is
+    /// still open. The count may already include them.
+    pub fn counted_since_entry(&self, sheet: &str) -> Result<BTreeSet<ItemId>> {
+        let mut open_counts = BTreeMap::<ItemId, u64>::new();
+        for other in self.worksheets()? {
+            if other.kind.is_count() && other.state == WorksheetState::Open {
+                for line in self
+                    .worksheet_lines(&other.id)?
+                    .into_iter()
+                    .filter(|it| !it.is_removed)
+                {
+                    let latest_ms = open_counts.entry(line.item).or_default();
+                    *latest_ms = line.at.unix_ms.max(*latest_ms);
+                }
+            }
+        }
+
+        let mut items = BTreeSet::new();
+        for line in self
+            .worksheet_lines(sheet)?
+            .into_iter()
+            .filter(|it| !it.is_removed)
+        {
+            let posted_ms = self.count_rank_ms(&line.item, line.lot.as_deref())?;
+            let open_ms = open_counts.get(&line.item).copied().unwrap_or(0);
+            if posted_ms.max(open_ms) > line.at.unix_ms {
+                items.insert(line.item);
+            }
+        }
+        Ok(items)
     }
 }
 

@@ -323,8 +323,35 @@ pub(super) fn discard(cx: &Cx) -> PageResult {
     confirm(cx, "/stock", "stock-sheet-discarded", &done)
 }
 
+/// Asks before goods are added or taken that a later count may have seen already.
+fn review_later_counts(cx: &Cx, records: &SiteRecords, sheet: &Worksheet) -> OfficeResult<()> {
+    let moves_stock =
+        !sheet.kind.is_count() && !matches!(sheet.kind, WorksheetKind::Transfer(Request { .. }));
+    if !moves_stock || sheet.state != WorksheetState::Open || cx.is_confirmed() {
+        return Ok(());
+    }
+
+    let counted = read_ledger(cx, |store| store.counted_since_entry(&sheet.id))?;
+    let Some(first) = counted.first() else {
+        return Ok(());
+    };
+    let question = i18n::admin::CountedSinceEntry {
+        count: counted.len(),
+        name: item_name(records, first),
+    };
+    Err(OfficeError::Question(vec![admin::Question(
+        question.note(),
+    )]))
+}
+
 pub(super) fn post(cx: &Cx) -> PageResult {
-    let (sheet, _) = load(cx, &*cx.records()?)?;
+    let records = cx.records()?;
+    let (sheet, _) = load(cx, &records)?;
+    if cx.has(form::DECLINED) {
+        return cx.redirect(&url(cx, &sheet.id));
+    }
+    review_later_counts(cx, &records, &sheet)?;
+
     let done = cx.perform(StockTask::Post {
         sheet: sheet.id,
         zeroes_uncounted: cx.has("zero"),
