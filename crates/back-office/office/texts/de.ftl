@@ -1046,6 +1046,7 @@ staff-permissions-stale = Jemand anderes hat die Berechtigungen geändert. Öffn
 staff-pin = PIN
 staff-pin-in-store = PINs und Ausweise vergibt die Leitung in der Filiale. Erst dann können sich neue Mitarbeiter anmelden.
 staff-pin-or-badge = PIN oder Ausweis
+staff-removed-here = { $name } wurde nur hier entfernt. Ein Zugang zu anderen Filialen bleibt bestehen, bis die Zentrale die Person für alle Filialen entfernt.
 staff-print-badge = Neuen Ausweis drucken
 staff-returns = Rückgaben
 staff-revoke = Sperren

@@ -1047,6 +1047,7 @@ staff-permissions-stale = Someone else has changed the permissions. Open the pag
 staff-pin = PIN
 staff-pin-in-store = A manager sets PINs and prints badges in the store. A new employee cannot sign in until then.
 staff-pin-or-badge = PIN or badge
+staff-removed-here = Removed { $name } here only. Any access to other stores remains until head office removes them for all stores.
 staff-print-badge = Print new badge
 staff-returns = Returns
 staff-revoke = Revoke

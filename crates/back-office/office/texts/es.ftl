@@ -1046,6 +1046,7 @@ staff-permissions-stale = Otra persona cambió los permisos. Abra de nuevo la p�
 staff-pin = PIN
 staff-pin-in-store = Un gerente define los PIN e imprime las credenciales en la tienda. Hasta entonces, un empleado nuevo no puede iniciar sesión.
 staff-pin-or-badge = PIN o credencial
+staff-removed-here = Baja registrada solo aquí: { $name }. El acceso a otras tiendas se mantiene hasta que la central registre la baja para todas.
 staff-print-badge = Imprimir credencial
 staff-returns = Devoluciones
 staff-revoke = Revocar

@@ -1046,6 +1046,7 @@ staff-permissions-stale = Quelqu’un d’autre a modifié les autorisations. Ro
 staff-pin = PIN
 staff-pin-in-store = Un responsable définit les PIN et imprime les badges en magasin. Un nouvel employé ne peut pas se connecter avant.
 staff-pin-or-badge = PIN ou badge
+staff-removed-here = Retrait effectué ici uniquement : { $name }. Tout accès aux autres magasins subsiste jusqu’à ce que le siège le retire pour tous les magasins.
 staff-print-badge = Imprimer un badge
 staff-returns = Retours
 staff-revoke = Révoquer

@@ -202,6 +202,16 @@ fn read_edit(cx: &Cx, old: Option<&Employee>) -> Option<(EmployeeEdit, &'static 
     Some((edit, summary))
 }
 
+/// Returns whether an employee may have access to stores that a change on this page does not reach.
+fn may_work_elsewhere(cx: &Cx, one: &Employee) -> OfficeResult<bool> {
+    if cx.site.is_head_office {
+        return Ok(cx.site.scope != reports::ReportScope::Chain);
+    }
+
+    let record = catalog::Record::Employee(one.clone());
+    super::stock::read_ledger(cx, |store| store.is_published(&record))
+}
+
 fn save(cx: &Cx) -> PageResult {
     let old = cx.has("id").then(|| requested(cx)).transpose()?;
     let Some((edit, summary)) = read_edit(cx, old.as_ref()) else {
@@ -210,6 +220,7 @@ fn save(cx: &Cx) -> PageResult {
     let sets_pin = !cx.site.is_head_office && (old.is_none() || cx.param("do") == "pin");
 
     let who = old
+        .as_ref()
         .map(|one| format!("{} ({})", one.name, one.id.number()))
         .unwrap_or_default();
     let summary = t!(
@@ -219,15 +230,12 @@ fn save(cx: &Cx) -> PageResult {
         name = edit.name,
         role = role_name(cx, edit.role)
     );
-    let message = t!(
-        cx,
-        if edit.is_active {
-            "items-saved"
-        } else {
-            "items-removed"
-        },
-        name = edit.name
-    );
+    let message = match &old {
+        Some(one) if !edit.is_active && may_work_elsewhere(cx, one)? => "staff-removed-here",
+        Some(_) if !edit.is_active => "items-removed",
+        _ => "items-saved",
+    };
+    let message = t!(cx, message, name = edit.name);
     if !cx.has_errors()
         && let Some(saved) = cx.attempt("", cx.save_employee(edit, sets_pin, summary))?
     {

@@ -214,7 +214,7 @@ pub(crate) fn may(cx: &Cx, records: &SiteRecords, permission: Permission) -> boo
         && employee.is_some_and(|it| it.role >= cx.site.settings.required_role(permission))
 }
 
-fn read_ledger<T>(
+pub(crate) fn read_ledger<T>(
     cx: &Cx,
     read: impl Fn(&StoreView<'_>) -> Result<T, TableError>,
 ) -> OfficeResult<T> {

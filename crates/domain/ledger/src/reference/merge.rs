@@ -66,6 +66,11 @@ impl StoreView<'_> {
         self.row_or_default(Table::RecordHistory, history_key(record))
     }
 
+    /// Returns whether head office has ever sent the store a value for this record.
+    pub fn is_published(&self, record: &Record) -> Result<bool> {
+        Ok(self.record_history(record)?.has_published())
+    }
+
     /// Returns the version of a record that is in effect.
     pub fn stored_record(&self, record: &Record) -> Result<Option<Record>> {
         match record {
