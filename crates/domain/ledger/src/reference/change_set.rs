@@ -569,6 +569,17 @@ impl StoreView<'_> {
                 }
             }
             Some(old) if old == record => {}
+            // Another lane may have hired the same number first. Whatever it has changed since then stands, and of
+            // the two hirings the later one does.
+            None if matches!(record, Record::Employee(_)) => {
+                let step = u32::try_from(revision.ms / 1000).unwrap_or(u32::MAX);
+                revisions.0 = Revision {
+                    ms: 1,
+                    step,
+                    ..revision
+                };
+                revisions.1.insert("name".to_owned(), revision);
+            }
             _ => revisions.0 = history.above(revision, None),
         }
 
