@@ -119,6 +119,26 @@ pub struct RecordChange {
     pub published: Option<PublishedFields>,
 }
 
+impl RecordChange {
+    /// Returns a change whose values apply only where nothing else does. No withdrawal removes them.
+    pub(crate) fn fallback(record: Record) -> RecordChange {
+        let yielded = Revision {
+            ms: 1,
+            ..Revision::default()
+        };
+        let fields = record.compare_fields(&record).into_iter();
+        let fields = fields
+            .map(|(field, _)| (field.into_owned(), yielded))
+            .collect();
+
+        RecordChange {
+            record,
+            revisions: Revisions(Revision::default(), fields),
+            published: None,
+        }
+    }
+}
+
 /// The origin of a change set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ChangeSource {

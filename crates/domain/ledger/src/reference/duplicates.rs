@@ -17,7 +17,7 @@ use i18n::{Note, exception};
 use super::merge::Claims;
 use crate::log::apply::Rules;
 use crate::state::store::decode;
-use crate::{Edit, RecordChange, Result, Revision, Revisions, Rows, StoreView, Table};
+use crate::{Edit, RecordChange, Result, Rows, StoreView, Table};
 
 /// Starts the key of each barcode or PLU code that several items claim.
 pub(super) const SHARED_CODE_PREFIX: &[u8] = b"shared-code/";
@@ -297,18 +297,5 @@ fn fallback(own: &Item, chains: &Item, relink: &Relink<'_>) -> RecordChange {
     let mut record = Record::Item(item);
     relink.record(&mut record);
 
-    let fields = Record::Item(chains.clone()).compare_fields(&record);
-
-    let yielded = Revision {
-        ms: 1,
-        ..Revision::default()
-    };
-    let fields = fields
-        .into_iter()
-        .map(|(field, _)| (field.into_owned(), yielded));
-    RecordChange {
-        record,
-        revisions: Revisions(Revision::default(), fields.collect()),
-        published: None,
-    }
+    RecordChange::fallback(record)
 }
