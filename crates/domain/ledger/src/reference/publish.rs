@@ -201,6 +201,23 @@ impl<'a> StagedPublication<'a> {
         Ok(())
     }
 
+    /// Adds the items that the store lacks or that were withdrawn, below every value that is published.
+    pub fn introduce(&mut self, mut items: Vec<Record>) -> Result<()> {
+        let view = self.view(Layer::Store)?;
+        view.split_off_unusable(&mut items)?;
+
+        let mut changes = Vec::new();
+        for item in items {
+            let history = view.record_history(&item)?;
+            if history.is_empty() || history.is_withdrawn(&item) {
+                changes.push(RecordChange::fallback(item));
+            }
+        }
+
+        self.immediate.published.append(&mut changes);
+        Ok(())
+    }
+
     /// Returns the records that the store can use, each with all the fields that it writes.
     fn usable(
         &mut self,

@@ -3,8 +3,8 @@
 
 use async_trait::async_trait;
 use catalog::{
-    ItemCode, Layer, LayerWrite, PublishedSlot, Record, RecordSection, RecordWrite, Reference,
-    SlotAction, TaxCategory, TaxId,
+    Item, ItemCode, Layer, LayerWrite, PublishedSlot, Record, RecordSection, RecordWrite,
+    Reference, SlotAction, TaxCategory, TaxId,
 };
 use ledger::{AppliedPublication, Edit, StagedPublication, StoreId, StoreView, TableError};
 use providers::run_on_worker;
@@ -121,26 +121,22 @@ fn add_group(
 
     let mut complete = Vec::new();
     let mut implied = Vec::new();
+    let mut introduced = Vec::new();
     let mut rejected = Vec::new();
     for mut write in writes {
         find_recalled_item(&mut write, &store);
         let key = write.key();
         let before = store.record(&key)?.map(|record| store.in_layer(record));
 
-        if let RecordWrite::Implied(mut record) = write {
-            if let Record::Item(item) = &mut *record {
-                item.tax = own_tax(&item.tax, &taxes);
-            }
-
-            if is_set && before.is_none() {
-                let is_item = matches!(*record, Record::Item(_));
-                implied.push((
-                    *record,
-                    (!is_item)
-                        .then_some(Record::WHOLE.into())
-                        .into_iter()
-                        .collect(),
-                ));
+        if let RecordWrite::Implied(record) = write {
+            match *record {
+                _ if !is_set => {}
+                Record::Item(item) => introduced.push(Record::Item(Item {
+                    tax: own_tax(&item.tax, &taxes),
+                    ..item
+                })),
+                other if before.is_none() => implied.push((other, [Record::WHOLE.into()].into())),
+                _ => {}
             }
         } else if !is_set {
             complete.extend(
@@ -160,6 +156,9 @@ fn add_group(
 
     for (id, reason) in rejected {
         staged.reject(&id, reason);
+    }
+    if !introduced.is_empty() {
+        staged.introduce(introduced)?;
     }
     if !implied.is_empty() {
         // A department or tax that an item merely mentions must not hide one that is published later.
