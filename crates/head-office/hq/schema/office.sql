@@ -45,12 +45,15 @@ CREATE TABLE store_code (
 );
 CREATE INDEX store_code_by_code ON store_code (code);
 
--- The items and employees that each store has created, as of its latest change to them.
+-- The items and employees that each store has created or would sell without the chain, as of its latest change.
 -- distributed by store
 CREATE TABLE store_record (
     store BYTEA NOT NULL,
     section BIGINT NOT NULL,
     id TEXT NOT NULL,
+    number TEXT NOT NULL,
+    -- Equal for different stores' copies of the same goods.
+    goods TEXT NOT NULL,
     name TEXT NOT NULL,
     -- The name, number and codes as they are searched, each after a space.
     words TEXT NOT NULL,
@@ -59,6 +62,8 @@ CREATE TABLE store_record (
     PRIMARY KEY (store, section, id)
 );
 CREATE INDEX store_record_by_time ON store_record (store, section, ms);
+CREATE INDEX store_record_by_number ON store_record (number);
+CREATE INDEX store_record_by_goods ON store_record (goods);
 
 -- The photos of items, whether a store or an operator added them.
 -- distributed by digest

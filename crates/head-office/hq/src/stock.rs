@@ -6,7 +6,7 @@
 mod allocation;
 mod summary;
 
-use catalog::{ItemId, RecordId, RecordSection};
+use catalog::{ItemId, RecordSection};
 use itertools::Itertools;
 use ledger::StoreId;
 use model::{BusinessDay, ChainStore, StockDayTotals, StockInStore, StockTransfer};
@@ -330,13 +330,10 @@ fn item_with_number(tx: &Tx<'_>, number: &str) -> Result<String> {
         return Ok(number.to_owned());
     }
 
-    let sql = "SELECT id FROM store_record WHERE section = $1 AND id LIKE $2";
-    let found = tx.fetch::<String>(
-        sql,
-        params![RecordSection::Items, ItemId::prefix_for(number) + "%"],
-    )?;
-    let ids = found
+    let sql = "SELECT DISTINCT id FROM store_record WHERE number = $1 AND section = $2";
+    let ids = tx.fetch::<String>(sql, params![number, RecordSection::Items])?;
+    Ok(ids
         .into_iter()
-        .filter(|id| catalog::number_in(id) == number);
-    Ok(ids.exactly_one().unwrap_or_else(|_| number.to_owned()))
+        .exactly_one()
+        .unwrap_or_else(|_| number.to_owned()))
 }

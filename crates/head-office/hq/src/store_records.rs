@@ -1,13 +1,13 @@
 //! Keeps the values that each store has written itself, as its journals show them.
 
-use catalog::{ItemCode, Record, RecordId, RecordSection, fold_text};
+use catalog::{Item, ItemCode, ItemId, Record, RecordId, RecordSection, fold_text};
 use itertools::Itertools;
 use ledger::{ChangeSet, ChangeSource, Fact, LaneId, RecordChange, StoreId, short_digest};
 
 use crate::ingest::NewEntry;
 use crate::publishing::{OwnWrite, indexable, indexable_key};
 use crate::segments::Branch;
-use crate::sql::{Cbor, Tx, params};
+use crate::sql::{Cbor, Params, Tx, params};
 use crate::{HeadOffice, PublishScope, Result, ScopeStore};
 
 /// The maximum size of a change set that is read. It is several times that of a large catalog.
@@ -47,24 +47,78 @@ fn read_parts(tx: &Tx<'_>, journal: Branch, set: &ChangeSet) -> Result<Vec<Recor
     Ok(cbor4ii::serde::from_slice(&bytes).unwrap_or_default())
 }
 
-/// Returns the name and the search words of a record that `store` has created, and whether it is still in use.
-fn searchable(store: StoreId, record: &Record) -> Option<(&str, String, bool)> {
+/// Returns the same text for the copies of some goods that different stores have made. See [`Item::is_same_goods`].
+fn goods_key(item: &Item) -> String {
+    let unit = item.sold_by.symbol();
+    match item.codes.iter().filter(|code| code.is_universal()).min() {
+        _ if !item.is_same_goods(item) => item.id.0.clone(),
+        Some(barcode) => format!("{unit} {}", barcode.key()),
+        None => format!(
+            "{unit} {} {}",
+            item.id.number(),
+            fold_text(&item.description)
+        ),
+    }
+}
+
+/// Returns the row of `store_record` for a record that the store has created, or keeps without the chain.
+fn listing(store: StoreId, change: &RecordChange) -> Option<Params> {
     let tag = store.tag();
-    let (name, codes, is_active) = match record {
-        Record::Item(item) if tag.owns(&item.id) => {
+    let is_kept = |field| {
+        change
+            .revisions
+            .of(field)
+            .own_slot()
+            .is_some_and(|it| it.has_yielded)
+    };
+    let (name, codes, goods, is_active) = match &change.record {
+        Record::Item(item)
+            if tag.owns(&item.id) || (is_kept("description") && is_kept(Record::PRICE)) =>
+        {
             let codes = item.codes.iter().map(ItemCode::to_printed).join(" ");
-            (
-                &item.description,
-                format!("{} {codes}", item.id.number()),
-                !item.archived,
-            )
+            (&item.description, codes, goods_key(item), !item.archived)
         }
         Record::Employee(one) if tag.owns(&one.id) => {
-            (&one.name, one.id.number().to_owned(), !one.left)
+            (&one.name, String::new(), one.id.0.clone(), !one.left)
         }
         _ => return None,
     };
-    Some((name, fold_text(&format!(" {name} {codes}")), is_active))
+
+    let (section, id) = indexable_key(change.record.key());
+    let number = catalog::number_in(&id);
+    let words = fold_text(&format!(" {name} {number} {codes}"));
+    let ms = change.revisions.latest().ms;
+    Some(params![
+        store,
+        section,
+        id,
+        number,
+        indexable(&goods),
+        indexable(name),
+        indexable(&words),
+        is_active,
+        ms
+    ])
+}
+
+/// Returns an item's id, followed by those of the other stores' own copies of the same goods.
+pub(crate) fn copies_of(tx: &Tx<'_>, item: &ItemId) -> Result<Vec<ItemId>> {
+    let mut ids = vec![item.clone()];
+    if !item.is_from_a_store() {
+        return Ok(ids);
+    }
+
+    let id = indexable(&item.0);
+    let sql = "SELECT goods FROM store_record WHERE number = $1 AND section = $2 AND id = $3 ORDER BY ms DESC LIMIT 1";
+    let goods = tx.fetch::<String>(
+        sql,
+        params![catalog::number_in(&id), RecordSection::Items, id],
+    )?;
+
+    let sql = "SELECT DISTINCT id FROM store_record WHERE goods = $1 AND id <> $2 AND is_active = 1 ORDER BY id";
+    let others = tx.fetch_each::<String>(sql, goods.iter().map(|key| params![key, id]))?;
+    ids.extend(others.into_iter().map(ItemId));
+    Ok(ids)
 }
 
 fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Result<()> {
@@ -114,17 +168,7 @@ fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Res
         let revisions = &change.revisions;
         let fields = digest(&Vec::from_iter(revisions.listed_fields()));
         let ms = revisions.latest().ms;
-        if let Some((name, words, is_active)) = searchable(store, &change.record) {
-            created.push(params![
-                store,
-                section,
-                id,
-                indexable(name),
-                indexable(&words),
-                is_active,
-                ms
-            ]);
-        }
+        created.extend(listing(store, &change));
 
         // Conflict rules are also stored apart, so that those of all stores can be read at once.
         let sets_rules = section == RecordSection::Settings
@@ -148,8 +192,9 @@ fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Res
         writes,
     )?;
     tx.execute_each(
-        "INSERT INTO store_record (store, section, id, name, words, is_active, ms) VALUES ($1, $2, $3, $4, $5, $6, $7)
-         ON CONFLICT (store, section, id) DO UPDATE SET name = excluded.name, words = excluded.words,
+        "INSERT INTO store_record (store, section, id, number, goods, name, words, is_active, ms)
+         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+         ON CONFLICT (store, section, id) DO UPDATE SET goods = excluded.goods, name = excluded.name, words = excluded.words,
          is_active = excluded.is_active, ms = excluded.ms WHERE excluded.ms >= store_record.ms",
         created,
     )?;
@@ -199,7 +244,8 @@ pub struct AddedRecord {
 
 impl HeadOffice {
     /// Returns up to `limit` of the records that a scope's stores have created and still use, latest change first.
-    /// Each contains all of `words`. Those that head office has adopted are included.
+    /// Each contains all of `words`. Those that head office has adopted are included, and so are
+    /// the items that a store sells on after the chain has withdrawn them.
     pub async fn added_records(
         &self,
         scope: PublishScope,
@@ -212,7 +258,9 @@ impl HeadOffice {
         let [first, second, third] =
             std::array::from_fn(|_| words.next().unwrap_or_else(|| "%".to_owned()));
 
-        let sql = "SELECT ms, store, id, name FROM store_record WHERE store = $1 AND section = $2 AND is_active = 1
+        let sql = "SELECT ms, store, id, name FROM store_record r WHERE store = $1 AND section = $2 AND is_active = 1
+            AND (id <> number OR NOT EXISTS (SELECT 1 FROM published_write p
+                WHERE p.section = r.section AND p.id = r.id AND p.scope = 'chain' AND p.replaced_by = 0))
                    AND words LIKE $3 AND words LIKE $4 AND words LIKE $5 ORDER BY ms DESC, id LIMIT $6";
         self.read(move |tx| {
             let stores = ScopeStore::within(tx, std::slice::from_ref(&scope))?;

@@ -97,7 +97,7 @@ fn missing_records(
     let mut records = Vec::new();
     for mut item in linked.chain(shipped.iter().cloned()) {
         // Only the receiver itself can create an item with its tag.
-        let is_foreign = item.id.is_from_a_store() && !arrival.to.tag().owns(&item.id);
+        let is_foreign = sender.is_left_to_stores(&item.id) && !arrival.to.tag().owns(&item.id);
         if !is_foreign || receiver.item(&item.id).is_some() {
             continue;
         }
@@ -257,10 +257,6 @@ impl HeadOffice {
 
     /// Sends a store the items that it lacks. A failure costs only that, because the goods move either way.
     pub(crate) async fn introduce(&self, arrival: Arrival, now_ms: u64) {
-        if !arrival.items.iter().any(ItemId::is_from_a_store) {
-            return;
-        }
-
         let introduce = async {
             let copy = arrival.clone();
             if self
@@ -286,10 +282,10 @@ impl HeadOffice {
         transfers: &[StockTransfer],
         now_ms: u64,
     ) -> Result<()> {
-        for copy in transfers
-            .iter()
-            .filter(|it| Arrival::of(it).items.iter().any(ItemId::is_from_a_store))
-        {
+        let may_need_items = |it: &&StockTransfer| {
+            it.is_open() || Arrival::of(it).items.iter().any(ItemId::is_from_a_store)
+        };
+        for copy in transfers.iter().filter(may_need_items) {
             // Only head office's own copy shows what the other store has done.
             let number = copy.number.clone();
             let sql = "SELECT document FROM stock_transfer WHERE store = $1 AND number = $2";

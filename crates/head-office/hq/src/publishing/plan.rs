@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminCommand, AdminRequest, Decision, Permit, Question};
 use catalog::{
-    Layer, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite, Reference,
-    SlotAction, TaxId,
+    Layer, LayerWrite, Record, RecordKey, RecordSection, RecordWrite, Reference, SlotAction, TaxId,
 };
 use itertools::Itertools;
 use schemars::JsonSchema;
@@ -229,7 +228,7 @@ fn check_against_stores(record: &Record, state: &ScopeState<'_>) -> Result<()> {
                 // The review asks about a store's own item that would be merged.
                 let holder = state.holder_in_a_store(code, &item.id)?;
                 if let Some(holder) =
-                    holder.filter(|it| !(it.id.is_from_a_store() && it.is_same_goods(item)))
+                    holder.filter(|it| !(state.is_left_to_stores(&it.id) && it.is_same_goods(item)))
                 {
                     let in_use = model::Refusal::CodeInUse {
                         scanned: code.to_printed(),

@@ -6,7 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    LayerWrite, Record, RecordKey, RecordSection, RecordWrite, Settings, SlotAction, slot_in_effect,
+    ItemId, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite, Settings,
+    SlotAction, slot_in_effect,
 };
 use ledger::{RecordChange, Revision};
 use serde::{Deserialize, Serialize};
@@ -66,6 +67,17 @@ pub(super) fn standing<'a>(
         standing.entry(write.key.clone()).or_default().push(write);
     }
     Ok(standing)
+}
+
+/// Returns whether only stores can have an item: one of them has created it, or the chain has withdrawn it everywhere.
+pub(super) fn is_left_to_stores(tx: &Tx<'_>, item: &ItemId) -> Result<bool> {
+    if item.is_from_a_store() {
+        return Ok(true);
+    }
+
+    let key = (RecordSection::Items, super::indexable(&item.0));
+    let mut writes = standing(tx, [&key])?.into_values().flatten();
+    Ok(!writes.any(|it| it.is_set() && it.record.states("description")))
 }
 
 /// Returns the earliest and the latest time at which a write can start in any time zone.

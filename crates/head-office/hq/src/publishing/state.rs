@@ -17,7 +17,7 @@ use model::LocalTime;
 
 use super::records::{indexable, indexable_key};
 use super::scopes::{PublishScope, ScopeStore};
-use super::slots::{OwnWrite, ScopedWrite, Slots};
+use super::slots::{self, OwnWrite, ScopedWrite, Slots};
 use crate::segments::Branch;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HqError, Result};
@@ -241,6 +241,28 @@ impl<'a> ScopeState<'a> {
         let mut known = self.published.borrow_mut();
         let load = |key: &RecordKey| !self.or_default(self.slots(key)).published.is_empty();
         *known.entry(key).or_insert_with_key(load)
+    }
+
+    /// Returns the active items with each number that stores have created, or keep without the chain.
+    pub fn numbered_in_stores<'n>(
+        &self,
+        numbers: impl Iterator<Item = &'n str>,
+    ) -> Result<BTreeMap<String, Vec<ItemId>>> {
+        let sql = "SELECT DISTINCT number, id FROM store_record WHERE number = $1 AND section = $2 AND is_active = 1";
+        let each = BTreeSet::from_iter(numbers)
+            .into_iter()
+            .map(|number| params![indexable(number), RecordSection::Items]);
+
+        let mut numbered = BTreeMap::<_, Vec<_>>::new();
+        for (number, id) in self.tx.fetch_each::<(String, String)>(sql, each)? {
+            numbered.entry(number).or_default().push(ItemId(id));
+        }
+        Ok(numbered)
+    }
+
+    /// See [`slots::is_left_to_stores`].
+    pub fn is_left_to_stores(&self, item: &ItemId) -> bool {
+        self.or_default(slots::is_left_to_stores(self.tx, item))
     }
 
     /// Returns the taxes that were published to the scope, and those in which all of its stores agree.
