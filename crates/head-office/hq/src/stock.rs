@@ -6,6 +6,9 @@
 mod allocation;
 mod summary;
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
 use catalog::{ItemId, RecordSection};
 use itertools::Itertools;
 use ledger::StoreId;
@@ -16,6 +19,7 @@ use wire::{
 };
 
 use crate::sql::{Cbor, Tx, params};
+use crate::store_records::copies_of;
 use crate::{HeadOffice, Paged, Result, bail};
 
 pub use allocation::AllocationRequest;
@@ -54,29 +58,52 @@ fn other_stores(tx: &Tx<'_>, store: StoreId) -> Result<Vec<ChainStore>> {
     })
 }
 
-fn stock_in_store(row: (StoreId, String, i64, u64, u64), now_ms: u64) -> StockInStore {
-    let (store, name, milli, reported_ms, confirmed_ms) = row;
-    StockInStore {
-        store,
-        name,
-        milli,
-        age_s: now_ms.saturating_sub(reported_ms.max(confirmed_ms)) / 1000,
+/// Returns the stock of an item and of its copies in each store that has any of them, with the store's region.
+fn levels_of(tx: &Tx<'_>, item: &ItemId, now_ms: u64) -> Result<Vec<(String, StockInStore)>> {
+    let sql = "SELECT s.region, s.store, s.name, l.milli, l.reported_ms, r.confirmed_ms FROM stock_level l
+        JOIN store s ON s.store = l.store JOIN stock_report r ON r.store = l.store
+        WHERE l.item = $1 AND s.revoked_ms = 0";
+    let copies = copies_of(tx, item)?;
+    let rows = tx.fetch_each::<(String, StoreId, String, i64, u64, u64)>(
+        sql,
+        copies.iter().map(|id| params![id.0]),
+    )?;
+
+    let mut levels = BTreeMap::new();
+    for (region, store, name, milli, reported_ms, confirmed_ms) in rows {
+        let age_s = now_ms.saturating_sub(reported_ms.max(confirmed_ms)) / 1000;
+        let (_, level) = levels.entry(store).or_insert((
+            region,
+            StockInStore {
+                store,
+                name,
+                milli: 0,
+                age_s,
+            },
+        ));
+        level.milli = level.milli.saturating_add(milli);
     }
+    Ok(levels.into_values().collect())
 }
 
 /// Returns an item's stock in other stores: first those that have any, and among them those in the same region.
-fn look_up(tx: &Tx<'_>, store: StoreId, item: &str, now_ms: u64) -> Result<Vec<StockInStore>> {
-    let sql = "SELECT s.store, s.name, l.milli, l.reported_ms, r.confirmed_ms FROM stock_level l
-               JOIN store s ON s.store = l.store JOIN stock_report r ON r.store = l.store
-               WHERE l.item = $1 AND l.store <> $2 AND s.revoked_ms = 0
-               ORDER BY CASE WHEN l.milli > 0 THEN 0 ELSE 1 END,
-                        CASE WHEN s.region = $3 THEN 0 ELSE 1 END, l.milli DESC, s.store LIMIT $4";
-    let region = region_of(tx, store)?.unwrap_or_default();
-    tx.query(
-        sql,
-        params![item, store, region, LOOKUP_STORES_MAX],
-        |row| stock_in_store(row, now_ms),
-    )
+fn look_up(tx: &Tx<'_>, store: StoreId, item: &ItemId, now_ms: u64) -> Result<Vec<StockInStore>> {
+    let own_region = region_of(tx, store)?;
+    let mut levels = levels_of(tx, item, now_ms)?;
+
+    levels.retain(|(_, level)| level.store != store);
+    levels.sort_by_key(|(region, level)| {
+        (
+            level.milli <= 0,
+            Some(region) != own_region.as_ref(),
+            Reverse(level.milli),
+        )
+    });
+    Ok(levels
+        .into_iter()
+        .map(|(_, level)| level)
+        .take(LOOKUP_STORES_MAX)
+        .collect())
 }
 
 /// Returns the response to a report, and when the store last confirmed its levels.
@@ -222,7 +249,7 @@ impl HeadOffice {
             }
             HqStockRequest::LookUp(item) => {
                 response.levels = self
-                    .read(move |tx| look_up(tx, store, &item.0, now_ms))
+                    .read(move |tx| look_up(tx, store, &item, now_ms))
                     .await?;
             }
         }
@@ -276,19 +303,15 @@ impl HeadOffice {
         (after, limit): (Option<StoreId>, usize),
         now_ms: u64,
     ) -> Result<Paged<StockInStore>> {
-        let sql = "SELECT s.store, s.name, l.milli, l.reported_ms, r.confirmed_ms FROM stock_level l
-                   JOIN store s ON s.store = l.store JOIN stock_report r ON r.store = l.store
-                   WHERE l.item = $1 AND l.store > $2 AND s.revoked_ms = 0 AND ($4 = '' OR s.region = $4)
-                   ORDER BY l.store LIMIT $3";
-        let region = region.unwrap_or_default();
-        let after = after.map_or(Vec::new(), |store| store.0.to_vec());
-        let rows = self.read(move |tx| {
-            let item = item_with_number(tx, &item)?;
-            tx.query(sql, params![item, after, limit + 1, region], |row| {
-                stock_in_store(row, now_ms)
-            })
+        let levels =
+            self.read(move |tx| levels_of(tx, &ItemId(item_with_number(tx, &item)?), now_ms));
+        let region = region.filter(|it| !it.is_empty());
+
+        let wanted = levels.await?.into_iter().filter(|(of, level)| {
+            Some(level.store) > after && region.as_ref().is_none_or(|it| it == of)
         });
-        Ok(Paged::from_rows(rows.await?, limit, |last| last.store))
+        let rows = wanted.map(|(_, level)| level).take(limit + 1).collect();
+        Ok(Paged::from_rows(rows, limit, |last| last.store))
     }
 
     /// Returns a page of the open transfers, or of all transfers, ordered by number. A regional actor gets those

@@ -18,6 +18,7 @@ use wire::HqTopic;
 use super::create_transfer;
 use crate::access::require_access;
 use crate::sql::{Cbor, Tx, params};
+use crate::store_records::copies_of;
 use crate::{HeadOffice, Result, bail};
 
 const DAYS_MAX: u32 = 365;
@@ -155,19 +156,24 @@ fn allocate(
     let mut lines = BTreeMap::<_, Vec<_>>::new();
     let mut count = 0;
     for (item, unit, milli) in stocked {
-        let sql = "SELECT store, milli, daily_milli FROM stock_level
-                   WHERE item = $1 AND unit = $2 AND daily_milli > 0 ORDER BY store";
-        let mut selling = tx.query(
-            sql,
-            params![item.0, Cbor(unit)],
-            |(store, milli, daily_milli)| {
-                let milli = i64::max(milli, 0)
-                    .saturating_add(pending(store, &item))
-                    .max(0);
-                (store, StoreSupply { milli, daily_milli })
-            },
-        )?;
-        selling.retain(|(store, _)| stores.contains_key(store));
+        let sql = "SELECT store, milli, daily_milli FROM stock_level WHERE item = $1 AND unit = $2";
+        let copies = copies_of(tx, &item)?;
+        let levels = copies.iter().map(|id| params![id.0, Cbor(unit)]);
+
+        let mut selling = BTreeMap::new();
+        for (store, milli, daily_milli) in tx.fetch_each::<(StoreId, i64, i64)>(sql, levels)? {
+            let supply = selling.entry(store).or_insert(StoreSupply {
+                milli: 0,
+                daily_milli: 0,
+            });
+            supply.milli = supply.milli.saturating_add(milli.max(0));
+            supply.daily_milli = supply.daily_milli.saturating_add(daily_milli);
+        }
+        selling.retain(|store, supply| stores.contains_key(store) && supply.daily_milli > 0);
+        for (store, supply) in &mut selling {
+            let moving = copies.iter().map(|id| pending(*store, id));
+            supply.milli = moving.fold(supply.milli, i64::saturating_add).max(0);
+        }
 
         // Items that are still on their way to the warehouse cannot be shipped yet.
         let outgoing = pending(warehouse, &item).min(0);
