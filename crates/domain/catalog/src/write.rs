@@ -44,7 +44,7 @@ pub enum RecordWrite {
     Settings(Box<Settings>, BTreeSet<RecordField>),
     /// Creates or replaces a record.
     Whole(Box<Record>),
-    /// Creates a department or a tax that an item refers to, unless it exists.
+    /// Creates a record that something else needs, such as the department of an item, unless it exists.
     Implied(Box<Record>),
     /// Adds lots to an item's recall, or lifts it if there are none.
     Recall(Recall),

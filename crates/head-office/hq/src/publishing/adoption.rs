@@ -3,13 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::Question;
+use admin::{AdminState, Question};
 use catalog::{
     Item, ItemId, Layer, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite,
     Reference, TaxId,
 };
 use ledger::StoreId;
-use model::StockTransfer;
+use model::{Receipt, StockTransfer};
+use money::UnitCost;
 
 use super::log::{PublicationLock, PublicationPurpose};
 use super::plan::PublishedChange;
@@ -51,9 +52,46 @@ pub(crate) struct Arrival {
     pub from: StoreId,
     pub to: StoreId,
     pub items: Vec<ItemId>,
+    /// The items that a customer may return, with the cost at which they were sold. A transfer has its own costs.
+    pub sold: BTreeMap<ItemId, Option<UnitCost>>,
 }
 
 impl Arrival {
+    /// Returns the items of a receipt that another store has looked up.
+    pub fn of_receipt(receipt: &Receipt, from: StoreId, to: StoreId) -> Arrival {
+        let mut sold = BTreeMap::new();
+        for line in receipt
+            .lines
+            .iter()
+            .filter(|it| it.detail.returned.is_none())
+        {
+            let costs = receipt.line_costs(line.number);
+            for (part, moved) in line.stock_moves().into_iter().enumerate() {
+                let booked = costs
+                    .get(part)
+                    .copied()
+                    .flatten()
+                    .zip(i64::try_from(-moved.milli).ok());
+                let cost = booked.map(|(minor, milli)| {
+                    UnitCost::per_unit(
+                        minor.saturating_neg(),
+                        milli,
+                        receipt.totals.total.currency(),
+                    )
+                });
+                sold.insert(moved.item.clone(), cost.filter(|it| it.is_valid()));
+            }
+        }
+
+        let items = receipt.lines.iter().map(|line| line.item.clone()).collect();
+        Arrival {
+            from,
+            to,
+            items,
+            sold,
+        }
+    }
+
     /// Returns the items of a transfer's latest step. Those of a request go to the store that is asked.
     fn of(transfer: &StockTransfer) -> Arrival {
         let mut arrival = Arrival {
@@ -64,6 +102,7 @@ impl Arrival {
                 .iter()
                 .map(|it| it.item.clone())
                 .collect(),
+            sold: BTreeMap::new(),
         };
         if transfer.shipped.is_none() {
             std::mem::swap(&mut arrival.from, &mut arrival.to);
@@ -73,6 +112,42 @@ impl Arrival {
         }
         arrival
     }
+}
+
+/// Returns the costs and the empty stock that a store needs to book the return of goods that it has never had.
+fn missing_stock(tx: &Tx<'_>, arrival: &Arrival, receiver: &ScopeState<'_>) -> Result<Vec<Record>> {
+    let is_tracked = |store: StoreId, item: &ItemId| {
+        tx.exists(
+            "SELECT item FROM stock_level WHERE store = $1 AND item = $2",
+            params![store, super::indexable(&item.0)],
+        )
+    };
+
+    let mut records = Vec::new();
+    for (item, cost) in &arrival.sold {
+        let earlier = receiver
+            .slots(&indexable_key((RecordSection::Stock, item.0.clone())))?
+            .published;
+        let was_sent = earlier
+            .iter()
+            .any(|it| matches!(it.record, RecordWrite::Implied(_)));
+        if was_sent || is_tracked(arrival.to, item)? {
+            continue;
+        }
+
+        let milli = is_tracked(arrival.from, item)?.then_some(0);
+        let cost = cost.filter(|it| {
+            it.currency == receiver.settings.currency && receiver.cost(item).is_none()
+        });
+        if milli.is_some() || cost.is_some() {
+            records.push(Record::Stock {
+                item: item.clone(),
+                milli,
+                cost,
+            });
+        }
+    }
+    Ok(records)
 }
 
 /// Returns the sender's own items that the receiver lacks, with whatever they need.
@@ -121,6 +196,7 @@ fn missing_records(
         records.push(Record::Item(item));
     }
     records.retain(|record| receiver.find(record.key().0, &record.key().1).is_none());
+    records.extend(missing_stock(tx, arrival, &receiver)?);
 
     sender.check()?;
     receiver.check()?;

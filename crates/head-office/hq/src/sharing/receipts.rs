@@ -285,25 +285,15 @@ impl HeadOffice {
 
         let found = self.write(move |tx| {
             count_lookup(tx, store, Lookup::Receipt, &code, now_ms)?;
-            find_receipt(tx, store, &code)
+            let arrival = sold(tx, &code, store)?
+                .map(|sold| Arrival::of_receipt(&sold.receipt, sold.by, store));
+            Ok((find_receipt(tx, store, &code)?, arrival))
         });
-        let found = found.await?;
+        let (found, arrival) = found.await?;
 
-        // The items are about to come back to this store.
-        if let Some(HqReceipt { entry, .. }) = &found
-            && let Ok(body) = entry.body()
-            && let Some(receipt) = entry.receipt()
-        {
-            let items = receipt.lines.iter().map(|line| line.item.clone()).collect();
-            self.introduce(
-                Arrival {
-                    from: body.store,
-                    to: store,
-                    items,
-                },
-                now_ms,
-            )
-            .await;
+        // The items may be about to come back to this store.
+        if let Some(arrival) = arrival {
+            self.introduce(arrival, now_ms).await;
         }
         Ok(found)
     }

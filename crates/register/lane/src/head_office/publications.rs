@@ -3,10 +3,11 @@
 
 use async_trait::async_trait;
 use catalog::{
-    Item, ItemCode, Layer, LayerWrite, PublishedSlot, Record, RecordSection, RecordWrite,
+    Item, ItemCode, ItemId, Layer, LayerWrite, PublishedSlot, Record, RecordSection, RecordWrite,
     Reference, SlotAction, TaxCategory, TaxId,
 };
 use ledger::{AppliedPublication, Edit, StagedPublication, StoreId, StoreView, TableError};
+use money::UnitCost;
 use providers::run_on_worker;
 use sync::{CommittedStateError, PublicationSink};
 use wire::HqPublication;
@@ -135,6 +136,10 @@ fn add_group(
                     tax: own_tax(&item.tax, &taxes),
                     ..item
                 })),
+                Record::Stock { item, milli, cost } => {
+                    let stock = missing_stock(item, milli, cost, &store)?;
+                    complete.extend(stock.map(|it| (it, [Record::WHOLE.into()].into())));
+                }
                 other if before.is_none() => implied.push((other, [Record::WHOLE.into()].into())),
                 _ => {}
             }
@@ -172,6 +177,28 @@ fn add_group(
         )?;
     }
     staged.add(slot, complete, now_ms)
+}
+
+/// Returns the part of a suggested count and cost that replaces nothing which the store knows itself.
+fn missing_stock(
+    item: ItemId,
+    mut milli: Option<i64>,
+    mut cost: Option<UnitCost>,
+    store: &StoreView<'_>,
+) -> Result<Option<Record>, TableError> {
+    if let Some(level) = store.stock_level(&item)? {
+        if level.milli.is_some() || level.journaled_milli != 0 {
+            milli = None;
+        }
+        if level.stock.cost.is_some() {
+            cost = None;
+        }
+    }
+
+    Ok(store
+        .item(&item)
+        .is_some()
+        .then_some(Record::Stock { item, milli, cost }))
 }
 
 /// Lets a recall name its item by a barcode, which head office may not know.
