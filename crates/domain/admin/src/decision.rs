@@ -39,18 +39,6 @@ impl Question {
         Question(i18n::admin::StartPassed { name }.note())
     }
 
-    /// Asks about `count` items of the stores that would be merged. `ours` is one of them, and `theirs` replaces it.
-    pub fn merges_store_items(count: usize, ours: &str, theirs: &str) -> Question {
-        Question(
-            i18n::admin::MergesStoreItems {
-                count,
-                ours,
-                theirs,
-            }
-            .note(),
-        )
-    }
-
     pub fn localize(&self, locale: impl Into<Locale>) -> String {
         self.0.localize(locale)
     }

@@ -10,6 +10,7 @@ mod delivery;
 mod drafts;
 mod effects;
 mod files;
+mod identities;
 mod log;
 mod pilots;
 mod plan;

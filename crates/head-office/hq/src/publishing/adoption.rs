@@ -1,9 +1,9 @@
 //! Brings the records that one store has created to others: to a whole scope when an operator adopts one, and to the
 //! receiver of a transfer.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use admin::{AdminState, Question};
+use admin::AdminState;
 use catalog::{
     Item, ItemId, Layer, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite,
     Reference, TaxId,
@@ -238,52 +238,6 @@ fn introduce_items(tx: &Tx<'_>, arrival: &Arrival, now_ms: u64) -> Result<()> {
     );
     summary.records = changes.len() as u64;
     lock.append(&summary, &writes, &changes)
-}
-
-/// Asks about the stores' own items that would be merged into the items of a change.
-pub(super) fn review_merges(
-    records: &[Record],
-    state: &ScopeState<'_>,
-) -> Result<Option<Question>> {
-    let items = records.iter().filter_map(|record| match record {
-        Record::Item(item) if !item.archived => Some(item),
-        _ => None,
-    });
-    let has_new_codes = |item: &&Item| {
-        item.id.is_from_a_store()
-            || state
-                .item(&item.id)
-                .is_none_or(|old| old.archived || old.codes != item.codes)
-    };
-    let items = Vec::from_iter(items.filter(has_new_codes)).into_iter();
-
-    let holders = state.holders_in_stores(items.clone().flat_map(|it| it.codes.iter().cloned()))?;
-    let others = |item: &Item| {
-        let ids = item
-            .codes
-            .iter()
-            .filter_map(|code| holders.get(code))
-            .flatten();
-        BTreeSet::<ItemId>::from_iter(
-            ids.filter(|id| id.is_from_a_store() && **id != item.id)
-                .cloned(),
-        )
-    };
-    state.borrow_from_stores(
-        items
-            .clone()
-            .flat_map(others)
-            .map(|id| (RecordSection::Items, id.0)),
-    )?;
-
-    let mut merged = items.flat_map(|item| {
-        let own = others(item).into_iter().filter_map(|id| state.item(&id));
-        own.filter(|own| own.is_same_goods(item))
-            .map(move |own| (own, item))
-    });
-    Ok(merged.next().map(|(own, chains)| {
-        Question::merges_store_items(1 + merged.count(), &own.description, &chains.description)
-    }))
 }
 
 impl HeadOffice {

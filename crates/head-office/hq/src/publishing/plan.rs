@@ -14,7 +14,7 @@ use super::files::{FileWrites, combine};
 use super::records::{indexable, indexable_key, is_permanent};
 use super::slots::{self, ScopedWrite, Standing, start_range};
 use super::state::{LOOKUPS_MAX, ScopeState};
-use super::{PublishRequest, PublishScope, RowOutcome, adoption, pilots};
+use super::{PublishRequest, PublishScope, RowOutcome, identities, pilots};
 use crate::sql::{Tx, params};
 use crate::{HqError, Result, bail};
 
@@ -431,9 +431,9 @@ impl PublishPlan {
             Decision::Question(questions) => return Err(HqError::Question(questions)),
             Decision::Change(change) => change,
         };
-        let merges = adoption::review_merges(&change.records, state)?;
-        self.questions
-            .extend(merges.filter(|it| !self.questions.contains(it)));
+        let questions = identities::review(&change, state)?;
+        self.questions.retain(|it| !questions.contains(it));
+        self.questions.extend(questions);
         for reason in &change.skipped {
             self.preview.skipped.add(reason);
         }

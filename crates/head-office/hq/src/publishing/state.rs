@@ -323,22 +323,39 @@ impl<'a> ScopeState<'a> {
         self.codes.get_or_init(|| codes);
     }
 
-    /// Takes each record that the scope lacks from one of its stores, so that a change to it can be reviewed.
-    pub fn borrow_from_stores(&self, keys: impl IntoIterator<Item = RecordKey>) -> Result<()> {
-        let mut missing = BTreeSet::from_iter(keys.into_iter().map(indexable_key));
-        missing.retain(|(section, id)| self.find(*section, id).is_none());
-
+    /// Returns each record as one of the stores has last written it, if any has.
+    pub fn in_stores(
+        &self,
+        keys: impl Iterator<Item = RecordKey>,
+    ) -> Result<BTreeMap<RecordKey, Record>> {
         let sql =
             "SELECT store, body FROM store_write WHERE section = $1 AND id = $2 ORDER BY ms DESC";
-        let each = missing.iter().map(|(section, id)| params![section, id]);
-        let found = self.tx.fetch_each::<(StoreId, Cbor<OwnWrite>)>(sql, each)?;
+        let keys = BTreeSet::from_iter(keys.map(indexable_key));
+        let found = self.tx.fetch_each::<(StoreId, Cbor<OwnWrite>)>(
+            sql,
+            keys.iter().map(|(section, id)| params![section, id]),
+        )?;
 
         let stores = BTreeSet::from_iter(self.stores.iter().map(|it| it.store));
-        for (store, Cbor(own)) in found {
-            let key = indexable_key(own.change.record.key());
-            if stores.contains(&store) && missing.remove(&key) {
-                self.assume(key, Some(own.change.record));
-            }
+        let mut records = BTreeMap::new();
+        for (_, Cbor(own)) in found
+            .into_iter()
+            .filter(|(store, _)| stores.contains(store))
+        {
+            records
+                .entry(indexable_key(own.change.record.key()))
+                .or_insert(own.change.record);
+        }
+        Ok(records)
+    }
+
+    /// Takes each record that the scope lacks from one of its stores, so that a change to it can be reviewed.
+    pub fn borrow_from_stores(&self, keys: impl IntoIterator<Item = RecordKey>) -> Result<()> {
+        let missing = keys
+            .into_iter()
+            .filter(|(section, id)| self.find(*section, id).is_none());
+        for (key, record) in self.in_stores(missing)? {
+            self.assume(key, Some(record));
         }
         Ok(())
     }

@@ -173,6 +173,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
         "hq",
         &[
             "workbook",
+            "i18n",
             "admin",
             "api",
             "promotions",

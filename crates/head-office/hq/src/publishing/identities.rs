@@ -1,0 +1,185 @@
+//! Asks before a publication makes two things one, or changes what a store's labels sell.
+//!
+//! [`admin::decide()`] sees only the records that a whole scope has. These questions need those of single stores.
+
+use std::collections::BTreeSet;
+
+use admin::{Change, Question};
+use catalog::{
+    Item, ItemId, PromotionSection, Record, RecordId, RecordSection, RecordWrite, Reference,
+    fold_text,
+};
+use i18n::Note;
+
+use super::state::ScopeState;
+use crate::Result;
+
+/// Returns at most one question of each kind, with the number of cases and the first of them.
+pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Question>> {
+    let identifies =
+        |it: &&RecordWrite| it.creates() || it.states(Record::CODES) || it.states("archived");
+    let written = BTreeSet::from_iter(
+        change
+            .writes
+            .iter()
+            .filter(identifies)
+            .map(RecordWrite::key),
+    );
+    let records = Vec::from_iter(
+        change
+            .records
+            .iter()
+            .filter(|it| written.contains(&it.key())),
+    );
+
+    // A repeated catalog changes few items, and the others need no query.
+    let items = Vec::from_iter(records.iter().filter_map(|record| match record {
+        Record::Item(item) if !item.archived && is_new_or_relabeled(item, state) => Some(item),
+        _ => None,
+    }));
+
+    let notes = [
+        review_reused_ids(&records, state)?,
+        review_merges(&items, state)?,
+        review_taken_codes(&items, state),
+        review_namesakes(&items, state),
+    ];
+    Ok(notes.into_iter().flatten().map(Question).collect())
+}
+
+fn is_new_or_relabeled(item: &Item, state: &ScopeState<'_>) -> bool {
+    let is_adopted =
+        item.id.is_from_a_store() && !state.is_published(RecordSection::Items, &item.id.0);
+    is_adopted
+        || state
+            .item(&item.id)
+            .is_none_or(|old| old.archived || old.codes != item.codes)
+}
+
+/// Asks about new records under an id that a store uses for something else.
+fn review_reused_ids(records: &[&Record], state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let mut reused = Vec::new();
+    let keys = records
+        .iter()
+        .map(|it| it.key())
+        .filter(|key| matches!(key.0, RecordSection::Items | RecordSection::Promotions));
+    let in_stores = state.in_stores(keys)?;
+
+    for record in records {
+        let (section, id) = record.key();
+        let (ours, theirs) = match (in_stores.get(&(section, id.clone())), record) {
+            (Some(Record::Item(own)), Record::Item(new))
+                if !new.id.is_from_a_store() && !own.is_same_goods(new) =>
+            {
+                (own.description.clone(), new.description.clone())
+            }
+            (Some(Record::Promotion(own)), Record::Promotion(new))
+                if new.section() == PromotionSection::Promotion
+                    && !own.is_removed()
+                    && !new.is_removed() =>
+            {
+                (own.name(), new.name())
+            }
+            _ => continue,
+        };
+        if fold_text(&ours) != fold_text(&theirs) && !state.is_published(section, &id) {
+            reused.push((id, ours, theirs));
+        }
+    }
+
+    let count = reused.len();
+    Ok(reused.first().map(|(number, ours, theirs)| {
+        i18n::admin::ReusesNumber {
+            count,
+            number,
+            ours,
+            theirs,
+        }
+        .note()
+    }))
+}
+
+/// Asks about the stores' own items that would be merged into these, by their barcodes or by number and name.
+fn review_merges(items: &[&Item], state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let holders = state.holders_in_stores(items.iter().flat_map(|it| it.codes.iter().cloned()))?;
+    let numbered = state.numbered_in_stores(items.iter().map(|it| it.id.number()))?;
+    let candidates = |item: &Item| {
+        let by_code = item.codes.iter().filter_map(|code| holders.get(code));
+        let ids = by_code.chain(numbered.get(item.id.number())).flatten();
+        BTreeSet::from_iter(
+            ids.filter(|id| **id != item.id)
+                .map(|id| (RecordSection::Items, id.0.clone())),
+        )
+    };
+    let in_stores = state.in_stores(items.iter().flat_map(|it| candidates(it)))?;
+
+    let mut merged = Vec::new();
+    for item in items {
+        for key in candidates(item) {
+            if let Some(Record::Item(own)) = in_stores.get(&key)
+                && own.replacement().is_none()
+                && own.is_same_goods(item)
+                && state.is_left_to_stores(&own.id)
+            {
+                merged.push((&own.description, &item.description));
+            }
+        }
+    }
+
+    let count = merged.len();
+    Ok(merged.first().map(|(ours, theirs)| {
+        i18n::admin::MergesStoreItems {
+            count,
+            ours,
+            theirs,
+        }
+        .note()
+    }))
+}
+
+/// Asks about codes that move to or from an adopted item. Stores choose such codes without asking each other.
+fn review_taken_codes(items: &[&Item], state: &ScopeState<'_>) -> Option<Note> {
+    let mut taken = items.iter().flat_map(|item| {
+        item.codes
+            .iter()
+            .filter(|code| !code.is_universal())
+            .filter_map(move |code| {
+                let holder = state.item_by_code(code)?;
+                let is_taken = holder.id != item.id
+                    && (holder.id.is_from_a_store() || item.id.is_from_a_store())
+                    && !holder.is_same_goods(item)
+                    && state.is_published(RecordSection::Items, &holder.id.0);
+                is_taken.then(|| (code.to_printed(), holder.description, &item.description))
+            })
+    });
+
+    let (code, ours, theirs) = taken.next()?;
+    Some(
+        i18n::admin::TakesCode {
+            count: 1 + taken.count(),
+            code,
+            ours,
+            theirs,
+        }
+        .note(),
+    )
+}
+
+/// Points out that an adopted item's number will keep meaning another item of the chain.
+fn review_namesakes(items: &[&Item], state: &ScopeState<'_>) -> Option<Note> {
+    items
+        .iter()
+        .filter(|it| it.id.is_from_a_store())
+        .find_map(|item| {
+            let number = item.id.number();
+            let chains = state.item(&ItemId::from(number))?;
+
+            let question = i18n::admin::SharesNumber {
+                number,
+                ours: &item.description,
+                theirs: &chains.description,
+                exact: item.id.exact_code(),
+            };
+            (!state.is_published(RecordSection::Items, &item.id.0)).then(|| question.note())
+        })
+}
