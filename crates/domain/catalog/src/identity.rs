@@ -161,6 +161,7 @@ impl dyn Reference + '_ {
         };
         self.current_item(&id)
             .or_else(in_only_store)
+            .or_else(|| self.current_item(&self.other_stores_item(number)?))
             .map_or(id, |item| item.id)
     }
 

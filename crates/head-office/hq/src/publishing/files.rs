@@ -120,6 +120,10 @@ impl Reference for Staged<'_, '_> {
         all
     }
 
+    fn other_stores_item(&self, number: &str) -> Option<ItemId> {
+        self.state.other_stores_item(number)
+    }
+
     fn only_store_tag(&self) -> Option<catalog::StoreTag> {
         self.state.only_store_tag()
     }

@@ -9,9 +9,10 @@ use std::sync::Arc;
 
 use admin::{AdminState, DecisionSite};
 use catalog::{
-    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, RecordKey,
-    RecordSection, Reference, Settings, TaxCategory, TaxId,
+    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, RecordId,
+    RecordKey, RecordSection, Reference, Settings, TaxCategory, TaxId,
 };
+use itertools::Itertools;
 use ledger::StoreId;
 use model::LocalTime;
 
@@ -447,6 +448,27 @@ impl Reference for ScopeState<'_> {
 
     fn only_store_tag(&self) -> Option<catalog::StoreTag> {
         self.owner(RecordSection::Items).map(|store| store.tag())
+    }
+
+    fn other_stores_item(&self, number: &str) -> Option<ItemId> {
+        let section = RecordSection::Items;
+        let ids = if self.complete.borrow().contains(&section) {
+            let known = self.known.borrow();
+            let keys = known
+                .range((section, ItemId::prefix_for(number))..)
+                .map(|(key, _)| key);
+            let numbered =
+                keys.take_while(|key| key.0 == section && catalog::number_in(&key.1) == number);
+            numbered.map(|key| ItemId(key.1.clone())).collect()
+        } else {
+            self.or_default(self.numbered_in_stores([number].into_iter()))
+                .remove(number)?
+        };
+
+        let adopted = ids.into_iter().filter(|id| {
+            id.is_from_a_store() && self.is_published(section, &id.0) && self.item(id).is_some()
+        });
+        adopted.exactly_one().ok()
     }
 
     fn settings(&self) -> Arc<Settings> {

@@ -31,20 +31,19 @@ impl dyn Reference + '_ {
 }
 
 impl Numbered<'_> {
-    /// Head office's catalog must not overwrite a store's other goods that happen to have one of its numbers.
+    /// A complete row must not overwrite a store's other goods that happen to have its number.
     fn item_id(&self, number: &str) -> ItemId {
         let id = self.store.item_id(number);
-        let is_guess = self
-            .store
-            .only_store_tag()
-            .is_some_and(|tag| tag.id::<ItemId>(number) == id);
+        let new_id = self.store.new_id(number);
+
+        let is_guess = id != new_id && id.is_from_a_store() && self.store.item(&new_id).is_none();
         let is_other = |name: &String| {
             self.store
                 .item(&id)
                 .is_some_and(|it| it.description != *name)
         };
         if is_guess && self.description.as_ref().is_some_and(is_other) {
-            number.into()
+            new_id
         } else {
             id
         }
