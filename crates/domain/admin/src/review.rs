@@ -6,7 +6,7 @@ mod effect;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Item, ItemFilter, Record, Settings};
+use catalog::{Item, ItemFilter, PromotionRecord, Record, Settings};
 use i18n::{Note, admin};
 use money::{Rate, UnitCost};
 use promotions::{CheckItem, FindingKind, PromotionFile, UnknownNames};
@@ -86,11 +86,28 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
             Record::Tax(tax) if state.tax(&tax.id).is_none_or(|old| old.rate != tax.rate) => {
                 notes.extend(review_tax(&tax.name, tax.rate));
             }
+            Record::Promotion(new) if state.is_from_head_office(record) => {
+                notes.extend(review_chain_promotion(new, state))
+            }
             Record::Settings(settings) => notes.extend(review_settings(settings, state)),
             _ => {}
         }
     }
     notes
+}
+
+/// Asks about a store's promotion that has the id of another one from head office, and would replace it.
+fn review_chain_promotion(new: &PromotionRecord, state: &dyn AdminState) -> Option<Note> {
+    let old = PromotionRecord::split(&state.promotions())?
+        .into_iter()
+        .find(|it| it.id == new.id)?;
+
+    let question = admin::ReplacesChainPromotion {
+        id: &new.id,
+        ours: new.name(),
+        theirs: old.name(),
+    };
+    (!new.is_removed() && new.name() != old.name()).then(|| question.note())
 }
 
 fn review_tax(name: &str, rate: Rate) -> Option<Note> {

@@ -46,6 +46,11 @@ pub trait AdminState: Reference {
     /// Returns whether a code is the number of a gift card, a store credit, a customer or a receipt.
     fn is_reserved_code(&self, code: &str) -> bool;
 
+    /// At a lane, returns whether head office has sent a value for this record.
+    fn is_from_head_office(&self, _record: &catalog::Record) -> bool {
+        false
+    }
+
     /// Returns the number of stores that a change reaches.
     fn store_count(&self) -> usize {
         1

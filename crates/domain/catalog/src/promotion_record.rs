@@ -74,6 +74,16 @@ impl PromotionRecord {
         name.unwrap_or(&self.id).to_owned()
     }
 
+    /// Returns a promotion under another id, or `None` for another section.
+    pub fn with_id(&self, id: &str) -> Option<PromotionRecord> {
+        let document = Document::parse(self.text.as_str()).ok()?;
+        let span = document.get("promotion")?.get(0)?.get("id")?.span()?;
+
+        let mut text = self.text.clone();
+        text.replace_range(span, &Value::from(id).to_string());
+        Some(PromotionRecord::new(id, &text))
+    }
+
     /// Returns whether the text is exactly the section that the id names, so that it cannot affect others.
     pub(crate) fn is_one_section(&self) -> bool {
         let found = PromotionRecord::split(&self.text).unwrap_or_default();

@@ -1122,6 +1122,7 @@ admin-merges-store-items = Artikel, die Filialen selbst angelegt haben, tragen d
 admin-reuses-number = Nummern, die eine Filiale schon anders verwendet: { $count }. Zum Beispiel ist { $number } dort { $ours } und würde zu { $theirs }. Wählen Sie eine andere Nummer, falls es nicht dasselbe ist.
 admin-takes-code = Etiketten, die einen anderen Artikel verkaufen würden: { $count }. Zum Beispiel verkauft { $code } jetzt { $ours } und danach { $theirs }.
 admin-shares-number = Die Nummer { $number } steht weiterhin für { $theirs } aus der Zentrale. Schreiben Sie in Dateien { $exact } für { $ours }.
+admin-replaces-chain-promotion = { $ours } hat die ID { $id } und ersetzt in dieser Filiale { $theirs } aus der Zentrale. Vergeben Sie eine andere ID, damit beide gelten.
 admin-counted-since-entry = Artikel, die gezählt wurden, nachdem sie hier erfasst waren: { $count }, zum Beispiel { $name }. Der Abschluss ändert ihren Bestand zusätzlich zu dieser Zählung. Falls die Ware bei der Zählung schon bewegt war, zählen Sie sie danach erneut.
 admin-kept-terms = Artikel, die in eine andere Kategorie wechseln, ohne deren Steuer, Mindestalter oder EBT-Einstellung zu übernehmen: { $count }, zum Beispiel { $name }. Lassen Sie diese Spalten in einer Datei weg, damit die Kategorie gilt.
 admin-guessed-tax = Die Datei nennt für einige neue Artikel ({ $count }) keine Ihrer Steuern, daher erhalten sie { $name }. Falls das falsch ist, ergänzen Sie eine Spalte für die Steuer oder geben Sie zuerst der Warengruppe eine.

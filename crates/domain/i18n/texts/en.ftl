@@ -1153,6 +1153,7 @@ admin-merges-store-items = Items that stores added themselves have the same barc
 admin-reuses-number = Numbers that a store already uses for something else: { $count }. For example, { $number } is { $ours } there, and would become { $theirs }. Choose another number unless the two are the same.
 admin-takes-code = Labels that would sell another item: { $count }. For example, { $code } sells { $ours }, and would sell { $theirs }.
 admin-shares-number = The number { $number } keeps meaning the chain's { $theirs }. In files, write { $exact } for { $ours }.
+admin-replaces-chain-promotion = { $ours } has the id { $id }, and replaces head office's { $theirs } in this store. Give it another id to run both.
 admin-counted-since-entry = Items that were counted after they were entered here: { $count }, such as { $name }. Finishing changes their stock on top of that count. If the goods had already moved when they were counted, count them again afterward.
 admin-kept-terms = Items that move to another category without its tax, minimum age or EBT setting: { $count }, such as { $name }. To use the category's settings, leave those columns out of a file.
 admin-guessed-tax = The file does not say which of your taxes applies to some new items ({ $count }), so they get { $name }. If that is wrong, add a column for the tax, or give their department one first.

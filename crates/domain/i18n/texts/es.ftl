@@ -1122,6 +1122,7 @@ admin-merges-store-items = Artículos que las tiendas añadieron tienen el mismo
 admin-reuses-number = Números que una tienda ya usa para otra cosa: { $count }. Por ejemplo, allí { $number } es { $ours } y pasaría a ser { $theirs }. Elija otro número si no son lo mismo.
 admin-takes-code = Etiquetas que venderían otro artículo: { $count }. Por ejemplo, { $code } vende { $ours } y pasaría a vender { $theirs }.
 admin-shares-number = El número { $number } sigue designando { $theirs } de la cadena. En los archivos, escriba { $exact } para { $ours }.
+admin-replaces-chain-promotion = { $ours } tiene el id { $id } y sustituye en esta tienda a { $theirs } de la central. Use otro id para aplicar ambas.
 admin-counted-since-entry = Artículos que se contaron después de anotarlos aquí: { $count }, por ejemplo { $name }. Al finalizar, sus existencias cambian además de ese recuento. Si la mercancía ya se había movido al contarla, vuelva a contarla después.
 admin-kept-terms = Artículos que pasan a otra categoría sin su impuesto, edad mínima o ajuste de EBT: { $count }, por ejemplo { $name }. Para usar los ajustes de la categoría, omita esas columnas del archivo.
 admin-guessed-tax = El archivo no indica qué impuesto se aplica a algunos artículos nuevos ({ $count }), así que reciben { $name }. Si no es correcto, añada una columna para el impuesto o asigne antes uno a su sección.

@@ -1122,6 +1122,7 @@ admin-merges-store-items = Des articles ajoutés par les magasins ont le même c
 admin-reuses-number = Numéros qu’un magasin utilise déjà pour autre chose : { $count }. Par exemple, { $number } y désigne { $ours } et deviendrait { $theirs }. Choisissez un autre numéro s’il ne s’agit pas de la même chose.
 admin-takes-code = Étiquettes qui vendraient un autre article : { $count }. Par exemple, { $code } vend { $ours } et vendrait { $theirs }.
 admin-shares-number = Le numéro { $number } désigne toujours { $theirs } de l’enseigne. Dans les fichiers, écrivez { $exact } pour { $ours }.
+admin-replaces-chain-promotion = { $ours } a l’identifiant { $id } et remplace dans ce magasin { $theirs } du siège. Donnez-lui un autre identifiant pour appliquer les deux.
 admin-counted-since-entry = Articles comptés après leur saisie ici : { $count }, par exemple { $name }. Terminer modifie leur stock en plus de ce comptage. Si la marchandise avait déjà été déplacée lors du comptage, recomptez-la ensuite.
 admin-kept-terms = Articles qui changent de catégorie sans en reprendre la taxe, l’âge minimum ou le réglage EBT : { $count }, par exemple { $name }. Pour appliquer ceux de la catégorie, retirez ces colonnes du fichier.
 admin-guessed-tax = Le fichier n’indique pas quelle taxe s’applique à certains nouveaux articles ({ $count }), qui reçoivent donc { $name }. Si c’est faux, ajoutez une colonne pour la taxe, ou attribuez-en d’abord une à leur rayon.

@@ -165,19 +165,28 @@ impl Changes {
         }
     }
 
-    /// Saves records again, so that they stay in effect when the chain's earlier publications arrive.
-    pub(crate) async fn keep_on_joining(&self, actor: &Actor, records: Vec<Record>) -> Answer<()> {
-        let writes = records.into_iter().map(Into::into).collect();
-        let request = AdminRequest::new(AdminCommand::Import(writes)).confirmed();
-        let overrule = |edit: &mut Edit, _: &[Record]| {
-            edit.overrules_publications = true;
-            Ok(())
-        };
+    /// Saves what a store keeps when it joins a chain. Its taxes overrule the chain's, and its promotions make room.
+    pub(crate) async fn keep_on_joining(
+        &self,
+        actor: &Actor,
+        taxes: Vec<Record>,
+        promotions: Vec<Record>,
+    ) -> Answer<()> {
+        for (records, overrules) in [(taxes, true), (promotions, false)] {
+            let writes = records.into_iter().map(Into::into).collect();
+            let request = AdminRequest::new(AdminCommand::Import(writes)).confirmed();
+            let amend = |edit: &mut Edit, _: &[Record]| {
+                edit.overrules_publications = overrules;
+                Ok(())
+            };
 
-        match self.administer_with(actor, request, overrule).await? {
-            AdminReply::Refusal(refusal) => Err(self.store.admin_problem(refusal)),
-            AdminReply::Saved(_) | AdminReply::Question(_) => Ok(()),
+            if let AdminReply::Refusal(refusal) =
+                self.administer_with(actor, request, amend).await?
+            {
+                return Err(self.store.admin_problem(refusal));
+            }
         }
+        Ok(())
     }
 
     /// Like [`Self::administer`], but lets `amend` complete or stop the edit before it is journaled. It also
@@ -348,6 +357,10 @@ impl AdminState for LaneState<'_, '_> {
             .defer_error(self.store.stock_level(item))??
             .stock
             .cost
+    }
+
+    fn is_from_head_office(&self, record: &Record) -> bool {
+        self.store.defer_error(self.store.is_published(record)) == Some(true)
     }
 
     fn recent_sales(&self, limit: usize) -> Vec<Vec<(ItemId, money::Quantity)>> {

@@ -153,7 +153,11 @@ impl request::decisions::Handler for Decisions {
                 ));
             }
             self.changes
-                .keep_on_joining(caller.actor(), review.kept_taxes())
+                .keep_on_joining(
+                    caller.actor(),
+                    review.kept_taxes(),
+                    review.moved_promotions(core.identity.store),
+                )
                 .await?;
         }
 

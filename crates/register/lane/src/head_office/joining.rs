@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Item, PromotionSection, Record, Settings, TaxCategory};
+use catalog::{Item, PromotionRecord, PromotionSection, Record, Settings, TaxCategory};
 use i18n::{Note, enroll};
 use itertools::Itertools;
 use ledger::{Counterpart, StoreId, StoreView, TableError};
@@ -28,6 +28,8 @@ pub struct JoinReview {
     taxes: Vec<(TaxCategory, TaxCategory)>,
     employees: Vec<String>,
     promotions: Vec<String>,
+    /// The store's promotions whose ids mean other ones in the chain.
+    displaced: Vec<PromotionRecord>,
     settings: Vec<String>,
     replaced: Vec<Note>,
 }
@@ -126,8 +128,14 @@ impl JoinReview {
                 if chains.section() == PromotionSection::Promotion && !chains.is_removed() =>
             {
                 match old {
-                    Some(Record::Promotion(own)) if !own.is_removed() => {
+                    Some(Record::Promotion(own))
+                        if own.name() == chains.name() && !own.is_removed() =>
+                    {
                         self.replaced.push(replaced(&own.name(), &chains.name()))
+                    }
+                    Some(Record::Promotion(own)) if !own.is_removed() => {
+                        self.displaced.push(own);
+                        self.promotions.push(chains.name());
                     }
                     _ => self.promotions.push(chains.name()),
                 }
@@ -150,6 +158,15 @@ impl JoinReview {
             .iter()
             .map(|(own, _)| Record::Tax(own.clone()))
             .collect()
+    }
+
+    /// Returns the records that move the store's promotions away from the ids that the chain uses for others.
+    pub fn moved_promotions(&self, store: StoreId) -> Vec<Record> {
+        let moved = self.displaced.iter().filter_map(|own| {
+            let renamed = own.with_id(&format!("{:.40}-{}", own.id, store.mark()))?;
+            Some([PromotionRecord::removed(&own.id), renamed])
+        });
+        moved.flatten().map(Record::Promotion).collect()
     }
 
     /// Returns one sentence for each difference. There are none if the chain touches nothing of the store's own.
