@@ -128,14 +128,19 @@ fn books(
         of(&mut days, *day).add_stock(totals);
     }
 
-    // The settings are those with which the store last closed a day.
+    // The settings are those with which the store last closed a day, or else its current ones.
     let sql = "SELECT books FROM closed_books WHERE store = $1 ORDER BY day DESC LIMIT 1";
     let last = tx.decode_opt::<ClosedBooks>(sql, params![store])?;
+    let settings = match last {
+        Some(last) => last.settings,
+        None => model::BookSettings::of(crate::publishing::latest_settings(tx, store)?.as_ref()),
+    };
+
     Ok(StoreBooks {
         store,
         name,
         currency,
-        settings: last.map(|last| last.settings).unwrap_or_default(),
+        settings,
         days: days.into_values().collect(),
         next,
     })

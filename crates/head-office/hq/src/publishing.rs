@@ -50,6 +50,7 @@ pub(crate) use records::{indexable, indexable_key};
 pub use rows::{RowResult, SubmittedKind, SubmittedRows};
 pub use scopes::{PublishScope, ScopeStore};
 pub(crate) use slots::OwnWrite;
+pub(crate) use state::latest_settings;
 pub use views::{ListedPublication, RecordsUpdate, RecordsVersion, UpcomingRecord};
 pub use withdrawal::WithdrawalOutcome;
 

@@ -61,6 +61,11 @@ pub(super) fn resolve_settings(slots: &Slots, defaults: Settings, now_ms: u64) -
     Arc::new(settings)
 }
 
+/// Returns a store's settings without the changes that have a start time.
+pub(crate) fn latest_settings(tx: &Tx<'_>, store: StoreId) -> Result<Arc<Settings>> {
+    Ok(ScopeState::load(tx, &PublishScope::Store(store), 0)?.settings)
+}
+
 /// Implements lookups of [`Reference`] by a method `find(section, id)`.
 macro_rules! lookups {
     () => {
