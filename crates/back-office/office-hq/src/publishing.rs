@@ -163,7 +163,7 @@ pub(crate) fn rollouts(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
 pub(crate) fn local_promotions(cx: &Cx) -> OfficeResult<Markup> {
     let stores = stores_in_scope(cx)?;
     let visible = overlapping(cx, &stores);
-    let mut found = wait(head_office(cx).local_promotions())?;
+    let mut found = wait(head_office(cx).local_promotions(crate::now_ms()))?;
     found.retain(|(scope, _)| *scope > crate::publish_scope(cx) && visible.contains(scope));
 
     let list = html! {

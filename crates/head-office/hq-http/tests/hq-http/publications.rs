@@ -252,11 +252,14 @@ async fn a_new_promotion_ends_the_pilots_of_the_same_offer() {
             _ => None,
         });
         assert_eq!(Vec::from_iter(ids), [expected], "{scope} {id} {terms}");
-        let mut pilots = hq.local_promotions().await.unwrap();
+        let mut pilots = hq.local_promotions(u64::MAX).await.unwrap();
         pilots.retain(|it| matches!(it.0, PublishScope::Store(_)));
         assert_eq!(pilots.len(), remaining, "{scope} {id} {terms}");
 
         if (id, terms) == ("offer-a", LATER) {
+            let running = hq.local_promotions(now_ms()).await.unwrap();
+            assert_eq!(running.len(), 2, "a pilot runs until its rollout starts");
+
             let sent = download(&office, ONE, number - 1).await.unwrap().records();
             let mut ends = sent
                 .iter()
@@ -269,7 +272,7 @@ async fn a_new_promotion_ends_the_pilots_of_the_same_offer() {
         }
 
         withdraw(&office, number).await.unwrap();
-        assert_eq!(hq.local_promotions().await.unwrap().len(), 2);
+        assert_eq!(hq.local_promotions(now_ms()).await.unwrap().len(), 2);
     }
 }
 

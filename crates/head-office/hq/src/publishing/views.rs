@@ -7,7 +7,7 @@ use ledger::StoreId;
 
 use super::effects::{Recipients, StoreEffect, changed_keys};
 use super::scopes::unpack;
-use super::slots::ScopedWrite;
+use super::slots::{ScopedWrite, start_range};
 use super::state::{LOOKUPS_MAX, ScopeState};
 use super::{PublicationSummary, PublishScope, PublishedChange};
 use crate::sql::{Tx, params};
@@ -238,7 +238,7 @@ impl HeadOffice {
     }
 
     /// Returns the scope and the name of each promotion that a region or a store has been sent.
-    pub async fn local_promotions(&self) -> Result<Vec<(PublishScope, String)>> {
+    pub async fn local_promotions(&self, now_ms: u64) -> Result<Vec<(PublishScope, String)>> {
         let sql = "SELECT body FROM published_write
                    WHERE section = $1 AND scope <> 'chain' AND replaced_by = 0 ORDER BY number, place";
         let writes =
@@ -246,7 +246,12 @@ impl HeadOffice {
 
         let mut names = BTreeMap::new();
         for it in writes.await? {
+            // A pilot runs until its rollout starts.
             let is_set = it.is_set();
+            if !is_set && it.write.starts.is_some() && start_range(&it.write).1 > now_ms {
+                continue;
+            }
+
             let key = (it.scope, it.key);
             match it.record.as_whole() {
                 Some(Record::Promotion(one)) if is_set && one.keys().is_some() => {
