@@ -8,6 +8,8 @@ CREATE TABLE store (
     time_zone TEXT NOT NULL DEFAULT '',
     region TEXT NOT NULL DEFAULT '',
     enrolled_ms BIGINT NOT NULL,
+    -- When a lane last stopped speaking for the store, or 0.
+    lane_lost_ms BIGINT NOT NULL DEFAULT 0,
     revoked_ms BIGINT NOT NULL DEFAULT 0,
     last_seen_ms BIGINT NOT NULL DEFAULT 0,
     PRIMARY KEY (store)

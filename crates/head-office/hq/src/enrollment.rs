@@ -297,6 +297,7 @@ impl HeadOffice {
                 return Ok(());
             };
             let changes = after.save(tx, store, &before)?;
+            after.note_losses(tx, store, &before, now_ms)?;
             tx.signal(store, HqTopic::Keys)?;
             let actor = format!("lane {signer}");
             tx.audit(&actor, action, &changes, now_ms)
@@ -325,6 +326,7 @@ impl HeadOffice {
                 (_, None) => close_store(tx, store, now_ms)?,
             }
             let changes = after.save(tx, store, &before)?;
+            after.note_losses(tx, store, &before, now_ms)?;
             tx.signal(store, HqTopic::Keys)?;
             let action = lane.map_or("revoke-store", |_| "revoke-lane");
             tx.audit(&actor.name, action, &changes, now_ms)
@@ -439,6 +441,7 @@ fn admit(
     let mut after = before.clone();
     after.reset(&profile.lanes);
     after.save(tx, store, &before)?;
+    after.note_losses(tx, store, &before, now_ms)?;
 
     tx.signal(store, HqTopic::Keys)?;
     tx.signal_all(HqTopic::Stores)

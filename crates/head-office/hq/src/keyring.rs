@@ -147,6 +147,30 @@ impl Keyring {
         Ok(changes.join(", "))
     }
 
+    /// Records the time if a lane that was active `before` no longer is. It may have been stolen.
+    pub fn note_losses(
+        &self,
+        tx: &Tx<'_>,
+        store: StoreId,
+        before: &Keyring,
+        now_ms: u64,
+    ) -> Result<()> {
+        let mut active = before.values().filter(|key| key.standing.is_active());
+        if active.all(|key| self.is_active(key.lane)) {
+            return Ok(());
+        }
+
+        tx.run(
+            "UPDATE store SET lane_lost_ms = $2 WHERE store = $1",
+            params![store, now_ms],
+        )
+    }
+
+    pub fn is_active(&self, lane: LaneId) -> bool {
+        self.values()
+            .any(|key| key.lane == lane && key.standing.is_active())
+    }
+
     /// Replaces all keys except the revoked ones with the lanes that were presented with an enrollment code.
     pub fn reset(&mut self, lanes: &HqLaneKeys) {
         self.retain(|_, key| key.standing.is_revoked());

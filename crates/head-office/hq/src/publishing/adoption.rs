@@ -8,7 +8,7 @@ use catalog::{
     Item, ItemId, Layer, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite,
     Reference, TaxId,
 };
-use ledger::StoreId;
+use ledger::{LaneId, StoreId};
 use model::{Receipt, StockTransfer};
 use money::UnitCost;
 
@@ -16,10 +16,11 @@ use super::log::{PublicationLock, PublicationPurpose};
 use super::plan::PublishedChange;
 use super::records::indexable_key;
 use super::scopes::PublishScope;
-use super::slots::{self, ScopedWrite, Standing};
+use super::slots::{self, OwnWrite, ScopedWrite, Standing};
 use super::state::ScopeState;
-use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, Result};
+use crate::keyring::Keyring;
+use crate::sql::{Cbor, Tx, params};
+use crate::{HeadOffice, HqError, Result, bail};
 
 /// The author of the publications that accompany a transfer.
 const TRANSFER_AUTHOR: &str = "transfer";
@@ -240,6 +241,33 @@ fn introduce_items(tx: &Tx<'_>, arrival: &Arrival, now_ms: u64) -> Result<()> {
     lock.append(&summary, &writes, &changes)
 }
 
+/// Returns an employee as their store has saved them since it last lost a lane, or `None` if it has lost none. A store
+/// undoes a thief's changes to its staff, and head office learns the result only with the next change.
+fn trusted_employee(tx: &Tx<'_>, store: StoreId, id: &str) -> Result<Option<Record>> {
+    let lost_ms: u64 = tx.fetch_one(
+        "SELECT lane_lost_ms FROM store WHERE store = $1",
+        params![store],
+    )?;
+    if lost_ms == 0 {
+        return Ok(None);
+    }
+
+    let sql = "SELECT lane, body FROM store_write
+        WHERE store = $1 AND section = $2 AND id = $3 AND schedule = 0 AND ms > $4 ORDER BY ms DESC";
+    let writes = tx.fetch::<(LaneId, Cbor<OwnWrite>)>(
+        sql,
+        params![store, RecordSection::Employees, id, lost_ms],
+    )?;
+    let keys = Keyring::load(tx, store)?;
+    match writes.into_iter().find(|(lane, _)| keys.is_active(*lane)) {
+        Some((_, Cbor(own))) => Ok(Some(own.change.record)),
+        None => bail!(
+            Conflict,
+            "the store has retired a register since this employee was last changed: have it set a new PIN first"
+        ),
+    }
+}
+
 impl HeadOffice {
     /// Returns the writes that give other stores an item or an employee as `store` has it.
     pub async fn adoption(
@@ -250,7 +278,7 @@ impl HeadOffice {
     ) -> Result<Vec<RecordWrite>> {
         self.read(move |tx| {
             let source = ScopeState::load(tx, &PublishScope::Store(store), now_ms)?;
-            let record = source.find(section, &id);
+            let mut record = source.find(section, &id);
             source.check()?;
 
             let mut writes = Vec::new();
@@ -269,7 +297,14 @@ impl HeadOffice {
                             .map(|it| RecordWrite::Implied(Box::new(it))),
                     );
                 }
-                Some(Record::Employee(_)) => {}
+                Some(Record::Employee(known)) => {
+                    // Head office may have restricted the employee since the store saved them.
+                    if let Some(Record::Employee(mut trusted)) = trusted_employee(tx, store, &id)? {
+                        trusted.role = trusted.role.min(known.role);
+                        trusted.left |= known.left;
+                        record = Some(Record::Employee(trusted));
+                    }
+                }
                 _ => return Err(HqError::NotFound("the store has no such record".to_owned())),
             }
             let photo =
