@@ -52,8 +52,9 @@ CREATE TABLE store_record (
     section BIGINT NOT NULL,
     id TEXT NOT NULL,
     number TEXT NOT NULL,
-    -- Equal for different stores' copies of the same goods.
+    -- Equal for different stores' copies of the same goods. For a merged item, the id of its replacement.
     goods TEXT NOT NULL,
+    is_merged BIGINT NOT NULL,
     name TEXT NOT NULL,
     -- The name, number and codes as they are searched, each after a space.
     words TEXT NOT NULL,

@@ -49,6 +49,10 @@ fn read_parts(tx: &Tx<'_>, journal: Branch, set: &ChangeSet) -> Result<Vec<Recor
 
 /// Returns the same text for the copies of some goods that different stores have made. See [`Item::is_same_goods`].
 fn goods_key(item: &Item) -> String {
+    if let Some(replacement) = item.replacement() {
+        return replacement.0.clone();
+    }
+
     let unit = item.sold_by.symbol();
     match item.codes.iter().filter(|code| code.is_universal()).min() {
         _ if !item.is_same_goods(item) => item.id.0.clone(),
@@ -87,6 +91,7 @@ fn listing(store: StoreId, change: &RecordChange) -> Option<Params> {
     let (section, id) = indexable_key(change.record.key());
     let number = catalog::number_in(&id);
     let words = fold_text(&format!(" {name} {number} {codes}"));
+    let is_merged = matches!(&change.record, Record::Item(item) if item.replacement().is_some());
     let ms = change.revisions.latest().ms;
     Some(params![
         store,
@@ -97,7 +102,8 @@ fn listing(store: StoreId, change: &RecordChange) -> Option<Params> {
         indexable(name),
         indexable(&words),
         is_active,
-        ms
+        ms,
+        is_merged
     ])
 }
 
@@ -192,10 +198,11 @@ fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Res
         writes,
     )?;
     tx.execute_each(
-        "INSERT INTO store_record (store, section, id, number, goods, name, words, is_active, ms)
-         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+        "INSERT INTO store_record (store, section, id, number, goods, name, words, is_active, ms, is_merged)
+         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
          ON CONFLICT (store, section, id) DO UPDATE SET goods = excluded.goods, name = excluded.name, words = excluded.words,
-         is_active = excluded.is_active, ms = excluded.ms WHERE excluded.ms >= store_record.ms",
+         is_active = excluded.is_active, is_merged = excluded.is_merged,
+         ms = excluded.ms WHERE excluded.ms >= store_record.ms",
         created,
     )?;
 
@@ -243,6 +250,16 @@ pub struct AddedRecord {
 }
 
 impl HeadOffice {
+    /// Returns the items that a scope's stores have merged into others, each with its replacement.
+    pub async fn merged_items(&self, scope: PublishScope) -> Result<Vec<(String, String)>> {
+        let sql = "SELECT id, goods FROM store_record WHERE store = $1 AND is_merged = 1";
+        self.read(move |tx| {
+            let stores = ScopeStore::within(tx, std::slice::from_ref(&scope))?;
+            tx.fetch_each(sql, stores.iter().map(|it| params![it.store]))
+        })
+        .await
+    }
+
     /// Returns up to `limit` of the records that a scope's stores have created and still use, latest change first.
     /// Each contains all of `words`. Those that head office has adopted are included, and so are
     /// the items that a store sells on after the chain has withdrawn them.

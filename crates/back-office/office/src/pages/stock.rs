@@ -100,6 +100,8 @@ pub struct SiteStock {
     pub increases: BTreeMap<ItemId, CostIncrease>,
     /// At head office, the names of the items that single stores have added.
     pub added_names: BTreeMap<ItemId, String>,
+    /// At head office, the replacements of the items that single stores have merged into the chain's.
+    pub replacements: BTreeMap<ItemId, ItemId>,
 }
 
 impl SiteStock {

@@ -164,8 +164,7 @@ fn comparison(selection: &Selection<'_>, hours: &[SalesRow], past: &[SalesRow]) 
 fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     let selection = select(cx, day);
     let range = RowRange::first(BEST_SELLERS);
-    let rows =
-        selection.report(|db, filter| reports::item_sales(db, filter, SalesRanking::Net, range))?;
+    let rows = sales::item_sales(&selection, SalesRanking::Net, range)?;
     if rows.is_empty() {
         return Ok(html! {});
     }

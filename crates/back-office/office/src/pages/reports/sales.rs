@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use catalog::Item;
+use catalog::{Item, ItemId};
 use itertools::Itertools;
 use maud::{Markup, html};
 use model::{BusinessDay, LocalTime};
 use money::{Money, Quantity, Unit};
-use reports::{SalesGroup, SalesRanking, SalesRow};
+use reports::{RowRange, SalesGroup, SalesRanking, SalesRow};
 
 use super::period::DaySpan;
 use super::{Selection, share_cell};
@@ -468,13 +468,59 @@ pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
     Ok(cx.card_with_aside("today-best-sellers", tabs, table))
 }
 
+/// Returns a range of the items' sales in order. The sales of a merged item count toward its replacement.
+pub(crate) fn item_sales(
+    selection: &Selection<'_>,
+    order: SalesRanking,
+    range: RowRange,
+) -> OfficeResult<Vec<SalesRow>> {
+    let records = selection.cx.records()?;
+    let stock = selection.cx.stock()?;
+    let replacement = |id: &ItemId| {
+        records
+            .items
+            .get(id)
+            .and_then(|it| it.replacement())
+            .or(stock.replacements.get(id))
+    };
+    if stock.replacements.is_empty() && records.items.values().all(|it| it.replacement().is_none())
+    {
+        return selection.report(|db, filter| reports::item_sales(db, filter, order, range));
+    }
+
+    let mut groups = BTreeMap::<String, Vec<SalesRow>>::new();
+    for mut row in
+        selection.report(|db, filter| reports::item_sales(db, filter, order, RowRange::ALL))?
+    {
+        if let Some(id) = replacement(&row.key.as_str().into()) {
+            row.key.clone_from(&id.0);
+            row.name = records
+                .items
+                .get(id)
+                .map_or(row.name, |it| it.description.clone());
+        }
+        groups.entry(row.key.clone()).or_default().push(row);
+    }
+
+    let rows = groups.values().map(|rows| sum_rows(selection, rows));
+    let ranked = rows.sorted_by_key(|row| std::cmp::Reverse(rank(row, order)));
+    Ok(ranked.skip(range.offset).take(range.limit).collect())
+}
+
+fn rank(row: &SalesRow, order: SalesRanking) -> Option<i64> {
+    match order {
+        SalesRanking::Net => Some(row.net.minor()),
+        SalesRanking::Quantity => Some(row.milli),
+        SalesRanking::Profit => row.profit().map(Money::minor),
+    }
+}
+
 fn item_table(selection: &Selection<'_>, order: SalesRanking) -> OfficeResult<Markup> {
     let cx = selection.cx;
     let records = cx.records()?;
-    let (rows, total) = selection.report(|db, filter| {
-        let rows = reports::item_sales(db, filter, order, cx.row_range())?;
-        Ok((rows, reports::sales_total(db, filter, selection.currency)?))
-    })?;
+    let rows = item_sales(selection, order, cx.row_range())?;
+    let total =
+        selection.report(|db, filter| reports::sales_total(db, filter, selection.currency))?;
 
     let titles = ["reports-item", "reports-quantity"];
     let mut sales = SalesTable::new(selection, "items", titles, &total, &rows);
@@ -504,10 +550,9 @@ fn group_table(
 ) -> OfficeResult<Markup> {
     let cx = selection.cx;
     let records = cx.records()?;
-    let (sold, total) = selection.report(|db, filter| {
-        let rows = reports::item_sales(db, filter, order, reports::RowRange::ALL)?;
-        Ok((rows, reports::sales_total(db, filter, selection.currency)?))
-    })?;
+    let sold = item_sales(selection, order, RowRange::ALL)?;
+    let total =
+        selection.report(|db, filter| reports::sales_total(db, filter, selection.currency))?;
 
     let mut groups = BTreeMap::<String, Vec<SalesRow>>::new();
     for row in sold {
@@ -528,11 +573,8 @@ fn group_table(
         (sum_rows(selection, rows), unit.ok())
     }));
     rows.sort_by_key(|(row, unit)| {
-        std::cmp::Reverse(match order {
-            SalesRanking::Net => Some(row.net.minor()),
-            SalesRanking::Quantity => unit.map(|_| row.milli),
-            SalesRanking::Profit => row.profit().map(Money::minor),
-        })
+        let is_comparable = order != SalesRanking::Quantity || unit.is_some();
+        std::cmp::Reverse((is_comparable, rank(row, order)))
     });
 
     let ranked = Vec::from_iter(rows.iter().map(|(row, _)| row.clone()));
