@@ -164,6 +164,12 @@ pub(crate) fn effective_settings(settings: &Settings) -> Value {
     all
 }
 
+fn with_numbers(records: &crate::SiteRecords) -> Settings {
+    let mut settings = Settings::clone(&records.settings);
+    records.to_numbers(|relink| relink.settings(&mut settings));
+    settings
+}
+
 fn digest(value: &Value) -> String {
     format!(
         "{:.16}",
@@ -175,9 +181,10 @@ fn edit(cx: &Cx) -> PageResult {
     let group = requested_group(cx)?;
     let (_, [title, _]) = heading(group).ok_or(OfficeError::NotFound)?;
     let records = cx.records()?;
-    let stored = json!(*records.settings);
+    let shown = with_numbers(&records);
+    let stored = json!(shown);
     let defaults = defaults(cx.currency());
-    let effective = effective_settings(&records.settings);
+    let effective = effective_settings(&shown);
 
     let has_preview = matches!(group, Group::Store | Group::Receipts) && cx.may(Permit::Customers);
     let fields = html! {
@@ -270,7 +277,8 @@ fn preview(cx: &Cx, settings: Settings) -> OfficeResult<Markup> {
 /// Applies the posted form to the current settings. A setting that the user did not touch keeps its current
 /// value, even if someone else has changed it since the form was shown.
 fn read(cx: &Cx) -> OfficeResult<Settings> {
-    let mut settings = Settings::clone(&cx.records()?.settings);
+    let records = cx.records()?;
+    let mut settings = with_numbers(&records);
     let defaults = defaults(cx.currency());
 
     for node in nodes(cx, requested_group(cx)?) {
@@ -310,6 +318,10 @@ fn read(cx: &Cx) -> OfficeResult<Settings> {
         None if cx.has("no-logo") => settings.receipt_logo.clear(),
         None => {}
     }
+
+    // No group has the tiles, which must not be written.
+    records.to_ids(|relink| relink.settings(&mut settings));
+    settings.tiles.clone_from(&records.settings.tiles);
     Ok(settings)
 }
 

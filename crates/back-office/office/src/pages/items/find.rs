@@ -5,7 +5,7 @@ use std::sync::Arc;
 use admin::ItemIndex;
 use catalog::{
     BookVersion, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Language,
-    RecordId, Reference, ScannedItem, Settings, StoreTag, TaxCategory, TaxId, fold_text,
+    RecordId, Reference, Relink, ScannedItem, Settings, StoreTag, TaxCategory, TaxId, fold_text,
 };
 use itertools::Itertools;
 use maud::{Markup, html};
@@ -143,6 +143,55 @@ pub(super) fn suggest(cx: &Cx) -> PageResult {
 }
 
 impl SiteRecords {
+    /// Lets `rewrite` replace the ids in a record with the numbers that people read and type.
+    pub(crate) fn to_numbers(&self, rewrite: impl FnOnce(&Relink<'_>)) {
+        let store: &dyn Reference = self;
+        rewrite(&Relink {
+            item: &|id| {
+                if self.items.contains_key(id) {
+                    ItemId(store.item_code(id))
+                } else {
+                    id.clone()
+                }
+            },
+            product: &|id| self.promoted_number(id),
+            department: &Clone::clone,
+            customer: &|id| self.promoted_number(id),
+        });
+    }
+
+    /// Reverses [`Self::to_numbers`], and also accepts barcodes. [`admin::decide()`] resolves any other number.
+    pub(crate) fn to_ids(&self, rewrite: impl FnOnce(&Relink<'_>)) {
+        let store: &dyn Reference = self;
+        let by_barcode = |text: &str| store.item_by_code(&ItemCode::parse(text).ok()?);
+        rewrite(&Relink {
+            item: &|typed| {
+                let item = store
+                    .item(&store.item_id(&typed.0))
+                    .or_else(|| by_barcode(&typed.0));
+                item.map_or_else(|| typed.clone(), |it| it.id)
+            },
+            product: &|number| self.promoted_id(number),
+            department: &Clone::clone,
+            customer: &|number| self.promoted_id(number),
+        });
+    }
+
+    fn promoted_number<T: RecordId>(&self, id: &T) -> T {
+        id.shortest_code(self.tag, |own| self.promotions.contains(own.text()))
+            .as_str()
+            .into()
+    }
+
+    fn promoted_id<T: RecordId>(&self, number: &T) -> T {
+        let own: T = (self as &dyn Reference).new_id(number.text());
+        if self.promotions.contains(own.text()) {
+            own
+        } else {
+            number.clone()
+        }
+    }
+
     /// Returns the shortest text with which [`look_up`] finds an item.
     pub fn code_of(&self, id: &ItemId) -> String {
         let found = self.item_by_code(&ItemCode::internal(id.number()));

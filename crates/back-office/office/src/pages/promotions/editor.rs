@@ -1,7 +1,7 @@
 //! Creates, edits, ends and deletes promotions. Only the records that were edited are submitted.
 
 use admin::AdminCommand;
-use catalog::{ItemId, PromotionRecord, PromotionSection, Record, Reference, Relink};
+use catalog::{PromotionRecord, PromotionSection, Record};
 use maud::{Markup, html};
 use promotions::{Promotion, PromotionFile};
 
@@ -328,34 +328,21 @@ pub(super) fn whole_file(cx: &Cx) -> PageResult {
 
 /// Returns promotions as people edit them, with numbers in place of ids.
 fn with_numbers(text: &str, records: &SiteRecords) -> String {
-    let store: &dyn Reference = records;
-    let relink = Relink {
-        item: &|id| ItemId(store.item_code(id)),
-        product: &Clone::clone,
-        department: &Clone::clone,
-        customer: &Clone::clone,
-    };
-    relinked(text, &relink)
-}
-
-/// Turns the item numbers in typed promotions into ids.
-fn with_ids(text: &str, records: &SiteRecords) -> String {
-    let store: &dyn Reference = records;
-    let relink = Relink {
-        item: &|number| store.item_id(&number.0),
-        product: &Clone::clone,
-        department: &Clone::clone,
-        customer: &Clone::clone,
-    };
-    relinked(&text.replace("\r\n", "\n"), &relink)
-}
-
-fn relinked(text: &str, relink: &Relink<'_>) -> String {
     let mut record = PromotionRecord {
         text: text.to_owned(),
         ..PromotionRecord::default()
     };
-    relink.promotion(&mut record);
+    records.to_numbers(|relink| relink.promotion(&mut record));
+    record.text
+}
+
+/// Turns the numbers in typed promotions into ids.
+fn with_ids(text: &str, records: &SiteRecords) -> String {
+    let mut record = PromotionRecord {
+        text: text.replace("\r\n", "\n"),
+        ..PromotionRecord::default()
+    };
+    records.to_ids(|relink| relink.promotion(&mut record));
     record.text
 }
 
