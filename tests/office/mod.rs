@@ -7,6 +7,7 @@ mod front_ends;
 mod items;
 #[cfg(target_os = "linux")]
 mod lanes;
+mod moving_in;
 mod offers;
 mod operators;
 mod pages;

@@ -1,0 +1,190 @@
+//! An owner moves in from another system's files through the browser alone, and later joins a chain.
+
+use std::sync::Arc;
+
+use backup::{FolderBlobs, RecoveryKey, Vault};
+use testkit::browser::Browser;
+
+use super::fixture::{approve, expect_price, hq_link, lane_link, start_office};
+use crate::common::*;
+
+const BARCODE: &str = "4006381333931";
+
+/// The columns are those of a Square export with two locations.
+const ITEMS: &str = "Token,Item Name,Variation Name,SKU,GTIN,Category,Price,Current Quantity Shop,Current Quantity Attic\n\
+    ,Linen shirt,S,LS-S,,Shirts,45.00,3,9\n\
+    ,Linen shirt,M,LS-M,,Shirts,45.00,2,9\n\
+    ,Gin,Regular,GIN,4006381333931,Liquor,20.00,6,9\n";
+
+fn upload(browser: &Browser, purpose: &str, file: &str) {
+    browser.open(&format!("/items/import?purpose={purpose}"));
+    browser.upload("export.csv", file.as_bytes());
+}
+
+fn expect_stock(browser: &Browser, number: &str, pieces: u32) {
+    let csv = || browser.fetch("/stock?csv=stock").1;
+    let is_expected = |row: &str| row.starts_with(number) && row.contains(&format!(",{pieces},"));
+
+    let found = poll_blocking(TIMEOUT, || csv().lines().any(is_expected).then_some(()));
+    assert!(found.is_some(), "no {pieces} of {number} in {}", csv());
+}
+
+fn bring_files(browser: &Browser, lane: &Lane) {
+    upload(browser, "items", ITEMS);
+    browser.expect("several locations");
+    browser.fill("Location", "Shop");
+    browser.click("Import these changes").expect("3 new");
+    block_on(expect_price(lane, BARCODE, Some(2000)));
+    expect_stock(browser, "LS-S", 3);
+
+    upload(
+        browser,
+        "customers",
+        "Reference ID,First Name,Last Name,Email Address\n7700,Ida,Lind,ida@example.com\n",
+    );
+    browser.click("Import these changes").expect("Ida Lind");
+
+    upload(
+        browser,
+        "gift-cards",
+        "Gift card number,Balance\n7783320011223344,25.00\n",
+    );
+    browser.click("Import these changes").expect("worth $25.00");
+    approve(browser, lane, &[]);
+    browser.expect_at("/accounting/liabilities", "25.00");
+}
+
+fn rename_a_department(browser: &Browser) {
+    browser.open("/items/departments?id=liquor");
+    browser.submit(&[("Name", "Spirits")], "Save");
+    browser.open("/items/category?id=liquor");
+    browser.submit(&[("Minimum age", "21")], "Save");
+    browser.expect_at("/items/departments", "Spirits");
+    browser.expect("21");
+
+    upload(
+        browser,
+        "items",
+        "SKU,Name,Category,Price\nRUM,Rum,Spirits,18.00\n",
+    );
+    browser.click("Import these changes").expect("1 new");
+    assert_contains!(
+        browser
+            .fetch("/items/export?q=rum")
+            .1
+            .lines()
+            .find(|it| it.starts_with("RUM"))
+            .expect("a row"),
+        ",21,"
+    );
+
+    upload(
+        browser,
+        "items",
+        "item_id,department,age_min\nLS-M,Spirits,\n",
+    );
+    browser
+        .click("Import these changes")
+        .expect("without its tax, minimum age");
+}
+
+/// Enters a delivery and a count in the grid, and finishes them in the other order.
+fn receive_after_a_count(browser: &Browser) {
+    let fill = |tab: &str, quantity: &str| {
+        browser.expect_at("/items?q=LS-S", "Linen shirt");
+        browser.click("css:.item a");
+        browser.click("Edit all variants").click(tab);
+        browser.submit(&[("S", quantity)], "Continue");
+        browser.expect("Check the quantities");
+        browser.url()
+    };
+
+    let delivery = fill("Delivery", "2");
+    fill("Count", "5");
+    browser
+        .click("Review count")
+        .click("Update stock")
+        .expect("Stock was updated");
+    expect_stock(browser, "LS-S", 5);
+
+    browser.open(&delivery);
+    browser
+        .click("Add to stock")
+        .expect("counted after they were entered");
+    browser.click("Save anyway").expect("Stock was updated");
+    expect_stock(browser, "LS-S", 7);
+}
+
+fn back_up_a_photo(browser: &Browser, store: &Store) {
+    let lane = &store.lanes[0];
+    browser.expect_at("/items?q=GIN", "Gin");
+    browser.click("css:.item a");
+    browser.upload(
+        "dot.gif",
+        b"GIF89a\x01\0\x01\0\x80\0\0\xff\0\0\0\0\0,\0\0\0\0\x01\0\x01\0\0\x02\x02D\x01\0;",
+    );
+    browser.expect("Change photo");
+
+    let drive = store.path("usb");
+    let key = success(run_as_manager(lane, "backup", &["--show-key"]))["recovery_key"].take();
+    let key: RecoveryKey = serde_json::from_value(key).expect("a key");
+    success(run_as_manager(lane, "backup", &["--to", path_str(&drive)]));
+
+    let vault = Vault::new(
+        Arc::new(FolderBlobs::open(&drive, &key).expect("a vault")),
+        &key,
+    );
+    let generation = vault.list().expect("a list").generations.remove(0);
+    let [address] = generation.segments[..] else {
+        panic!("the backup has one file beside its rows")
+    };
+    let file = vault
+        .segment(&address)
+        .expect("it is readable")
+        .expect("it is there");
+    assert!(file.starts_with(b"\xff\xd8"), "the photo is a JPEG");
+}
+
+#[test]
+#[ignore = "needs Chromium; run with --include-ignored"]
+fn an_owner_moves_in_and_joins_a_chain() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let store = block_on(start_office(1, false));
+    let lane = &store.lanes[0];
+    browser.open(&lane_link(lane));
+
+    bring_files(&browser, lane);
+    rename_a_department(&browser);
+    receive_after_a_count(&browser);
+    back_up_a_photo(&browser, &store);
+    block_on(async {
+        lane.sign_in_as(Role::Manager).await;
+        lane.complete_sale("scan LS-S / cash").await;
+    });
+
+    let chain = block_on(start_office(1, true));
+    browser.open(&hq_link(&chain));
+    upload(
+        &browser,
+        "items",
+        &format!(
+            "SKU,Name,Price,GTIN\n500,London gin,22.00,{BARCODE}\nLS-S,\"Linen shirt, S\",45.00,\n"
+        ),
+    );
+    browser.click("Import these changes").expect("Published");
+    block_on(
+        lane.client
+            .enroll(&block_on(chain.enrollment_code(&[])), true),
+    )
+    .expect("the store joins");
+
+    block_on(expect_price(lane, BARCODE, Some(2200)));
+    block_on(expect_price(lane, "LS-M", Some(4500)));
+    browser.open(&lane_link(lane));
+    expect_stock(&browser, "500", 6);
+
+    block_on(lane.complete_sale("scan LS-S / cash"));
+    browser.expect_at("/reports?by=item", "Linen shirt, S 2");
+}
