@@ -354,3 +354,45 @@ async fn a_debt_is_paid_once_after_two_stores_merge_in_opposite_directions() {
     assert_eq!(paid.totals.total.minor(), 4000);
     branch.wait_for_json("/v1/customers/902", owes(0)).await;
 }
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_return_in_a_store_that_never_had_the_item_brings_back_its_cost_and_its_stock() {
+    let (home, branch) = start_chain().await;
+    let [seller, refunder] = [&home.lanes[0], &branch.lanes[0]];
+    seller
+        .import(
+            "items",
+            "item_id,description,price,tax,cost,stock\ncoat,Coat,40.00,none,24.00,3\n",
+        )
+        .await;
+    for lane in [seller, refunder] {
+        lane.sign_in().await;
+    }
+    let code = sold(seller, "coat", 2).await.full_code();
+    let is_reported = async || {
+        run_hq_command(&home, &["stock", "coat"])
+            .1
+            .to_string()
+            .contains("1000")
+    };
+    wait_until("head office has the stock", is_reported).await;
+
+    remaining_after_return(refunder, &code, 0).await;
+    refunder
+        .wait_for_status("the item has arrived", |status| status.hq.published > 0)
+        .await;
+    let receipt = run(refunder, &format!("{} / cash", return_units(&code, 1)))
+        .await
+        .expect("a receipt");
+
+    let coat = refunder
+        .call(refunder.client.check_price("coat"))
+        .await
+        .expect("the coat is known");
+    assert_eq!(coat.stock_milli, Some(1000));
+    let books = refunder
+        .get_json(&format!("/v1/stock-days/{}", receipt.day))
+        .await;
+    assert_eq!(books["cost_of_sales"], -2400, "{books}");
+}

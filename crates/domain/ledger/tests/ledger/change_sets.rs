@@ -505,3 +505,29 @@ fn a_change_of_currency_cannot_be_scheduled() {
     assert_contains(refusal, "cannot be scheduled");
     store.edit(10, edit()).unwrap();
 }
+
+#[test]
+fn a_second_hiring_of_one_number_undoes_no_change_to_the_first() {
+    let hired = catalog::Employee {
+        role: Role::Supervisor,
+        ..employee("7")
+    };
+    let changes: [fn(&mut catalog::Employee); 3] = [
+        |it| it.left = true,
+        |it| it.role = Role::Cashier,
+        |it| it.pin_hash.push('x'),
+    ];
+
+    for change in changes {
+        let [mut a, mut b, _] = lanes(Vec::new());
+        let mut changed = hired.clone();
+        change(&mut changed);
+
+        a.change(10, vec![Record::Employee(hired.clone())]);
+        a.change(20, vec![Record::Employee(changed.clone())]);
+        b.change(30, vec![Record::Employee(hired.clone())]);
+        merge(&mut a, &mut b);
+
+        assert_eq!(b.view().employee(&hired.id), Some(changed));
+    }
+}

@@ -14,7 +14,7 @@ use catalog::{
 };
 use fastrand::Rng;
 use futures::FutureExt;
-use hq::{HeadOffice, PublishRequest, PublishScope};
+use hq::{HeadOffice, PublishOutcome, PublishRequest, PublishScope};
 use ledger::{Edit, Fact, MemoryTables, Proposal, StoreId, StoreView};
 use model::{ChainStore, StockTransfer, StockTransferLine, StockTransferStep};
 use money::{Currency, Quantity, Rate};
@@ -184,6 +184,10 @@ impl Shop {
                 },
                 now_ms,
             );
+            self.edit(
+                Edit::new("owner", review.moved_promotions(self.id())),
+                now_ms,
+            );
         }
     }
 
@@ -264,10 +268,12 @@ struct Run {
     published: BTreeMap<&'static str, usize>,
     /// What each id has stood for in any store.
     meanings: BTreeMap<ItemId, usize>,
-    /// The publications that created head office's items.
+    /// The publications that created or adopted head office's items.
     creations: Vec<u64>,
     next_thing: usize,
     now_ms: u64,
+    /// The questions about the last publication.
+    questions: String,
     trace: Vec<String>,
 }
 
@@ -290,12 +296,33 @@ impl Run {
         }
     }
 
+    /// Publishes like an operator who reads the questions, and who lets no label sell another item. Returns `None` if
+    /// the operator declines.
+    async fn submit(&mut self, mut request: PublishRequest) -> Option<PublishOutcome> {
+        request.dry_run = true;
+        let preview = self
+            .hq
+            .publish(request.clone(), self.now_ms)
+            .await
+            .unwrap()
+            .preview;
+        assert_eq!(preview.skipped.examples, [""; 0]);
+
+        self.questions = preview.questions.join(" ");
+        if self.questions.contains("would sell another item") {
+            self.trace.push("the operator declines".to_owned());
+            return None;
+        }
+
+        request.dry_run = false;
+        Some(self.hq.publish(request, self.now_ms).await.unwrap())
+    }
+
     async fn publish(&mut self, csv: String) -> Option<u64> {
         self.trace.push(format!("head office imports {csv:?}"));
-        let request = PublishRequest::of_files("Ada", rows(&csv));
-        let outcome = self.hq.publish(request, self.now_ms).await.unwrap();
-        assert_eq!(outcome.preview.skipped.examples, [""; 0]);
-        outcome.number
+        self.submit(PublishRequest::of_files("Ada", rows(&csv)))
+            .await?
+            .number
     }
 
     async fn withdraw(&mut self, number: u64) {
@@ -321,12 +348,12 @@ impl Run {
             return;
         }
 
-        self.published.insert(number, thing);
         let created = self
             .publish(format!(
                 "item_id,description,price,gtin\n{number},Thing {thing} of the chain,2.00,{code}"
             ))
             .await;
+        self.published.extend(created.map(|_| (number, thing)));
         self.creations.extend(created);
     }
 
@@ -374,11 +401,6 @@ impl Run {
 
         self.trace.push(format!("adopts thing {thing}"));
 
-        // The item's in-store code now belongs to the chain, which may give it to another item.
-        self.shops[index]
-            .labels
-            .retain(|label, it| label != IN_STORE_CODE || *it != thing);
-
         let writes = self
             .hq
             .adoption(
@@ -390,7 +412,8 @@ impl Run {
         let mut request = PublishRequest::new("Ada", Vec::new());
         request.scopes = vec![PublishScope::Chain];
         request.change.command = AdminCommand::Import(writes.unwrap());
-        self.hq.publish(request, self.now_ms).await.unwrap();
+        let adopted = self.submit(request).await;
+        self.creations.extend(adopted.and_then(|it| it.number));
     }
 
     async fn step(&mut self) {
@@ -489,7 +512,7 @@ impl Run {
     }
 }
 
-async fn run_sequence(seed: u64) {
+async fn with_chain(seed: u64, test: impl AsyncFnOnce(&mut Run)) {
     let dir = temp_dir();
     let opened = open_database(dir.path(), disk(dir.path())).await;
     opened
@@ -510,8 +533,17 @@ async fn run_sequence(seed: u64) {
         creations: Vec::new(),
         next_thing: BARCODES.len(),
         now_ms: TIME.unix_ms + 2000,
+        questions: String::new(),
         trace: vec![format!("seed {seed}")],
     };
+
+    test(&mut run).await;
+
+    drop(run);
+    opened.closed.wait().await;
+}
+
+async fn run_sequence(run: &mut Run) {
     for _ in 0..STEPS {
         run.step().await;
     }
@@ -538,9 +570,6 @@ async fn run_sequence(seed: u64) {
         shop.sync(&run.hq, run.now_ms + 3000).await;
     }
     run.check();
-
-    drop(run);
-    opened.closed.wait().await;
 }
 
 #[tokio::test]
@@ -551,7 +580,7 @@ async fn no_two_things_become_one_and_nobody_is_locked_out() {
 
     let mut failed = Vec::new();
     for seed in first..first + setting("LANEMESH_PUBLISHING_RUNS", RUNS_DEFAULT) {
-        if AssertUnwindSafe(Box::pin(run_sequence(seed)))
+        if AssertUnwindSafe(Box::pin(with_chain(seed, run_sequence)))
             .catch_unwind()
             .await
             .is_err()
@@ -560,4 +589,213 @@ async fn no_two_things_become_one_and_nobody_is_locked_out() {
         }
     }
     assert!(failed.is_empty(), "these seeds failed: {failed:?}");
+}
+
+const HEADER: &str = "item_id,description,price,gtin";
+
+impl Run {
+    /// Lets a store create an item, enrolls all stores, and returns the item.
+    async fn start_with(&mut self, row: &str) -> Item {
+        self.shops[0].import(&format!("{HEADER}\n{row}"), self.now_ms);
+        for shop in &mut self.shops {
+            shop.enroll(&self.hq, self.now_ms).await;
+        }
+        self.sync_all().await;
+        self.shops[0].items().remove(0)
+    }
+
+    async fn sync_all(&mut self) {
+        self.now_ms += 60_000;
+        for shop in &mut self.shops {
+            shop.sync(&self.hq, self.now_ms).await;
+        }
+        self.now_ms += 60_000;
+    }
+
+    fn price_in(&self, shop: usize, label: &str) -> Option<i64> {
+        let item = self.shops[shop].scan(label)?;
+        (!item.archived).then_some(item.price.minor())
+    }
+}
+
+#[tokio::test]
+async fn goods_from_another_store_stay_on_sale_when_their_adoption_is_withdrawn() {
+    with_chain(0, async |run| {
+        let item = run.start_with("7,Thing 5,1.00,").await;
+        run.transfer(0, 1, item.clone()).await;
+        run.adopt(0, item.clone()).await;
+        run.publish("item_id,price\n7,1.20".to_owned())
+            .await
+            .expect("the number means the adopted item");
+        run.sync_all().await;
+        assert_eq!(
+            [0, 1, 2].map(|shop| run.price_in(shop, "7")),
+            [Some(120); 3]
+        );
+
+        run.withdraw(run.creations[0]).await;
+        run.sync_all().await;
+        assert_eq!(
+            [0, 1, 2].map(|shop| run.price_in(shop, "7")),
+            [Some(120), Some(120), None]
+        );
+
+        run.transfer(0, 2, item).await;
+        run.sync_all().await;
+        assert_eq!(run.price_in(2, "7"), Some(120));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn goods_that_a_store_sells_on_after_a_withdrawal_stay_known_to_the_chain() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 5,1.00,").await;
+        let number = run
+            .publish(format!("{HEADER}\n7,Thing 5,2.00,{}", BARCODES[0]))
+            .await;
+        assert!(
+            run.questions.contains("same number and name"),
+            "{}",
+            run.questions
+        );
+        run.sync_all().await;
+        let listed = async |run: &Run| {
+            run.hq
+                .added_records(PublishScope::Chain, RecordSection::Items, "", 9)
+                .await
+                .unwrap()
+                .len()
+        };
+        assert_eq!(listed(run).await, 0);
+
+        run.withdraw(number.unwrap()).await;
+        run.sync_all().await;
+        assert_eq!(listed(run).await, 1);
+
+        run.transfer(0, 1, run.shops[0].scan("7").unwrap()).await;
+        run.sync_all().await;
+        assert_eq!(
+            [0, 1, 2].map(|shop| run.price_in(shop, "7")),
+            [Some(100), Some(100), None]
+        );
+
+        run.publish(format!("{HEADER}\n7,Socks,1.10,")).await;
+        assert!(
+            run.questions
+                .contains("7 is Thing 5 there, and would become Socks"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn stores_see_each_others_stock_of_their_own_copies() {
+    with_chain(0, async |run| {
+        run.shops[1].import(
+            &format!("{HEADER}\n8,Thing 0,1.00,{}", BARCODES[0]),
+            run.now_ms,
+        );
+        run.shops[2].import(&format!("{HEADER}\n7,Thing 6,1.00,"), run.now_ms);
+        let item = run
+            .start_with(&format!("7,Thing 0,1.00,{}", BARCODES[0]))
+            .await;
+
+        for shop in &run.shops {
+            let level = wire::HqStockLevel {
+                item: shop.items().remove(0).id,
+                unit: money::Unit::Each,
+                stock: model::StockValue {
+                    milli: 4000,
+                    ..Default::default()
+                },
+                daily_milli: 0,
+            };
+            let report = HqStockRequest::Report(HqStockReport {
+                levels: vec![level],
+                ..HqStockReport::default()
+            });
+            run.hq
+                .handle_stock(shop.id(), report, run.now_ms)
+                .await
+                .unwrap();
+        }
+
+        let found = run
+            .hq
+            .handle_stock(
+                run.shops[0].id(),
+                HqStockRequest::LookUp(item.id),
+                run.now_ms,
+            )
+            .await;
+        let levels = found
+            .unwrap()
+            .levels
+            .into_iter()
+            .map(|it| (it.store, it.milli));
+        assert_eq!(Vec::from_iter(levels), [(run.shops[1].id(), 4000)]);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_store_keeps_its_promotion_when_the_chain_has_another_with_that_id() {
+    with_chain(0, async |run| {
+        let offer = |name| {
+            Record::promotions(&format!(
+                "[[promotion]]\nid = '1'\nname = '{name}'\ntotal_percent_off = 5"
+            ))
+            .unwrap()
+        };
+        run.shops[0].edit(Edit::new("owner", offer("Ours")), run.now_ms);
+        run.submit(PublishRequest::new("Ada", offer("Theirs")))
+            .await;
+        run.now_ms += 1000;
+
+        run.start_with("7,Thing 5,1.00,").await;
+
+        let running = run.shops[0].view().promotion_records().unwrap();
+        assert_eq!(
+            Vec::from_iter(running.iter().map(|it| it.name())),
+            ["Theirs", "Ours"]
+        );
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn an_employee_is_adopted_only_as_the_store_has_seen_them_since_a_theft() {
+    with_chain(0, async |run| {
+        run.shops[0].import("employee_id,name,role,pin\n9,Bea,manager,7319", run.now_ms);
+        run.start_with("7,Thing 5,1.00,").await;
+        let store = run.shops[0].id();
+        let key = (
+            RecordSection::Employees,
+            store.tag().id::<catalog::EmployeeId>("9").0,
+        );
+        assert!(
+            run.hq
+                .adoption(store, key.clone(), run.now_ms)
+                .await
+                .is_ok()
+        );
+
+        let actor = admin::Actor::unrestricted("Ada");
+        run.hq
+            .revoke(
+                &actor,
+                store,
+                Some(run.shops[0].journal.lane(0)),
+                run.now_ms,
+            )
+            .await
+            .unwrap();
+
+        let refusal = run.hq.adoption(store, key, run.now_ms).await.unwrap_err();
+        assert!(refusal.to_string().contains("set a new PIN"), "{refusal}");
+    })
+    .await;
 }
