@@ -244,13 +244,8 @@ fn review_promotions(file: &PromotionFile, actor: &Actor, state: &dyn AdminState
 
     let notes = findings.into_iter().filter_map(|found| {
         let promotion = file.promotions.iter().find(|it| it.id == found.promotion)?;
-        Some(
-            admin::Promotion {
-                name: &promotion.name,
-                finding: found.message,
-            }
-            .note(),
-        )
+        let name = &promotion.name;
+        Some(admin::Promotion { name }.note().followed_by(found.message))
     });
 
     let mut recently = state.now();

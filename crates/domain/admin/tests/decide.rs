@@ -228,6 +228,18 @@ fn a_question_reveals_no_cost_without_the_permit() {
 }
 
 #[test]
+fn a_question_about_a_promotion_is_translated() {
+    let command = r#"save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\npercent_off = 20" } }]"#;
+    let Decision::Question(all) = decide(&Actor::unrestricted("test"), command) else {
+        panic!("no question was asked");
+    };
+    assert_eq!(
+        all[0].localize(i18n::Language::German),
+        "Prüfen Sie die Aktion A: „tea“ würde für 2,23 verkauft, unter dem Einkaufspreis von 2,40."
+    );
+}
+
+#[test]
 fn every_command_has_a_row() {
     // The error names the unknown variant, and then all known ones.
     let error = toml::from_str::<AdminCommand>("unknown = 1").unwrap_err();

@@ -9,8 +9,9 @@ mod names;
 mod shadow;
 
 use catalog::{Attributes, DepartmentId, Item, ItemId};
+use i18n::{Note, Text, finding};
 use money::{Currency, Money, Rate};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::solver::{Reward, percent_of};
 use crate::{
@@ -53,14 +54,25 @@ impl CheckItem {
 }
 
 /// A warning about a promotion that a merchandiser should review.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
-#[display("line {line}: {promotion}: {message}")]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, derive_more::Display)]
+#[display("line {line}: {promotion}: {}", in_english(&self.message))]
 pub struct Finding {
     /// The line of the file on which the promotion begins.
     pub line: u32,
     pub promotion: PromotionId,
     pub kind: FindingKind,
-    pub message: String,
+    /// A sentence that follows the promotion's name and a colon.
+    #[serde(serialize_with = "serialize_in_english")]
+    pub message: Note,
+}
+
+/// Returns a message as the command line prints it: in English, and without the final period.
+fn in_english(message: &Note) -> String {
+    message.to_string().trim_end_matches('.').to_owned()
+}
+
+fn serialize_in_english<S: Serializer>(message: &Note, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&in_english(message))
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,7 +89,7 @@ pub enum FindingKind {
 }
 
 impl Finding {
-    fn new(promotion: &Promotion, kind: FindingKind, message: String) -> Finding {
+    fn new(promotion: &Promotion, kind: FindingKind, message: Note) -> Finding {
         Finding {
             line: promotion.line,
             promotion: promotion.id.clone(),
@@ -117,32 +129,27 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
             };
             if let Some((item, paid, cost)) = worst_loss(&benefit.kind, currency, items, &cost) {
                 let [paid, cost] = [paid, cost].map(money);
-                let message = format!("'{item}' would sell for {paid}, below its cost of {cost}");
+                let message = finding::BelowCost { item, paid, cost }.note();
                 found(FindingKind::LossMaking, message);
             }
 
             if let Some(set) = bundles::worst_set(&benefit.kind, currency, items) {
                 let [paid, cost] = [set.paid, set.cost].map(money);
-                let message =
-                    format!("a set of {set} would sell for {paid}, below its cost of {cost}");
+                let message = finding::SetBelowCost { set, paid, cost }.note();
                 found(FindingKind::LossMaking, message);
             }
 
             let needs = promotion.needs.iter().chain(&benefit.needs);
             if let Some(share) = bundles::max_discount_ratio(&benefit.kind, needs, currency) {
                 if share.is_whole_spend() && !gives_away(promotion, &benefit.kind) {
-                    let message = "it takes off as much as the customer must spend, or more";
-                    found(FindingKind::LossMaking, message.to_owned());
+                    found(FindingKind::LossMaking, finding::WHOLE_SPEND.note());
                 }
 
                 let left = |price: i64| price - share.discount_on(price);
                 let worst = worst_loss_among(share.selector, items, &cost, &left);
                 if let Some((item, paid, cost)) = worst {
                     let [paid, cost] = [paid, cost].map(money);
-                    let message = format!(
-                        "'{item}' would sell for {paid} after its share of the total \
-                         discount, below its cost of {cost}"
-                    );
+                    let message = finding::ShareBelowCost { item, paid, cost }.note();
                     found(FindingKind::LossMaking, message);
                 }
             }
@@ -150,10 +157,7 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
             let floor = |item: &CheckItem, paid: i64| Some((paid, item.floor?.minor()));
             if let Some((item, paid, floor)) = worst_loss(&benefit.kind, currency, items, &floor) {
                 let [paid, floor] = [paid, floor].map(money);
-                let message = format!(
-                    "it would take '{item}' to {paid}, below its floor of {floor}, so the \
-                     discount is reduced"
-                );
+                let message = finding::BelowFloor { item, paid, floor }.note();
                 found(FindingKind::LossMaking, message);
             }
 
@@ -161,19 +165,20 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
                 || (!is_bounded(promotion, &benefit.kind)
                     && has_giveaway_price(&benefit.kind, currency, items))
             {
-                let message =
-                    format!("it takes {GIVEAWAY_PERCENT}% or more off, without an overall limit");
-                found(FindingKind::LossMaking, message);
+                let percent = GIVEAWAY_PERCENT;
+                found(
+                    FindingKind::LossMaking,
+                    finding::Giveaway { percent }.note(),
+                );
             }
 
             if frees_small_sales(promotion, benefit, currency) {
-                let message = "it needs no minimum purchase, so a small sale is free";
-                found(FindingKind::LossMaking, message.to_owned());
+                found(FindingKind::LossMaking, finding::SMALL_SALE_FREE.note());
             }
         }
 
         if let Some(other) = rivals.find_shadowing(promotion, items) {
-            let message = format!("{} is always at least as good for the same items", other.id);
+            let message = finding::Shadowed { other: &other.id }.note();
             found(FindingKind::Shadowed, message);
         }
     }
@@ -211,21 +216,20 @@ fn check_against_catalog(
     kind: &BenefitKind,
     currency: Currency,
     items: &[CheckItem],
-    found: &mut impl FnMut(FindingKind, String),
+    found: &mut impl FnMut(FindingKind, Note),
 ) {
     for selector in selectors(kind) {
         if prices(selector, items).is_empty() && !selector.everything {
-            let message = "it matches no item in the catalog".to_owned();
-            found(FindingKind::Impossible, message);
+            found(FindingKind::Impossible, finding::NO_ITEMS.note());
             return;
         }
     }
 
     let minor = |amount: &FileAmount| Money::parse(&amount.text, currency).map(Money::minor);
     let most_expensive = |selector| prices(selector, items).into_iter().max().unwrap_or(0);
-    let mut price_for = |price: &FileAmount, regular_price: i64, message: &str| {
+    let mut price_for = |price: &FileAmount, regular_price: i64, message: Text| {
         if minor(price).is_ok_and(|price| price >= regular_price) {
-            found(FindingKind::Impossible, message.to_owned());
+            found(FindingKind::Impossible, message.note());
         }
     };
 
@@ -236,13 +240,13 @@ fn check_against_catalog(
             price,
         } => {
             let regular_price = most_expensive(selector).saturating_mul(i64::from(*units));
-            price_for(price, regular_price, SET_NEVER_CHEAPER);
+            price_for(price, regular_price, finding::SET_NEVER_CHEAPER);
         }
         BenefitKind::OfEvery {
             selector,
             reward: RewardSpec::Price(price),
             ..
-        } => price_for(price, most_expensive(selector), ALREADY_AS_CHEAP),
+        } => price_for(price, most_expensive(selector), finding::ALREADY_AS_CHEAP),
         BenefitKind::Set {
             parts,
             reward: Some(RewardSpec::Price(price)),
@@ -253,7 +257,7 @@ fn check_against_catalog(
             price_for(
                 price,
                 regular_price.fold(0, i64::saturating_add),
-                SET_NEVER_CHEAPER,
+                finding::SET_NEVER_CHEAPER,
             );
         }
         BenefitKind::Unit { selector, steps } => {
@@ -265,13 +269,12 @@ fn check_against_catalog(
                     RewardSpec::Amount(off)
                         if minor(off).is_ok_and(|off| cheapest <= Some(off)) =>
                     {
-                        let message = "it makes the cheapest of its items free".to_owned();
-                        found(FindingKind::LossMaking, message);
+                        found(FindingKind::LossMaking, finding::CHEAPEST_FREE.note());
                     }
                     RewardSpec::Price(price)
                         if minor(price).is_ok_and(|price| highest <= Some(price)) =>
                     {
-                        found(FindingKind::Impossible, ALREADY_AS_CHEAP.to_owned());
+                        found(FindingKind::Impossible, finding::ALREADY_AS_CHEAP.note());
                     }
                     _ => {}
                 }
@@ -283,21 +286,18 @@ fn check_against_catalog(
             for (titles, reward) in tiers {
                 let regular_price = prices.iter().rev().take(*titles as usize);
                 if prices.len() < *titles as usize {
-                    let message = format!("it matches fewer than {titles} different items");
+                    let message = finding::TooFewItems { titles }.note();
                     found(FindingKind::Impossible, message);
                 } else if let RewardSpec::Price(price) = reward
                     && minor(price).is_ok_and(|price| price >= regular_price.sum())
                 {
-                    found(FindingKind::Impossible, SET_NEVER_CHEAPER.to_owned());
+                    found(FindingKind::Impossible, finding::SET_NEVER_CHEAPER.note());
                 }
             }
         }
         _ => {}
     }
 }
-
-const SET_NEVER_CHEAPER: &str = "the set price is never lower than the regular price of its units";
-const ALREADY_AS_CHEAP: &str = "all of its items already cost that price or less";
 
 fn selectors(kind: &BenefitKind) -> Vec<&Selector> {
     match kind {

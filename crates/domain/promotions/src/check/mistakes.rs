@@ -1,5 +1,6 @@
 //! Finds promotions that are valid but probably not what their author meant.
 
+use i18n::{Note, finding};
 use money::{Currency, Money, Rate};
 
 use super::{Finding, FindingKind};
@@ -31,16 +32,22 @@ pub fn likely_mistakes(file: &PromotionFile, currency: Currency) -> Vec<Finding>
     findings
 }
 
-fn suspicious_number(kind: &BenefitKind, currency: Currency) -> Option<String> {
+fn suspicious_number(kind: &BenefitKind, currency: Currency) -> Option<Note> {
     match kind {
         BenefitKind::NFor { units, price, .. } => {
             let paid = price.text.parse::<u32>().ok().filter(|paid| paid < units)?;
             let price = Money::parse(&price.text, currency).ok()?;
             let free = units - paid;
-            Some(format!(
-                "{units} for {price}? If so, write price = \"{price}\"; for {units} at the price of {paid}, \
-                 write cheapest = {{ of = {units}, units = {free} }}"
-            ))
+
+            // The file's syntax is passed as arguments, so that it is the same in every language.
+            let message = finding::PriceOrUnits {
+                units,
+                price,
+                paid,
+                fixed: format!("price = \"{price}\""),
+                cheapest: format!("cheapest = {{ of = {units}, units = {free} }}"),
+            };
+            Some(message.note())
         }
         BenefitKind::Unit { steps, .. } => suspicious_steps(steps),
         BenefitKind::Total { steps, .. } => suspicious_steps(steps),
@@ -48,14 +55,12 @@ fn suspicious_number(kind: &BenefitKind, currency: Currency) -> Option<String> {
     }
 }
 
-fn suspicious_steps<T>(steps: &[(T, RewardSpec)]) -> Option<String> {
+fn suspicious_steps<T>(steps: &[(T, RewardSpec)]) -> Option<Note> {
     let falls = steps.windows(2).find_map(|pair| match pair {
         [
             (_, RewardSpec::Percent(before)),
             (_, RewardSpec::Percent(after)),
-        ] if after < before => Some(format!(
-            "a larger purchase gets {after} off instead of {before}: are two steps swapped?"
-        )),
+        ] if after < before => Some(finding::StepsSwapped { after, before }.note()),
         _ => None,
     });
     steps
@@ -66,26 +71,21 @@ fn suspicious_steps<T>(steps: &[(T, RewardSpec)]) -> Option<String> {
 
 /// Reports a likely misspelling of `manufacturer`. A misspelled name would be treated as a supplier, whose
 /// discounts are taxed differently.
-fn misspelled_manufacturer(funder: &str) -> Option<String> {
+fn misspelled_manufacturer(funder: &str) -> Option<Note> {
+    let keyword = MANUFACTURER;
     (1..=2)
-        .contains(&edit_distance(&funder.to_lowercase(), MANUFACTURER))
-        .then(|| {
-            format!("'{funder}' is treated as a supplier name: did you mean '{MANUFACTURER}'?")
-        })
+        .contains(&edit_distance(&funder.to_lowercase(), keyword))
+        .then(|| finding::MisspelledFunder { funder, keyword }.note())
 }
 
-fn fractional_percent(reward: &RewardSpec) -> Option<String> {
+fn fractional_percent(reward: &RewardSpec) -> Option<Note> {
     let tiny = matches!(reward, RewardSpec::Percent(rate) if *rate < Rate::from_percent(1));
-    tiny.then(|| "it takes less than 1% off: for 20%, write 20 and not 0.2".to_owned())
+    tiny.then(|| finding::TINY_PERCENT.note())
 }
 
-fn fixed_offset_zone(zone: &str) -> Option<String> {
+fn fixed_offset_zone(zone: &str) -> Option<Note> {
     let name = zone.to_ascii_uppercase();
     let fixed =
         ["EST", "MST", "HST", "GMT"].contains(&name.as_str()) || name.starts_with("ETC/GMT");
-    fixed.then(|| {
-        format!(
-            "the zone {zone} has no daylight saving time: name a city, such as America/New_York"
-        )
-    })
+    fixed.then(|| finding::FixedZone { zone }.note())
 }

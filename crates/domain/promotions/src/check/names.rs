@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use catalog::{Attributes, DepartmentId};
+use i18n::{Note, finding};
 
 use super::{CheckItem, Finding, FindingKind, selectors};
 use crate::{BenefitKind, Promotion, PromotionFile, Requirement, Selector};
@@ -51,13 +52,22 @@ impl<'f> UnknownNames<'f> {
         for promotion in &self.file.promotions {
             for (kind, name) in names(promotion) {
                 if self.unmatched.contains(&key((kind, name.clone()))) {
-                    let name = catalog::number_in(&name);
-                    let message = format!("the {kind} '{name}' is not in the catalog");
+                    let message = not_in_catalog(kind, catalog::number_in(&name));
                     findings.push(Finding::new(promotion, FindingKind::Impossible, message));
                 }
             }
         }
         findings
+    }
+}
+
+fn not_in_catalog(kind: &str, name: &str) -> Note {
+    match kind {
+        "item" => finding::UnknownItem { name }.note(),
+        "department" => finding::UnknownDepartment { name }.note(),
+        "brand" => finding::UnknownBrand { name }.note(),
+        "product" => finding::UnknownProduct { name }.note(),
+        _ => finding::UnknownAttribute { name }.note(),
     }
 }
 
