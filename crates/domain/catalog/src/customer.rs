@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::num::NonZeroU64;
 
+use i18n::{Language, Text, row};
 use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -203,11 +204,11 @@ pub enum CustomerField {
 
 /// An invalid value for a customer field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}: {hint}", field.name())]
+#[error("{}: {}", field.name(), hint.localize(Language::English))]
 pub struct CustomerFieldError {
     pub field: CustomerField,
     /// A human-readable hint that describes a valid value.
-    pub hint: &'static str,
+    pub hint: Text,
 }
 
 impl CustomerField {
@@ -264,27 +265,27 @@ impl Customer {
         let invalid = |hint| CustomerFieldError { field, hint };
         let text = text.trim();
         if text.chars().any(char::is_control) {
-            return Err(invalid("write it without line breaks"));
+            return Err(invalid(row::WRITE_ONE_LINE));
         }
         if text.chars().count() > TEXT_CHARS_MAX {
-            return Err(invalid("write at most 200 characters"));
+            return Err(invalid(row::WRITE_SHORTER));
         }
         let value = (!text.is_empty()).then(|| text.to_owned());
         let detail = &mut self.detail;
         match field {
-            CustomerField::Name => self.name = value.ok_or(invalid("it is empty"))?,
+            CustomerField::Name => self.name = value.ok_or(invalid(row::EMPTY))?,
             CustomerField::Phone if !is_phone(text) => {
-                return Err(invalid("write a number such as +1 555-0123"));
+                return Err(invalid(row::WRITE_PHONE));
             }
             CustomerField::Phone => self.phone = value,
             CustomerField::Email if value.is_some() && !is_email(text) => {
-                return Err(invalid("write an address such as ada@example.org"));
+                return Err(invalid(row::WRITE_EMAIL));
             }
             CustomerField::Email => detail.email = value,
             CustomerField::Birthday => {
                 let day = parse_month_and_day(text);
                 if value.is_some() && day.is_none() {
-                    return Err(invalid("write month and day such as 04-27"));
+                    return Err(invalid(row::WRITE_BIRTHDAY));
                 }
                 detail.birthday = day;
             }
@@ -294,7 +295,7 @@ impl Customer {
                     "" | "basic" => Tier::Basic,
                     "silver" => Tier::Silver,
                     "gold" => Tier::Gold,
-                    _ => return Err(invalid("write basic, silver or gold")),
+                    _ => return Err(invalid(row::WRITE_TIER)),
                 };
             }
             CustomerField::Groups => detail.groups = words(text).map_err(invalid)?,
@@ -303,7 +304,7 @@ impl Customer {
             CustomerField::OnAccount => detail.on_account = yes(text).map_err(invalid)?,
             CustomerField::Exemption => detail.exemption = value,
             CustomerField::ExemptUntil if value.is_some() && !is_date(text) => {
-                return Err(invalid("write a day such as 2027-12-31"));
+                return Err(invalid(row::WRITE_DAY));
             }
             CustomerField::ExemptUntil => detail.exempt_until = value,
             CustomerField::Note => detail.note = value,
@@ -422,20 +423,20 @@ pub fn is_email(text: &str) -> bool {
         .all(|part| !part.is_empty() && part.chars().all(is_allowed))
 }
 
-fn words(text: &str) -> Result<BTreeSet<String>, &'static str> {
+fn words(text: &str) -> Result<BTreeSet<String>, Text> {
     let words: BTreeSet<String> = text.split_whitespace().map(str::to_owned).collect();
     if words.len() <= WORDS_MAX {
         Ok(words)
     } else {
-        Err("write at most 20")
+        Err(row::WRITE_FEWER)
     }
 }
 
-fn yes(text: &str) -> Result<bool, &'static str> {
+fn yes(text: &str) -> Result<bool, Text> {
     match text.to_lowercase().as_str() {
         "" | "no" | "false" => Ok(false),
         "yes" | "true" => Ok(true),
-        _ => Err("write yes or no"),
+        _ => Err(row::WRITE_YES_OR_NO),
     }
 }
 
@@ -492,7 +493,8 @@ mod tests {
             let before = person("Ada", "");
             let mut after = before.clone();
             let error = after.set_field(field, text).unwrap_err();
-            assert_eq!((error.field, error.hint), (field, hint_text));
+            let hint = error.hint.localize(Language::English);
+            assert_eq!((error.field, hint), (field, hint_text));
             assert_eq!(after, before, "{text}");
         };
         check(CustomerField::Name, "  ", "it is empty");

@@ -37,6 +37,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::Read;
 use std::iter::{Chain, Peekable};
 
+use i18n::{Language, Note, row};
+use itertools::Itertools;
 use money::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -178,33 +180,82 @@ pub struct ImportProblem {
     /// The cell's text, truncated. Empty if it could be a PIN.
     pub value: String,
     pub message: String,
+    /// The sentences of `message`, for other languages. Empty if the message exists only in English.
+    #[serde(skip)]
+    pub sentences: Vec<Note>,
 }
 
 impl ImportProblem {
-    fn for_row(row: u64, message: impl Into<String>) -> ImportProblem {
+    /// Creates a problem whose message exists only in English.
+    pub fn untranslated(row: u64, message: impl Into<String>) -> ImportProblem {
         ImportProblem {
             row,
             column: None,
             value: String::new(),
             message: message.into(),
+            sentences: Vec::new(),
         }
+    }
+
+    fn for_row(row: u64, message: impl Into<Note>) -> ImportProblem {
+        let note: Note = message.into();
+        let mut problem =
+            ImportProblem::untranslated(row, note.localize_verbatim(Language::English));
+        problem.sentences.push(note);
+        problem
+    }
+
+    /// Returns the message of a [`RowPatch::field_problem`], which always has one sentence.
+    fn hint(&self) -> Note {
+        self.sentences[0].clone()
+    }
+
+    /// Returns whether an earlier row has the same id or code.
+    fn is_duplicate(&self) -> bool {
+        self.sentences
+            .iter()
+            .any(|it| it.argument("earlier").is_some())
+    }
+
+    fn message_in(&self, language: Language) -> String {
+        if self.sentences.is_empty() {
+            return self.message.clone();
+        }
+        self.sentences
+            .iter()
+            .map(|it| it.localize_verbatim(language))
+            .join(". ")
+    }
+
+    /// Formats the problem as `line 7, price '1,5': ...`.
+    pub fn localize(&self, language: Language) -> String {
+        let message = self.message_in(language);
+        if self.row == 0 {
+            return message;
+        }
+
+        let mut cell = String::new();
+        if let Some(column) = &self.column {
+            cell += &format!(", {column}");
+        }
+        if !self.value.is_empty() {
+            cell += &format!(" '{}'", self.value);
+        }
+
+        let line = self.row;
+        row::Problem {
+            line,
+            cell,
+            message,
+        }
+        .note()
+        .localize_verbatim(language)
     }
 }
 
 impl fmt::Display for ImportProblem {
-    /// Formats the problem as `line 7, price '1,5': ...`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.row == 0 {
-            return f.write_str(&self.message);
-        }
-        write!(f, "line {}", self.row)?;
-        if let Some(column) = &self.column {
-            write!(f, ", {column}")?;
-        }
-        if !self.value.is_empty() {
-            write!(f, " '{}'", self.value)?;
-        }
-        write!(f, ": {}", self.message)
+        f.write_str(&self.localize(Language::English))
     }
 }
 
@@ -351,7 +402,14 @@ impl<R: Read> Import<R> {
 
     /// Sets the store's tax categories, which rows may refer to by name.
     pub fn with_taxes(mut self, taxes: Vec<TaxCategory>) -> Self {
+        let language = self.merger.language;
         self.merger = Merger::new(taxes);
+        self.with_language(language)
+    }
+
+    /// Sets the language of the summary's notes. For problems, see [`ImportProblem::localize`].
+    pub fn with_language(mut self, language: Language) -> Self {
+        self.merger.language = language;
         self
     }
 
@@ -392,7 +450,10 @@ impl<R: Read> Import<R> {
     /// Summarizes the changes made by the rows read so far.
     pub fn summary(&self) -> ImportSummary {
         let mut summary = self.merger.summary();
-        summary.notes.extend_from_slice(&self.header.guesses);
+        let guesses = self.header.guesses.iter();
+        summary
+            .notes
+            .extend(guesses.map(|it| it.localize_verbatim(self.merger.language)));
         summary
     }
 
@@ -423,18 +484,16 @@ impl<R: Read> Import<R> {
             if patch.kind == ImportKind::GiftCards {
                 let hint =
                     "a balance must exist in only one store: import gift cards there instead";
-                return Err(vec![ImportProblem::for_row(patch.row, hint)]);
+                return Err(vec![ImportProblem::untranslated(patch.row, hint)]);
             }
             if patch.kind == ImportKind::Delivery {
                 let hint = "a delivery arrives at one store: upload it there, under Stock";
-                return Err(vec![ImportProblem::for_row(patch.row, hint)]);
+                return Err(vec![ImportProblem::untranslated(patch.row, hint)]);
             }
 
             let balances = ["points", "balance"].map(|field| patch.cells.remove(field));
             if balances.iter().flatten().any(|text| !text.is_empty()) {
-                let note =
-                    "Points and balances are not published: import this file in one store too";
-                merger.add_note(patch.row, note);
+                merger.add_note(patch.row, row::BALANCES_NOT_PUBLISHED);
             }
 
             merger.separate_namesake(&mut patch);
@@ -492,13 +551,12 @@ impl<R: Read> Import<R> {
 
             self.header.note_location(&row);
             if let Some(fault) = &self.header.fault {
-                let problem = ImportProblem::for_row(row.line, fault.to_string());
+                let problem = ImportProblem::untranslated(row.line, fault.to_string());
                 self.header.problem = Some(problem.clone());
                 return Some(Err(problem));
             }
             if self.header.is_other_location(&row) {
-                self.merger
-                    .add_note(row.line, "Skipped, because the row is for another location");
+                self.merger.add_note(row.line, row::OTHER_LOCATION);
                 continue;
             }
 
@@ -507,11 +565,7 @@ impl<R: Read> Import<R> {
                     self.postponed.push_back(row);
                     continue;
                 }
-                self.merger.add_note(
-                    row.line,
-                    "The parent product of this variant is not in the file: check its tax \
-                     and department",
-                );
+                self.merger.add_note(row.line, row::NO_PARENT);
             }
             self.translator.fill_merged_cells(&self.header, &mut row);
 
@@ -552,7 +606,8 @@ impl<R: Read> Import<R> {
         }
 
         if let Some(last) = last {
-            problem.message += &format!(". The lines up to {last} are taken to be part of it");
+            problem.sentences.push(row::Remains { last }.note());
+            problem.message = problem.message_in(Language::English);
         }
         problem
     }
@@ -570,13 +625,17 @@ impl<R: Read> Import<R> {
                 Some(Ok(patch)) if patch.has_field(RowPatch::VALID_FROM) => {
                     let start = patch.get(RowPatch::VALID_FROM).to_owned();
                     if self.dated.len() >= START_TIMES_MAX && !self.dated.contains_key(&start) {
-                        let hint =
-                            format!("a file may have {START_TIMES_MAX} different dates: split it");
+                        let hint = row::TooManyDates {
+                            max: START_TIMES_MAX,
+                        }
+                        .note();
                         return Some(patch.refuse(RowPatch::VALID_FROM, hint));
                     }
                     if self.dated.values().map(VecDeque::len).sum::<usize>() >= DATED_ROWS_MAX {
-                        let hint =
-                            format!("a file may have {DATED_ROWS_MAX} rows with a date: split it");
+                        let hint = row::TooManyDated {
+                            max: DATED_ROWS_MAX,
+                        }
+                        .note();
                         return Some(patch.refuse(RowPatch::VALID_FROM, hint));
                     }
                     self.dated.entry(start).or_default().push_back(patch);
@@ -587,8 +646,7 @@ impl<R: Read> Import<R> {
                 }
                 Some(patch) => return Some(patch),
                 None => {
-                    let note = "Skipped, because the row is an image or the parent of variants";
-                    self.merger.add_note(line, note);
+                    self.merger.add_note(line, row::NOT_AN_ITEM);
                 }
             }
         }
@@ -644,10 +702,7 @@ impl SeenKeys {
             if let Some(earlier) = self.rows.get(&hash(key))
                 && Some(earlier) != first
             {
-                return cells.refuse(
-                    field,
-                    format!("duplicate of line {earlier}: change one of the two"),
-                );
+                return cells.refuse(field, row::Duplicate { earlier }.note());
             }
         }
         for (_, key) in keys {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
-use crate::{Language, Locale, TEXTS, text};
+use crate::{FluentValue, Language, Locale, TEXTS, Text, text};
 
 /// A human-readable message, stored as Fluent message ids and arguments. Each reader sees it in their own
 /// language, and stored data does not depend on the wording of any release.
@@ -61,5 +61,22 @@ impl Note {
             TEXTS.format(locale, &sentence.text, with)
         });
         sentences.join(" ")
+    }
+
+    /// Like [`Note::localize`], but leaves the arguments as they are. Use it to quote a file, in which a code may
+    /// look like a number or a date.
+    pub fn localize_verbatim(&self, language: Language) -> String {
+        let mut sentences = self.0.iter().map(|sentence| {
+            let with = sentence.with.iter();
+            let with = with.map(|(name, value)| (name.as_str(), FluentValue::from(value.as_str())));
+            TEXTS.format(language, &sentence.text, with)
+        });
+        sentences.join(" ")
+    }
+}
+
+impl From<Text> for Note {
+    fn from(message: Text) -> Note {
+        message.note()
     }
 }

@@ -463,12 +463,11 @@ fn check_promotions(text: &str, currency: Currency) -> ImportReport {
     };
 
     for problem in problems {
-        report.add_problem(ImportProblem {
-            row: u64::from(problem.line),
-            column: None,
-            value: String::new(),
-            message: format!("{}: {}", problem.message, problem.hint),
-        });
+        let message = format!("{}: {}", problem.message, problem.hint);
+        report.add_problem(ImportProblem::untranslated(
+            u64::from(problem.line),
+            message,
+        ));
     }
     report
 }

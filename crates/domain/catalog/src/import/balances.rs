@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use i18n::row;
 use money::Money;
 use serde::{Deserialize, Serialize};
 
@@ -66,7 +67,10 @@ fn balance_minor(cells: &RowPatch) -> Result<i64, ImportProblem> {
         _ if text.is_empty() => Ok(0),
         Ok(minor) if minor.abs() <= OPENING_BALANCE_MAX && !is_ambiguous => Ok(minor),
         _ => {
-            let hint = format!("write an amount in {}, such as 35.00", cells.currency);
+            let hint = row::WriteBalance {
+                currency: cells.currency,
+            }
+            .note();
             cells.refuse("balance", hint)
         }
     }
@@ -78,10 +82,7 @@ fn points(cells: &RowPatch) -> Result<i64, ImportProblem> {
     match text.strip_suffix(".00").unwrap_or(text).parse() {
         _ if text.is_empty() => Ok(0),
         Ok(points @ 0..=OPENING_BALANCE_MAX) => Ok(points),
-        _ => cells.refuse(
-            "points",
-            "write a whole number such as 1200, without separators",
-        ),
+        _ => cells.refuse("points", row::WRITE_POINTS),
     }
 }
 
@@ -102,13 +103,12 @@ pub(super) fn of_gift_card(
     let number = cells.get(field).replace(' ', "").to_ascii_uppercase();
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_./".contains(c);
     let is_valid = (1..=NUMBER_CHARS_MAX).contains(&number.len()) && number.chars().all(is_allowed);
-    let hint = "write the card's complete number, with at most 40 letters, digits and dashes";
     let number = is_valid
         .then_some(number)
-        .ok_or_else(|| cells.field_problem(field, hint));
+        .ok_or_else(|| cells.field_problem(field, row::WRITE_GIFT_CARD));
     let (number, minor) = both(number, balance_minor(cells))?;
     if minor < 0 {
-        return cells.refuse("balance", "it is below zero");
+        return cells.refuse("balance", row::NEGATIVE);
     }
     seen.insert_unique(cells, &[(field, number.clone())])?;
     Ok(ImportedBalance::unless_zero(

@@ -3,6 +3,7 @@
 //! A wrong guess could charge a wrong amount, so a field is assigned only if exactly one column fits it. The report
 //! lists every guess.
 
+use i18n::row;
 use itertools::Itertools;
 
 use super::header::Header;
@@ -58,10 +59,13 @@ impl Header {
                 && !self.has(field)
             {
                 self.fields[place] = Some(field);
-                self.guesses.push(format!(
-                    "The column '{}' is read as {field}, judging by its contents.",
-                    self.names[place]
-                ));
+                self.guesses.push(
+                    row::GuessedColumn {
+                        column: &self.names[place],
+                        field,
+                    }
+                    .note(),
+                );
             }
         }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::io::Read;
 
+use i18n::{Note, row};
 use itertools::Itertools;
 
 use super::contents::SAMPLE_ROWS;
@@ -242,7 +243,7 @@ pub(super) struct Header {
     /// The normalized name of the location whose rows count, if each row names one and somebody has chosen.
     pub row_location: Option<String>,
     /// A note for each column that was recognized by its contents.
-    pub guesses: Vec<String>,
+    pub guesses: Vec<Note>,
 }
 
 impl Header {
@@ -290,7 +291,7 @@ impl Header {
                     HeaderFault::Missing(_)
                     | HeaderFault::UnknownField(_)
                     | HeaderFault::Twice(_) => header_problem(row.line, &fault.to_string(), kind),
-                    _ => ImportProblem::for_row(row.line, fault.to_string()),
+                    _ => ImportProblem::untranslated(row.line, fault.to_string()),
                 });
             }
             Err(problem) => {
@@ -361,9 +362,7 @@ impl Header {
             && normalize_column_name(&header.english[place]) == "amount"
         {
             let column = &header.names[place];
-            header.guesses.push(format!(
-                "The column {column} is read as the cost of one unit. Compare the total with the invoice."
-            ));
+            header.guesses.push(row::GuessedCost { column }.note());
         }
         for field in &mut header.fields {
             field.take_if(|field| match *field {
@@ -621,7 +620,7 @@ fn header_problem(row: u64, reason: &str, kind: Option<ImportKind>) -> ImportPro
     let known = kinds
         .map(|kind| format!("for {kind}: {}", fields(kind).unique().join(", ")))
         .join("; ");
-    ImportProblem::for_row(
+    ImportProblem::untranslated(
         row,
         format!(
             "{reason}. Name the columns in the first line, or map them to fields with --map \

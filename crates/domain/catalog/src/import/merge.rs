@@ -12,6 +12,7 @@ mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use i18n::{Language, Note, row};
 use itertools::Itertools;
 use money::{Currency, Unit};
 use schemars::JsonSchema;
@@ -65,6 +66,8 @@ pub struct Merger {
     /// The number of new items that got the default tax, although it is only one of several.
     guessed_taxes: usize,
     summary: ImportSummary,
+    /// The language of the notes and omissions.
+    pub(super) language: Language,
     /// Each note, with the lines that it applies to.
     notes: BTreeMap<String, NotedLines>,
     /// Whether a bad cell is left out of its row. Otherwise the row is refused.
@@ -125,9 +128,13 @@ impl Merger {
 
     /// Summarizes the changes made by the rows so far.
     pub fn summary(&self) -> ImportSummary {
-        let notes = self.notes.iter().map(|(note, lines)| match lines.count {
-            1 => format!("{note} (line {}).", lines.first),
-            rows => format!("{note} ({rows} rows, from line {}).", lines.first),
+        let notes = self.notes.iter().map(|(note, lines)| {
+            let line = lines.first;
+            let located = match lines.count {
+                1 => row::NoteOne { note, line }.note(),
+                rows => row::NoteMany { note, rows, line }.note(),
+            };
+            located.localize_verbatim(self.language)
         });
         ImportSummary {
             notes: notes.collect(),
@@ -135,16 +142,15 @@ impl Merger {
         }
     }
 
-    pub(super) fn add_note(&mut self, line: u64, note: &str) {
-        let has_room = self.notes.len() < NOTES_MAX || self.notes.contains_key(note);
-        let note = if has_room {
-            note
-        } else {
-            "There are more notes: correct these and import again"
-        };
+    pub(super) fn add_note(&mut self, line: u64, note: impl Into<Note>) {
+        let note: Note = note.into();
+        let mut text = note.localize_verbatim(self.language);
+        if self.notes.len() >= NOTES_MAX && !self.notes.contains_key(&text) {
+            text = row::MORE_NOTES.localize(self.language).to_owned();
+        }
 
         // A row with a bad cell is read more than once.
-        let lines = self.notes.entry(note.to_owned()).or_insert(NotedLines {
+        let lines = self.notes.entry(text).or_insert(NotedLines {
             first: line,
             last: line,
             count: 1,
@@ -154,10 +160,14 @@ impl Merger {
     }
 
     /// Notes that a row is imported without one of its optional fields.
-    pub(super) fn leave_out(&mut self, line: u64, field: &str, hint: &str) {
-        let note = format!("The {field} is not understood and is left unchanged: {hint}");
-        self.add_note(line, &note);
-        let omission = (line, note);
+    pub(super) fn leave_out(&mut self, line: u64, field: &str, hint: impl Into<Note>) {
+        let hint: Note = hint.into();
+        let hint = hint.localize_verbatim(self.language);
+        let field = field_name(field, self.language);
+        let note = row::LeftOut { field, hint }.note();
+        let omission = (line, note.localize_verbatim(self.language));
+
+        self.add_note(line, note);
         if !self
             .omissions
             .iter()
@@ -287,10 +297,7 @@ impl Merger {
                 vec![new]
             }
             _ => {
-                self.add_note(
-                    patch.row,
-                    "Skipped, because the row is archived or inactive",
-                );
+                self.add_note(patch.row, row::INACTIVE);
                 Vec::new()
             }
         }
@@ -301,8 +308,7 @@ impl Merger {
         let balances = balances::of_customer(patch);
         let (records, balances) = super::both(people::customer(patch, &mut self.seen), balances)?;
         if balances.iter().any(ImportedBalance::is_debt) {
-            let note = "The balance is what the customer owes on account; write a credit with a minus sign";
-            self.add_note(patch.row, note);
+            self.add_note(patch.row, row::BALANCE_IS_DEBT);
         }
         self.balances.extend(balances);
         Ok(records)
@@ -311,7 +317,7 @@ impl Merger {
     fn merge_gift_card(&mut self, patch: &RowPatch) -> Result<Vec<Record>, Problems> {
         match balances::of_gift_card(patch, &mut self.seen)? {
             Some(balance) => self.balances.push(balance),
-            None => self.add_note(patch.row, "Skipped, because the gift card is empty"),
+            None => self.add_note(patch.row, row::EMPTY_GIFT_CARD),
         }
         Ok(Vec::new())
     }
@@ -328,13 +334,7 @@ impl Merger {
             |store: &dyn Reference| store.item_by_code(&reference::parse_code(named).ok()?);
         match store.map(|store| store.item(&named.into()).or_else(|| by_code(store))) {
             Some(Some(item)) => patch.set("item_id", item.id.0),
-            Some(None) => self.add_note(
-                patch.row,
-                &format!(
-                    "The store has no item {named}, so this recall has no effect: check the \
-                     number"
-                ),
-            ),
+            Some(None) => self.add_note(patch.row, row::UnknownRecall { named }.note()),
             None => {}
         }
         let existing_record = store.and_then(|store| store.recall(&patch.get("item_id").into()));
@@ -349,10 +349,7 @@ impl Merger {
         let mut records = self.merge_tax(patch)?;
         if let [Record::Tax(tax)] = &mut records[..] {
             if tax.rate != old.rate && !old.parts.is_empty() {
-                return patch.refuse(
-                    "rate",
-                    "this tax has parts: give their new rates in the column parts",
-                );
+                return patch.refuse("rate", row::TAX_HAS_PARTS);
             }
             tax.parts.clone_from(&old.parts);
         }
@@ -362,11 +359,11 @@ impl Merger {
     /// Returns the record that sets the item's stock and cost, if the row has either.
     fn stock_record(&mut self, patch: &RowPatch, milli: Option<i64>) -> Option<Record> {
         if milli.is_some() {
-            self.add_note(patch.row, "The opening stock is set to the file's number");
+            self.add_note(patch.row, row::OPENING_STOCK);
         }
         let cost = money::UnitCost::parse(patch.get("cost"), patch.currency);
         if cost.is_none() && patch.has_value("cost") {
-            self.leave_out(patch.row, "cost", "write a number such as 0.85");
+            self.leave_out(patch.row, "cost", row::WRITE_COST);
         }
         // Other systems export a missing cost as zero.
         let cost = cost.filter(|cost| cost.scaled > 0);
@@ -388,7 +385,7 @@ impl Merger {
         }
         let milli = parse_quantities(text);
         if milli.is_none() {
-            self.leave_out(patch.row, "stock", "write a number such as 12 or 2.5");
+            self.leave_out(patch.row, "stock", row::WRITE_NUMBER);
         }
         milli
     }
@@ -403,7 +400,7 @@ impl Merger {
         }
         if let Some((end, _)) = patch.get("description").char_indices().nth(TEXT_CHARS_MAX) {
             patch.set("description", patch.get("description")[..end].to_owned());
-            self.add_note(patch.row, "The description was truncated to 200 characters");
+            self.add_note(patch.row, row::TRUNCATED);
         }
         if patch.parse_flag("weighed")? && matches!(patch.get("sold_by"), "" | "each") {
             let unit = if patch.currency == Currency::USD {
@@ -414,27 +411,29 @@ impl Merger {
             patch.set("sold_by", unit);
             self.add_note(
                 patch.row,
-                &format!(
-                    "The price is assumed to be per {unit}; add a sold_by column to change that"
-                ),
+                row::AssumedUnit {
+                    unit,
+                    column: "sold_by",
+                }
+                .note(),
             );
         }
         if patch.has_field(RowPatch::VALID_FROM)
             && patch.cells.remove("stock").is_some_and(|it| !it.is_empty())
         {
-            self.add_note(patch.row, "Stock is ignored in a row with valid_from");
+            self.add_note(
+                patch.row,
+                row::DatedStock {
+                    column: "valid_from",
+                }
+                .note(),
+            );
         }
         if patch.has_value("sale_price") {
-            self.add_note(
-                patch.row,
-                "Has a sale price and is sold at its regular price: write a promotion for the sale",
-            );
+            self.add_note(patch.row, row::SALE_PRICE);
         }
         if patch.parse_flag("alcohol")? && !patch.has_value("age_min") {
-            self.add_note(
-                patch.row,
-                "Contains alcohol and is sold without an age check: add a column age_min",
-            );
+            self.add_note(patch.row, row::Alcohol { column: "age_min" }.note());
         }
         Ok(())
     }
@@ -447,10 +446,7 @@ impl Merger {
         store: Store<'_>,
     ) -> Result<Vec<Record>, Problems> {
         if !patch.has_field("description") && !patch.has_field("product_type") {
-            return patch.refuse(
-                "item_id",
-                "the store has no such item, and a new one needs a description",
-            );
+            return patch.refuse("item_id", row::NEEDS_DESCRIPTION);
         }
         self.fill_defaults(patch)?;
         let mut defaults = CategoryDefaults::default();
@@ -466,10 +462,7 @@ impl Merger {
                 .is_some_and(|(store, old)| store.has_stock(&old.id))
         {
             stock = None;
-            self.add_note(
-                patch.row,
-                "The item has stock already, which stays as it is: import a count to change it",
-            );
+            self.add_note(patch.row, row::HAS_STOCK);
         }
 
         if let Some(tax) = &defaults.tax {
@@ -490,18 +483,12 @@ impl Merger {
             && patch.get("archived") == "yes"
         {
             item.archived = true;
-            self.add_note(
-                patch.row,
-                "The item is archived and stays archived: restore it at a register, or with archived = no",
-            );
+            self.add_note(patch.row, row::STAYS_ARCHIVED);
         }
         let is_counted =
             matches!(records.last(), Some(Record::Item(item)) if item.sold_by == Unit::Each);
         if is_counted && stock.is_some_and(|milli| milli % 1000 != 0) {
-            self.add_note(
-                patch.row,
-                "Stock is not a whole number of units: write thousands without a point or comma",
-            );
+            self.add_note(patch.row, row::FRACTIONAL_STOCK);
         }
         // Departments and taxes that already exist keep their names.
         records.retain(|record| match (record, store) {
@@ -521,15 +508,14 @@ impl Merger {
         if let Some(known) = self.taxes.iter_mut().find(|known| known.id == tax.id) {
             return known.clone_from(tax);
         }
-        let how = if tax.included {
-            "included in"
+
+        let (id, rate) = (&tax.id, tax.rate);
+        let note = if tax.included {
+            row::NewTaxIncluded { id, rate }.note()
         } else {
-            "added to"
+            row::NewTaxAdded { id, rate }.note()
         };
-        self.add_note(
-            line,
-            &format!("New tax category {}: {}, {how} prices", tax.id, tax.rate),
-        );
+        self.add_note(line, note);
         self.taxes.push(tax.clone());
     }
 
@@ -543,13 +529,7 @@ impl Merger {
         {
             let old = lookalike.id;
             let new = patch.get("item_id");
-            self.add_note(
-                patch.row,
-                &format!(
-                    "New item {new} may be item {old}, which was imported without a SKU and keeps \
-             its old price"
-                ),
-            );
+            self.add_note(patch.row, row::Lookalike { new, old }.note());
         }
     }
 }
@@ -573,6 +553,22 @@ impl ImportSummary {
             }
         }
     }
+}
+
+/// Translates the name of a field that is left out. Any other name is that of a column, and stays as it is.
+fn field_name(field: &str, language: Language) -> &str {
+    let name = match field {
+        "barcode" => row::FIELD_BARCODE,
+        "cost" => row::FIELD_COST,
+        "minimum stock" => row::FIELD_MIN_STOCK,
+        "net quantity" => row::FIELD_NET_QUANTITY,
+        "price" => row::FIELD_PRICE,
+        "role" => row::FIELD_ROLE,
+        "stock" => row::FIELD_STOCK,
+        "unit" => row::FIELD_UNIT,
+        column => return column,
+    };
+    name.localize(language)
 }
 
 /// Returns the defaults of a new item's category for the terms that its row does not state.

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use i18n::{Note, Text, row};
 use itertools::Itertools;
 use money::Currency;
 use serde::{Deserialize, Serialize};
@@ -113,7 +114,10 @@ impl RowPatch {
         match self.get(field) {
             text if text.chars().count() > TEXT_CHARS_MAX => self.refuse(
                 field,
-                format!("it is longer than {TEXT_CHARS_MAX} characters"),
+                row::TooLong {
+                    max: TEXT_CHARS_MAX,
+                }
+                .note(),
             ),
             text => Ok(text),
         }
@@ -122,14 +126,14 @@ impl RowPatch {
     /// Like [`Self::text`], but fails if the field is empty.
     pub(super) fn required_text(&self, field: &str) -> Result<&str, ImportProblem> {
         match self.text(field)? {
-            "" => self.refuse(field, "it is empty"),
+            "" => self.refuse(field, row::EMPTY),
             text => Ok(text),
         }
     }
 
     /// Parses a yes/no field. An empty field means no.
     pub(super) fn parse_flag(&self, field: &str) -> Result<bool, ImportProblem> {
-        parse_yes_no(self.get(field)).ok_or_else(|| self.field_problem(field, "write yes or no"))
+        parse_yes_no(self.get(field)).ok_or_else(|| self.field_problem(field, row::WRITE_YES_OR_NO))
     }
 
     /// Returns whether the row says that its item is taxed, if it says anything.
@@ -147,14 +151,14 @@ impl RowPatch {
         &self,
         field: &str,
         max: usize,
-        hint: &str,
+        hint: Text,
         read: impl Fn(&str) -> Option<T>,
     ) -> Result<Vec<T>, ImportProblem> {
         let texts = self.get(field).split(';').map(str::trim);
         let read: Option<Vec<T>> = texts.filter(|text| !text.is_empty()).map(read).collect();
         match read {
             Some(list) if list.len() <= max => Ok(list),
-            Some(_) => self.refuse(field, format!("write at most {max}")),
+            Some(_) => self.refuse(field, row::WriteAtMost { max }.note()),
             None => self.refuse(field, hint),
         }
     }
@@ -163,14 +167,14 @@ impl RowPatch {
     pub(super) fn refuse<T, E: From<ImportProblem>>(
         &self,
         field: &str,
-        message: impl Into<String>,
+        message: impl Into<Note>,
     ) -> Result<T, E> {
         Err(self.field_problem(field, message).into())
     }
 
     /// Builds an error for a field. For employee files, the error omits any cell that contains a digit,
     /// because a missing comma could have shifted the PIN into that cell. Gift card files are never quoted.
-    pub(super) fn field_problem(&self, field: &str, message: impl Into<String>) -> ImportProblem {
+    pub(super) fn field_problem(&self, field: &str, message: impl Into<Note>) -> ImportProblem {
         let text = self.get(field);
         let is_secret = self.kind == ImportKind::Employees
             && text.chars().any(|c| !c.is_alphabetic() && c != ' ');
@@ -180,10 +184,9 @@ impl RowPatch {
             SHOWN_CHARS_MAX
         };
         ImportProblem {
-            row: self.row,
             column: Some(field.to_owned()),
             value: text.chars().take(shown).collect(),
-            message: message.into(),
+            ..ImportProblem::for_row(self.row, message)
         }
     }
 }
@@ -213,16 +216,11 @@ impl Translator {
         let wants = header.names.len();
         let is_short = has < wants && header.kind == ImportKind::Employees;
         if is_short || row.cells.iter().skip(wants).any(|cell| !cell.is_empty()) {
-            let hint = format!(
-                "the row has {has} cells but the header has {wants}: is a comma missing, or \
-                 not in quotes?"
-            );
+            let hint = row::CellCount { has, wants }.note();
             return Err(ImportProblem::for_row(row.line, hint));
         }
         if row.contains_other_rows(wants, self.delimiter) {
-            let hint = "a quote is opened in this row and closed in a later one, so all rows up to \
-             there are skipped: close it, or remove it";
-            return Err(ImportProblem::for_row(row.line, hint));
+            return Err(ImportProblem::for_row(row.line, row::LATE_QUOTE));
         }
         let mut patch = RowPatch {
             kind: header.kind,
@@ -240,10 +238,7 @@ impl Translator {
                 contains_card_data
             };
             if contains_card(&text) {
-                return patch.refuse(
-                    field,
-                    "it looks like a payment card number, which is never stored: remove it",
-                );
+                return patch.refuse(field, row::CARD_NUMBER);
             }
             let all = patch.cells.entry(field.into()).or_default();
             if !all.is_empty() && !text.is_empty() {
@@ -387,8 +382,7 @@ fn normalize_start(patch: &mut RowPatch) -> Result<(), ImportProblem> {
     let time = match text.parse::<jiff::civil::DateTime>() {
         Ok(time) if text.len() <= "2027-03-01T00:00:00".len() => time,
         _ => {
-            let hint = "write a local date such as 2027-03-01, or a time such as 2027-03-01T06:00";
-            return patch.refuse(RowPatch::VALID_FROM, hint);
+            return patch.refuse(RowPatch::VALID_FROM, row::WRITE_START);
         }
     };
     let text = format!("{}T{:02}:{:02}", time.date(), time.hour(), time.minute());

@@ -1,5 +1,7 @@
 //! Imports employee and customer rows.
 
+use i18n::row;
+
 use super::{ImportProblem, Problems, RowPatch, SeenKeys, both};
 use crate::{Customer, CustomerField, CustomerId, Employee, EmployeeId, ItemCode, Record, Role};
 
@@ -9,14 +11,11 @@ pub(super) fn parse_employee(
 ) -> Result<Vec<Record>, Problems> {
     let role = cells.required_text("role").and_then(|role| {
         let known = role.to_lowercase().parse::<Role>();
-        known.or_else(|_| cells.refuse("role", "write cashier, supervisor or manager"))
+        known.or_else(|_| cells.refuse("role", row::WRITE_ROLE))
     });
-    let pin = cells.required_text("pin").map_err(|_| {
-        cells.field_problem(
-            "pin",
-            "a PIN has 4 to 8 digits and no pattern such as 0000 or 1234",
-        )
-    });
+    let pin = cells
+        .required_text("pin")
+        .map_err(|_| cells.field_problem("pin", row::BAD_PIN));
     let left = cells.parse_flag("left");
     let named = both(id(cells, "employee_id"), cells.required_text("name"));
     let ((id, name), (role, (pin, left))) = both(named, both(role, both(pin, left)))?;
@@ -96,6 +95,6 @@ fn id(cells: &RowPatch, field: &str) -> Result<String, ImportProblem> {
     let text = cells.required_text(field)?;
     match ItemCode::parse_internal(crate::number_in(text)) {
         Ok(_) => Ok(text.to_owned()),
-        Err(_) => cells.refuse(field, "write at most 48 letters, digits and dashes"),
+        Err(_) => cells.refuse(field, row::WRITE_ID),
     }
 }

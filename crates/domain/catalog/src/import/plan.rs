@@ -96,7 +96,7 @@ impl ImportReport {
         for reason in reasons {
             self.imported = self.imported.saturating_sub(1);
             self.last_skipped_row = None;
-            self.add_problem(ImportProblem::for_row(0, reason));
+            self.add_problem(ImportProblem::untranslated(0, reason));
         }
     }
 
@@ -146,7 +146,7 @@ impl<R: Read> Import<R> {
                         let question = self.merger.tax_question();
                         plan.report
                             .warnings
-                            .extend(question.map(|it| it.localize(store.settings().locale())));
+                            .extend(question.map(|it| it.localize(self.merger.language)));
                         self.complete(&mut plan.report);
                         return true;
                     };

@@ -1,5 +1,6 @@
 //! Imports item, department and recall rows.
 
+use i18n::{Note, row};
 use itertools::Itertools;
 use money::{Money, Rate, Unit, UnitPrice};
 
@@ -28,12 +29,10 @@ pub(super) fn item(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>,
         let priced = priced(cells, selling.open_price)?;
         let floor = floor(cells, priced.price.ceiling)?;
         if selling.gift_card && priced.sold_by.is_measured() {
-            let hint = "a gift card must be sold by the piece";
-            return cells.refuse("gift_card", hint);
+            return cells.refuse("gift_card", row::MEASURED_GIFT_CARD);
         }
         if selling.is_deposit && (priced.sold_by.is_measured() || priced.deposit.is_some()) {
-            let hint = "a deposit must be sold by the piece and cannot have a deposit itself";
-            return cells.refuse("is_deposit", hint);
+            return cells.refuse("is_deposit", row::MEASURED_DEPOSIT);
         }
         Ok((priced, SellingOptions { floor, ..selling }))
     });
@@ -59,8 +58,7 @@ pub(super) fn item(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>,
         price_excess: priced.price.excess,
     };
     if !item.has_valid_price() {
-        let hint = "a gift card or a deposit cannot cost a fraction of a cent";
-        return cells.refuse("price", hint);
+        return cells.refuse("price", row::FRACTIONAL_PRICE);
     }
     let mut keys = vec![("item_id", ItemCode::internal(own).key())];
     for (field, code) in &priced.codes {
@@ -98,14 +96,11 @@ pub(super) fn is_rounded(text: &str) -> bool {
     text.to_uppercase().contains("E+") && text.replace(',', ".").parse::<f64>().is_ok()
 }
 
-pub(super) const ROUNDED_HINT: &str =
-    "a spreadsheet has rounded this number: format the column as text and export it again";
-
 fn item_number(cells: &RowPatch) -> Result<&str, ImportProblem> {
     match cells.required_text("item_id")? {
         text if is_item_number(text) => Ok(text),
-        text if is_rounded(text) => cells.refuse("item_id", ROUNDED_HINT),
-        _ => cells.refuse("item_id", "write at most 48 characters"),
+        text if is_rounded(text) => cells.refuse("item_id", row::ROUNDED),
+        _ => cells.refuse("item_id", row::WRITE_ITEM_NUMBER),
     }
 }
 
@@ -130,12 +125,10 @@ fn priced(cells: &RowPatch, open_price: bool) -> Result<PricedFields, Problems> 
     let (codes, ((field, price, sold_by), deposit)) = both(codes(cells), costs)?;
     let is_embedded = |(_, code): &(_, ItemCode)| matches!(code, ItemCode::Embedded(_));
     if price.ceiling.is_zero() && !open_price && !codes.iter().any(is_embedded) {
-        let hint = "a price of 0 would give it away: write a price, or variable to have the cashier enter one";
-        return cells.refuse(field, hint);
+        return cells.refuse(field, row::ZERO_PRICE);
     }
     if deposit.is_some() && sold_by.is_measured() {
-        let hint = "an item sold by weight cannot have a deposit";
-        return cells.refuse("deposit", hint);
+        return cells.refuse("deposit", row::WEIGHED_WITH_DEPOSIT);
     }
     Ok(PricedFields {
         codes,
@@ -151,10 +144,7 @@ fn floor(cells: &RowPatch, price: Money) -> Result<Option<Money>, Problems> {
     match Money::parse(text, cells.currency) {
         _ if text.is_empty() => Ok(None),
         Ok(floor) if floor.minor() > 0 && floor <= price => Ok(Some(floor)),
-        _ => cells.refuse(
-            "floor",
-            "write an amount such as 2.49, above zero and at most the price",
-        ),
+        _ => cells.refuse("floor", row::WRITE_FLOOR),
     }
 }
 
@@ -174,7 +164,7 @@ pub(super) fn id_and_name(
     let text = cells.required_text(field)?;
     let id = slugify(text);
     if id.is_empty() {
-        return cells.refuse(field, "it has no letter or digit");
+        return cells.refuse(field, row::NO_LETTER);
     }
     Ok((id, display_name(text)))
 }
@@ -232,21 +222,14 @@ fn codes(cells: &RowPatch) -> Result<Vec<(&'static str, ItemCode)>, Problems> {
 
 /// Explains how to fix an invalid code in a file. The error's own message is for cashiers and says to scan
 /// again.
-fn code_error_hint(error: &CodeError) -> String {
+fn code_error_hint(error: &CodeError) -> Note {
     match error {
         CodeError::WrongCheckDigit { text, expected } => {
-            format!(
-                "the check digit of {text} does not match: expected {expected}. If the label is \
-             printed that way, write i:{text}"
-            )
+            row::WrongCheckDigit { text, expected }.note()
         }
-        CodeError::NotAPlu(_) => {
-            "PLU codes range from 3000 to 4999, optionally prefixed with 8 or 9: put other \
-             short codes in the codes column"
-                .to_owned()
-        }
-        CodeError::NotACode(text) if is_rounded(text) => ROUNDED_HINT.to_owned(),
-        _ => "write codes like 4006381333931, 4011, HAM-2 or e:12345, separated by ;".to_owned(),
+        CodeError::NotAPlu(_) => row::NOT_A_PLU.note(),
+        CodeError::NotACode(text) if is_rounded(text) => row::ROUNDED.note(),
+        _ => row::WRITE_CODES.note(),
     }
 }
 
@@ -256,10 +239,7 @@ fn price(cells: &RowPatch) -> Result<(&'static str, UnitPrice, Unit), ImportProb
         "" => None,
         text if let Some(unit) = parse_unit(text) => Some(unit),
         _ => {
-            return cells.refuse(
-                "sold_by",
-                "write each, kg, lb, m, l or h, and give the price per that unit",
-            );
+            return cells.refuse("sold_by", row::WRITE_UNIT);
         }
     };
     let mut found = None;
@@ -272,15 +252,18 @@ fn price(cells: &RowPatch) -> Result<(&'static str, UnitPrice, Unit), ImportProb
             continue;
         }
         if found.replace((field, unit)).is_some() {
-            return cells.refuse(field, "there are two prices: leave one out");
+            return cells.refuse(field, row::TWO_PRICES);
         }
     }
     let Some((field, sold_by)) = found else {
-        return cells.refuse("price", "there is no price");
+        return cells.refuse("price", row::NO_PRICE);
     };
     if stated.is_some_and(|stated| stated != sold_by) {
-        let message =
-            format!("the price is in {field}: leave sold_by out, or write the price there");
+        let message = row::OtherUnit {
+            field,
+            column: "sold_by",
+        }
+        .note();
         return cells.refuse("sold_by", message);
     }
     Ok((field, unit_price(cells, field, sold_by)?, sold_by))
@@ -297,8 +280,7 @@ fn unit_price(cells: &RowPatch, field: &str, sold_by: Unit) -> Result<UnitPrice,
     };
     // A liter of fuel costs 1.759, but a sofa costs 1,759.
     if has_three_decimals(&text) && !sold_by.is_measured() {
-        let hint = "the separator may mark thousands: write it without one, or with four decimals";
-        return cells.refuse(field, hint);
+        return cells.refuse(field, row::AMBIGUOUS_PRICE);
     }
     Ok(price)
 }
@@ -306,18 +288,18 @@ fn unit_price(cells: &RowPatch, field: &str, sold_by: Unit) -> Result<UnitPrice,
 /// Parses a non-negative amount.
 fn amount(cells: &RowPatch, field: &str) -> Result<Money, ImportProblem> {
     let wrong = |_| {
-        let message = format!("write an amount in {}, such as 12.34", cells.currency);
+        let message = row::WriteAmount {
+            currency: cells.currency,
+        }
+        .note();
         cells.field_problem(field, message)
     };
     let amount = Money::parse(cells.text(field)?, cells.currency).map_err(wrong)?;
     if has_three_decimals(cells.get(field)) && cells.currency.minor_digits() < 3 {
-        return cells.refuse(
-            field,
-            "the point may mark thousands: write it without one, or with two decimals",
-        );
+        return cells.refuse(field, row::AMBIGUOUS_AMOUNT);
     }
     if amount.is_negative() {
-        return cells.refuse(field, "it is below zero");
+        return cells.refuse(field, row::NEGATIVE);
     }
     Ok(amount)
 }
@@ -327,7 +309,7 @@ fn age_min(cells: &RowPatch) -> Result<Option<u8>, ImportProblem> {
     match text.strip_suffix('+').unwrap_or(text) {
         "" | "0" => Ok(None),
         text if let Ok(age @ 1..=99) = text.parse() => Ok(Some(age)),
-        _ => cells.refuse("age_min", "write whole years from 1 to 99, or nothing"),
+        _ => cells.refuse("age_min", row::WRITE_AGE),
     }
 }
 
@@ -359,7 +341,7 @@ pub(super) fn recall(
     let field = "recalled_lots";
     let (id, reason) = both(item_number(cells), cells.text("reason"))?;
     if !cells.has_field(field) {
-        return cells.refuse(field, "write the lots, or * for all");
+        return cells.refuse(field, row::WRITE_LOTS);
     }
     let text = cells.get(field);
     let before = if text.is_empty() {
@@ -378,7 +360,7 @@ pub(super) fn recall(
             recall.lots.push(lot.to_owned());
         }
         if recall.lots.len() > Recall::LOTS_MAX {
-            return cells.refuse(field, "recall all lots with *");
+            return cells.refuse(field, row::TOO_MANY_LOTS);
         }
     }
 

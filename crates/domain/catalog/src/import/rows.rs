@@ -7,6 +7,7 @@
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read};
 
+use i18n::{Note, row};
 use itertools::Itertools;
 
 use super::ImportProblem;
@@ -72,7 +73,7 @@ impl Row {
 /// A line without its terminator, or the error that occurred while reading it.
 pub(super) struct Line {
     number: u64,
-    text: Result<Vec<u8>, String>,
+    text: Result<Vec<u8>, Note>,
 }
 
 pub(super) struct Rows<R> {
@@ -121,9 +122,7 @@ impl<R: Read> Rows<R> {
         let text = match read {
             Err(error) => {
                 self.ended = true;
-                Err(format!(
-                    "the file cannot be read from here on ({error}): rows after this line are not imported"
-                ))
+                Err(row::Unreadable { error }.note())
             }
             Ok(0) => {
                 self.ended = true;
@@ -132,9 +131,10 @@ impl<R: Read> Rows<R> {
             Ok(_) if text.len() > LINE_BYTES_MAX && text.last() != Some(&b'\n') => {
                 // A lasting read error is reported for the next line.
                 _ = self.reader.skip_until(b'\n');
-                Err(format!(
-                    "the line is longer than {LINE_BYTES_MAX} bytes: is this a CSV file?"
-                ))
+                Err(row::LongLine {
+                    max: LINE_BYTES_MAX,
+                }
+                .note())
             }
             Ok(_) => {
                 for end in [b'\n', b'\r'] {
@@ -153,7 +153,7 @@ impl<R: Read> Rows<R> {
         let reason = loop {
             match split(&text, self.delimiter) {
                 Ok(cells) if cells.iter().skip(CELLS_MAX).any(|cell| !cell.is_empty()) => {
-                    break "the row has more than 1,000 cells: is this a table?";
+                    break row::TOO_MANY_CELLS;
                 }
                 Ok(mut cells) => {
                     cells.truncate(CELLS_MAX);
@@ -164,7 +164,7 @@ impl<R: Read> Rows<R> {
                     });
                 }
                 Err(QuoteError::Stray) => {
-                    break "a quoted cell contains a quote: double it, or remove it";
+                    break row::STRAY_QUOTE;
                 }
                 Err(QuoteError::Open) => {}
             }
@@ -174,7 +174,7 @@ impl<R: Read> Rows<R> {
                 None
             };
             let Some(next) = next else {
-                break "a quote is opened in this row and not closed";
+                break row::OPEN_QUOTE;
             };
             if let Ok(more) = &next.text {
                 text.push(b'\n');
@@ -183,7 +183,7 @@ impl<R: Read> Rows<R> {
             let damaged = next.text.is_err();
             taken.push(next);
             if damaged {
-                break "a quote is opened in this row and not closed";
+                break row::OPEN_QUOTE;
             }
         };
         for line in taken.into_iter().rev() {

@@ -7,6 +7,7 @@
 //! - `tare`: a weight in grams;
 //! - `attributes`: pairs such as `organic=yes size=xl`.
 
+use i18n::row;
 use itertools::Itertools;
 use money::{Quantity, Unit};
 
@@ -48,13 +49,11 @@ fn item(text: &str) -> Option<ItemId> {
 }
 
 fn linked(cells: &RowPatch) -> Result<Vec<ItemId>, ImportProblem> {
-    let hint = "write item numbers separated by ;";
-    cells.parse_list("linked", SellingOptions::PARTS_MAX, hint, item)
+    cells.parse_list("linked", SellingOptions::PARTS_MAX, row::WRITE_LINKED, item)
 }
 
 fn kit(cells: &RowPatch) -> Result<Vec<KitPart>, ImportProblem> {
-    let hint = "write parts like: 4711 x 2; 4712 x 0.5";
-    cells.parse_list("kit", SellingOptions::PARTS_MAX, hint, |text| {
+    cells.parse_list("kit", SellingOptions::PARTS_MAX, row::WRITE_KIT, |text| {
         let (id, quantity_text) = text.rsplit_once(" x ").unwrap_or((text, "1"));
         // Quantities are stored in thousandths, whether the component is sold by the piece or by weight.
         let quantity = Quantity::parse(quantity_text, Unit::Kilogram).ok()?;
@@ -66,18 +65,22 @@ fn kit(cells: &RowPatch) -> Result<Vec<KitPart>, ImportProblem> {
 }
 
 fn choices(cells: &RowPatch) -> Result<Vec<KitChoice>, ImportProblem> {
-    let hint = "write choices like: 6 of 4801 4802 4803; 1 of 4901 4902";
-    let choices = cells.parse_list("choose", SellingOptions::PARTS_MAX, hint, |text| {
-        let (pieces, of) = text.split_once(" of ")?;
-        let pieces = pieces.trim().parse().ok();
-        let pieces = pieces.filter(|pieces| (1..=KitChoice::PIECES_MAX).contains(pieces))?;
-        let of: Vec<ItemId> = of.split_whitespace().map(item).collect::<Option<_>>()?;
-        let is_valid = (1..=SellingOptions::PARTS_MAX).contains(&of.len());
-        is_valid.then_some(KitChoice { pieces, of })
-    })?;
+    let choices = cells.parse_list(
+        "choose",
+        SellingOptions::PARTS_MAX,
+        row::WRITE_CHOICES,
+        |text| {
+            let (pieces, of) = text.split_once(" of ")?;
+            let pieces = pieces.trim().parse().ok();
+            let pieces = pieces.filter(|pieces| (1..=KitChoice::PIECES_MAX).contains(pieces))?;
+            let of: Vec<ItemId> = of.split_whitespace().map(item).collect::<Option<_>>()?;
+            let is_valid = (1..=SellingOptions::PARTS_MAX).contains(&of.len());
+            is_valid.then_some(KitChoice { pieces, of })
+        },
+    )?;
     let items = choices.iter().flat_map(|choice| &choice.of);
     match items.duplicates().next() {
-        Some(twice) => cells.refuse("choose", format!("{twice} appears twice")),
+        Some(twice) => cells.refuse("choose", row::RepeatedChoice { item: twice }.note()),
         None => Ok(choices),
     }
 }
@@ -88,7 +91,7 @@ pub(super) fn min_stock_milli(cells: &RowPatch) -> Result<Option<i64>, ImportPro
         "0" => Ok(Some(0)),
         text => match Quantity::parse(text, Unit::Kilogram) {
             Ok(quantity) => Ok(Some(quantity.milli())),
-            Err(_) => cells.refuse("min_stock", "write a number such as 12 or 2.5"),
+            Err(_) => cells.refuse("min_stock", row::WRITE_NUMBER),
         },
     }
 }
@@ -98,7 +101,7 @@ fn tare(cells: &RowPatch) -> Result<i64, ImportProblem> {
         "" => Ok(0),
         text => match text.parse() {
             Ok(grams @ 0..=TARE_GRAMS_MAX) => Ok(grams),
-            _ => cells.refuse("tare", "write whole grams"),
+            _ => cells.refuse("tare", row::WRITE_GRAMS),
         },
     }
 }
@@ -107,7 +110,7 @@ fn attributes(cells: &RowPatch) -> Result<Attributes, ImportProblem> {
     let read = Attributes::parse(cells.text("attributes")?);
     read.ok_or_else(|| {
         let max = Attributes::COUNT_MAX;
-        let hint = format!("write at most {max} words like organic=yes size=xl, each name once");
+        let hint = row::WriteAttributes { max }.note();
         cells.field_problem("attributes", hint)
     })
 }

@@ -9,6 +9,7 @@
 //! - A threshold, written as `exempt-below` or `only-above` followed by a unit price.
 //! - Any number of tax holidays. `up-to` sets the maximum unit price that a holiday covers.
 
+use i18n::row;
 use money::{Currency, Money, Rate};
 
 use super::reference::{NO_TAX, id_and_name};
@@ -21,10 +22,9 @@ pub(super) fn tax(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>, 
     let rate = match cells.get("rate") {
         "" if cells.has_value("parts") => Ok(None),
         _ => cells.required_text("rate").and_then(|text| {
-            let hint = "write a percentage from 0 to 100, such as 8.25";
             rate(text)
                 .map(Some)
-                .ok_or_else(|| cells.field_problem("rate", hint))
+                .ok_or_else(|| cells.field_problem("rate", row::WRITE_RATE))
         }),
     };
     let mut problems = Problems::default();
@@ -44,8 +44,7 @@ pub(super) fn tax(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>, 
         stated => combined_rate(cells, &parts, stated)?,
     };
     if id == NO_TAX && rate != Rate::ZERO {
-        let hint = "'none' is reserved for untaxed items: its rate must be 0";
-        return cells.refuse(field, hint);
+        return cells.refuse(field, row::RESERVED_TAX);
     }
     seen.insert_unique(cells, &[(field, id.clone())])?;
     Ok(vec![Record::Tax(TaxCategory {
@@ -66,8 +65,8 @@ fn combined_rate(
     let sum: i64 = parts.iter().map(|part| part.rate.millionths()).sum();
     match TaxPart::combined_rate(parts) {
         Some(rate) if stated.is_none_or(|it| it == rate || it.millionths() == sum) => Ok(rate),
-        Some(_) => cells.refuse("parts", "the rates of the parts do not add up to the rate"),
-        None => cells.refuse("parts", "the parts add up to more than 100%"),
+        Some(_) => cells.refuse("parts", row::PARTS_DIFFER),
+        None => cells.refuse("parts", row::PARTS_TOO_HIGH),
     }
 }
 
@@ -76,10 +75,12 @@ fn rate(text: &str) -> Option<Rate> {
 }
 
 fn parts(cells: &RowPatch) -> Result<Vec<TaxPart>, ImportProblem> {
-    let hint = "write parts like: State 4; City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100";
-    cells.parse_list("parts", TaxCategory::PARTS_MAX, hint, |text| {
-        part(text, cells.currency)
-    })
+    cells.parse_list(
+        "parts",
+        TaxCategory::PARTS_MAX,
+        row::WRITE_TAX_PARTS,
+        |text| part(text, cells.currency),
+    )
 }
 
 fn part(text: &str, currency: Currency) -> Option<TaxPart> {

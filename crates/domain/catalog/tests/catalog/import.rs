@@ -810,3 +810,20 @@ fn the_first_levied_tax_stays_the_default_when_more_are_added() {
         assert_eq!(catalog::default_tax(&taxes).as_deref(), Some(expected));
     }
 }
+
+#[test]
+fn notes_and_problems_are_translated() {
+    let german = catalog::Language::German;
+    let file = "item_id,description,department,price,stock\n1,Tea,Drinks,2.50,4\n2,Milk,Drinks,,\n";
+    let mut records = import(file.as_bytes(), None)
+        .with_language(german)
+        .with_taxes(Vec::new());
+
+    let problem = records.find_map(Result::err).unwrap();
+    assert_eq!(problem.localize(german), "Zeile 3, price: der Preis fehlt");
+    assert_eq!(problem.message, "there is no price");
+    assert_eq!(
+        records.summary().notes,
+        ["Die Menge aus der Datei wird zum Anfangsbestand (Zeile 2)."]
+    );
+}

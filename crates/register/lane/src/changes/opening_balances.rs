@@ -50,10 +50,8 @@ fn plan(
             "balance"
         };
         outcome.problems.push(ImportProblem {
-            row: one.row,
             column: Some(column.to_owned()),
-            value: String::new(),
-            message: problem.to_owned(),
+            ..ImportProblem::untranslated(one.row, problem)
         });
     }
 

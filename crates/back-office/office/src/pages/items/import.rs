@@ -203,6 +203,7 @@ fn open<'a>(cx: &Cx, csv: &'a [u8], kind: ImportKind) -> Import<&'a [u8]> {
         Box::new(|_| String::new()),
         &layout,
     )
+    .with_language(cx.locale.language)
 }
 
 /// Returns the customers that a file has rows for, whose other fields must be kept.

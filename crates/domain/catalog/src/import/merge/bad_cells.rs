@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use i18n::{Note, row};
+
 use super::{Merger, PRICE_FIELDS, Store};
 use crate::import::reference::is_item_number;
 use crate::import::{ImportKind, ImportProblem, Problems, RowPatch, hash, stable_hash};
@@ -85,21 +87,18 @@ impl Merger {
             self.bad_cells.push(problem.clone());
             if old.is_none() {
                 patch.set("archived", "yes");
-                let note =
-                    format!("The {field} is not understood, so the item is added, but archived");
-                self.add_note(patch.row, &note);
-                self.omissions.push((patch.row, note));
+                let note = row::AddedArchived { field }.note();
+                self.add_omission(patch.row, note);
                 return true;
             }
         }
 
         let (name, hint) = match field {
-            "gtin" | "plu" | "codes" if problem.message.starts_with("duplicate") => (
-                "barcode",
-                "an earlier row has it, so a scan sells that item",
-            ),
-            "sold_by" if old.is_none() => ("unit", "the item is sold by the piece"),
-            _ => (field, problem.message.as_str()),
+            "gtin" | "plu" | "codes" if problem.is_duplicate() => {
+                ("barcode", row::BARCODE_TAKEN.note())
+            }
+            "sold_by" if old.is_none() => ("unit", row::SOLD_BY_PIECE.note()),
+            _ => (field, problem.hint()),
         };
         self.leave_out(patch.row, name, hint);
         true
@@ -121,7 +120,7 @@ impl Merger {
             }
         }
 
-        self.leave_out(patch.row, "price", &problem.message);
+        self.leave_out(patch.row, "price", problem.hint());
         self.bad_cells.push(problem.clone());
         true
     }
@@ -148,14 +147,19 @@ impl Merger {
         patch.set("open_price", "yes");
 
         let note = if is_absent {
-            "There is no price, so the cashier is asked for one"
+            row::OPEN_PRICE
         } else {
             self.bad_cells.push(problem.clone());
-            "The price is not understood, so the cashier is asked for one"
+            row::BAD_PRICE
         };
-        self.add_note(patch.row, note);
-        self.omissions.push((patch.row, note.to_owned()));
+        self.add_omission(patch.row, note.note());
         true
+    }
+
+    fn add_omission(&mut self, line: u64, note: Note) {
+        self.omissions
+            .push((line, note.localize_verbatim(self.language)));
+        self.add_note(line, note);
     }
 
     fn may_renumber(&self, patch: &RowPatch) -> bool {
@@ -174,8 +178,7 @@ impl Merger {
 
         patch.cells.remove("item_id");
         super::assign_item_id(patch, store);
-        let note = "The item number is missing or damaged, so the item is found by its barcode or its name";
-        self.add_note(patch.row, note);
+        self.add_note(patch.row, row::DAMAGED_NUMBER);
     }
 
     /// Gives an item another number if an earlier row has its number, but another name. The new number follows
@@ -194,10 +197,7 @@ impl Merger {
         {
             let number = format!("{id:.32}-{:08x}", stable_hash(name) >> 32);
             patch.set("item_id", number);
-            self.add_note(
-                patch.row,
-                "An earlier row has the same item number, so this item gets another",
-            );
+            self.add_note(patch.row, row::RENUMBERED);
         }
     }
 
@@ -226,7 +226,7 @@ impl Merger {
         if patch.get("role").to_lowercase().parse::<Role>().is_err() {
             self.dropped.insert("role".to_owned());
             if patch.cells.remove("role").is_some() {
-                self.leave_out(patch.row, "role", "write cashier, supervisor or manager");
+                self.leave_out(patch.row, "role", row::WRITE_ROLE);
             }
             if old.is_none() {
                 patch.set("role", "cashier");
@@ -236,18 +236,11 @@ impl Merger {
         if !patch.has_value("pin") {
             self.dropped.insert("pin".to_owned());
             if patch.cells.remove("pin").is_some() {
-                self.leave_out(
-                    patch.row,
-                    "PIN",
-                    "write 4 to 8 digits with no pattern such as 0000 or 1234",
-                );
+                self.leave_out(patch.row, "PIN", row::WRITE_PIN);
             }
             let hash = old.map_or(Employee::NO_PIN.to_owned(), |old| old.pin_hash);
             if hash == Employee::NO_PIN {
-                self.add_note(
-                    patch.row,
-                    "The employee cannot sign in until a PIN is set under Staff",
-                );
+                self.add_note(patch.row, row::NO_PIN);
                 patch.set("pin", hash);
             }
         }
@@ -255,10 +248,7 @@ impl Merger {
         if patch.get("pin") == Employee::NO_PIN && patch.get("role").eq_ignore_ascii_case("manager")
         {
             patch.set("role", "supervisor");
-            self.add_note(
-                patch.row,
-                "A manager needs a PIN, so the employee is a supervisor until you change that",
-            );
+            self.add_note(patch.row, row::MANAGER_WITHOUT_PIN);
         }
     }
 }

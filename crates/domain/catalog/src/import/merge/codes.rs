@@ -1,5 +1,7 @@
 //! Normalizes barcodes from other systems and detects ambiguous codes.
 
+use i18n::row;
+
 use super::{Merger, RowPatch, Store};
 use crate::import::hash;
 use crate::import::reference::is_item_number;
@@ -37,8 +39,17 @@ impl Merger {
             let code = self.prefer_written_codes(text, &code, patch, store);
             codes.push(match parse_scale_label(text, &code, store) {
                 Some((item, embeds)) => {
-                    self.add_note(patch.row, "The barcode is read as the number on a scale's labels, by the setting embedded_codes");
-                    is_weighed |= matches!(embeds, EmbeddedValueKind::Weight | EmbeddedValueKind::Pounds);
+                    self.add_note(
+                        patch.row,
+                        row::ScaleLabel {
+                            setting: "embedded_codes",
+                        }
+                        .note(),
+                    );
+                    is_weighed |= matches!(
+                        embeds,
+                        EmbeddedValueKind::Weight | EmbeddedValueKind::Pounds
+                    );
                     format!("e:{item}")
                 }
                 None => code,
@@ -83,10 +94,7 @@ impl Merger {
                     || (!id.is_empty() && holder.is_some_and(is_other))
             };
             if !is_written && is_taken() {
-                let note = format!(
-                    "Barcode {text} scans only as written, because {listed} belongs to another item"
-                );
-                self.add_note(patch.row, &note);
+                self.add_note(patch.row, row::OnlyAsWritten { text, listed }.note());
                 continue;
             }
             if !is_written {
@@ -94,10 +102,7 @@ impl Merger {
             } else if self.inferred_codes.remove(&key)
                 && let Some(line) = self.seen.rows.remove(&key)
             {
-                let note = format!(
-                    "Barcode {text} belongs to this item, and not to the one in line {line}"
-                );
-                self.add_note(patch.row, &note);
+                self.add_note(patch.row, row::BarcodeClaimed { text, line }.note());
             }
             kept.push(listed);
         }
@@ -130,7 +135,7 @@ impl Merger {
             (Ok(_), _) => padded,
             (Err(_), Some(completed)) => {
                 self.lacks_check_digits = true;
-                self.add_note(line, "The barcode is read as a UPC without its check digit");
+                self.add_note(line, row::SHORT_UPC);
                 format!("{completed};i:{text}")
             }
             (Err(_), None) if ItemCode::parse_plu(text).is_ok() || !is_item_number(text) => {
@@ -140,19 +145,11 @@ impl Merger {
                 if text.len() == 12
                     && let Some(digits) = digits =>
             {
-                self.add_note(
-                    line,
-                    "The barcode is not a valid UPC and is read as an EAN without its check \
-                 digit: check it for a typo",
-                );
+                self.add_note(line, row::SHORT_EAN);
                 format!("{text}{};i:{text}", Gtin::check_digit(digits))
             }
             (Err(_), None) => {
-                self.add_note(
-                    line,
-                    "The barcode is not a valid GTIN and scans only exactly as written: check \
-                 it for a typo",
-                );
+                self.add_note(line, row::NOT_A_GTIN);
                 format!("i:{text}")
             }
         }
@@ -164,7 +161,7 @@ impl Merger {
                 let id = item.id.0.as_str();
                 if let Some(other) = self.conflicting_item(&lookup_codes(id)[1..], id, line, store)
                 {
-                    self.add_note(line, &format!("Item number {id} is also a code of {other}, and a scan sells item {id}: change one of them"));
+                    self.add_note(line, row::NumberIsCode { id, other }.note());
                 }
                 for code in item.codes.iter().chain([&ItemCode::internal(id)]) {
                     let text = match code {
@@ -178,15 +175,28 @@ impl Merger {
                     {
                         self.add_note(
                             line,
-                            &format!("Code {text} moves from {other} to item {id}"),
+                            row::CodeMoves {
+                                text: &text,
+                                other,
+                                id,
+                            }
+                            .note(),
                         );
                     } else if exact != *code
                         && let Some(other) = self.conflicting_item(&[exact], id, line, store)
                     {
-                        self.add_note(line, &format!("Code {text} of item {id} is also the number of {other}, which a scan sells: change one of them"));
+                        self.add_note(
+                            line,
+                            row::CodeIsNumber {
+                                text: &text,
+                                id,
+                                other,
+                            }
+                            .note(),
+                        );
                     }
                     if store.is_some_and(|store| store.customer(&text.as_str().into()).is_some()) {
-                        self.add_note(line, &format!("Code {text} is also a customer's card, and a scan sells item {id}: change one of them"));
+                        self.add_note(line, row::CodeIsCard { text: &text, id }.note());
                     }
                 }
             }
@@ -194,7 +204,14 @@ impl Merger {
                 if let Some(other) =
                     self.conflicting_item(&lookup_codes(&customer.id.0), "", line, store)
                 {
-                    self.add_note(line, &format!("Card {} is also a code of {other}, which a scan sells: change one of them", customer.id));
+                    self.add_note(
+                        line,
+                        row::CardIsCode {
+                            card: &customer.id,
+                            other,
+                        }
+                        .note(),
+                    );
                 }
             }
             _ => {}
@@ -210,15 +227,16 @@ impl Merger {
         line: u64,
         store: Store<'_>,
     ) -> Option<String> {
-        codes
+        let other = codes
             .iter()
             .find_map(|code| match self.seen.rows.get(&hash(&code.key())) {
-                Some(&other) if other != line => Some(format!("the item in line {other}")),
+                Some(&other) if other != line => Some(row::OtherItemInLine { line: other }.note()),
                 _ => store?
                     .item_by_code(code)
                     .filter(|item| item.id.0 != id)
-                    .map(|item| format!("item {}", item.id)),
-            })
+                    .map(|item| row::OtherItem { id: item.id }.note()),
+            })?;
+        Some(other.localize_verbatim(self.language))
     }
 }
 

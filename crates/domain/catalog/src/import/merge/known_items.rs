@@ -1,5 +1,6 @@
 //! Reads price lists, counts and deliveries. Their rows only find items, and never create or rename one.
 
+use i18n::row;
 use money::{Quantity, UnitCost};
 
 use super::{Merger, PRICE_FIELDS, assign_item_id, fields, keep_unstated_fields, parse_quantities};
@@ -37,7 +38,7 @@ impl Merger {
                 && (PRICE_FIELDS.contains(&&**field) || matches!(&**field, "cost" | "open_price"))
         });
         if patch.cells.is_empty() {
-            return patch.refuse("price", "there is neither a price nor a cost");
+            return patch.refuse("price", row::NO_PRICE_OR_COST);
         }
 
         let before = item.import_cells();
@@ -70,13 +71,7 @@ impl Merger {
             .or_else(|| store.item_by_code(&ItemCode::internal(&id)));
         if let Some(item) = by_id.or_else(|| by_code(&id)) {
             if keys.has_value("gtin") && item.has_barcode() {
-                return patch.refuse(
-                    "gtin",
-                    format!(
-                        "the store's item {} has another barcode: is it the same item?",
-                        item.id
-                    ),
-                );
+                return patch.refuse("gtin", row::OtherBarcode { id: &item.id }.note());
             }
             return Ok(item);
         }
@@ -92,10 +87,7 @@ impl Merger {
                 let key = ["description", "item_id", "gtin", "other_id"]
                     .into_iter()
                     .find(|it| patch.has_value(it));
-                patch.refuse(
-                    key.unwrap_or("item_id"),
-                    "the store has no such item: add it first",
-                )
+                patch.refuse(key.unwrap_or("item_id"), row::UNKNOWN_ITEM)
             },
             Ok,
         )
@@ -106,16 +98,16 @@ impl Merger {
         let is_count = patch.kind == ImportKind::Count;
         let how = &item.selling;
         if how.fee || !how.choices.is_empty() || (is_count && how.is_kit()) {
-            return patch.refuse("stock", "the item has no stock of its own");
+            return patch.refuse("stock", row::NOT_STOCKED);
         }
 
         let units = match patch.get("case_size") {
             "" => 1,
             text if let Ok(units @ 1..=CASE_UNITS_MAX) = text.parse() => units,
-            _ => return patch.refuse("case_size", "write the number of units in a case"),
+            _ => return patch.refuse("case_size", row::WRITE_CASE_SIZE),
         };
         let milli = match parse_quantities(patch.required_text("stock")?).map(|it| it * units) {
-            Some(0) if !is_count => return patch.refuse("stock", "nothing was delivered"),
+            Some(0) if !is_count => return patch.refuse("stock", row::NOTHING_DELIVERED),
             Some(milli @ 0..=money::MILLI_MAX)
                 if item.sold_by.is_measured() || milli % 1000 == 0 =>
             {
@@ -123,16 +115,13 @@ impl Merger {
             }
             _ => {
                 let example = Quantity::from_milli(12_000, item.sold_by);
-                return patch.refuse("stock", format!("write a quantity such as {example}"));
+                return patch.refuse("stock", row::WriteQuantity { example }.note());
             }
         };
 
         let lot = Some(patch.text("lot")?.to_owned()).filter(|it| !it.is_empty());
         if how.by_lot && lot.is_none() && !is_count {
-            return patch.refuse(
-                "lot",
-                "the item's stock is tracked by lot: add a column for that",
-            );
+            return patch.refuse("lot", row::NEEDS_LOT);
         }
 
         let (field, per) = if patch.has_field("cost") {
@@ -144,7 +133,7 @@ impl Merger {
             .map(|cost| cost.mul_ratio(1000, per.into()));
         let cost = cost.filter(|cost| cost.is_valid());
         if cost.is_none() && patch.has_value(field) {
-            self.leave_out(patch.row, "cost", "write a number such as 0.85");
+            self.leave_out(patch.row, "cost", row::WRITE_COST);
         }
 
         let item = item.id.clone();

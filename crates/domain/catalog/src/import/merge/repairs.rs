@@ -1,9 +1,10 @@
 //! Matches rows to their items after a spreadsheet has dropped leading zeros or rounded long numbers.
 
+use i18n::row;
 use itertools::Itertools;
 
 use super::{Merger, RowPatch, Store, codes_text};
-use crate::import::reference::{ROUNDED_HINT, is_rounded};
+use crate::import::reference::is_rounded;
 use crate::import::selling;
 use crate::{Gtin, Item, ItemCode, NetQuantity, Reference};
 
@@ -18,10 +19,7 @@ impl Merger {
         if let Some(item) = store.and_then(|store| self.meant_item(patch, store)) {
             self.new_in_a_row = 0;
             if item.id.0 != patch.get("item_id") {
-                self.add_note(
-                    patch.row,
-                    "A spreadsheet has shortened the item number, which is restored",
-                );
+                self.add_note(patch.row, row::RESTORED_NUMBER);
                 patch.set("item_id", &item.id.0);
             }
             for (field, kept) in [
@@ -38,22 +36,18 @@ impl Merger {
 
         if patch.get("gtin").split(';').any(is_rounded) {
             patch.cells.remove("gtin");
-            self.leave_out(patch.row, "barcode", ROUNDED_HINT);
+            self.leave_out(patch.row, "barcode", row::ROUNDED);
         }
         if patch.has_value("net_quantity")
             && NetQuantity::parse(patch.get("net_quantity")).is_none()
         {
             patch.cells.remove("net_quantity");
             self.dropped.insert("net_quantity".to_owned());
-            self.leave_out(
-                patch.row,
-                "net quantity",
-                "write a number and a unit, such as 750 ml",
-            );
+            self.leave_out(patch.row, "net quantity", row::WRITE_NET_QUANTITY);
         }
         if let Err(problem) = selling::min_stock_milli(patch) {
             patch.cells.remove("min_stock");
-            self.leave_out(patch.row, "minimum stock", &problem.message);
+            self.leave_out(patch.row, "minimum stock", problem.hint());
         }
     }
 

@@ -1,5 +1,6 @@
 //! Resolves a row's tax category by id, name or rate.
 
+use i18n::row;
 use itertools::Itertools;
 use money::Rate;
 
@@ -47,19 +48,12 @@ impl Merger {
     pub(super) fn merge_tax(&mut self, patch: &mut RowPatch) -> Result<Vec<Record>, Problems> {
         if !patch.has_field("included") && self.includes_tax(patch) {
             patch.set("included", "yes");
-            self.add_note(
-                patch.row,
-                "New taxes are assumed to be included in prices; add a column named \
-                 included to change that",
-            );
+            self.add_note(patch.row, row::ASSUMED_INCLUDED);
         }
         let records = taxes::tax(patch, &mut self.seen)?;
         let is_tiny = |rate: Rate| Rate::ZERO < rate && rate < Rate::from_percent(1);
         if matches!(&records[..], [Record::Tax(tax)] if is_tiny(tax.rate)) {
-            self.add_note(
-                patch.row,
-                "The rate is below 1%: for 19%, write 19 and not 0.19",
-            );
+            self.add_note(patch.row, row::TINY_RATE);
         }
         Ok(records)
     }
@@ -130,7 +124,7 @@ impl Merger {
 
         let text = patch.text("tax")?.to_owned();
         if text.is_empty() && old.is_none() && self.default_tax.is_some() {
-            self.add_note(patch.row, "No tax is given: new items are sold without tax");
+            self.add_note(patch.row, row::NO_TAX);
         }
         let name = tax_id_from_row(patch)?;
         let listed = self.listed_taxes(&text);
@@ -181,15 +175,11 @@ impl Merger {
                 parts,
             }),
             None if self.has_unknown_taxes => None,
- None if old.is_some() && current.as_ref() != Some(&id) => {
-                return patch.refuse(
-                    "tax",
-                    "the store has no such tax category: import it first, or write its rate",
-                );
+            None if old.is_some() && current.as_ref() != Some(&id) => {
+                return patch.refuse("tax", row::UNKNOWN_TAX);
             }
             None => {
-                self.add_note(patch.row, &format!("The store has no tax category {id}: these items cannot be sold until a tax \
-                 file gives its rate"));
+                self.add_note(patch.row, row::TaxWithoutRate { id: &id }.note());
                 None
             }
         });
@@ -226,11 +216,10 @@ impl Merger {
             .taxes
             .iter()
             .find(|tax| Some(&tax.id.0) == usual.as_ref());
-        let note = category.map_or(
-            "No tax is given: new items are sold without tax".to_owned(),
-            |tax| format!("No tax is given: new items get the tax {}", tax.name),
-        );
-        self.add_note(patch.row, &note);
+        let note = category.map_or(row::NO_TAX.note(), |tax| {
+            row::AssumedTax { name: &tax.name }.note()
+        });
+        self.add_note(patch.row, note);
         patch.set("tax", usual.unwrap_or_default());
     }
 
@@ -273,7 +262,7 @@ fn tax_id_from_row(patch: &RowPatch) -> Result<String, ImportProblem> {
     match normalize_number(text) {
         Some(zero) if zero == "0" => Ok(zero),
         Some(number) if number.contains('.') && stated_rate(text).is_none() => {
-            patch.refuse("tax", "write the rate with its percent sign, such as 7%")
+            patch.refuse("tax", row::WRITE_PERCENT_SIGN)
         }
         _ => Ok(slugify(text)),
     }

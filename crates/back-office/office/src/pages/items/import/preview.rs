@@ -98,7 +98,7 @@ fn summary(cx: &Cx, upload: &Upload, approval: Option<(String, String)>) -> Mark
                 (cx.notice(Tint::Warn, t!(cx, "items-import-clears", field = field_label(cx, name), count = count)))
             }
             @if !report.summary.notes.is_empty() {
-                ul.soft lang="en" { @for note in &report.summary.notes { li { (note) } } }
+                ul.soft { @for note in &report.summary.notes { li { (note) } } }
             }
 
             @if let Some(error) = cx.error("").or(cx.error("date")) { p.error role="alert" { (error) } }
@@ -122,7 +122,17 @@ fn summary(cx: &Cx, upload: &Upload, approval: Option<(String, String)>) -> Mark
 
 fn problems(cx: &Cx, upload: &Upload) -> Markup {
     let problems = &upload.plan.report.problems;
-    let list = html! { .list lang="en" { @for problem in problems { p { (problem) } } } };
+    let list = html! {
+        .list {
+            @for problem in problems {
+                @if problem.sentences.is_empty() {
+                    p lang="en" { (problem) }
+                } @else {
+                    p { (problem.localize(cx.locale.language)) }
+                }
+            }
+        }
+    };
     let is_cut = upload.plan.report.problem_count > problems.len() as u64;
 
     html! {
