@@ -799,3 +799,73 @@ async fn an_employee_is_adopted_only_as_the_store_has_seen_them_since_a_theft() 
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_staff_file_changes_the_person_whom_it_names() {
+    with_chain(0, async |run| {
+        let staff = |rows: &str| format!("employee_id,name,role,pin\n{rows}");
+        run.shops[0].import(
+            &staff("1,Bea,manager,7319\n7,Gus,supervisor,8264"),
+            run.now_ms,
+        );
+        run.start_with("7,Thing 5,1.00,").await;
+        run.publish(staff("1,Flo,cashier,5283")).await;
+        let store = run.shops[0].id();
+        let gus = (
+            RecordSection::Employees,
+            store.tag().id::<catalog::EmployeeId>("7").0,
+        );
+
+        let mut doubled = PublishRequest::of_files("Ada", rows(&staff("7,Gus,cashier,8264")));
+        doubled.change.is_confirmed = false;
+        assert!(matches!(
+            run.hq.publish(doubled, run.now_ms).await,
+            Err(hq::HqError::Question(_))
+        ));
+
+        let mut adoption = PublishRequest::new("Ada", Vec::new());
+        adoption.change.command =
+            AdminCommand::Import(run.hq.adoption(store, gus, run.now_ms).await.unwrap());
+        run.submit(adoption).await;
+        run.publish("employee_id,name,role\n7,Gus,cashier".to_owned())
+            .await;
+
+        for (row, skipped) in [("1,Bea,manager", 0), ("1,Somebody,manager", 1)] {
+            let mut request =
+                PublishRequest::of_files("Ada", rows(&format!("employee_id,name,role\n{row}")));
+            request.scopes = vec![PublishScope::Store(store)];
+            assert_eq!(
+                run.hq
+                    .publish(request, run.now_ms)
+                    .await
+                    .unwrap()
+                    .preview
+                    .skipped
+                    .count,
+                skipped,
+                "{row}"
+            );
+        }
+        run.sync_all().await;
+        run.shops[1].import(&staff("1,Max,manager,6042"), run.now_ms);
+
+        let roles = |shop: &Shop| {
+            Vec::from_iter(
+                shop.view()
+                    .employees()
+                    .unwrap()
+                    .iter()
+                    .map(|it| format!("{} {}", it.name, it.role)),
+            )
+        };
+        assert_eq!(
+            roles(&run.shops[0]),
+            ["Flo cashier", "Bea manager", "Gus cashier"]
+        );
+        assert_eq!(
+            roles(&run.shops[1]),
+            ["Flo cashier", "Max manager", "Gus cashier"]
+        );
+    })
+    .await;
+}

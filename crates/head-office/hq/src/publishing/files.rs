@@ -128,6 +128,10 @@ impl Reference for Staged<'_, '_> {
         self.state.only_store_tag()
     }
 
+    fn employees_with_number(&self, number: &str) -> Vec<Employee> {
+        self.state.employees_with_number(number)
+    }
+
     fn settings(&self) -> Arc<Settings> {
         self.settings.clone()
     }

@@ -43,6 +43,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_merges(&items, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
+        review_doubled_staff(&records, state)?,
     ];
     Ok(notes.into_iter().flatten().map(Question).collect())
 }
@@ -102,14 +103,17 @@ fn review_reused_ids(records: &[&Record], state: &ScopeState<'_>) -> Result<Opti
 /// Asks about the stores' own items that would be merged into these, by their barcodes or by number and name.
 fn review_merges(items: &[&Item], state: &ScopeState<'_>) -> Result<Option<Note>> {
     let holders = state.holders_in_stores(items.iter().flat_map(|it| it.codes.iter().cloned()))?;
-    let numbered = state.numbered_in_stores(items.iter().map(|it| it.id.number()))?;
+    let numbered =
+        state.numbered_in_stores(RecordSection::Items, items.iter().map(|it| it.id.number()))?;
     let candidates = |item: &Item| {
         let by_code = item.codes.iter().filter_map(|code| holders.get(code));
-        let ids = by_code.chain(numbered.get(item.id.number())).flatten();
-        BTreeSet::from_iter(
-            ids.filter(|id| **id != item.id)
-                .map(|id| (RecordSection::Items, id.0.clone())),
-        )
+        let by_number = numbered.get(item.id.number()).into_iter().flatten();
+        let ids = by_code
+            .flatten()
+            .map(|id| &id.0)
+            .chain(by_number)
+            .filter(|id| **id != item.id.0);
+        BTreeSet::from_iter(ids.map(|id| (RecordSection::Items, id.clone())))
     };
     let in_stores = state.in_stores(items.iter().flat_map(|it| candidates(it)))?;
 
@@ -182,4 +186,27 @@ fn review_namesakes(items: &[&Item], state: &ScopeState<'_>) -> Option<Note> {
             };
             (!state.is_published(RecordSection::Items, &item.id.0)).then(|| question.note())
         })
+}
+
+/// Asks about a new employee who has the number and the name of one whom a store has hired.
+fn review_doubled_staff(records: &[&Record], state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let section = RecordSection::Employees;
+    for record in records {
+        let Record::Employee(new) = record else {
+            continue;
+        };
+        if new.id.is_from_a_store() || state.employee(&new.id).is_some() {
+            continue;
+        }
+
+        let ids = state
+            .numbered_in_stores(section, [new.id.number()].into_iter())?
+            .into_values()
+            .flatten();
+        let hired = state.in_stores(ids.map(|id| (section, id)))?;
+        if hired.values().any(|it| matches!(it, Record::Employee(own) if fold_text(&own.name) == fold_text(&new.name))) {
+            return Ok(Some(i18n::admin::DoublesEmployee { name: &new.name }.note()));
+        }
+    }
+    Ok(None)
 }

@@ -249,19 +249,20 @@ impl<'a> ScopeState<'a> {
         *known.entry(key).or_insert_with_key(load)
     }
 
-    /// Returns the active items with each number that stores have created, or keep without the chain.
+    /// Returns the ids of the active records with each number that stores have created, or keep without the chain.
     pub fn numbered_in_stores<'n>(
         &self,
+        section: RecordSection,
         numbers: impl Iterator<Item = &'n str>,
-    ) -> Result<BTreeMap<String, Vec<ItemId>>> {
+    ) -> Result<BTreeMap<String, Vec<String>>> {
         let sql = "SELECT DISTINCT number, id FROM store_record WHERE number = $1 AND section = $2 AND is_active = 1";
         let each = BTreeSet::from_iter(numbers)
             .into_iter()
-            .map(|number| params![indexable(number), RecordSection::Items]);
+            .map(|number| params![indexable(number), section]);
 
         let mut numbered = BTreeMap::<_, Vec<_>>::new();
         for (number, id) in self.tx.fetch_each::<(String, String)>(sql, each)? {
-            numbered.entry(number).or_default().push(ItemId(id));
+            numbered.entry(number).or_default().push(id);
         }
         Ok(numbered)
     }
@@ -455,6 +456,10 @@ impl Reference for ScopeState<'_> {
         self.owner(RecordSection::Items).map(|store| store.tag())
     }
 
+    fn employees_with_number(&self, number: &str) -> Vec<Employee> {
+        catalog::employees_with_number(self.employees(), number, None)
+    }
+
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {
         let section = RecordSection::Items;
         let ids = if self.complete.borrow().contains(&section) {
@@ -464,13 +469,13 @@ impl Reference for ScopeState<'_> {
                 .map(|(key, _)| key);
             let numbered =
                 keys.take_while(|key| key.0 == section && catalog::number_in(&key.1) == number);
-            numbered.map(|key| ItemId(key.1.clone())).collect()
+            numbered.map(|key| key.1.clone()).collect()
         } else {
-            self.or_default(self.numbered_in_stores([number].into_iter()))
+            self.or_default(self.numbered_in_stores(section, [number].into_iter()))
                 .remove(number)?
         };
 
-        let adopted = ids.into_iter().filter(|id| {
+        let adopted = ids.into_iter().map(ItemId).filter(|id| {
             id.is_from_a_store() && self.is_published(section, &id.0) && self.item(id).is_some()
         });
         adopted.exactly_one().ok()

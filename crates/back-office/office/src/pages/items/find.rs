@@ -217,6 +217,10 @@ impl Reference for SiteRecords {
         self.only_store_tag
     }
 
+    fn employees_with_number(&self, number: &str) -> Vec<Employee> {
+        catalog::employees_with_number(self.employees.values().cloned().collect(), number, self.tag)
+    }
+
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
         (self as &dyn Reference).find_by_code(code, |code| self.codes.get(code).cloned())
     }

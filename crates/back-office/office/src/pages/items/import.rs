@@ -121,6 +121,10 @@ impl Reference for Known {
         self.records.only_store_tag
     }
 
+    fn employees_with_number(&self, number: &str) -> Vec<Employee> {
+        self.records.employees_with_number(number)
+    }
+
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
         self.records.item_by_code(code)
     }

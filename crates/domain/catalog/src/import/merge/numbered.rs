@@ -2,10 +2,13 @@
 
 use std::sync::Arc;
 
+use itertools::Itertools;
+
+use crate::import::{ImportProblem, RowPatch};
 use crate::{
     Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId,
     ItemValue, ProductId, Recall, Record, RecordId, RecordWrite, Reference, Relink, Settings,
-    TaxCategory, TaxId,
+    TaxCategory, TaxId, fold_text, number_in,
 };
 
 /// A store's records, with the shortest code of each in place of its id.
@@ -27,6 +30,50 @@ impl dyn Reference + '_ {
         relink.selling(&mut item.selling);
         item.id = (relink.item)(&item.id);
         item
+    }
+}
+
+impl RowPatch {
+    /// Replaces an employee number that several people have, or that another store gave out, with the code of the
+    /// person whom the row means. Giving one person another's role would let them in, so this never guesses.
+    pub(super) fn identify_employee(&mut self, store: &dyn Reference) -> Result<(), ImportProblem> {
+        let number = self.get("employee_id").to_owned();
+        if number.is_empty() || number_in(&number) != number {
+            return Ok(());
+        }
+
+        let own_id: EmployeeId = store.new_id(&number);
+        let all = store.employees_with_number(&number);
+        let name = fold_text(self.get("name"));
+        let named = all
+            .iter()
+            .filter(|it| fold_text(&it.name) == name)
+            .exactly_one()
+            .ok();
+        let has_own = store.employee(&own_id).is_some();
+
+        let id = match (named, &all[..]) {
+            (_, []) => return Ok(()),
+            (Some(person), _) => &person.id,
+            // In a store, a number means its own employee first.
+            _ if has_own && (own_id.is_from_a_store() || all.iter().all(|it| it.id == own_id)) => {
+                &own_id
+            }
+            _ if !has_own && !name.is_empty() && self.parse_flag("left") == Ok(false) => &own_id,
+            (_, [only]) if !has_own && name.is_empty() => &only.id,
+            _ => {
+                let people = all
+                    .iter()
+                    .map(|it| format!("{} ({})", it.id.exact_code(), it.name))
+                    .join(", ");
+                return self.refuse(
+                    "employee_id",
+                    i18n::row::SharedEmployeeNumber { people }.note(),
+                );
+            }
+        };
+        self.set("employee_id", id.exact_code());
+        Ok(())
     }
 }
 

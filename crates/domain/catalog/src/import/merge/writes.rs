@@ -65,9 +65,14 @@ impl Merger {
     /// Returns the writes for one row, in the order in which they must be applied.
     pub fn write_row(
         &mut self,
-        row: RowPatch,
+        mut row: RowPatch,
         store: &dyn Reference,
     ) -> Result<Vec<RecordWrite>, Vec<ImportProblem>> {
+        if row.kind == ImportKind::Employees {
+            row.identify_employee(store)
+                .map_err(|problem| vec![problem])?;
+        }
+
         let description = row.is_complete().then(|| row.get("description").to_owned());
         let numbered = Numbered { store, description };
         let earlier_lines = self.stock.len();
