@@ -869,3 +869,42 @@ async fn a_staff_file_changes_the_person_whom_it_names() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_merge_by_a_mistyped_barcode_can_be_taken_back() {
+    with_chain(0, async |run| {
+        let item = run
+            .start_with(&format!("7,Thing 0,1.00,{}", BARCODES[0]))
+            .await;
+        run.publish(format!("{HEADER}\n9,Thing 1,45.00,{}", BARCODES[0]))
+            .await;
+        assert!(
+            run.questions
+                .contains("Thing 0 (1.00) becomes Thing 1 (45.00)"),
+            "{}",
+            run.questions
+        );
+        run.sync_all().await;
+
+        run.publish(format!("item_id,gtin\n9,{}", BARCODES[1]))
+            .await;
+        assert!(
+            run.questions.contains("restore Thing 0"),
+            "{}",
+            run.questions
+        );
+        run.sync_all().await;
+
+        let restored = vec![
+            catalog::ItemValue::Archived(false),
+            catalog::ItemValue::Codes(item.codes),
+        ];
+        run.shops[0].write(vec![RecordWrite::Item(item.id, restored)], run.now_ms);
+        run.sync_all().await;
+        assert_eq!(
+            ["7", BARCODES[0], BARCODES[1]].map(|it| run.price_in(0, it)),
+            [Some(100), Some(100), Some(4500)]
+        );
+    })
+    .await;
+}

@@ -41,6 +41,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
     let notes = [
         review_reused_ids(&records, state)?,
         review_merges(&items, state)?,
+        review_lasting_merges(&items, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
         review_doubled_staff(&records, state)?,
@@ -125,13 +126,15 @@ fn review_merges(items: &[&Item], state: &ScopeState<'_>) -> Result<Option<Note>
                 && own.is_same_goods(item)
                 && state.is_left_to_stores(&own.id)
             {
-                merged.push((&own.description, &item.description));
+                merged.push(
+                    [own, item].map(|it| format!("{} ({})", it.description, it.exact_price())),
+                );
             }
         }
     }
 
     let count = merged.len();
-    Ok(merged.first().map(|(ours, theirs)| {
+    Ok(merged.first().map(|[ours, theirs]| {
         i18n::admin::MergesStoreItems {
             count,
             ours,
@@ -139,6 +142,39 @@ fn review_merges(items: &[&Item], state: &ScopeState<'_>) -> Result<Option<Note>
         }
         .note()
     }))
+}
+
+/// Points out that taking a barcode off an item does not separate the stores' items that it has merged.
+fn review_lasting_merges(items: &[&Item], state: &ScopeState<'_>) -> Result<Option<Note>> {
+    for item in items {
+        let old_codes = state.item(&item.id).into_iter().flat_map(|old| old.codes);
+        let dropped = Vec::from_iter(old_codes.filter(|code| !item.codes.contains(code)));
+        if dropped.is_empty() {
+            continue;
+        }
+
+        let holders = state
+            .holders_in_stores(dropped.into_iter())?
+            .into_values()
+            .flatten();
+        for record in state
+            .in_stores(holders.map(|id| (RecordSection::Items, id.0)))?
+            .values()
+        {
+            if let Record::Item(own) = record
+                && own.replacement() == Some(&item.id)
+            {
+                return Ok(Some(
+                    i18n::admin::StaysMerged {
+                        ours: &own.description,
+                        theirs: &item.description,
+                    }
+                    .note(),
+                ));
+            }
+        }
+    }
+    Ok(None)
 }
 
 /// Asks about codes that move to or from an adopted item. Stores choose such codes without asking each other.
@@ -178,11 +214,12 @@ fn review_namesakes(items: &[&Item], state: &ScopeState<'_>) -> Option<Note> {
             let number = item.id.number();
             let chains = state.item(&ItemId::from(number))?;
 
+            // Messages show ids without their tags, so the tag is an argument of its own.
             let question = i18n::admin::SharesNumber {
                 number,
                 ours: &item.description,
                 theirs: &chains.description,
-                exact: item.id.exact_code(),
+                tag: item.id.0.rsplit('~').next()?,
             };
             (!state.is_published(RecordSection::Items, &item.id.0)).then(|| question.note())
         })
