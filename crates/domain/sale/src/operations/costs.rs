@@ -59,7 +59,12 @@ impl<'a> Costing<'a> {
             if costs.is_empty() && is_item && line.detail.returned.is_some() {
                 let has_cost = match taken_back {
                     Some(booked) => booked.iter().any(Option::is_some),
-                    None => self.stock(&line.item).cost.is_some(),
+                    None => {
+                        let parts = line.detail.kit.iter().map(|part| &part.item);
+                        parts
+                            .chain([&line.item])
+                            .any(|id| self.stock(id).cost.is_some())
+                    }
                 };
                 costs.push(has_cost.then_some(0));
             }
