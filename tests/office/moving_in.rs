@@ -85,7 +85,11 @@ fn rename_a_department(browser: &Browser) {
     );
     browser
         .click("Import these changes")
-        .expect("without its tax, minimum age");
+        .expect("which their new category does not have");
+    upload(browser, "items", "item_id,department\nLS-M,Spirits\n");
+    browser
+        .click("Import these changes")
+        .expect("changes with their category");
 }
 
 /// Enters a delivery and a count in the grid, and finishes them in the other order.

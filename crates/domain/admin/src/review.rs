@@ -6,8 +6,9 @@ mod effect;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Item, ItemFilter, PromotionRecord, Record, Settings};
+use catalog::{CategoryDefaults, Item, ItemFilter, PromotionRecord, Record, Settings};
 use i18n::{Note, admin};
+use itertools::Itertools;
 use money::{Rate, UnitCost};
 use promotions::{CheckItem, FindingKind, PromotionFile, UnknownNames};
 use sale::stock_review::{KnownStock, cost_of_one, review_cost_jump, review_margin};
@@ -139,30 +140,87 @@ fn review_gift_card(item: &Item, state: &dyn AdminState) -> Option<Note> {
     Some(admin::NotAGiftCard { name }.note())
 }
 
-/// Asks about items that move to a category without taking on its tax, its minimum age or its EBT term.
-fn review_moves(records: &[&Record], state: &dyn AdminState) -> Option<Note> {
+/// Asks about items whose move to another category changes their tax, minimum age or EBT term, or fails to.
+fn review_moves(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
     let settings = state.settings();
     if settings.categories.is_empty() {
-        return None;
+        return Vec::new();
     }
 
-    let mut exceptions = records.iter().filter_map(|record| {
-        let Record::Item(item) = record else {
-            return None;
+    let mut changed = Vec::new();
+    let mut kept = Vec::new();
+    for record in records {
+        let Record::Item(new) = record else { continue };
+        let Some(old) = state
+            .item(&new.id)
+            .filter(|old| old.category() != new.category())
+        else {
+            continue;
         };
-        let mut usual = item.clone();
-        settings.defaults_of(&item.category()).apply(&mut usual);
-        (usual != *item && state.item(&item.id)?.category() != item.category()).then_some(item)
-    });
 
-    let name = &exceptions.next()?.description;
-    Some(
-        admin::KeptTerms {
-            count: 1 + exceptions.count(),
-            name,
+        let [old_terms, terms] = [&old, new].map(CategoryDefaults::of);
+        let [old_defaults, defaults] = [&old, new].map(|it| settings.defaults_of(&it.category()));
+        if terms != old_terms {
+            changed.push((
+                new,
+                describe_terms(&old_terms, state),
+                describe_terms(&terms, state),
+            ));
         }
-        .note(),
-    )
+        if is_unexpected(&terms.tax, &old_defaults.tax, &defaults.tax)
+            || is_unexpected(
+                &terms.age_min,
+                &old_defaults.age_min,
+                &defaults.age_min.filter(|years| *years > 0),
+            )
+            || is_unexpected(&terms.ebt, &old_defaults.ebt, &defaults.ebt)
+        {
+            kept.push((new, describe_terms(&terms, state)));
+        }
+    }
+
+    let changed = changed.first().map(|(item, old, new)| {
+        admin::MovedTerms {
+            count: changed.len(),
+            name: &item.description,
+            old,
+            new,
+        }
+        .note()
+    });
+    let kept = kept.first().map(|(item, terms)| {
+        admin::KeptTerms {
+            count: kept.len(),
+            name: &item.description,
+            terms,
+        }
+        .note()
+    });
+    changed.into_iter().chain(kept).collect()
+}
+
+/// Returns whether a moved item's term differs from its new category's, or is left over from the old one.
+fn is_unexpected<T: PartialEq>(
+    term: &Option<T>,
+    old_default: &Option<T>,
+    default: &Option<T>,
+) -> bool {
+    match default {
+        Some(_) => term != default,
+        None => term.is_some() && term == old_default,
+    }
+}
+
+/// Lists terms in a form that needs no translation, such as `Sales tax 8%, 21+, EBT`.
+fn describe_terms(terms: &CategoryDefaults, state: &dyn AdminState) -> String {
+    let tax = terms.tax.as_ref().map(|id| {
+        state
+            .tax(id)
+            .map_or_else(|| id.0.clone(), |it| format!("{} {}", it.name, it.rate))
+    });
+    let age = terms.age_min.map(|years| format!("{years}+"));
+    let ebt = (terms.ebt == Some(true)).then(|| "EBT".to_owned());
+    tax.into_iter().chain(age).chain(ebt).join(", ")
 }
 
 /// Asks about a new product whose name is already in use.
