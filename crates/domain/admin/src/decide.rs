@@ -133,7 +133,10 @@ fn try_decide(
     validation::check_new_coupons(&offers, &change, &coupons, state)?;
 
     if !request.is_confirmed {
-        let questions = review::review(actor, &change, &offers, state);
+        let mut questions = review::review(actor, &change, &offers, state);
+        if is_file {
+            questions.extend(review::review_renamed_staff(&change, state));
+        }
         if !questions.is_empty() {
             return Ok(Decision::Question(questions));
         }

@@ -223,6 +223,30 @@ fn describe_terms(terms: &CategoryDefaults, state: &dyn AdminState) -> String {
     tax.into_iter().chain(age).chain(ebt).join(", ")
 }
 
+/// Asks about a file that gives an employee's number to somebody else, who would share their PIN and their history.
+pub(crate) fn review_renamed_staff(change: &Change, state: &dyn AdminState) -> Option<Question> {
+    change.records.iter().find_map(|record| {
+        let Record::Employee(new) = record else {
+            return None;
+        };
+        let old = state.employee(&new.id)?;
+
+        let [old_name, name] = [&old, new].map(|it| catalog::fold_text(&it.name));
+        let is_same_person = old_name.split_whitespace().next() == name.split_whitespace().next();
+        let keeps_access =
+            old.pin_hash == new.pin_hash && old.pin_hash != crate::NO_PIN && !new.left;
+        (keeps_access && !is_same_person).then(|| {
+            Question(
+                admin::RenamedEmployee {
+                    old: &old.name,
+                    new: &new.name,
+                }
+                .note(),
+            )
+        })
+    })
+}
+
 /// Asks about a new product whose name is already in use.
 fn review_new_product(records: &[&Record], state: &dyn AdminState) -> Option<Note> {
     let items = records.iter().filter_map(|record| match record {
