@@ -888,6 +888,10 @@ fn parse_quantities(text: &str) -> Option<i64> {
 
     let tracked = text.split(';').filter(|it| !it.eq_ignore_ascii_case("no"));
     let mut parsed = tracked.map(|text| {
+        if super::text::has_three_decimals(text) {
+            return None;
+        }
+
         let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
         format!("{whole}{decimals:0<3.3}").parse::<i64>().ok()
     });

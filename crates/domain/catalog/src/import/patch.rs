@@ -10,7 +10,10 @@ use serde::{Deserialize, Serialize};
 
 use super::header::Header;
 use super::rows::Row;
-use super::text::{decode_cell, normalize_amount, normalize_number, normalize_price, parse_yes_no};
+use super::text::{
+    decode_cell, normalize_amount, normalize_number, normalize_price, normalize_quantity,
+    parse_yes_no,
+};
 use super::variants::PLACEHOLDERS;
 use super::{ImportKind, ImportProblem, PinHasher};
 use crate::Employee;
@@ -297,16 +300,8 @@ impl Translator {
                 let text = normalize_price(text, self.currency, comma_is_decimal);
                 normalize_number(&text).unwrap_or(text)
             }
-            "stock" | "min_stock"
-                if !comma_is_decimal
-                    && !text.starts_with("0,")
-                    && text.split(',').nth(1).is_some_and(|group| group.len() == 3) =>
-            {
-                text.replace(',', "")
-            }
-            "rate" | "stock" | "min_stock" => {
-                normalize_number(text.trim_end_matches(['%', ' '])).unwrap_or(text)
-            }
+            "stock" | "min_stock" => normalize_quantity(text, self.delimiter),
+            "rate" => normalize_number(text.trim_end_matches(['%', ' '])).unwrap_or(text),
             "pin" if Employee::is_valid_pin(&text) && !Employee::is_weak_pin(&text) => {
                 (self.map_pin)(&text)
             }

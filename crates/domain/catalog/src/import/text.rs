@@ -190,6 +190,28 @@ pub(super) fn unambiguous_price(price: String) -> String {
     }
 }
 
+/// Normalizes a quantity. A file's delimiter tells which separator marks decimals. A number that the other one may
+/// divide into thousands is either read that way or left as it is, and only then has exactly three decimals.
+pub(super) fn normalize_quantity(text: String, delimiter: u8) -> String {
+    let may_be_grouped = |separator| {
+        let groups = text.trim_start_matches('-').split_once(separator);
+        groups.is_some_and(|(first, rest): (&str, &str)| {
+            (1..=3).contains(&first.len()) && first != "0" && rest.len() == 3
+        })
+    };
+
+    match delimiter {
+        b',' if !text.starts_with("0,")
+            && text.split(',').nth(1).is_some_and(|group| group.len() == 3) =>
+        {
+            unambiguous_price(text.replace(',', ""))
+        }
+        b';' if may_be_grouped('.') => text,
+        b'\t' | b'|' if may_be_grouped('.') || may_be_grouped(',') => text,
+        _ => normalize_number(&text).map_or(text, unambiguous_price),
+    }
+}
+
 pub(super) fn has_three_decimals(number: &str) -> bool {
     number
         .split_once('.')

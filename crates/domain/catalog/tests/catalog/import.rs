@@ -827,3 +827,28 @@ fn notes_and_problems_are_translated() {
         ["Die Menge aus der Datei wird zum Anfangsbestand (Zeile 2)."]
     );
 }
+
+#[test]
+fn a_quantity_is_never_a_thousand_times_off() {
+    for (delimiter, cell, expected) in [
+        (",", "2.000", Some(2_000)),
+        (",", "1.255", Some(1_255)),
+        (",", "\"2,000\"", Some(2_000_000)),
+        (";", "2,000", Some(2_000)),
+        (";", "0.255", Some(255)),
+        (";", "2.000,5", Some(2_000_500)),
+        (";", "2.000", None),
+        ("\t", "2,000", None),
+        ("\t", "2.000", None),
+    ] {
+        let file =
+            "item_id,description,price,sold_by,stock\n1,Rice,2,kg,".replace(',', delimiter) + cell;
+        let stock = import(file.as_bytes(), None)
+            .with_taxes(Vec::new())
+            .find_map(|record| match record {
+                Ok(Record::Stock { milli, .. }) => milli,
+                _ => None,
+            });
+        assert_eq!(stock, expected, "{file}");
+    }
+}
