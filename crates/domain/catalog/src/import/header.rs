@@ -188,10 +188,12 @@ fn columns(kind: ImportKind) -> Vec<&'static str> {
             "role job_title position permissions",
             "pin passcode",
             "left",
+            "active status",
         ],
         ImportKind::GiftCards => &[
             "gift_card_number gift_card gift_card_code card_number number code",
             "balance current_balance remaining_balance",
+            "active status state enabled",
         ],
         ImportKind::Customers => CUSTOMER_COLUMNS,
         ImportKind::Recalls => &["item_id product_id sku", "recalled_lots", "reason"],

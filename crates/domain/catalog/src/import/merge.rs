@@ -315,6 +315,11 @@ impl Merger {
     }
 
     fn merge_gift_card(&mut self, patch: &RowPatch) -> Result<Vec<Record>, Problems> {
+        if super::patch::is_inactive(patch.get("active")) {
+            self.add_note(patch.row, row::INACTIVE);
+            return Ok(Vec::new());
+        }
+
         match balances::of_gift_card(patch, &mut self.seen)? {
             Some(balance) => self.balances.push(balance),
             None => self.add_note(patch.row, row::EMPTY_GIFT_CARD),

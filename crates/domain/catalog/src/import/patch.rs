@@ -252,6 +252,14 @@ impl Translator {
         normalize_start(&mut patch)?;
         if !header.kind.is_about_items() {
             join_names(&mut patch);
+            if header.kind == ImportKind::Employees
+                && patch
+                    .cells
+                    .remove("active")
+                    .is_some_and(|it| is_inactive(&it))
+            {
+                patch.set("left", "yes");
+            }
             return Ok(Some(patch));
         }
         let is_image = patch.has_field("group")
@@ -399,10 +407,21 @@ fn join_names(patch: &mut RowPatch) {
     patch.set("name", parts.filter(|part| !part.is_empty()).join(" "));
 }
 
-fn is_inactive(status: &str) -> bool {
+pub(super) fn is_inactive(status: &str) -> bool {
     matches!(
         status.to_lowercase().as_str(),
-        "archived" | "draft" | "inactive" | "discontinued"
+        "archived"
+            | "draft"
+            | "inactive"
+            | "discontinued"
+            | "deactivated"
+            | "disabled"
+            | "blocked"
+            | "expired"
+            | "terminated"
+            | "inaktiv"
+            | "inactivo"
+            | "inactif"
     ) || (!status.is_empty() && parse_yes_no(status) == Some(false))
 }
 

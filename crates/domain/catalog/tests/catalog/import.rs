@@ -852,3 +852,17 @@ fn a_quantity_is_never_a_thousand_times_off() {
         assert_eq!(stock, expected, "{file}");
     }
 }
+
+#[test]
+fn a_status_column_keeps_former_staff_and_dead_gift_cards_out() {
+    let staff = "employee_id,name,role,pin,Status\n1,Ann,cashier,7319,Active\n2,Cara,cashier,8264,Terminated\n";
+    let left = import(staff.as_bytes(), None)
+        .map(|it| matches!(it, Ok(Record::Employee(one)) if one.left));
+    assert_eq!(left.collect_vec(), [false, true]);
+
+    let cards =
+        "Gift card number,Balance,Status\nA1,5.00,Active\nA2,5.00,Disabled\nA3,5.00,expired\n";
+    let mut read = import(cards.as_bytes(), Some(ImportKind::GiftCards));
+    assert_eq!(read.by_ref().count(), 0);
+    assert_eq!(read.take_balances().len(), 1);
+}
