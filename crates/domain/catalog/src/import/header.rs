@@ -140,6 +140,7 @@ fn columns(kind: ImportKind) -> Vec<&'static str> {
         let is_used = |names: &&str| {
             KEY_FIELDS
                 .iter()
+                .chain(&["plu"])
                 .chain(fields)
                 .any(|it| names.split(' ').next() == Some(it))
         };
@@ -521,7 +522,10 @@ impl Header {
             }
             ImportKind::Items if has("gtin") || (has("description") && has("price")) => &[],
             ImportKind::Items => &["item_id"],
-            _ if self.kind.is_about_items() && !KEY_FIELDS[..4].iter().any(|it| has(it)) => {
+            _ if self.kind.is_about_items()
+                && !has("plu")
+                && !KEY_FIELDS[..4].iter().any(|it| has(it)) =>
+            {
                 &["item_id"]
             }
             ImportKind::Prices

@@ -69,7 +69,10 @@ impl Merger {
         let by_id = store
             .item(&id.as_str().into())
             .or_else(|| store.item_by_code(&ItemCode::internal(&id)));
-        if let Some(item) = by_id.or_else(|| by_code(&id)) {
+        if let Some(item) = by_id
+            .or_else(|| by_code(&id))
+            .or_else(|| store.item_by_code(&ItemCode::parse_plu(patch.get("plu")).ok()?))
+        {
             if keys.has_value("gtin") && item.has_barcode() {
                 return patch.refuse("gtin", row::OtherBarcode { id: &item.id }.note());
             }
@@ -84,7 +87,7 @@ impl Merger {
             .filter(|item| id.is_empty() || item.description == keys.get("description"));
         derived.map_or_else(
             || {
-                let key = ["description", "item_id", "gtin", "other_id"]
+                let key = ["description", "item_id", "gtin", "plu", "other_id"]
                     .into_iter()
                     .find(|it| patch.has_value(it));
                 patch.refuse(key.unwrap_or("item_id"), row::UNKNOWN_ITEM)
