@@ -61,18 +61,18 @@ fn is_new_or_relabeled(item: &Item, state: &ScopeState<'_>) -> bool {
 /// Asks about new records under an id that a store uses for something else.
 fn review_reused_ids(records: &[&Record], state: &ScopeState<'_>) -> Result<Option<Note>> {
     let mut reused = Vec::new();
-    let keys = records
-        .iter()
-        .map(|it| it.key())
-        .filter(|key| matches!(key.0, RecordSection::Items | RecordSection::Promotions));
-    let in_stores = state.in_stores(keys)?;
+    let keys = records.iter().filter_map(|record| match record {
+        Record::Item(item) if !item.id.is_from_a_store() => Some(record.key()),
+        Record::Promotion(_) => Some(record.key()),
+        _ => None,
+    });
+    let in_stores =
+        state.in_stores(keys.filter(|(section, id)| !state.is_published(*section, id)))?;
 
     for record in records {
         let (section, id) = record.key();
         let (ours, theirs) = match (in_stores.get(&(section, id.clone())), record) {
-            (Some(Record::Item(own)), Record::Item(new))
-                if !new.id.is_from_a_store() && !own.is_same_goods(new) =>
-            {
+            (Some(Record::Item(own)), Record::Item(new)) if !own.is_same_goods(new) => {
                 (own.description.clone(), new.description.clone())
             }
             (Some(Record::Promotion(own)), Record::Promotion(new))
@@ -84,7 +84,7 @@ fn review_reused_ids(records: &[&Record], state: &ScopeState<'_>) -> Result<Opti
             }
             _ => continue,
         };
-        if fold_text(&ours) != fold_text(&theirs) && !state.is_published(section, &id) {
+        if fold_text(&ours) != fold_text(&theirs) {
             reused.push((id, ours, theirs));
         }
     }

@@ -231,6 +231,9 @@ impl<'a> ScopeState<'a> {
         let mut known = self.known.borrow_mut();
         if self.complete.borrow_mut().insert(section) {
             for (key, slots) in self.or_default(self.all_slots(section)) {
+                self.published
+                    .borrow_mut()
+                    .insert(key.clone(), !slots.published.is_empty());
                 known.entry(key).or_insert_with(|| self.resolve(&slots));
             }
         }
@@ -245,6 +248,10 @@ impl<'a> ScopeState<'a> {
     pub fn is_published(&self, section: RecordSection, id: &str) -> bool {
         let key = (section, indexable(id));
         let mut known = self.published.borrow_mut();
+        if self.complete.borrow().contains(&section) {
+            return known.get(&key) == Some(&true);
+        }
+
         let load = |key: &RecordKey| !self.or_default(self.slots(key)).published.is_empty();
         *known.entry(key).or_insert_with_key(load)
     }
