@@ -682,6 +682,7 @@ enroll-staff-added = Ihr Personal bleibt. Diese Mitarbeiter der Kette können si
 enroll-promotions-added = Diese Aktionen der Kette gelten auch hier: { $names }.
 enroll-settings-replaced = Die Einstellungen der Kette ersetzen Ihre: { $names }.
 enroll-replaced = { $theirs } aus der Zentrale ersetzt { $ours }.
+enroll-promotion-moved = Ihre Aktion { $name } erhält eine andere ID, weil die Zentrale ihre ID verwendet. Falls ihre Einlösungen begrenzt sind, zählen sie wieder ab null.
 hq-not-contacted = noch kein Kontakt zur Zentrale
 hq-unreachable = die Zentrale ist nicht erreichbar
 hq-refused = die Zentrale hat die Filiale abgewiesen

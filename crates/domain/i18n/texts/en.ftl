@@ -701,6 +701,7 @@ enroll-staff-added = Your staff stay. These employees of the chain can sign in h
 enroll-promotions-added = These promotions of the chain run here too: { $names }.
 enroll-settings-replaced = The chain's settings replace yours: { $names }.
 enroll-replaced = The chain's { $theirs } replaces your { $ours }.
+enroll-promotion-moved = Your promotion { $name } gets another id, because the chain uses its id. If its uses are limited, they count from zero again.
 hq-not-contacted = not in contact with head office yet
 hq-unreachable = head office cannot be reached
     .details = { $reason }

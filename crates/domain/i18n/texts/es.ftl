@@ -682,6 +682,7 @@ enroll-staff-added = Su personal se mantiene. Estos empleados de la cadena tambi
 enroll-promotions-added = Estas promociones de la cadena también se aplican aquí: { $names }.
 enroll-settings-replaced = Los ajustes de la cadena sustituyen a los suyos: { $names }.
 enroll-replaced = { $theirs } de la cadena sustituye a { $ours }.
+enroll-promotion-moved = Su promoción { $name } recibe otro id, porque la cadena usa el suyo. Si sus usos están limitados, vuelven a contarse desde cero.
 hq-not-contacted = aún no hay contacto con la central
 hq-unreachable = no se puede conectar con la central
 hq-refused = la central ha rechazado la tienda

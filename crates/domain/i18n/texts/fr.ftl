@@ -682,6 +682,7 @@ enroll-staff-added = Votre personnel reste. Ces employés de l’enseigne peuven
 enroll-promotions-added = Ces promotions de l’enseigne s’appliquent aussi ici : { $names }.
 enroll-settings-replaced = Les réglages de l’enseigne remplacent les vôtres : { $names }.
 enroll-replaced = { $theirs } de l’enseigne remplace { $ours }.
+enroll-promotion-moved = Votre promotion { $name } reçoit un autre identifiant, car l’enseigne utilise le sien. Si ses utilisations sont limitées, leur décompte repart de zéro.
 hq-not-contacted = pas encore de contact avec le siège
 hq-unreachable = le siège est injoignable
 hq-refused = le siège a refusé le magasin

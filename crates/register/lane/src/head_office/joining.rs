@@ -218,6 +218,8 @@ impl JoinReview {
             );
         }
         notes.extend(self.replaced.iter().take(NAMES_MAX).cloned());
+        let moved = self.displaced.iter().take(NAMES_MAX);
+        notes.extend(moved.map(|own| enroll::PromotionMoved { name: own.name() }.note()));
         if notes.is_empty() && self.settings.is_empty() && self.promotions.is_empty() {
             return notes;
         }
