@@ -13,6 +13,7 @@ use catalog::{
     Settings,
 };
 use i18n::{Note, exception};
+use itertools::Itertools;
 
 use super::merge::Claims;
 use crate::log::apply::Rules;
@@ -22,8 +23,7 @@ use crate::{Edit, RecordChange, Result, Rows, StoreView, Table};
 /// Starts the key of each barcode or PLU code that several items claim.
 pub(super) const SHARED_CODE_PREFIX: &[u8] = b"shared-code/";
 
-/// Starts the key of each of the store's own items that has the number and the name of one of the chain's. The value
-/// is the id of the chain's.
+/// Starts the key of each number under which several items are the same goods.
 const COPY_PREFIX: &[u8] = b"copied-item/";
 
 /// An item of the store's own that an item of the chain meets.
@@ -84,6 +84,22 @@ impl StoreView<'_> {
         Ok((!is_chains).then_some(item))
     }
 
+    /// Returns the ids of all items with a number, whoever created them.
+    fn ids_with_number(&self, number: &str) -> Result<Vec<ItemId>> {
+        let mut ids = Vec::from_iter(
+            self.has_row(Table::Item, number)?
+                .then(|| ItemId::from(number)),
+        );
+        for row in Rows::with_prefix(
+            self.tables,
+            Table::Item,
+            ItemId::prefix_for(number).as_bytes(),
+        ) {
+            ids.push(ItemId::from(&*String::from_utf8_lossy(&row?.0)));
+        }
+        Ok(ids)
+    }
+
     fn precedence(&self, id: &ItemId) -> Result<(Precedence, ItemId)> {
         let precedence = match self.unadopted_item(id)? {
             None => Precedence::Chain,
@@ -124,6 +140,14 @@ impl StoreView<'_> {
                 .filter(|id| self.is_own(id))
                 .map(|id| (id, number.to_owned())),
         );
+        for id in self.ids_with_number(number)? {
+            if self
+                .item(&id)
+                .is_some_and(|it| it.replacement().is_none() && it.is_same_goods(chains))
+            {
+                met.insert(id, number.to_owned());
+            }
+        }
         met.remove(&chains.id);
 
         let mut found = Vec::new();
@@ -156,7 +180,7 @@ impl StoreView<'_> {
             candidates.extend(claims.into_iter().map(|(_, id)| id));
         }
         for row in Rows::with_prefix(self.tables, Table::Book, COPY_PREFIX) {
-            candidates.insert(decode(&row?.1)?);
+            candidates.extend(self.ids_with_number(&decode::<String>(&row?.1)?)?);
         }
 
         let mut pairs = BTreeMap::new();
@@ -258,31 +282,24 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_> {
-    /// Keeps track of the store's own items that are copies of the chain's, until they are merged.
-    pub(super) fn index_copy(&mut self, item: &Item) -> Result<()> {
+    /// Keeps track of the numbers that have several copies of the same goods, until those are merged. The item must
+    /// have been stored.
+    pub(super) fn index_copy(&mut self, item: &ItemId) -> Result<()> {
         let store = self.view();
-        let Some(own) = store
-            .store_tag()
-            .map(|tag| tag.id::<ItemId>(item.id.number()))
-        else {
+        let ids = store.ids_with_number(item.number())?;
+        if ids.len() < 2 {
             return Ok(());
-        };
-        let key = [COPY_PREFIX, own.0.as_bytes()].concat();
+        }
 
-        if item.id == own {
-            return if item.replacement().is_some() {
-                self.remove_row(Table::Book, &key)
-            } else {
-                Ok(())
-            };
-        }
-        if store
-            .item(&own)
-            .is_some_and(|it| it.replacement().is_none() && it.is_same_goods(item))
-        {
-            self.put_row(Table::Book, &key, &item.id)?;
-        }
-        Ok(())
+        let items = ids.iter().filter_map(|id| store.item(id));
+        let unmerged = Vec::from_iter(items.filter(|it| it.replacement().is_none()));
+        let has_copies = unmerged
+            .iter()
+            .array_combinations()
+            .any(|[one, other]| one.is_same_goods(other));
+
+        let key = [COPY_PREFIX, item.number().as_bytes()].concat();
+        self.put_or_remove_row(Table::Book, &key, &item.number(), has_copies)
     }
 }
 

@@ -371,8 +371,6 @@ impl Rules<'_> {
                     );
                 }
 
-                self.index_copy(item)?;
-
                 let codes = codes_revision(&history);
                 if codes != old_codes || has_new_codes {
                     self.claim_codes(old.as_ref(), item, codes)?;
@@ -383,6 +381,9 @@ impl Rules<'_> {
                 self.put_record(&new)?;
             }
             self.put_history(&new, &history)?;
+            if let Record::Item(item) = &new {
+                self.index_copy(&item.id)?;
+            }
 
             if let Record::Settings(new) = new
                 && new.conflicts != settings.conflicts

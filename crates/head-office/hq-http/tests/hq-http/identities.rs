@@ -908,3 +908,28 @@ async fn a_merge_by_a_mistyped_barcode_can_be_taken_back() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn goods_from_another_store_merge_into_the_chains_item_in_any_order() {
+    for is_published_first in [false, true] {
+        with_chain(0, async |run| {
+            run.shops[1].import(&format!("{HEADER}\n7,Thing 6,9.00,"), run.now_ms);
+            let item = run.start_with("7,Thing 5,1.00,").await;
+
+            for publishes in [is_published_first, !is_published_first] {
+                if publishes {
+                    run.publish(format!("{HEADER}\n7,Thing 5,1.20,")).await;
+                } else {
+                    run.transfer(0, 1, item.clone()).await;
+                }
+            }
+            run.sync_all().await;
+
+            assert_eq!(
+                [&*item.id.0, "7~", "7"].map(|it| run.price_in(1, it)),
+                [Some(120), Some(120), Some(900)]
+            );
+        })
+        .await;
+    }
+}

@@ -179,7 +179,11 @@ fn missing_records(
         }
 
         // The receiver keeps selling its own item, and adds the shipment to that one's stock.
-        let copy = receiver.item(&arrival.to.tag().id(item.id.number()));
+        let numbered = [
+            arrival.to.tag().id(item.id.number()),
+            item.id.number().into(),
+        ];
+        let copy = numbered.iter().filter_map(|id| receiver.item(id));
         let holders = item
             .codes
             .iter()
