@@ -107,7 +107,7 @@ fn listing(store: StoreId, change: &RecordChange) -> Option<Params> {
     ])
 }
 
-/// Returns an item's id, followed by those of the other stores' own copies of the same goods.
+/// Returns an item's id, followed by that of its replacement, or those of other stores' copies of the same goods.
 pub(crate) fn copies_of(tx: &Tx<'_>, item: &ItemId) -> Result<Vec<ItemId>> {
     let mut ids = vec![item.clone()];
     if !item.is_from_a_store() {
@@ -115,14 +115,20 @@ pub(crate) fn copies_of(tx: &Tx<'_>, item: &ItemId) -> Result<Vec<ItemId>> {
     }
 
     let id = indexable(&item.0);
-    let sql = "SELECT goods FROM store_record WHERE number = $1 AND section = $2 AND id = $3 ORDER BY ms DESC LIMIT 1";
-    let goods = tx.fetch::<String>(
+    let sql = "SELECT goods, is_merged FROM store_record WHERE number = $1 AND section = $2 AND id = $3 ORDER BY ms DESC LIMIT 1";
+    let goods = tx.fetch::<(String, bool)>(
         sql,
         params![catalog::number_in(&id), RecordSection::Items, id],
     )?;
 
     let sql = "SELECT DISTINCT id FROM store_record WHERE goods = $1 AND id <> $2 AND is_active = 1 ORDER BY id";
-    let others = tx.fetch_each::<String>(sql, goods.iter().map(|key| params![key, id]))?;
+    let others = tx.fetch_each::<String>(sql, goods.iter().map(|(key, _)| params![key, id]))?;
+    ids.extend(
+        goods
+            .into_iter()
+            .filter(|(_, is_merged)| *is_merged)
+            .map(|(into, _)| ItemId(into)),
+    );
     ids.extend(others.into_iter().map(ItemId));
     Ok(ids)
 }

@@ -933,3 +933,32 @@ async fn goods_from_another_store_merge_into_the_chains_item_in_any_order() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_recall_of_one_stores_item_reaches_every_copy_of_the_goods() {
+    with_chain(0, async |run| {
+        for shop in 1..3 {
+            run.shops[shop].import(
+                &format!("{HEADER}\n8,Thing 0,1.00,{}", BARCODES[0]),
+                run.now_ms,
+            );
+        }
+        let item = run
+            .start_with(&format!("7,Thing 0,1.00,{}", BARCODES[0]))
+            .await;
+        run.transfer(0, 1, item.clone()).await;
+
+        let file = format!("item_id,recalled_lots,reason\n{},L7,glass", item.id);
+        run.publish(file).await;
+        run.sync_all().await;
+
+        for shop in &run.shops {
+            let sold = shop.scan(BARCODES[0]).unwrap();
+            assert_eq!(
+                shop.view().recall(&sold.id).map(|it| it.lots),
+                Some(vec!["L7".to_owned()])
+            );
+        }
+    })
+    .await;
+}

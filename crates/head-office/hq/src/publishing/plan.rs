@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminCommand, AdminRequest, Decision, Permit, Question};
 use catalog::{
-    Layer, LayerWrite, Record, RecordKey, RecordSection, RecordWrite, Reference, SlotAction, TaxId,
+    Layer, LayerWrite, Recall, Record, RecordKey, RecordSection, RecordWrite, Reference,
+    SlotAction, TaxId,
 };
 use itertools::Itertools;
 use schemars::JsonSchema;
@@ -449,6 +450,20 @@ impl PublishPlan {
         {
             require_one_currency(state)?;
         }
+
+        let mut copies = Vec::new();
+        for write in &change.writes {
+            if let RecordWrite::Recall(recall) = write {
+                let items = state.copies_of(&recall.item)?.into_iter().skip(1);
+                copies.extend(items.map(|item| {
+                    RecordWrite::Recall(Recall {
+                        item,
+                        ..recall.clone()
+                    })
+                }));
+            }
+        }
+        change.writes.append(&mut copies);
         Ok(change.writes)
     }
 

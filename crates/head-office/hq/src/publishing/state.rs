@@ -274,6 +274,11 @@ impl<'a> ScopeState<'a> {
         Ok(numbered)
     }
 
+    /// See [`crate::store_records::copies_of`].
+    pub fn copies_of(&self, item: &ItemId) -> Result<Vec<ItemId>> {
+        crate::store_records::copies_of(self.tx, item)
+    }
+
     /// See [`slots::is_left_to_stores`].
     pub fn is_left_to_stores(&self, item: &ItemId) -> bool {
         self.or_default(slots::is_left_to_stores(self.tx, item))

@@ -201,13 +201,15 @@ fn missing_stock(
         .then_some(Record::Stock { item, milli, cost }))
 }
 
-/// Lets a recall name its item by a barcode, which head office may not know.
-fn find_recalled_item(write: &mut RecordWrite, store: &StoreView<'_>) {
-    if let RecordWrite::Recall(recall) = write
-        && store.item(&recall.item).is_none()
-        && let Ok(code) = ItemCode::parse(&recall.item.0)
-        && let Some(item) = store.item_by_code(&code)
-    {
+/// Points a recall at the item that the store sells. It may name one that was merged, or a barcode that head office
+/// does not know.
+fn find_recalled_item(write: &mut RecordWrite, store: &dyn Reference) {
+    let RecordWrite::Recall(recall) = write else {
+        return;
+    };
+
+    let by_barcode = || store.item_by_code(&ItemCode::parse(&recall.item.0).ok()?);
+    if let Some(item) = store.current_item(&recall.item).or_else(by_barcode) {
         recall.item = item.id;
     }
 }
