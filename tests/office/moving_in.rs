@@ -117,6 +117,13 @@ fn receive_after_a_count(browser: &Browser) {
         .expect("counted after they were entered");
     browser.click("Save anyway").expect("Stock was updated");
     expect_stock(browser, "LS-S", 7);
+
+    fill("Delivery", "2");
+    browser
+        .click("Add to stock")
+        .expect("have already been added to stock");
+    browser.click("Go back").click("Discard");
+    expect_stock(browser, "LS-S", 7);
 }
 
 fn back_up_a_photo(browser: &Browser, store: &Store) {

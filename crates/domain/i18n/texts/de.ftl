@@ -1151,6 +1151,7 @@ admin-doubles-employee = Eine Filiale hat bereits { $name } mit dieser Nummer. D
 admin-replaces-chain-promotion = { $ours } hat die ID { $id } und ersetzt in dieser Filiale { $theirs } aus der Zentrale. Vergeben Sie eine andere ID, damit beide gelten.
 admin-counted-since-entry = Artikel, die gezählt wurden, nachdem sie hier erfasst waren: { $count }, zum Beispiel { $name }. Der Abschluss ändert ihren Bestand zusätzlich zu dieser Zählung. Falls die Ware bei der Zählung schon bewegt war, zählen Sie sie danach erneut.
 admin-kept-terms = Artikel, die eine Steuer, ein Mindestalter oder eine EBT-Einstellung behalten, die ihre neue Kategorie nicht hat: { $count }. Zum Beispiel gilt für { $name }: { $terms }.
+admin-same-delivery = Dieselben Artikel und Mengen wurden bereits eingebucht: { $name }, { $day }. Der Abschluss bucht sie ein zweites Mal ein.
 admin-renamed-employee = { $old } wird zu { $new } und kann sich weiter mit derselben PIN anmelden. Falls es zwei Personen sind, geben Sie { $new } eine andere Nummer.
 admin-moved-terms = Artikel, deren Steuer, Mindestalter oder EBT-Einstellung sich mit der Kategorie ändert: { $count }. Zum Beispiel wechselt { $name } von { $old } zu { $new }.
 admin-guessed-tax = Die Datei nennt für einige neue Artikel ({ $count }) keine Ihrer Steuern, daher erhalten sie { $name }. Falls das falsch ist, ergänzen Sie eine Spalte für die Steuer oder geben Sie zuerst der Warengruppe eine.

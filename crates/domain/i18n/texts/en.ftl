@@ -1182,6 +1182,7 @@ admin-doubles-employee = A store already has an employee { $name } with this num
 admin-replaces-chain-promotion = { $ours } has the id { $id }, and replaces head office's { $theirs } in this store. Give it another id to run both.
 admin-counted-since-entry = Items that were counted after they were entered here: { $count }, such as { $name }. Finishing changes their stock on top of that count. If the goods had already moved when they were counted, count them again afterward.
 admin-kept-terms = Items that keep a tax, minimum age or EBT setting which their new category does not have: { $count }. For example, { $name } sells with { $terms }.
+admin-same-delivery = The same items and quantities have already been added to stock: { $name }, { $day }. Finishing adds them a second time.
 admin-renamed-employee = { $old } becomes { $new }, and can still sign in with the same PIN. If they are two people, give { $new } another number.
 admin-moved-terms = Items whose tax, minimum age or EBT setting changes with their category: { $count }. For example, { $name } goes from { $old } to { $new }.
 admin-guessed-tax = The file does not say which of your taxes applies to some new items ({ $count }), so they get { $name }. If that is wrong, add a column for the tax, or give their department one first.

@@ -1151,6 +1151,7 @@ admin-doubles-employee = Una tienda ya tiene a { $name } con este número. Se a�
 admin-replaces-chain-promotion = { $ours } tiene el id { $id } y sustituye en esta tienda a { $theirs } de la central. Use otro id para aplicar ambas.
 admin-counted-since-entry = Artículos que se contaron después de anotarlos aquí: { $count }, por ejemplo { $name }. Al finalizar, sus existencias cambian además de ese recuento. Si la mercancía ya se había movido al contarla, vuelva a contarla después.
 admin-kept-terms = Artículos que conservan un impuesto, una edad mínima o un ajuste de EBT que su nueva categoría no tiene: { $count }. Por ejemplo, { $name } se vende con { $terms }.
+admin-same-delivery = Los mismos artículos y cantidades ya se añadieron a las existencias: { $name }, { $day }. Al finalizar se añaden por segunda vez.
 admin-renamed-employee = { $old } pasa a ser { $new } y puede seguir entrando con el mismo PIN. Si son dos personas, asigne otro número a { $new }.
 admin-moved-terms = Artículos cuyo impuesto, edad mínima o ajuste de EBT cambia con su categoría: { $count }. Por ejemplo, { $name } pasa de { $old } a { $new }.
 admin-guessed-tax = El archivo no indica qué impuesto se aplica a algunos artículos nuevos ({ $count }), así que reciben { $name }. Si no es correcto, añada una columna para el impuesto o asigne antes uno a su sección.

@@ -1151,6 +1151,7 @@ admin-doubles-employee = Un magasin a déjà { $name } sous ce numéro. Cette pe
 admin-replaces-chain-promotion = { $ours } a l’identifiant { $id } et remplace dans ce magasin { $theirs } du siège. Donnez-lui un autre identifiant pour appliquer les deux.
 admin-counted-since-entry = Articles comptés après leur saisie ici : { $count }, par exemple { $name }. Terminer modifie leur stock en plus de ce comptage. Si la marchandise avait déjà été déplacée lors du comptage, recomptez-la ensuite.
 admin-kept-terms = Articles qui gardent une taxe, un âge minimum ou un réglage EBT que leur nouvelle catégorie n’a pas : { $count }. Par exemple, { $name } se vend avec { $terms }.
+admin-same-delivery = Les mêmes articles et quantités ont déjà été ajoutés au stock : { $name }, { $day }. Terminer les ajoute une seconde fois.
 admin-renamed-employee = { $old } devient { $new } et peut toujours se connecter avec le même code PIN. S’il s’agit de deux personnes, donnez un autre numéro à { $new }.
 admin-moved-terms = Articles dont la taxe, l’âge minimum ou le réglage EBT change avec leur catégorie : { $count }. Par exemple, { $name } passe de { $old } à { $new }.
 admin-guessed-tax = Le fichier n’indique pas quelle taxe s’applique à certains nouveaux articles ({ $count }), qui reçoivent donc { $name }. Si c’est faux, ajoutez une colonne pour la taxe, ou attribuez-en d’abord une à leur rayon.

@@ -4,9 +4,11 @@
 //! different lanes, and so that it survives the loss of a lane. The latest version of each row wins, in any
 //! order of arrival.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{EmployeeId, ItemId};
+use itertools::Itertools;
 use model::{LocalTime, ShelfCount, WorksheetKind};
 use money::UnitCost;
 use serde::de::DeserializeOwned;
@@ -98,6 +100,33 @@ impl StoreView<'_> {
     /// Returns a worksheet's lines, including the removed ones.
     pub fn worksheet_lines(&self, sheet: &str) -> Result<Vec<WorksheetLine>> {
         self.worksheet_rows(&format!("line/{sheet}/"))
+    }
+
+    /// Returns a posted delivery with the same items and quantities as `sheet`. It must have the same name or be from
+    /// the same day, because a standing order repeats its lines.
+    pub fn same_delivery(&self, sheet: &Worksheet) -> Result<Option<Worksheet>> {
+        let quantities = |id: &str| {
+            let lines = WorksheetLine::totals(self.worksheet_lines(id)?).into_iter();
+            Ok::<_, crate::TableError>(Vec::from_iter(
+                lines.map(|it| (it.item, it.lot, it.count.milli)),
+            ))
+        };
+
+        let own = quantities(&sheet.id)?;
+        for other in self
+            .worksheets()?
+            .into_iter()
+            .sorted_by_key(|it| Reverse(it.at.unix_ms))
+        {
+            let is_posted =
+                other.kind == WorksheetKind::Delivery && other.state == WorksheetState::Posted;
+            let is_alike = (other.name == sheet.name && !sheet.name.is_empty())
+                || other.at.business_day() == sheet.at.business_day();
+            if is_posted && is_alike && quantities(&other.id)? == own {
+                return Ok(Some(other));
+            }
+        }
+        Ok(None)
     }
 
     /// Returns the items on a worksheet that have been counted since they were entered on it, even if that count is

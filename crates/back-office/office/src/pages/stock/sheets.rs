@@ -323,8 +323,8 @@ pub(super) fn discard(cx: &Cx) -> PageResult {
     confirm(cx, "/stock", "stock-sheet-discarded", &done)
 }
 
-/// Asks before goods are added or taken that a later count may have seen already.
-fn review_later_counts(cx: &Cx, records: &SiteRecords, sheet: &Worksheet) -> OfficeResult<()> {
+/// Asks before goods are added or taken that an earlier delivery or a later count may include already.
+fn review_posting(cx: &Cx, records: &SiteRecords, sheet: &Worksheet) -> OfficeResult<()> {
     let moves_stock =
         !sheet.kind.is_count() && !matches!(sheet.kind, WorksheetKind::Transfer(Request { .. }));
     if !moves_stock || sheet.state != WorksheetState::Open || cx.is_confirmed() {
@@ -332,16 +332,32 @@ fn review_later_counts(cx: &Cx, records: &SiteRecords, sheet: &Worksheet) -> Off
     }
 
     let counted = read_ledger(cx, |store| store.counted_since_entry(&sheet.id))?;
-    let Some(first) = counted.first() else {
-        return Ok(());
-    };
-    let question = i18n::admin::CountedSinceEntry {
-        count: counted.len(),
-        name: item_name(records, first),
-    };
-    Err(OfficeError::Question(vec![admin::Question(
-        question.note(),
-    )]))
+    let counted = counted.first().map(|id| {
+        i18n::admin::CountedSinceEntry {
+            count: counted.len(),
+            name: item_name(records, id),
+        }
+        .note()
+    });
+
+    let mut received = None;
+    if sheet.kind == WorksheetKind::Delivery {
+        let same = read_ledger(cx, |store| store.same_delivery(sheet))?;
+        received = same.map(|it| {
+            i18n::admin::SameDelivery {
+                name: title(cx, records, &it),
+                day: it.at.business_day(),
+            }
+            .note()
+        });
+    }
+
+    let questions = Vec::from_iter(received.into_iter().chain(counted).map(admin::Question));
+    if questions.is_empty() {
+        Ok(())
+    } else {
+        Err(OfficeError::Question(questions))
+    }
 }
 
 pub(super) fn post(cx: &Cx) -> PageResult {
@@ -350,7 +366,7 @@ pub(super) fn post(cx: &Cx) -> PageResult {
     if cx.has(form::DECLINED) {
         return cx.redirect(&url(cx, &sheet.id));
     }
-    review_later_counts(cx, &records, &sheet)?;
+    review_posting(cx, &records, &sheet)?;
 
     let done = cx.perform(StockTask::Post {
         sheet: sheet.id,
