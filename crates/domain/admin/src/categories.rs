@@ -54,6 +54,34 @@ pub(crate) fn set_defaults(
     records
 }
 
+/// Returns the other items that change when `records` put earlier defaults back, as an undo does. They have taken the
+/// later defaults in the meantime.
+pub(crate) fn follow_restored_defaults(records: &[Record], state: &dyn AdminState) -> Vec<Record> {
+    let before = state.settings();
+    let after = records.iter().find_map(|record| match record {
+        Record::Settings(after) if after.categories != before.categories => Some(after),
+        _ => None,
+    });
+    let Some(after) = after else {
+        return Vec::new();
+    };
+
+    let written = BTreeSet::from_iter(records.iter().map(Record::key));
+    let mut followers = Vec::new();
+    state.any_item(&mut |item| {
+        let [old, new] = [&*before, after].map(|it| it.defaults_of(&item.category()));
+        if old != new {
+            let mut changed = item.clone();
+            followed(&CategoryDefaults::of(item), &old, new).apply(&mut changed);
+            followers.extend((changed != *item).then_some(Record::Item(changed)));
+        }
+        false
+    });
+
+    followers.retain(|it| !written.contains(&it.key()));
+    followers
+}
+
 /// Returns those of the `new` defaults that an item with the terms `own` takes over.
 fn followed(
     own: &CategoryDefaults,

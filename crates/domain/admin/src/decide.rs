@@ -44,7 +44,10 @@ fn try_decide(
         AdminCommand::SetCategoryDefaults(category, defaults) => {
             whole(categories::set_defaults(category, defaults, state))
         }
-        AdminCommand::SaveRecords(records) => whole(records),
+        AdminCommand::SaveRecords(mut records) => {
+            records.extend(categories::follow_restored_defaults(&records, state));
+            whole(records)
+        }
         AdminCommand::Import(writes) => writes,
     };
 
