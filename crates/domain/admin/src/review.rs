@@ -56,6 +56,7 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
         match record {
             Record::Item(item) => {
                 notes.extend(review_gift_card(item, state));
+                notes.extend(review_edit(item, state));
                 latest = Some(item);
 
                 let has_new_cost = matches!(
@@ -125,6 +126,21 @@ fn stored_cost(item: &Item, actor: &Actor, state: &dyn AdminState) -> Option<Uni
         return None;
     }
     state.cost(&item.id)
+}
+
+/// Asks about an edit that changes what an item's stock counts, or that frees it from a sales ban.
+fn review_edit(item: &Item, state: &dyn AdminState) -> Option<Note> {
+    let old = state.item(&item.id)?;
+    let name = &item.description;
+    if old.sold_by != item.sold_by && state.has_stock(&item.id) {
+        return Some(admin::UnitChanged { name }.note());
+    }
+
+    let settings = state.settings();
+    let mut banned = settings.not_sold.iter().map(|ban| &ban.goods);
+    banned
+        .any(|it| it.matches_item(&old) && !it.matches_item(item))
+        .then(|| admin::LeavesBan { name }.note())
 }
 
 /// Asks about a new item that is named like a gift card, but would be taxed and load no balance.

@@ -290,6 +290,10 @@ impl Reference for LaneState<'_, '_> {
         Reference::departments(self.store)
     }
 
+    fn has_stock(&self, item: &ItemId) -> bool {
+        self.store.has_stock(item)
+    }
+
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {
         self.store.other_stores_item(number)
     }
