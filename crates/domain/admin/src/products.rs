@@ -66,6 +66,10 @@ pub(crate) fn save(
     let mut sources = std::iter::once(&model).chain(&existing);
     let known_cost = sources.find_map(|item| state.cost(&item.id));
 
+    let is_repriced = state
+        .item(&model.id)
+        .is_none_or(|old| old.exact_price() != model.exact_price());
+    let variants = existing.clone();
     let mut ids = items::unused_ids(state);
     for (options, position) in combinations.into_iter().zip(0..) {
         let mut item = match existing.iter().position(|item| fits(item, &options)) {
@@ -75,12 +79,16 @@ pub(crate) fn save(
                 if cost.is_none() {
                     inherited_costs.extend(known_cost.map(|cost| items::cost_record(&id, cost)));
                 }
-                Item {
+                let mut new = Item {
                     id,
                     codes: Vec::new(),
                     archived: false,
                     ..model.clone()
+                };
+                if !is_repriced && let Some(price) = usual_price(&variants, &options) {
+                    new.set_price(price);
                 }
+                new
             }
         };
         let variant = Variant {
@@ -97,6 +105,22 @@ pub(crate) fn save(
         records.extend(costed);
     }
     Ok(records)
+}
+
+/// Returns the price that all variants with one of a combination's values have, as a large size costs more in every color.
+fn usual_price(variants: &[Item], combination: &Combination) -> Option<money::UnitPrice> {
+    combination.iter().find_map(|(_, value)| {
+        let has_value = |item: &&Item| {
+            let mut own = item.selling.variant.iter().flat_map(|it| &it.options);
+            !item.archived && own.any(|(_, other)| fold_text(other) == fold_text(value))
+        };
+        variants
+            .iter()
+            .filter(has_value)
+            .map(Item::exact_price)
+            .all_equal_value()
+            .ok()
+    })
 }
 
 /// Returns every combination of values, or `None` if there are none or too many.
