@@ -10,6 +10,9 @@ use crate::db::{Result, add_on_conflict, add_rows, key_text, query_each};
 use crate::value::SqlValue;
 use crate::{ReportDb, ReportScope, params};
 
+/// Separates a promotion's id from its name in a key. It is the printable symbol for a unit separator.
+pub const NAME_SEPARATOR: char = '\u{241f}';
+
 /// The most that one line or receipt adds to a total. It keeps a corrupt amount from overflowing a column.
 const AMOUNT_MAX: i64 = 100_000_000_000_000;
 const TOTAL_KEY: &str = "store, kind, period, id, currency";

@@ -207,7 +207,7 @@ fn table<'a>(
             reports::sales_total(db, filter, cx.currency())?,
         ))
     })?;
-    let used = BTreeMap::from_iter(used.iter().map(|it| (&it.id, it)));
+
     shown.sort_by_cached_key(|it| it.name.to_lowercase());
 
     let mut table = DataTable::new(cx, "promotions", "nav-promotions")
@@ -223,8 +223,10 @@ fn table<'a>(
     let zero = Money::zero(cx.currency());
     for promotion in cx.current_page(shown) {
         let id = &promotion.id.0;
+        let is_unique = id.starts_with(catalog::PromotionRecord::GENERATED_ID_PREFIX);
         let (receipts, sales, cost) = used
-            .get(id)
+            .iter()
+            .find(|it| it.id == *id && (is_unique || it.name == promotion.name))
             .map_or((0, zero, zero), |it| (it.receipts, it.net, it.discount));
 
         let mut name = DataCell::text(&promotion.name);

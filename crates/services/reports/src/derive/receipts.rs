@@ -1,5 +1,6 @@
 //! The rows for a receipt. Its totals come from the same [`Tally`] as a Z report's.
 
+use crate::rollup::NAME_SEPARATOR;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::TenderKind;
@@ -283,7 +284,12 @@ impl Derived {
                         discounts: *amount,
                         ..Measures::default()
                     };
-                    self.add_total(receipt, Kind::Promotion, promotion, more);
+                    self.add_total(
+                        receipt,
+                        Kind::Promotion,
+                        &promotion_key(receipt, promotion),
+                        more,
+                    );
                 }
             }
             if !line.is_bottle_return() {
@@ -323,7 +329,7 @@ impl Derived {
             .iter()
             .map(|one| (&one.promotion, &one.name, one.points));
         for (id, name, benefit) in discounts.chain(points) {
-            self.name(origin, Kind::Promotion, id, name);
+            self.name(origin, Kind::Promotion, &promotion_key(receipt, id), name);
             if benefit > 0 {
                 uses.entry(id).or_insert(1);
             }
@@ -334,7 +340,27 @@ impl Derived {
                 quantity: times.into(),
                 ..Measures::default()
             };
-            self.add_total(receipt, Kind::Promotion, id, more);
+            self.add_total(receipt, Kind::Promotion, &promotion_key(receipt, id), more);
         }
+    }
+}
+
+/// Returns a promotion's id. One that a person chose may mean different offers in different stores, and is followed
+/// by the name.
+fn promotion_key(receipt: &Receipt, id: &str) -> String {
+    let totals = &receipt.totals;
+    let of_lines = totals.lines.iter().flat_map(|it| &it.promotions);
+    let discounts = totals
+        .promotions
+        .iter()
+        .chain(of_lines)
+        .map(|it| (&it.promotion, &it.name));
+    let mut names = discounts.chain(totals.points.iter().map(|it| (&it.promotion, &it.name)));
+
+    match names.find(|(of, _)| *of == id) {
+        Some((_, name)) if !id.starts_with(catalog::PromotionRecord::GENERATED_ID_PREFIX) => {
+            format!("{id}{NAME_SEPARATOR}{name}")
+        }
+        _ => id.to_owned(),
     }
 }

@@ -421,13 +421,19 @@ pub fn taxes_by_authority(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Ve
 pub fn promotions(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<PromotionReportRow>> {
     let sums = ranked(db, filter, Kind::Promotion, "sum(discounts)", RowRange::ALL)?;
     let rows = named(db, filter, Kind::Promotion, sums)?.into_iter();
-    Ok(Vec::from_iter(rows.map(|row| PromotionReportRow {
-        id: row.key,
-        name: row.name,
-        receipts: row.receipts,
-        times: row.milli.unsigned_abs(),
-        discount: row.discounts,
-        net: row.net,
+    Ok(Vec::from_iter(rows.map(|row| {
+        PromotionReportRow {
+            id: row
+                .key
+                .split_once(crate::rollup::NAME_SEPARATOR)
+                .map_or(&*row.key, |(id, _)| id)
+                .to_owned(),
+            name: row.name,
+            receipts: row.receipts,
+            times: row.milli.unsigned_abs(),
+            discount: row.discounts,
+            net: row.net,
+        }
     })))
 }
 
