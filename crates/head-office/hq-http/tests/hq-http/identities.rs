@@ -962,3 +962,49 @@ async fn a_recall_of_one_stores_item_reaches_every_copy_of_the_goods() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn two_stores_taxes_with_one_id_stay_apart() {
+    with_chain(0, async |run| {
+        let tax = |name, percent| {
+            Record::Tax(testkit::journals::tax(
+                "t2",
+                name,
+                Rate::from_percent(percent),
+            ))
+        };
+        for (shop, record) in
+            run.shops
+                .iter_mut()
+                .zip([tax("Liquor", 20), tax("Food", 3), tax("Food", 4)])
+        {
+            shop.edit(Edit::new("owner", vec![record]), run.now_ms);
+        }
+        run.shops[0].import(
+            "item_id,description,price,tax\n7,Thing 5,1.00,t2",
+            run.now_ms,
+        );
+        let item = run.start_with("7,Thing 5,1.00,").await;
+
+        run.transfer(0, 1, item.clone()).await;
+        run.sync_all().await;
+        let rate = |shop: &Shop| Some(shop.view().tax(&shop.scan("7")?.tax)?.rate);
+        assert_eq!(rate(&run.shops[1]), Some(Rate::from_percent(20)));
+
+        run.adopt(0, item).await;
+        run.sync_all().await;
+        assert_eq!(
+            run.shops.each_ref().map(rate),
+            [Some(Rate::from_percent(20)); 3]
+        );
+
+        run.submit(PublishRequest::new("Ada", vec![tax("Food", 2)]))
+            .await;
+        assert!(
+            run.questions.contains("t2 is Liquor (20%) there"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}

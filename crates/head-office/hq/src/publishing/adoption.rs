@@ -12,6 +12,7 @@ use ledger::{LaneId, StoreId};
 use model::{Receipt, StockTransfer};
 use money::UnitCost;
 
+use super::identities::is_other_tax;
 use super::log::{PublicationLock, PublicationPurpose};
 use super::plan::PublishedChange;
 use super::records::indexable_key;
@@ -26,12 +27,36 @@ use crate::{HeadOffice, HqError, Result, bail};
 const TRANSFER_AUTHOR: &str = "transfer";
 
 /// Returns the department and the tax without which a store cannot sell an item. The standard tax is each store's own.
-fn prerequisites(item: &Item, source: &ScopeState<'_>) -> impl Iterator<Item = Record> + use<> {
-    let department = source.department(&item.department).map(Record::Department);
-    let tax = source
+/// Any other gets a new id, also in `item`, if its id means a tax on other goods somewhere in the chain.
+fn prerequisites(tx: &Tx<'_>, item: &mut Item, source: &ScopeState<'_>) -> Result<Vec<Record>> {
+    let mut records = Vec::from_iter(source.department(&item.department).map(Record::Department));
+    let Some(mut tax) = source
         .tax(&item.tax)
-        .filter(|tax| tax.id.0 != TaxId::STANDARD);
-    department.into_iter().chain(tax.map(Record::Tax))
+        .filter(|tax| tax.id.0 != TaxId::STANDARD)
+    else {
+        return Ok(records);
+    };
+
+    if let Some(store) = source.sample
+        && !source.is_published(RecordSection::Taxes, &tax.id.0)
+    {
+        let sql = "SELECT body FROM store_write WHERE section = $1 AND id = $2 AND store <> $3";
+        let others = tx.decode::<OwnWrite>(
+            sql,
+            params![RecordSection::Taxes, super::indexable(&tax.id.0), store],
+        )?;
+
+        if others
+            .iter()
+            .any(|it| matches!(&it.change.record, Record::Tax(other) if is_other_tax(other, &tax)))
+        {
+            tax.id = TaxId(catalog::slugify(&format!("{} {}", tax.id, store.mark())));
+            item.tax = tax.id.clone();
+        }
+    }
+
+    records.push(Record::Tax(tax));
+    Ok(records)
 }
 
 /// Returns the stores' own items that are sold with an item, as part of it or in its place.
@@ -197,7 +222,7 @@ fn missing_records(
         item.codes
             .retain(|code| receiver.item_by_code(code).is_none());
 
-        records.extend(prerequisites(&item, &sender));
+        records.extend(prerequisites(tx, &mut item, &sender)?);
         records.push(Record::Item(item));
     }
     records.retain(|record| receiver.find(record.key().0, &record.key().1).is_none());
@@ -286,15 +311,15 @@ impl HeadOffice {
             source.check()?;
 
             let mut writes = Vec::new();
-            match &record {
+            match &mut record {
                 Some(Record::Item(item)) => {
-                    let companions = companions(item, &source);
-                    let needed = companions
-                        .iter()
-                        .chain([item])
-                        .flat_map(|it| prerequisites(it, &source));
-                    let needed = needed.chain(companions.iter().cloned().map(Record::Item));
-                    let needed = BTreeMap::from_iter(needed.map(|it| (it.key(), it)));
+                    let mut needed = prerequisites(tx, item, &source)?;
+                    for mut companion in companions(item, &source) {
+                        needed.extend(prerequisites(tx, &mut companion, &source)?);
+                        needed.push(Record::Item(companion));
+                    }
+
+                    let needed = BTreeMap::from_iter(needed.into_iter().map(|it| (it.key(), it)));
                     writes.extend(
                         needed
                             .into_values()
@@ -306,7 +331,7 @@ impl HeadOffice {
                     if let Some(Record::Employee(mut trusted)) = trusted_employee(tx, store, &id)? {
                         trusted.role = trusted.role.min(known.role);
                         trusted.left |= known.left;
-                        record = Some(Record::Employee(trusted));
+                        *known = trusted;
                     }
                 }
                 _ => return Err(HqError::NotFound("the store has no such record".to_owned())),

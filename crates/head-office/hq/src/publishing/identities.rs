@@ -7,12 +7,16 @@ use std::collections::BTreeSet;
 use admin::{Change, Question};
 use catalog::{
     Item, ItemId, PromotionSection, Record, RecordId, RecordSection, RecordWrite, Reference,
-    fold_text,
+    TaxCategory, fold_text,
 };
 use i18n::Note;
+use itertools::Itertools;
 
 use super::state::ScopeState;
 use crate::Result;
+
+/// The number of different meanings of one id that a question lists.
+const NAMES_MAX: usize = 5;
 
 /// Returns at most one question of each kind, with the number of cases and the first of them.
 pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Question>> {
@@ -58,34 +62,60 @@ fn is_new_or_relabeled(item: &Item, state: &ScopeState<'_>) -> bool {
             .is_none_or(|old| old.archived || old.codes != item.codes)
 }
 
+/// Names a store's record and a new one with its id, if they are different things.
+fn clash(own: &Record, new: &Record) -> Option<[String; 2]> {
+    let names = match (own, new) {
+        (Record::Item(own), Record::Item(new)) if !own.is_same_goods(new) => {
+            [own, new].map(|it| it.description.clone())
+        }
+        (Record::Promotion(own), Record::Promotion(new))
+            if new.section() == PromotionSection::Promotion
+                && !own.is_removed()
+                && !new.is_removed() =>
+        {
+            [own, new].map(|it| it.name())
+        }
+        (Record::Tax(own), Record::Tax(new)) if is_other_tax(own, new) => {
+            [own, new].map(|it| format!("{} ({})", it.name, it.rate))
+        }
+        _ => return None,
+    };
+    (fold_text(&names[0]) != fold_text(&names[1])).then_some(names)
+}
+
+/// Returns whether two taxes with one id are for different goods. One tax may have another rate in each store.
+pub(super) fn is_other_tax(one: &TaxCategory, other: &TaxCategory) -> bool {
+    one.rate != other.rate && fold_text(&one.name) != fold_text(&other.name)
+}
+
 /// Asks about new records under an id that a store uses for something else.
 fn review_reused_ids(records: &[&Record], state: &ScopeState<'_>) -> Result<Option<Note>> {
-    let mut reused = Vec::new();
     let keys = records.iter().filter_map(|record| match record {
         Record::Item(item) if !item.id.is_from_a_store() => Some(record.key()),
         Record::Promotion(_) => Some(record.key()),
+        Record::Tax(_) if state.stores.len() > 1 => Some(record.key()),
         _ => None,
     });
-    let in_stores =
-        state.in_stores(keys.filter(|(section, id)| !state.is_published(*section, id)))?;
+    let versions =
+        state.versions_in_stores(keys.filter(|(section, id)| !state.is_published(*section, id)))?;
 
-    for record in records {
-        let (section, id) = record.key();
-        let (ours, theirs) = match (in_stores.get(&(section, id.clone())), record) {
-            (Some(Record::Item(own)), Record::Item(new)) if !own.is_same_goods(new) => {
-                (own.description.clone(), new.description.clone())
-            }
-            (Some(Record::Promotion(own)), Record::Promotion(new))
-                if new.section() == PromotionSection::Promotion
-                    && !own.is_removed()
-                    && !new.is_removed() =>
-            {
-                (own.name(), new.name())
-            }
-            _ => continue,
-        };
-        if fold_text(&ours) != fold_text(&theirs) {
-            reused.push((id, ours, theirs));
+    let mut reused = Vec::new();
+    for new in records {
+        let key = new.key();
+        let clashes = versions
+            .get(&key)
+            .into_iter()
+            .flatten()
+            .filter_map(|own| clash(own, new));
+        let names = Vec::from_iter(clashes);
+        if let Some([_, theirs]) = names.first() {
+            let ours = names
+                .iter()
+                .map(|[ours, _]| ours)
+                .unique()
+                .take(NAMES_MAX)
+                .join(", ");
+            reused.push((key.1, ours, theirs.clone()));
         }
     }
 

@@ -342,11 +342,11 @@ impl<'a> ScopeState<'a> {
         self.codes.get_or_init(|| codes);
     }
 
-    /// Returns each record as one of the stores has last written it, if any has.
-    pub fn in_stores(
+    /// Returns each record as each of the stores has last written it, the latest first.
+    pub fn versions_in_stores(
         &self,
         keys: impl Iterator<Item = RecordKey>,
-    ) -> Result<BTreeMap<RecordKey, Record>> {
+    ) -> Result<BTreeMap<RecordKey, Vec<Record>>> {
         let sql =
             "SELECT store, body FROM store_write WHERE section = $1 AND id = $2 ORDER BY ms DESC";
         let keys = BTreeSet::from_iter(keys.map(indexable_key));
@@ -356,16 +356,26 @@ impl<'a> ScopeState<'a> {
         )?;
 
         let stores = BTreeSet::from_iter(self.stores.iter().map(|it| it.store));
-        let mut records = BTreeMap::new();
-        for (_, Cbor(own)) in found
-            .into_iter()
-            .filter(|(store, _)| stores.contains(store))
-        {
-            records
-                .entry(indexable_key(own.change.record.key()))
-                .or_insert(own.change.record);
+        let mut seen = BTreeSet::new();
+        let mut versions = BTreeMap::<_, Vec<_>>::new();
+        for (store, Cbor(own)) in found {
+            let key = indexable_key(own.change.record.key());
+            if stores.contains(&store) && seen.insert((store, key.clone())) {
+                versions.entry(key).or_default().push(own.change.record);
+            }
         }
-        Ok(records)
+        Ok(versions)
+    }
+
+    /// Returns each record as one of the stores has last written it, if any has.
+    pub fn in_stores(
+        &self,
+        keys: impl Iterator<Item = RecordKey>,
+    ) -> Result<BTreeMap<RecordKey, Record>> {
+        let versions = self.versions_in_stores(keys)?.into_iter();
+        Ok(versions
+            .map(|(key, mut all)| (key, all.swap_remove(0)))
+            .collect())
     }
 
     /// Takes each record that the scope lacks from one of its stores, so that a change to it can be reviewed.
