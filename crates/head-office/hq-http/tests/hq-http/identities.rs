@@ -936,31 +936,42 @@ async fn goods_from_another_store_merge_into_the_chains_item_in_any_order() {
 
 #[tokio::test]
 async fn a_recall_of_one_stores_item_reaches_every_copy_of_the_goods() {
-    with_chain(0, async |run| {
-        for shop in 1..3 {
-            run.shops[shop].import(
-                &format!("{HEADER}\n8,Thing 0,1.00,{}", BARCODES[0]),
-                run.now_ms,
-            );
-        }
-        let item = run
-            .start_with(&format!("7,Thing 0,1.00,{}", BARCODES[0]))
-            .await;
-        run.transfer(0, 1, item.clone()).await;
+    for names_the_store in [true, false] {
+        with_chain(0, async |run| {
+            for (shop, number) in run.shops.iter_mut().zip([7, 8, 9]) {
+                shop.import(
+                    &format!("{HEADER}\n{number},Thing 0,1.00,{}", BARCODES[0]),
+                    run.now_ms,
+                );
+            }
+            for shop in &mut run.shops[..2] {
+                shop.enroll(&run.hq, run.now_ms).await;
+                shop.sync(&run.hq, run.now_ms).await;
+            }
+            let item = run.shops[0].items().remove(0);
+            run.transfer(0, 1, item.clone()).await;
 
-        let file = format!("item_id,recalled_lots,reason\n{},L7,glass", item.id);
-        run.publish(file).await;
-        run.sync_all().await;
+            let code = if names_the_store {
+                &item.id.0
+            } else {
+                item.id.number()
+            };
+            run.publish(format!("item_id,recalled_lots,reason\n{code},L7,glass"))
+                .await;
+            run.now_ms += 1000;
+            run.shops[2].enroll(&run.hq, run.now_ms).await;
+            run.sync_all().await;
 
-        for shop in &run.shops {
-            let sold = shop.scan(BARCODES[0]).unwrap();
-            assert_eq!(
-                shop.view().recall(&sold.id).map(|it| it.lots),
-                Some(vec!["L7".to_owned()])
-            );
-        }
-    })
-    .await;
+            for shop in &run.shops {
+                let sold = shop.scan(BARCODES[0]).unwrap();
+                assert_eq!(
+                    shop.view().recall(&sold.id).map(|it| it.lots),
+                    Some(vec!["L7".to_owned()])
+                );
+            }
+        })
+        .await;
+    }
 }
 
 #[tokio::test]

@@ -277,3 +277,27 @@ fn review_doubled_staff(records: &[&Record], state: &ScopeState<'_>) -> Result<O
     }
     Ok(None)
 }
+
+/// Returns the other ids and the barcodes under which stores may sell a recalled item, even stores that join later. A
+/// number that the scope lacks stands for each store's item with that number.
+pub(super) fn other_names(item: &ItemId, state: &ScopeState<'_>) -> Result<BTreeSet<ItemId>> {
+    let section = RecordSection::Items;
+    let mut meant = vec![item.clone()];
+    if !item.is_from_a_store() && state.item(item).is_none() {
+        let numbered = state.numbered_in_stores(section, [item.number()].into_iter())?;
+        meant.extend(numbered.into_values().flatten().map(ItemId));
+    }
+    meant.retain(ItemId::is_from_a_store);
+
+    let mut names = BTreeSet::new();
+    for (_, record) in state.in_stores(meant.into_iter().map(|id| (section, id.0)))? {
+        if let Record::Item(own) = record {
+            let barcodes = own.codes.iter().filter(|code| code.is_universal());
+            names.extend(barcodes.map(|code| ItemId(code.to_printed())));
+            names.extend(state.copies_of(&own.id)?);
+        }
+    }
+
+    names.remove(item);
+    Ok(names)
+}

@@ -454,7 +454,7 @@ impl PublishPlan {
         let mut copies = Vec::new();
         for write in &change.writes {
             if let RecordWrite::Recall(recall) = write {
-                let items = state.copies_of(&recall.item)?.into_iter().skip(1);
+                let items = identities::other_names(&recall.item, state)?.into_iter();
                 copies.extend(items.map(|item| {
                     RecordWrite::Recall(Recall {
                         item,
