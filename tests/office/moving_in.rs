@@ -59,6 +59,8 @@ fn rename_a_department(browser: &Browser) {
     browser.submit(&[("Name", "Spirits")], "Save");
     browser.open("/items/category?id=liquor");
     browser.submit(&[("Minimum age", "21")], "Save");
+    browser.expect("For example, Gin goes from");
+    browser.click("Save anyway");
     browser.expect_at("/items/departments", "Spirits");
     browser.expect("21");
 

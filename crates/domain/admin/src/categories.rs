@@ -37,9 +37,12 @@ pub(crate) fn set_defaults(
         false
     });
 
-    // Without an earlier default, the items that differ from the rest or from the store's tax were set apart.
-    let shared_tax = items.iter().map(|it| it.tax.clone()).all_equal_value().ok();
-    let usual_tax = shared_tax.or_else(|| catalog::default_tax(&state.taxes()).map(TaxId));
+    // Without an earlier default, the items that differ from most others were set apart. The store's tax breaks a tie.
+    let stores_tax = catalog::default_tax(&state.taxes()).map(TaxId);
+    let counts = items.iter().map(|it| &it.tax).sorted().dedup_with_count();
+    let usual_tax = counts
+        .max_by_key(|(count, tax)| (*count, Some(*tax) == stores_tax.as_ref()))
+        .map(|(_, tax)| tax.clone());
 
     let mut records = Vec::new();
     for item in items {

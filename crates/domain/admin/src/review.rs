@@ -38,7 +38,7 @@ pub(crate) fn review(
     notes.extend(review_records(&records, actor, state));
     notes.extend(review_promotions(offers, actor, state));
     notes.extend(review_new_product(&records, state));
-    notes.extend(review_moves(&records, state));
+    notes.extend(review_categories(&records, state));
     notes.dedup();
 
     if notes.len() > QUESTIONS_MAX {
@@ -156,10 +156,13 @@ fn review_gift_card(item: &Item, state: &dyn AdminState) -> Option<Note> {
     Some(admin::NotAGiftCard { name }.note())
 }
 
-/// Asks about items whose move to another category changes their tax, minimum age or EBT term, or fails to.
-fn review_moves(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
+/// Asks about items whose category changes their tax, minimum age or EBT term, or fails to when they move.
+fn review_categories(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
     let settings = state.settings();
-    if settings.categories.is_empty() {
+    let sets_defaults = records
+        .iter()
+        .any(|it| matches!(it, Record::Settings(new) if new.categories != settings.categories));
+    if settings.categories.is_empty() && !sets_defaults {
         return Vec::new();
     }
 
@@ -169,7 +172,7 @@ fn review_moves(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
         let Record::Item(new) = record else { continue };
         let Some(old) = state
             .item(&new.id)
-            .filter(|old| old.category() != new.category())
+            .filter(|old| sets_defaults || old.category() != new.category())
         else {
             continue;
         };
@@ -182,6 +185,9 @@ fn review_moves(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
                 describe_terms(&old_terms, state),
                 describe_terms(&terms, state),
             ));
+        }
+        if old.category() == new.category() {
+            continue;
         }
         if is_unexpected(&terms.tax, &old_defaults.tax, &defaults.tax)
             || is_unexpected(

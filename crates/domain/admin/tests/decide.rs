@@ -163,7 +163,7 @@ file = "tax_id,name,rate\ncity,City,0.08" # head office | Catalog | asked The ra
 file = "tax_id,name,rate\ncity,City,0.25" # head office | Catalog | saved
 file = "tax_id,name,rate\ncity,City,0" # head office | Catalog | saved
 file = "tax_id,name,rate\ncity,City,80" # head office | Catalog | unusually high
-set-category-defaults = ["other", { age_min = 21 }] | Catalog | AgeMin(Some(21))
+set-category-defaults = ["other", { age_min = 21 }] | Catalog | Tea goes from No tax 8% to No tax 8%, 21+
 import = [{ Settings = [{}, ["time_zone"]] }] | Settings | {"time_zone"}
 import = [{ Settings = [{}, ["permissions.no-sale"]] }] | Settings Staff | saved
 import = [{ Item = ["jam", [{ brand = "Acme" }]] }] | View | No item or employee has the number jam
@@ -250,4 +250,18 @@ fn every_command_has_a_row() {
         .filter_map(|row| row.split([' ', '.']).next())
         .filter(|name| *name != "file");
     assert_eq!(known, BTreeSet::from_iter(rows));
+}
+
+#[test]
+fn confirmed_defaults_reach_the_items_of_their_category() {
+    let command = toml::from_str(r#"set-category-defaults = ["other", { age_min = 21 }]"#).unwrap();
+    let decision = admin::decide(
+        &Actor::unrestricted("test"),
+        AdminRequest::new(command).confirmed(),
+        &LANE,
+    );
+    assert!(
+        format!("{decision:?}").contains("AgeMin(Some(21))"),
+        "{decision:?}"
+    );
 }
