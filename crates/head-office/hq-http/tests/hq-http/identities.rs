@@ -823,6 +823,13 @@ async fn a_staff_file_changes_the_person_whom_it_names() {
             Err(hq::HqError::Question(_))
         ));
 
+        let misdirected = PublishRequest::of_files("Ada", rows("employee_id,name,left\n1,Bea,yes"));
+        let refusal = run.hq.publish(misdirected, run.now_ms).await.unwrap_err();
+        assert!(
+            refusal.to_string().contains("1 is Flo in the chain"),
+            "{refusal}"
+        );
+
         let mut adoption = PublishRequest::new("Ada", Vec::new());
         adoption.change.command =
             AdminCommand::Import(run.hq.adoption(store, gus, run.now_ms).await.unwrap());

@@ -6,14 +6,14 @@ use std::collections::BTreeSet;
 
 use admin::{Change, Question};
 use catalog::{
-    Item, ItemId, PromotionSection, Record, RecordId, RecordSection, RecordWrite, Reference,
-    TaxCategory, fold_text,
+    Employee, Item, ItemId, PromotionSection, Record, RecordId, RecordSection, RecordWrite,
+    Reference, TaxCategory, fold_text,
 };
 use i18n::Note;
 use itertools::Itertools;
 
 use super::state::ScopeState;
-use crate::Result;
+use crate::{Result, bail};
 
 /// The number of different meanings of one id that a question lists.
 const NAMES_MAX: usize = 5;
@@ -48,7 +48,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_lasting_merges(&items, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
-        review_doubled_staff(&records, state)?,
+        review_doubled_staff(&change.records, state)?,
     ];
     Ok(notes.into_iter().flatten().map(Question).collect())
 }
@@ -255,27 +255,41 @@ fn review_namesakes(items: &[&Item], state: &ScopeState<'_>) -> Option<Note> {
         })
 }
 
-/// Asks about a new employee who has the number and the name of one whom a store has hired.
-fn review_doubled_staff(records: &[&Record], state: &ScopeState<'_>) -> Result<Option<Note>> {
+/// Looks for a chain employee who gets the number and the name of one whom a store has hired. Asks about a new one.
+///
+/// Fails if that would rename another person, whose access would change in place of the intended one's.
+fn review_doubled_staff(records: &[Record], state: &ScopeState<'_>) -> Result<Option<Note>> {
     let section = RecordSection::Employees;
+    let mut question = None;
     for record in records {
         let Record::Employee(new) = record else {
             continue;
         };
-        if new.id.is_from_a_store() || state.employee(&new.id).is_some() {
+        let has_name = |one: &Employee| fold_text(&one.name) == fold_text(&new.name);
+        let old = state.employee(&new.id);
+        if new.id.is_from_a_store() || old.as_ref().is_some_and(has_name) {
             continue;
         }
 
-        let ids = state
-            .numbered_in_stores(section, [new.id.number()].into_iter())?
-            .into_values()
-            .flatten();
-        let hired = state.in_stores(ids.map(|id| (section, id)))?;
-        if hired.values().any(|it| matches!(it, Record::Employee(own) if fold_text(&own.name) == fold_text(&new.name))) {
-            return Ok(Some(i18n::admin::DoublesEmployee { name: &new.name }.note()));
+        let numbered = state.numbered_in_stores(section, [new.id.number()].into_iter())?;
+        let hired = state.in_stores(numbered.into_values().flatten().map(|id| (section, id)))?;
+        if !hired
+            .values()
+            .any(|it| matches!(it, Record::Employee(own) if has_name(own)))
+        {
+            continue;
         }
+
+        if let Some(old) = old {
+            let (number, ours, theirs) = (&new.id, &new.name, &old.name);
+            bail!(
+                BadPublication,
+                "{number} is {theirs} in the chain, and {ours} is a store's own employee: choose that store"
+            );
+        }
+        question.get_or_insert_with(|| i18n::admin::DoublesEmployee { name: &new.name }.note());
     }
-    Ok(None)
+    Ok(question)
 }
 
 /// Returns the other ids and the barcodes under which stores may sell a recalled item, even stores that join later. A
