@@ -943,7 +943,8 @@ async fn goods_from_another_store_merge_into_the_chains_item_in_any_order() {
 
 #[tokio::test]
 async fn a_recall_of_one_stores_item_reaches_every_copy_of_the_goods() {
-    for names_the_store in [true, false] {
+    for (names_the_store, is_merged) in [(true, false), (false, false), (true, true), (false, true)]
+    {
         with_chain(0, async |run| {
             for (shop, number) in run.shops.iter_mut().zip([7, 8, 9]) {
                 shop.import(
@@ -957,6 +958,14 @@ async fn a_recall_of_one_stores_item_reaches_every_copy_of_the_goods() {
             }
             let item = run.shops[0].items().remove(0);
             run.transfer(0, 1, item.clone()).await;
+
+            if is_merged {
+                run.publish(format!("{HEADER}\n500,Thing 0,1.00,{}", BARCODES[0]))
+                    .await;
+                for shop in &mut run.shops[..2] {
+                    shop.sync(&run.hq, run.now_ms + 1).await;
+                }
+            }
 
             let code = if names_the_store {
                 &item.id.0

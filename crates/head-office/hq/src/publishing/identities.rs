@@ -298,8 +298,7 @@ pub(super) fn other_names(item: &ItemId, state: &ScopeState<'_>) -> Result<BTree
     let section = RecordSection::Items;
     let mut meant = vec![item.clone()];
     if !item.is_from_a_store() && state.item(item).is_none() {
-        let numbered = state.numbered_in_stores(section, [item.number()].into_iter())?;
-        meant.extend(numbered.into_values().flatten().map(ItemId));
+        meant.extend(state.ever_numbered(item.number())?);
     }
     meant.retain(ItemId::is_from_a_store);
 

@@ -274,6 +274,16 @@ impl<'a> ScopeState<'a> {
         Ok(numbered)
     }
 
+    /// Returns the stores' items with a number, including those that are archived or merged.
+    pub fn ever_numbered(&self, number: &str) -> Result<Vec<ItemId>> {
+        let sql = "SELECT DISTINCT id FROM store_record WHERE number = $1 AND section = $2";
+        self.tx.query(
+            sql,
+            params![indexable(number), RecordSection::Items],
+            ItemId,
+        )
+    }
+
     /// See [`crate::store_records::copies_of`].
     pub fn copies_of(&self, item: &ItemId) -> Result<Vec<ItemId>> {
         crate::store_records::copies_of(self.tx, item)
