@@ -362,9 +362,12 @@ fn matches_item(selector: &Selector, item: &CheckItem) -> bool {
         ),
         (
             selector.brands.is_empty(),
-            item.brand
-                .as_ref()
-                .is_some_and(|brand| selector.brands.contains(brand)),
+            item.brand.as_ref().is_some_and(|brand| {
+                selector
+                    .brands
+                    .iter()
+                    .any(|it| it.to_lowercase() == brand.to_lowercase())
+            }),
         ),
     ];
     let unnamed = named.iter().all(|(empty, _)| *empty);

@@ -147,7 +147,7 @@ impl NameTable {
                 .sorted()
                 .collect(),
             brands: brands
-                .map(|name| intern(&mut self.brands, name.clone()))
+                .map(|name| intern(&mut self.brands, name.to_lowercase()))
                 .sorted()
                 .collect(),
             products: products
@@ -177,12 +177,17 @@ impl NameTable {
     }
 
     pub fn line_keys(&self, line: &BasketLine) -> LineKeys {
-        let brand = line.brand.as_ref();
+        // Most books name no brand, which saves the conversion.
+        let brand = if self.brands.is_empty() {
+            None
+        } else {
+            line.brand.as_ref()
+        };
         let pairs = line.attributes.iter();
         LineKeys {
             item: self.items.get(&line.item.0).copied(),
             department: self.departments.get(&line.department.0).copied(),
-            brand: brand.and_then(|brand| self.brands.get(brand).copied()),
+            brand: brand.and_then(|brand| self.brands.get(&brand.to_lowercase()).copied()),
             attributes: if self.attributes.is_empty() {
                 Vec::new()
             } else {

@@ -73,6 +73,7 @@ fn not_in_catalog(kind: &str, name: &str) -> Note {
 
 fn key((kind, name): Name) -> Name {
     match kind {
+        "brand" => (kind, name.to_lowercase()),
         "department" => (kind, DepartmentId::from_name(&name).0),
         _ => (kind, name),
     }

@@ -357,3 +357,12 @@ fn buy_two_get_one_free() {
     assert_eq!(unit_prices(&pricing, 1), [933, 933, 932]);
     assert_eq!(pricing.total_paid(), usd(2798));
 }
+
+#[test]
+fn a_brand_matches_in_any_case() {
+    let book = book(&[r#"sale: percent_off = 10; brands = ["ACME"]"#]);
+    for (brand, off) in [("ACME", 100), ("Acme", 100), ("Acne", 0)] {
+        let pricing = price_and_check(&book, &basket(&format!("coat 1 1000 by:{brand}")));
+        assert_eq!(pricing.total().minor(), off, "{brand}");
+    }
+}
