@@ -38,6 +38,7 @@ pub(crate) fn review(
     notes.extend(review_records(&records, actor, state));
     notes.extend(review_promotions(offers, actor, state));
     notes.extend(review_new_product(&records, state));
+    notes.extend(review_new_variants(&records, state));
     notes.extend(review_categories(&records, state));
     notes.dedup();
 
@@ -267,6 +268,60 @@ pub(crate) fn review_renamed_staff(change: &Change, state: &dyn AdminState) -> O
             )
         })
     })
+}
+
+/// Asks about a new variant that its product has already, or that escapes a sales ban on the other variants.
+fn review_new_variants(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
+    let written = BTreeMap::from_iter(records.iter().filter_map(|record| match record {
+        Record::Item(item) => Some((&item.id, item)),
+        _ => None,
+    }));
+
+    let mut added = BTreeMap::<_, Vec<&Item>>::new();
+    for item in written.values().filter(|it| !it.archived) {
+        if let Some(product) = item.product()
+            && state.item(&item.id).is_none()
+        {
+            added.entry(product).or_default().push(item);
+        }
+    }
+    if added.is_empty() {
+        return Vec::new();
+    }
+
+    let settings = state.settings();
+    let is_banned = |item: &Item| {
+        settings
+            .not_sold
+            .iter()
+            .any(|ban| ban.goods.matches_item(item))
+    };
+    let mut notes = Vec::new();
+    state.any_item(&mut |stored| {
+        let other = written.get(&stored.id).copied().unwrap_or(stored);
+        for new in other
+            .product()
+            .and_then(|product| added.get(product))
+            .into_iter()
+            .flatten()
+        {
+            let name = &new.description;
+            let note = if other.archived {
+                continue;
+            } else if other.description == *name {
+                admin::DuplicateProduct { name }.note()
+            } else if is_banned(other) && !is_banned(new) {
+                admin::LeavesBan { name }.note()
+            } else {
+                continue;
+            };
+            if !notes.contains(&note) {
+                notes.push(note);
+            }
+        }
+        notes.len() > QUESTIONS_MAX
+    });
+    notes
 }
 
 /// Asks about a new product whose name is already in use.

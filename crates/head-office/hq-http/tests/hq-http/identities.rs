@@ -1035,3 +1035,20 @@ async fn two_stores_taxes_with_one_id_stay_apart() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_new_variant_is_questioned_if_it_is_a_double_or_escapes_a_ban() {
+    with_chain(0, async |run| {
+        let variant = |number: &str, size: &str| format!("item_id,description,price,variant_of,variant_options\n{number},\"Soap, {size}\",1.00,Soap,Size={size}");
+        run.publish(variant("1", "S")).await;
+
+        run.publish(variant("2", "S")).await;
+        assert_eq!(run.questions, "The catalog already has Soap, S.");
+
+        let ban = catalog::FilePart::Settings("not_sold = [{ goods.items = ['1'] }]".to_owned());
+        run.submit(PublishRequest::of_files("Ada", vec![ban])).await;
+        run.publish(variant("3", "L")).await;
+        assert_eq!(run.questions, "A sales ban will no longer apply to Soap, L.");
+    })
+    .await;
+}
