@@ -270,6 +270,15 @@ fn introduce_items(tx: &Tx<'_>, arrival: &Arrival, now_ms: u64) -> Result<()> {
     lock.append(&summary, &writes, &changes)
 }
 
+/// Returns the store that has created an item and still sells it. A copy in another store may lack some of its codes.
+fn home_of(tx: &Tx<'_>, id: &str) -> Result<Option<StoreId>> {
+    let sql = "SELECT r.store FROM store_record r JOIN store s ON s.store = r.store
+        WHERE r.number = $1 AND r.section = $2 AND r.id = $3 AND r.is_active = 1 AND s.revoked_ms = 0";
+    let id = ItemId(super::indexable(id));
+    let stores = tx.fetch::<StoreId>(sql, params![id.number(), RecordSection::Items, id.0])?;
+    Ok(stores.into_iter().find(|store| store.tag().owns(&id)))
+}
+
 /// Returns an employee as their store has saved them since it last lost a lane, or `None` if it has lost none. A store
 /// undoes a thief's changes to its staff, and head office learns the result only with the next change.
 fn trusted_employee(tx: &Tx<'_>, store: StoreId, id: &str) -> Result<Option<Record>> {
@@ -306,6 +315,11 @@ impl HeadOffice {
         now_ms: u64,
     ) -> Result<Vec<RecordWrite>> {
         self.read(move |tx| {
+            let store = if section == RecordSection::Items {
+                home_of(tx, &id)?.unwrap_or(store)
+            } else {
+                store
+            };
             let source = ScopeState::load(tx, &PublishScope::Store(store), now_ms)?;
             let mut record = source.find(section, &id);
             source.check()?;
