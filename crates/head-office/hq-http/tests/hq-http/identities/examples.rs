@@ -1,0 +1,465 @@
+//! Replays single cases with the model's stores and head office.
+
+use super::*;
+
+const HEADER: &str = "item_id,description,price,gtin";
+
+impl Run {
+    /// Lets a store create an item, enrolls all stores, and returns the item.
+    async fn start_with(&mut self, row: &str) -> Item {
+        self.shops[0].import(&format!("{HEADER}\n{row}"), self.now_ms);
+        for shop in &mut self.shops {
+            shop.enroll(&self.hq, self.now_ms).await;
+        }
+        self.sync_all().await;
+        self.shops[0].items().remove(0)
+    }
+
+    async fn sync_all(&mut self) {
+        self.now_ms += 60_000;
+        for shop in &mut self.shops {
+            shop.sync(&self.hq, self.now_ms).await;
+        }
+        self.now_ms += 60_000;
+    }
+
+    fn price_in(&self, shop: usize, label: &str) -> Option<i64> {
+        let item = self.shops[shop].scan(label)?;
+        (!item.archived).then_some(item.price.minor())
+    }
+}
+
+#[tokio::test]
+async fn goods_from_another_store_stay_on_sale_when_their_adoption_is_withdrawn() {
+    with_chain(0, async |run| {
+        let item = run.start_with("7,Thing 5,1.00,").await;
+        run.transfer(0, 1, item.clone()).await;
+        run.adopt(0, item.clone()).await;
+        run.publish("item_id,price\n7,1.20".to_owned())
+            .await
+            .expect("the number means the adopted item");
+        run.sync_all().await;
+        assert_eq!(
+            [0, 1, 2].map(|shop| run.price_in(shop, "7")),
+            [Some(120); 3]
+        );
+
+        run.withdraw(run.creations[0]).await;
+        run.sync_all().await;
+        assert_eq!(
+            [0, 1, 2].map(|shop| run.price_in(shop, "7")),
+            [Some(120), Some(120), None]
+        );
+
+        run.transfer(0, 2, item).await;
+        run.sync_all().await;
+        assert_eq!(run.price_in(2, "7"), Some(120));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn goods_that_a_store_sells_on_after_a_withdrawal_stay_known_to_the_chain() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 5,1.00,").await;
+        let number = run
+            .publish(format!("{HEADER}\n7,Thing 5,2.00,{}", BARCODES[0]))
+            .await;
+        assert!(
+            run.questions.contains("same number and name"),
+            "{}",
+            run.questions
+        );
+        run.sync_all().await;
+        let listed = async |run: &Run| {
+            run.hq
+                .added_records(PublishScope::Chain, RecordSection::Items, "", 9)
+                .await
+                .unwrap()
+                .len()
+        };
+        assert_eq!(listed(run).await, 0);
+
+        run.withdraw(number.unwrap()).await;
+        run.sync_all().await;
+        assert_eq!(listed(run).await, 1);
+
+        run.transfer(0, 1, run.shops[0].scan("7").unwrap()).await;
+        run.sync_all().await;
+        assert_eq!(
+            [0, 1, 2].map(|shop| run.price_in(shop, "7")),
+            [Some(100), Some(100), None]
+        );
+
+        run.publish(format!("{HEADER}\n7,Socks,1.10,")).await;
+        assert!(
+            run.questions
+                .contains("7 is Thing 5 there, and would become Socks"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn stores_see_each_others_stock_of_their_own_copies() {
+    with_chain(0, async |run| {
+        run.shops[1].import(
+            &format!("{HEADER}\n8,Thing 0,1.00,{}", BARCODES[0]),
+            run.now_ms,
+        );
+        run.shops[2].import(&format!("{HEADER}\n7,Thing 6,1.00,"), run.now_ms);
+        let item = run
+            .start_with(&format!("7,Thing 0,1.00,{}", BARCODES[0]))
+            .await;
+
+        for shop in &run.shops {
+            let level = wire::HqStockLevel {
+                item: shop.items().remove(0).id,
+                unit: money::Unit::Each,
+                stock: model::StockValue {
+                    milli: 4000,
+                    ..Default::default()
+                },
+                daily_milli: 0,
+            };
+            let report = HqStockRequest::Report(HqStockReport {
+                levels: vec![level],
+                ..HqStockReport::default()
+            });
+            run.hq
+                .handle_stock(shop.id(), report, run.now_ms)
+                .await
+                .unwrap();
+        }
+
+        let found = run
+            .hq
+            .handle_stock(
+                run.shops[0].id(),
+                HqStockRequest::LookUp(item.id),
+                run.now_ms,
+            )
+            .await;
+        let levels = found
+            .unwrap()
+            .levels
+            .into_iter()
+            .map(|it| (it.store, it.milli));
+        assert_eq!(Vec::from_iter(levels), [(run.shops[1].id(), 4000)]);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_store_keeps_its_promotion_when_the_chain_has_another_with_that_id() {
+    with_chain(0, async |run| {
+        let offer = |name| {
+            Record::promotions(&format!(
+                "[[promotion]]\nid = '1'\nname = '{name}'\ntotal_percent_off = 5"
+            ))
+            .unwrap()
+        };
+        run.shops[0].edit(Edit::new("owner", offer("Ours")), run.now_ms);
+        run.submit(PublishRequest::new("Ada", offer("Theirs")))
+            .await;
+        run.now_ms += 1000;
+
+        run.start_with("7,Thing 5,1.00,").await;
+
+        let running = run.shops[0].view().promotion_records().unwrap();
+        assert_eq!(
+            Vec::from_iter(running.iter().map(|it| it.name())),
+            ["Theirs", "Ours"]
+        );
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn an_employee_is_adopted_only_as_the_store_has_seen_them_since_a_theft() {
+    with_chain(0, async |run| {
+        run.shops[0].import("employee_id,name,role,pin\n9,Bea,manager,7319", run.now_ms);
+        run.start_with("7,Thing 5,1.00,").await;
+        let store = run.shops[0].id();
+        let key = (
+            RecordSection::Employees,
+            store.tag().id::<catalog::EmployeeId>("9").0,
+        );
+        assert!(
+            run.hq
+                .adoption(store, key.clone(), run.now_ms)
+                .await
+                .is_ok()
+        );
+
+        let actor = admin::Actor::unrestricted("Ada");
+        run.hq
+            .revoke(
+                &actor,
+                store,
+                Some(run.shops[0].journal.lane(0)),
+                run.now_ms,
+            )
+            .await
+            .unwrap();
+
+        let refusal = run.hq.adoption(store, key, run.now_ms).await.unwrap_err();
+        assert!(refusal.to_string().contains("set a new PIN"), "{refusal}");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_staff_file_changes_the_person_whom_it_names() {
+    with_chain(0, async |run| {
+        let staff = |rows: &str| format!("employee_id,name,role,pin\n{rows}");
+        run.shops[0].import(
+            &staff("1,Bea,manager,7319\n7,Gus,supervisor,8264"),
+            run.now_ms,
+        );
+        run.start_with("7,Thing 5,1.00,").await;
+        run.publish(staff("1,Flo,cashier,5283")).await;
+        let store = run.shops[0].id();
+        let gus = (
+            RecordSection::Employees,
+            store.tag().id::<catalog::EmployeeId>("7").0,
+        );
+
+        let mut doubled = PublishRequest::of_files("Ada", rows(&staff("7,Gus,cashier,8264")));
+        doubled.change.is_confirmed = false;
+        assert!(matches!(
+            run.hq.publish(doubled, run.now_ms).await,
+            Err(hq::HqError::Question(_))
+        ));
+
+        let misdirected = PublishRequest::of_files("Ada", rows("employee_id,name,left\n1,Bea,yes"));
+        let refusal = run.hq.publish(misdirected, run.now_ms).await.unwrap_err();
+        assert!(
+            refusal.to_string().contains("1 is Flo in the chain"),
+            "{refusal}"
+        );
+
+        let mut adoption = PublishRequest::new("Ada", Vec::new());
+        adoption.change.command =
+            AdminCommand::Import(run.hq.adoption(store, gus, run.now_ms).await.unwrap());
+        run.submit(adoption).await;
+        run.publish("employee_id,name,role\n7,Gus,cashier".to_owned())
+            .await;
+
+        for (row, skipped) in [("1,Bea,manager", 0), ("1,Somebody,manager", 1)] {
+            let mut request =
+                PublishRequest::of_files("Ada", rows(&format!("employee_id,name,role\n{row}")));
+            request.scopes = vec![PublishScope::Store(store)];
+            assert_eq!(
+                run.hq
+                    .publish(request, run.now_ms)
+                    .await
+                    .unwrap()
+                    .preview
+                    .skipped
+                    .count,
+                skipped,
+                "{row}"
+            );
+        }
+        run.sync_all().await;
+        run.shops[1].import(&staff("1,Max,manager,6042"), run.now_ms);
+
+        let roles = |shop: &Shop| {
+            Vec::from_iter(
+                shop.view()
+                    .employees()
+                    .unwrap()
+                    .iter()
+                    .map(|it| format!("{} {}", it.name, it.role)),
+            )
+        };
+        assert_eq!(
+            roles(&run.shops[0]),
+            ["Flo cashier", "Bea manager", "Gus cashier"]
+        );
+        assert_eq!(
+            roles(&run.shops[1]),
+            ["Flo cashier", "Max manager", "Gus cashier"]
+        );
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_merge_by_a_mistyped_barcode_can_be_taken_back() {
+    with_chain(0, async |run| {
+        let item = run
+            .start_with(&format!("7,Thing 0,1.00,{}", BARCODES[0]))
+            .await;
+        run.publish(format!("{HEADER}\n9,Thing 1,45.00,{}", BARCODES[0]))
+            .await;
+        assert!(
+            run.questions
+                .contains("Thing 0 (1.00) becomes Thing 1 (45.00)"),
+            "{}",
+            run.questions
+        );
+        run.sync_all().await;
+
+        run.publish(format!("item_id,gtin\n9,{}", BARCODES[1]))
+            .await;
+        assert!(
+            run.questions.contains("restore Thing 0"),
+            "{}",
+            run.questions
+        );
+        run.sync_all().await;
+
+        let restored = vec![
+            catalog::ItemValue::Archived(false),
+            catalog::ItemValue::Codes(item.codes),
+        ];
+        run.shops[0].write(vec![RecordWrite::Item(item.id, restored)], run.now_ms);
+        run.sync_all().await;
+        assert_eq!(
+            ["7", BARCODES[0], BARCODES[1]].map(|it| run.price_in(0, it)),
+            [Some(100), Some(100), Some(4500)]
+        );
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn goods_from_another_store_merge_into_the_chains_item_in_any_order() {
+    for is_published_first in [false, true] {
+        with_chain(0, async |run| {
+            run.shops[1].import(&format!("{HEADER}\n7,Thing 6,9.00,"), run.now_ms);
+            let item = run.start_with("7,Thing 5,1.00,").await;
+
+            for publishes in [is_published_first, !is_published_first] {
+                if publishes {
+                    run.publish(format!("{HEADER}\n7,Thing 5,1.20,")).await;
+                } else {
+                    run.transfer(0, 1, item.clone()).await;
+                }
+            }
+            run.sync_all().await;
+
+            assert_eq!(
+                [&*item.id.0, "7~", "7"].map(|it| run.price_in(1, it)),
+                [Some(120), Some(120), Some(900)]
+            );
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn a_recall_of_one_stores_item_reaches_every_copy_of_the_goods() {
+    for (names_the_store, is_merged) in [(true, false), (false, false), (true, true), (false, true)]
+    {
+        with_chain(0, async |run| {
+            for (shop, number) in run.shops.iter_mut().zip([7, 8, 9]) {
+                shop.import(
+                    &format!("{HEADER}\n{number},Thing 0,1.00,{}", BARCODES[0]),
+                    run.now_ms,
+                );
+            }
+            for shop in &mut run.shops[..2] {
+                shop.enroll(&run.hq, run.now_ms).await;
+                shop.sync(&run.hq, run.now_ms).await;
+            }
+            let item = run.shops[0].items().remove(0);
+            run.transfer(0, 1, item.clone()).await;
+
+            if is_merged {
+                run.publish(format!("{HEADER}\n500,Thing 0,1.00,{}", BARCODES[0]))
+                    .await;
+                for shop in &mut run.shops[..2] {
+                    shop.sync(&run.hq, run.now_ms + 1).await;
+                }
+            }
+
+            let code = if names_the_store {
+                &item.id.0
+            } else {
+                item.id.number()
+            };
+            run.publish(format!("item_id,recalled_lots,reason\n{code},L7,glass"))
+                .await;
+            run.now_ms += 1000;
+            run.shops[2].enroll(&run.hq, run.now_ms).await;
+            run.sync_all().await;
+
+            for shop in &run.shops {
+                let sold = shop.scan(BARCODES[0]).unwrap();
+                assert_eq!(
+                    shop.view().recall(&sold.id).map(|it| it.lots),
+                    Some(vec!["L7".to_owned()])
+                );
+            }
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn two_stores_taxes_with_one_id_stay_apart() {
+    with_chain(0, async |run| {
+        let tax = |name, percent| {
+            Record::Tax(testkit::journals::tax(
+                "t2",
+                name,
+                Rate::from_percent(percent),
+            ))
+        };
+        for (shop, record) in
+            run.shops
+                .iter_mut()
+                .zip([tax("Liquor", 20), tax("Food", 3), tax("Food", 4)])
+        {
+            shop.edit(Edit::new("owner", vec![record]), run.now_ms);
+        }
+        run.shops[0].import(
+            "item_id,description,price,tax\n7,Thing 5,1.00,t2",
+            run.now_ms,
+        );
+        let item = run.start_with("7,Thing 5,1.00,").await;
+
+        run.transfer(0, 1, item.clone()).await;
+        run.sync_all().await;
+        let rate = |shop: &Shop| Some(shop.view().tax(&shop.scan("7")?.tax)?.rate);
+        assert_eq!(rate(&run.shops[1]), Some(Rate::from_percent(20)));
+
+        run.adopt(0, item).await;
+        run.sync_all().await;
+        assert_eq!(
+            run.shops.each_ref().map(rate),
+            [Some(Rate::from_percent(20)); 3]
+        );
+
+        run.submit(PublishRequest::new("Ada", vec![tax("Food", 2)]))
+            .await;
+        assert!(
+            run.questions.contains("t2 is Liquor (20%) there"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_new_variant_is_questioned_if_it_is_a_double_or_escapes_a_ban() {
+    with_chain(0, async |run| {
+        let variant = |number: &str, size: &str| format!("item_id,description,price,variant_of,variant_options\n{number},\"Soap, {size}\",1.00,Soap,Size={size}");
+        run.publish(variant("1", "S")).await;
+
+        run.publish(variant("2", "S")).await;
+        assert_eq!(run.questions, "The catalog already has Soap, S.");
+
+        let ban = catalog::FilePart::Settings("not_sold = [{ goods.items = ['1'] }]".to_owned());
+        run.submit(PublishRequest::of_files("Ada", vec![ban])).await;
+        run.publish(variant("3", "L")).await;
+        assert_eq!(run.questions, "A sales ban will no longer apply to Soap, L.");
+    })
+    .await;
+}
