@@ -83,7 +83,7 @@ impl Numbered<'_> {
         let id = self.store.item_id(number);
         let new_id = self.store.new_id(number);
 
-        let is_guess = id != new_id && id.is_from_a_store() && self.store.item(&new_id).is_none();
+        let is_guess = id != new_id && id.0 != number && self.store.item(&new_id).is_none();
         let is_other = |name: &String| {
             self.store
                 .item(&id)

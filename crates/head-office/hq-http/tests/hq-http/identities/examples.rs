@@ -463,3 +463,10 @@ async fn a_new_variant_is_questioned_if_it_is_a_double_or_escapes_a_ban() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_new_item_does_not_overwrite_the_one_that_a_stores_number_leads_to() {
+    for seed in [1535, 5837] {
+        with_chain(seed, run_sequence).await;
+    }
+}
