@@ -240,7 +240,7 @@ impl StoreView<'_> {
         for (own, chains) in pairs.values() {
             writes.extend(self.merge_item(own, chains)?);
             if !own.archived && self.unadopted_item(&chains.id)?.is_none() {
-                published.push(fallback(own, chains, &relink));
+                published.push(self.fallback(own, chains, &relink)?);
             }
         }
         Ok(Some(Edit {
@@ -248,6 +248,32 @@ impl StoreView<'_> {
             published,
             ..Edit::new(author, Vec::new())
         }))
+    }
+
+    /// Gives the chain's item the values of the store's, below everything that head office has published. The goods then
+    /// keep any terms that the chain does not state, and stay on sale if the chain withdraws its item.
+    fn fallback(&self, own: &Item, chains: &Item, relink: &Relink<'_>) -> Result<RecordChange> {
+        let mut item = Item {
+            id: chains.id.clone(),
+            ..own.clone()
+        };
+        item.codes.retain(|code| chains.codes.contains(code));
+
+        let mut record = Record::Item(item);
+        relink.record(&mut record);
+
+        // The store may have merged the two the other way around before the chain adopted one. A withdrawal must not
+        // uncover that, because each item would then replace the other.
+        let history = self.record_history(&record)?;
+        let settings = self.settings();
+        let mut change = RecordChange::fallback(record);
+        for (field, revision) in &mut change.revisions.1 {
+            let rule = settings.rule_for(&change.record, field);
+            if let Some(hidden) = history.hidden_own_revision(field, rule) {
+                *revision = revision.above(hidden);
+            }
+        }
+        Ok(change)
     }
 
     fn merge_item(&self, own: &Item, chains: &Item) -> Result<Vec<RecordWrite>> {
@@ -301,18 +327,4 @@ impl Rules<'_> {
         let key = [COPY_PREFIX, item.number().as_bytes()].concat();
         self.put_or_remove_row(Table::Book, &key, &item.number(), has_copies)
     }
-}
-
-/// Gives the chain's item the values of the store's, below everything that head office has published. The goods then
-/// keep any terms that the chain does not state, and stay on sale if the chain withdraws its item.
-fn fallback(own: &Item, chains: &Item, relink: &Relink<'_>) -> RecordChange {
-    let mut item = Item {
-        id: chains.id.clone(),
-        ..own.clone()
-    };
-    item.codes.retain(|code| chains.codes.contains(code));
-    let mut record = Record::Item(item);
-    relink.record(&mut record);
-
-    RecordChange::fallback(record)
 }

@@ -148,6 +148,15 @@ impl RecordHistory {
         winner(&writes, ConflictRule::HeadOffice).map(|it| it.by)
     }
 
+    /// Returns the revision of the store's own value for a field, if a published value is in effect instead.
+    pub fn hidden_own_revision(&self, field: &str, rule: ConflictRule) -> Option<Revision> {
+        let writes = self.writes_to(field);
+        let own = writes.iter().rfind(|it| it.by.layer().is_none())?;
+
+        let is_hidden = winner(&writes, rule)?.by.layer().is_some();
+        is_hidden.then(|| own.by.revision())
+    }
+
     /// Moves `revision` above every write to a field, or to any field, even if the lane's clock is behind.
     pub fn above(&self, mut revision: Revision, field: Option<&str>) -> Revision {
         for write in self

@@ -470,3 +470,10 @@ async fn a_new_item_does_not_overwrite_the_one_that_a_stores_number_leads_to() {
         with_chain(seed, run_sequence).await;
     }
 }
+
+#[tokio::test]
+async fn goods_that_were_merged_in_both_directions_stay_on_sale_after_a_withdrawal() {
+    for seed in [3650, 6848] {
+        with_chain(seed, run_sequence).await;
+    }
+}
