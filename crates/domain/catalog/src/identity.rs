@@ -290,12 +290,21 @@ impl Item {
         let has_barcode = |item: &Item| item.codes.iter().any(ItemCode::is_universal);
         let is_copy = self.id.number() == other.id.number()
             && fold_text(&self.description) == fold_text(&other.description)
-            && !(has_barcode(self) && has_barcode(other));
+            && !(has_barcode(self) && has_barcode(other))
+            && have_similar_prices(self, other);
         (is_copy || shared.any(identifies))
             && self.sold_by == other.sold_by
             && is_plain(self)
             && is_plain(other)
     }
+}
+
+/// Returns whether neither price is more than twice the other. Two stores' `1004 Candle` may be different candles.
+fn have_similar_prices(one: &Item, other: &Item) -> bool {
+    let [one, other] = [one, other].map(|it| it.price.minor());
+    let lower = one.min(other);
+
+    lower == 0 || one.max(other) <= lower.saturating_mul(2)
 }
 
 /// Returns the first letters of each long word in a name, which its singular and its plural have in common.

@@ -477,3 +477,18 @@ async fn goods_that_were_merged_in_both_directions_stay_on_sale_after_a_withdraw
         with_chain(seed, run_sequence).await;
     }
 }
+
+#[tokio::test]
+async fn a_shipment_joins_a_namesake_only_at_a_similar_price() {
+    for (price, arrives_at) in [("9.00", 900), ("4.00", 1000)] {
+        with_chain(0, async |run| {
+            run.shops[1].import(&format!("{HEADER}\n7,Thing 5,{price},"), run.now_ms);
+            let item = run.start_with("7,Thing 5,10.00,").await;
+            run.transfer(0, 1, item.clone()).await;
+            run.sync_all().await;
+
+            assert_eq!(run.price_in(1, &item.id.exact_code()), Some(arrives_at));
+        })
+        .await;
+    }
+}
