@@ -76,8 +76,8 @@ impl<'a> Costing<'a> {
         all
     }
 
-    /// Returns a return's share of the costs that its sale booked. Returns `None` if this store has not booked
-    /// them, or has corrected them since. `returned` has the quantities of this receipt's earlier returns.
+    /// Returns a return's share of the costs that its sale booked. Returns `None` if the sale is unknown, or
+    /// if this store has corrected its costs since. `returned` has the quantities of this receipt's earlier returns.
     fn taken_back<'r>(
         &self,
         line: &'r Line,
@@ -92,8 +92,7 @@ impl<'a> Costing<'a> {
         let is_corrected = moves
             .iter()
             .any(|it| self.ctx.queries.was_cost_undone(it.item, sold_ms));
-        if sold.is_from_other_store
-            || is_corrected
+        if (is_corrected && !sold.is_from_other_store)
             || failpoints::is("return-restocked-at-todays-cost")
         {
             return None;

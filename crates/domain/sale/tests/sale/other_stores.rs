@@ -52,6 +52,19 @@ fn refunds_another_stores_items_once() {
 }
 
 #[test]
+fn a_return_reverses_the_cost_that_the_selling_store_booked() {
+    let mut sold = remote_receipt();
+    sold.receipt.detail.costs = vec![(3, vec![Some(-425)])];
+    let mut lane = Lane::after(SOLD);
+    lane.shared
+        .receipts
+        .insert(OTHER_STORE_RECEIPT.to_owned(), sold);
+
+    let receipt = lane.complete_sale(&format!("return {OTHER_STORE_RECEIPT} 3 / cash"));
+    assert_eq!(receipt.line_costs(receipt.lines[0].number), [Some(425)]);
+}
+
+#[test]
 fn reports_that_head_office_is_unreachable() {
     let unreachable_message = format!(
         "Receipt {OTHER_STORE_RECEIPT} is from another store, and head office cannot be reached."

@@ -162,7 +162,8 @@ impl Sold {
     }
 
     /// Returns the entry as `store` may see it. Receipt numbers are easy to guess, so another store gets no
-    /// gift card numbers or coupons. It does get the barcode's secret, which it needs to check a scan.
+    /// gift card numbers or coupons. It does get the barcode's secret, which it needs to check a scan, and the costs
+    /// that a return reverses.
     fn entry_for(&self, store: StoreId) -> Entry {
         if store == self.by {
             return self.entry.clone();
@@ -175,6 +176,8 @@ impl Sold {
             .detail
             .secret
             .clone_from(&self.receipt.detail.secret);
+        receipt.detail.costs.clone_from(&self.receipt.detail.costs);
+
         let cart = receipt.cart;
         body.fact = Fact::Register {
             event: Event::Sale(SaleEvent::Completed { cart, receipt }),
