@@ -1,9 +1,10 @@
 //! Converts an Excel workbook to CSV, so that both formats follow the same rules.
 
 use std::borrow::Cow;
-use std::io::{self, Cursor, Read};
+use std::io::{self, BufReader, Cursor, Read};
 
 use calamine::{Data, Reader, Xlsx};
+use quick_xml::events::Event;
 
 /// The maximum size of the CSV text. Cells can share their texts, so a small file may expand without bound.
 const TEXT_BYTES_MAX: usize = 64 * 1024 * 1024;
@@ -13,6 +14,9 @@ const UNPACKED_BYTES_MAX: u64 = 128 * 1024 * 1024;
 const SHARED_TEXT_BYTES_MAX: u64 = 24 * 1024 * 1024;
 /// The maximum unpacked size of any other XML part. Styles take a hundred times as much memory.
 const OTHER_XML_BYTES_MAX: u64 = 1024 * 1024;
+/// The maximum size of the XML of one cell, which takes several times as much memory.
+const CELL_XML_BYTES_MAX: u64 = 4 * 1024 * 1024;
+const XML_DEPTH_MAX: usize = 64;
 /// Excel allows 32,767 characters.
 const CELL_BYTES_MAX: usize = 128 * 1024;
 const ROWS_MAX: u32 = 1 << 20;
@@ -57,8 +61,41 @@ fn fits_in_memory(file: &[u8]) -> Option<bool> {
             return Some(false);
         }
         left -= size;
+
+        // Any part can be named as a sheet. One that is no larger than the file, such as a photo, does no harm.
+        if size > CELL_XML_BYTES_MAX.max(file.len() as u64)
+            && !has_small_cells(archive.by_index(index).ok()?)
+        {
+            return Some(false);
+        }
     }
     Some(true)
+}
+
+/// Returns whether a part is well-formed XML in which no cell, tag or text exceeds [`CELL_XML_BYTES_MAX`].
+fn has_small_cells(part: impl Read) -> bool {
+    let mut xml = quick_xml::Reader::from_reader(BufReader::new(part).take(CELL_XML_BYTES_MAX));
+    let mut buffer = Vec::new();
+    // For each open element, whether it is a cell.
+    let mut open = Vec::new();
+
+    loop {
+        buffer.clear();
+        match xml.read_event_into(&mut buffer) {
+            Ok(Event::Start(tag)) => open.push(tag.local_name().as_ref() == b"c"),
+            Ok(Event::End(_)) => _ = open.pop(),
+            Ok(Event::Eof) => return true,
+            Ok(_) => {}
+            Err(_) => return false,
+        }
+
+        if xml.get_ref().limit() == 0 || open.len() > XML_DEPTH_MAX {
+            return false;
+        }
+        if !open.contains(&true) {
+            xml.get_mut().set_limit(CELL_XML_BYTES_MAX);
+        }
+    }
 }
 
 /// CSV text, which receives the rows of a sheet in order.
@@ -205,6 +242,26 @@ mod limits {
                 fits_in_memory(&file),
                 Some(fits),
                 "{name} with {bytes} bytes"
+            );
+        }
+    }
+
+    #[test]
+    fn a_large_sheet_must_consist_of_small_cells() {
+        let run = format!("<r><t>{}</t></r>", "x".repeat(1000));
+        for (before, repeated, after, fits) in [
+            ("<row>", format!("<c><is>{run}</is></c>"), "</row>", true),
+            ("<c><is>", run.clone(), "</is></c>", false),
+            ("<c><is></c>", run.clone(), "</is>", false),
+            ("<c><is>", format!("<!--</c>-->{run}"), "</is></c>", false),
+            ("<v>", "x".repeat(1000), "</v>", false),
+            ("", "<a>".repeat(300), "", false),
+        ] {
+            let xml = format!("{before}{}{after}", repeated.repeat(5000));
+            assert_eq!(
+                has_small_cells(xml.as_bytes()),
+                fits,
+                "{before}{repeated:.30}"
             );
         }
     }
