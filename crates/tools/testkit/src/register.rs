@@ -178,6 +178,10 @@ impl Reference for TestCatalog {
         items.cloned().collect()
     }
 
+    fn products(&self) -> Vec<Item> {
+        catalog::first_variants(&self.items)
+    }
+
     fn department(&self, id: &DepartmentId) -> Option<Department> {
         (id.0 == "wine").then(|| Department {
             id: id.clone(),

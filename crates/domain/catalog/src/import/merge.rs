@@ -5,6 +5,7 @@ mod bad_cells;
 mod codes;
 mod known_items;
 mod named_taxes;
+mod new_items;
 mod numbered;
 mod repairs;
 mod tax_names;
@@ -27,8 +28,8 @@ use super::{ImportKind, ImportProblem, Problems, RowPatch, SeenKeys, people, ref
 use crate::code::INTERNAL_CHARS_MAX;
 use crate::fields::SETTING_TABLES;
 use crate::{
-    Category, CategoryDefaults, CustomerField, Item, ItemCode, Record, RecordWrite, Reference,
-    Settings, StatedTerms, TaxCategory,
+    CategoryDefaults, CustomerField, Item, ItemCode, Record, RecordWrite, Reference, Settings,
+    TaxCategory,
 };
 
 pub use known_items::ImportedStock;
@@ -63,6 +64,8 @@ pub struct Merger {
     default_tax: Option<String>,
     /// The most common tax in each department, as far as it was needed.
     department_taxes: BTreeMap<crate::DepartmentId, Option<crate::TaxId>>,
+    /// The store's products, once a row has added a variant.
+    products: Option<new_items::KnownProducts>,
     /// The number of new items that got the default tax, although it is only one of several.
     guessed_taxes: usize,
     summary: ImportSummary,
@@ -453,12 +456,13 @@ impl Merger {
         if !patch.has_field("description") && !patch.has_field("product_type") {
             return patch.refuse("item_id", row::NEEDS_DESCRIPTION);
         }
-        self.fill_defaults(patch)?;
         let mut defaults = CategoryDefaults::default();
-        if old.is_none() {
+        if let (None, Some(store)) = (old, store) {
             self.note_lookalike(patch, store);
-            defaults = store.map_or(defaults, |store| unstated_defaults(patch, has_tax, store));
+            let product = self.join_product(patch, store);
+            defaults = self.open_terms(patch, product, store);
         }
+        self.fill_defaults(patch)?;
 
         let mut stock = self.stock_milli(patch);
         if stock.is_some()
@@ -526,9 +530,8 @@ impl Merger {
 
     /// Warns if a new item looks like a duplicate of an item that was imported earlier under the row's
     /// `other_id`.
-    fn note_lookalike(&mut self, patch: &RowPatch, store: Store<'_>) {
+    fn note_lookalike(&mut self, patch: &RowPatch, store: &dyn Reference) {
         if patch.has_field("other_id")
-            && let Some(store) = store
             && let Some(lookalike) = store.item(&patch.get("other_id").into())
             && lookalike.description == patch.get("description")
         {
@@ -574,26 +577,6 @@ fn field_name(field: &str, language: Language) -> &str {
         column => return column,
     };
     name.localize(language)
-}
-
-/// Returns the defaults of a new item's category for the terms that its row does not state.
-fn unstated_defaults(patch: &RowPatch, has_tax: bool, store: &dyn Reference) -> CategoryDefaults {
-    let department = crate::DepartmentId::from_name(patch.get("department"));
-    let category = Category::new(
-        &department,
-        Category::subcategory(patch.get("subcategory")).as_deref(),
-    );
-
-    store
-        .settings()
-        .defaults_of(&category)
-        .without(StatedTerms {
-            tax: has_tax || patch.has_value("taxable"),
-            age_min: patch.has_value("age_min"),
-            ebt: patch
-                .get("attributes")
-                .contains(CategoryDefaults::EBT_ATTRIBUTE),
-        })
 }
 
 /// Adds the fields of the existing record that the row neither states nor replaces.

@@ -454,6 +454,9 @@ fn convert_foreign_fields(patch: &mut RowPatch) {
             "tax",
             flags.split(';').filter(|tax| *tax != "none").join(";"),
         );
+        if !flags.is_empty() && !patch.has_value("tax") && !patch.has_value("taxable") {
+            patch.set("taxable", "no");
+        }
     }
     // A cell that cannot be read is reported when the row is merged.
     match patch.taxable().unwrap_or(None) {

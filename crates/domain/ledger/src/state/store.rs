@@ -465,6 +465,16 @@ impl Reference for StoreView<'_> {
         found
     }
 
+    fn products(&self) -> Vec<Item> {
+        let rows = Rows::new(self.tables, Table::Item);
+
+        catalog::first_variants(
+            rows.map_while(|row| {
+                self.defer_error(row.and_then(|(_, value)| decode::<Item>(&value)))
+            }),
+        )
+    }
+
     fn department(&self, id: &DepartmentId) -> Option<Department> {
         self.look_up(Table::Department, &id.0)
             .filter(|department: &Department| !department.is_removed())

@@ -415,3 +415,65 @@ fn a_label_and_an_issue_number_find_the_item_of_a_plain_barcode() {
         lane.then(&format!("scan {scanned}"));
     }
 }
+
+#[test]
+fn a_new_item_gets_the_terms_that_its_row_leaves_open() {
+    let terms = |file: &str| {
+        let mut lane = Lane::new().with_settings("[categories.beer]\ntax = 'liquor'\nage_min = 21");
+        import(&mut lane, "tax_id,rate\nstandard,20\nreduced,5\nliquor,25");
+        import(
+            &mut lane,
+            "SKU,Name,Size,Price,Tax,Category,Brand,age_min\nA,Vest,S,9.00,reduced,Kids > Tops,Acme,3",
+        );
+        import(&mut lane, file);
+
+        let item = lane
+            .reference
+            .items
+            .iter()
+            .find(|it| it.id.0 == "B")
+            .unwrap();
+        format!(
+            "{} {} {:?} {:?}",
+            item.tax,
+            item.category(),
+            item.brand,
+            item.age_min
+        )
+    };
+
+    let of_product = r#"reduced kids > Tops Some("Acme") Some(3)"#;
+    let of_category = "liquor beer None Some(21)";
+    for (file, expected) in [
+        ("SKU,Name,Size,Price\nB,Vest,M,9.00", of_product),
+        ("SKU,Name,Size,Price,Tax,Brand\nB,Vest,M,9.00,,", of_product),
+        ("SKU,Name,Size,Price,Taxable\nB,Vest,M,9.00,yes", of_product),
+        (
+            "SKU,Name,Size,Price,Tax\nB,Vest,M,9.00,20%",
+            r#"standard kids > Tops Some("Acme") Some(3)"#,
+        ),
+        (
+            "SKU,Name,Size,Price\nB,Coat,M,9.00",
+            "standard other None None",
+        ),
+        ("SKU,Name,Price,Category,Tax\nB,Ale,2.00,Beer,", of_category),
+        (
+            "SKU,Name,Price,Category,Taxable\nB,Ale,2.00,Beer,yes",
+            of_category,
+        ),
+        (
+            "SKU,Name,Price,Category,Tax\nB,Ale,2.00,Beer,none",
+            "none beer None Some(21)",
+        ),
+        (
+            "SKU,Name,Price,Category,Taxable\nB,Ale,2.00,Beer,no",
+            "none beer None Some(21)",
+        ),
+        (
+            "SKU,Name,Price,Category,Tax - VAT (20%)\nB,Ale,2.00,Beer,N",
+            "none beer None Some(21)",
+        ),
+    ] {
+        assert_eq!(terms(file), expected, "{file}");
+    }
+}

@@ -128,6 +128,10 @@ impl Reference for Staged<'_, '_> {
         self.state.only_store_tag()
     }
 
+    fn products(&self) -> Vec<Item> {
+        self.state.products()
+    }
+
     fn employees_with_number(&self, number: &str) -> Vec<Employee> {
         self.state.employees_with_number(number)
     }

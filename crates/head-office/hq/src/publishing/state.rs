@@ -488,6 +488,12 @@ impl Reference for ScopeState<'_> {
         self.owner(RecordSection::Items).map(|store| store.tag())
     }
 
+    fn products(&self) -> Vec<Item> {
+        let items: Vec<Item> = all!(self, Items, Item);
+
+        catalog::first_variants(items)
+    }
+
     fn employees_with_number(&self, number: &str) -> Vec<Employee> {
         catalog::employees_with_number(self.employees(), number, None)
     }

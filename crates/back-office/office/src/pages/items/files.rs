@@ -32,6 +32,10 @@ fn write_csv<'a>(
         let numbered = records.with_numbers(item.clone());
         let mut cells = vec![("item_id", numbered.id.0.clone())];
         cells.extend(numbered.import_cells());
+        // An empty cell would let another store's category decide.
+        if let Some((_, tax)) = cells.iter_mut().find(|(name, _)| *name == "tax") {
+            tax.clone_from(&item.tax.0);
+        }
         if let Some(costs) = costs {
             cells.push((
                 "cost",

@@ -146,6 +146,10 @@ impl Reference for Known {
         items.map(|item| Item::clone(item)).collect()
     }
 
+    fn products(&self) -> Vec<Item> {
+        catalog::first_variants(self.records.items.values().map(Arc::as_ref))
+    }
+
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {
         self.records.other_stores_item(number)
     }

@@ -177,6 +177,11 @@ impl Reference for Numbered<'_> {
         items.map(|item| self.store.with_numbers(item)).collect()
     }
 
+    /// These keep their ids, because a row cannot tell the store's product from the chain's by its number.
+    fn products(&self) -> Vec<Item> {
+        self.store.products()
+    }
+
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
         self.store.tax(id)
     }

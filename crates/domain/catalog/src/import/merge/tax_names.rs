@@ -187,6 +187,17 @@ impl Merger {
         Ok(changed)
     }
 
+    /// Returns whether a row agrees with the `usual` tax of its product or category without naming a tax.
+    pub(super) fn leaves_tax_open(&self, patch: &RowPatch, usual: &TaxId) -> bool {
+        match patch.get("tax") {
+            "" => !patch.has_value("taxable"),
+            text => {
+                let is_levied = |tax: &TaxCategory| tax.id == *usual && tax.rate != Rate::ZERO;
+                TAXED_NAMES.contains(&slugify(text).as_str()) && self.taxes.iter().any(is_levied)
+            }
+        }
+    }
+
     /// Gives a new item the standard tax. Without one, it gets the tax of most items in its department.
     fn assume_tax(&mut self, patch: &mut RowPatch, store: &dyn Reference) {
         let levied = self
