@@ -189,9 +189,14 @@ impl Settings {
         })
     }
 
+    /// Returns whether the registers offer EBT.
+    pub fn accepts_ebt(&self) -> bool {
+        TenderKind::Ebt.is_set_up(self)
+    }
+
     /// Lets EBT pay for the items that are marked as eligible, unless the store has a rule for it already.
     pub fn accept_ebt(&mut self) {
-        if !TenderKind::Ebt.is_set_up(self) {
+        if !self.accepts_ebt() {
             let rule = self.tenders.entry(TenderKind::Ebt).or_default();
             let attributes = &mut rule.only.get_or_insert_default().attributes;
             attributes.insert(CategoryDefaults::EBT_ATTRIBUTE.to_owned(), "yes".to_owned());

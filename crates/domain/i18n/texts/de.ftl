@@ -1255,6 +1255,7 @@ row-cell-count = die Zeile hat { $has } Zellen, die Kopfzeile aber { $wants }: F
 row-other-location = Übersprungen, weil die Zeile zu einem anderen Standort gehört
 row-joins-product = Zu einem vorhandenen Produkt hinzugefügt. Steuer, Kategorie und Marke kommen vom Produkt, sofern die Zeile keine nennt
 row-empty-tax = Die Steuer fehlt, daher gilt die des Produkts oder der Kategorie. Schreiben Sie „none“ für steuerfreie Artikel
+row-ebt-not-set-up = Die Kassen bieten EBT erst an, wenn Sie es für eine Kategorie erlaubt haben
 row-not-an-item = Übersprungen, weil die Zeile ein Bild oder das Hauptprodukt von Varianten ist
 row-inactive = Übersprungen, weil die Zeile archiviert oder inaktiv ist
 row-no-parent = Das Hauptprodukt dieser Variante fehlt in der Datei: Prüfen Sie Steuer und Warengruppe

@@ -1288,6 +1288,7 @@ row-cell-count = the row has { $has } cells but the header has { $wants }: is a 
 row-other-location = Skipped, because the row is for another location
 row-joins-product = Added to a product that you have. It gets that product’s tax, category and brand unless the row states its own
 row-empty-tax = The tax cell is empty, so the item gets the tax of its product or category. Write “none” for no tax
+row-ebt-not-set-up = Registers offer EBT only once you have allowed it for a category
 row-not-an-item = Skipped, because the row is an image or the parent of variants
 row-inactive = Skipped, because the row is archived or inactive
 row-no-parent = The parent product of this variant is not in the file: check its tax and department

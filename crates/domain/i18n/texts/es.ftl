@@ -1255,6 +1255,7 @@ row-cell-count = la fila tiene { $has } celdas, pero el encabezado tiene { $want
 row-other-location = Omitida, porque la fila es de otra ubicación
 row-joins-product = Añadido a un producto existente. Recibe su impuesto, categoría y marca, salvo que la fila indique otros
 row-empty-tax = Falta el impuesto, así que se aplica el del producto o la categoría. Escriba «none» si está exento
+row-ebt-not-set-up = Las cajas solo ofrecen EBT cuando lo haya permitido para una categoría
 row-not-an-item = Omitida, porque la fila es una imagen o el producto principal de unas variantes
 row-inactive = Omitida, porque la fila está archivada o inactiva
 row-no-parent = El producto principal de esta variante no está en el archivo: revise su impuesto y su sección

@@ -1255,6 +1255,7 @@ row-cell-count = la ligne a { $has } cellules, mais l'en-tête en a { $wants } :
 row-other-location = Ignorée, car la ligne concerne un autre emplacement
 row-joins-product = Ajouté à un produit existant. Il en reprend la taxe, la catégorie et la marque, sauf si la ligne en indique d’autres
 row-empty-tax = La taxe manque, donc celle du produit ou de la catégorie s’applique. Écrivez « none » pour un article exonéré
+row-ebt-not-set-up = Les caisses ne proposent l’EBT qu’une fois autorisé pour une catégorie
 row-not-an-item = Ignorée, car la ligne est une image ou le produit parent de variantes
 row-inactive = Ignorée, car la ligne est archivée ou inactive
 row-no-parent = Le produit parent de cette variante n'est pas dans le fichier : vérifiez sa taxe et son rayon

@@ -24,8 +24,9 @@ const SHOWN_CHARS_MAX: usize = 60;
 /// The maximum length of a cell, in characters.
 pub(super) const TEXT_CHARS_MAX: usize = 200;
 /// The fields that a variant inherits from its parent product if it leaves them empty.
-pub(super) const INHERITED_FIELDS: [&str; 9] = [
+pub(super) const INHERITED_FIELDS: [&str; 10] = [
     "active",
+    "ebt",
     "gift_card",
     "description",
     "department",

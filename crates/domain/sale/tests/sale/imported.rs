@@ -477,3 +477,25 @@ fn a_new_item_gets_the_terms_that_its_row_leaves_open() {
         assert_eq!(terms(file), expected, "{file}");
     }
 }
+
+#[test]
+fn an_ebt_column_changes_only_that_attribute() {
+    let mut lane = Lane::new();
+    import(
+        &mut lane,
+        "item_id,description,price,attributes,Food Stamp\nA,Milk,1.00,organic=yes,Y",
+    );
+    let attributes = |lane: &Lane| {
+        lane.reference
+            .items
+            .last()
+            .unwrap()
+            .selling
+            .attributes
+            .to_text()
+    };
+    assert_eq!(attributes(&lane), "organic=yes snap=yes");
+
+    import(&mut lane, "item_id,EBT\nA,N");
+    assert_eq!(attributes(&lane), "organic=yes snap=no");
+}

@@ -52,6 +52,8 @@ impl RowPatch {
                     "gtin" | "plu" => Record::CODES,
                     "price_per_kg" | "price_per_lb" | "sold_by" | "weighed" => Record::PRICE,
                     "product_type" if !self.is_foreign => "description",
+                    "ebt" if !self.has_value("ebt") => return None,
+                    "ebt" => "attributes",
                     "pin" => "pin_hash",
                     variant if variant.starts_with("variant_") => "variant",
                     same => same,
