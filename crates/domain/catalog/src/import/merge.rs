@@ -94,7 +94,7 @@ pub struct Merger {
     pub(super) omissions: Vec<(u64, String)>,
     /// The columns whose cells the current row does without.
     dropped: BTreeSet<String>,
-    /// The dropped cells that decide how an item is sold, and that have not been taken yet.
+    /// The dropped cells that hold a balance or decide how an item is sold, and that have not been taken yet.
     bad_cells: Vec<ImportProblem>,
     pub(super) balances: Vec<ImportedBalance>,
 }
@@ -308,7 +308,19 @@ impl Merger {
 
     fn merge_customer(&mut self, patch: &mut RowPatch) -> Result<Vec<Record>, Problems> {
         people::name_after_contact(patch);
-        let balances = balances::of_customer(patch);
+        let mut balances = balances::of_customer(patch);
+        if self.is_lenient
+            && let Err(Problems(problems)) = &mut balances
+        {
+            for problem in problems.iter() {
+                patch
+                    .cells
+                    .remove(problem.column.as_deref().unwrap_or_default());
+            }
+            self.bad_cells.append(problems);
+            balances = balances::of_customer(patch);
+        }
+
         let (records, balances) = super::both(people::customer(patch, &mut self.seen), balances)?;
         if balances.iter().any(ImportedBalance::is_debt) {
             self.add_note(patch.row, row::BALANCE_IS_DEBT);

@@ -12,7 +12,7 @@ use super::header::Header;
 use super::rows::Row;
 use super::text::{
     decode_cell, normalize_amount, normalize_number, normalize_price, normalize_quantity,
-    parse_yes_no,
+    parse_yes_no, with_leading_sign,
 };
 use super::variants::PLACEHOLDERS;
 use super::{ImportKind, ImportProblem, PinHasher};
@@ -302,7 +302,11 @@ impl Translator {
             "price" | "local_price" | "price_per_kg" | "price_per_lb" => {
                 normalize_price(text, self.currency, comma_is_decimal)
             }
-            "balance" | "deposit" | "floor" => {
+            "balance" => {
+                normalize_amount(&with_leading_sign(&text), self.currency, comma_is_decimal)
+                    .unwrap_or(text)
+            }
+            "deposit" | "floor" => {
                 normalize_amount(&text, self.currency, comma_is_decimal).unwrap_or(text)
             }
             "cost" | "line_total" => {

@@ -159,6 +159,21 @@ pub(super) fn normalize_amount(
     }
 }
 
+/// Rewrites the forms in which accountants mark a credit: `(25.00)`, `25.00-` and `25.00 CR`.
+pub(super) fn with_leading_sign(text: &str) -> String {
+    let text = text.replace("Cr", "CR").replace("Dr", "DR");
+    let in_brackets = text.strip_prefix('(').and_then(|it| it.strip_suffix(')'));
+    // A dash after a separator stands for zero cents.
+    let before_dash = text
+        .strip_suffix('-')
+        .filter(|it| !it.ends_with(['.', ',']));
+
+    match in_brackets.or(before_dash).or(text.strip_suffix("CR")) {
+        Some(credit) => format!("-{}", credit.trim()),
+        None => text.strip_suffix(" DR").unwrap_or(&text).to_owned(),
+    }
+}
+
 /// Like [`normalize_amount`], for a unit price, which may have a fraction of a minor unit.
 ///
 /// `1.759` is a fraction only where a point cannot mark thousands, and likewise for a comma. Other such prices

@@ -64,7 +64,7 @@ fn known_item(number: u64) -> Item {
     }
 }
 
-struct Store;
+pub struct Store;
 
 impl Reference for Store {
     fn item(&self, id: &ItemId) -> Option<Item> {

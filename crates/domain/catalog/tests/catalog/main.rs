@@ -3,5 +3,6 @@
 mod fuzzed;
 mod generated_files;
 mod import;
+mod money_columns;
 mod sample;
 mod settings;
