@@ -402,9 +402,16 @@ impl<R: Read> Import<R> {
 
     /// Sets the store's tax categories, which rows may refer to by name.
     pub fn with_taxes(mut self, taxes: Vec<TaxCategory>) -> Self {
-        let language = self.merger.language;
+        let (language, today) = (self.merger.language, self.merger.today);
         self.merger = Merger::new(taxes);
+        self.merger.today = today;
         self.with_language(language)
+    }
+
+    /// Sets the store's date. Gift cards that expired before it are skipped.
+    pub fn with_date(mut self, today: jiff::civil::Date) -> Self {
+        self.merger.today = Some(today);
+        self
     }
 
     /// Sets the language of the summary's notes. For problems, see [`ImportProblem::localize`].

@@ -241,7 +241,8 @@ impl FileImport {
             hash_pin,
             &self.source.layout,
         )
-        .with_taxes(self.lane.store.view_tentative(|store| store.taxes())?);
+        .with_taxes(self.lane.store.view_tentative(|store| store.taxes())?)
+        .with_date(self.lane.store.current_view().now.business_day().date());
         match rows.kind() {
             Some(ImportKind::Employees) => self.require(Permit::Staff)?,
             Some(ImportKind::Customers | ImportKind::GiftCards) => {

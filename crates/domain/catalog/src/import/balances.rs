@@ -1,5 +1,7 @@
 //! Imports opening balances: customers' points and account balances, and gift cards.
 
+use itertools::Itertools;
+use jiff::civil::Date;
 use std::fmt;
 
 use i18n::row;
@@ -92,6 +94,31 @@ pub(super) fn of_customer(cells: &RowPatch) -> Result<Vec<ImportedBalance>, Prob
     let points = ImportedBalance::unless_zero(cells, BalanceOwner::Points(customer()), points);
     let owed = ImportedBalance::unless_zero(cells, BalanceOwner::Account(customer()), owed);
     Ok(points.into_iter().chain(owed).collect())
+}
+
+/// Returns whether a date is before `today`, whether its day or its month comes first. A date that cannot be read is not.
+pub(super) fn has_expired(date: &str, today: Date) -> bool {
+    const FORMATS: [&str; 9] = [
+        "%Y/%m/%d", "%d/%m/%Y", "%m/%d/%Y", "%d/%m/%y", "%m/%d/%y", "%d/%b/%Y", "%d/%b/%y",
+        "%d/%B/%Y", "%b/%d/%Y",
+    ];
+
+    let words = date
+        .split(['-', '.', '/', ',', ' '])
+        .filter(|it| !it.is_empty());
+    let mut text = words.take(3).join("/");
+    // A time may follow, as in `2026-03-01T09:00`.
+    if let Some(end) = text.find(':').and_then(|_| text.rfind('T')) {
+        text.truncate(end);
+    }
+
+    let readings = FORMATS
+        .iter()
+        .filter_map(|format| Date::strptime(format, &text).ok());
+    // Some systems write a date such as 1900-01-01 for a card that never expires.
+    readings
+        .max()
+        .is_some_and(|latest| latest < today && latest.year() >= 2000)
 }
 
 pub(super) fn of_gift_card(

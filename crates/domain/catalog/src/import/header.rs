@@ -196,6 +196,7 @@ fn columns(kind: ImportKind) -> Vec<&'static str> {
             "gift_card_number gift_card gift_card_code card_number number code",
             "balance current_balance remaining_balance",
             "active status state enabled",
+            "expires expir* valid_until valid_thru valid_through gultig_bis date_d_expiration caducidad fecha_de_caducidad",
         ],
         ImportKind::Customers => CUSTOMER_COLUMNS,
         ImportKind::Recalls => &["item_id product_id sku", "recalled_lots", "reason"],

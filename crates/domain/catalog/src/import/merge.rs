@@ -71,6 +71,8 @@ pub struct Merger {
     summary: ImportSummary,
     /// The language of the notes and omissions.
     pub(super) language: Language,
+    /// The store's date, if it is known.
+    pub(super) today: Option<jiff::civil::Date>,
     /// Each note, with the lines that it applies to.
     notes: BTreeMap<String, NotedLines>,
     /// Whether a bad cell is left out of its row. Otherwise the row is refused.
@@ -333,6 +335,17 @@ impl Merger {
         if super::patch::is_inactive(patch.get("active")) {
             self.add_note(patch.row, row::INACTIVE);
             return Ok(Vec::new());
+        }
+
+        if self
+            .today
+            .is_some_and(|today| balances::has_expired(patch.get("expires"), today))
+        {
+            self.add_note(patch.row, row::EXPIRED_GIFT_CARD);
+            return Ok(Vec::new());
+        }
+        if patch.has_value("expires") {
+            self.add_note(patch.row, row::NEVER_EXPIRES);
         }
 
         match balances::of_gift_card(patch, &mut self.seen)? {

@@ -73,7 +73,7 @@ const PURPOSES: [Purpose; 7] = [
         kind: ImportKind::GiftCards,
         label: "import-gift-cards",
         about: "import-about-gift-cards",
-        fields: "gift_card_number balance",
+        fields: "gift_card_number balance expires",
     },
     Purpose {
         kind: ImportKind::Employees,
@@ -212,6 +212,7 @@ fn open<'a>(cx: &Cx, csv: &'a [u8], kind: ImportKind) -> Import<&'a [u8]> {
         &layout,
     )
     .with_language(cx.locale.language)
+    .with_date(cx.site.today.date())
 }
 
 /// Returns the customers that a file has rows for, whose other fields must be kept.
