@@ -318,6 +318,7 @@ import-first-name = Vorname
 import-last-name = Nachname
 import-line-total = Positionssumme
 import-balance = Saldo
+import-discount = Rabatt
 import-expires = Ablaufdatum
 import-number = Nummer
 items-imported = Importiert: { $new } neu, { $changed } geändert.

@@ -318,6 +318,7 @@ import-first-name = First name
 import-last-name = Last name
 import-line-total = Line total
 import-balance = Balance
+import-discount = Discount
 import-expires = Expiry date
 import-number = Number
 items-imported = Imported: { $new } new, { $changed } changed.

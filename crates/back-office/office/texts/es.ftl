@@ -318,6 +318,7 @@ import-first-name = Nombre
 import-last-name = Apellidos
 import-line-total = Total de la línea
 import-balance = Saldo
+import-discount = Descuento
 import-expires = Fecha de caducidad
 import-number = Número
 items-imported = Importación completada. Nuevos: { $new }, modificados: { $changed }.

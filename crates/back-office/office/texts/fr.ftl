@@ -318,6 +318,7 @@ import-first-name = Prénom
 import-last-name = Nom de famille
 import-line-total = Total de la ligne
 import-balance = Solde
+import-discount = Remise
 import-expires = Date d’expiration
 import-number = Numéro
 items-imported = Import terminé. Nouveaux : { $new }, modifiés : { $changed }.

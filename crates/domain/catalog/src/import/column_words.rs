@@ -34,6 +34,11 @@ const OTHER_AMOUNTS: &str = "old previous prior last total ext extended case val
 /// The words that make a customer's balance something that the store owes.
 const CREDIT_WORDS: &str = "credit gift card loyalty reward rewards store prepaid wallet deposit";
 
+/// The words that make a quantity count cases, or an amount the cost of one.
+const CASE_WORDS: &str = "case cases carton cartons cs";
+/// The words of a column that may hold the number of units in a case.
+const PACK_WORDS: &str = "pack case carton";
+
 const fn rule(field: &'static str, needs: &'static [&'static str], excludes: &'static str) -> Rule {
     Rule {
         field,
@@ -197,6 +202,41 @@ impl Header {
                 self.fields[place] = Some(rule.field);
             }
         }
+    }
+
+    /// Returns the unassigned columns that may hold the number of units in a case.
+    fn pack_columns(&self, map: &ColumnMap) -> Vec<usize> {
+        let is_pack = |place: &usize| {
+            let name = normalize_column_name(&self.english[*place]);
+            self.fields[*place].is_none()
+                && !map.contains_key(&self.names[*place])
+                && has_any(&name, PACK_WORDS)
+                && !has_any(&name, "cost price upc barcode ean gtin code weight")
+        };
+        (0..self.names.len()).filter(is_pack).collect()
+    }
+
+    /// Assigns a delivery's case size if its quantities or costs are named after cases. If they are not, or if it has no case
+    /// size, only a person can tell what was delivered.
+    pub(super) fn recognize_cases(&mut self, map: &ColumnMap) {
+        if self.has("case_size") {
+            return;
+        }
+
+        let is_in_cases = self.is_named("stock", CASE_WORDS) || self.is_named("cost", CASE_WORDS);
+        match self.pack_columns(map)[..] {
+            [place] if is_in_cases && !self.is_named("stock", "units") => {
+                self.fields[place] = Some("case_size")
+            }
+            [] if !is_in_cases => {}
+            _ => self.questions.push(i18n::admin::CASES_OR_UNITS.note()),
+        }
+    }
+
+    /// Returns whether the column for `field` has one of these words in its name.
+    pub(super) fn is_named(&self, field: &str, words: &str) -> bool {
+        self.column_index(field)
+            .is_some_and(|place| has_any(&normalize_column_name(&self.english[place]), words))
     }
 
     /// Returns whether the file has a bare quantity beside an amount for each line, as no catalog does.

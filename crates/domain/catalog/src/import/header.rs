@@ -84,11 +84,12 @@ const LOT_COLUMN: &str = "lot lot_number batch";
 
 /// On a supplier's invoice, a price is the store's cost.
 const DELIVERY_COLUMNS: &[&str] = &[
-    "stock qty_received received qty_shipped shipped ship_qty delivered qty quantity units",
-    "cost unit_cost net_cost wholesale rate unit_price net_price price price_each each amount",
-    "line_total extended ext_price extended_price ext_cost total",
-    // Whether a quantity counts cases cannot be told from its name, so only a person assigns this.
+    "stock qty_received received qty_shipped shipped ship_qty delivered qty quantity units cases cases_* cartons",
+    "cost unit_cost net_cost wholesale rate unit_price net_price price price_each each case_cost case_price amount",
+    "line_total extended ext_price extended_price ext_cost net_total net_amount total",
+    // A plain quantity may count cases or units. See `Header::recognize_cases`.
     "case_size",
+    "discount discount_* disc disc_* rabatt remise descuento",
     LOT_COLUMN,
 ];
 
@@ -249,6 +250,8 @@ pub(super) struct Header {
     pub row_location: Option<String>,
     /// A note for each column that was recognized by its contents.
     pub guesses: Vec<Note>,
+    /// The doubts about the columns that a person must confirm.
+    pub questions: Vec<Note>,
 }
 
 impl Header {
@@ -362,7 +365,9 @@ impl Header {
         header.recognize_contents(sample, &map);
 
         let has_name = header.has("description") && header.is_foreign;
-        let has_cost = header.has("cost");
+        if kind == ImportKind::Delivery {
+            header.recognize_cases(&map);
+        }
         if let Some(place) = header.column_index("cost")
             && normalize_column_name(&header.english[place]) == "amount"
         {
@@ -373,7 +378,6 @@ impl Header {
             field.take_if(|field| match *field {
                 "pin" => layout.skips_pins,
                 "product_type" | "package_size" => has_name,
-                "line_total" => has_cost,
                 _ => false,
             });
         }
@@ -453,6 +457,7 @@ impl Header {
             locations: Vec::new(),
             row_location: None,
             guesses: Vec::new(),
+            questions: Vec::new(),
         }
     }
 

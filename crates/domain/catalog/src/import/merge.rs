@@ -79,6 +79,8 @@ pub struct Merger {
     pub(super) is_lenient: bool,
     /// The lines of a count or a delivery that have not been taken yet.
     pub(super) stock: Vec<ImportedStock>,
+    /// The names on a delivery's lines whose total does not follow from their cost, quantity and discount.
+    unexplained_totals: Vec<String>,
     /// The quantity of each item in a count so far.
     counted: BTreeMap<crate::ItemId, i64>,
     /// The store's department for each name that the file has used.

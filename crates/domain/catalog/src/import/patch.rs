@@ -40,6 +40,9 @@ pub(super) const INHERITED_FIELDS: [&str; 10] = [
 /// The field that marks the rows of a file whose taxes are levied by different authorities.
 pub(super) const BY_AUTHORITY: &str = "taxes_by_authority";
 
+/// The field that marks the rows of a delivery in cases whose costs are nevertheless for one unit.
+pub(super) const COST_PER_UNIT: &str = "cost_per_unit";
+
 pub(super) type CellTexts = BTreeMap<Cow<'static, str>, String>;
 
 /// The changes that one row makes to a record. A missing field is left unchanged, and an empty field is
@@ -280,6 +283,9 @@ impl Translator {
             let is_archived = is_archived || is_inactive(&status);
             patch.set("archived", if is_archived { "yes" } else { "no" });
         }
+        if header.has("case_size") && header.is_named("cost", "unit each") {
+            patch.set(COST_PER_UNIT, "yes");
+        }
         if header.has_several_authorities() {
             patch.set(BY_AUTHORITY, "yes");
         }
@@ -312,6 +318,9 @@ impl Translator {
             "cost" | "line_total" => {
                 let text = normalize_price(text, self.currency, comma_is_decimal);
                 normalize_number(&text).unwrap_or(text)
+            }
+            "discount" if column.contains('%') && !text.is_empty() && !text.ends_with('%') => {
+                text + "%"
             }
             "stock" | "min_stock" => normalize_quantity(text, self.delimiter),
             "rate" => normalize_number(text.trim_end_matches(['%', ' '])).unwrap_or(text),

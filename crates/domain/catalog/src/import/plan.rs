@@ -143,10 +143,16 @@ impl<R: Read> Import<R> {
                             plan.stock.clear();
                             plan.report.imported = 0;
                         }
-                        let question = self.merger.tax_question();
+                        let questions = self
+                            .header
+                            .questions
+                            .iter()
+                            .cloned()
+                            .chain(self.merger.tax_question())
+                            .chain(self.merger.total_question());
                         plan.report
                             .warnings
-                            .extend(question.map(|it| it.localize(self.merger.language)));
+                            .extend(questions.map(|it| it.localize(self.merger.language)));
                         self.complete(&mut plan.report);
                         return true;
                     };

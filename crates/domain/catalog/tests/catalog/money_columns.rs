@@ -74,3 +74,55 @@ fn a_gift_card_is_skipped_only_if_it_has_certainly_expired() {
         past
     );
 }
+
+#[test]
+fn an_invoices_discounts_and_cases_are_applied_or_questioned() {
+    // Each line is expected as its units, their value in cents, and whether the file is questioned.
+    for (columns, cells, expected) in [
+        ("Qty,Unit Price,Total", "10,4.00,40.00", (10, 4000, false)),
+        ("Qty,Unit Price,Total", "12,0.83,10.00", (12, 996, false)),
+        ("Qty,Unit Price,Total", "10,4.00,36.00", (10, 4000, true)),
+        (
+            "Qty,Unit Price,VAT,Total",
+            "10,4.00,8.00,48.00",
+            (10, 4000, true),
+        ),
+        (
+            "Qty,Unit Price,Discount,Total",
+            "10,4.00,0,40.00",
+            (10, 4000, false),
+        ),
+        (
+            "Qty,Unit Price,Discount,Total",
+            "10,4.00,10%,36.00",
+            (10, 3600, false),
+        ),
+        (
+            "Qty,Unit Price,Discount,Total",
+            "10,4.00,4.00,36.00",
+            (10, 3600, false),
+        ),
+        ("Qty,Unit Price,Disc %", "10,4.00,10", (10, 3600, false)),
+        ("Qty,Unit Price,Discount", "10,4.00,10", (10, 4000, true)),
+        ("Cases,Pack,Case Cost", "2,12,18.00", (24, 3600, false)),
+        (
+            "Qty,Case Pack,Case Cost,Total",
+            "2,12,18.00,36.00",
+            (24, 3600, false),
+        ),
+        (
+            "Cases,Units per Case,Unit Cost",
+            "2,12,1.50",
+            (24, 3600, false),
+        ),
+        ("Qty,Pack,Price", "2,12,18.00", (2, 3600, true)),
+        ("Cases,Price", "2,18.00", (2, 3600, true)),
+    ] {
+        let plan = read(ImportKind::Delivery, &format!("SKU,{columns}\nS1,{cells}"));
+
+        let line = &plan.stock[0];
+        let value = line.cost.unwrap().value_minor(line.milli);
+        let found = (line.milli / 1000, value, !plan.report.warnings.is_empty());
+        assert_eq!(found, expected, "{columns}: {cells}");
+    }
+}

@@ -61,7 +61,7 @@ const PURPOSES: [Purpose; 7] = [
         kind: ImportKind::Delivery,
         label: "stock-delivery",
         about: "import-about-delivery",
-        fields: "item_id gtin description stock cost line_total case_size lot",
+        fields: "item_id gtin description stock cost discount line_total case_size lot",
     },
     Purpose {
         kind: ImportKind::Customers,

@@ -74,6 +74,7 @@ pub(crate) fn field_label(cx: &Cx, name: &str) -> String {
         "email" => "customers-email",
         "points" => "promotions-points",
         "balance" => "import-balance",
+        "discount" => "import-discount",
         "expires" => "import-expires",
         "note" => "scan-note",
         "role" => "staff-role",

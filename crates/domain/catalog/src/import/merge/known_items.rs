@@ -1,7 +1,8 @@
 //! Reads price lists, counts and deliveries. Their rows only find items, and never create or rename one.
 
+use crate::import::patch::COST_PER_UNIT;
 use i18n::row;
-use money::{Quantity, UnitCost};
+use money::{Quantity, Rate, UnitCost};
 
 use super::{Merger, PRICE_FIELDS, assign_item_id, fields, keep_unstated_fields, parse_quantities};
 use crate::import::reference::parse_code;
@@ -96,6 +97,71 @@ impl Merger {
         )
     }
 
+    /// Returns what the store pays for one unit of a line with `milli` in all, which come in cases of `units`.
+    fn unit_cost(
+        &mut self,
+        patch: &RowPatch,
+        item: &Item,
+        units: i64,
+        milli: i64,
+    ) -> Option<UnitCost> {
+        let mut read = |field, per_milli: i64| {
+            let amount = UnitCost::parse(patch.get(field), patch.currency);
+            let cost = amount
+                .map(|it| it.mul_ratio(1000, per_milli.into()))
+                .filter(|it| it.is_valid());
+            if cost.is_none() && patch.has_value(field) {
+                self.leave_out(patch.row, "cost", row::WRITE_COST);
+            }
+            cost
+        };
+        let listed = read(
+            "cost",
+            if patch.has_field(COST_PER_UNIT) {
+                1000
+            } else {
+                units * 1000
+            },
+        );
+        let by_total = read("line_total", milli);
+        let Some(listed) = listed else {
+            return by_total;
+        };
+
+        // A listed cost is rounded, and so is a total.
+        let agrees = |cost: &UnitCost| {
+            by_total.is_none_or(|it| {
+                it.value_minor(milli).abs_diff(cost.value_minor(milli))
+                    <= 1 + milli.unsigned_abs() / units.unsigned_abs() / 2000
+            })
+        };
+        let discount = patch.get("discount");
+        let has_discount = discount.contains(|c| matches!(c, '1'..='9'));
+        let percent =
+            Rate::parse_percent(&discount.trim_matches(['-', '%', ' ']).replace(',', "."))
+                .ok()
+                .filter(|it| discount.ends_with('%') && *it <= Rate::from_percent(100));
+
+        let cost = match percent {
+            Some(rate) => Some(listed.mul_ratio((1_000_000 - rate.millionths()).into(), 1_000_000)),
+            // Only the total shows whether such a discount is a percentage, or an amount for a unit or for the line.
+            None if has_discount => by_total.filter(|net| net.scaled < listed.scaled),
+            None => Some(listed),
+        };
+        if !cost.as_ref().is_some_and(agrees) {
+            self.unexplained_totals.push(item.description.clone());
+        }
+        cost.or(Some(listed))
+    }
+
+    /// Returns the question about a delivery's lines whose amounts do not add up, if there are any.
+    pub(in crate::import) fn total_question(&self) -> Option<i18n::Note> {
+        let name = self.unexplained_totals.first()?;
+        let count = self.unexplained_totals.len();
+
+        Some(i18n::admin::UnexplainedTotal { count, name }.note())
+    }
+
     /// Reads a line of a count or a delivery. A count also returns the item's total so far.
     fn stock_line(&mut self, patch: &RowPatch, item: &Item) -> Result<Vec<Record>, Problems> {
         let is_count = patch.kind == ImportKind::Count;
@@ -127,17 +193,7 @@ impl Merger {
             return patch.refuse("lot", row::NEEDS_LOT);
         }
 
-        let (field, per) = if patch.has_field("cost") {
-            ("cost", units * 1000)
-        } else {
-            ("line_total", milli)
-        };
-        let cost = UnitCost::parse(patch.get(field), patch.currency)
-            .map(|cost| cost.mul_ratio(1000, per.into()));
-        let cost = cost.filter(|cost| cost.is_valid());
-        if cost.is_none() && patch.has_value(field) {
-            self.leave_out(patch.row, "cost", row::WRITE_COST);
-        }
+        let cost = self.unit_cost(patch, item, units, milli);
 
         let item = item.id.clone();
         self.stock.push(ImportedStock {
