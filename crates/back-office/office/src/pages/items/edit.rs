@@ -40,7 +40,7 @@ fn is_new(cx: &Cx) -> bool {
 
 /// Returns whether the form offers to leave a new item's tax to its category.
 pub(super) fn leaves_tax_open(cx: &Cx) -> bool {
-    is_new(cx)
+    !cx.has("id")
         && cx
             .site
             .settings
