@@ -81,6 +81,8 @@ pub struct Merger {
     pub(super) stock: Vec<ImportedStock>,
     /// The names on a delivery's lines whose total does not follow from their cost, quantity and discount.
     unexplained_totals: Vec<String>,
+    /// The old and the new name of each customer whom the file renames.
+    renamed: Vec<[String; 2]>,
     /// The quantity of each item in a count so far.
     counted: BTreeMap<crate::ItemId, i64>,
     /// The store's department for each name that the file has used.
@@ -273,7 +275,7 @@ impl Merger {
             }
             (ImportKind::Taxes, _) => self.merge_tax(&mut patch),
             (ImportKind::Employees, _) => people::parse_employee(&patch, &mut self.seen),
-            (ImportKind::Customers, _) => self.merge_customer(&mut patch),
+            (ImportKind::Customers, _) => self.merge_customer(&mut patch, old.as_ref()),
             (ImportKind::GiftCards, _) => self.merge_gift_card(&patch),
             (ImportKind::Recalls, _) => self.merge_recall(&mut patch, store),
         };
@@ -310,7 +312,11 @@ impl Merger {
         }
     }
 
-    fn merge_customer(&mut self, patch: &mut RowPatch) -> Result<Vec<Record>, Problems> {
+    fn merge_customer(
+        &mut self,
+        patch: &mut RowPatch,
+        old: Option<&Record>,
+    ) -> Result<Vec<Record>, Problems> {
         people::name_after_contact(patch);
         let mut balances = balances::of_customer(patch);
         if self.is_lenient
@@ -326,11 +332,24 @@ impl Merger {
         }
 
         let (records, balances) = super::both(people::customer(patch, &mut self.seen), balances)?;
+        if let (Some(Record::Customer(old)), [Record::Customer(new)]) = (old, &records[..])
+            && crate::fold_text(&old.name) != crate::fold_text(&new.name)
+        {
+            self.renamed.push([old.name.clone(), new.name.clone()]);
+        }
         if balances.iter().any(ImportedBalance::is_debt) {
             self.add_note(patch.row, row::BALANCE_IS_DEBT);
         }
         self.balances.extend(balances);
         Ok(records)
+    }
+
+    /// Returns the question about renamed customers, if there are any. Two lists may use one number for two people.
+    pub(super) fn customer_question(&self) -> Option<Note> {
+        let [old, new] = self.renamed.first()?;
+        let count = self.renamed.len();
+
+        Some(i18n::admin::RenamedCustomers { count, old, new }.note())
     }
 
     fn merge_gift_card(&mut self, patch: &RowPatch) -> Result<Vec<Record>, Problems> {

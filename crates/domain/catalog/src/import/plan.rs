@@ -149,7 +149,8 @@ impl<R: Read> Import<R> {
                             .iter()
                             .cloned()
                             .chain(self.merger.tax_question())
-                            .chain(self.merger.total_question());
+                            .chain(self.merger.total_question())
+                            .chain(self.merger.customer_question());
                         plan.report
                             .warnings
                             .extend(questions.map(|it| it.localize(self.merger.language)));

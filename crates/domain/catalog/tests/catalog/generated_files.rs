@@ -77,6 +77,13 @@ impl Reference for Store {
             .find(|it| it.codes.contains(code))
     }
 
+    fn customer(&self, id: &catalog::CustomerId) -> Option<catalog::Customer> {
+        (id.0 == "7").then(|| catalog::Customer {
+            name: "Theatre Co".to_owned(),
+            ..catalog::Customer::new(id.clone())
+        })
+    }
+
     fn department(&self, _: &DepartmentId) -> Option<Department> {
         None
     }

@@ -126,3 +126,11 @@ fn an_invoices_discounts_and_cases_are_applied_or_questioned() {
         assert_eq!(found, expected, "{columns}: {cells}");
     }
 }
+
+#[test]
+fn giving_a_customers_number_to_another_name_is_questioned() {
+    for (row, questions) in [("7,Jane", 1), ("7,THEATRE CO", 0), ("8,Jane", 0)] {
+        let plan = read(ImportKind::Customers, &format!("Customer ID,Name\n{row}"));
+        assert_eq!(plan.report.warnings.len(), questions, "{row}");
+    }
+}
