@@ -499,3 +499,22 @@ fn an_ebt_column_changes_only_that_attribute() {
     import(&mut lane, "item_id,EBT\nA,N");
     assert_eq!(attributes(&lane), "organic=yes snap=no");
 }
+
+#[test]
+fn a_price_list_finds_the_second_item_with_a_number_by_its_name() {
+    let mut lane = Lane::new();
+    import(&mut lane, "SKU,Name,Price\nS,Scarf A,5.00\nS,Scarf B,6.00");
+
+    let mut plan = ImportPlan::default();
+    let file = "SKU,Name,Price\nS,Scarf B,7.00".as_bytes();
+    Import::new(
+        file,
+        Some(catalog::ImportKind::Prices),
+        money::Currency::USD,
+        Box::new(str::to_owned),
+    )
+    .read_into(&mut plan, &lane.reference, usize::MAX);
+
+    let records = records(plan, &lane.reference);
+    assert!(matches!(&records[..], [Record::Item(item)] if item.description == "Scarf B"));
+}

@@ -195,7 +195,7 @@ impl Merger {
             && !self.seen.allows_repeats
             && patch.get("archived") != "yes"
         {
-            let number = format!("{id:.32}-{:08x}", stable_hash(name) >> 32);
+            let number = namesake_number(id, name);
             patch.set("item_id", number);
             self.add_note(patch.row, row::RENUMBERED);
         }
@@ -251,4 +251,9 @@ impl Merger {
             self.add_note(patch.row, row::MANAGER_WITHOUT_PIN);
         }
     }
+}
+
+/// Returns the number of an item whose own number an earlier row of its file had taken.
+pub(super) fn namesake_number(id: &str, name: &str) -> String {
+    format!("{id:.32}-{:08x}", stable_hash(name) >> 32)
 }

@@ -1,5 +1,6 @@
 //! Reads price lists, counts and deliveries. Their rows only find items, and never create or rename one.
 
+use super::bad_cells::namesake_number;
 use crate::import::patch::COST_PER_UNIT;
 use i18n::row;
 use money::{Quantity, Rate, UnitCost};
@@ -68,7 +69,12 @@ impl Merger {
         }
 
         let by_id = store
-            .item(&id.as_str().into())
+            .item(
+                &namesake_number(&id, keys.get("description"))
+                    .as_str()
+                    .into(),
+            )
+            .or_else(|| store.item(&id.as_str().into()))
             .or_else(|| store.item_by_code(&ItemCode::internal(&id)));
         if let Some(item) = by_id
             .or_else(|| by_code(&id))
