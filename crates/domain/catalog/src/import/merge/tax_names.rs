@@ -123,7 +123,11 @@ impl Merger {
         }
 
         let text = patch.text("tax")?.to_owned();
-        if text.is_empty() && old.is_none() && self.default_tax.is_some() {
+        if text.is_empty()
+            && !patch.has_value("taxable")
+            && old.is_none()
+            && self.default_tax.is_some()
+        {
             self.add_note(patch.row, row::NO_TAX);
         }
         let name = tax_id_from_row(patch)?;
