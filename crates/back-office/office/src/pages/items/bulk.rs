@@ -235,6 +235,11 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         let apply = form::post_here(cx, buttons);
         preview = html! {
             @if skipped > 0 { (cx.notice(Tint::Warn, t!(cx, "items-bulk-skipped", count = skipped))) }
+            @if is_sale && is_for_whole_departments(cx) {
+                (cx.notice(Tint::Warn, "items-bulk-later-items"))
+            } @else if is_sale && changed.iter().any(|(_, it)| it.product().is_some()) {
+                (cx.notice(Tint::Info, "items-bulk-later-variants"))
+            }
             @if count > 0 { (cx.card("items-departments", by_department(cx, &records, &change, &changed))) }
             (cx.card_with_aside(
                 "items-preview",
@@ -292,6 +297,17 @@ fn has_whole_words(records: &SiteRecords, item: &Item, search: &str) -> bool {
         .all(|word| own.iter().any(|it| is_same(it, word)))
 }
 
+/// Returns whether a sale names departments, and so covers the items that are added to them later. A category below a
+/// department is only a part of it.
+fn is_for_whole_departments(cx: &Cx) -> bool {
+    let is_subcategory = catalog::Category::parse(cx.param("department"))
+        .levels()
+        .next()
+        .is_some();
+
+    !is_subcategory && !["q", "tab", "id"].iter().any(|it| cx.has(it))
+}
+
 /// Creates a promotion for the items, which leaves out the `skipped` ones. Returns `None` if the form has errors.
 fn start_sale(
     cx: &Cx,
@@ -305,8 +321,7 @@ fn start_sale(
         cx.reject("until", "items-bad-start");
     }
 
-    // Whole departments also cover the items that are added to them later.
-    let (list, ids) = if ["q", "tab", "id"].iter().any(|it| cx.has(it)) {
+    let (list, ids) = if !is_for_whole_departments(cx) {
         (
             "items",
             items.iter().map(|it| it.id.0.clone()).collect_vec(),
