@@ -195,6 +195,19 @@ pub(super) fn check_pending(cx: &Cx, records: &SiteRecords, is_left_out: &dyn Fn
     }
 }
 
+/// Shows `message` if a scheduled change writes an item that `is_concerned`, because a form cannot amend that change.
+pub(super) fn pending_notice(
+    cx: &Cx,
+    records: &SiteRecords,
+    is_concerned: &dyn Fn(&Item) -> bool,
+    message: &'static str,
+) -> Markup {
+    let mut pending = records.scheduled.iter().flat_map(|change| &change.records);
+    let is_shown = pending.any(|record| matches!(record, Record::Item(item) if is_concerned(item)));
+
+    html! { @if is_shown { (cx.notice(crate::widgets::Tint::Warn, message)) } }
+}
+
 /// Saves the posted price and returns its confirmation, or `None` if the form has errors.
 pub(super) fn submit(cx: &Cx, item: &Item) -> OfficeResult<Option<(String, SavedChange)>> {
     let starts = read_start(cx);

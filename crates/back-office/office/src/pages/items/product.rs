@@ -99,6 +99,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
                 (field(cx, "tax", "items-tax").select(taxes).value(tax))
             }
         }
+        (super::price::pending_notice(cx, &records, &|it| known.iter().any(|(own, _)| own.id == it.id), "variants-pending"))
         (cx.hint("items-options-hint"))
         @for number in OPTION_NUMBERS { (option_fields(cx, &known, number)) }
         (form::buttons(cx, "form-save", &cx.back("/items")))
