@@ -53,7 +53,7 @@ fn draft_prices(browser: &Browser, store: &str) -> String {
     browser.upload("prices.csv", b"item_id,price\n10003,9.90\n10004,1.59\n");
     browser.click("Import these changes").expect("changes from");
     browser
-        .click("Import these changes")
+        .click("Save anyway")
         .expect("a second person approves");
     browser.open(&format!("/publishing?scope=store:{store}"));
     browser.click("Avocado, small").expect("0.99 to 9.90");

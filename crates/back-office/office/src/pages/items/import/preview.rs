@@ -88,6 +88,14 @@ fn summary(cx: &Cx, upload: &Upload, approval: Option<(String, String)>) -> Mark
         super::ACKNOWLEDGED
     };
 
+    let label = if upload.is_questioned {
+        "form-save-anyway"
+    } else if upload.plan.stock.is_empty() {
+        "items-import-confirm"
+    } else {
+        "import-fill"
+    };
+
     let body = html! {
         @if upload.fault.is_none() { (figures(cx, upload)) }
         .pad.stack {
@@ -112,7 +120,6 @@ fn summary(cx: &Cx, upload: &Upload, approval: Option<(String, String)>) -> Mark
             } @else {
                 @if upload.has_opening_stock() { (cx.notice(Tint::Warn, "items-import-counts")) }
                 @for warning in upload.warnings.iter().take(WARNINGS_MAX) { (cx.notice(Tint::Warn, warning)) }
-                @let label = if upload.plan.stock.is_empty() { "items-import-confirm" } else { "import-fill" };
                 div { button.btn.go name=(button) value="yes" { (t!(cx, label)) } }
             }
         }
@@ -190,25 +197,36 @@ fn describe(cx: &Cx, known: &Known, write: &RecordWrite) -> Option<[DataCell; 3]
 
 fn changes(cx: &Cx, upload: &Upload) -> Markup {
     let known = &upload.known;
-    let lines = upload.plan.stock.iter().map(|line| {
-        let item = &known.records.items[&line.item];
-        let before = known.stock.of(&item.id).milli;
-        let is_count = upload.purpose.kind == catalog::ImportKind::Count;
-        let after = if is_count {
-            line.milli
-        } else {
-            before.unwrap_or(0).saturating_add(line.milli)
-        };
+    let totals = upload
+        .plan
+        .stock
+        .iter()
+        .into_grouping_map_by(|line| &line.item);
+    let totals = totals.fold(0, |total: i64, _, line| total.saturating_add(line.milli));
+    let lines = upload
+        .plan
+        .stock
+        .iter()
+        .unique_by(|line| (&line.item, line.cost.map(|it| it.scaled)))
+        .map(|line| {
+            let item = &known.records.items[&line.item];
+            let before = known.stock.of(&item.id).milli;
+            let is_count = upload.purpose.kind == catalog::ImportKind::Count;
+            let after = if is_count {
+                totals[&line.item]
+            } else {
+                before.unwrap_or(0).saturating_add(totals[&line.item])
+            };
 
-        let cost = line
-            .cost
-            .map(|cost| format!("{}: {}", t!(cx, "items-cost"), cx.number(cost)));
-        [
-            DataCell::text(&item.description).note(item.id.number()),
-            DataCell::text(cx.level_of(item, before)),
-            DataCell::text(cx.quantity_of(item, after)).note(&cost.unwrap_or_default()),
-        ]
-    });
+            let cost = line
+                .cost
+                .map(|cost| format!("{}: {}", t!(cx, "items-cost"), cx.number(cost)));
+            [
+                DataCell::text(&item.description).note(item.id.number()),
+                DataCell::text(cx.level_of(item, before)),
+                DataCell::text(cx.quantity_of(item, after)).note(&cost.unwrap_or_default()),
+            ]
+        });
     let writes = upload
         .writes
         .iter()
