@@ -143,7 +143,7 @@ pub enum AccessReply {
 fn sensitive_changes(records: &[Record], store: &StoreView<'_>) -> Result<Vec<String>, TableError> {
     let mut lines = Vec::new();
     for record in records {
-        let (prefix, subject) = match record {
+        match record {
             Record::Employee(new) => {
                 if let Some(old) = store.employee(&new.id).map(Record::Employee) {
                     // Each field gets its own sentence, so that one change cannot hide another.
@@ -159,24 +159,26 @@ fn sensitive_changes(records: &[Record], store: &StoreView<'_>) -> Result<Vec<St
                     continue;
                 }
 
-                (format!("employee {} ", new.id), format!("{}, ", new.name))
+                let locale = store.settings().locale();
+                let added = admin::describe(None, record, locale);
+                lines.push(format!("{added} ({})", new.role.localize(locale)));
+                continue;
             }
-            Record::Settings(_) => ("setting ".to_owned(), String::new()),
+            Record::Settings(_) => {}
             _ => continue,
-        };
+        }
+
         for change in audit_trail::record_changes(std::slice::from_ref(record), store)? {
-            let what = change.what.trim_start_matches(&prefix);
+            let what = change.what.trim_start_matches("setting ");
             let name = what.split(' ').next().unwrap_or_default();
-            if matches!(record, Record::Settings(_))
-                && Permit::for_setting(name) == Permit::Settings
-            {
+            if Permit::for_setting(name) == Permit::Settings {
                 continue;
             }
 
             let what = what.replace(['_', '-'], " ");
             let [before, after] =
                 [change.before, change.after].map(|it| it.unwrap_or("–".to_owned()));
-            lines.push(format!("{subject}{what}: {before} › {after}"));
+            lines.push(format!("{what}: {before} › {after}"));
         }
     }
     Ok(lines)
