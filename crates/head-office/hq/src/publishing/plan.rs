@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminCommand, AdminRequest, Decision, Permit, Question};
 use catalog::{
-    Layer, LayerWrite, Recall, Record, RecordKey, RecordSection, RecordWrite, Reference,
+    Item, Layer, LayerWrite, Recall, Record, RecordKey, RecordSection, RecordWrite, Reference,
     SlotAction, TaxId,
 };
 use itertools::Itertools;
@@ -175,6 +175,48 @@ fn trim_repetition(new: &mut ScopedWrite, earlier: &[ScopedWrite], zone: &str) -
         let old = held(earlier, &new.scope, field, &new.write, zone);
         old.is_some_and(|old| old.agrees(&new.record, field))
     })
+}
+
+/// Removes the terms that an item's write leaves blank, and that the scope has never set. A store may have its own,
+/// such as a minimum age, which an empty cell must not end. Returns whether the write has nothing else.
+fn drop_blank_terms(
+    new: &mut ScopedWrite,
+    before: Option<&Record>,
+    earlier: &[&ScopedWrite],
+) -> bool {
+    const TERMS: [&str; 10] = [
+        "age_min",
+        "deposit",
+        "attributes",
+        "linked",
+        "floor",
+        "tare",
+        "min_stock",
+        "ask_serial",
+        "by_lot",
+        "not_returnable",
+    ];
+
+    let Some(after) = new.record.apply(before) else {
+        return false;
+    };
+    let Record::Item(item) = &after else {
+        return false;
+    };
+    let blank = Record::Item(Item::blank(item.id.clone(), item.price.currency()));
+
+    let mut set = blank.changed_fields(&after);
+    set.extend(before.into_iter().flat_map(|it| blank.changed_fields(it)));
+    let is_blank = |field: &str| {
+        // An export names the standard tax for each item that has no other.
+        let is_term = TERMS.contains(&field) || (field == "tax" && before.is_some());
+        let was_published =
+            |it: &&ScopedWrite| it.write.layer <= new.write.layer && it.record.states(field);
+        is_term && !set.contains(field) && !earlier.iter().any(was_published)
+    };
+
+    new.record = new.record.restricted(&|field| !is_blank(field));
+    new.record.fields().is_empty()
 }
 
 /// Returns the writes that end the pilots of a value, which are the narrower slots that hold it.
@@ -531,6 +573,14 @@ impl PublishPlan {
         earlier: &[ScopedWrite],
         state: &ScopeState<'_>,
     ) -> Result<RowOutcome> {
+        // An earlier date in the same file may have set the term.
+        let planned = self.writes.iter().rev().take_while(|it| it.key == new.key);
+        let published = Vec::from_iter(earlier.iter().chain(planned));
+        if new.is_set() && drop_blank_terms(&mut new, before.as_ref(), &published) {
+            self.preview.unchanged += 1;
+            return Ok(RowOutcome::Unchanged);
+        }
+
         // A form repeats a promotion in order to overrule a store's own version of it.
         let may_skip =
             request.skips_unchanged || (request.is_form && new.key.0 == RecordSection::Promotions);

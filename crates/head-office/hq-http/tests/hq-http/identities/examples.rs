@@ -492,3 +492,37 @@ async fn a_shipment_joins_a_namesake_only_at_a_similar_price() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn an_empty_cell_does_not_end_a_term_that_only_the_store_has() {
+    with_chain(0, async |run| {
+        let header = format!("{HEADER},age_min,deposit");
+        run.shops[1].import(
+            &format!("{header}\n8,Thing 0,2.00,{},21,0.10", BARCODES[0]),
+            run.now_ms,
+        );
+        let other_stores = run
+            .start_with(&format!("7,Thing 0,2.00,{}", BARCODES[0]))
+            .await;
+        let terms = |run: &Run| {
+            let item = run.shops[1].scan(BARCODES[0]).unwrap();
+            (item.id, item.age_min, item.deposit.is_some())
+        };
+
+        run.adopt(0, other_stores.clone()).await;
+        run.sync_all().await;
+        assert_eq!(terms(run), (other_stores.id.clone(), Some(21), true));
+
+        for (cells, age_min) in [(",", Some(21)), ("18,", Some(18)), (",", None)] {
+            run.publish(format!("item_id,price,age_min,deposit\n7,2.10,{cells}"))
+                .await;
+            run.sync_all().await;
+            assert_eq!(
+                terms(run),
+                (other_stores.id.clone(), age_min, true),
+                "{cells}"
+            );
+        }
+    })
+    .await;
+}
