@@ -6,7 +6,9 @@ mod effect;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{CategoryDefaults, Item, ItemFilter, PromotionRecord, Record, Settings};
+use catalog::{
+    CategoryDefaults, Item, ItemFilter, PromotionRecord, Record, RecordId, Reference, Settings,
+};
 use i18n::{Note, admin};
 use itertools::Itertools;
 use money::{Rate, UnitCost};
@@ -235,7 +237,7 @@ fn is_unexpected<T: PartialEq>(
 }
 
 /// Lists terms in a form that needs no translation, such as `Sales tax 8%, 21+, EBT`.
-fn describe_terms(terms: &CategoryDefaults, state: &dyn AdminState) -> String {
+fn describe_terms(terms: &CategoryDefaults, state: &dyn Reference) -> String {
     let tax = terms.tax.as_ref().map(|id| {
         state
             .tax(id)
@@ -244,6 +246,53 @@ fn describe_terms(terms: &CategoryDefaults, state: &dyn AdminState) -> String {
     let age = terms.age_min.map(|years| format!("{years}+"));
     let ebt = (terms.ebt == Some(true)).then(|| "EBT".to_owned());
     tax.into_iter().chain(age).chain(ebt).join(", ")
+}
+
+/// Names the changes besides the price that merging each pair's first item into its second makes.
+pub fn merge_effects(pairs: &[(Item, Item)], records: &dyn Reference) -> Vec<Note> {
+    let terms = |item: &Item| {
+        let own = CategoryDefaults {
+            ebt: None,
+            ..CategoryDefaults::of(item)
+        };
+        let deposit = item.deposit.map(|it| format!(", +{it}"));
+        describe_terms(&own, records) + &deposit.unwrap_or_default()
+    };
+    let changed = pairs
+        .iter()
+        .filter(|(own, chains)| {
+            (&own.tax, own.age_min, own.deposit) != (&chains.tax, chains.age_min, chains.deposit)
+        })
+        .collect_vec();
+    let changed = changed.first().map(|(own, chains)| {
+        admin::MergedTerms {
+            count: changed.len(),
+            name: &own.description,
+            old: terms(own),
+            new: terms(chains),
+        }
+        .note()
+    });
+
+    let mut by_store = BTreeMap::<_, Vec<&str>>::new();
+    for (own, chains) in pairs {
+        let tag = own.id.0.strip_prefix(own.id.number());
+        by_store
+            .entry((&chains.id, tag))
+            .or_default()
+            .push(&own.description);
+    }
+    by_store.retain(|_, names| names.len() > 1);
+    let joined = by_store.values().next().map(|names| {
+        admin::JoinsItems {
+            count: by_store.len(),
+            one: names[0],
+            other: names[1],
+        }
+        .note()
+    });
+
+    changed.into_iter().chain(joined).collect()
 }
 
 /// Asks about a file that gives an employee's number to somebody else, who would share their PIN and their history.

@@ -44,13 +44,17 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
 
     let notes = [
         review_reused_ids(&records, state)?,
-        review_merges(&items, state)?,
         review_lasting_merges(&items, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
         review_doubled_staff(&change.records, state)?,
     ];
-    Ok(notes.into_iter().flatten().map(Question).collect())
+    let merges = review_merges(&items, change, state)?;
+    Ok(merges
+        .into_iter()
+        .chain(notes.into_iter().flatten())
+        .map(Question)
+        .collect())
 }
 
 fn is_new_or_relabeled(item: &Item, state: &ScopeState<'_>) -> bool {
@@ -132,7 +136,7 @@ fn review_reused_ids(records: &[&Record], state: &ScopeState<'_>) -> Result<Opti
 }
 
 /// Asks about the stores' own items that would be merged into these, by their barcodes or by number and name.
-fn review_merges(items: &[&Item], state: &ScopeState<'_>) -> Result<Option<Note>> {
+fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
     let holders = state.holders_in_stores(items.iter().flat_map(|it| it.codes.iter().cloned()))?;
     let numbered =
         state.numbered_in_stores(RecordSection::Items, items.iter().map(|it| it.id.number()))?;
@@ -156,22 +160,43 @@ fn review_merges(items: &[&Item], state: &ScopeState<'_>) -> Result<Option<Note>
                 && own.is_same_goods(item)
                 && state.is_left_to_stores(&own.id)
             {
-                merged.push(
-                    [own, item].map(|it| format!("{} ({})", it.description, it.exact_price())),
-                );
+                merged.push((own.clone(), (*item).clone()));
             }
         }
     }
 
-    let count = merged.len();
-    Ok(merged.first().map(|[ours, theirs]| {
+    // A merged item keeps the terms that the publication does not state.
+    let taxed = BTreeSet::from_iter(
+        change
+            .writes
+            .iter()
+            .filter(|it| it.states("tax"))
+            .map(RecordWrite::key),
+    );
+    for (own, chains) in &mut merged {
+        chains.age_min = chains.age_min.or(own.age_min);
+        chains.deposit = chains.deposit.or(own.deposit);
+        if !taxed.contains(&(RecordSection::Items, chains.id.0.clone())) {
+            chains.tax.clone_from(&own.tax);
+        }
+    }
+
+    let name = |it: &Item| format!("{} ({})", it.description, it.exact_price());
+    let largest = merged
+        .iter()
+        .max_by_key(|(own, chains)| own.price.minor().abs_diff(chains.price.minor()));
+    let summary = largest.map(|(own, chains)| {
         i18n::admin::MergesStoreItems {
-            count,
-            ours,
-            theirs,
+            count: merged.len(),
+            ours: name(own),
+            theirs: name(chains),
         }
         .note()
-    }))
+    });
+    Ok(summary
+        .into_iter()
+        .chain(admin::merge_effects(&merged, state))
+        .collect())
 }
 
 /// Points out that taking a barcode off an item does not separate the stores' items that it has merged.

@@ -22,6 +22,8 @@ const NAMES_MAX: usize = 20;
 pub struct JoinReview {
     /// The store's items and the chain's that replace them.
     duplicates: Vec<(Item, Item)>,
+    /// The effects of those merges on anything but prices.
+    merge_effects: Vec<Note>,
     namesakes: Vec<Note>,
     added_items: usize,
     /// The store's taxes and the chain's other versions of them.
@@ -91,6 +93,13 @@ impl JoinReview {
         review
             .duplicates
             .sort_by_key(|pair| std::cmp::Reverse(price_change(pair)));
+
+        // A merged item keeps the terms that the chain leaves blank.
+        for (own, chains) in &mut review.duplicates {
+            chains.age_min = chains.age_min.or(own.age_min);
+            chains.deposit = chains.deposit.or(own.deposit);
+        }
+        review.merge_effects = admin::merge_effects(&review.duplicates, store);
         Ok(review)
     }
 
@@ -199,6 +208,8 @@ impl JoinReview {
                 examples.map(|(own, chains)| Counterpart::Duplicate(own.clone()).describe(chains)),
             );
         }
+        notes.extend(self.merge_effects.iter().cloned());
+
         if !self.namesakes.is_empty() {
             notes.push(
                 enroll::CodesKept {

@@ -526,3 +526,25 @@ async fn an_empty_cell_does_not_end_a_term_that_only_the_store_has() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn the_question_about_a_merge_names_its_largest_and_lasting_effects() {
+    with_chain(0, async |run| {
+        let [small, large] = BARCODES;
+        run.start_with(&format!("7,Thing 0,3.00,{small}\n8,Thing 1,9.00,{large}"))
+            .await;
+        run.publish(format!(
+            "{HEADER},age_min\n9,Thing 2,3.00,{small};{large},18"
+        ))
+        .await;
+
+        for words in [
+            "Thing 1 (9.00) becomes Thing 2 (3.00)",
+            "18+",
+            "Thing 0 and Thing 1",
+        ] {
+            assert!(run.questions.contains(words), "{words}: {}", run.questions);
+        }
+    })
+    .await;
+}
