@@ -1,5 +1,6 @@
 //! Typed read access to the replicated state.
 
+use itertools::Itertools;
 use std::cell::{Cell, OnceCell, RefCell};
 use std::sync::Arc;
 
@@ -427,16 +428,22 @@ impl Reference for StoreView<'_> {
     }
 
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {
-        let rows = self
-            .tables
-            .scan(Table::Item, ItemId::prefix_for(number).as_bytes(), 3);
+        /// The number of items with one number that are examined. Copies of the same goods lead to one of them.
+        const NAMESAKES_MAX: usize = 16;
+
+        let rows = self.tables.scan(
+            Table::Item,
+            ItemId::prefix_for(number).as_bytes(),
+            NAMESAKES_MAX,
+        );
         let rows = self.defer_error(rows)?;
 
         let ids = rows
             .iter()
             .map(|(key, _)| ItemId::from(&*String::from_utf8_lossy(key)));
-        let mut others = ids.filter(|id| id.number() == number && !self.is_own(id));
-        others.next().filter(|_| others.next().is_none())
+        let others = ids.filter(|id| id.number() == number && !self.is_own(id));
+        let current = others.filter_map(|id| (self as &dyn Reference).current_item(&id));
+        current.map(|item| item.id).all_equal_value().ok()
     }
 
     fn departments(&self) -> Vec<Department> {
