@@ -7,9 +7,9 @@ mod allocation;
 mod summary;
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{ItemId, RecordSection};
+use catalog::{ItemCode, ItemId, RecordSection};
 use itertools::Itertools;
 use ledger::StoreId;
 use model::{BusinessDay, ChainStore, StockDayTotals, StockInStore, StockTransfer};
@@ -58,12 +58,16 @@ fn other_stores(tx: &Tx<'_>, store: StoreId) -> Result<Vec<ChainStore>> {
     })
 }
 
-/// Returns the stock of an item and of its copies in each store that has any of them, with the store's region.
-fn levels_of(tx: &Tx<'_>, item: &ItemId, now_ms: u64) -> Result<Vec<(String, StockInStore)>> {
+/// Returns the stock of some items and of their copies in each store that has any of them, with the store's region.
+fn levels_of(tx: &Tx<'_>, items: &[ItemId], now_ms: u64) -> Result<Vec<(String, StockInStore)>> {
     let sql = "SELECT s.region, s.store, s.name, l.milli, l.reported_ms, r.confirmed_ms FROM stock_level l
         JOIN store s ON s.store = l.store JOIN stock_report r ON r.store = l.store
         WHERE l.item = $1 AND s.revoked_ms = 0";
-    let copies = copies_of(tx, item)?;
+    let copies: BTreeSet<ItemId> = items
+        .iter()
+        .map(|it| copies_of(tx, it))
+        .flatten_ok()
+        .try_collect()?;
     let rows = tx.fetch_each::<(String, StoreId, String, i64, u64, u64)>(
         sql,
         copies.iter().map(|id| params![id.0]),
@@ -89,7 +93,7 @@ fn levels_of(tx: &Tx<'_>, item: &ItemId, now_ms: u64) -> Result<Vec<(String, Sto
 /// Returns an item's stock in other stores: first those that have any, and among them those in the same region.
 fn look_up(tx: &Tx<'_>, store: StoreId, item: &ItemId, now_ms: u64) -> Result<Vec<StockInStore>> {
     let own_region = region_of(tx, store)?;
-    let mut levels = levels_of(tx, item, now_ms)?;
+    let mut levels = levels_of(tx, std::slice::from_ref(item), now_ms)?;
 
     levels.retain(|(_, level)| level.store != store);
     levels.sort_by_key(|(region, level)| {
@@ -303,8 +307,7 @@ impl HeadOffice {
         (after, limit): (Option<StoreId>, usize),
         now_ms: u64,
     ) -> Result<Paged<StockInStore>> {
-        let levels =
-            self.read(move |tx| levels_of(tx, &ItemId(item_with_number(tx, &item)?), now_ms));
+        let levels = self.read(move |tx| levels_of(tx, &items_named(tx, &item)?, now_ms));
         let region = region.filter(|it| !it.is_empty());
 
         let wanted = levels.await?.into_iter().filter(|(of, level)| {
@@ -344,19 +347,27 @@ impl HeadOffice {
     }
 }
 
-/// Returns an id as it is, and turns a mere number into the id of the only store's item that has it.
-fn item_with_number(tx: &Tx<'_>, number: &str) -> Result<String> {
+/// Returns the items that an id, a number or a barcode means in any store. The chain's own item takes precedence.
+fn items_named(tx: &Tx<'_>, text: &str) -> Result<Vec<ItemId>> {
     if tx.exists(
         "SELECT item FROM stock_level WHERE item = $1 LIMIT 1",
-        params![number],
+        params![text],
     )? {
-        return Ok(number.to_owned());
+        return Ok(vec![text.into()]);
     }
 
     let sql = "SELECT DISTINCT id FROM store_record WHERE number = $1 AND section = $2";
-    let ids = tx.fetch::<String>(sql, params![number, RecordSection::Items])?;
-    Ok(ids
-        .into_iter()
-        .exactly_one()
-        .unwrap_or_else(|_| number.to_owned()))
+    let mut ids = tx.query(sql, params![text, RecordSection::Items], ItemId)?;
+    if let Ok(code) = ItemCode::parse(text)
+        && code.is_universal()
+    {
+        for sql in [
+            "SELECT item FROM published_code WHERE code = $1",
+            "SELECT DISTINCT item FROM store_code WHERE code = $1",
+        ] {
+            ids.extend(tx.query(sql, params![code.key()], ItemId)?);
+        }
+    }
+    ids.push(text.into());
+    Ok(ids)
 }
