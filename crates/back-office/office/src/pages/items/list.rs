@@ -162,8 +162,33 @@ pub(super) fn recent_sales(
         return Ok(None);
     }
     let filter = DaySpan::ending(cx.site.today, SALES_DAYS).filter(cx);
-    cx.report(|db| reports::daily_quantities(db, &filter, ids))
-        .map(Some)
+
+    // The sales from before a merge count toward the replacement.
+    let (records, stock) = (cx.records()?, cx.stock()?);
+    let in_records = records
+        .items
+        .values()
+        .filter_map(|it| Some((&it.id, it.replacement()?)));
+    let merged = BTreeMap::from_iter(
+        in_records
+            .chain(&stock.replacements)
+            .filter(|(_, into)| ids.contains(into)),
+    );
+    let all = Vec::from_iter(ids.iter().chain(merged.keys().copied()).cloned());
+
+    let mut sales = cx.report(|db| reports::daily_quantities(db, &filter, &all))?;
+    for (from, into) in merged {
+        let Some(earlier) = sales.get(from).cloned() else {
+            continue;
+        };
+        let days = sales
+            .entry(into.clone())
+            .or_insert_with(|| vec![0; earlier.len()]);
+        for (day, milli) in days.iter_mut().zip(earlier) {
+            *day = day.saturating_add(milli);
+        }
+    }
+    Ok(Some(sales))
 }
 
 pub(super) fn sum(quantities: &[i64]) -> i64 {
