@@ -850,6 +850,7 @@ exception-customer-erased = Kunde { $customer } wurde nach der Löschung geände
 exception-customer-twice = Zwei Kassen haben einen Kunden mit der Nummer { $customer } angelegt. In jedem Feld steht, was zuletzt geschrieben wurde. Prüfen, ob es eine Person ist; wenn nicht, einem eine andere Nummer geben.
 exception-merged-erased = Die Kunden { $from } und { $into } wurden zusammengelegt, aber einer von beiden war bereits gelöscht. Jetzt sind beide gelöscht.
 exception-customer-duplicate = Die Kunden { $customer } und { $other } haben dieselbe Telefonnummer oder E-Mail-Adresse und einen ähnlichen Namen. Wenn es eine Person ist, einen davon zum Verkauf hinzufügen und beide zusammenlegen.
+exception-more-duplicates = Weitere Kunden scheinen doppelt vorhanden zu sein, wie nach dem Beitritt zu einer Kette. Sie werden nicht einzeln gemeldet. Findet eine Suche jemanden zweimal, einen davon zum Verkauf hinzufügen und beide zusammenlegen.
 exception-not-published = Veröffentlichung { $number } der Zentrale: { $count } von { $of } Datensätzen gelten in dieser Filiale nicht; die anderen gelten.
 exception-and-more = Weitere: { $count }.
 exception-publish-again = Die Zentrale soll sie neu veröffentlichen, sobald das behoben ist.

@@ -878,6 +878,7 @@ exception-customer-erased = Customer { $customer } was edited after being delete
 exception-customer-twice = Two registers added a customer with the number { $customer }. Each field has the latest value. Check whether it is one person; if not, give one of them another number.
 exception-merged-erased = Customers { $from } and { $into } were merged, but one of them had already been deleted. Both are now deleted.
 exception-customer-duplicate = Customers { $customer } and { $other } have the same phone number or email address and a similar name. If they are one person, add one to a sale and choose Merge.
+exception-more-duplicates = More customers seem to be listed twice, as happens when stores join a chain. They are not reported one by one. If a search finds someone twice, add one to a sale and choose Merge.
 exception-not-published = Head office's publication { $number }: { $count } of its { $of } records did not take effect in this store; the others did.
 exception-and-more = And { $count } more.
 exception-publish-again = Have head office publish them again once that is fixed.

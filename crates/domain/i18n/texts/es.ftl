@@ -850,6 +850,7 @@ exception-customer-erased = El cliente { $customer } se cambió después de habe
 exception-customer-twice = Dos cajas dieron de alta a un cliente con el número { $customer }. Cada campo tiene lo último que se escribió. Compruebe si es una sola persona; si no, dé otro número a una de ellas.
 exception-merged-erased = Los clientes { $from } y { $into } se unieron, pero uno de los dos ya se había borrado. Ahora ambos están borrados.
 exception-customer-duplicate = Los clientes { $customer } y { $other } tienen el mismo teléfono o correo electrónico y un nombre parecido. Si son la misma persona, añada uno a una venta y únalos.
+exception-more-duplicates = Parece que hay más clientes duplicados, como ocurre al unirse a una cadena. No se notifican uno por uno. Si una búsqueda encuentra a alguien dos veces, añada uno a una venta y únalos.
 exception-not-published = Publicación { $number } de la central: { $count } de sus { $of } registros no tienen efecto en esta tienda; los demás sí.
 exception-and-more = Y { $count } más.
 exception-publish-again = Pida a la central que los publique de nuevo cuando esté corregido.

@@ -850,6 +850,7 @@ exception-customer-erased = Le client { $customer } a été modifié après son 
 exception-customer-twice = Deux caisses ont créé un client avec le numéro { $customer }. Chaque champ contient ce qui a été écrit en dernier. Vérifiez s'il s'agit d'une seule personne ; sinon, donnez un autre numéro à l'une d'elles.
 exception-merged-erased = Les clients { $from } et { $into } ont été réunis, mais l'un des deux avait déjà été effacé. Les deux sont maintenant effacés.
 exception-customer-duplicate = Les clients { $customer } et { $other } ont le même téléphone ou la même adresse e-mail et un nom proche. S'il s'agit d'une seule personne, ajoutez l'un à une vente et réunissez-les.
+exception-more-duplicates = D’autres clients semblent figurer en double, comme après l’entrée dans une chaîne. Ils ne sont pas signalés un par un. Si une recherche trouve quelqu’un deux fois, ajoutez l’un à une vente et réunissez-les.
 exception-not-published = Publication { $number } du siège : { $count } de ses { $of } enregistrements n'ont pas pris effet dans ce magasin ; les autres oui.
 exception-and-more = Et { $count } de plus.
 exception-publish-again = Demandez au siège de les publier à nouveau une fois que c'est corrigé.

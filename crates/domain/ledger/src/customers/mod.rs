@@ -11,6 +11,7 @@
 pub(crate) mod directory;
 pub(crate) mod purchases;
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use catalog::{CustomerField, CustomerId, Reference};
@@ -165,17 +166,26 @@ impl Rules<'_> {
         &mut self,
         customer: &CustomerId,
         concern: &CustomerConcern,
+        at: Hlc,
     ) -> Result<Conflict> {
+        /// Two stores that join a chain may share thousands of customers, whose exceptions would bury all others.
+        const EXCEPTIONS_PER_DAY_MAX: u64 = 20;
+        const DAY_MS: u64 = 24 * 3600 * 1000;
+
         if self.view().is_flagged(customer, concern)? {
             return Ok(None);
         }
 
         self.put_row(Table::CustomerFlag, flag_key(customer, concern), &true)?;
-        Ok(Some(match concern {
-            CustomerConcern::DuplicateOf(other) => {
-                exception::CustomerDuplicate { customer, other }.note()
-            }
-        }))
+
+        let key = format!("flagged-customers/{}", at.wall_ms / DAY_MS);
+        let count = self.increment_counter(key.as_bytes())?;
+        let CustomerConcern::DuplicateOf(other) = concern;
+        Ok(match count.cmp(&EXCEPTIONS_PER_DAY_MAX) {
+            Ordering::Less => Some(exception::CustomerDuplicate { customer, other }.note()),
+            Ordering::Equal => Some(exception::MORE_DUPLICATES.note()),
+            Ordering::Greater => None,
+        })
     }
 
     /// Removes and returns a customer's purchase history.
@@ -297,7 +307,7 @@ impl Rules<'_> {
                 return self.erase_customer(customer, entry, Some(entry.lane));
             }
             CustomerEvent::CustomerFlagged { customer, concern } => {
-                self.flag_customer(customer, concern)?
+                self.flag_customer(customer, concern, at)?
             }
         };
 
