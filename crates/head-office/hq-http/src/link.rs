@@ -234,6 +234,11 @@ impl HqLink for HttpHqLink {
         self.post(&path, certificate).await
     }
 
+    async fn cancel_enrollment(&self, store: StoreId) -> LinkResult<()> {
+        self.post(&format!("v1/stores/{store}/cancellation"), &())
+            .await
+    }
+
     async fn report_lanes(&self, store: StoreId, lanes: HqLaneKeys) -> LinkResult<Vec<LaneId>> {
         self.post(&format!("v1/stores/{store}/keys"), &lanes).await
     }

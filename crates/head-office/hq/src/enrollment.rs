@@ -165,6 +165,31 @@ impl HeadOffice {
         .await
     }
 
+    /// Forgets a new store that has uploaded nothing, and makes its code valid again. Any other store is left as it is.
+    pub async fn cancel_enrollment(&self, store: StoreId, now_ms: u64) -> Result<()> {
+        self.write(move |tx| {
+            tx.lock_store(store)?;
+            let is_silent =
+                "SELECT store FROM store WHERE store = $1 AND last_seen_ms = 0 AND revoked_ms = 0";
+            let release = "UPDATE enrollment_code SET used_store = NULL, used_peer = NULL
+                           WHERE used_store = $1 AND for_store IS NULL";
+            let keys = Keyring::load(tx, store)?;
+            let has_revoked_key = keys.values().any(|key| key.standing.is_revoked());
+            if has_revoked_key
+                || !tx.exists(is_silent, params![store])?
+                || tx.execute(release, params![store])? == 0
+            {
+                return Ok(());
+            }
+
+            tx.run("DELETE FROM lane_key WHERE store = $1", params![store])?;
+            tx.run("DELETE FROM store WHERE store = $1", params![store])?;
+            tx.signal_all(HqTopic::Stores)?;
+            tx.audit(&format!("store {store}"), "cancel-enrollment", "", now_ms)
+        })
+        .await
+    }
+
     /// Enrolls a new store without a code. This is for tests, simulations and benchmarks, and has no route.
     pub async fn enroll_directly(
         &self,

@@ -148,6 +148,17 @@ impl request::decisions::Handler for Decisions {
             let review = self.review_joining(&address).await?;
             let differences = review.differences();
             if !is_confirmed && !differences.is_empty() {
+                // The manager may never confirm. If this fails, head office merely goes on listing the store.
+                let cancel = async {
+                    self.hq_connector
+                        .connect(&address)?
+                        .cancel_enrollment(core.identity.store)
+                        .await
+                };
+                if let Err(error) = cancel.await {
+                    tracing::warn!(%error, "cannot cancel an unconfirmed enrollment");
+                }
+
                 return Ok(EnrollReply::Question(
                     differences.into_iter().map(admin::Question).collect(),
                 ));

@@ -67,6 +67,11 @@ pub trait HqLink: SyncLink {
         Ok(())
     }
 
+    /// Has head office forget a store that has redeemed a code only to see what the chain would change.
+    async fn cancel_enrollment(&self, _store: StoreId) -> LinkResult<()> {
+        Ok(())
+    }
+
     /// Endorses the store's active lanes and reports its retired ones. Returns the active lanes that the store
     /// must retire, because an operator revoked them. After an error the outcome is unknown, and it is safe to retry.
     async fn report_lanes(

@@ -58,6 +58,7 @@ pub struct RevocationRequest {
 pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/enrollment", post(enroll));
     routes.lane("/v1/stores/{store}/keys", post(report_lanes));
+    routes.lane("/v1/stores/{store}/cancellation", post(cancel));
     routes.lane("/v1/stores/{store}/certificates", post(accept_certificate));
     routes.post(
         "/v1/enrollment-codes",
@@ -125,6 +126,15 @@ async fn accept_certificate(
         .hq
         .accept_certificate(store, &signature.peer, certificate, now_ms());
     Ok(Cbor(accepted.await?))
+}
+
+async fn cancel(request: SignedRequest) -> CborResult<()> {
+    Ok(Cbor(
+        request
+            .hq
+            .cancel_enrollment(request.store, now_ms())
+            .await?,
+    ))
 }
 
 async fn report_lanes(request: SignedRequest) -> CborResult<Vec<LaneId>> {
