@@ -288,7 +288,10 @@ impl Item {
 
         let mut shared = self.codes.iter().filter(|code| other.codes.contains(code));
         let has_barcode = |item: &Item| item.codes.iter().any(ItemCode::is_universal);
-        let is_copy = self.id.number() == other.id.number()
+        // A merged item has passed its barcodes on, so its number and name would match other goods.
+        let is_copy = self.replacement().is_none()
+            && other.replacement().is_none()
+            && self.id.number() == other.id.number()
             && fold_text(&self.description) == fold_text(&other.description)
             && !(has_barcode(self) && has_barcode(other))
             && have_similar_prices(self, other);

@@ -208,7 +208,9 @@ fn missing_records(
             arrival.to.tag().id(item.id.number()),
             item.id.number().into(),
         ];
-        let copy = numbered.iter().filter_map(|id| receiver.item(id));
+        let copy = numbered
+            .iter()
+            .filter_map(|id| (&receiver as &dyn Reference).current_item(id));
         let holders = item
             .codes
             .iter()

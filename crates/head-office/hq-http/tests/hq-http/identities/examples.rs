@@ -548,3 +548,23 @@ async fn the_question_about_a_merge_names_its_largest_and_lasting_effects() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_shipment_does_not_join_a_namesake_that_has_passed_its_barcode_on() {
+    with_chain(0, async |run| {
+        let [own, shipped] = BARCODES;
+        run.shops[1].import(&format!("{HEADER}\n7,Thing 5,3.00,{own}"), run.now_ms);
+        let item = run.start_with(&format!("7,Thing 5,5.00,{shipped}")).await;
+        run.publish(format!("{HEADER}\n20,Thing 5,3.00,{own}"))
+            .await;
+        run.sync_all().await;
+
+        run.transfer(0, 1, item).await;
+        run.sync_all().await;
+        assert_eq!(
+            BARCODES.map(|it| run.price_in(1, it)),
+            [Some(300), Some(500)]
+        );
+    })
+    .await;
+}
