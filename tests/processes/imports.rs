@@ -137,13 +137,14 @@ async fn unusual_codes_scan_and_overlaps_are_reported() {
     let file = "item_id,description,price,gtin,sold_by,tax\n\
         4011,Laces,2.49\n2,Bananas,0.69,4011,lb\n777,Dice,1,,,luxury\nÖL 1/2,Oil,4\n\
         5,Honey,5,1234567890123\n6,Tissue,6,0003600029145\n7,Ham,3,2300001000008,kg,";
-    let notes = &import(lane, "odd.csv", file)["summary"]["notes"];
+    let report = import(lane, "odd.csv", file);
+    assert_contains!(report["warnings"], "without tax");
+    let notes = &report["summary"]["notes"];
     assert_contains!(
         notes,
         "Code 4011 of item 2",
         "777 is also a customer's",
-        "no tax category luxury",
-        "without tax"
+        "no tax category luxury"
     );
     let scone = |sku| format!("Token,Item Name,SKU,Price\nTOK,Scone,{sku},3");
     import(lane, "square.csv", &scone(""));

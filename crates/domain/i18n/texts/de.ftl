@@ -1160,6 +1160,7 @@ admin-same-delivery = Dieselben Artikel und Mengen wurden bereits eingebucht: { 
 admin-renamed-employee = { $old } wird zu { $new } und kann sich weiter mit derselben PIN anmelden. Falls es zwei Personen sind, geben Sie { $new } eine andere Nummer.
 admin-moved-terms = Artikel, deren Steuer, Mindestalter oder EBT-Einstellung sich mit der Kategorie ändert: { $count }. Zum Beispiel wechselt { $name } von { $old } zu { $new }.
 admin-guessed-tax = Die Datei nennt für einige neue Artikel ({ $count }) keine Ihrer Steuern, daher erhalten sie { $name }. Falls das falsch ist, ergänzen Sie eine Spalte für die Steuer oder geben Sie zuerst der Warengruppe eine.
+admin-empty-tax = Artikel, die ohne Steuer verkauft werden, weil ihre Steuer fehlt: { $count }. Einer davon ist { $name }. Tragen Sie die Steuer ein, oder „none“, wenn das stimmt.
 admin-renamed-customers = Kunden, die einen anderen Namen erhalten: { $count }. Zum Beispiel wird { $old } zu { $new }, mit denselben Punkten, Schulden und Einkäufen. Wenn es verschiedene Personen sind, lassen Sie die Spalte mit den Nummern weg.
 admin-cases-or-units = Die Datei nennt Kartons, ihre Mengen werden aber als Einzelstücke gelesen. Wenn sie Kartons zählen, ordnen Sie unten die Spalte mit den Stück pro Karton zu.
 admin-unexplained-total = In einigen Zeilen ({ $count }), etwa bei { $name }, passen Einkaufspreis, Menge, Rabatt und Summe nicht zusammen. Prüfen Sie unten die Einkaufspreise. Um nur die Summen zu verwenden, lassen Sie die Spalte mit dem Einkaufspreis weg.

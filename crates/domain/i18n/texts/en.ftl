@@ -1191,6 +1191,7 @@ admin-same-delivery = The same items and quantities have already been added to s
 admin-renamed-employee = { $old } becomes { $new }, and can still sign in with the same PIN. If they are two people, give { $new } another number.
 admin-moved-terms = Items whose tax, minimum age or EBT setting changes with their category: { $count }. For example, { $name } goes from { $old } to { $new }.
 admin-guessed-tax = The file does not say which of your taxes applies to some new items ({ $count }), so they get { $name }. If that is wrong, add a column for the tax, or give their department one first.
+admin-empty-tax = Items that will be sold without tax, because their tax cell is empty: { $count }. One of them is { $name }. Write the tax, or “none” if that is right.
 admin-renamed-customers = Customers who get another name: { $count }. For example, { $old } becomes { $new }, with the same points, debts and purchases. If they are different people, leave the column with the numbers unused.
 admin-cases-or-units = This file mentions cases, but its quantities are read as single units. If they count cases, assign the column with the units per case below.
 admin-unexplained-total = On some lines ({ $count }), such as { $name }, the cost, quantity, discount and total do not add up. Check the costs below. To use only the totals, leave the cost column unused.

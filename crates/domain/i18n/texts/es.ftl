@@ -1160,6 +1160,7 @@ admin-same-delivery = Los mismos artículos y cantidades ya se añadieron a las 
 admin-renamed-employee = { $old } pasa a ser { $new } y puede seguir entrando con el mismo PIN. Si son dos personas, asigne otro número a { $new }.
 admin-moved-terms = Artículos cuyo impuesto, edad mínima o ajuste de EBT cambia con su categoría: { $count }. Por ejemplo, { $name } pasa de { $old } a { $new }.
 admin-guessed-tax = El archivo no indica qué impuesto se aplica a algunos artículos nuevos ({ $count }), así que reciben { $name }. Si no es correcto, añada una columna para el impuesto o asigne antes uno a su sección.
+admin-empty-tax = Artículos que se venderán sin impuesto porque su celda de impuesto está vacía: { $count }. Uno de ellos es { $name }. Escriba el impuesto, o «none» si es correcto.
 admin-renamed-customers = Clientes que cambian de nombre: { $count }. Por ejemplo, { $old } pasa a ser { $new }, con los mismos puntos, deudas y compras. Si son personas distintas, no use la columna de los números.
 admin-cases-or-units = El archivo menciona cajas, pero sus cantidades se leen como unidades sueltas. Si cuentan cajas, asigne abajo la columna con las unidades por caja.
 admin-unexplained-total = En algunas líneas ({ $count }), como { $name }, el coste, la cantidad, el descuento y el total no cuadran. Revise los costes abajo. Para usar solo los totales, no use la columna de coste.

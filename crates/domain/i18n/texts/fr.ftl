@@ -1160,6 +1160,7 @@ admin-same-delivery = Les mêmes articles et quantités ont déjà été ajouté
 admin-renamed-employee = { $old } devient { $new } et peut toujours se connecter avec le même code PIN. S’il s’agit de deux personnes, donnez un autre numéro à { $new }.
 admin-moved-terms = Articles dont la taxe, l’âge minimum ou le réglage EBT change avec leur catégorie : { $count }. Par exemple, { $name } passe de { $old } à { $new }.
 admin-guessed-tax = Le fichier n’indique pas quelle taxe s’applique à certains nouveaux articles ({ $count }), qui reçoivent donc { $name }. Si c’est faux, ajoutez une colonne pour la taxe, ou attribuez-en d’abord une à leur rayon.
+admin-empty-tax = Articles qui seront vendus sans taxe, car leur cellule de taxe est vide : { $count }. L’un d’eux est { $name }. Indiquez la taxe, ou « none » si c’est voulu.
 admin-renamed-customers = Clients qui changent de nom : { $count }. Par exemple, { $old } devient { $new }, avec les mêmes points, dettes et achats. S’il s’agit de personnes différentes, n’utilisez pas la colonne des numéros.
 admin-cases-or-units = Le fichier mentionne des colis, mais ses quantités sont lues comme des unités. Si elles comptent des colis, attribuez ci-dessous la colonne des unités par colis.
 admin-unexplained-total = Sur certaines lignes ({ $count }), comme { $name }, le coût, la quantité, la remise et le total ne concordent pas. Vérifiez les coûts ci-dessous. Pour n’utiliser que les totaux, n’utilisez pas la colonne du coût.

@@ -64,6 +64,8 @@ pub struct Merger {
     default_tax: Option<String>,
     /// The most common tax in each department, as far as it was needed.
     department_taxes: BTreeMap<crate::DepartmentId, Option<crate::TaxId>>,
+    /// The names of the items that go untaxed only because their tax cell is empty, by line.
+    untaxed: BTreeMap<u64, String>,
     /// The store's products, once a row has added a variant.
     products: Option<new_items::KnownProducts>,
     /// The number of new items that got the default tax, although it is only one of several.
@@ -149,6 +151,27 @@ impl Merger {
             notes: notes.collect(),
             ..self.summary.clone()
         }
+    }
+
+    /// Returns the doubts about the rows so far that a person must confirm.
+    pub fn questions(&self) -> Vec<Note> {
+        let untaxed = self.untaxed.values().next().map(|name| {
+            i18n::admin::EmptyTax {
+                count: self.untaxed.len(),
+                name,
+            }
+            .note()
+        });
+
+        [
+            self.tax_question(),
+            untaxed,
+            self.total_question(),
+            self.customer_question(),
+        ]
+        .into_iter()
+        .flatten()
+        .collect()
     }
 
     pub(super) fn add_note(&mut self, line: u64, note: impl Into<Note>) {
@@ -345,7 +368,7 @@ impl Merger {
     }
 
     /// Returns the question about renamed customers, if there are any. Two lists may use one number for two people.
-    pub(super) fn customer_question(&self) -> Option<Note> {
+    fn customer_question(&self) -> Option<Note> {
         let [old, new] = self.renamed.first()?;
         let count = self.renamed.len();
 

@@ -148,9 +148,7 @@ impl<R: Read> Import<R> {
                             .questions
                             .iter()
                             .cloned()
-                            .chain(self.merger.tax_question())
-                            .chain(self.merger.total_question())
-                            .chain(self.merger.customer_question());
+                            .chain(self.merger.questions());
                         plan.report
                             .warnings
                             .extend(questions.map(|it| it.localize(self.merger.language)));

@@ -473,7 +473,7 @@ async fn a_preview_lists_stores_and_likely_mistakes_without_publishing() {
         &format!("{header}a,A,1.00,vat,X\nb,B,1.00,vat,X\nc,C,1.00,vat,X"),
     )
     .await;
-    let changed = "a,A,1.30,vat,X\nb,B,0.69,vat,\nc,C,1.00,vat,X\nd,D,1.00,,X";
+    let changed = "a,A,1.30,vat,X\nb,B,0.69,vat,\nc,C,1.00,vat,X\nd,D,1.00,none,X";
     let mut upload = PublicationUpload::new(&rows(&format!("{header}{changed}"))).unwrap();
     upload.scopes = vec![PublishScope::Region("North".to_owned())];
     upload.dry_run = true;

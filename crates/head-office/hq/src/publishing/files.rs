@@ -25,6 +25,8 @@ pub(super) struct FileWrites {
     pub dropped: BTreeSet<RecordKey>,
     /// A note for each cell that was left out.
     pub omissions: Vec<String>,
+    /// The doubts about the rows.
+    pub questions: Vec<admin::Question>,
     /// For each part, the key of its record or the reason why it was left out.
     pub parts: Vec<std::result::Result<RecordKey, String>>,
 }
@@ -281,6 +283,8 @@ impl FileWrites {
                 };
             }
 
+            read.questions
+                .extend(merger.questions().into_iter().map(admin::Question));
             let omissions = merger.take_omissions().into_iter();
             read.omissions
                 .extend(omissions.map(|(line, note)| format!("line {line}: {note}")));

@@ -376,6 +376,7 @@ impl PublishPlan {
         self.changes.clear();
 
         let files = FileWrites::read(&request.files, scope, stamp, &state)?;
+        self.questions.extend(files.questions);
         let mut commands = vec![(None, request.change.command.clone())];
         for (starts, writes) in files.writes {
             commands.push((starts, AdminCommand::Import(writes.into_values().collect())));

@@ -161,7 +161,7 @@ impl Merger {
     }
 
     /// Returns the question about a delivery's lines whose amounts do not add up, if there are any.
-    pub(in crate::import) fn total_question(&self) -> Option<i18n::Note> {
+    pub(super) fn total_question(&self) -> Option<i18n::Note> {
         let name = self.unexplained_totals.first()?;
         let count = self.unexplained_totals.len();
 

@@ -123,12 +123,11 @@ impl Merger {
         }
 
         let text = patch.text("tax")?.to_owned();
-        if text.is_empty()
-            && !patch.has_value("taxable")
-            && old.is_none()
-            && self.default_tax.is_some()
-        {
-            self.add_note(patch.row, row::NO_TAX);
+        let is_omitted =
+            text.is_empty() && !patch.has_value("taxable") && !patch.parse_flag("gift_card")?;
+        if is_omitted && self.default_tax.is_some() && old.is_none_or(|old| old.tax.0 != NO_TAX) {
+            self.untaxed
+                .insert(patch.row, patch.get("description").to_owned());
         }
         let name = tax_id_from_row(patch)?;
         let listed = self.listed_taxes(&text);
@@ -239,7 +238,7 @@ impl Merger {
     }
 
     /// Returns the question about new items whose tax is a mere guess, if there are any.
-    pub(in crate::import) fn tax_question(&self) -> Option<i18n::Note> {
+    pub(super) fn tax_question(&self) -> Option<i18n::Note> {
         let tax = self
             .taxes
             .iter()

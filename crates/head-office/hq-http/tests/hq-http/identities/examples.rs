@@ -568,3 +568,24 @@ async fn a_shipment_does_not_join_a_namesake_that_has_passed_its_barcode_on() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn an_empty_tax_cell_is_questioned() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 5,1.00,").await;
+        for (row, is_questioned) in [
+            ("8,Thing 6,1.00,", true),
+            ("9,Thing 7,1.00,none", false),
+            ("9,Thing 7,1.10,", false),
+        ] {
+            run.publish(format!("item_id,description,price,tax\n{row}"))
+                .await;
+            assert_eq!(
+                run.questions.contains("without tax"),
+                is_questioned,
+                "{row}"
+            );
+        }
+    })
+    .await;
+}
