@@ -266,6 +266,14 @@ impl FileWrites {
             let mut merger = Merger::for_publication(taxes.clone());
             for (place, part) in same {
                 read.parts[place] = match part {
+                    FilePart::Row(row)
+                        if row.kind == ImportKind::Count && state.stores.len() > 1 =>
+                    {
+                        Err(format!(
+                            "line {}: a count applies to one store at a time: choose a store",
+                            row.row
+                        ))
+                    }
                     FilePart::Row(row) if let Some(reason) = ambiguity(row, scope, &staged) => {
                         Err(reason)
                     }
