@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use admin::{Change, Question};
 use catalog::{
     Employee, Item, ItemId, PromotionSection, Record, RecordId, RecordSection, RecordWrite,
-    Reference, TaxCategory, fold_text,
+    Reference, TaxCategory, TaxId, fold_text,
 };
 use i18n::Note;
 use itertools::Itertools;
@@ -45,6 +45,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
     let notes = [
         review_reused_ids(&records, state)?,
         review_lasting_merges(&items, state)?,
+        review_local_taxes(change, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
         review_doubled_staff(&change.records, state)?,
@@ -133,6 +134,59 @@ fn review_reused_ids(records: &[&Record], state: &ScopeState<'_>) -> Result<Opti
         }
         .note()
     }))
+}
+
+/// Asks about an item that gets a tax which head office has never published, unless all stores mean the same by it.
+fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let written = BTreeSet::from_iter(change.records.iter().map(Record::key));
+    let mut checked = BTreeSet::new();
+
+    for record in &change.records {
+        let Record::Item(item) = record else { continue };
+        let key = (RecordSection::Taxes, item.tax.0.clone());
+        let is_new = || state.item(&item.id).is_none_or(|old| old.tax != item.tax);
+        if item.tax.0 == TaxId::STANDARD
+            || written.contains(&key)
+            || checked.contains(&key)
+            || !is_new()
+        {
+            continue;
+        }
+        checked.insert(key);
+
+        let Some(taxes) = state.own_taxes_named(&item.tax)? else {
+            continue;
+        };
+        let known = taxes.iter().flatten();
+        let missing = taxes.iter().filter(|it| it.is_none()).count();
+        let (name, tax) = (&item.description, &item.tax);
+        if let Some([one, other]) = known
+            .array_combinations()
+            .find(|[one, other]| is_other_tax(one, other))
+        {
+            let [one, other] = [one, other].map(|it| format!("{} ({})", it.name, it.rate));
+            return Ok(Some(
+                i18n::admin::TaxDiffers {
+                    name,
+                    tax,
+                    one,
+                    other,
+                }
+                .note(),
+            ));
+        }
+        if missing > 0 {
+            return Ok(Some(
+                i18n::admin::TaxMissing {
+                    name,
+                    tax,
+                    count: missing,
+                }
+                .note(),
+            ));
+        }
+    }
+    Ok(None)
 }
 
 /// Asks about the stores' own items that would be merged into these, by their barcodes or by number and name.

@@ -377,6 +377,34 @@ impl<'a> ScopeState<'a> {
         Ok(versions)
     }
 
+    /// Returns each store's own tax with this id or name, or `None` if head office has published the id to any scope.
+    pub fn own_taxes_named(&self, id: &TaxId) -> Result<Option<Vec<Option<TaxCategory>>>> {
+        let section = RecordSection::Taxes;
+        let sql = "SELECT id FROM published_write WHERE section = $1 AND id = $2 LIMIT 1";
+        if self.tx.exists(sql, params![section, indexable(&id.0)])? {
+            return Ok(None);
+        }
+
+        let sql = "SELECT store, body FROM store_write WHERE section = $1 ORDER BY ms";
+        let mut found = BTreeMap::new();
+        for (store, Cbor(own)) in self
+            .tx
+            .fetch::<(StoreId, Cbor<OwnWrite>)>(sql, params![section])?
+        {
+            if let Record::Tax(tax) = own.change.record
+                && (tax.id == *id || catalog::slugify(&tax.name) == id.0)
+            {
+                found.insert(store, tax);
+            }
+        }
+        Ok(Some(
+            self.stores
+                .iter()
+                .map(|it| found.remove(&it.store))
+                .collect(),
+        ))
+    }
+
     /// Returns each record as one of the stores has last written it, if any has.
     pub fn in_stores(
         &self,

@@ -589,3 +589,34 @@ async fn an_empty_tax_cell_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_tax_that_the_stores_lack_or_understand_differently_is_questioned() {
+    with_chain(0, async |run| {
+        for (shop, taxes) in
+            run.shops
+                .iter_mut()
+                .zip(["low,Food,2\nrare,Rare,1", "low,Liquor,10", "low,Food,2"])
+        {
+            shop.import(
+                &format!("tax_id,name,rate\ncity,City,3\n{taxes}"),
+                run.now_ms,
+            );
+        }
+        run.start_with("7,Thing 5,1.00,").await;
+
+        for (number, tax, words) in [
+            (10, "low", "Liquor (10%)"),
+            (11, "rare", "stores lack (2)"),
+            (12, "city", ""),
+        ] {
+            run.publish(format!(
+                "item_id,description,price,tax\n{number},Thing {number},1.00,{tax}"
+            ))
+            .await;
+            assert!(run.questions.contains(words), "{tax}: {}", run.questions);
+            assert_eq!(run.questions.is_empty(), words.is_empty(), "{tax}");
+        }
+    })
+    .await;
+}
