@@ -7,7 +7,8 @@ mod effect;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    CategoryDefaults, Item, ItemFilter, PromotionRecord, Record, RecordId, Reference, Settings,
+    CategoryDefaults, Item, ItemFilter, ItemId, PromotionRecord, Record, RecordId, Reference,
+    Settings, StatedTerms,
 };
 use i18n::{Note, admin};
 use itertools::Itertools;
@@ -42,6 +43,7 @@ pub(crate) fn review(
     notes.extend(review_new_product(&records, state));
     notes.extend(review_new_variants(&records, state));
     notes.extend(review_categories(&records, state));
+    notes.extend(review_set_apart(&records, state));
     notes.dedup();
 
     if notes.len() > QUESTIONS_MAX {
@@ -224,6 +226,53 @@ fn review_categories(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
     changed.into_iter().chain(kept).collect()
 }
 
+/// Asks about the items that keep their own terms although their category gets new defaults.
+fn review_set_apart(records: &[&Record], state: &dyn AdminState) -> Option<Note> {
+    let before = state.settings();
+    let after = records.iter().find_map(|record| match record {
+        Record::Settings(after) if after.categories != before.categories => Some(after),
+        _ => None,
+    })?;
+    let written = written_items(records);
+
+    let mut kept = Vec::new();
+    state.any_item(&mut |stored| {
+        let item = written.get(&stored.id).copied().unwrap_or(stored);
+        let [old, new] = [&*before, after].map(|it| it.defaults_of(&item.category()));
+        let unchanged = StatedTerms {
+            tax: old.tax == new.tax,
+            age_min: old.age_min == new.age_min,
+            ebt: old.ebt == new.ebt,
+        };
+
+        let mut following = item.clone();
+        new.without(unchanged).apply(&mut following);
+        if following != *item && !item.archived {
+            kept.push(item.clone());
+        }
+        false
+    });
+
+    let first = kept.first()?;
+    let terms = describe_terms(&CategoryDefaults::of(first), state);
+    Some(
+        admin::SetApart {
+            count: kept.len(),
+            name: &first.description,
+            terms,
+        }
+        .note(),
+    )
+}
+
+fn written_items<'a>(records: &[&'a Record]) -> BTreeMap<&'a ItemId, &'a Item> {
+    let items = records.iter().filter_map(|record| match record {
+        Record::Item(item) => Some((&item.id, item)),
+        _ => None,
+    });
+    items.collect()
+}
+
 /// Returns whether a moved item's term differs from its new category's, or is left over from the old one.
 fn is_unexpected<T: PartialEq>(
     term: &Option<T>,
@@ -321,10 +370,7 @@ pub(crate) fn review_renamed_staff(change: &Change, state: &dyn AdminState) -> O
 
 /// Asks about a new variant that its product has already, or that escapes a sales ban on the other variants.
 fn review_new_variants(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
-    let written = BTreeMap::from_iter(records.iter().filter_map(|record| match record {
-        Record::Item(item) => Some((&item.id, item)),
-        _ => None,
-    }));
+    let written = written_items(records);
 
     let mut added = BTreeMap::<_, Vec<&Item>>::new();
     for item in written.values().filter(|it| !it.archived) {

@@ -1154,6 +1154,7 @@ admin-doubles-employee = Eine Filiale hat bereits { $name } mit dieser Nummer. D
 admin-replaces-chain-promotion = { $ours } hat die ID { $id } und ersetzt in dieser Filiale { $theirs } aus der Zentrale. Vergeben Sie eine andere ID, damit beide gelten.
 admin-counted-since-entry = Artikel, die gezählt wurden, nachdem sie hier erfasst waren: { $count }, zum Beispiel { $name }. Der Abschluss ändert ihren Bestand zusätzlich zu dieser Zählung. Falls die Ware bei der Zählung schon bewegt war, zählen Sie sie danach erneut.
 admin-kept-terms = Artikel, die eine Steuer, ein Mindestalter oder eine EBT-Einstellung behalten, die ihre neue Kategorie nicht hat: { $count }. Zum Beispiel gilt für { $name }: { $terms }.
+admin-set-apart = Artikel, die die neue Vorgabe nicht übernehmen, weil sie von den übrigen abweichen: { $count }. Zum Beispiel behält { $name } { $terms }. Um auch sie zu ändern, bearbeiten Sie sie einzeln oder gesammelt.
 admin-unit-changed = { $name } wird in einer anderen Einheit verkauft. Bestand und Einkaufspreis werden nicht umgerechnet. Zählen Sie den Artikel danach und prüfen Sie den Einkaufspreis.
 admin-leaves-ban = Ein Verkaufsverbot gilt dann nicht mehr für { $name }.
 admin-same-delivery = Dieselben Artikel und Mengen wurden bereits eingebucht: { $name }, { $day }. Der Abschluss bucht sie ein zweites Mal ein.

@@ -1185,6 +1185,7 @@ admin-doubles-employee = A store already has an employee { $name } with this num
 admin-replaces-chain-promotion = { $ours } has the id { $id }, and replaces head office's { $theirs } in this store. Give it another id to run both.
 admin-counted-since-entry = Items that were counted after they were entered here: { $count }, such as { $name }. Finishing changes their stock on top of that count. If the goods had already moved when they were counted, count them again afterward.
 admin-kept-terms = Items that keep a tax, minimum age or EBT setting which their new category does not have: { $count }. For example, { $name } sells with { $terms }.
+admin-set-apart = Items that do not take the new default, because they differ from the others: { $count }. For example, { $name } keeps { $terms }. To change them too, edit them or use Bulk change.
 admin-unit-changed = { $name } will be sold in another unit, and its stock and cost are not converted. Count it afterward, and check its cost.
 admin-leaves-ban = A sales ban will no longer apply to { $name }.
 admin-same-delivery = The same items and quantities have already been added to stock: { $name }, { $day }. Finishing adds them a second time.

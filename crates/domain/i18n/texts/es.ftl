@@ -1154,6 +1154,7 @@ admin-doubles-employee = Una tienda ya tiene a { $name } con este número. Se a�
 admin-replaces-chain-promotion = { $ours } tiene el id { $id } y sustituye en esta tienda a { $theirs } de la central. Use otro id para aplicar ambas.
 admin-counted-since-entry = Artículos que se contaron después de anotarlos aquí: { $count }, por ejemplo { $name }. Al finalizar, sus existencias cambian además de ese recuento. Si la mercancía ya se había movido al contarla, vuelva a contarla después.
 admin-kept-terms = Artículos que conservan un impuesto, una edad mínima o un ajuste de EBT que su nueva categoría no tiene: { $count }. Por ejemplo, { $name } se vende con { $terms }.
+admin-set-apart = Artículos que no toman el nuevo valor predeterminado porque difieren de los demás: { $count }. Por ejemplo, { $name } conserva { $terms }. Para cambiarlos también, edítelos uno a uno o en bloque.
 admin-unit-changed = { $name } se venderá en otra unidad, y sus existencias y su coste no se convierten. Cuéntelo después y revise su coste.
 admin-leaves-ban = Una prohibición de venta dejará de aplicarse a { $name }.
 admin-same-delivery = Los mismos artículos y cantidades ya se añadieron a las existencias: { $name }, { $day }. Al finalizar se añaden por segunda vez.

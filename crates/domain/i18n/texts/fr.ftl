@@ -1154,6 +1154,7 @@ admin-doubles-employee = Un magasin a déjà { $name } sous ce numéro. Cette pe
 admin-replaces-chain-promotion = { $ours } a l’identifiant { $id } et remplace dans ce magasin { $theirs } du siège. Donnez-lui un autre identifiant pour appliquer les deux.
 admin-counted-since-entry = Articles comptés après leur saisie ici : { $count }, par exemple { $name }. Terminer modifie leur stock en plus de ce comptage. Si la marchandise avait déjà été déplacée lors du comptage, recomptez-la ensuite.
 admin-kept-terms = Articles qui gardent une taxe, un âge minimum ou un réglage EBT que leur nouvelle catégorie n’a pas : { $count }. Par exemple, { $name } se vend avec { $terms }.
+admin-set-apart = Articles qui ne prennent pas la nouvelle valeur par défaut, car ils diffèrent des autres : { $count }. Par exemple, { $name } garde { $terms }. Pour les changer aussi, modifiez-les un par un ou en masse.
 admin-unit-changed = { $name } sera vendu dans une autre unité, sans conversion de son stock ni de son coût. Comptez-le ensuite et vérifiez son coût.
 admin-leaves-ban = Une interdiction de vente ne s’appliquera plus à { $name }.
 admin-same-delivery = Les mêmes articles et quantités ont déjà été ajoutés au stock : { $name }, { $day }. Terminer les ajoute une seconde fois.
