@@ -138,6 +138,11 @@ impl Rule {
     }
 }
 
+/// Returns whether a row's unit, such as `CS`, is a case.
+pub(super) fn is_in_cases(unit: &str) -> bool {
+    has_any(&normalize_column_name(unit), CASE_WORDS)
+}
+
 /// Returns whether a column holds quantities on hand.
 pub(super) fn is_quantity(name: &str) -> bool {
     let plain = normalize_column_name(name);
@@ -223,12 +228,12 @@ impl Header {
             return;
         }
 
-        let is_in_cases = self.is_named("stock", CASE_WORDS) || self.is_named("cost", CASE_WORDS);
+        let counts_cases = self.is_named("stock", CASE_WORDS) || self.is_named("cost", CASE_WORDS);
         match self.pack_columns(map)[..] {
-            [place] if is_in_cases && !self.is_named("stock", "units") => {
+            [place] if counts_cases && !self.is_named("stock", "units") => {
                 self.fields[place] = Some("case_size")
             }
-            [] if !is_in_cases => {}
+            [] if !counts_cases => {}
             _ => self.questions.push(i18n::admin::CASES_OR_UNITS.note()),
         }
     }

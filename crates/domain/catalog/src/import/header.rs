@@ -142,7 +142,7 @@ fn columns(kind: ImportKind) -> Vec<&'static str> {
         let is_used = |names: &&str| {
             KEY_FIELDS
                 .iter()
-                .chain(&["plu"])
+                .chain(&["plu", "sold_by"])
                 .chain(fields)
                 .any(|it| names.split(' ').next() == Some(it))
         };

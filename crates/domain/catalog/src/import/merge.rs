@@ -83,6 +83,8 @@ pub struct Merger {
     pub(super) stock: Vec<ImportedStock>,
     /// The names on a delivery's lines whose total does not follow from their cost, quantity and discount.
     unexplained_totals: Vec<String>,
+    /// Whether a line counts cases without stating their size.
+    has_unknown_cases: bool,
     /// The old and the new name of each customer whom the file renames.
     renamed: Vec<[String; 2]>,
     /// The quantity of each item in a count so far.
@@ -163,9 +165,14 @@ impl Merger {
             .note()
         });
 
+        let cases = self
+            .has_unknown_cases
+            .then(|| i18n::admin::CASES_OR_UNITS.note());
+
         [
             self.tax_question(),
             untaxed,
+            cases,
             self.total_question(),
             self.customer_question(),
         ]

@@ -1,5 +1,6 @@
 //! Reads a whole file into the changes that it asks for. Every front end imports through this module.
 
+use itertools::Itertools;
 use std::collections::BTreeMap;
 use std::io::Read;
 
@@ -149,9 +150,11 @@ impl<R: Read> Import<R> {
                             .iter()
                             .cloned()
                             .chain(self.merger.questions());
-                        plan.report
-                            .warnings
-                            .extend(questions.map(|it| it.localize(self.merger.language)));
+                        plan.report.warnings.extend(
+                            questions
+                                .map(|it| it.localize(self.merger.language))
+                                .unique(),
+                        );
                         self.complete(&mut plan.report);
                         return true;
                     };

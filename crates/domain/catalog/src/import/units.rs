@@ -31,6 +31,9 @@ pub(super) fn parse_unit(text: &str) -> Option<Unit> {
     if text.contains('/') {
         return None;
     }
+    if text == "#" {
+        return Some(Unit::Pound);
+    }
 
     // Odoo writes `uom.product_uom_kgm`.
     let word = name

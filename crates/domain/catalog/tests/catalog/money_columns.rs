@@ -116,6 +116,8 @@ fn an_invoices_discounts_and_cases_are_applied_or_questioned() {
             (24, 3600, false),
         ),
         ("Qty,Pack,Price", "2,12,18.00", (2, 3600, true)),
+        ("Qty,UOM,Price", "2,CS,18.00", (2, 3600, true)),
+        ("Qty,UOM,Price", "2,EA,18.00", (2, 3600, false)),
         ("Cases,Price", "2,18.00", (2, 3600, true)),
     ] {
         let plan = read(ImportKind::Delivery, &format!("SKU,{columns}\nS1,{cells}"));

@@ -1,7 +1,9 @@
 //! Reads price lists, counts and deliveries. Their rows only find items, and never create or rename one.
 
 use super::bad_cells::namesake_number;
+use crate::import::column_words::is_in_cases;
 use crate::import::patch::COST_PER_UNIT;
+use crate::import::units::parse_unit;
 use i18n::row;
 use money::{Quantity, Rate, UnitCost};
 
@@ -31,6 +33,17 @@ impl Merger {
         store: &dyn Reference,
     ) -> Result<Vec<Record>, Problems> {
         let item = self.find_item(&patch, store)?;
+        if parse_unit(patch.get("sold_by")).is_some_and(|unit| {
+            unit.is_measured() && item.sold_by.is_measured() && unit != item.sold_by
+        }) {
+            return patch.refuse(
+                "sold_by",
+                row::SoldByOtherUnit {
+                    unit: item.sold_by.symbol(),
+                }
+                .note(),
+            );
+        }
         if patch.kind != ImportKind::Prices {
             return self.stock_line(&patch, &item);
         }
@@ -177,6 +190,10 @@ impl Merger {
         }
 
         let units = match patch.get("case_size") {
+            "" if is_in_cases(patch.get("sold_by")) => {
+                self.has_unknown_cases = true;
+                1
+            }
             "" => 1,
             text if let Ok(units @ 1..=CASE_UNITS_MAX) = text.parse() => units,
             _ => return patch.refuse("case_size", row::WRITE_CASE_SIZE),
