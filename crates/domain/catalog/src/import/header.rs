@@ -64,7 +64,7 @@ const ITEM_COLUMNS: &[&str] = &[
     "price_per_kg",
     "price_per_lb",
     "age_min",
-    "ebt ebt_eligible snap snap_eligible ebt_snap snap_ebt food_stamp* foodstamp*",
+    "ebt_eligible ebt snap snap_eligible ebt_snap snap_ebt food_stamp* foodstamp*",
     "deposit",
     "open_price",
     "ask_serial",

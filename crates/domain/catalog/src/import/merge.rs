@@ -539,8 +539,8 @@ impl Merger {
             defaults = self.open_terms(patch, product, store);
         }
         self.fill_defaults(patch)?;
-        if patch.has_value("ebt") {
-            defaults.ebt = Some(patch.parse_flag("ebt")?);
+        if patch.has_value("ebt_eligible") {
+            defaults.ebt = Some(patch.parse_flag("ebt_eligible")?);
             if store.is_some_and(|store| !store.settings().accepts_ebt()) {
                 self.add_note(patch.row, row::EBT_NOT_SET_UP);
             }

@@ -26,7 +26,7 @@ pub(super) const TEXT_CHARS_MAX: usize = 200;
 /// The fields that a variant inherits from its parent product if it leaves them empty.
 pub(super) const INHERITED_FIELDS: [&str; 10] = [
     "active",
-    "ebt",
+    "ebt_eligible",
     "gift_card",
     "description",
     "department",

@@ -43,7 +43,7 @@ const PURPOSES: [Purpose; 7] = [
         kind: ImportKind::Items,
         label: "nav-items",
         about: "import-about-items",
-        fields: "item_id description option gtin price sold_by cost stock min_stock department tax brand age_min ebt deposit",
+        fields: "item_id description option gtin price sold_by cost stock min_stock department tax brand age_min ebt_eligible deposit",
     },
     Purpose {
         kind: ImportKind::Prices,
