@@ -13,8 +13,9 @@ use money::{Currency, Money, Quantity, UnitCost};
 const ITEMS: usize = 100;
 
 /// A chain of three stores, one of which pilots an offer. Its customers buy only the first ten items.
-struct Chain {
+struct Chain<'a> {
     sales: usize,
+    running: &'a [PromotionRecord],
 }
 
 fn item(number: usize) -> Item {
@@ -33,7 +34,7 @@ fn offer(id: &str, terms: &str) -> PromotionRecord {
     )
 }
 
-impl Reference for Chain {
+impl Reference for Chain<'_> {
     fn item(&self, id: &ItemId) -> Option<Item> {
         id.0.parse().ok().filter(|it| *it < ITEMS).map(item)
     }
@@ -59,7 +60,7 @@ impl Reference for Chain {
     }
 }
 
-impl AdminState for Chain {
+impl AdminState for Chain<'_> {
     fn site(&self) -> DecisionSite {
         DecisionSite::HeadOffice { seed: 0 }
     }
@@ -77,7 +78,7 @@ impl AdminState for Chain {
     }
 
     fn promotions(&self) -> String {
-        promotions::assemble(&[])
+        promotions::assemble(self.running)
     }
 
     fn any_item(&self, is_wanted: &mut dyn FnMut(&Item) -> bool) -> bool {
@@ -118,8 +119,19 @@ impl AdminState for Chain {
 }
 
 fn check(sales: usize, records: Vec<Record>, expected: &str) {
+    check_in(
+        &Chain {
+            sales,
+            running: &[],
+        },
+        records,
+        expected,
+    );
+}
+
+fn check_in(chain: &Chain<'_>, records: Vec<Record>, expected: &str) {
     let request = AdminRequest::new(AdminCommand::SaveRecords(records));
-    let asked = match admin::decide(&Actor::unrestricted("test"), request, &Chain { sales }) {
+    let asked = match admin::decide(&Actor::unrestricted("test"), request, chain) {
         Decision::Question(all) => Vec::from_iter(all.iter().map(|it| it.0.to_string())).join(" "),
         Decision::Change(_) => "nothing".to_owned(),
         Decision::Refusal(why) => panic!("{why}"),
@@ -211,6 +223,25 @@ fn a_promotion_that_stacks_on_a_pilot_is_questioned() {
     ] {
         check(50, vec![Record::Promotion(offer("New", terms))], expected);
     }
+}
+
+#[test]
+fn a_lower_price_is_questioned_if_a_promotion_lowers_it_further() {
+    let running = [offer("Summer", "items = ['96']\npercent_off = 10")];
+    let chain = Chain {
+        sales: 50,
+        running: &running,
+    };
+    let lower: fn(&mut Item) = |it| it.price = Money::from_minor(900, Currency::USD);
+    let raise: fn(&mut Item) = |it| it.price = Money::from_minor(1100, Currency::USD);
+
+    check_in(
+        &chain,
+        edit(96..97, lower),
+        "Item 96 at 9.00 sells for 8.10 with “Summer”",
+    );
+    check_in(&chain, edit(96..97, raise), "nothing");
+    check_in(&chain, edit(95..96, lower), "nothing");
 }
 
 #[test]

@@ -69,6 +69,8 @@ pub(super) fn review(
         notes.extend(review_baskets(&edited, records, offers, state));
     }
 
+    notes.extend(review_markdowns(&edited, state));
+
     // These come last, because a list of them may be cut off.
     notes.extend(prices);
     notes
@@ -306,6 +308,42 @@ fn review_baskets(
     notes
 }
 
+/// Asks about lowered prices that a running promotion lowers further.
+fn review_markdowns(
+    edited: &BTreeMap<&ItemId, Edited<'_>>,
+    state: &dyn AdminState,
+) -> Option<Note> {
+    let currency = state.settings().currency;
+    let mut lowered = edited
+        .values()
+        .filter(|it| it.new.price.minor() < it.old.price.minor() && is_priced(it.new, currency))
+        .peekable();
+    lowered.peek()?;
+
+    let file = PromotionFile::parse(&state.promotions()).ok()?;
+    let book = Book::new(file, &[], state.now().into(), currency)?;
+    let mut discounted = lowered.filter_map(|Edited { new, .. }| {
+        let basket = basket_of_one(new);
+        let (pricing, total) = book.price(&basket);
+        (total < regular_minor(&basket)).then_some((new, pricing, total))
+    });
+
+    let (item, pricing, total) = discounted.next()?;
+    let question = admin::StillOnSale {
+        count: 1 + discounted.count(),
+        name: &item.description,
+        price: item.price,
+        paid: Money::from_minor(total, currency),
+        offers: pricing.applied.iter().map(|it| &it.name).join(", "),
+    };
+    Some(question.note())
+}
+
+fn basket_of_one(item: &Item) -> Basket {
+    let line = BasketLine::for_item(1, item, Quantity::from_milli(1000, item.sold_by));
+    Basket::new(item.price.currency(), vec![line])
+}
+
 /// Asks if a promotion by itself takes much off much of the catalog, for the customers who qualify.
 fn review_discounts(
     offer: &Promotion,
@@ -314,8 +352,7 @@ fn review_discounts(
     state: &dyn AdminState,
 ) -> Option<Note> {
     let is_much_cheaper = |item: &&Item| {
-        let line = BasketLine::for_item(1, item, Quantity::from_milli(1000, item.sold_by));
-        let basket = Basket::new(item.price.currency(), vec![line]);
+        let basket = basket_of_one(item);
         moves_by(
             regular_minor(&basket),
             alone.price(&basket).1,
