@@ -83,6 +83,8 @@ pub struct Merger {
     pub(super) stock: Vec<ImportedStock>,
     /// The names on a delivery's lines whose total does not follow from their cost, quantity and discount.
     unexplained_totals: Vec<String>,
+    /// The names in the store and in the file of each item that only its number matches, by line.
+    strangers: BTreeMap<u64, [String; 2]>,
     /// Whether a line counts cases without stating their size.
     has_unknown_cases: bool,
     /// The old and the new name of each customer whom the file renames.
@@ -169,7 +171,17 @@ impl Merger {
             .has_unknown_cases
             .then(|| i18n::admin::CASES_OR_UNITS.note());
 
+        let strangers = self.strangers.values().next().map(|[ours, theirs]| {
+            i18n::admin::OnlyNumberMatches {
+                count: self.strangers.len(),
+                ours,
+                theirs,
+            }
+            .note()
+        });
+
         [
+            strangers,
             self.tax_question(),
             untaxed,
             cases,
@@ -285,6 +297,10 @@ impl Merger {
         if let Some(Record::Tax(old)) = &old {
             tax_names::rename_after_rate(&mut patch, old);
         }
+        if let Some(Record::Item(old)) = &old {
+            self.compare_names(&patch, old);
+        }
+
         let before = old.as_ref().map(fields);
         let has_parts = patch.has_field("parts");
         let has_tax = patch.has_field("tax");

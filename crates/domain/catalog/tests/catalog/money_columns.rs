@@ -136,3 +136,25 @@ fn giving_a_customers_number_to_another_name_is_questioned() {
         assert_eq!(plan.report.warnings.len(), questions, "{row}");
     }
 }
+
+#[test]
+fn a_row_that_only_its_number_matches_is_questioned() {
+    for kind in [
+        ImportKind::Items,
+        ImportKind::Prices,
+        ImportKind::Count,
+        ImportKind::Delivery,
+    ] {
+        for (cells, questions) in [
+            ("BREADCRUMBS,", 1),
+            ("NAMES 12 OZ,", 0),
+            ("BREADCRUMBS,4006381000017", 0),
+        ] {
+            let plan = read(
+                kind,
+                &format!("SKU,Description,UPC,Price,Qty\nS1,{cells},9.99,1"),
+            );
+            assert_eq!(plan.report.warnings.len(), questions, "{kind}: {cells}");
+        }
+    }
+}

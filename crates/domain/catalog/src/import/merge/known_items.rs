@@ -1,5 +1,7 @@
 //! Reads price lists, counts and deliveries. Their rows only find items, and never create or rename one.
 
+use std::collections::BTreeSet;
+
 use super::bad_cells::namesake_number;
 use crate::import::column_words::is_in_cases;
 use crate::import::patch::COST_PER_UNIT;
@@ -10,7 +12,7 @@ use money::{Quantity, Rate, UnitCost};
 use super::{Merger, PRICE_FIELDS, assign_item_id, fields, keep_unstated_fields, parse_quantities};
 use crate::import::reference::parse_code;
 use crate::import::{ImportKind, Problems, RowPatch};
-use crate::{Item, ItemCode, ItemId, Record, Reference};
+use crate::{Item, ItemCode, ItemId, Record, Reference, fold_text};
 
 /// The largest number of units in a case.
 const CASE_UNITS_MAX: i64 = 10_000;
@@ -33,6 +35,7 @@ impl Merger {
         store: &dyn Reference,
     ) -> Result<Vec<Record>, Problems> {
         let item = self.find_item(&patch, store)?;
+        self.compare_names(&patch, &item);
         if parse_unit(patch.get("sold_by")).is_some_and(|unit| {
             unit.is_measured() && item.sold_by.is_measured() && unit != item.sold_by
         }) {
@@ -66,6 +69,37 @@ impl Merger {
             self.summary.count(&before, &fields(new));
         }
         Ok(records)
+    }
+
+    /// Notes a row that shares neither a code nor a word with its item. A supplier's number may equal the store's for
+    /// other goods.
+    pub(super) fn compare_names(&mut self, patch: &RowPatch, item: &Item) {
+        let name = patch.get("description");
+        let words = |text: &str| {
+            let folded = fold_text(text);
+            let words = folded
+                .split(|c: char| !c.is_alphabetic())
+                .filter(|it| it.chars().count() > 2);
+            BTreeSet::from_iter(words.map(|word| word.trim_end_matches('s').to_owned()))
+        };
+        let [ours, theirs] = [item.description.as_str(), name].map(words);
+
+        // A barcode may lack its leading zeros or its check digit.
+        let is_own_code = |text: &str| {
+            let digits = text.trim_start_matches('0');
+            let mut own = item.codes.iter().map(ItemCode::to_printed);
+            !digits.is_empty() && own.any(|code| code.trim_start_matches('0').starts_with(digits))
+        };
+        let has_code = patch
+            .get("gtin")
+            .split(';')
+            .chain([patch.get("plu")])
+            .any(is_own_code);
+
+        if !has_code && !ours.is_empty() && !theirs.is_empty() && ours.is_disjoint(&theirs) {
+            self.strangers
+                .insert(patch.row, [item.description.clone(), name.to_owned()]);
+        }
     }
 
     /// Finds a row's item. A barcode decides, because a supplier's number may equal the store's for another item.
