@@ -124,11 +124,17 @@ impl Merger {
             .is_some_and(|tax| self.leaves_tax_open(patch, tax));
         if takes_tax && patch.has_field("tax") && !patch.has_value("tax") {
             self.add_note(patch.row, row::EMPTY_TAX);
+        } else if takes_tax
+            && patch.has_value("tax")
+            && usual.tax.as_ref().map(|it| &it.0) != self.default_tax.as_ref()
+        {
+            self.add_note(patch.row, row::TAXABLE_AS_USUAL);
         }
 
         usual.without(StatedTerms {
             tax: !takes_tax,
-            age_min: patch.has_value("age_min"),
+            // Other systems write 0 where nobody has entered an age.
+            age_min: !matches!(patch.get("age_min"), "" | "0"),
             ebt: patch
                 .get("attributes")
                 .contains(CategoryDefaults::EBT_ATTRIBUTE),
