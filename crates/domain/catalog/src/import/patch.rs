@@ -43,6 +43,10 @@ pub(super) const BY_AUTHORITY: &str = "taxes_by_authority";
 /// The field that marks the rows of a delivery in cases whose costs are nevertheless for one unit.
 pub(super) const COST_PER_UNIT: &str = "cost_per_unit";
 
+/// The field that marks a row without a price, in a file that is not in Lanemesh's own format although it has a
+/// `department` column.
+pub(super) const LACKS_ITEM_ID: &str = "lacks_item_id";
+
 pub(super) type CellTexts = BTreeMap<Cow<'static, str>, String>;
 
 /// The changes that one row makes to a record. A missing field is left unchanged, and an empty field is
@@ -285,6 +289,15 @@ impl Translator {
         }
         if header.has("case_size") && header.is_named("cost", "unit each") {
             patch.set(COST_PER_UNIT, "yes");
+        }
+        let lacks_price =
+            patch.has_field("price") && !patch.get("price").contains(|c| matches!(c, '1'..='9'));
+        if header.kind == ImportKind::Items
+            && lacks_price
+            && !header.is_foreign
+            && !header.names.iter().any(|it| it == "item_id")
+        {
+            patch.set(LACKS_ITEM_ID, "yes");
         }
         if header.has_several_authorities() {
             patch.set(BY_AUTHORITY, "yes");

@@ -282,6 +282,7 @@ const REAL_FILES: &[(&[u8], &str)] = &[
     (b"Style No.,Name,Size,Price\nV1,Vest,S,5\nV2,,M,6", "|v2-m Other v2-m 6.00"),
     (b"SKU,Name,Size,Price\nX1,,M,6", "|X1 Other X1 6.00"),
     (b"Style #,Description,Wholesale,MSRP\nD100,Dress,20.00,49.00", "D100 Dress 49.00/Each"),
+    (b"Item Number,Description,Department,Price\nZ0,Deli tray,Deli,0.00", "Z0 Deli tray 0.00/Each"),
     (b"SKU,Name,MSRP,Price\nK,Kilt,60,55", "K Kilt 55.00/Each"),
     (b"Name,Phone,Email\nAda,call me,\n,555-0100,\n,,bo@example.org", "|Ada|555-0100|bo@example.org"),
     (b"Name,Contact\n,cy@example.org", "|cy@example.org"),

@@ -1,5 +1,6 @@
 //! Imports an item or an employee without the cells that cannot be used. Each gets a note.
 
+use crate::import::patch::LACKS_ITEM_ID;
 use std::collections::BTreeMap;
 
 use i18n::{Note, row};
@@ -132,7 +133,7 @@ impl Merger {
         let is_absent = problem.value.trim_matches(['0', '.']).is_empty();
         // Our own format has a column for an open price. A publication would replace the stores' own prices.
         let is_refused = if is_absent {
-            !patch.is_foreign
+            !patch.is_foreign && (!patch.has_field(LACKS_ITEM_ID) || self.has_unknown_taxes)
         } else {
             self.has_unknown_taxes
         };
