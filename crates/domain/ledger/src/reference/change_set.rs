@@ -452,21 +452,12 @@ impl StoreView<'_> {
         Ok(self.remove_unusable(&mut records)?.into_iter().next())
     }
 
-    /// Removes the records that this store cannot accept, and returns the reasons.
+    /// Removes the records that this store cannot accept as its own edit, and returns the reasons.
+    ///
+    /// Only head office may remove the last manager, who then stays in office until there is another.
     fn remove_unusable(&self, records: &mut Vec<Record>) -> Result<Vec<String>> {
         let unusable = self.split_off_unusable(records)?.into_iter();
-        Ok(unusable.map(|(_, reason)| reason).collect())
-    }
-
-    pub(crate) fn split_off_unusable(
-        &self,
-        records: &mut Vec<Record>,
-    ) -> Result<Vec<(Record, String)>> {
-        let mut currencies = RecordCheck {
-            currency: self.settings().currency,
-            is_priced: self.item_count()? > 0
-                || !self.tables.scan(Table::Promotions, &[], 1)?.is_empty(),
-        };
+        let mut reasons = Vec::from_iter(unusable.map(|(_, reason)| reason));
 
         let stored = self.employees()?;
         let added = records.iter().filter_map(|record| match record {
@@ -479,21 +470,33 @@ impl StoreView<'_> {
             .filter(|one| one.is_active_manager());
         let mut managers = BTreeSet::from_iter(managers.map(|one| one.id.clone()));
 
+        records.retain(|record| match record {
+            Record::Employee(one) if !one.is_active_manager() && managers.contains(&one.id) => {
+                // In a store without a manager, anyone can make changes.
+                if managers.len() == 1 {
+                    reasons.push("This would remove the store's last manager. Make someone else a manager first.".to_owned());
+                    return false;
+                }
+                managers.remove(&one.id)
+            }
+            _ => true,
+        });
+        Ok(reasons)
+    }
+
+    pub(crate) fn split_off_unusable(
+        &self,
+        records: &mut Vec<Record>,
+    ) -> Result<Vec<(Record, String)>> {
+        let mut currencies = RecordCheck {
+            currency: self.settings().currency,
+            is_priced: self.item_count()? > 0
+                || !self.tables.scan(Table::Promotions, &[], 1)?.is_empty(),
+        };
+
         let mut reasons = Vec::new();
         records.retain(|record| {
-            let reason = match record {
-                Record::Employee(one) if !one.is_active_manager() && managers.contains(&one.id) => {
-                    // In a store without a manager, anyone can make changes.
-                    let is_last = managers.len() == 1;
-                    managers.retain(|id| is_last || *id != one.id);
-                    is_last.then(|| {
-                        "This would remove the store's last manager. Make someone else a manager first."
-                            .to_owned()
-                    })
-                }
-                other => currencies.refusal(other),
-            };
-
+            let reason = currencies.refusal(record);
             let is_usable = reason.is_none();
             reasons.extend(reason.map(|reason| (record.clone(), reason)));
             is_usable

@@ -283,7 +283,7 @@ impl StoreView<'_> {
         Ok((!records.is_empty()).then(|| promotions::assemble(&records)))
     }
 
-    /// Returns the manager who stays in office because concurrent change sets removed all managers. In a
+    /// Returns the manager who stays in office because head office or concurrent edits removed all managers. In a
     /// store without a manager, anyone could make changes.
     fn caretaker(&self) -> Result<Option<EmployeeId>> {
         let removed: Option<(Revision, EmployeeId)> = self.row(Table::Book, REMOVED_MANAGER_KEY)?;

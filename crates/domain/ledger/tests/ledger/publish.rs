@@ -308,7 +308,7 @@ fn withdrawing_settings_restores_the_defaults_except_for_the_currency() {
 
 /// If the store had no manager, anyone could make changes.
 #[test]
-fn refuses_to_remove_the_last_manager() {
+fn the_last_manager_stays_until_there_is_another() {
     use Role::{Cashier, Manager};
 
     let managers = |store: &TestStore| {
@@ -324,11 +324,7 @@ fn refuses_to_remove_the_last_manager() {
     );
     publish_at(&mut store, 10, vec![person("1", Cashier)]);
     assert_eq!(managers(&store), ["1"]);
-    assert_eq!(store.exceptions(), [(ExceptionKind::RecordsRejected, None)]);
-    publish_at(
-        &mut store,
-        20,
-        vec![person("1", Cashier), person("2", Manager)],
-    );
+    assert_eq!(store.exceptions(), [(ExceptionKind::RecordConflict, None)]);
+    publish_at(&mut store, 20, vec![person("2", Manager)]);
     assert_eq!(managers(&store), ["2"]);
 }
