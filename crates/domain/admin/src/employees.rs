@@ -45,7 +45,7 @@ pub(crate) fn save(edit: EmployeeEdit, state: &dyn AdminState) -> Result<Record,
         left: !edit.is_active,
     };
 
-    // Head office does not know every store's own managers, so each store checks a publication for itself.
+    // Head office asks instead, because each of its stores has other managers.
     let managers = all.iter().filter(|one| one.is_active_manager());
     let is_only_manager = before.is_some() && managers.eq(before);
     if is_store && is_only_manager && !employee.is_active_manager() {

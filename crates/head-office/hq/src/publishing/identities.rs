@@ -2,9 +2,9 @@
 //!
 //! [`admin::decide()`] sees only the records that a whole scope has. These questions need those of single stores.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use admin::{Change, Question};
+use admin::{AdminState, Change, Question};
 use catalog::{
     Employee, Item, ItemId, PromotionSection, Record, RecordId, RecordSection, RecordWrite,
     Reference, TaxCategory, TaxId, fold_text,
@@ -46,6 +46,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_reused_ids(&records, state)?,
         review_lasting_merges(&items, state)?,
         review_local_taxes(change, state)?,
+        review_last_manager(change, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
         review_doubled_staff(&change.records, state)?,
@@ -369,6 +370,39 @@ fn review_doubled_staff(records: &[Record], state: &ScopeState<'_>) -> Result<Op
         question.get_or_insert_with(|| i18n::admin::DoublesEmployee { name: &new.name }.note());
     }
     Ok(question)
+}
+
+/// Asks about a dismissal or a demotion that cannot take effect in a store, because it has no other manager.
+fn review_last_manager(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let written = BTreeMap::from_iter(change.records.iter().filter_map(|record| match record {
+        Record::Employee(one) => Some((&one.id, one)),
+        _ => None,
+    }));
+    if written.values().any(|it| it.is_active_manager()) {
+        return Ok(None);
+    }
+
+    let stays = |one: &Employee| one.is_active_manager() && !written.contains_key(&one.id);
+    let was_manager = |id| state.employee(id).is_some_and(|it| it.is_active_manager());
+    if !written.keys().any(|id| was_manager(id)) || state.employees().iter().any(stays) {
+        return Ok(None);
+    }
+
+    for store in &state.stores {
+        let staff = state.staff_of(store.store)?;
+        if let Some(last) = staff.iter().find(|it| it.is_active_manager())
+            && !staff.iter().any(stays)
+        {
+            return Ok(Some(
+                i18n::admin::LastManager {
+                    name: &last.name,
+                    store: &store.name,
+                }
+                .note(),
+            ));
+        }
+    }
+    Ok(None)
 }
 
 /// Returns the other ids and the barcodes under which stores may sell a recalled item, even stores that join later. A

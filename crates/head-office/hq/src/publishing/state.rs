@@ -377,6 +377,14 @@ impl<'a> ScopeState<'a> {
         Ok(versions)
     }
 
+    /// Returns the employees of one store, including its own.
+    pub fn staff_of(&self, store: StoreId) -> Result<Vec<Employee>> {
+        let state = ScopeState::load(self.tx, &PublishScope::Store(store), self.now_ms)?;
+        let staff = state.employees();
+
+        state.check().map(|()| staff)
+    }
+
     /// Returns each store's own tax with this id or name, or `None` if head office has published the id to any scope.
     pub fn own_taxes_named(&self, id: &TaxId) -> Result<Option<Vec<Option<TaxCategory>>>> {
         let section = RecordSection::Taxes;

@@ -620,3 +620,30 @@ async fn a_tax_that_the_stores_lack_or_understand_differently_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn dismissing_a_stores_only_manager_is_questioned() {
+    with_chain(0, async |run| {
+        run.publish("employee_id,name,role,pin\n1,Ada,manager,5820".to_owned())
+            .await;
+        for shop in &mut run.shops[..2] {
+            shop.import("employee_id,name,role,pin\n2,Bea,manager,7319", run.now_ms);
+        }
+        run.start_with("7,Thing 5,1.00,").await;
+
+        run.publish("employee_id,left\n1,yes".to_owned()).await;
+        assert!(
+            run.questions.contains("Ada is the only manager of 0303"),
+            "{}",
+            run.questions
+        );
+
+        run.sync_all().await;
+        let has_ada = |shop: &Shop| !shop.view().employees_with_number("1").is_empty();
+        assert_eq!(run.shops.each_ref().map(has_ada), [false, false, true]);
+
+        run.shops[2].import("employee_id,name,role,pin\n3,Cy,manager,7319", run.now_ms);
+        assert!(!has_ada(&run.shops[2]));
+    })
+    .await;
+}
