@@ -1,7 +1,5 @@
 //! Changes to reference data, and the trait through which a lane looks up that data.
 
-use std::borrow::Borrow;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use schemars::JsonSchema;
@@ -98,20 +96,6 @@ impl Recall {
     }
 }
 
-/// Implements [`Reference::products`] for a sequence of items.
-pub fn first_variants<T: Borrow<Item>>(items: impl IntoIterator<Item = T>) -> Vec<Item> {
-    let mut first = BTreeMap::new();
-    for item in items {
-        let item = item.borrow();
-        if let Some(product) = item.product()
-            && !item.archived
-        {
-            first.entry(product.clone()).or_insert_with(|| item.clone());
-        }
-    }
-    first.into_values().collect()
-}
-
 /// Read access to reference data. Lookups use the local replica and never the network.
 pub trait Reference {
     /// Returns the price book version. The default is for data that no cart is priced with.
@@ -175,10 +159,8 @@ pub trait Reference {
         Vec::new()
     }
 
-    /// Returns one variant of each product that is on sale. This may read all items.
-    fn products(&self) -> Vec<Item> {
-        Vec::new()
-    }
+    /// Visits every item, which takes long in a large catalog. The default is for data that nothing is imported into.
+    fn each_item(&self, _visit: &mut dyn FnMut(&Item)) {}
 
     /// Returns the employee to whom the badge with this code was issued.
     fn badge_holder(&self, _code: &str) -> Option<Employee> {

@@ -178,8 +178,8 @@ impl Reference for TestCatalog {
         items.cloned().collect()
     }
 
-    fn products(&self) -> Vec<Item> {
-        catalog::first_variants(&self.items)
+    fn each_item(&self, visit: &mut dyn FnMut(&Item)) {
+        self.items.iter().for_each(visit);
     }
 
     fn department(&self, id: &DepartmentId) -> Option<Department> {

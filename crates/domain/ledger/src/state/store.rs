@@ -472,14 +472,13 @@ impl Reference for StoreView<'_> {
         found
     }
 
-    fn products(&self) -> Vec<Item> {
-        let rows = Rows::new(self.tables, Table::Item);
-
-        catalog::first_variants(
-            rows.map_while(|row| {
-                self.defer_error(row.and_then(|(_, value)| decode::<Item>(&value)))
-            }),
-        )
+    fn each_item(&self, visit: &mut dyn FnMut(&Item)) {
+        for row in Rows::new(self.tables, Table::Item) {
+            let Some(item) = self.defer_error(row.and_then(|(_, value)| decode(&value))) else {
+                return;
+            };
+            visit(&item);
+        }
     }
 
     fn department(&self, id: &DepartmentId) -> Option<Department> {

@@ -130,8 +130,8 @@ impl Reference for Staged<'_, '_> {
         self.state.only_store_tag()
     }
 
-    fn products(&self) -> Vec<Item> {
-        self.state.products()
+    fn each_item(&self, visit: &mut dyn FnMut(&Item)) {
+        self.state.each_item(visit);
     }
 
     fn employees_with_number(&self, number: &str) -> Vec<Employee> {

@@ -524,10 +524,8 @@ impl Reference for ScopeState<'_> {
         self.owner(RecordSection::Items).map(|store| store.tag())
     }
 
-    fn products(&self) -> Vec<Item> {
-        let items: Vec<Item> = all!(self, Items, Item);
-
-        catalog::first_variants(items)
+    fn each_item(&self, visit: &mut dyn FnMut(&Item)) {
+        all!(self, Items, Item).iter().for_each(visit);
     }
 
     fn employees_with_number(&self, number: &str) -> Vec<Employee> {

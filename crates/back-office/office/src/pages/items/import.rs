@@ -146,8 +146,8 @@ impl Reference for Known {
         items.map(|item| Item::clone(item)).collect()
     }
 
-    fn products(&self) -> Vec<Item> {
-        catalog::first_variants(self.records.items.values().map(Arc::as_ref))
+    fn each_item(&self, visit: &mut dyn FnMut(&Item)) {
+        self.records.items.values().for_each(|item| visit(item));
     }
 
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {

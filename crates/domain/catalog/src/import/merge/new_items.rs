@@ -32,8 +32,17 @@ impl KnownProducts {
             by_name: BTreeMap::new(),
         };
 
+        let mut first = BTreeMap::new();
+        store.each_item(&mut |item| {
+            if let Some(product) = item.product()
+                && !item.archived
+            {
+                first.entry(product.clone()).or_insert_with(|| item.clone());
+            }
+        });
+
         // The store's own product replaces the chain's.
-        let mut items = store.products();
+        let mut items = Vec::from_iter(first.into_values());
         items.sort_by_key(|it| it.product().is_some_and(RecordId::is_from_a_store));
         for item in items {
             if let Some(variant) = &item.selling.variant {

@@ -178,8 +178,8 @@ impl Reference for Numbered<'_> {
     }
 
     /// These keep their ids, because a row cannot tell the store's product from the chain's by its number.
-    fn products(&self) -> Vec<Item> {
-        self.store.products()
+    fn each_item(&self, visit: &mut dyn FnMut(&Item)) {
+        self.store.each_item(visit);
     }
 
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
