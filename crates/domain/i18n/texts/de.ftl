@@ -1268,6 +1268,7 @@ row-cell-count = die Zeile hat { $has } Zellen, die Kopfzeile aber { $wants }: F
 row-other-location = Übersprungen, weil die Zeile zu einem anderen Standort gehört
 row-joins-product = Zu einem vorhandenen Produkt hinzugefügt. Steuer, Kategorie und Marke kommen vom Produkt, sofern die Zeile keine nennt
 row-empty-tax = Die Steuer fehlt, daher gilt die des Produkts oder der Kategorie. Schreiben Sie „none“ für steuerfreie Artikel
+row-found-by-name = Der Barcode gehört zu einem anderen Artikel, daher wird die Zeile über den Namen zugeordnet
 row-taxable-as-usual = Die Zeile sagt nur, dass der Artikel besteuert wird. Daher gilt die Steuer des Produkts oder der Kategorie, nicht Ihre Standardsteuer
 row-sold-by-other-unit = der Artikel wird nach { $unit } verkauft: Rechnen Sie die Zeile in diese Einheit um
 row-expired-gift-card = Übersprungen, weil die Geschenkkarte abgelaufen ist. Um solche Karten anzunehmen, lassen Sie die Spalte mit dem Ablaufdatum weg

@@ -1301,6 +1301,7 @@ row-cell-count = the row has { $has } cells but the header has { $wants }: is a 
 row-other-location = Skipped, because the row is for another location
 row-joins-product = Added to a product that you have. It gets that product’s tax, category and brand unless the row states its own
 row-empty-tax = The tax cell is empty, so the item gets the tax of its product or category. Write “none” for no tax
+row-found-by-name = The barcode sells another item, so the row is matched by its name
 row-taxable-as-usual = The row says only that the item is taxed, so it gets the tax of its product or category, and not your standard tax
 row-sold-by-other-unit = the item is sold by the { $unit }: convert the row to that unit
 row-expired-gift-card = Skipped, because the gift card has expired. To honor such cards, leave the expiry column unused

@@ -1268,6 +1268,7 @@ row-cell-count = la fila tiene { $has } celdas, pero el encabezado tiene { $want
 row-other-location = Omitida, porque la fila es de otra ubicación
 row-joins-product = Añadido a un producto existente. Recibe su impuesto, categoría y marca, salvo que la fila indique otros
 row-empty-tax = Falta el impuesto, así que se aplica el del producto o la categoría. Escriba «none» si está exento
+row-found-by-name = El código de barras es de otro artículo, así que la fila se asigna por su nombre
 row-taxable-as-usual = La fila solo dice que el artículo lleva impuesto, así que recibe el de su producto o categoría, y no el general
 row-sold-by-other-unit = el artículo se vende por { $unit }: convierta la fila a esa unidad
 row-expired-gift-card = Omitida, porque la tarjeta regalo ha caducado. Para aceptar esas tarjetas, no use la columna de caducidad

@@ -1268,6 +1268,7 @@ row-cell-count = la ligne a { $has } cellules, mais l'en-tête en a { $wants } :
 row-other-location = Ignorée, car la ligne concerne un autre emplacement
 row-joins-product = Ajouté à un produit existant. Il en reprend la taxe, la catégorie et la marque, sauf si la ligne en indique d’autres
 row-empty-tax = La taxe manque, donc celle du produit ou de la catégorie s’applique. Écrivez « none » pour un article exonéré
+row-found-by-name = Le code-barres est celui d’un autre article : la ligne est donc rapprochée par son nom
 row-taxable-as-usual = La ligne dit seulement que l’article est taxé : il reçoit la taxe de son produit ou de sa catégorie, et non la taxe standard
 row-sold-by-other-unit = l’article est vendu au { $unit } : convertissez la ligne dans cette unité
 row-expired-gift-card = Ignorée, car la carte cadeau a expiré. Pour accepter ces cartes, n’utilisez pas la colonne d’expiration

@@ -66,6 +66,9 @@ pub struct Merger {
     department_taxes: BTreeMap<crate::DepartmentId, Option<crate::TaxId>>,
     /// The names of the items that go untaxed only because their tax cell is empty, by line.
     untaxed: BTreeMap<u64, String>,
+    /// The store's items without a barcode by their folded names, once a row has needed them. A name that several have
+    /// has no id.
+    unlabeled: Option<BTreeMap<String, Option<crate::ItemId>>>,
     /// The store's products, once a row has added a variant.
     products: Option<new_items::KnownProducts>,
     /// The number of new items that got the default tax, although it is only one of several.
@@ -279,6 +282,15 @@ impl Merger {
                 self.repair(&mut patch, store);
                 self.replace_damaged_number(&mut patch, store);
                 self.normalize_barcodes(&mut patch, store);
+                if let Some(store) = store
+                    && let Some(holder) = patch
+                        .barcode_key()
+                        .and_then(|code| store.item_by_code(&code))
+                    && let Some(item) = self.sharer_of_barcode(&patch, &holder, store)
+                {
+                    patch.set("item_id", item.id.0);
+                    patch.cells.remove("gtin");
+                }
                 assign_item_id(&mut patch, store);
                 self.separate_namesake(&mut patch);
             }

@@ -519,3 +519,39 @@ fn a_price_list_finds_the_second_item_with_a_number_by_its_name() {
     let records = records(plan, &lane.reference);
     assert!(matches!(&records[..], [Record::Item(item)] if item.description == "Scarf B"));
 }
+
+#[test]
+fn a_row_finds_the_item_that_lost_a_shared_barcode_by_its_name() {
+    let mut lane = Lane::new();
+    import(
+        &mut lane,
+        "SKU,Name,Price\nA,Kefir,3.00\nB,Kefir light,3.00",
+    );
+    let holder = lane
+        .reference
+        .items
+        .iter_mut()
+        .find(|it| it.id.0 == "A")
+        .unwrap();
+    holder.codes = vec![ItemCode::parse("5000000123452").unwrap()];
+
+    for kind in [catalog::ImportKind::Items, catalog::ImportKind::Prices] {
+        for (name, id) in [("Kefir light", "B"), ("KEFIR 32 OZ", "A")] {
+            let mut plan = ImportPlan::default();
+            let file = format!("UPC,Name,Price\n5000000123452,{name},3.50");
+            Import::new(
+                file.as_bytes(),
+                Some(kind),
+                money::Currency::USD,
+                Box::new(str::to_owned),
+            )
+            .read_into(&mut plan, &lane.reference, usize::MAX);
+
+            let records = records(plan, &lane.reference);
+            assert!(
+                matches!(records.last(), Some(Record::Item(item)) if item.id.0 == id),
+                "{kind} {name}"
+            );
+        }
+    }
+}

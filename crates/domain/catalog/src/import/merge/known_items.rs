@@ -1,6 +1,6 @@
 //! Reads price lists, counts and deliveries. Their rows only find items, and never create or rename one.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::bad_cells::namesake_number;
 use crate::import::column_words::is_in_cases;
@@ -12,7 +12,7 @@ use money::{Quantity, Rate, UnitCost};
 use super::{Merger, PRICE_FIELDS, assign_item_id, fields, keep_unstated_fields, parse_quantities};
 use crate::import::reference::parse_code;
 use crate::import::{ImportKind, Problems, RowPatch};
-use crate::{Item, ItemCode, ItemId, Record, Reference, fold_text};
+use crate::{Item, ItemCode, ItemId, Record, RecordId, Reference, fold_text};
 
 /// The largest number of units in a case.
 const CASE_UNITS_MAX: i64 = 10_000;
@@ -102,6 +102,39 @@ impl Merger {
         }
     }
 
+    /// Returns the item that a row names exactly, if that has no barcode because `holder` has it. That happens to the
+    /// second of two rows with one barcode.
+    pub(super) fn sharer_of_barcode(
+        &mut self,
+        patch: &RowPatch,
+        holder: &Item,
+        store: &dyn Reference,
+    ) -> Option<Item> {
+        let name = fold_text(patch.get("description"));
+        let is_numbered = store
+            .item(&patch.get("item_id").into())
+            .is_some_and(|it| it.description == holder.description);
+        if name.is_empty() || name == fold_text(&holder.description) || is_numbered {
+            return None;
+        }
+
+        let unlabeled = self.unlabeled.get_or_insert_with(|| {
+            let mut ids = BTreeMap::new();
+            store.each_item(&mut |item| {
+                if !item.has_barcode() && !item.archived {
+                    ids.entry(fold_text(&item.description))
+                        .and_modify(|id| *id = None)
+                        .or_insert(Some(item.id.clone()));
+                }
+            });
+            ids
+        });
+        let item = store.item(&ItemId(unlabeled.get(&name)?.as_ref()?.exact_code()))?;
+
+        self.add_note(patch.row, row::FOUND_BY_NAME);
+        Some(item)
+    }
+
     /// Finds a row's item. A barcode decides, because a supplier's number may equal the store's for another item.
     fn find_item(&mut self, patch: &RowPatch, store: &dyn Reference) -> Result<Item, Problems> {
         let mut keys = patch.clone();
@@ -112,7 +145,7 @@ impl Merger {
 
         let by_code = |text: &str| store.item_by_code(&parse_code(text).ok()?);
         if let Some(item) = keys.get("gtin").split(';').find_map(by_code) {
-            return Ok(item);
+            return Ok(self.sharer_of_barcode(patch, &item, store).unwrap_or(item));
         }
 
         let by_id = store
