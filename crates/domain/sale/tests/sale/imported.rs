@@ -555,3 +555,40 @@ fn a_row_finds_the_item_that_lost_a_shared_barcode_by_its_name() {
         }
     }
 }
+
+#[test]
+fn a_price_or_a_quantity_in_another_unit_is_refused() {
+    use catalog::ImportKind::{Count, Delivery, Prices};
+
+    let mut lane = Lane::new();
+    import(
+        &mut lane,
+        "item_id,description,price,sold_by\nA,Plums,1.00,lb\nB,Kiwi,1.00,each",
+    );
+
+    for kind in [Prices, Count, Delivery] {
+        for (cells, problems) in [
+            ("A,LB", 0),
+            ("A,#", 0),
+            ("A,", 0),
+            ("A,EA", 1),
+            ("A,KG", 1),
+            ("A,OZ", 1),
+            ("B,EA", 0),
+            ("B,12 OZ", 0),
+            ("B,LB", 1),
+        ] {
+            let mut plan = ImportPlan::default();
+            let file = format!("SKU,Unit,Price,Qty\n{cells},1.10,3");
+            Import::new(
+                file.as_bytes(),
+                Some(kind),
+                money::Currency::USD,
+                Box::new(str::to_owned),
+            )
+            .read_into(&mut plan, &lane.reference, usize::MAX);
+
+            assert_eq!(plan.report.problems.len(), problems, "{kind} {cells}");
+        }
+    }
+}

@@ -7,7 +7,7 @@ use crate::import::column_words::is_in_cases;
 use crate::import::patch::COST_PER_UNIT;
 use crate::import::units::parse_unit;
 use i18n::row;
-use money::{Quantity, Rate, UnitCost};
+use money::{Quantity, Rate, Unit, UnitCost};
 
 use super::{Merger, PRICE_FIELDS, assign_item_id, fields, keep_unstated_fields, parse_quantities};
 use crate::import::reference::parse_code;
@@ -36,16 +36,13 @@ impl Merger {
     ) -> Result<Vec<Record>, Problems> {
         let item = self.find_item(&patch, store)?;
         self.compare_names(&patch, &item);
-        if parse_unit(patch.get("sold_by")).is_some_and(|unit| {
-            unit.is_measured() && item.sold_by.is_measured() && unit != item.sold_by
-        }) {
-            return patch.refuse(
-                "sold_by",
-                row::SoldByOtherUnit {
-                    unit: item.sold_by.symbol(),
-                }
-                .note(),
-            );
+        if has_other_unit(&patch, &item) {
+            let unit = if item.sold_by.is_measured() {
+                item.sold_by.symbol()
+            } else {
+                "each"
+            };
+            return patch.refuse("sold_by", row::SoldByOtherUnit { unit }.note());
         }
         if patch.kind != ImportKind::Prices {
             return self.stock_line(&patch, &item);
@@ -304,4 +301,18 @@ impl Merger {
             cost: None,
         }])
     }
+}
+
+/// Returns whether a row's price or quantity is for another unit than its item is sold by.
+fn has_other_unit(patch: &RowPatch, item: &Item) -> bool {
+    let text = patch.get("sold_by");
+    if text.is_empty() || patch.has_value("case_size") {
+        return false;
+    }
+    if is_in_cases(text) {
+        return patch.kind == ImportKind::Prices;
+    }
+
+    // For an item that is sold by the piece, any other text describes its package.
+    parse_unit(text).unwrap_or(Unit::Each) != item.sold_by
 }
