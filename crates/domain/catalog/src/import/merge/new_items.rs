@@ -138,6 +138,8 @@ impl Merger {
             && usual.tax.as_ref().map(|it| &it.0) != self.default_tax.as_ref()
         {
             self.add_note(patch.row, row::TAXABLE_AS_USUAL);
+        } else if !takes_tax && usual.tax.is_some() && patch.get("tax") == "yes" {
+            self.add_note(patch.row, row::TAXABLE_IN_ZERO_CATEGORY);
         }
 
         usual.without(StatedTerms {

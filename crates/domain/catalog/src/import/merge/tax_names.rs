@@ -166,6 +166,11 @@ impl Merger {
             (_, STANDARD) if patch.is_foreign => usual(),
             (_, name) => name.to_owned(),
         };
+        let is_zero = |tax: &TaxCategory| tax.id.0 == id && tax.rate == Rate::ZERO;
+        if TAXED_NAMES.contains(&name.as_str()) && self.taxes.iter().any(is_zero) {
+            self.add_note(patch.row, row::TAXABLE_AT_ZERO);
+        }
+
         let is_known = id == NO_TAX || self.taxes.iter().any(|tax| tax.id.0 == id);
         let mut changed = self.categories_of_authorities(&parts);
         changed.extend(match rate {
