@@ -77,7 +77,12 @@ pub(crate) fn save(
             None => {
                 let id = ids.next().expect("item numbers never run out");
                 if cost.is_none() {
-                    inherited_costs.extend(known_cost.map(|cost| items::cost_record(&id, cost)));
+                    let usual = usual_value(&variants, &options, |it| state.cost(&it.id)).flatten();
+                    inherited_costs.extend(
+                        usual
+                            .or(known_cost)
+                            .map(|cost| items::cost_record(&id, cost)),
+                    );
                 }
                 let mut new = Item {
                     id,
@@ -85,7 +90,9 @@ pub(crate) fn save(
                     archived: false,
                     ..model.clone()
                 };
-                if !is_repriced && let Some(price) = usual_price(&variants, &options) {
+                if !is_repriced
+                    && let Some(price) = usual_value(&variants, &options, Item::exact_price)
+                {
                     new.set_price(price);
                 }
                 new
@@ -107,8 +114,12 @@ pub(crate) fn save(
     Ok(records)
 }
 
-/// Returns the price that all variants with one of a combination's values have, as a large size costs more in every color.
-fn usual_price(variants: &[Item], combination: &Combination) -> Option<money::UnitPrice> {
+/// Returns the price or the cost that all variants with one of a combination's values have, as a large size costs more in every color.
+fn usual_value<T: PartialEq>(
+    variants: &[Item],
+    combination: &Combination,
+    value_of: impl Fn(&Item) -> T,
+) -> Option<T> {
     combination.iter().find_map(|(_, value)| {
         let has_value = |item: &&Item| {
             let mut own = item.selling.variant.iter().flat_map(|it| &it.options);
@@ -117,7 +128,7 @@ fn usual_price(variants: &[Item], combination: &Combination) -> Option<money::Un
         variants
             .iter()
             .filter(has_value)
-            .map(Item::exact_price)
+            .map(&value_of)
             .all_equal_value()
             .ok()
     })
