@@ -28,7 +28,7 @@ pub use employees::NO_PIN;
 pub use item_index::ItemIndex;
 pub use items::{FAVORITES, TILES_MAX, blank_item, check_item, look_up, parse_scan};
 pub use products::ProductFields;
-pub use review::{merge_effects, review_stock};
+pub use review::{describe_sale_terms, keep_unstated_terms, merge_effects, review_stock};
 pub use sale::customer_rules;
 pub use sale::stock_review::KnownStock;
 pub use settings::{SettingsError, settings_error};

@@ -7,8 +7,8 @@ mod effect;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    CategoryDefaults, Item, ItemFilter, ItemId, PromotionRecord, Record, RecordId, Reference,
-    Settings, StatedTerms,
+    CategoryDefaults, Item, ItemFilter, ItemId, PromotionRecord, Record, RecordId, Settings,
+    StatedTerms, TaxCategory, TaxId,
 };
 use i18n::{Note, admin};
 use itertools::Itertools;
@@ -286,7 +286,7 @@ fn is_unexpected<T: PartialEq>(
 }
 
 /// Lists terms in a form that needs no translation, such as `Sales tax 8%, 21+, EBT`.
-fn describe_terms(terms: &CategoryDefaults, state: &dyn Reference) -> String {
+fn describe_terms(terms: &CategoryDefaults, state: &dyn AdminState) -> String {
     let tax = terms.tax.as_ref().map(|id| {
         state
             .tax(id)
@@ -297,16 +297,34 @@ fn describe_terms(terms: &CategoryDefaults, state: &dyn Reference) -> String {
     tax.into_iter().chain(age).chain(ebt).join(", ")
 }
 
-/// Names the changes besides the price that merging each pair's first item into its second makes.
-pub fn merge_effects(pairs: &[(Item, Item)], records: &dyn Reference) -> Vec<Note> {
-    let terms = |item: &Item| {
-        let own = CategoryDefaults {
-            ebt: None,
-            ..CategoryDefaults::of(item)
-        };
-        let deposit = item.deposit.map(|it| format!(", +{it}"));
-        describe_terms(&own, records) + &deposit.unwrap_or_default()
-    };
+/// Gives the chain's item the terms that it will have in the store whose item is merged into it. The store keeps those
+/// that the chain does not state.
+pub fn keep_unstated_terms(own: &Item, chains: &mut Item, states_tax: bool) {
+    chains.age_min = chains.age_min.or(own.age_min);
+    chains.deposit = chains.deposit.or(own.deposit);
+    if !states_tax {
+        chains.tax.clone_from(&own.tax);
+    }
+}
+
+/// Lists an item's tax, minimum age and deposit in a form that needs no translation, such as `Liquor 10%, 21+, +0.10`.
+pub fn describe_sale_terms(item: &Item, tax: Option<TaxCategory>) -> String {
+    let tax = tax.map_or_else(
+        || item.tax.0.clone(),
+        |it| format!("{} {}", it.name, it.rate),
+    );
+    let age = item.age_min.map(|years| format!("{years}+"));
+    let deposit = item.deposit.map(|amount| format!("+{amount}"));
+
+    [tax].into_iter().chain(age).chain(deposit).join(", ")
+}
+
+/// Names the changes besides the price that merging each pair's first item into its second makes. `tax_of` looks up a
+/// tax in the store that has created an item.
+pub fn merge_effects(
+    pairs: &[(Item, Item)],
+    tax_of: &dyn Fn(&ItemId, &TaxId) -> Option<TaxCategory>,
+) -> Vec<Note> {
     let changed = pairs
         .iter()
         .filter(|(own, chains)| {
@@ -314,11 +332,12 @@ pub fn merge_effects(pairs: &[(Item, Item)], records: &dyn Reference) -> Vec<Not
         })
         .collect_vec();
     let changed = changed.first().map(|(own, chains)| {
+        let [old, new] = [own, chains].map(|it| describe_sale_terms(it, tax_of(&own.id, &it.tax)));
         admin::MergedTerms {
             count: changed.len(),
             name: &own.description,
-            old: terms(own),
-            new: terms(chains),
+            old,
+            new,
         }
         .note()
     });

@@ -220,7 +220,6 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
         }
     }
 
-    // A merged item keeps the terms that the publication does not state.
     let taxed = BTreeSet::from_iter(
         change
             .writes
@@ -229,12 +228,17 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
             .map(RecordWrite::key),
     );
     for (own, chains) in &mut merged {
-        chains.age_min = chains.age_min.or(own.age_min);
-        chains.deposit = chains.deposit.or(own.deposit);
-        if !taxed.contains(&(RecordSection::Items, chains.id.0.clone())) {
-            chains.tax.clone_from(&own.tax);
-        }
+        let states_tax = taxed.contains(&(RecordSection::Items, chains.id.0.clone()));
+        admin::keep_unstated_terms(own, chains, states_tax);
     }
+    let tax_of = |item: &ItemId, id: &TaxId| {
+        let written = change.records.iter().find_map(|record| match record {
+            Record::Tax(tax) if tax.id == *id => Some(tax.clone()),
+            _ => None,
+        });
+        let home = state.stores.iter().find(|it| it.store.tag().owns(item));
+        home.and_then(|it| state.tax_in(it.store, id)).or(written)
+    };
 
     let name = |it: &Item| format!("{} ({})", it.description, it.exact_price());
     let largest = merged
@@ -250,7 +254,7 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
     });
     Ok(summary
         .into_iter()
-        .chain(admin::merge_effects(&merged, state))
+        .chain(admin::merge_effects(&merged, &tax_of))
         .collect())
 }
 
@@ -389,7 +393,10 @@ fn review_last_manager(change: &Change, state: &ScopeState<'_>) -> Result<Option
     }
 
     for store in &state.stores {
-        let staff = state.staff_of(store.store)?;
+        let own = state.of_store(store.store)?;
+        let staff = own.employees();
+        own.check()?;
+
         if let Some(last) = staff.iter().find(|it| it.is_active_manager())
             && !staff.iter().any(stays)
         {

@@ -377,12 +377,38 @@ impl<'a> ScopeState<'a> {
         Ok(versions)
     }
 
-    /// Returns the employees of one store, including its own.
-    pub fn staff_of(&self, store: StoreId) -> Result<Vec<Employee>> {
-        let state = ScopeState::load(self.tx, &PublishScope::Store(store), self.now_ms)?;
-        let staff = state.employees();
+    /// Returns the records of one of the scope's stores, including its own.
+    pub fn of_store(&self, store: StoreId) -> Result<ScopeState<'a>> {
+        ScopeState::load(self.tx, &PublishScope::Store(store), self.now_ms)
+    }
 
-        state.check().map(|()| staff)
+    /// Returns a tax as one store has it.
+    pub fn tax_in(&self, store: StoreId, id: &TaxId) -> Option<TaxCategory> {
+        self.or_default(self.of_store(store).and_then(|state| {
+            let tax = state.tax(id);
+            state.check().map(|()| tax)
+        }))
+    }
+
+    /// Returns each of the scope's stores that has written one of these records itself, with that record's key.
+    pub fn writers_of<'k>(
+        &self,
+        keys: impl Iterator<Item = &'k RecordKey>,
+    ) -> Result<BTreeSet<(StoreId, RecordKey)>> {
+        let sql =
+            "SELECT DISTINCT store, section, id FROM store_write WHERE section = $1 AND id = $2";
+        let found = self.tx.fetch_each::<(StoreId, RecordSection, String)>(
+            sql,
+            keys.map(|(section, id)| params![section, id]),
+        )?;
+
+        let stores = BTreeSet::from_iter(self.stores.iter().map(|it| it.store));
+        let in_scope = found
+            .into_iter()
+            .filter(|(store, ..)| stores.contains(store));
+        Ok(in_scope
+            .map(|(store, section, id)| (store, (section, id)))
+            .collect())
     }
 
     /// Returns each store's own tax with this id or name, or `None` if head office has published the id to any scope.

@@ -2,12 +2,14 @@
 //!
 //! The review only reads. It stages the chain's first publication exactly as the store will apply it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Item, PromotionRecord, PromotionSection, Record, Settings, TaxCategory};
+use catalog::{
+    Item, PromotionRecord, PromotionSection, Record, Reference, Settings, TaxCategory, TaxId,
+};
 use i18n::{Note, enroll};
 use itertools::Itertools;
-use ledger::{Counterpart, StoreId, StoreView, TableError};
+use ledger::{Counterpart, RecordChange, StoreId, StoreView, TableError};
 use sync::{HqLink, HqLinkError};
 use wire::{HqChunkSource, HqPublication};
 
@@ -94,12 +96,30 @@ impl JoinReview {
             .duplicates
             .sort_by_key(|pair| std::cmp::Reverse(price_change(pair)));
 
-        // A merged item keeps the terms that the chain leaves blank.
+        let states_tax = |it: &&RecordChange| {
+            it.published
+                .as_ref()
+                .is_some_and(|it| it.fields.iter().any(|field| field == "tax"))
+        };
+        let taxed = BTreeSet::from_iter(
+            changes
+                .iter()
+                .filter(states_tax)
+                .map(|it| it.record.key().1),
+        );
         for (own, chains) in &mut review.duplicates {
-            chains.age_min = chains.age_min.or(own.age_min);
-            chains.deposit = chains.deposit.or(own.deposit);
+            admin::keep_unstated_terms(own, chains, taxed.contains(&chains.id.0));
         }
-        review.merge_effects = admin::merge_effects(&review.duplicates, store);
+
+        let published_tax = |id: &TaxId| {
+            changes.iter().find_map(|it| match &it.record {
+                Record::Tax(tax) if tax.id == *id => Some(tax.clone()),
+                _ => None,
+            })
+        };
+        review.merge_effects = admin::merge_effects(&review.duplicates, &|_, id| {
+            store.tax(id).or_else(|| published_tax(id))
+        });
         Ok(review)
     }
 
