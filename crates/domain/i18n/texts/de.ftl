@@ -1161,6 +1161,7 @@ admin-same-delivery = Dieselben Artikel und Mengen wurden bereits eingebucht: { 
 admin-renamed-employee = { $old } wird zu { $new } und kann sich weiter mit derselben PIN anmelden. Falls es zwei Personen sind, geben Sie { $new } eine andere Nummer.
 admin-moved-terms = Artikel, deren Steuer, Mindestalter oder EBT-Einstellung sich mit der Kategorie ändert: { $count }. Zum Beispiel wechselt { $name } von { $old } zu { $new }.
 admin-guessed-tax = Die Datei nennt für einige neue Artikel ({ $count }) keine Ihrer Steuern, daher erhalten sie { $name }. Falls das falsch ist, ergänzen Sie eine Spalte für die Steuer oder geben Sie zuerst der Warengruppe eine.
+admin-replaces-own-values = Preise, Steuern, Mindestalter oder Pfandbeträge, die Filialen selbst gewählt haben und die ersetzt werden: { $count }. Zum Beispiel ändert sich in { $store } { $name } von { $old } zu { $new }. Um eine Filiale auszunehmen, veröffentlichen Sie nur für die anderen.
 admin-last-manager = { $name } ist die einzige Filialleitung von { $store } und behält diesen Zugang, bis es eine andere gibt. Um ihn sofort zu beenden, fügen Sie zuerst eine Filialleitung hinzu.
 admin-only-number-matches = Zeilen mit der Nummer eines Ihrer Artikel, aber einem ganz anderen Namen: { $count }. Zum Beispiel würde „{ $theirs }“ als Ihr Artikel { $ours } gelten. Wenn das Nummern eines Lieferanten sind, lassen Sie diese Spalte weg.
 admin-still-on-sale = Gesenkte Preise, die eine Aktion weiter senkt: { $count }. Zum Beispiel kostet { $name } statt { $price } mit „{ $offers }“ nur { $paid }.

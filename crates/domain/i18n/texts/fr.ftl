@@ -1161,6 +1161,7 @@ admin-same-delivery = Les mêmes articles et quantités ont déjà été ajouté
 admin-renamed-employee = { $old } devient { $new } et peut toujours se connecter avec le même code PIN. S’il s’agit de deux personnes, donnez un autre numéro à { $new }.
 admin-moved-terms = Articles dont la taxe, l’âge minimum ou le réglage EBT change avec leur catégorie : { $count }. Par exemple, { $name } passe de { $old } à { $new }.
 admin-guessed-tax = Le fichier n’indique pas quelle taxe s’applique à certains nouveaux articles ({ $count }), qui reçoivent donc { $name }. Si c’est faux, ajoutez une colonne pour la taxe, ou attribuez-en d’abord une à leur rayon.
+admin-replaces-own-values = Prix, taxes, âges minimums ou consignes choisis par des magasins et qui seront remplacés : { $count }. Par exemple, à { $store }, { $name } passe de { $old } à { $new }. Pour épargner un magasin, publiez seulement pour les autres.
 admin-last-manager = { $name } est le seul directeur de { $store } et garde cet accès tant que le magasin n’en a pas d’autre. Pour y mettre fin tout de suite, ajoutez d’abord un directeur.
 admin-only-number-matches = Lignes portant le numéro d’un de vos articles, mais un tout autre nom : { $count }. Par exemple, « { $theirs } » serait pris pour votre article { $ours }. S’il s’agit des numéros d’un fournisseur, n’utilisez pas cette colonne.
 admin-still-on-sale = Prix baissés qu’une promotion réduit encore : { $count }. Par exemple, { $name } à { $price } se vend { $paid } avec « { $offers } ».

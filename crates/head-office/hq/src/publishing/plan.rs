@@ -422,7 +422,13 @@ impl PublishPlan {
         self.writes
             .extend(pilots::adopt(tx, &mut writes, request.is_form, &state)?);
         let mut standing = slots::standing(tx, writes.iter().map(|it| &it.key))?;
+        let first = self.writes.len();
         let outcomes = self.add_writes(request, writes, &standing, &state)?;
+        self.questions.extend(super::overrides::review(
+            &self.writes[first..],
+            &standing,
+            &state,
+        )?);
         self.standing.append(&mut standing);
 
         for note in &files.omissions {

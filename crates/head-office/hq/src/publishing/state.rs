@@ -391,24 +391,23 @@ impl<'a> ScopeState<'a> {
     }
 
     /// Returns each of the scope's stores that has written one of these records itself, with that record's key.
-    pub fn writers_of<'k>(
-        &self,
-        keys: impl Iterator<Item = &'k RecordKey>,
-    ) -> Result<BTreeSet<(StoreId, RecordKey)>> {
-        let sql =
-            "SELECT DISTINCT store, section, id FROM store_write WHERE section = $1 AND id = $2";
-        let found = self.tx.fetch_each::<(StoreId, RecordSection, String)>(
-            sql,
-            keys.map(|(section, id)| params![section, id]),
-        )?;
-
+    pub fn writers_of(&self, keys: &[&RecordKey]) -> Result<BTreeSet<(StoreId, RecordKey)>> {
+        let sql = "SELECT DISTINCT store, id FROM store_write WHERE section = $1 AND id = $2";
         let stores = BTreeSet::from_iter(self.stores.iter().map(|it| it.store));
-        let in_scope = found
-            .into_iter()
-            .filter(|(store, ..)| stores.contains(store));
-        Ok(in_scope
-            .map(|(store, section, id)| (store, (section, id)))
-            .collect())
+
+        let mut writers = BTreeSet::new();
+        for same in keys.chunk_by(|one, next| one.0 == next.0) {
+            let section = same[0].0;
+            let found = self.tx.fetch_each::<(StoreId, String)>(
+                sql,
+                same.iter().map(|(_, id)| params![section, id]),
+            )?;
+            let in_scope = found
+                .into_iter()
+                .filter(|(store, _)| stores.contains(store));
+            writers.extend(in_scope.map(|(store, id)| (store, (section, id))));
+        }
+        Ok(writers)
     }
 
     /// Returns each store's own tax with this id or name, or `None` if head office has published the id to any scope.

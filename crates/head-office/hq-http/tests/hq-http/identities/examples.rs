@@ -647,3 +647,48 @@ async fn dismissing_a_stores_only_manager_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn replacing_a_value_that_a_store_has_chosen_is_questioned() {
+    with_chain(0, async |run| {
+        let barcode = BARCODES[0];
+        run.shops[1].import(
+            &format!("{HEADER},age_min\n8,Thing 0,6.00,{barcode},21"),
+            run.now_ms,
+        );
+        run.start_with("7,Thing 5,1.00,").await;
+        let created = run
+            .publish(format!("{HEADER}\n9,Thing 0,5.00,{barcode}"))
+            .await;
+        run.sync_all().await;
+
+        for (file, words) in [
+            ("item_id,price\n9,5.10", ""),
+            (
+                "item_id,age_min\n9,18",
+                "from 5.00 (Sales tax 6%, 21+) to 5.00 (Sales tax 6%, 18+)",
+            ),
+            (
+                "tax_id,rate\nstandard,9.5",
+                "Sales tax goes from 5% to 9.5%",
+            ),
+        ] {
+            let number = run.publish(file.to_owned()).await;
+            assert!(run.questions.contains(words), "{file}: {}", run.questions);
+            assert_eq!(run.questions.is_empty(), words.is_empty(), "{file}");
+            run.withdraw(number.unwrap()).await;
+            run.now_ms += 60_000;
+        }
+
+        run.withdraw(created.unwrap()).await;
+        run.now_ms += 60_000;
+        run.publish(format!("{HEADER}\n9,Thing 0,5.50,{barcode}"))
+            .await;
+        assert!(
+            run.questions.contains("goes from 6.00"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}
