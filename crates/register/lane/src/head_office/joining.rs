@@ -149,6 +149,14 @@ impl JoinReview {
             {
                 self.taxes.push((own, chains));
             }
+            // The store's general tax has another id, but the chain's items must get its rate too.
+            (None, Record::Tax(chains)) if chains.id.0 == TaxId::STANDARD => {
+                let usual = catalog::general_tax(&store.taxes()?).cloned();
+                if let Some(own) = usual.filter(|it| it.rate != chains.rate) {
+                    let id = chains.id.clone();
+                    self.taxes.push((TaxCategory { id, ..own }, chains));
+                }
+            }
             (Some(Record::Employee(own)), Record::Employee(chains)) => {
                 self.replaced.push(replaced(&own.name, &chains.name))
             }

@@ -356,3 +356,13 @@ pub(super) fn rename_after_rate(patch: &mut RowPatch, old: &TaxCategory) {
         patch.set("name", rate.to_string());
     }
 }
+
+/// Returns the tax that a store levies on goods in general, if that is certain: its standard tax, or its only one.
+pub fn general_tax(taxes: &[TaxCategory]) -> Option<&TaxCategory> {
+    let levied = taxes.iter().filter(|tax| tax.rate != Rate::ZERO);
+
+    taxes
+        .iter()
+        .find(|tax| tax.id.0 == STANDARD)
+        .or(levied.exactly_one().ok())
+}
