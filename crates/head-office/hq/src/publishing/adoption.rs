@@ -50,7 +50,7 @@ fn prerequisites(tx: &Tx<'_>, item: &mut Item, source: &ScopeState<'_>) -> Resul
             .iter()
             .any(|it| matches!(&it.change.record, Record::Tax(other) if is_other_tax(other, &tax)))
         {
-            tax.id = TaxId(catalog::slugify(&format!("{} {}", tax.id, store.mark())));
+            tax.id = tax.id.of_store(&store.mark());
             item.tax = tax.id.clone();
         }
     }

@@ -1,6 +1,8 @@
 //! Journals head office's publications as change sets. This needs no quorum, and it is harmless for several
 //! lanes to journal the same publication.
 
+use std::collections::BTreeMap;
+
 use async_trait::async_trait;
 use catalog::{
     Item, ItemCode, ItemId, Layer, LayerWrite, PublishedSlot, Record, RecordSection, RecordWrite,
@@ -118,7 +120,7 @@ fn add_group(
     let store = staged.view(layer.layer)?;
     let slot = layer.in_zone(&store.settings().time_zone);
     let is_set = slot.action == SlotAction::Set;
-    let taxes = store.taxes()?;
+    let taxes = OwnTaxes::read(&store)?;
 
     let mut complete = Vec::new();
     let mut implied = Vec::new();
@@ -133,13 +135,14 @@ fn add_group(
             match *record {
                 _ if !is_set => {}
                 Record::Item(item) => introduced.push(Record::Item(Item {
-                    tax: own_tax(&item.tax, &taxes),
+                    tax: taxes.resolve(&item.tax),
                     ..item
                 })),
                 Record::Stock { item, milli, cost } => {
                     let stock = missing_stock(item, milli, cost, &store)?;
                     complete.extend(stock.map(|it| (it, [Record::WHOLE.into()].into())));
                 }
+                Record::Tax(tax) if taxes.renamed.contains_key(&tax.id) => {}
                 other if before.is_none() => implied.push((other, [Record::WHOLE.into()].into())),
                 _ => {}
             }
@@ -218,7 +221,7 @@ fn find_recalled_item(write: &mut RecordWrite, store: &dyn Reference) {
 fn usable_record(
     write: &RecordWrite,
     before: Option<&Record>,
-    taxes: &[TaxCategory],
+    taxes: &OwnTaxes,
     store: &StoreView<'_>,
 ) -> Result<Record, String> {
     let mut record = write
@@ -228,7 +231,7 @@ fn usable_record(
     let mut currency = store.settings().currency;
     match &mut record {
         Record::Item(item) if before.is_none() || write.states("tax") => {
-            item.tax = own_tax(&item.tax, taxes)
+            item.tax = taxes.resolve(&item.tax)
         }
         Record::Settings(settings) if write.states("currency") => currency = settings.currency,
         Record::Settings(settings) => settings.currency = currency,
@@ -244,21 +247,48 @@ fn usable_record(
     validation::record_error(&record, currency).map_or(Ok(record), Err)
 }
 
-/// Returns the store's tax for a published item. Rates differ between stores, so head office may name a tax that
-/// each store defines for itself.
-fn own_tax(published: &TaxId, taxes: &[TaxCategory]) -> TaxId {
-    if taxes.iter().any(|tax| tax.id == *published) {
-        return published.clone();
+/// The store's taxes, for translating the ids by which head office names them.
+struct OwnTaxes {
+    all: Vec<TaxCategory>,
+    /// The id of each tax, by the one that it gets in other stores if it clashes there. See [`TaxId::of_store`].
+    renamed: BTreeMap<TaxId, TaxId>,
+}
+
+impl OwnTaxes {
+    fn read(store: &StoreView<'_>) -> Result<OwnTaxes, TableError> {
+        let all = store.taxes()?;
+        let mark = store.store()?.map(|it| it.store.mark());
+        let renamed = mark
+            .iter()
+            .flat_map(|mark| {
+                all.iter()
+                    .map(|tax| (tax.id.of_store(mark), tax.id.clone()))
+            })
+            .collect();
+
+        Ok(OwnTaxes { all, renamed })
     }
 
-    let named = taxes
-        .iter()
-        .find(|tax| catalog::slugify(&tax.name) == published.0);
-    match named {
-        Some(tax) => tax.id.clone(),
-        None if published.0 == TaxId::STANDARD => {
-            catalog::default_tax(taxes).map_or_else(|| published.clone(), TaxId)
+    /// Returns the store's tax for a published item. Rates differ between stores, so head office may name a tax that
+    /// each store defines for itself.
+    fn resolve(&self, published: &TaxId) -> TaxId {
+        if let Some(own) = self.renamed.get(published) {
+            return own.clone();
         }
-        None => published.clone(),
+        if self.all.iter().any(|tax| tax.id == *published) {
+            return published.clone();
+        }
+
+        match self
+            .all
+            .iter()
+            .find(|tax| catalog::slugify(&tax.name) == published.0)
+        {
+            Some(tax) => tax.id.clone(),
+            None if published.0 == TaxId::STANDARD => {
+                catalog::default_tax(&self.all).map_or_else(|| published.clone(), TaxId)
+            }
+            None => published.clone(),
+        }
     }
 }

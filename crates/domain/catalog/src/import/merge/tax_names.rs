@@ -301,6 +301,13 @@ impl TaxId {
     /// The id of the tax that new items get.
     pub const STANDARD: &str = "standard";
 
+    /// Returns the id under which the rest of a chain knows this tax of the store with `mark`, if the id itself means
+    /// another tax there.
+    #[must_use]
+    pub fn of_store(&self, mark: &str) -> TaxId {
+        TaxId(slugify(&format!("{self} {mark}")))
+    }
+
     /// Returns the id for a tax that a person adds to `taxes`. The first tax that is levied becomes the default,
     /// and later ones leave the default as it is.
     pub fn for_added(taxes: &[TaxCategory], rate: Rate, unique: &str) -> TaxId {

@@ -692,3 +692,26 @@ async fn replacing_a_value_that_a_store_has_chosen_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn an_adopted_item_keeps_following_its_own_stores_tax() {
+    with_chain(0, async |run| {
+        run.shops[0].import("tax_id,name,rate\nt2,Liquor,12", run.now_ms);
+        run.shops[1].import("tax_id,name,rate\nt2,Food,2", run.now_ms);
+        run.shops[0].import(
+            "item_id,description,price,tax\n7,Thing 5,9.00,t2",
+            run.now_ms,
+        );
+        let item = run.start_with("8,Thing 6,1.00,").await;
+        run.adopt(0, item).await;
+        run.sync_all().await;
+        run.shops[0].import("tax_id,rate\nt2,15", run.now_ms);
+
+        let rate = |shop: &Shop| shop.view().tax(&shop.scan("7").unwrap().tax).unwrap().rate;
+        assert_eq!(
+            run.shops.each_ref().map(rate),
+            [15, 12, 12].map(Rate::from_percent)
+        );
+    })
+    .await;
+}
