@@ -292,6 +292,15 @@ impl Merger {
                     patch.cells.remove("gtin");
                 }
                 assign_item_id(&mut patch, store);
+
+                // The file may lack the row that has made an earlier import renumber this one.
+                let renumbered =
+                    bad_cells::namesake_number(patch.get("item_id"), patch.get("description"));
+                if patch.has_value("description")
+                    && store.is_some_and(|store| store.item(&renumbered.as_str().into()).is_some())
+                {
+                    patch.set("item_id", renumbered);
+                }
                 self.separate_namesake(&mut patch);
             }
             ImportKind::Prices | ImportKind::Count | ImportKind::Delivery => {
