@@ -319,10 +319,11 @@ pub fn describe_sale_terms(item: &Item, tax: Option<TaxCategory>) -> String {
     [tax].into_iter().chain(age).chain(deposit).join(", ")
 }
 
-/// Names the changes besides the price that merging each pair's first item into its second makes. `tax_of` looks up a
-/// tax in the store that has created an item.
+/// Names the changes besides the price that merging each pair's first item into its second makes. `scheduled` has the
+/// items with changes that have yet to start. `tax_of` looks up a tax in the store that has created an item.
 pub fn merge_effects(
     pairs: &[(Item, Item)],
+    scheduled: &BTreeSet<ItemId>,
     tax_of: &dyn Fn(&ItemId, &TaxId) -> Option<TaxCategory>,
 ) -> Vec<Note> {
     let changed = pairs
@@ -360,7 +361,16 @@ pub fn merge_effects(
         .note()
     });
 
-    changed.into_iter().chain(joined).collect()
+    let mut pending = pairs.iter().filter(|(own, _)| scheduled.contains(&own.id));
+    let dropped = pending.next().map(|(own, _)| {
+        admin::DropsScheduled {
+            count: 1 + pending.count(),
+            name: &own.description,
+        }
+        .note()
+    });
+
+    [changed, joined, dropped].into_iter().flatten().collect()
 }
 
 /// Asks about a file that gives an employee's number to somebody else, who would share their PIN and their history.

@@ -2,6 +2,7 @@
 //!
 //! [`admin::decide()`] sees only the records that a whole scope has. These questions need those of single stores.
 
+use ledger::StoreId;
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminState, Change, Question};
@@ -252,9 +253,24 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
         }
         .note()
     });
+
+    let has_merged_item = |store: &StoreId| {
+        let tag = store.tag();
+        merged.iter().any(|(own, _)| tag.owns(&own.id))
+    };
+    let mut scheduled = BTreeSet::new();
+    for store in state
+        .stores
+        .iter()
+        .map(|it| it.store)
+        .filter(has_merged_item)
+    {
+        scheduled.append(&mut state.scheduled_items(store)?);
+    }
+
     Ok(summary
         .into_iter()
-        .chain(admin::merge_effects(&merged, &tax_of))
+        .chain(admin::merge_effects(&merged, &scheduled, &tax_of))
         .collect())
 }
 

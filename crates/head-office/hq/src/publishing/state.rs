@@ -390,6 +390,28 @@ impl<'a> ScopeState<'a> {
         }))
     }
 
+    /// Returns the items for which a store, or a publication to only that store, has a change that has yet to start.
+    pub fn scheduled_items(&self, store: StoreId) -> Result<BTreeSet<ItemId>> {
+        let section = RecordSection::Items;
+        let sql = "SELECT id FROM store_write WHERE store = $1 AND section = $2 AND schedule <> 0 AND ms > $3";
+        let mut items = self
+            .tx
+            .query(sql, params![store, section, self.now_ms], ItemId)?;
+
+        let sql = "SELECT body FROM published_write WHERE scope = $1 AND section = $2 AND replaced_by = 0";
+        let scope = String::from(PublishScope::Store(store));
+        let zone = ScopeStore::load(self.tx, store)?.time_zone;
+        for write in self
+            .tx
+            .decode::<ScopedWrite>(sql, params![scope, section])?
+        {
+            if write.is_set() && write.write.in_zone(&zone).ms > self.now_ms {
+                items.push(ItemId(write.key.1));
+            }
+        }
+        Ok(BTreeSet::from_iter(items))
+    }
+
     /// Returns each of the scope's stores that has written one of these records itself, with that record's key.
     pub fn writers_of(&self, keys: &[&RecordKey]) -> Result<BTreeSet<(StoreId, RecordKey)>> {
         let sql = "SELECT DISTINCT store, id FROM store_write WHERE section = $1 AND id = $2";

@@ -111,13 +111,25 @@ impl JoinReview {
             admin::keep_unstated_terms(own, chains, taxed.contains(&chains.id.0));
         }
 
+        let mut scheduled = BTreeSet::new();
+        for id in store.scheduled_change_sets()? {
+            let changes = store
+                .scheduled_change_set(&id)?
+                .into_iter()
+                .flat_map(|set| set.changes);
+            scheduled.extend(changes.filter_map(|it| match it.record {
+                Record::Item(item) => Some(item.id),
+                _ => None,
+            }));
+        }
+
         let published_tax = |id: &TaxId| {
             changes.iter().find_map(|it| match &it.record {
                 Record::Tax(tax) if tax.id == *id => Some(tax.clone()),
                 _ => None,
             })
         };
-        review.merge_effects = admin::merge_effects(&review.duplicates, &|_, id| {
+        review.merge_effects = admin::merge_effects(&review.duplicates, &scheduled, &|_, id| {
             store.tax(id).or_else(|| published_tax(id))
         });
         Ok(review)

@@ -715,3 +715,24 @@ async fn an_adopted_item_keeps_following_its_own_stores_tax() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_merge_names_the_scheduled_price_that_it_drops() {
+    with_chain(0, async |run| {
+        let barcode = BARCODES[0];
+        run.start_with(&format!("7,Thing 0,6.00,{barcode}")).await;
+        let mut request =
+            PublishRequest::of_files("Ada", rows("item_id,price,valid_from\n7,7.00,2040-01-01"));
+        request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+        run.submit(request).await;
+
+        run.publish(format!("{HEADER}\n9,Thing 0,6.00,{barcode}"))
+            .await;
+        assert!(
+            run.questions.contains("no longer start: 1"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}
