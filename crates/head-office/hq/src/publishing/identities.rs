@@ -428,6 +428,50 @@ fn review_last_manager(change: &Change, state: &ScopeState<'_>) -> Result<Option
     Ok(None)
 }
 
+/// Points the edits of a store's own items at the chain's items that they are about to be merged into. The store merges
+/// them as soon as it is online, and an edit of the merged item would have no effect.
+pub(super) fn follow_pending_merges(
+    writes: &mut [RecordWrite],
+    state: &ScopeState<'_>,
+) -> Result<()> {
+    if state.stores.len() > 1 {
+        return Ok(());
+    }
+
+    let mut ids = Vec::new();
+    let mut items = Vec::new();
+    for write in writes {
+        let identifies = [Record::CODES, "archived", "description"]
+            .iter()
+            .any(|it| write.states(it));
+        if let RecordWrite::Item(id, _) = write
+            && !identifies
+            && id.is_from_a_store()
+            && let Some(own) = state.item(id).filter(|it| !it.archived)
+        {
+            ids.push(id);
+            items.push(own);
+        }
+    }
+
+    let counterparts = state.counterparts(&items)?;
+    for (id, own) in ids.into_iter().zip(&items) {
+        let is_target = |other: &&ItemId| {
+            **other != own.id
+                && state
+                    .item(other)
+                    .is_some_and(|it| !it.archived && it.is_same_goods(own))
+                && state.is_chains_item(other)
+        };
+        if let Some(target) = counterparts[&own.id].iter().find(is_target)
+            && !state.is_chains_item(&own.id)
+        {
+            id.clone_from(target);
+        }
+    }
+    Ok(())
+}
+
 /// Returns the other ids and the barcodes under which stores may sell a recalled item, even stores that join later. A
 /// number that the scope lacks stands for each store's item with that number.
 pub(super) fn other_names(item: &ItemId, state: &ScopeState<'_>) -> Result<BTreeSet<ItemId>> {

@@ -500,6 +500,8 @@ impl PublishPlan {
             require_one_currency(state)?;
         }
 
+        identities::follow_pending_merges(&mut change.writes, state)?;
+
         let mut copies = Vec::new();
         for write in &change.writes {
             if let RecordWrite::Recall(recall) = write {

@@ -390,6 +390,42 @@ impl<'a> ScopeState<'a> {
         }))
     }
 
+    /// Returns for each item the ids that have ever been published with one of its codes, or that have its number.
+    pub fn counterparts(&self, items: &[Item]) -> Result<BTreeMap<ItemId, BTreeSet<ItemId>>> {
+        let key = |code: &ItemCode| indexable(&code.key());
+        let sql = "SELECT code, item FROM published_code WHERE code = $1";
+        let codes = items.iter().flat_map(|it| &it.codes);
+        let holders = self
+            .tx
+            .fetch_each::<(String, String)>(sql, codes.map(|code| params![key(code)]))?;
+        let holders = holders.into_iter().into_group_map();
+        let numbered =
+            self.numbered_in_stores(RecordSection::Items, items.iter().map(|it| it.id.number()))?;
+
+        let of_item = |item: &Item| {
+            let number = item.id.number();
+            let by_code = item.codes.iter().filter_map(|code| holders.get(&key(code)));
+            let ids = by_code
+                .chain(numbered.get(number))
+                .flatten()
+                .map(String::as_str)
+                .chain([number]);
+            (item.id.clone(), ids.map(ItemId::from).collect())
+        };
+        Ok(items.iter().map(of_item).collect())
+    }
+
+    /// Returns whether an item's name is one that head office has published, and has not withdrawn.
+    pub fn is_chains_item(&self, id: &ItemId) -> bool {
+        let key = (RecordSection::Items, indexable(&id.0));
+
+        self.is_published(key.0, &id.0)
+            && self
+                .or_default(self.slots(&key))
+                .in_effect("description", &self.settings, self.now_ms)
+                .is_some()
+    }
+
     /// Returns the items for which a store, or a publication to only that store, has a change that has yet to start.
     pub fn scheduled_items(&self, store: StoreId) -> Result<BTreeSet<ItemId>> {
         let section = RecordSection::Items;

@@ -736,3 +736,25 @@ async fn a_merge_names_the_scheduled_price_that_it_drops() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_stores_price_reaches_an_item_that_it_has_yet_to_merge() {
+    for (own, chains) in [(BARCODES[0], 9), ("", 7)] {
+        with_chain(0, async |run| {
+            let item = run.start_with(&format!("7,Thing 0,6.00,{own}")).await;
+            run.publish(format!("{HEADER}\n{chains},Thing 0,5.00,{own}"))
+                .await;
+
+            run.now_ms += 60_000;
+            let mut request =
+                PublishRequest::of_files("Ada", rows(&format!("item_id,price\n{},6.50", item.id)));
+            request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+            run.submit(request).await;
+            run.sync_all().await;
+
+            assert_eq!(run.price_in(0, "7"), Some(650));
+            assert_eq!(run.price_in(1, &chains.to_string()), Some(500));
+        })
+        .await;
+    }
+}
