@@ -26,7 +26,7 @@ use crate::{HeadOffice, HqError, Result, bail};
 /// The author of the publications that accompany a transfer.
 const TRANSFER_AUTHOR: &str = "transfer";
 
-/// Returns the department and the tax without which a store cannot sell an item. The standard tax is each store's own.
+/// Returns the department and the tax without which a store cannot sell an item. The general tax is each store's own.
 /// Any other gets a new id, also in `item`, if its id means a tax on other goods somewhere in the chain.
 fn prerequisites(tx: &Tx<'_>, item: &mut Item, source: &ScopeState<'_>) -> Result<Vec<Record>> {
     let mut records = Vec::from_iter(source.department(&item.department).map(Record::Department));
@@ -36,6 +36,14 @@ fn prerequisites(tx: &Tx<'_>, item: &mut Item, source: &ScopeState<'_>) -> Resul
     else {
         return Ok(records);
     };
+
+    // A store that joins with its general tax under another id gets a copy of it as its standard tax.
+    let is_general = catalog::general_tax(&source.taxes())
+        .is_some_and(|it| (&it.name, it.rate) == (&tax.name, tax.rate));
+    if is_general && !source.is_published(RecordSection::Taxes, &tax.id.0) {
+        item.tax = TaxId::STANDARD.into();
+        return Ok(records);
+    }
 
     if let Some(store) = source.sample
         && !source.is_published(RecordSection::Taxes, &tax.id.0)

@@ -758,3 +758,26 @@ async fn a_stores_price_reaches_an_item_that_it_has_yet_to_merge() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn an_item_with_its_stores_general_tax_gets_that_of_each_other_store() {
+    with_chain(0, async |run| {
+        run.shops[0].import("tax_id,name,rate\nstate,Sales tax,5", run.now_ms);
+        run.shops[0].import(
+            "item_id,description,price,tax\n7,Thing 5,9.00,state",
+            run.now_ms,
+        );
+        let item = run.start_with("8,Thing 6,1.00,").await;
+        run.transfer(0, 1, item.clone()).await;
+        run.sync_all().await;
+        run.adopt(0, item).await;
+        run.sync_all().await;
+
+        let rate = |shop: &Shop| shop.view().tax(&shop.scan("7").unwrap().tax).unwrap().rate;
+        assert_eq!(
+            run.shops.each_ref().map(rate),
+            [5, 6, 7].map(Rate::from_percent)
+        );
+    })
+    .await;
+}
