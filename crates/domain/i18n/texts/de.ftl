@@ -1168,6 +1168,7 @@ admin-only-number-matches = Zeilen mit der Nummer eines Ihrer Artikel, aber eine
 admin-still-on-sale = Gesenkte Preise, die eine Aktion weiter senkt: { $count }. Zum Beispiel kostet { $name } statt { $price } mit „{ $offers }“ nur { $paid }.
 admin-tax-differs = { $name } erhält die Steuer „{ $tax }“, die in einer Filiale { $one } und in einer anderen { $other } ist. Veröffentlichen Sie eine Steuer mit neuer Kennung und verwenden Sie diese.
 admin-tax-missing = { $name } erhält die Steuer „{ $tax }“, die einigen Filialen fehlt ({ $count }). Sie können den Artikel erst verkaufen, wenn diese Steuer veröffentlicht oder angelegt ist.
+admin-brings-tax = { $name } bringt die Steuer seiner Filiale, { $tax } ({ $rate }), in jede Filiale, der sie fehlt. Gelten dort andere Sätze, geben Sie dem Artikel dort eine andere Steuer.
 admin-empty-tax = Artikel, die ohne Steuer verkauft werden, weil ihre Steuer fehlt: { $count }. Einer davon ist { $name }. Tragen Sie die Steuer ein, oder „none“, wenn das stimmt.
 admin-renamed-customers = Kunden, die einen anderen Namen erhalten: { $count }. Zum Beispiel wird { $old } zu { $new }, mit denselben Punkten, Schulden und Einkäufen. Wenn es verschiedene Personen sind, lassen Sie die Spalte mit den Nummern weg.
 admin-cases-or-units = Die Datei nennt Kartons, ihre Mengen werden aber als Einzelstücke gelesen. Wenn sie Kartons zählen, ordnen Sie unten die Spalte mit den Stück pro Karton zu.

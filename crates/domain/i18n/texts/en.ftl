@@ -1199,6 +1199,7 @@ admin-only-number-matches = Rows that have the number of one of your items, but 
 admin-still-on-sale = Lowered prices that a promotion lowers further: { $count }. For example, { $name } at { $price } sells for { $paid } with “{ $offers }”.
 admin-tax-differs = { $name } gets the tax “{ $tax }”, which is { $one } in one store and { $other } in another. Publish a tax with a new id, and use that.
 admin-tax-missing = { $name } gets the tax “{ $tax }”, which some stores lack ({ $count }). They cannot sell it until that tax is published or added.
+admin-brings-tax = { $name } brings its store’s tax, { $tax } ({ $rate }), to every store that lacks it. If other rates are due there, give the item another tax in those stores.
 admin-empty-tax = Items that will be sold without tax, because their tax cell is empty: { $count }. One of them is { $name }. Write the tax, or “none” if that is right.
 admin-renamed-customers = Customers who get another name: { $count }. For example, { $old } becomes { $new }, with the same points, debts and purchases. If they are different people, leave the column with the numbers unused.
 admin-cases-or-units = This file mentions cases, but its quantities are read as single units. If they count cases, assign the column with the units per case below.

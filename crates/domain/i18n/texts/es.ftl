@@ -1168,6 +1168,7 @@ admin-only-number-matches = Filas con el número de uno de sus artículos, pero 
 admin-still-on-sale = Precios rebajados que una promoción rebaja aún más: { $count }. Por ejemplo, { $name } a { $price } se vende por { $paid } con «{ $offers }».
 admin-tax-differs = { $name } recibe el impuesto «{ $tax }», que es { $one } en una tienda y { $other } en otra. Publique un impuesto con otro identificador y use ese.
 admin-tax-missing = { $name } recibe el impuesto «{ $tax }», que falta en algunas tiendas ({ $count }). No podrán venderlo hasta que se publique o se añada ese impuesto.
+admin-brings-tax = { $name } lleva el impuesto de su tienda, { $tax } ({ $rate }), a todas las que no lo tienen. Si allí rigen otros tipos, asigne otro impuesto al artículo en esas tiendas.
 admin-empty-tax = Artículos que se venderán sin impuesto porque su celda de impuesto está vacía: { $count }. Uno de ellos es { $name }. Escriba el impuesto, o «none» si es correcto.
 admin-renamed-customers = Clientes que cambian de nombre: { $count }. Por ejemplo, { $old } pasa a ser { $new }, con los mismos puntos, deudas y compras. Si son personas distintas, no use la columna de los números.
 admin-cases-or-units = El archivo menciona cajas, pero sus cantidades se leen como unidades sueltas. Si cuentan cajas, asigne abajo la columna con las unidades por caja.

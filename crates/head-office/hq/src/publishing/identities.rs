@@ -47,6 +47,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_reused_ids(&records, state)?,
         review_lasting_merges(&items, state)?,
         review_local_taxes(change, state)?,
+        review_brought_tax(change, state),
         review_last_manager(change, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
@@ -136,6 +137,36 @@ fn review_reused_ids(records: &[&Record], state: &ScopeState<'_>) -> Result<Opti
         }
         .note()
     }))
+}
+
+/// Asks about an adopted item that brings its store's tax to the others, where other rates may be due.
+fn review_brought_tax(change: &Change, state: &ScopeState<'_>) -> Option<Note> {
+    let adopted = change.records.iter().find_map(|record| match record {
+        Record::Item(item)
+            if item.id.is_from_a_store()
+                && !state.is_published(RecordSection::Items, &item.id.0) =>
+        {
+            Some(item)
+        }
+        _ => None,
+    })?;
+    let tax = change.writes.iter().find_map(|write| match write {
+        RecordWrite::Implied(record)
+            if let Record::Tax(tax) = &**record
+                && tax.id == adopted.tax =>
+        {
+            Some(tax)
+        }
+        _ => None,
+    })?;
+
+    let question = i18n::admin::BringsTax {
+        name: &adopted.description,
+        tax: &tax.name,
+        rate: tax.rate,
+    };
+    (state.stores.len() > 1 && !state.is_published(RecordSection::Taxes, &tax.id.0))
+        .then(|| question.note())
 }
 
 /// Asks about an item that gets a tax which head office has never published, unless all stores mean the same by it.

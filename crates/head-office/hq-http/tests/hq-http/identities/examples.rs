@@ -704,6 +704,7 @@ async fn an_adopted_item_keeps_following_its_own_stores_tax() {
         );
         let item = run.start_with("8,Thing 6,1.00,").await;
         run.adopt(0, item).await;
+        assert!(run.questions.contains("Liquor (12%)"), "{}", run.questions);
         run.sync_all().await;
         run.shops[0].import("tax_id,rate\nt2,15", run.now_ms);
 
