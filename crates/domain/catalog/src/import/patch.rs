@@ -40,8 +40,8 @@ pub(super) const INHERITED_FIELDS: [&str; 10] = [
 /// The field that marks the rows of a file whose taxes are levied by different authorities.
 pub(super) const BY_AUTHORITY: &str = "taxes_by_authority";
 
-/// The field that marks the rows of a delivery in cases whose costs are nevertheless for one unit.
-pub(super) const COST_PER_UNIT: &str = "cost_per_unit";
+/// The field that says what a delivery's cost column is named after, if anything: `unit` or `case`.
+pub(super) const COST_PER: &str = "cost_per";
 
 /// The field that marks a row without a price, in a file that is not in Lanemesh's own format although it has a
 /// `department` column.
@@ -287,8 +287,14 @@ impl Translator {
             let is_archived = is_archived || is_inactive(&status);
             patch.set("archived", if is_archived { "yes" } else { "no" });
         }
-        if header.has("case_size") && header.is_named("cost", "unit each") {
-            patch.set(COST_PER_UNIT, "yes");
+        if header.has("case_size") {
+            let basis = [("case", "case carton"), ("unit", "unit each")]
+                .into_iter()
+                .find(|(_, words)| header.is_named("cost", words));
+            patch.set(COST_PER, basis.map_or("", |(basis, _)| basis));
+        }
+        if header.has("discount") && header.is_named("cost", "net") {
+            patch.cells.remove("discount");
         }
         let lacks_price =
             patch.has_field("price") && !patch.get("price").contains(|c| matches!(c, '1'..='9'));

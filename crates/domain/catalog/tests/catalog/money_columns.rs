@@ -118,6 +118,14 @@ fn an_invoices_discounts_and_cases_are_applied_or_questioned() {
         ("Qty,Pack,Price", "2,12,18.00", (2, 3600, true)),
         ("Qty,UOM,Price", "2,CS,18.00", (2, 3600, true)),
         ("Qty,UOM,Price", "2,EA,18.00", (2, 3600, false)),
+        ("Qty,Disc %,Net Price", "10,20,8.00", (10, 8000, false)),
+        ("Qty,UOM,Pack,Case Cost", "3,EA,12,24.00", (3, 600, false)),
+        (
+            "Cases,Pack,Unit Price,Total",
+            "2,12,6.00,12.00",
+            (24, 1200, false),
+        ),
+        ("Cases,Pack,Unit Price", "2,12,24.00", (24, 4800, false)),
         ("Cases,Price", "2,18.00", (2, 3600, true)),
     ] {
         let plan = read(ImportKind::Delivery, &format!("SKU,{columns}\nS1,{cells}"));

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::bad_cells::namesake_number;
 use crate::import::column_words::is_in_cases;
-use crate::import::patch::COST_PER_UNIT;
+use crate::import::patch::COST_PER;
 use crate::import::units::parse_unit;
 use i18n::row;
 use money::{Quantity, Rate, Unit, UnitCost};
@@ -180,57 +180,59 @@ impl Merger {
         )
     }
 
-    /// Returns what the store pays for one unit of a line with `milli` in all, which come in cases of `units`.
+    /// Returns what the store pays for one unit of a line with `milli` in all. A case has `pack` units.
     fn unit_cost(
         &mut self,
         patch: &RowPatch,
         item: &Item,
-        units: i64,
+        pack: i64,
         milli: i64,
     ) -> Option<UnitCost> {
-        let mut read = |field, per_milli: i64| {
+        let mut read = |field| {
             let amount = UnitCost::parse(patch.get(field), patch.currency);
-            let cost = amount
-                .map(|it| it.mul_ratio(1000, per_milli.into()))
-                .filter(|it| it.is_valid());
-            if cost.is_none() && patch.has_value(field) {
+            if amount.is_none() && patch.has_value(field) {
                 self.leave_out(patch.row, "cost", row::WRITE_COST);
             }
-            cost
+            amount
         };
-        let listed = read(
-            "cost",
-            if patch.has_field(COST_PER_UNIT) {
-                1000
-            } else {
-                units * 1000
-            },
-        );
-        let by_total = read("line_total", milli);
-        let Some(listed) = listed else {
+        let by_total = read("line_total")
+            .map(|it| it.mul_ratio(1000, milli.into()))
+            .filter(|it| it.is_valid());
+        let Some(stated) = read("cost").filter(|it| it.is_valid()) else {
             return by_total;
         };
 
-        // A listed cost is rounded, and so is a total.
+        // A supplier's "unit price" may be that of a case. No store pays more for a unit than it charges.
+        let is_per_unit = match patch.get(COST_PER) {
+            "case" => false,
+            "unit" => match by_total {
+                Some(net) => net.scaled.saturating_mul(2) > stated.scaled,
+                None => !item.sells_below(stated),
+            },
+            _ => counts_pieces(patch),
+        };
+        let units = if is_per_unit { 1 } else { pack };
+        let listed = stated.mul_ratio(1, units.into());
+
+        // A listed cost may be off by half a cent, and so may a total.
+        let tolerance = 1 + (milli / units / 2000).unsigned_abs();
         let agrees = |cost: &UnitCost| {
             by_total.is_none_or(|it| {
-                it.value_minor(milli).abs_diff(cost.value_minor(milli))
-                    <= 1 + milli.unsigned_abs() / units.unsigned_abs() / 2000
+                it.value_minor(milli).abs_diff(cost.value_minor(milli)) <= tolerance
             })
         };
+
         let discount = patch.get("discount");
         let has_discount = discount.contains(|c| matches!(c, '1'..='9'));
-        let percent =
-            Rate::parse_percent(&discount.trim_matches(['-', '%', ' ']).replace(',', "."))
-                .ok()
-                .filter(|it| discount.ends_with('%') && *it <= Rate::from_percent(100));
-
-        let cost = match percent {
-            Some(rate) => Some(listed.mul_ratio((1_000_000 - rate.millionths()).into(), 1_000_000)),
+        let cost = match discount_rate(discount) {
+            _ if !has_discount => Some(listed),
+            Some(rate) => {
+                Some(listed.mul_ratio((Rate::SCALE - rate.millionths()).into(), Rate::SCALE.into()))
+            }
             // Only the total shows whether such a discount is a percentage, or an amount for a unit or for the line.
-            None if has_discount => by_total.filter(|net| net.scaled < listed.scaled),
-            None => Some(listed),
+            None => by_total.filter(|net| net.scaled < listed.scaled),
         };
+
         if !cost.as_ref().is_some_and(agrees) {
             self.unexplained_totals.push(item.description.clone());
         }
@@ -253,7 +255,7 @@ impl Merger {
             return patch.refuse("stock", row::NOT_STOCKED);
         }
 
-        let units = match patch.get("case_size") {
+        let pack = match patch.get("case_size") {
             "" if is_in_cases(patch.get("sold_by")) => {
                 self.has_unknown_cases = true;
                 1
@@ -262,6 +264,7 @@ impl Merger {
             text if let Ok(units @ 1..=CASE_UNITS_MAX) = text.parse() => units,
             _ => return patch.refuse("case_size", row::WRITE_CASE_SIZE),
         };
+        let units = if counts_pieces(patch) { 1 } else { pack };
         let milli = match parse_quantities(patch.required_text("stock")?).map(|it| it * units) {
             Some(0) if !is_count => return patch.refuse("stock", row::NOTHING_DELIVERED),
             Some(milli @ 0..=money::MILLI_MAX)
@@ -280,7 +283,11 @@ impl Merger {
             return patch.refuse("lot", row::NEEDS_LOT);
         }
 
-        let cost = self.unit_cost(patch, item, units, milli);
+        let cost = if is_count {
+            None
+        } else {
+            self.unit_cost(patch, item, pack, milli)
+        };
 
         let item = item.id.clone();
         self.stock.push(ImportedStock {
@@ -306,7 +313,7 @@ impl Merger {
 /// Returns whether a row's price or quantity is for another unit than its item is sold by.
 fn has_other_unit(patch: &RowPatch, item: &Item) -> bool {
     let text = patch.get("sold_by");
-    if text.is_empty() || patch.has_value("case_size") {
+    if text.is_empty() || (patch.has_value("case_size") && !counts_pieces(patch)) {
         return false;
     }
     if is_in_cases(text) {
@@ -315,4 +322,24 @@ fn has_other_unit(patch: &RowPatch, item: &Item) -> bool {
 
     // For an item that is sold by the piece, any other text describes its package.
     parse_unit(text).unwrap_or(Unit::Each) != item.sold_by
+}
+
+/// Reads a discount that is written as a percentage.
+fn discount_rate(text: &str) -> Option<Rate> {
+    let number = text
+        .strip_suffix('%')?
+        .trim_matches(['-', ' '])
+        .replace(',', ".");
+
+    Rate::parse_percent(&number)
+        .ok()
+        .filter(|it| *it <= Rate::from_percent(100))
+}
+
+/// Returns whether a row says that its quantity counts single pieces, even if it also states the size of a case.
+fn counts_pieces(patch: &RowPatch) -> bool {
+    matches!(
+        patch.get("sold_by").to_lowercase().as_str(),
+        "ea" | "each" | "pc" | "pcs" | "unit" | "units"
+    )
 }
