@@ -72,7 +72,7 @@ pub async fn run(args: &EmployeeArgs) -> anyhow::Result<Report> {
             let left = client.deactivate_employee(&employee, &manager, &pin);
             (
                 left,
-                format!("Employee {employee} has left and no longer has access."),
+                format!("Employee {employee} has left and no longer has access in this store."),
             )
         }
     };
