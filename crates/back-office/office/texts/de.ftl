@@ -185,6 +185,7 @@ items-net-quantity = Füllmenge
 category-open = Vorgaben festlegen
 category-defaults = Vorgaben
 category-defaults-hint = Neue Artikel erhalten diese Vorgaben, ebenso die vorhandenen. Abweichend eingestellte Artikel bleiben, wie sie sind.
+category-stores-own = Artikel, die eine Filiale schon selbst angelegt hat, bleiben unverändert. Um sie zu ändern, wählen Sie zuerst diese Filiale.
 category-pending = Für diese Kategorie sind neue Artikel geplant. Sie behalten die Steuer, das Alter und die EBT-Einstellung aus ihrer Planung. Um das zu ändern, stornieren Sie ihren Import und wiederholen Sie ihn nach dem Speichern.
 variants-pending = Für dieses Produkt ist eine Änderung geplant. Sie gilt nicht für Varianten, die Sie jetzt hinzufügen. Planen Sie deren Preise danach.
 category-unset = Keine eigene Vorgabe

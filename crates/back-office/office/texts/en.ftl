@@ -185,6 +185,7 @@ items-net-quantity = Net quantity
 category-open = Set defaults
 category-defaults = Defaults
 category-defaults-hint = New items get these, and so do the items that are here now. An item that you have set apart keeps its own.
+category-stores-own = Items that a store has already added itself keep their terms. To change those, choose that store first.
 category-pending = New items are scheduled for this category. They keep the tax, age and EBT setting that they were scheduled with. To change those, cancel their import and repeat it after saving.
 variants-pending = A change to this product is scheduled. It does not include the variants that you add now, so schedule their prices afterward.
 category-unset = No default of its own

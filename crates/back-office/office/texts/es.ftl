@@ -185,6 +185,7 @@ items-net-quantity = Cantidad neta
 category-open = Definir valores
 category-defaults = Valores predeterminados
 category-defaults-hint = Los artículos nuevos los reciben, y también los que ya están aquí. Un artículo con un valor propio lo conserva.
+category-stores-own = Los artículos que una tienda ya añadió por su cuenta no cambian. Para cambiarlos, elija antes esa tienda.
 category-pending = Hay artículos nuevos programados para esta categoría. Conservan el impuesto, la edad y el ajuste de EBT con que se programaron. Para cambiarlos, cancele su importación y repítala después de guardar.
 variants-pending = Hay un cambio programado para este producto. No incluye las variantes que añada ahora, así que programe sus precios después.
 category-unset = Sin valor propio

@@ -185,6 +185,7 @@ items-net-quantity = Quantité nette
 category-open = Définir les valeurs
 category-defaults = Valeurs par défaut
 category-defaults-hint = Les nouveaux articles les reçoivent, ainsi que ceux qui sont déjà ici. Un article réglé à part garde sa valeur.
+category-stores-own = Les articles qu’un magasin a déjà ajoutés lui-même ne changent pas. Pour les modifier, choisissez d’abord ce magasin.
 category-pending = De nouveaux articles sont planifiés dans cette catégorie. Ils gardent la taxe, l’âge et le réglage EBT prévus. Pour les modifier, annulez leur import et refaites-le après l’enregistrement.
 variants-pending = Une modification de ce produit est planifiée. Elle n’inclut pas les variantes ajoutées maintenant : planifiez leurs prix ensuite.
 category-unset = Pas de valeur propre

@@ -83,6 +83,7 @@ fn defaults_form(cx: &Cx, records: &SiteRecords, category: &Category) -> Markup 
 
     let fields = html! {
         p.soft { (t!(cx, "category-defaults-hint")) }
+        @if !cx.is_one_store() { (cx.notice(crate::widgets::Tint::Info, "category-stores-own")) }
         (super::price::pending_notice(cx, records, &|it| category.contains(it) && !records.items.contains_key(&it.id), "category-pending"))
         @if let Some(parent) = category.lineage().nth(1) {
             @let inherited = summary(cx, records, &records.settings.defaults_of(&parent));
