@@ -237,9 +237,10 @@ impl StoreView<'_> {
         }
 
         let mut published = Vec::new();
-        for (own, chains) in pairs.values() {
+        // Of several items that become one, the last supplies the terms, so those on sale come last.
+        for (own, chains) in pairs.values().sorted_by_key(|(own, _)| !own.archived) {
             writes.extend(self.merge_item(own, chains)?);
-            if !own.archived && self.unadopted_item(&chains.id)?.is_none() {
+            if self.unadopted_item(&chains.id)?.is_none() {
                 published.push(self.fallback(own, chains, &relink)?);
             }
         }
@@ -267,6 +268,15 @@ impl StoreView<'_> {
         let history = self.record_history(&record)?;
         let settings = self.settings();
         let mut change = RecordChange::fallback(record);
+        if own.archived {
+            // Such goods keep their terms of sale, but are on sale only as long as the chain's item is.
+            let keeps_on_sale = ["description", Record::PRICE, Record::CODES, "archived"];
+            change
+                .revisions
+                .1
+                .retain(|field, _| !keeps_on_sale.contains(&field.as_str()));
+        }
+
         for (field, revision) in &mut change.revisions.1 {
             let rule = settings.rule_for(&change.record, field);
             if let Some(hidden) = history.hidden_own_revision(field, rule) {

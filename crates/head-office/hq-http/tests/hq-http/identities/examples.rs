@@ -782,3 +782,28 @@ async fn an_item_with_its_stores_general_tax_gets_that_of_each_other_store() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn an_archived_item_passes_its_terms_on_but_stays_off_sale_without_the_chain() {
+    with_chain(0, async |run| {
+        let barcode = BARCODES[0];
+        run.shops[1].import(
+            &format!("{HEADER},age_min\n8,Thing 0,5.00,{barcode},21"),
+            run.now_ms,
+        );
+        run.shops[1].import("item_id,archived\n8,yes", run.now_ms + 1);
+        run.start_with("7,Thing 5,1.00,").await;
+
+        let created = run
+            .publish(format!("{HEADER}\n9,Thing 0,5.20,{barcode}"))
+            .await;
+        run.sync_all().await;
+        assert_eq!(run.price_in(1, barcode), Some(520));
+        assert_eq!(run.shops[1].scan(barcode).unwrap().age_min, Some(21));
+
+        run.withdraw(created.unwrap()).await;
+        run.sync_all().await;
+        assert_eq!(run.price_in(1, barcode), None);
+    })
+    .await;
+}
