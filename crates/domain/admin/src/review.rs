@@ -137,7 +137,10 @@ fn stored_cost(item: &Item, actor: &Actor, state: &dyn AdminState) -> Option<Uni
 fn review_edit(item: &Item, state: &dyn AdminState) -> Option<Note> {
     let old = state.item(&item.id)?;
     let name = &item.description;
-    if old.sold_by != item.sold_by && state.has_stock(&item.id) {
+    // Head office does not know whether the stores have any stock.
+    let may_have_stock =
+        || matches!(state.site(), DecisionSite::HeadOffice { .. }) || state.has_stock(&item.id);
+    if old.sold_by != item.sold_by && may_have_stock() {
         return Some(admin::UnitChanged { name }.note());
     }
 

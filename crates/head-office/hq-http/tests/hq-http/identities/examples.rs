@@ -807,3 +807,17 @@ async fn an_archived_item_passes_its_terms_on_but_stays_off_sale_without_the_cha
     })
     .await;
 }
+
+#[tokio::test]
+async fn head_office_asks_before_it_changes_a_unit() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 5,1.00,").await;
+        run.publish("item_id,description,price,sold_by\n9,Thing 6,9.00,lb".to_owned())
+            .await;
+        assert_eq!(run.questions, "");
+
+        run.publish("item_id,sold_by\n9,kg".to_owned()).await;
+        assert!(run.questions.contains("Thing 6"), "{}", run.questions);
+    })
+    .await;
+}
