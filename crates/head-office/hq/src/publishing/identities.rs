@@ -46,7 +46,6 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
     let notes = [
         review_reused_ids(&records, state)?,
         review_lasting_merges(&items, state)?,
-        review_local_taxes(change, state)?,
         review_brought_tax(change, state),
         review_last_manager(change, state)?,
         review_taken_codes(&items, state),
@@ -56,6 +55,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
     let merges = review_merges(&items, change, state)?;
     Ok(merges
         .into_iter()
+        .chain(review_local_taxes(change, state)?)
         .chain(notes.into_iter().flatten())
         .map(Question)
         .collect())
@@ -169,10 +169,11 @@ fn review_brought_tax(change: &Change, state: &ScopeState<'_>) -> Option<Note> {
         .then(|| question.note())
 }
 
-/// Asks about an item that gets a tax which head office has never published, unless all stores mean the same by it.
-fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
+/// Asks about each tax that an item gets and that head office has never published, unless all stores mean the same by it.
+fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
     let written = BTreeSet::from_iter(change.records.iter().map(Record::key));
     let mut checked = BTreeSet::new();
+    let mut notes = Vec::new();
 
     for record in &change.records {
         let Record::Item(item) = record else { continue };
@@ -198,7 +199,7 @@ fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Option<
             .find(|[one, other]| is_other_tax(one, other))
         {
             let [one, other] = [one, other].map(|it| format!("{} ({})", it.name, it.rate));
-            return Ok(Some(
+            notes.push(
                 i18n::admin::TaxDiffers {
                     name,
                     tax,
@@ -206,20 +207,20 @@ fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Option<
                     other,
                 }
                 .note(),
-            ));
+            );
         }
         if missing > 0 {
-            return Ok(Some(
+            notes.push(
                 i18n::admin::TaxMissing {
                     name,
                     tax,
                     count: missing,
                 }
                 .note(),
-            ));
+            );
         }
     }
-    Ok(None)
+    Ok(notes)
 }
 
 /// Asks about the stores' own items that would be merged into these, by their barcodes or by number and name.

@@ -596,7 +596,7 @@ async fn a_tax_that_the_stores_lack_or_understand_differently_is_questioned() {
         for (shop, taxes) in
             run.shops
                 .iter_mut()
-                .zip(["low,Food,2\nrare,Rare,1", "low,Liquor,10", "low,Food,2"])
+                .zip(["low,Food,2\nrare,Rare,1", "low,Liquor,10", "high,Food,2"])
         {
             shop.import(
                 &format!("tax_id,name,rate\ncity,City,3\n{taxes}"),
@@ -606,6 +606,7 @@ async fn a_tax_that_the_stores_lack_or_understand_differently_is_questioned() {
         run.start_with("7,Thing 5,1.00,").await;
 
         for (number, tax, words) in [
+            (9, "low", "stores lack (1)"),
             (10, "low", "Liquor (10%)"),
             (11, "rare", "stores lack (2)"),
             (12, "city", ""),
