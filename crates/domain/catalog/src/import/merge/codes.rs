@@ -1,12 +1,12 @@
 //! Normalizes barcodes from other systems and detects ambiguous codes.
 
-use i18n::row;
+use i18n::{exception, row};
 
 use super::{Merger, RowPatch, Store};
 use crate::import::hash;
 use crate::import::reference::is_item_number;
 use crate::scan::parse_isbn_10;
-use crate::{EmbeddedLayout, EmbeddedValueKind, Gtin, Item, ItemCode, Record};
+use crate::{EmbeddedLayout, EmbeddedValueKind, Gtin, Item, ItemCode, Record, RecordId, Reference};
 
 impl Merger {
     /// Rewrites a row's barcodes as the codes that a scanner will send.
@@ -170,7 +170,14 @@ impl Merger {
                         ItemCode::Embedded(_) => code.key(),
                     };
                     let exact = ItemCode::Internal(text.clone());
-                    if let Some(other) =
+                    if let Some(kept) = store.and_then(|store| keeper_of_code(code, item, store)) {
+                        let note = exception::CodeKept {
+                            code: &text,
+                            ours: &kept.description,
+                            theirs: &item.description,
+                        };
+                        self.add_note(line, note.note());
+                    } else if let Some(other) =
                         self.conflicting_item(std::slice::from_ref(code), id, line, store)
                     {
                         self.add_note(
@@ -227,13 +234,21 @@ impl Merger {
         line: u64,
         store: Store<'_>,
     ) -> Option<String> {
+        // A row may name its item by an earlier number, or by an exact code.
+        let own = || {
+            store?
+                .item(&id.into())
+                .and(store?.item_by_code(&ItemCode::internal(id)))
+        };
+        let is_other = |item: &Item| item.id.0 != id && own().is_none_or(|own| own.id != item.id);
+
         let other = codes
             .iter()
             .find_map(|code| match self.seen.rows.get(&hash(&code.key())) {
                 Some(&other) if other != line => Some(row::OtherItemInLine { line: other }.note()),
                 _ => store?
                     .item_by_code(code)
-                    .filter(|item| item.id.0 != id)
+                    .filter(is_other)
                     .map(|item| row::OtherItem { id: item.id }.note()),
             })?;
         Some(other.localize_verbatim(self.language))
@@ -295,4 +310,17 @@ fn lookup_codes(text: &str) -> Vec<ItemCode> {
     codes.extend(ItemCode::parse_bare(text));
     codes.dedup();
     codes
+}
+
+/// At head office, returns the store's own item that goes on selling under a code which the chain's `item` gets too.
+fn keeper_of_code(code: &ItemCode, item: &Item, store: &dyn Reference) -> Option<Item> {
+    let tag = store.only_store_tag()?;
+    let is_new = !item.id.is_from_a_store() && store.item(&item.id).is_none();
+    if !is_new {
+        return None;
+    }
+
+    store
+        .item_by_code(code)
+        .filter(|it| tag.owns(&it.id) && !it.is_same_goods(item))
 }

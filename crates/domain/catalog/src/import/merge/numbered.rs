@@ -132,6 +132,10 @@ impl Numbered<'_> {
 }
 
 impl Reference for Numbered<'_> {
+    fn only_store_tag(&self) -> Option<crate::StoreTag> {
+        self.store.only_store_tag()
+    }
+
     fn item(&self, number: &ItemId) -> Option<Item> {
         let item = self.store.item(&self.item_id(&number.0))?;
         Some(Item {
