@@ -678,6 +678,7 @@ enroll-items-merged = Artikel, die die Kette mit demselben Barcode oder mit ders
 enroll-codes-kept = Nummern, die in der Kette für andere Ware stehen: { $count }.
 enroll-items-added = Artikel, die von der Kette hinzukommen: { $count }.
 enroll-tax-kept = Diese Filiale behält ihre Steuer von { $ours }, auch für die Artikel der Kette. Die Kette hat { $theirs }.
+enroll-tax-guessed = Diese Filiale hat keine Standardsteuer. Die Artikel der Kette erhalten daher die Steuer der meisten Ihrer Artikel: { $name } ({ $rate }). Falls das falsch ist, importieren Sie zuerst eine Steuer mit der Kennung „standard“.
 enroll-staff-added = Ihr Personal bleibt. Diese Mitarbeiter der Kette können sich hier ebenfalls anmelden: { $names }.
 enroll-promotions-added = Diese Aktionen der Kette gelten auch hier: { $names }.
 enroll-settings-replaced = Die Einstellungen der Kette ersetzen Ihre: { $names }.

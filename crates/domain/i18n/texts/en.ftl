@@ -697,6 +697,7 @@ enroll-items-merged = Items that the chain has too, with the same barcode, or th
 enroll-codes-kept = Numbers that mean other goods in the chain: { $count }.
 enroll-items-added = Items that the chain adds: { $count }.
 enroll-tax-kept = This store keeps its tax of { $ours }, also for the chain's items. The chain has { $theirs }.
+enroll-tax-guessed = This store has no standard tax, so the chain’s items get the one that most of yours have: { $name } ({ $rate }). If that is wrong, first import a tax with the id “standard”.
 enroll-staff-added = Your staff stay. These employees of the chain can sign in here too: { $names }.
 enroll-promotions-added = These promotions of the chain run here too: { $names }.
 enroll-settings-replaced = The chain's settings replace yours: { $names }.

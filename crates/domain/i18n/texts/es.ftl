@@ -678,6 +678,7 @@ enroll-items-merged = Artículos que la cadena también tiene, con el mismo cód
 enroll-codes-kept = Números que designan otros artículos en la cadena: { $count }.
 enroll-items-added = Artículos que añade la cadena: { $count }.
 enroll-tax-kept = Esta tienda mantiene su impuesto del { $ours }, también para los artículos de la cadena. La cadena tiene el { $theirs }.
+enroll-tax-guessed = Esta tienda no tiene impuesto general, así que los artículos de la cadena reciben el de la mayoría de los suyos: { $name } ({ $rate }). Si no es correcto, importe antes un impuesto con el identificador «standard».
 enroll-staff-added = Su personal se mantiene. Estos empleados de la cadena también pueden iniciar sesión aquí: { $names }.
 enroll-promotions-added = Estas promociones de la cadena también se aplican aquí: { $names }.
 enroll-settings-replaced = Los ajustes de la cadena sustituyen a los suyos: { $names }.

@@ -678,6 +678,7 @@ enroll-items-merged = Articles que l’enseigne a aussi, avec le même code-barr
 enroll-codes-kept = Numéros qui désignent d’autres articles dans l’enseigne : { $count }.
 enroll-items-added = Articles que l’enseigne ajoute : { $count }.
 enroll-tax-kept = Ce magasin garde sa taxe de { $ours }, y compris pour les articles de l’enseigne. L’enseigne applique { $theirs }.
+enroll-tax-guessed = Ce magasin n’a pas de taxe standard : les articles de la chaîne reçoivent donc celle de la plupart des vôtres, { $name } ({ $rate }). Si c’est faux, importez d’abord une taxe avec l’identifiant « standard ».
 enroll-staff-added = Votre personnel reste. Ces employés de l’enseigne peuvent aussi se connecter ici : { $names }.
 enroll-promotions-added = Ces promotions de l’enseigne s’appliquent aussi ici : { $names }.
 enroll-settings-replaced = Les réglages de l’enseigne remplacent les vôtres : { $names }.

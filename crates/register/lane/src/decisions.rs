@@ -551,7 +551,7 @@ impl Decisions {
             .await
             .map_err(|error| self.enrollment_problem(&error.into()))?;
         let Some(first) = first else {
-            return Ok(JoinReview::default());
+            return Ok(self.store.view_tentative(JoinReview::of_empty_chain)?);
         };
 
         let tentative = core.tentative.clone();

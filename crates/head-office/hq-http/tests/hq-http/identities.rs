@@ -63,6 +63,15 @@ struct Shop {
 
 impl Shop {
     fn open(id: u8) -> Shop {
+        let mut shop = Shop::without_taxes(id);
+        shop.edit(
+            Edit::new("owner", vec![sales_tax(shop.tax_percent)]),
+            TIME.unix_ms,
+        );
+        shop
+    }
+
+    fn without_taxes(id: u8) -> Shop {
         let journal = TestStore::new(id, 1);
         let create = Proposal::CreateStore {
             store: journal.store,
@@ -75,7 +84,7 @@ impl Shop {
         let mut tables = MemoryTables::default();
         ledger::apply(&mut tables, 1, &create).unwrap();
 
-        let mut shop = Shop {
+        Shop {
             tables,
             journal,
             uploaded: 0,
@@ -84,12 +93,7 @@ impl Shop {
             labels: BTreeMap::new(),
             staff: Vec::new(),
             shipments: Vec::new(),
-        };
-        shop.edit(
-            Edit::new("owner", vec![sales_tax(shop.tax_percent)]),
-            TIME.unix_ms,
-        );
-        shop
+        }
     }
 
     fn id(&self) -> StoreId {

@@ -13,7 +13,7 @@ use ledger::{Counterpart, RecordChange, StoreId, StoreView, TableError};
 use sync::{HqLink, HqLinkError};
 use wire::{HqChunkSource, HqPublication};
 
-use super::publications::publication_edits;
+use super::publications::{publication_edits, usual_tax};
 
 /// The number of items that a review names for each kind of difference, and of other records.
 const EXAMPLES_MAX: usize = 5;
@@ -30,6 +30,8 @@ pub struct JoinReview {
     added_items: usize,
     /// The store's taxes and the chain's other versions of them.
     taxes: Vec<(TaxCategory, TaxCategory)>,
+    /// The tax that the chain's items get, if the store has several and none is its standard one.
+    guessed_tax: Option<TaxCategory>,
     employees: Vec<String>,
     promotions: Vec<String>,
     /// The store's promotions whose ids mean other ones in the chain.
@@ -73,6 +75,15 @@ fn list(names: &[String]) -> String {
 }
 
 impl JoinReview {
+    /// Reviews joining a chain that has published nothing yet.
+    pub fn of_empty_chain(store: &StoreView<'_>) -> Result<JoinReview, TableError> {
+        let mut review = JoinReview::default();
+        if catalog::general_tax(&store.taxes()?).is_none() {
+            review.guessed_tax = usual_tax(store)?;
+        }
+        Ok(review)
+    }
+
     pub fn new(
         first: &HqPublication,
         store: &StoreView<'_>,
@@ -82,7 +93,7 @@ impl JoinReview {
         let changes = Vec::from_iter(edits.into_iter().rev().flat_map(|edit| edit.published));
         let records = store.preview_changes(&changes)?.into_iter();
 
-        let mut review = JoinReview::default();
+        let mut review = JoinReview::of_empty_chain(store)?;
         for (key, new) in BTreeMap::from_iter(records.map(|it| (it.key(), it))) {
             let old = store.record(&key)?;
             if old.as_ref() != Some(&new) {
@@ -163,7 +174,7 @@ impl JoinReview {
             }
             // The store's general tax has another id, but the chain's items must get its rate too.
             (None, Record::Tax(chains)) if chains.id.0 == TaxId::STANDARD => {
-                let usual = catalog::general_tax(&store.taxes()?).cloned();
+                let usual = usual_tax(store)?;
                 if let Some(own) = usual.filter(|it| it.rate != chains.rate) {
                     let id = chains.id.clone();
                     self.taxes.push((TaxCategory { id, ..own }, chains));
@@ -258,6 +269,15 @@ impl JoinReview {
                 .note(),
             );
             notes.extend(self.namesakes.iter().take(EXAMPLES_MAX).cloned());
+        }
+        if let Some(tax) = &self.guessed_tax {
+            notes.push(
+                enroll::TaxGuessed {
+                    name: &tax.name,
+                    rate: tax.rate,
+                }
+                .note(),
+            );
         }
         for (own, chains) in &self.taxes {
             notes.push(

@@ -9,7 +9,7 @@ use catalog::{
     Reference, SlotAction, TaxCategory, TaxId,
 };
 use ledger::{AppliedPublication, Edit, StagedPublication, StoreId, StoreView, TableError};
-use money::UnitCost;
+use money::{Rate, UnitCost};
 use providers::run_on_worker;
 use sync::{CommittedStateError, PublicationSink};
 use wire::HqPublication;
@@ -247,9 +247,34 @@ fn usable_record(
     validation::record_error(&record, currency).map_or(Ok(record), Err)
 }
 
+/// Returns the tax that the chain's items get here unless they name another: the store's general tax, or else the one
+/// that most of its taxed items have.
+pub(super) fn usual_tax(store: &StoreView<'_>) -> Result<Option<TaxCategory>, TableError> {
+    let mut taxes = store.taxes()?;
+    if let Some(general) = catalog::general_tax(&taxes) {
+        return Ok(Some(general.clone()));
+    }
+
+    taxes.retain(|tax| tax.rate != Rate::ZERO);
+    let mut counts = BTreeMap::<TaxId, usize>::new();
+    if !taxes.is_empty() {
+        store.each_item(&mut |item| *counts.entry(item.tax.clone()).or_default() += 1);
+    }
+
+    let default = catalog::default_tax(&taxes);
+    let usual = taxes.into_iter().max_by_key(|tax| {
+        (
+            counts.get(&tax.id).copied(),
+            Some(&tax.id.0) == default.as_ref(),
+        )
+    });
+    store.check_read_errors().map(|()| usual)
+}
+
 /// The store's taxes, for translating the ids by which head office names them.
 struct OwnTaxes {
     all: Vec<TaxCategory>,
+    usual: Option<TaxId>,
     /// The id of each tax, by the one that it gets in other stores if it clashes there. See [`TaxId::of_store`].
     renamed: BTreeMap<TaxId, TaxId>,
 }
@@ -266,7 +291,12 @@ impl OwnTaxes {
             })
             .collect();
 
-        Ok(OwnTaxes { all, renamed })
+        let usual = usual_tax(store)?.map(|it| it.id);
+        Ok(OwnTaxes {
+            all,
+            usual,
+            renamed,
+        })
     }
 
     /// Returns the store's tax for a published item. Rates differ between stores, so head office may name a tax that
@@ -286,7 +316,7 @@ impl OwnTaxes {
         {
             Some(tax) => tax.id.clone(),
             None if published.0 == TaxId::STANDARD => {
-                catalog::default_tax(&self.all).map_or_else(|| published.clone(), TaxId)
+                self.usual.as_ref().unwrap_or(published).clone()
             }
             None => published.clone(),
         }

@@ -822,3 +822,28 @@ async fn head_office_asks_before_it_changes_a_unit() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_store_without_a_standard_tax_gives_the_chains_items_its_most_common_one() {
+    with_chain(0, async |run| {
+        let shop = &mut run.shops[0];
+        *shop = Shop::without_taxes(1);
+        shop.import("item_id,description,price,tax\n1,Thing 2,1.00,6%\n2,Thing 3,1.00,6%\n3,Thing 4,1.00,15%", run.now_ms);
+
+        let review = lane::JoinReview::of_empty_chain(&shop.view()).unwrap();
+        assert!(review.differences()[0].to_string().contains("(6%)"));
+
+        shop.enroll(&run.hq, run.now_ms).await;
+        run.publish(format!("{HEADER}\n9,Thing 5,1.00,")).await;
+
+        let shop = &mut run.shops[0];
+        while let Some((after, publication)) = shop.next_publication(&run.hq, run.now_ms).await {
+            for edit in lane::publication_edits(&publication, after, &shop.view(), run.now_ms).unwrap() {
+                shop.edit(edit, run.now_ms);
+            }
+        }
+        let tax = shop.view().tax(&shop.scan("9").unwrap().tax).unwrap();
+        assert_eq!(tax.rate, Rate::from_percent(6));
+    })
+    .await;
+}
