@@ -272,6 +272,14 @@ impl Item {
         self.selling.replaced_by.as_ref().filter(|_| self.archived)
     }
 
+    /// Returns whether neither price is more than `percent` above the other. An open price is like any other.
+    pub fn is_priced_within(&self, percent: u8, other: &Item) -> bool {
+        let [one, other] = [self, other].map(|it| i128::from(it.price.minor()));
+        let lower = one.min(other);
+
+        lower == 0 || one.max(other) * 100 <= lower * (100 + i128::from(percent))
+    }
+
     /// Returns whether another item is the same goods, so that the two can share their stock.
     pub fn is_same_goods(&self, other: &Item) -> bool {
         let is_plain =
@@ -288,26 +296,24 @@ impl Item {
 
         let mut shared = self.codes.iter().filter(|code| other.codes.contains(code));
         let has_barcode = |item: &Item| item.codes.iter().any(ItemCode::is_universal);
+        // Two stores' copies are merged without a review, so they must agree more closely.
+        let is_alike = if self.id.is_from_a_store() && other.id.is_from_a_store() {
+            !has_barcode(self) && !has_barcode(other) && self.is_priced_within(25, other)
+        } else {
+            !(has_barcode(self) && has_barcode(other)) && self.is_priced_within(100, other)
+        };
+
         // A merged item has passed its barcodes on, so its number and name would match other goods.
         let is_copy = self.replacement().is_none()
             && other.replacement().is_none()
             && self.id.number() == other.id.number()
             && fold_text(&self.description) == fold_text(&other.description)
-            && !(has_barcode(self) && has_barcode(other))
-            && have_similar_prices(self, other);
+            && is_alike;
         (is_copy || shared.any(identifies))
             && self.sold_by == other.sold_by
             && is_plain(self)
             && is_plain(other)
     }
-}
-
-/// Returns whether neither price is more than twice the other. Two stores' `1004 Candle` may be different candles.
-fn have_similar_prices(one: &Item, other: &Item) -> bool {
-    let [one, other] = [one, other].map(|it| it.price.minor());
-    let lower = one.min(other);
-
-    lower == 0 || one.max(other) <= lower.saturating_mul(2)
 }
 
 /// Returns the first letters of each long word in a name, which its singular and its plural have in common.

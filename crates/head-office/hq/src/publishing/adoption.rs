@@ -224,7 +224,9 @@ fn missing_records(
             .iter()
             .filter_map(|code| receiver.item_by_code(code));
         let mut holders = holders.chain(copy);
-        if let Some(same) = holders.find(|it| it.is_same_goods(&item)) {
+        // A store may sell a whole pack under the barcode of one piece.
+        let is_same = |it: &Item| it.is_same_goods(&item) && it.is_priced_within(200, &item);
+        if let Some(same) = holders.find(is_same) {
             item.archived = true;
             item.selling.replaced_by = Some(same.id);
             item.codes.clear();

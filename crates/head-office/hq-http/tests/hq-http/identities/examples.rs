@@ -847,3 +847,29 @@ async fn a_store_without_a_standard_tax_gives_the_chains_items_its_most_common_o
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_shipment_stays_apart_from_goods_that_only_resemble_it() {
+    let barcode = BARCODES[0];
+    for (own, shipped) in [
+        ("7,Thing 5,7.00,".to_owned(), "7,Thing 5,10.00,".to_owned()),
+        (
+            "7,Thing 5,9.00,".to_owned(),
+            format!("7,Thing 5,10.00,{barcode}"),
+        ),
+        (
+            format!("8,Thing 5,1.50,{barcode}"),
+            format!("7,Thing 5 pack,10.00,{barcode}"),
+        ),
+    ] {
+        with_chain(0, async |run| {
+            run.shops[1].import(&format!("{HEADER}\n{own}"), run.now_ms);
+            let item = run.start_with(&shipped).await;
+            run.transfer(0, 1, item.clone()).await;
+            run.sync_all().await;
+
+            assert_eq!(run.price_in(1, &item.id.exact_code()), Some(1000), "{own}");
+        })
+        .await;
+    }
+}
