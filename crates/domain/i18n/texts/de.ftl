@@ -1147,6 +1147,7 @@ finding-fixed-zone = Die Zeitzone { $zone } hat keine Sommerzeit. Geben Sie eine
 admin-merges-store-items = Artikel, die Filialen selbst angelegt haben, tragen denselben Barcode oder dieselbe Nummer und Bezeichnung. Sie werden samt Bestand ersetzt: { $count }. Zum Beispiel wird { $ours } zu { $theirs }.
 admin-merged-terms = Zusammengelegte Artikel mit anderer Steuer, anderem Mindestalter oder anderem Pfand: { $count }. Zum Beispiel ändert sich { $name } von { $old } zu { $new }.
 admin-joins-items = Fälle, in denen mehrere Artikel einer Filiale zu einem werden, mit einem Preis und einem Bestand: { $count }. Zum Beispiel { $one } und { $other }. Ein Zurückziehen trennt sie nicht wieder.
+admin-terms-only-in-store = Artikel, die in einer Filiale ein Mindestalter oder Pfand haben, in dieser Änderung aber nicht: { $count }. Einer davon ist { $name }. Diese Filiale behält ihre Angaben, alle anderen verkaufen den Artikel ohne.
 admin-drops-scheduled = Zusammengelegte Artikel mit einer geplanten Änderung, die dann nicht mehr beginnt: { $count }. Einer davon ist { $name }. Planen Sie sie danach erneut.
 admin-reuses-number = Nummern, die eine Filiale schon anders verwendet: { $count }. Zum Beispiel ist { $number } dort { $ours } und würde zu { $theirs }. Wählen Sie eine andere Nummer, falls es nicht dasselbe ist.
 admin-takes-code = Etiketten, die einen anderen Artikel verkaufen würden: { $count }. Zum Beispiel verkauft { $code } jetzt { $ours } und danach { $theirs }.

@@ -253,6 +253,19 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
         }
     }
 
+    let lacks_terms = |(own, chains): &&(Item, Item)| {
+        (own.age_min.is_some() && chains.age_min.is_none())
+            || (own.deposit.is_some() && chains.deposit.is_none())
+    };
+    let mut lacking = merged.iter().filter(lacks_terms);
+    let lacking = lacking.next().map(|(own, _)| {
+        i18n::admin::TermsOnlyInStore {
+            count: 1 + lacking.count(),
+            name: &own.description,
+        }
+        .note()
+    });
+
     let taxed = BTreeSet::from_iter(
         change
             .writes
@@ -302,6 +315,7 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
 
     Ok(summary
         .into_iter()
+        .chain(lacking)
         .chain(admin::merge_effects(&merged, &scheduled, &tax_of))
         .collect())
 }

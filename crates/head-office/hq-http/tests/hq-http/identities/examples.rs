@@ -510,6 +510,12 @@ async fn an_empty_cell_does_not_end_a_term_that_only_the_store_has() {
         };
 
         run.adopt(0, other_stores.clone()).await;
+        assert!(
+            run.questions
+                .contains("all other stores sell the item without"),
+            "{}",
+            run.questions
+        );
         run.sync_all().await;
         assert_eq!(terms(run), (other_stores.id.clone(), Some(21), true));
 
