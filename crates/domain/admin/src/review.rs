@@ -62,6 +62,7 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
             Record::Item(item) => {
                 notes.extend(review_gift_card(item, state));
                 notes.extend(review_edit(item, state));
+                notes.extend(review_merge(item, state));
                 latest = Some(item);
 
                 let has_new_cost = matches!(
@@ -149,6 +150,41 @@ fn review_edit(item: &Item, state: &dyn AdminState) -> Option<Note> {
     banned
         .any(|it| it.matches_item(&old) && !it.matches_item(item))
         .then(|| admin::LeavesBan { name }.note())
+}
+
+/// Asks about an edit that makes a store's item the same goods as the chain's with its number, which then replaces it.
+fn review_merge(item: &Item, state: &dyn AdminState) -> Option<Note> {
+    let is_store = matches!(state.site(), DecisionSite::Lane(_));
+    let old = state.item(&item.id).filter(|_| is_store)?;
+    if old.description == item.description && old.codes == item.codes && old.sold_by == item.sold_by
+    {
+        return None;
+    }
+
+    let number = item.id.number();
+    let others = [Some(ItemId::from(number)), state.other_stores_item(number)];
+    let chains = others
+        .iter()
+        .flatten()
+        .filter_map(|id| state.item(id))
+        .find(|it| {
+            it.id != item.id
+                && !it.archived
+                && it.is_same_goods(item)
+                && !it.is_same_goods(&old)
+                && state.is_from_head_office(&Record::Item(it.clone()))
+        })?;
+
+    let [ours, theirs] =
+        [&old, &chains].map(|it| format!("{} ({})", it.description, it.exact_price()));
+    Some(
+        admin::MergesStoreItems {
+            count: 1,
+            ours,
+            theirs,
+        }
+        .note(),
+    )
 }
 
 /// Asks about a new item that is named like a gift card, but would be taxed and load no balance.

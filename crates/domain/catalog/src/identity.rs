@@ -272,15 +272,8 @@ impl Item {
         self.selling.replaced_by.as_ref().filter(|_| self.archived)
     }
 
-    /// Returns whether neither price is more than `percent` above the other. An open price is like any other.
-    pub fn is_priced_within(&self, percent: u8, other: &Item) -> bool {
-        let [one, other] = [self, other].map(|it| i128::from(it.price.minor()));
-        let lower = one.min(other);
-
-        lower == 0 || one.max(other) * 100 <= lower * (100 + i128::from(percent))
-    }
-
-    /// Returns whether another item is the same goods, so that the two can share their stock.
+    /// Returns whether another item is the same goods, so that the two can share their stock. Prices play no part, so
+    /// that changing one never merges anything.
     pub fn is_same_goods(&self, other: &Item) -> bool {
         let is_plain =
             |item: &Item| !(item.selling.is_kit() || item.selling.gift_card || item.selling.fee);
@@ -296,19 +289,13 @@ impl Item {
 
         let mut shared = self.codes.iter().filter(|code| other.codes.contains(code));
         let has_barcode = |item: &Item| item.codes.iter().any(ItemCode::is_universal);
-        // Two stores' copies are merged without a review, so they must agree more closely.
-        let is_alike = if self.id.is_from_a_store() && other.id.is_from_a_store() {
-            !has_barcode(self) && !has_barcode(other) && self.is_priced_within(25, other)
-        } else {
-            !(has_barcode(self) && has_barcode(other)) && self.is_priced_within(100, other)
-        };
 
         // A merged item has passed its barcodes on, so its number and name would match other goods.
         let is_copy = self.replacement().is_none()
             && other.replacement().is_none()
             && self.id.number() == other.id.number()
             && fold_text(&self.description) == fold_text(&other.description)
-            && is_alike;
+            && !(has_barcode(self) && has_barcode(other));
         (is_copy || shared.any(identifies))
             && self.sold_by == other.sold_by
             && is_plain(self)

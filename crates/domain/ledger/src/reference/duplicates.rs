@@ -1,7 +1,8 @@
 //! Reconciles the items that a store has created with those of its chain.
 //!
-//! Two items with one barcode, or with one number and name, are the same goods, and the store's is merged into the chain's: it is archived, and its
-//! codes, offers and stock pass on. Any other number or code that both have keeps its meaning in the store.
+//! Two items with one barcode, or with one number and name, are the same goods, and the store's is merged into the
+//! chain's: it is archived, and its codes, offers and stock pass on. Any other number or code that both have keeps its
+//! meaning in the store. Another store's item is matched once, by head office, when it is shipped.
 //!
 //! Invariant: a publication never changes what a code of the store's own item sells. Only a merge does that, and it
 //! is one change set.
@@ -131,6 +132,8 @@ impl StoreView<'_> {
             let claims: Claims = self.row_or_default(Table::Code, code.key())?;
             met.extend(claims.into_iter().map(|(_, id)| (id, code.to_printed())));
         }
+        let holders = BTreeSet::from_iter(met.keys().cloned());
+
         let number = chains.id.number();
         let numbered = self
             .item_by_code(&ItemCode::internal(number))
@@ -150,16 +153,21 @@ impl StoreView<'_> {
         }
         met.remove(&chains.id);
 
+        let rank = self.precedence(&chains.id)?;
         let mut found = Vec::new();
         let mut namesake = None;
         for (id, code) in met {
             let are_both_own = self.is_own(&id) && self.is_own(&chains.id);
-            if are_both_own || self.precedence(&id)? > self.precedence(&chains.id)? {
+            if are_both_own || self.precedence(&id)? > rank {
                 continue;
             }
 
+            // Somebody has reviewed the chain's item. Any other is merged only if the two cannot both keep a code.
+            let may_merge = rank.0 == Precedence::Chain || holders.contains(&id);
             match self.unadopted_item(&id)? {
-                Some(own) if own.is_same_goods(chains) => found.push(Counterpart::Duplicate(own)),
+                Some(own) if may_merge && own.is_same_goods(chains) => {
+                    found.push(Counterpart::Duplicate(own))
+                }
                 Some(own) if self.is_own(&id) && !own.archived => {
                     namesake = Some(Counterpart::Namesake { own, code })
                 }

@@ -25,6 +25,11 @@ use crate::{HeadOffice, HqError, Result, bail};
 
 /// The author of the publications that accompany a transfer.
 const TRANSFER_AUTHOR: &str = "transfer";
+/// The largest difference in price at which a shipment joins an item with its barcode. Beyond it, one store may be
+/// selling a whole pack under the barcode of one piece.
+const SAME_CODE_PERCENT_MAX: i128 = 200;
+/// The same for an item that only has the shipment's number and name.
+const SAME_NAME_PERCENT_MAX: i128 = 25;
 
 /// Returns the department and the tax without which a store cannot sell an item. The general tax is each store's own.
 /// Any other gets a new id, also in `item`, if its id means a tax on other goods somewhere in the chain.
@@ -184,6 +189,26 @@ fn missing_stock(tx: &Tx<'_>, arrival: &Arrival, receiver: &ScopeState<'_>) -> R
     Ok(records)
 }
 
+/// Returns whether a shipment becomes part of the receiver's item. Nobody reviews that, so the two must agree closely.
+fn can_join(shipped: &Item, own: &Item) -> bool {
+    let percent = if shipped.codes.iter().any(|code| own.codes.contains(code)) {
+        SAME_CODE_PERCENT_MAX
+    } else if [shipped, own]
+        .iter()
+        .flat_map(|it| &it.codes)
+        .any(catalog::ItemCode::is_universal)
+    {
+        return false;
+    } else {
+        SAME_NAME_PERCENT_MAX
+    };
+
+    // An open price is like any other.
+    let [one, other] = [shipped, own].map(|it| i128::from(it.price.minor()));
+    let lower = one.min(other);
+    own.is_same_goods(shipped) && (lower == 0 || one.max(other) * 100 <= lower * (100 + percent))
+}
+
 /// Returns the sender's own items that the receiver lacks, with whatever they need.
 fn missing_records(
     tx: &Tx<'_>,
@@ -224,9 +249,7 @@ fn missing_records(
             .iter()
             .filter_map(|code| receiver.item_by_code(code));
         let mut holders = holders.chain(copy);
-        // A store may sell a whole pack under the barcode of one piece.
-        let is_same = |it: &Item| it.is_same_goods(&item) && it.is_priced_within(200, &item);
-        if let Some(same) = holders.find(is_same) {
+        if let Some(same) = holders.find(|it| can_join(&item, it)) {
             item.archived = true;
             item.selling.replaced_by = Some(same.id);
             item.codes.clear();

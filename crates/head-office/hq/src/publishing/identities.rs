@@ -18,11 +18,13 @@ use crate::{Result, bail};
 
 /// The number of different meanings of one id that a question lists.
 const NAMES_MAX: usize = 5;
+/// The fields that decide which goods an item is.
+const IDENTIFYING: [&str; 4] = [Record::CODES, "archived", "description", "sold_by"];
 
 /// Returns at most one question of each kind, with the number of cases and the first of them.
 pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Question>> {
     let identifies =
-        |it: &&RecordWrite| it.creates() || it.states(Record::CODES) || it.states("archived");
+        |it: &&RecordWrite| it.creates() || IDENTIFYING.iter().any(|field| it.states(field));
     let written = BTreeSet::from_iter(
         change
             .writes
@@ -65,9 +67,11 @@ fn is_new_or_relabeled(item: &Item, state: &ScopeState<'_>) -> bool {
     let is_adopted =
         item.id.is_from_a_store() && !state.is_published(RecordSection::Items, &item.id.0);
     is_adopted
-        || state
-            .item(&item.id)
-            .is_none_or(|old| old.archived || old.codes != item.codes)
+        || state.item(&item.id).is_none_or(|old| {
+            old.archived
+                || (&old.codes, &old.description, old.sold_by)
+                    != (&item.codes, &item.description, item.sold_by)
+        })
 }
 
 /// Names a store's record and a new one with its id, if they are different things.
@@ -487,9 +491,7 @@ pub(super) fn follow_pending_merges(
     let mut ids = Vec::new();
     let mut items = Vec::new();
     for write in writes {
-        let identifies = [Record::CODES, "archived", "description"]
-            .iter()
-            .any(|it| write.states(it));
+        let identifies = IDENTIFYING.iter().any(|it| write.states(it));
         if let RecordWrite::Item(id, _) = write
             && !identifies
             && id.is_from_a_store()

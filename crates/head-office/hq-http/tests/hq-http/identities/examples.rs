@@ -879,3 +879,41 @@ async fn a_shipment_stays_apart_from_goods_that_only_resemble_it() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_new_price_never_merges_two_items() {
+    with_chain(0, async |run| {
+        run.shops[1].import(&format!("{HEADER}\n7,Thing 5,4.00,"), run.now_ms);
+        let item = run.start_with("7,Thing 5,10.00,").await;
+        run.transfer(0, 1, item.clone()).await;
+        run.sync_all().await;
+
+        run.shops[1].import(&format!("item_id,price\n{},4.50", item.id), run.now_ms);
+        run.sync_all().await;
+
+        assert_eq!(
+            ["7", &item.id.0].map(|it| run.price_in(1, it)),
+            [Some(400), Some(450)]
+        );
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_new_name_that_merges_two_items_is_questioned() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 5,10.00,").await;
+        run.publish(format!("{HEADER}\n7,Thing 6,30.00,")).await;
+        run.sync_all().await;
+
+        run.publish("item_id,description\n7,Thing 5".to_owned())
+            .await;
+        assert!(
+            run.questions
+                .contains("Thing 5 (10.00) becomes Thing 5 (30.00)"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}
