@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
     Item, ItemCode, ItemId, ItemPhoto, Recall, Record, RecordId, RecordWrite, Reference, Relink,
-    Settings,
+    Settings, TaxCategory,
 };
 use i18n::{Note, exception};
 use itertools::Itertools;
@@ -176,6 +176,31 @@ impl StoreView<'_> {
         }
         found.extend(namesake);
         Ok(found)
+    }
+
+    /// Says what a manager must check about another store's item: a number that sells other goods here, and a tax that
+    /// came with it.
+    pub(super) fn describe_arrival(&self, item: &Item, new_tax: Option<TaxCategory>) -> Vec<Note> {
+        let code = item.id.number();
+        let holder = self.item_by_code(&ItemCode::internal(code));
+        let namesake = holder.filter(|_| !item.has_barcode()).map(|own| {
+            exception::LabelTaken {
+                code,
+                ours: &own.description,
+                theirs: &item.description,
+            }
+            .note()
+        });
+        let tax = new_tax.map(|tax| {
+            exception::TaxArrived {
+                name: &item.description,
+                tax: &tax.name,
+                rate: tax.rate,
+            }
+            .note()
+        });
+
+        namesake.into_iter().chain(tax).collect()
     }
 
     /// Returns each of the store's own items that waits to be merged, with the chain's item.

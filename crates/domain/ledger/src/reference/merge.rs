@@ -328,6 +328,7 @@ impl Rules<'_> {
         let mut conflicts = Vec::new();
         let mut counterparts = Vec::new();
         let mut new_items = 0;
+        let mut new_taxes = BTreeMap::new();
         let mut settings = self.view().settings();
         let is_first_publication = matches!(source, ChangeSource::Publication { after: 0, .. });
 
@@ -352,8 +353,18 @@ impl Rules<'_> {
                 conflicts.extend(store.find_conflict(old, &new, &history, change, contests)?);
             }
 
+            if let (None, Record::Tax(tax)) = (&old, &new) {
+                new_taxes.insert(tax.id.clone(), tax.clone());
+            }
             if let Record::Item(item) = &new {
                 new_items += u64::from(old.is_none());
+
+                // Head office passes another store's item on without a review.
+                let is_passed_on = matches!(source, ChangeSource::Publication { .. })
+                    && change.published.is_none();
+                if is_passed_on && old.is_none() && !item.archived {
+                    counterparts.extend(store.describe_arrival(item, new_taxes.remove(&item.tax)));
+                }
 
                 let has_new_codes =
                     !matches!(&old, Some(Record::Item(old)) if old.codes == item.codes);

@@ -153,6 +153,11 @@ impl Shop {
         self.view().items_after(None, 1000).unwrap()
     }
 
+    fn exceptions(&self) -> String {
+        let open = self.view().named_exceptions().unwrap();
+        open.iter().map(|it| it.message.to_string()).collect()
+    }
+
     async fn next_publication(&self, hq: &HeadOffice, now_ms: u64) -> Option<(u64, HqPublication)> {
         let after = self.view().applied_publications().unwrap().last;
         let manifest = hq

@@ -917,3 +917,26 @@ async fn a_new_name_that_merges_two_items_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn the_receiver_is_told_of_a_shipments_tax_and_of_its_taken_number() {
+    with_chain(0, async |run| {
+        run.shops[0].import("tax_id,name,rate\nt2,Liquor,12", run.now_ms);
+        run.shops[0].import(
+            "item_id,description,price,tax\n7,Thing 5,9.00,t2",
+            run.now_ms,
+        );
+        run.shops[1].import(&format!("{HEADER}\n7,Thing 6,2.00,"), run.now_ms);
+        let item = run.start_with("8,Thing 7,1.00,").await;
+
+        run.transfer(0, 1, item).await;
+        run.sync_all().await;
+
+        let told = run.shops[1].exceptions();
+        assert!(
+            told.contains("Liquor (12%)") && told.contains("sells Thing 6 here"),
+            "{told}"
+        );
+    })
+    .await;
+}
